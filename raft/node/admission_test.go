@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/membership"
 )
 
 // part cuts or restores the links between a server and all others, in both directions.
@@ -83,7 +84,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 			}
 			c.start(4)
 			<-entering
-			time.Sleep(joinRetryInterval)
+			time.Sleep(membership.RetryInterval)
 			c.part(leader, true)
 			c.net.Cut(4, leader.id, false)
 			c.net.Cut(leader.id, 4, deaf)

@@ -63,7 +63,8 @@ func (n *Node) beginBootstrap() (err error) {
 	}
 	r.stored = Recovery{}
 	clear(n.reported)
-	n.setRecovery(PhaseBootstrap, without(slices.Clone(r.founders), n.cfg.ID), nil)
+	others := slices.DeleteFunc(slices.Clone(r.founders), func(id raft.ID) bool { return id == n.cfg.ID })
+	n.setRecovery(PhaseBootstrap, others, nil)
 	return nil
 }
 

@@ -44,11 +44,11 @@ type Config struct {
 	// snapshot.go. The default is DefaultSnapshotBytes. If it is negative, only Node.Snapshot takes
 	// snapshots.
 	SnapshotBytes int
-	// Voters is the largest number of voters. Further members are learners, which receive the log but do not vote: see
-	// members.go. The default is DefaultVoters.
+	// Voters is the largest number of voters. Further members are learners, which receive the log but do not vote.
+	// The default is DefaultVoters.
 	Voters int
-	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it: see
-	// members.go. With 0, no member is removed automatically. SetRemoveAfter changes it.
+	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it. A voter
+	// is removed only if that lowers the quorum. With 0, no member is removed. SetRemoveAfter changes it.
 	RemoveAfter time.Duration
 	// Raft configures the core. ID and Rand of this Config replace those in it.
 	Raft raft.Config

@@ -17,7 +17,7 @@
 //	session.go     client sessions, which make retries idempotent
 //	read.go        linearizable reads at any server, by ReadIndex
 //	snapshot.go    log compaction
-//	join.go        joining and leaving; members.go is the policy for learners, voters and automatic removal
+//	join.go        joining; remove.go is leaving, and internal/membership the policy for learners and voters
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go     timeouts that follow the round-trip times; overload.go extends them on busy computers
 //	saving.go      saves in flight, and storage that hangs

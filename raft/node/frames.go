@@ -51,7 +51,11 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	case wire.KindProposeReply:
 		n.handleReplies(now, f)
 	case wire.KindRemove:
-		n.handleRemove(f)
+		n.requestRemoval(f.From, f.Remove)
+	case wire.KindRemoveRefused:
+		if f.From == n.core.View().Leader {
+			n.membership.refuse(f.Remove, n.cfg.Transport, n.header())
+		}
 	case wire.KindTransfer:
 		n.handleTransfer(f)
 	case wire.KindGreet: // the peer belongs to the same cluster

@@ -1,24 +1,24 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/membership"
 	"tabraft/raft/wire"
 )
 
-// join.go: the protocol for joining and leaving the cluster. The policy is in members.go.
+// join.go: the protocol for joining the cluster. The policy is in package membership.
 //
 // A new server sends a Join to the servers that it is connected to. Their replies name the leader and the cluster's id.
 // The server stores the id, and then asks the leader to admit it. Every request gets a reply, if only with the code for
 // "unknown".
 
 const (
+	// MinRemoveAfter is the least Config.RemoveAfter. Shorter times are raised to it.
+	MinRemoveAfter = time.Second
 	// awayAfter is how long a server hears from no leader before it considers itself disconnected. If it learns of its
 	// removal within awayAfter of hearing from a leader again, it stops with ErrRemovedAway.
 	awayAfter = 5 * time.Second
@@ -30,21 +30,16 @@ const (
 // errNotAsked rejects a JoinReply from a server to which this one has sent no request.
 var errNotAsked = errors.New("it sent an unsolicited reply to a join request")
 
-// ErrNotMember: the server to remove is not in the cluster.
-var ErrNotMember = errors.New("there is no such server in the cluster")
-
 // ErrOutside: the server that received the request to join is not in a cluster itself yet. Other servers may be.
 var ErrOutside = errors.New("the server that was asked is not in a cluster yet")
 
 // ErrFull: the cluster has as many members as it may have.
 var ErrFull = fmt.Errorf("the cluster is full: %d servers", raft.MaxMembers)
 
-// ErrLastVoter: a cluster without voters could never decide anything again.
-var ErrLastVoter = errors.New("the cluster's only voter cannot be removed")
-
-// membership is this server's state for membership changes. Only the event loop uses it.
-type membership struct {
-	joiner
+// memberState is this server's state for membership changes. Only the event loop uses it.
+type memberState struct {
+	joiner membership.Joiner
+	policy membership.Policy // has requests only while this server leads
 	// next is the time of the next membership review. A change of basis causes an earlier review.
 	next  time.Duration
 	basis reviewBasis
@@ -53,11 +48,11 @@ type membership struct {
 	entering bool // the cluster's id is being stored
 	// asked is when each connected server last got a request that it may answer with a JoinReply.
 	asked map[raft.ID]time.Duration
-	// On the leader: the servers that asked to join, the members to be removed, and the removed servers that are about
-	// to be notified.
-	joining, leaving, notifying map[raft.ID]bool
+	// notifying has the removed servers that this leader is about to notify.
+	notifying map[raft.ID]bool
 	// due has the time at which each disconnected member will be removed. The map is replaced, never modified.
 	due map[raft.ID]time.Duration
+	removals
 }
 
 // reviewBasis is the state on which the last review of the members was based.
@@ -82,11 +77,12 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 		return false
 	}
 	if v.Role == raft.Leader {
-		m.lost = -1
-		return n.changeMembers(now, v)
+		m.joiner.Leads()
+		return n.changeMembers(now)
 	}
-	m.joining, m.leaving, m.due = nil, nil, nil
-	to, expelled, next := m.nextTarget(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
+	m.policy.Reset()
+	m.due, m.requesters = nil, nil
+	to, expelled, next := m.joiner.NextTarget(now, n.cfg.ID, v, *n.core.Configuration(), n.peers)
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
@@ -95,42 +91,32 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	return false
 }
 
-// changeMembers starts the next membership change, if one is due and possible.
-func (n *Node) changeMembers(now time.Duration, v raft.View) bool {
-	m, conf := &n.membership, *n.core.Configuration()
-	maps.DeleteFunc(m.joining, func(id raft.ID, _ bool) bool { return conf.IsMember(id) || !n.peers[id] })
-	maps.DeleteFunc(m.leaving, func(id raft.ID, _ bool) bool { return !conf.IsMember(id) })
-	known := members{
-		now: now, conf: conf, commit: v.CommitIndex, progress: n.core.Status().Progress, connected: n.peers,
-		busy:    isChanging(v, conf) || v.Transferring != raft.None,
-		joining: slices.Sorted(maps.Keys(m.joining)), leaving: slices.Sorted(maps.Keys(m.leaving)),
-		voters: n.cfg.Voters, removeAfter: n.removeAfter,
+// changeMembers carries out the policy's decision, and reports whether a membership change has started.
+func (n *Node) changeMembers(now time.Duration) bool {
+	m := &n.membership
+	known := membership.Cluster{Status: n.core.Status(), Now: now, Connected: n.peers, Abstaining: n.silentServers()}
+	d := m.policy.Decide(&known)
+	m.next, m.due = d.Next, d.Due
+	for _, id := range d.Refused {
+		m.refuse(id, n.cfg.Transport, n.header())
 	}
-	d := known.decide()
-	m.next, m.due = d.next, d.due
-	if !d.changed {
+	if !d.Changed {
 		return false
 	}
-	if _, err := n.core.Reconfigure(d.voters, d.learners); err != nil {
+	if _, err := n.core.Reconfigure(d.Voters, d.Learners); err != nil {
 		n.reject(raft.None, fmt.Errorf("changing the members: %w", err))
-		m.leaving = nil
 		return false
 	}
-	for _, id := range d.away {
+	for _, id := range d.Away {
 		n.emit(Event{Kind: EventExpired, Peer: id})
 	}
 	return true
 }
 
-// isChanging reports whether a leader must commit an entry before it can start a membership change.
-func isChanging(v raft.View, conf raft.Configuration) bool {
-	return conf.Joint() || v.ConfigurationIndex > v.CommitIndex || !v.TermCommitted
-}
-
 // SetRemoveAfter changes Config.RemoveAfter. With 0 or less, no member is removed automatically.
 func (n *Node) SetRemoveAfter(after time.Duration) {
 	n.inbox.put(input{kind: inputCall, call: func() {
-		n.removeAfter = atLeastMin(after)
+		n.membership.policy.RemoveAfter = atLeastMin(after)
 		n.membership.changes++
 	}})
 }
@@ -178,15 +164,12 @@ func (n *Node) handleJoin(f wire.Frame) {
 			return // the reply is sent after a linearizable read
 		}
 		reply.Code = wire.CodeChanging
-	case !n.membership.joining[f.From] && len(conf.Members())+len(n.membership.joining) >= raft.MaxMembers:
+	case !n.membership.policy.HasRoom(f.From, conf):
 		reply.Code = wire.CodeFull
 	case f.Cluster == n.cluster:
-		if n.membership.joining == nil {
-			n.membership.joining = map[raft.ID]bool{}
-		}
-		n.membership.joining[f.From] = true
+		n.membership.policy.Admit(f.From)
 		n.membership.changes++
-		if isChanging(v, conf) {
+		if membership.Changing(v, conf) {
 			reply.Code = wire.CodeChanging
 		}
 	}
@@ -214,21 +197,15 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	v, conf := n.view()
 	reply := &f.JoinReply
 	member := conf.IsMember(n.cfg.ID)
-	if f.From == n.membership.leader {
-		n.membership.unanswered = 0
-		if reply.Code == wire.CodeUnavailable || reply.Code == wire.CodeOutside {
-			n.membership.leader = raft.None // the sender is not the leader, and others may know who is
-		}
-	}
+	joiner := &n.membership.joiner
+	joiner.Answered(f.From, reply.Code == wire.CodeUnavailable || reply.Code == wire.CodeOutside)
 	if why := notYet[reply.Code]; why != nil && !member {
 		n.emit(Event{Kind: EventNotYet, Peer: f.From, Err: why})
 	}
 	switch {
 	case reply.Code == wire.CodeUnavailable, reply.Code == wire.CodeOutside, reply.Code == wire.CodeFull, f.Cluster == 0:
 	case n.cluster != 0 && f.Cluster != n.cluster:
-		if f.From == n.membership.leader { // noted before this server had a cluster
-			n.membership.leader = raft.None
-		}
+		joiner.Answered(f.From, true) // it may have been named before this server had a cluster
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
 		n.noteForeign(f.From, f.Cluster) // its greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
@@ -237,11 +214,10 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 			n.end(n.removalError(member))
 		}
 	case member:
-		n.membership.leader = reply.Leader
+		joiner.Follow(reply.Leader)
 	default:
 		n.enterCluster(f.Cluster)
-		if n.membership.leader != reply.Leader {
-			n.membership.leader = reply.Leader
+		if joiner.Follow(reply.Leader) {
 			n.membership.changes++
 		}
 	}
@@ -249,11 +225,12 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 
 // removalError returns ErrRemovedAway if this server was removed while it was disconnected, and otherwise ErrRemoved.
 // It was disconnected if its log does not have the removal and it has heard from no leader for awayAfter, or if it has
-// only just heard from one again: a tab that was suspended finds the notice among its queued messages.
+// only just heard from one again: a tab that was suspended finds the notice among its queued messages. A server that
+// has requested its own removal need not guess.
 func (n *Node) removalError(unknown bool) error {
 	silent := n.heardLeader < 0 || n.now()-n.heardLeader > awayAfter
 	cameBack := n.heardAgain >= 0 && n.now()-n.heardAgain < awayAfter
-	if unknown && silent || cameBack {
+	if !n.membership.requested(n.cfg.ID) && (unknown && silent || cameBack) {
 		return ErrRemovedAway
 	}
 	return ErrRemoved
@@ -323,75 +300,4 @@ func (n *Node) notifyRemoved(id raft.ID) bool {
 	}
 	n.membership.notifying[id] = true
 	return true
-}
-
-// handleRemove handles another member's request to remove a server.
-func (n *Node) handleRemove(f wire.Frame) {
-	if v, conf := n.view(); v.Role == raft.Leader && conf.IsMember(f.From) {
-		n.wantRemoved(f.Remove)
-	}
-}
-
-func (n *Node) wantRemoved(id raft.ID) {
-	if n.membership.leaving == nil {
-		n.membership.leaving = map[raft.ID]bool{}
-	}
-	if len(n.membership.leaving) < raft.MaxMembers {
-		n.membership.leaving[id] = true
-		n.membership.changes++
-	}
-}
-
-// Remove removes a server from the cluster, and waits until this is committed. Any member can call
-// it, for any member, itself and the leader included. The removed server stops with ErrRemoved.
-func (n *Node) Remove(ctx context.Context, id raft.ID) error {
-	conf := n.Status().Configuration
-	switch {
-	case !conf.IsMember(id):
-		return ErrNotMember
-	case len(conf.Voters) == 1 && conf.Voters[0] == id:
-		return ErrLastVoter
-	}
-	for {
-		n.inbox.put(input{kind: inputCall, call: func() { n.askRemoval(id) }})
-		if err := n.wait(ctx, joinRetryInterval); err != nil {
-			return err
-		}
-		s := n.Status()
-		if n.Err() == ErrRemoved && id == n.cfg.ID {
-			return nil
-		}
-		if err := n.Err(); err != nil {
-			return err
-		}
-		if !s.Configuration.IsMember(id) && s.ConfigurationIndex <= s.CommitIndex {
-			return nil
-		}
-	}
-}
-
-func (n *Node) askRemoval(id raft.ID) {
-	v, _ := n.view()
-	switch {
-	case v.Role == raft.Leader:
-		n.wantRemoved(id)
-	case v.Leader != raft.None:
-		n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
-	}
-}
-
-// wait sleeps for d on the node's Clock.
-func (n *Node) wait(ctx context.Context, d time.Duration) error {
-	ch := make(chan struct{}, 1)
-	t := n.cfg.Clock.Timer(func() { ch <- struct{}{} })
-	t.Reset(n.now() + d)
-	defer t.Stop()
-	select {
-	case <-ch:
-		return nil
-	case <-n.done:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

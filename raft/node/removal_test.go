@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/membership"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 	"tabraft/raft/wire"
@@ -458,14 +459,14 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 			gone = c.others(c.leader())[1]
 		}
 		gone.crash()
-		time.Sleep(replaceVoterAfter / 2)
+		time.Sleep(membership.ReplaceVoterAfter / 2)
 		back := c.start(gone.id)
 		time.Sleep(3 * time.Second)
 		if v := c.voters(); !slices.Equal(v, []raft.ID{1, 2, 3}) {
 			t.Errorf("after a reload the voters are %v", v)
 		}
 		back.crash()
-		c.until("another takes its place", 2*replaceVoterAfter, func() bool {
+		c.until("another takes its place", 2*membership.ReplaceVoterAfter, func() bool {
 			return slices.Contains(c.voters(), 4) &&
 				!slices.Contains(c.voters(), gone.id)
 		})

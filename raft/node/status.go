@@ -38,8 +38,8 @@ type Status struct {
 func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(), RemoveAfter: n.removeAfter,
-		Removals: n.membership.due, Foreign: n.foreign}
+	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(),
+		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreign}
 	st.LastApplied, st.Outdated = n.applied, n.outdatedMembers()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.silentServers()

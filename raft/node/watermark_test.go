@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/membership"
 	"tabraft/raft/wire"
 )
 
@@ -40,7 +41,7 @@ func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
 		}
 
 		// After a while it asks, since the cluster may have replaced all servers that it knows.
-		time.Sleep(strandedAfter + 2*joinRetryInterval)
+		time.Sleep(membership.StrandedAfter + 2*membership.RetryInterval)
 		tellRemoval(leader, stranger)
 		<-leader.Done()
 		if err := leader.Err(); err != ErrRemovedAway {

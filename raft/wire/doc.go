@@ -82,6 +82,8 @@
 //
 //	11 Block        as Fetch, then: data bytes
 //
+//	12 RemoveRefused  as Remove
+//
 // # Save
 //
 // A save is one raft.Save, encoded for storage:

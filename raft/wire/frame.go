@@ -70,7 +70,7 @@ const (
 	KindJoin
 	// KindJoinReply answers a KindJoin.
 	KindJoinReply
-	// KindRemove asks the leader to remove a server from the cluster. It has no answer: the sender
+	// KindRemove asks the leader to remove a server from the cluster. If the leader agrees, the sender
 	// sees the configuration change.
 	KindRemove
 	// KindTransfer asks the leader to transfer leadership to a server. It has no answer: the sender
@@ -84,10 +84,12 @@ const (
 	KindFetch
 	// KindBlock answers a KindFetch.
 	KindBlock
+	// KindRemoveRefused answers a KindRemove that would leave no live quorum.
+	KindRemoveRefused
 )
 
 var kindNames = [...]string{"?", "Raft", "Propose", "ProposeReply", "Join", "JoinReply", "Remove", "Transfer", "Greet",
-	"ProposeSession", "Fetch", "Block"}
+	"ProposeSession", "Fetch", "Block", "RemoveRefused"}
 
 func (k Kind) known() bool { return k > 0 && int(k) < len(kindNames) }
 
@@ -114,7 +116,7 @@ type Frame struct {
 	Replies   []ProposalReply // KindProposeReply
 	Join      Join            // KindJoin
 	JoinReply JoinReply       // KindJoinReply
-	Remove    raft.ID         // KindRemove
+	Remove    raft.ID         // KindRemove, KindRemoveRefused
 	Transfer  raft.ID         // KindTransfer
 	Block     Block           // KindFetch, KindBlock
 }
@@ -159,7 +161,7 @@ func (d *Decoder) Decode(frame []byte) (Frame, error) {
 			f.Join = r.join()
 		case KindJoinReply:
 			f.JoinReply = r.joinReply()
-		case KindRemove:
+		case KindRemove, KindRemoveRefused:
 			f.Remove = raft.ID(r.uint64("server"))
 		case KindTransfer:
 			f.Transfer = raft.ID(r.uint64("server"))

@@ -58,6 +58,8 @@ func FuzzDecode(f *testing.F) {
 			again = AppendJoinReply(nil, frame.Header, frame.JoinReply)
 		case KindRemove:
 			again = AppendRemove(nil, frame.Header, frame.Remove)
+		case KindRemoveRefused:
+			again = AppendRemoveRefused(nil, frame.Header, frame.Remove)
 		case KindTransfer:
 			again = AppendTransfer(nil, frame.Header, frame.Transfer)
 		case KindProposeSession:

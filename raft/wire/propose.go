@@ -149,6 +149,11 @@ func AppendRemove(dst []byte, h Header, server raft.ID) []byte {
 	return binary.BigEndian.AppendUint64(appendHeader(dst, h, KindRemove), uint64(server))
 }
 
+// AppendRemoveRefused appends a frame with which the leader refuses to remove a server.
+func AppendRemoveRefused(dst []byte, h Header, server raft.ID) []byte {
+	return binary.BigEndian.AppendUint64(appendHeader(dst, h, KindRemoveRefused), uint64(server))
+}
+
 // FitPropose returns how many proposals, from the front, fit into one frame. The result is at least
 // 1 if there are proposals. A proposal fits if its command is no longer than MaxCommand.
 func FitPropose(proposals []Proposal) int {

@@ -1,0 +1,190 @@
+package membership
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/tier"
+)
+
+const removeAfter, refuseAfter, here = 10 * time.Second, 2 * time.Second, 0 * time.Second
+
+// silence has the time for which the leader has heard nothing from each member.
+type silence = map[raft.ID]time.Duration
+
+func newPolicy() *Policy {
+	return &Policy{Voters: 5, RemoveAfter: removeAfter, RefuseAfter: refuseAfter}
+}
+
+// newCluster returns a cluster whose leader is server 1. Silent members are disconnected. All have the whole log.
+func newCluster(voters, learners []raft.ID, silent silence) *Cluster {
+	c := &Cluster{Now: 2 * time.Hour, Connected: map[raft.ID]bool{}}
+	c.ID, c.CommitIndex, c.TermCommitted = 1, 100, true
+	c.Configuration = raft.Configuration{Voters: voters, Learners: learners}
+	for _, id := range slices.Sorted(maps.Keys(silent)) {
+		c.Progress = append(c.Progress,
+			raft.ProgressStatus{ID: id, State: raft.Replicate, Match: 100, Next: 101, LastHeard: c.Now - silent[id]})
+		c.Connected[id] = silent[id] == here
+	}
+	return c
+}
+
+func TestDecide(t *testing.T) {
+	for name, test := range map[string]struct {
+		voters, learners []raft.ID
+		silence          silence
+		joining, leaving []raft.ID
+		busy             bool
+		want             string // voters, learners, removed because they are away, and due for that
+	}{
+		"nothing to do":                          {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, want: "-"},
+		"a new server becomes a learner":         {voters: []raft.ID{1}, joining: []raft.ID{2}, want: "[1] [2] [] []"},
+		"two new servers in one change":          {voters: []raft.ID{1}, joining: []raft.ID{2, 3}, want: "[1] [2 3] [] []"},
+		"not during another change":              {voters: []raft.ID{1}, joining: []raft.ID{2}, busy: true, want: "-"},
+		"a learner with the log becomes a voter": {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: here}, want: "[1 2] [] [] []"},
+		"a silent learner does not":              {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: time.Second}, want: "-"},
+		"the sixth server stands by":             {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6}, silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
+		"it replaces a voter that is gone": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
+			silence: silence{2: here, 3: here, 4: here, 5: ReplaceVoterAfter, 6: here}, want: "[1 2 3 4 6] [5] [] []"},
+		"people remove a voter":                        {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, leaving: []raft.ID{3}, want: "[1 2] [] [] []"},
+		"people remove one, and another one comes":     {voters: []raft.ID{1, 2}, silence: silence{2: here}, leaving: []raft.ID{2}, joining: []raft.ID{3}, want: "[1] [3] [] []"},
+		"one of three that is away stays":              {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: time.Hour}, want: "-"},
+		"one of four that is away goes":                {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
+		"it is announced before":                       {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: here, 4: silenceShown}, want: "- [4]"},
+		"two of five go together":                      {voters: []raft.ID{1, 2, 3, 4, 5}, silence: silence{2: here, 3: here, 4: removeAfter, 5: time.Hour}, want: "[1 2 3] [] [5 4] [4 5]"},
+		"nobody goes while no majority answers":        {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: time.Hour, 4: time.Hour}, want: "-"},
+		"a new server takes the place of one of three": {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4}, silence: silence{2: here, 3: time.Hour, 4: here}, want: "[1 2 4] [] [3] []"},
+		"a learner that is away goes":                  {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4}, silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
+	} {
+		p, c := newPolicy(), newCluster(test.voters, test.learners, test.silence)
+		c.TermCommitted = !test.busy
+		for _, id := range test.joining {
+			p.Admit(id)
+			c.Connected[id] = true
+		}
+		for _, id := range test.leaving {
+			p.Remove(id, c.Now-growInterval)
+		}
+		d := p.Decide(c)
+		due := slices.Sorted(maps.Keys(d.Due))
+		got := fmt.Sprint(d.Voters, d.Learners, d.Away, due)
+		if !d.Changed {
+			if got = "-"; len(due) > 0 {
+				got = fmt.Sprint("- ", due)
+			}
+		}
+		if got = strings.ReplaceAll(got, "000000000000000", ""); got != test.want {
+			t.Errorf("%s: %s, want %s", name, got, test.want)
+		}
+		if waits := d.Next - c.Now; waits <= 0 || waits > reviewInterval {
+			t.Errorf("%s: the next look is after %v", name, waits)
+		}
+	}
+}
+
+func TestRemovalNeedsALiveMajorityOfTheRemainingVoters(t *testing.T) {
+	for name, test := range map[string]struct {
+		prepare func(c *Cluster)
+		remove  []raft.ID
+		refused []raft.ID
+	}{
+		"all are up":                {func(*Cluster) {}, []raft.ID{2}, nil},
+		"the dead server":           {func(c *Cluster) { c.Connected[3] = false }, []raft.ID{3}, nil},
+		"another server is dead":    {func(c *Cluster) { c.Connected[3] = false }, []raft.ID{2}, []raft.ID{2}},
+		"the leader, and 3 is dead": {func(c *Cluster) { c.Connected[3] = false }, []raft.ID{1}, []raft.ID{1}},
+		"another one fell silent just before the request": {
+			func(c *Cluster) { c.Progress[1].LastHeard -= refuseAfter }, []raft.ID{2}, []raft.ID{2}},
+		"another one has not answered the new leader": {
+			func(c *Cluster) { c.Progress[1].Match = 0 }, []raft.ID{2}, []raft.ID{2}},
+		"another one is recovering": {func(c *Cluster) { c.Abstaining = []raft.ID{3} }, []raft.ID{2}, []raft.ID{2}},
+		"all at once":               {func(*Cluster) {}, []raft.ID{1, 2, 3}, []raft.ID{3}},
+	} {
+		p, c := newPolicy(), newCluster([]raft.ID{1, 2, 3}, nil, silence{2: here, 3: here})
+		test.prepare(c)
+		for _, id := range test.remove {
+			p.Remove(id, c.Now-refuseAfter)
+		}
+		d := p.Decide(c)
+		want := without([]raft.ID{1, 2, 3}, without(test.remove, test.refused...)...)
+		if !slices.Equal(d.Refused, test.refused) || !slices.Equal(d.Voters, want) {
+			t.Errorf("%s: refused %v with voters %v, want %v with %v", name, d.Refused, d.Voters, test.refused, want)
+		}
+		for _, id := range d.Refused {
+			if p.Remove(id, c.Now+RetryInterval); p.leaving[id] != 0 {
+				t.Errorf("%s: a request that crossed its refusal was accepted", name)
+			}
+		}
+	}
+}
+
+// randomCluster returns a policy with random requests, and a cluster of up to 8 members in random states.
+func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
+	voters, learners, silent := []raft.ID{1}, []raft.ID(nil), silence{}
+	for id, last := raft.ID(2), raft.ID(1+r.IntN(8)); id <= last; id++ {
+		if r.IntN(2) == 0 {
+			voters = append(voters, id)
+		} else {
+			learners = append(learners, id)
+		}
+		silent[id] = []time.Duration{here, here, here, 600 * time.Millisecond, 3 * time.Second, time.Minute}[r.IntN(6)]
+	}
+	p, c := newPolicy(), newCluster(voters, learners, silent)
+	for i := range c.Progress {
+		f := &c.Progress[i]
+		c.Connected[f.ID] = c.Connected[f.ID] || r.IntN(2) == 0
+		if r.IntN(6) == 0 {
+			f.Match, f.Next = 1, 2
+		}
+	}
+	for id := raft.ID(1); id <= 10; id++ {
+		switch member := c.Configuration.IsMember(id); {
+		case r.IntN(8) > 0:
+		case member:
+			p.Remove(id, c.Now-time.Duration(1+r.IntN(3000))*time.Millisecond)
+		default:
+			p.Admit(id)
+			c.Connected[id] = true
+		}
+	}
+	return p, c
+}
+
+// The numbers are those of the invariants in the package comment.
+func TestDecisionsKeepTheInvariants(t *testing.T) {
+	r := tier.Rand(t)
+	for range 10_000 {
+		p, c := randomCluster(r)
+		before, leaving := c.Configuration, maps.Clone(p.leaving)
+		d := p.Decide(c)
+		check := func(invariant int, holds bool) {
+			if !holds {
+				t.Fatalf("invariant %d: %+v\nfor %+v\nwith %+v", invariant, d, c, leaving)
+			}
+		}
+		progress := map[raft.ID]raft.ProgressStatus{1: {LastHeard: c.Now}}
+		for _, f := range c.Progress {
+			progress[f.ID] = f
+		}
+		after := raft.Configuration{Voters: d.Voters, Learners: d.Learners}
+		check(1, len(d.Voters) > 0 && len(after.Members()) == len(d.Voters)+len(d.Learners))
+		for _, id := range without(after.Members(), before.Members()...) {
+			check(2, p.joining[id] && !after.IsVoter(id))
+		}
+		for _, id := range without(d.Voters, before.Voters...) {
+			check(3, c.Now-progress[id].LastHeard < responsiveWithin && progress[id].Match > 1)
+		}
+		for _, id := range without(before.Members(), after.Members()...) {
+			away := !c.Connected[id] && c.Now-progress[id].LastHeard >= removeAfter
+			requested, asked := leaving[id]
+			check(4, asked || away)
+			silent := slices.DeleteFunc(slices.Clone(d.Voters), func(v raft.ID) bool { return progress[v].LastHeard > requested })
+			check(5, away || !before.IsVoter(id) || 2*len(silent) < len(d.Voters))
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package node
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"tabraft/raft/util/must"
+)
+
+func TestRemoveRefusesToLeaveNoLiveQuorum(t *testing.T) {
+	for _, byLeader := range []bool{true, false} {
+		ofThree(t, func(t *testing.T, c *cluster) {
+			leader := c.leader()
+			live, dead := c.servers[leader.id%3+1], c.servers[(leader.id+1)%3+1]
+			caller := live
+			if byLeader {
+				caller = leader
+			}
+			dead.crash()
+			for _, s := range []*server{live, leader} {
+				if err := caller.Remove(t.Context(), s.id); err != ErrWouldLoseQuorum {
+					t.Fatalf("removing a live server: %v", err)
+				}
+			}
+			c.start(dead.id)
+			time.Sleep(time.Minute)
+			if voters := c.voters(); len(voters) != 3 {
+				t.Fatalf("a refused removal was carried out later: the voters are %v", voters)
+			}
+			dead.crash()
+			must.Succeed(t, caller.Remove(t.Context(), dead.id))
+			must.Succeed(t, caller.Remove(t.Context(), live.id))
+		})
+	}
+}
+
+// The first server has never heard from another leader before the transfer, like a server that was away.
+func TestServerThatRemovesItselfWasNotAway(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		first := c.start(1)
+		c.start(2)
+		c.until("both vote", time.Second, func() bool { return slices.Contains(c.voters(), 2) })
+		must.Succeed(t, first.Transfer(t.Context(), 2))
+		must.Succeed(t, first.Remove(t.Context(), 1))
+		if err := first.Err(); err != ErrRemoved {
+			t.Errorf("it stopped with: %v", err)
+		}
+	})
+}
