@@ -16,6 +16,7 @@
 //
 //	runner       the main function around the student's package
 //	rules        checks a run against Figure 2, and explains a violation
+//	record       records the student's variables, lines and locks while a failed run is replayed
 //	kvsuite      the tests of services; kvsuite/causes explains their failures
 //	probe        feeds the same rules from a course's own tests
 //	gapcases     unit tests for the answer to each gap; shardcases has the tests for the sharded service
@@ -30,6 +31,7 @@
 //
 //	submission   reads a student's folder, archive, file or link
 //	builder      makes a module of a submission, and builds and runs its program
+//	instrument   inserts the calls to package record into a student's source
 //	checkout     runs a course's own tests in virtual time
 //	grade        grades a class in a sandbox
 //	gaps         the textbook and the services with gaps to fill in
@@ -59,7 +61,7 @@ import (
 //
 //go:embed labgob labrpc raftapi suite tester
 //go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
-//go:embed harness/room harness/rules harness/runner harness/toolchain
+//go:embed harness/record harness/room harness/rules harness/runner harness/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

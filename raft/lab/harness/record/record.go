@@ -1,0 +1,234 @@
+// Package record records what a student's program does during a replay: the lines that each goroutine runs, the changes
+// of each server's variables, what it prints, and who holds its locks. Package instrument inserts the calls to it, and
+// package rules turns the recording into a report.
+//
+// A server's variables are the fields of its Raft and of its service, and of the structs that those contain or point to.
+// After each statement that may write, they are compared with their previous values. So a write through an alias or by a
+// library is found too, and the layout of the student's types does not matter.
+//
+// Recording does not change a run. Every hook leaves the test's synctest bubble, so that it neither moves virtual time
+// nor draws random numbers. That needs the runtime of package toolchain; with any other runtime nothing is recorded.
+//
+//	record.go     starting, and access to the recording
+//	sites.go      the statements of the source, and call stacks
+//	hooks.go      the calls in instrumented code
+//	variables.go  finding changed variables; text.go formats their values
+//	locks.go      the holders of locks, and the goroutines that wait for them
+package record
+
+import (
+	"cmp"
+	"maps"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unsafe"
+)
+
+const (
+	// maxSteps is the number of steps after which a Server drops the older half.
+	maxSteps = 40_000
+	// maxMemory is the heap size at which the garbage collector starts. It reorders goroutines, so it must not run
+	// earlier than in the run that is replayed.
+	maxMemory = 512 << 20
+)
+
+// hooks and onWrite are defined in toolchain's patches/virtualtime/7-record.patch.
+var (
+	//go:linkname hooks runtime.recordHooks
+	hooks struct {
+		leave  func() (bubble unsafe.Pointer, now int64, id uint64, local *unsafe.Pointer)
+		rejoin func(bubble unsafe.Pointer)
+		label  func(key string) string
+	}
+	//go:linkname onWrite os.recordWrite
+	onWrite func(text string)
+)
+
+// A Recording holds everything that was recorded. It may be read only within Inspect.
+type Recording struct {
+	// Servers has the servers by the label of their goroutines, such as "2" or "1 of group 3".
+	Servers map[string]*Server
+	// Panic is the last line of the first goroutine that panicked, or nil.
+	Panic *Line
+
+	mu      sync.Mutex
+	stopped bool
+	epoch   time.Time
+	now     time.Duration
+	seq     int // counts hooks, and so orders events that have the same time
+	roots   map[any]*root
+	locks   []*lock
+	dirty   *goroutine // its current statement may have written something
+	values  printer
+}
+
+// A Server is one server of a test, across its restarts.
+type Server struct {
+	Name string
+	// Steps has the recent steps that did more than read, in the order in which that became known.
+	Steps []*Step
+	// Variables has the last write of each variable, in the order of declaration.
+	Variables []*Variable
+	// Ran has the most recent execution of each statement.
+	Ran map[*Site]Line
+
+	roots []*root // of the current incarnation
+}
+
+// A Step is what one goroutine does from the moment at which it starts or wakes until it returns, sleeps or sends an
+// RPC. Waiting for a lock does not end a step.
+type Step struct {
+	Server *Server // nil if the goroutine belongs to no running server
+	// At is the time of its last line, and End is the sequence number.
+	At  time.Duration
+	End int
+	// Lines has the lines that ran, each once, in order.
+	Lines   []*Stack
+	Writes  []*Write
+	Printed []string
+	// Origin is the go statement that started the goroutine, or nil.
+	Origin *Line
+
+	listed bool // it is in Server.Steps
+}
+
+// A Line is one execution of a statement.
+type Line struct {
+	*Stack
+	Step *Step
+}
+
+var active atomic.Pointer[Recording]
+
+// Start begins to record. It does nothing unless the program has the patched runtime. It restricts the process to one
+// core, because variables are read without the student's locks.
+func Start() {
+	if hooks.leave == nil {
+		return
+	}
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(-1)
+	debug.SetMemoryLimit(maxMemory)
+	inspect(&Recording{}, func(r *Recording, _ caller) {
+		r.Servers, r.roots = map[string]*Server{}, map[any]*root{}
+		active.Store(r)
+	})
+	onWrite = printed
+}
+
+// SetEpoch sets the time at which the test began. All recorded times count from it.
+func SetEpoch(t time.Time) { Inspect(func(r *Recording) { r.epoch, r.values.epoch = t, t }) }
+
+// Stop ends the recording, which can still be inspected. It is called when the test has failed.
+func Stop() {
+	Inspect(func(r *Recording) {
+		r.flush()
+		r.stopped = true
+	})
+}
+
+// Time returns the time of the last recorded event.
+func (r *Recording) Time() time.Duration { return r.now }
+
+// SortedServers returns the servers, ordered by group and number.
+func (r *Recording) SortedServers() []*Server {
+	return slices.SortedFunc(maps.Values(r.Servers), func(a, b *Server) int {
+		_, groupA, _ := strings.Cut(a.Name, " ")
+		_, groupB, _ := strings.Cut(b.Name, " ")
+		return cmp.Or(cmp.Compare(groupA, groupB), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// Inspect calls f with the recording, if there is one. Nothing that f does affects the run, but f must not block.
+func Inspect(f func(*Recording)) {
+	inspect(active.Load(), func(r *Recording, _ caller) { f(r) })
+}
+
+// A caller identifies the goroutine that has called a hook.
+type caller struct {
+	id       uint64
+	local    **inheritance
+	inBubble bool
+}
+
+// inspect calls f outside the caller's bubble, with the lock held. f reads values of unknown types, so it may panic.
+// That ends the recording, but not the test.
+func inspect(r *Recording, f func(*Recording, caller)) {
+	if r == nil {
+		return
+	}
+	bubble, now, id, local := hooks.leave()
+	r.mu.Lock()
+	defer func() {
+		if recover() != nil {
+			active.Store(nil)
+		}
+		r.mu.Unlock()
+		hooks.rejoin(bubble)
+	}()
+	if r.seq++; bubble != nil && !r.epoch.IsZero() && !r.stopped {
+		r.now = time.Duration(now - r.epoch.UnixNano())
+	}
+	f(r, caller{id, (**inheritance)(unsafe.Pointer(local)), bubble != nil})
+}
+
+// A Mark is a point of the recording, with the step that belongs to an event at that point.
+type Mark struct {
+	Seq  int
+	Step *Step // nil if there is none
+}
+
+// Now marks an event that is not the calling goroutine's doing.
+func Now() (m Mark) {
+	Inspect(func(r *Recording) {
+		r.flush()
+		m.Seq = r.seq
+	})
+	return m
+}
+
+// EndStep marks an event that ends the calling goroutine's step, such as a request or the return from a handler.
+func EndStep() (m Mark) {
+	hook(func(r *Recording, g *goroutine) {
+		m, g.ended = Mark{r.seq, g.step}, true
+		g.step.list()
+	})
+	return m
+}
+
+// BeginStep marks an event that the calling goroutine is about to handle, such as a reply.
+func BeginStep() (m Mark) {
+	hook(func(r *Recording, g *goroutine) {
+		g.ended = true
+		m = Mark{r.seq, r.stepOf(g)}
+		m.Step.list()
+	})
+	return m
+}
+
+// Panicked notes that the calling goroutine is panicking.
+func Panicked() {
+	hook(func(r *Recording, g *goroutine) {
+		if r.Panic == nil && g.last != nil {
+			r.Panic = &Line{g.last, g.step}
+			g.step.list()
+		}
+	})
+}
+
+// list adds a step to its server's Steps.
+func (s *Step) list() {
+	if s == nil || s.listed || s.Server == nil {
+		return
+	}
+	steps := &s.Server.Steps
+	if len(*steps) == maxSteps {
+		*steps = append([]*Step(nil), (*steps)[maxSteps/2:]...)
+	}
+	*steps, s.listed = append(*steps, s), true
+}

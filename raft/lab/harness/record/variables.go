@@ -1,0 +1,196 @@
+package record
+
+import (
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxNesting is how many levels of structs within structs are split into separate variables.
+const maxNesting = 4
+
+// A Variable is a field of a server, or of a struct within it.
+type Variable struct {
+	// Name is the path from the server, such as "state.votedFor".
+	Name string
+	// Type is the name of the server's type, such as "KVServer". OfRaft is set if that type is a Raft.
+	Type   string
+	OfRaft bool
+	Last   *Write
+}
+
+// A Write is a change of a variable's value.
+type Write struct {
+	Line
+	Variable *Variable
+	// Value is the new value as text. It is empty if the variable no longer exists, for example behind a nil pointer.
+	Value string
+	// Size is the new value of an integer, or the new length of a slice.
+	Size int64
+	At   time.Duration
+	Seq  int
+	// Initial is set for the value that the variable had when its server was allocated.
+	Initial  bool
+	Previous *Write // of the same variable, or nil
+}
+
+// Before returns the variable's last write up to a sequence number, or nil.
+func (v *Variable) Before(seq int) *Write {
+	w := v.Last
+	for w != nil && w.Seq > seq {
+		w = w.Previous
+	}
+	return w
+}
+
+// A root is a Raft or a service in one incarnation of a server.
+type root struct {
+	value    reflect.Value
+	server   *Server // nil until a goroutine with a server's label has called it
+	replaced bool    // the server has restarted
+	tree     node
+}
+
+// A node is a variable or a struct with variables.
+type node struct {
+	name     string
+	variable *Variable
+	fieldsOf reflect.Type // the struct that children describes, or nil
+	children []node
+}
+
+func isRaft(t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[interface{ GetState() (int, bool) }]())
+}
+
+// workOn notes that the goroutine's innermost function works on a Raft or a service. It ignores other values.
+func (r *Recording) workOn(g *goroutine, pointer any) {
+	v := reflect.ValueOf(pointer)
+	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
+		return
+	}
+	o := r.roots[pointer]
+	if o == nil {
+		o = &root{value: v}
+		r.roots[pointer] = o
+	}
+	g.frames[len(g.frames)-1].owner = o
+	if o.server != nil {
+		return
+	}
+	if o.server = r.labeled(); o.server == nil {
+		return
+	}
+	for _, old := range o.server.roots {
+		old.replaced = old.value.Type() == v.Type()
+	}
+	o.server.roots = append(slices.DeleteFunc(o.server.roots, func(old *root) bool { return old.replaced }), o)
+	(&comparison{Recording: r, root: o, g: g, initial: true}).visit(&o.tree, v, 0)
+}
+
+// findWrites records the changes that the goroutine's current statement has made.
+func (r *Recording) findWrites(g *goroutine) {
+	top := g.top()
+	if o := top.owner; top.Stack != nil && top.writes && o != nil && o.server != nil && !o.replaced {
+		(&comparison{Recording: r, root: o, g: g}).visit(&o.tree, o.value, 0)
+	}
+}
+
+// A comparison finds the variables of a root that differ from their last recorded values.
+type comparison struct {
+	*Recording
+	root    *root
+	g       *goroutine
+	initial bool
+}
+
+func (c *comparison) visit(n *node, v reflect.Value, depth int) {
+	inner, text := v, ""
+	for (inner.Kind() == reflect.Pointer || inner.Kind() == reflect.Interface) && !inner.IsNil() {
+		if depth > 0 && inner.Kind() == reflect.Pointer && c.isServer(inner) {
+			return
+		}
+		inner = inner.Elem()
+	}
+	if inner.Kind() != reflect.Struct || depth == maxNesting || !c.values.typeOf(inner.Type()).isStudents {
+		c.split(n, nil)
+		if text, ok := c.values.format(v); ok {
+			c.set(n, text, sizeOf(inner))
+		}
+		return
+	}
+	if v.Kind() == reflect.Interface { // the type may be the state, as in a role with methods
+		text = inner.Type().Name()
+	}
+	c.set(n, []byte(text), 0)
+	c.split(n, inner.Type())
+	for i := range n.children {
+		c.visit(&n.children[i], inner.Field(i), depth+1)
+	}
+}
+
+// isServer reports whether a pointer leads to a root, which is compared on its own.
+func (c *comparison) isServer(pointer reflect.Value) bool {
+	return c.values.typeOf(pointer.Type()).isRaft ||
+		slices.ContainsFunc(c.root.server.roots, func(o *root) bool { return o.value.Type() == pointer.Type() })
+}
+
+// split gives a node one child for each field of a struct, or none if t is nil.
+func (c *comparison) split(n *node, t reflect.Type) {
+	if n.fieldsOf == t {
+		return
+	}
+	for i := range n.children {
+		c.set(&n.children[i], nil, 0)
+		c.split(&n.children[i], nil)
+	}
+	if n.fieldsOf, n.children = t, nil; t == nil {
+		return
+	}
+	for field := range t.Fields() {
+		n.children = append(n.children, node{name: strings.TrimPrefix(n.name+"."+field.Name, ".")})
+	}
+}
+
+// set records a write if text is not the variable's last value.
+func (c *comparison) set(n *node, text []byte, size int64) {
+	if n.variable == nil && len(text) == 0 {
+		return
+	}
+	if n.variable == nil {
+		n.variable = c.variableNamed(n.name)
+	}
+	v := n.variable
+	if v.Last != nil && v.Last.Value == string(text) && !c.initial {
+		return
+	}
+	step := c.stepOf(c.g)
+	v.Last = &Write{Line{c.g.top().Stack, step}, v, string(text), size, c.now, c.seq, c.initial, v.Last}
+	step.Writes = append(step.Writes, v.Last)
+	step.list()
+}
+
+// variableNamed returns a variable of the root. All incarnations of a server share their variables' histories.
+func (c *comparison) variableNamed(name string) *Variable {
+	t, all := c.root.value.Type(), &c.root.server.Variables
+	typeName := strings.TrimPrefix(path.Ext(t.Elem().String()), ".")
+	i := slices.IndexFunc(*all, func(v *Variable) bool { return v.Name == name && v.Type == typeName })
+	if i < 0 {
+		i, *all = len(*all), append(*all, &Variable{Name: name, Type: typeName, OfRaft: isRaft(t)})
+	}
+	return (*all)[i]
+}
+
+func sizeOf(v reflect.Value) int64 {
+	switch {
+	case v.CanInt():
+		return v.Int()
+	case v.CanUint():
+		return int64(v.Uint())
+	case v.Kind() == reflect.Slice || v.Kind() == reflect.Map:
+		return int64(v.Len())
+	}
+	return 0
+}

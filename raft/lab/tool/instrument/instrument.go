@@ -1,0 +1,294 @@
+// Package instrument inserts calls to package record into a student's source, so that a replay can show which lines ran
+// and what they changed. The method
+//
+//	func (rf *Raft) vote(id int) {
+//		rf.mu.Lock()
+//		rf.votedFor = id
+//	}
+//
+// becomes
+//
+//	func (rf *Raft) vote(id int) {_sites0.Enter(0, rf); defer _sites0.Exit();
+//		_sites0.At(1); _sites0.Lock(&rf.mu); rf.mu.Lock(); _sites0.Locked()
+//		_sites0.At(2); rf.votedFor = id
+//	}
+//
+// No insertion contains a newline, so line numbers stay. The numbers index a table of sites at the end of the file.
+//
+// The package needs no type information and imports only the standard library, because it is also part of the compiler
+// that the lab's page runs.
+package instrument
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"slices"
+	"strings"
+)
+
+const recordPackage = "tabraft/raft/lab/harness/record"
+
+// Package instruments the files of one package. Their names, which are the keys, appear in reports. Files with syntax
+// errors are returned unchanged.
+func Package(sources map[string]string) map[string]string {
+	set, out := token.NewFileSet(), maps.Clone(sources)
+	var files []*file
+	for i, name := range slices.Sorted(maps.Keys(sources)) {
+		if tree, err := parser.ParseFile(set, name, sources[name], parser.SkipObjectResolution); err == nil {
+			files = append(files, &file{File: set.File(tree.Pos()), tree: tree, sites: fmt.Sprint("_sites", i)})
+		}
+	}
+	p := declarationsOf(files)
+	for _, f := range files {
+		f.declarations = p
+		out[f.Name()] = f.instrument(sources[f.Name()])
+	}
+	return out
+}
+
+// declarations has what a file needs to know about the rest of its package.
+type declarations struct {
+	// servers has the types whose fields are recorded: the Raft if the package has one, and otherwise the services.
+	servers map[string]bool
+	methods map[string]bool // of any type
+}
+
+func declarationsOf(files []*file) declarations {
+	rafts, services, methods := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, f := range files {
+		for _, d := range f.tree.Decls {
+			fn, ok := d.(*ast.FuncDecl)
+			if !ok || fn.Recv == nil {
+				continue
+			}
+			name, params := fn.Name.Name, fn.Type.Params.List
+			isHandler := fn.Name.IsExported() && fn.Type.Params.NumFields() == 2 && fn.Type.Results == nil &&
+				strings.HasPrefix(nameOf(params[len(params)-1].Type), "*")
+			switch methods[name] = true; {
+			case name == "GetState" && fn.Type.Results.NumFields() == 2:
+				rafts[receiverType(fn)] = true
+			case isHandler || name == "Submit" || name == "DoOp":
+				services[receiverType(fn)] = true
+			}
+		}
+	}
+	if len(rafts) > 0 {
+		return declarations{rafts, methods}
+	}
+	return declarations{services, methods}
+}
+
+// receiverType returns the name of a method's type, without a star.
+func receiverType(fn *ast.FuncDecl) string {
+	if fn.Recv.NumFields() != 1 {
+		return ""
+	}
+	name := ""
+	ast.Inspect(fn.Recv.List[0].Type, func(n ast.Node) bool {
+		if id, ok := n.(*ast.Ident); ok && name == "" { // type parameters follow
+			name = id.Name
+		}
+		return true
+	})
+	return name
+}
+
+// A file collects the insertions into one source file.
+type file struct {
+	*token.File
+	declarations
+	tree       *ast.File
+	sites      string // the name of its record.File
+	table      []string
+	insertions []insertion
+
+	// The declaration that is being instrumented: its name, the expression for its server or "nil", and whether it is a
+	// getter.
+	function, server string
+	getter           bool
+}
+
+type insertion struct {
+	at   token.Pos
+	text string
+}
+
+// insert adds text at a position. A $ stands for the file's record.File.
+func (f *file) insert(at token.Pos, format string, args ...any) {
+	f.insertions = append(f.insertions, insertion{at, fmt.Sprintf(strings.ReplaceAll(format, "$", f.sites), args...)})
+}
+
+func (f *file) instrument(text string) string {
+	f.insert(f.tree.Name.End(), "; import _record %q", recordPackage)
+	for _, d := range f.tree.Decls {
+		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
+			f.declaration(fn)
+		}
+	}
+	slices.SortStableFunc(f.insertions, func(a, b insertion) int { return cmp.Compare(a.at, b.at) })
+	var b strings.Builder
+	done := 0
+	for _, in := range f.insertions {
+		b.WriteString(text[done:f.Offset(in.at)] + in.text)
+		done = f.Offset(in.at)
+	}
+	fmt.Fprintf(&b, "%s\nvar %s = _record.NewFile(%q, %q)\n", text[done:], f.sites, f.Name(), strings.Join(f.table, "\n"))
+	for _, name := range typedConstants(f.tree) {
+		fmt.Fprintf(&b, "func init() { _record.Constant(%q, %[1]s) }\n", name)
+	}
+	return b.String()
+}
+
+// typedConstants returns the constants that have one of the package's own types, such as Leader of type Role.
+func typedConstants(tree *ast.File) (names []string) {
+	for _, d := range tree.Decls {
+		group, ok := d.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		typed := false
+		for _, spec := range group.Specs {
+			spec := spec.(*ast.ValueSpec)
+			if len(spec.Values) > 0 { // otherwise it repeats the previous line
+				_, typed = spec.Type.(*ast.Ident)
+			}
+			if name := spec.Names[0].Name; typed && name != "_" {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+func (f *file) declaration(fn *ast.FuncDecl) {
+	f.function, f.server, f.getter = fn.Name.Name, "nil", isGetter(fn.Body)
+	if fn.Recv.NumFields() == 1 {
+		receiver := fn.Recv.List[0]
+		_, isPointer := receiver.Type.(*ast.StarExpr)
+		if f.function = receiverType(fn) + "." + fn.Name.Name; isPointer {
+			f.function = fmt.Sprintf("(*%s).%s", receiverType(fn), fn.Name.Name)
+		}
+		if isPointer && f.servers[receiverType(fn)] && len(receiver.Names) == 1 && receiver.Names[0].Name != "_" {
+			f.server = receiver.Names[0].Name
+		}
+	}
+	// Insertions at one position keep their order, so a node's are made before those of its children.
+	ast.Inspect(fn, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			f.enter(n.Type, n.Body)
+		case *ast.FuncLit:
+			f.enter(n.Type, n.Body)
+		case *ast.BlockStmt:
+			f.statements(n.List)
+		case *ast.CaseClause:
+			f.statements(n.Body)
+		case *ast.CommClause:
+			if n.Comm != nil {
+				f.insert(n.Colon+1, "$.At(%d);", f.site(n.Comm))
+			}
+			f.statements(n.Body)
+		case *ast.IfStmt:
+			if next, ok := n.Else.(*ast.IfStmt); ok {
+				f.insert(next.Pos(), "{ $.At(%d); ", f.site(next))
+				f.insert(next.End(), "}")
+			}
+		case *ast.ForStmt:
+			if n.Post != nil && summarize(n.Post).writes {
+				f.insert(n.Post.Pos(), "func() { $.At(%d); ", f.site(n.Post))
+				f.insert(n.Post.End(), " }()")
+			}
+		}
+		return true
+	})
+}
+
+func (f *file) enter(signature *ast.FuncType, body *ast.BlockStmt) {
+	f.insert(body.Lbrace+1, "$.Enter(%d, %s); defer $.Exit();", f.site(signature), f.server)
+}
+
+func (f *file) statements(list []ast.Stmt) {
+	for _, s := range list {
+		switch s := s.(type) {
+		case *ast.CaseClause, *ast.CommClause, *ast.EmptyStmt:
+			continue
+		case *ast.LabeledStmt:
+			f.insert(s.Pos(), "$.At(%d); ", f.site(s.Stmt))
+			continue
+		}
+		f.insert(s.Pos(), "$.At(%d); ", f.site(s))
+		switch s := s.(type) {
+		case *ast.ExprStmt:
+			switch method, lock := f.lockCall(s.X); method {
+			case "Lock", "RLock", "Wait":
+				f.insert(s.Pos(), "$.%s(&%s); ", strings.TrimPrefix(method, "R"), lock)
+				f.insert(s.End(), "; $.Locked()")
+			case "Unlock", "RUnlock":
+				f.insert(s.Pos(), "$.Unlock(&%s); ", lock)
+			}
+		case *ast.DeferStmt:
+			if method, lock := f.lockCall(s.Call); strings.HasSuffix(method, "Unlock") {
+				f.insert(s.End(), "; defer $.Unlock(&%s)", lock)
+			}
+		case *ast.AssignStmt:
+			if name, ok := s.Lhs[0].(*ast.Ident); ok && name.Name != "_" && f.servers[allocatedType(s.Rhs[0])] {
+				f.insert(s.End(), "; $.Made(%s)", name.Name)
+			}
+		}
+	}
+}
+
+// lockCall returns the method and the receiver of a call without arguments, such as rf.mu.Lock(), if the receiver has
+// an address. Package record checks whether it is a lock. Calls of the student's own Lock methods are left out, because
+// those methods are instrumented themselves.
+func (f *file) lockCall(e ast.Expr) (method, receiver string) {
+	call, ok := e.(*ast.CallExpr)
+	if !ok || len(call.Args) > 0 {
+		return "", ""
+	}
+	selector, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok {
+		return "", ""
+	}
+	receiver = nameOf(selector.X)
+	isPackage := slices.ContainsFunc(f.tree.Imports, func(spec *ast.ImportSpec) bool {
+		return spec.Name != nil && spec.Name.Name == receiver || strings.HasSuffix(spec.Path.Value, "/"+receiver+`"`)
+	})
+	isOwn := f.methods[selector.Sel.Name] && !strings.Contains(receiver, ".")
+	if isPackage || isOwn || strings.Contains(receiver, "?") {
+		return "", ""
+	}
+	return selector.Sel.Name, receiver
+}
+
+// allocatedType returns T for the expressions &T{...} and new(T), and otherwise "".
+func allocatedType(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.UnaryExpr:
+		if literal, ok := e.X.(*ast.CompositeLit); ok && literal.Type != nil {
+			return nameOf(literal.Type)
+		}
+	case *ast.CallExpr:
+		if nameOf(e.Fun) == "new" && len(e.Args) == 1 {
+			return nameOf(e.Args[0])
+		}
+	}
+	return ""
+}
+
+// nameOf returns the text of an expression such as rf.mu or *Raft. Other kinds of expressions become a question mark.
+func nameOf(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		return nameOf(e.X) + "." + e.Sel.Name
+	case *ast.StarExpr:
+		return "*" + nameOf(e.X)
+	}
+	return "?"
+}
