@@ -23,6 +23,7 @@ import (
 type ownTests struct {
 	cases    []suite.Case
 	programs map[string]*checkout.Program // by test
+	replays  map[string]builder.Replay    // by test
 	service  bool
 }
 
@@ -68,7 +69,7 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	own := &ownTests{programs: map[string]*checkout.Program{}}
+	own := &ownTests{programs: map[string]*checkout.Program{}, replays: map[string]builder.Replay{}}
 	for i, p := range packages {
 		tests := slices.DeleteFunc(p.Tests(), func(test string) bool {
 			return !slices.Contains(chosen, test) || own.programs[test] != nil
@@ -81,7 +82,6 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}
 		fmt.Fprintf(stderr, "building the checkout's own tests in %s\n", p.Folder)
-		p.Race = o.race
 		explains, err := p.Build(ctx, "", program.Path)
 		if err != nil {
 			return nil, err
@@ -89,7 +89,9 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 		if !explains && !p.IsService() {
 			fmt.Fprintln(stderr, "the lab cannot instrument this labrpc, so failures have no rule or diagram")
 		}
+		replay := ownReplay(ctx, p, program)
 		for _, test := range tests {
+			own.replays[test] = replay
 			own.cases, own.programs[test] = append(own.cases, suite.Case{Name: test, Service: true}), program
 		}
 	}
@@ -130,6 +132,9 @@ func (o *labRunOptions) runOwn(
 		return own.programs[test.Name].Run(ctx, test.Name, seed)
 	}
 	o.Replay = o.replay(at, func(test string) string { return shellWord("Test" + test + "$") })
+	o.recorder = o.newRecorder(func(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+		return own.replays[test](ctx, test, seed)
+	}, stderr)
 	report, err := o.test(ctx, "", stdout, stderr)
 	if err != nil {
 		return nil, err

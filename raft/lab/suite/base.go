@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 )
@@ -266,6 +267,7 @@ func (l *Base) fail(kind rules.Kind, message string) {
 	l.course = l.courseVerdict(kind)
 	l.captureVariables()
 	l.observer.Stop()
+	record.Stop()
 	close(l.failed)
 }
 

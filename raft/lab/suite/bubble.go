@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/pprof"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -63,12 +64,13 @@ var prepare = sync.OnceFunc(func() {
 var initialGODEBUG string
 
 // setGODEBUG enables goroutine labels in stack traces and rand.Seed (see seedGlobal). anyOrder randomizes scheduling in
-// the runtime of package toolchain; Go's own runtime ignores that setting.
-func setGODEBUG(anyOrder bool) {
+// the runtime of package toolchain, and seed is from orderSeed; Go's own runtime ignores both settings.
+func setGODEBUG(anyOrder bool, seed int32) {
 	order := "0"
 	if anyOrder {
 		order = "1"
 	}
+	order += ",orderseed=" + strconv.Itoa(int(seed))
 	os.Setenv("GODEBUG", strings.TrimPrefix(initialGODEBUG+",tracebacklabels=1,randseednop=0,anyorder="+order, ","))
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 )
 
@@ -20,6 +21,7 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 		return
 	}
 	g.server = who
+	record.Panicked()
 	if server, err := strconv.Atoi(who); err == nil {
 		l.observer.Panicked(server, what)
 	}

@@ -94,6 +94,8 @@ type Failure struct {
 	Story *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
+	// Replay says how the replay that recorded the student's variables went, unless it simply repeated this run.
+	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`
 	// Stacks has the goroutine stacks of the student's code, if they help to explain the failure.
@@ -225,9 +227,10 @@ func (f *Failure) explain(b *strings.Builder) {
 	if f.Finding != nil {
 		b.WriteString(f.Finding.Report(f.Harm != ""))
 	}
-	if f.Code != nil && f.Stacks == "" {
-		fmt.Fprintf(b, "            Code: %s:%d, in %s\n", filepath.Base(f.Code.File), f.Code.Line, f.Code.Func)
+	if code := f.FirstPlace(); code != nil && (f.Stacks == "" || code != f.Code) {
+		fmt.Fprintf(b, "            Code: %s:%d, in %s\n", filepath.Base(code.File), code.Line, code.Func)
 	}
+	b.WriteString(f.recordedText())
 	if f.Harm != "" && !strings.HasPrefix(f.Message, f.Harm) {
 		fmt.Fprintf(b, "  Harm:     %s\n", f.Harm)
 	}

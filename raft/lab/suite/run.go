@@ -26,6 +26,7 @@ func (l *Base) main() {
 	before := labgob.SetSink(func(w labgob.Warning) { l.Warnf("%v", w) })
 	defer func() { labgob.SetSink(before) }()
 	l.markBubble()
+	l.catchPanics()
 	var body sync.WaitGroup
 	over := make(chan struct{})
 	l.Go(&body, func() {

@@ -144,9 +144,8 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	if !o.Real && !OnAllCores(seed) && runtime.GOMAXPROCS(0) > 1 {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
-	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1)
+	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1, orderSeed(seed, c.Name))
 	seedGlobal(mixSeed(seed, c.Name))
-	setDelays(HasDelays(seed), mixSeed(seed, c.Name))
 	if o.Before != nil {
 		o.Before(c, seed)
 	}

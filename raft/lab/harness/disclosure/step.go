@@ -123,7 +123,7 @@ func (s Step) timeline(story *rules.Timeline) *rules.Timeline {
 		return nil
 	}
 	cut := *story
-	cut.Events, cut.Calls = nil, nil
+	cut.Events, cut.Calls, cut.Recording = nil, nil, nil
 	for _, e := range story.Events {
 		isMistake := e["kind"] == "broken"
 		if !s.Has(Rule) && (isMistake || e["proof"] == true) {

@@ -26,6 +26,7 @@ import (
 	"syscall"
 	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
@@ -99,6 +100,7 @@ func Begin(s Settings) *Run {
 		}
 	}
 	os.Setenv("GODEBUG", strings.TrimPrefix(settings, ","))
+	r.StartRecording()
 	if runtime.GOARCH != "wasm" { // under WASI, the host enforces the limits
 		go r.watchLimits()
 		if !r.Real {
@@ -183,6 +185,7 @@ func (r *Run) Exited(status int) {
 
 // Panicked is called when a panic is about to end the program.
 func (r *Run) Panicked(value any) {
+	record.Panicked()
 	stack := string(debug.Stack())
 	crash, _ := suite.ExplainCrash(fmt.Sprintf("panic: %v\n\n%s", value, stack))
 	if labPanic.MatchString(stack[max(0, strings.LastIndex(stack, "\npanic(")):]) {

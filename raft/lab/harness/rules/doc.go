@@ -1,9 +1,9 @@
 // Package rules observes a Raft from the outside and finds the first rule of the paper that it violates.
 //
 // An [Observer] receives every externally visible event: RPCs with their arguments and replies, the results of Start
-// and GetState, applied entries, saves, and crashes. It never reads the Raft's variables. From the events it builds a
-// model of each server: its votes, the entries it may have, and the commits it can know about. A run with several Raft
-// groups has one Observer per group.
+// and GetState, applied entries, saves, and crashes. Its findings never depend on the Raft's variables. From the events
+// it builds a model of each server: its votes, the entries it may have, and the commits it can know about. A run with
+// several Raft groups has one Observer per group.
 //
 // # Certain findings and suspected causes
 //
@@ -54,6 +54,9 @@
 //	diagram.go               a run as text
 //	timeline.go              a run as data for the page
 //	clients.go               client operations in a timeline
+//	recorded.go              the student's own variables and lines in a timeline, from package record
+//	recorded_chain.go        the chain of writes that led to a failure, and the holders of locks
+//	recorded_queries.go      which writes and lines matter for each rule
 //
 //	observer.go              locking and the clock
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers

@@ -3,6 +3,7 @@ package rules
 import (
 	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/labrpc"
 )
 
@@ -44,6 +45,7 @@ type event struct {
 	index int    // the log index; saved: the size of the Raft state in bytes
 	label string // the name of a command, or the text of a note
 	code  stack  // the student's code that caused the event
+	mark  record.Mark
 }
 
 func (e *event) is(kind eventKind, rpc rpcKind) bool { return e.kind == kind && e.args.kind == rpc }

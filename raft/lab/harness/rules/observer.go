@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"tabraft/raft/lab/harness/record"
 )
 
 // An Observer observes one Raft group during one run. Its methods may be called from any goroutine.
@@ -33,6 +35,7 @@ type Observer struct {
 
 // New returns an Observer for a test that is starting.
 func New(cfg Config) *Observer {
+	record.SetEpoch(cfg.StartTime)
 	n := cfg.Servers
 	c := &cluster{cfg: cfg, leaders: map[int]int{}, covered: map[CoveragePoint]bool{}}
 	c.group, c.recordStacks, c.events.digest = cfg.Name, cfg.RecordStacks, 14695981039346656037
@@ -111,7 +114,7 @@ func (o *Observer) runChecks(f func()) {
 
 // record adds an event of the given server to the event log.
 func (o *Observer) record(server, peer int, e event) {
-	e.at, e.server, e.peer = o.now, int8(server), int8(peer)
+	e.at, e.server, e.peer, e.mark = o.now, int8(server), int8(peer), markOf(e.kind)
 	o.events.add(e)
 }
 

@@ -20,6 +20,8 @@ type Timeline struct {
 	Commands Legend `json:"commands,omitempty"`
 	// Shards covers the whole test, and is set only for a sharded service.
 	Shards []ShardChange `json:"shards,omitempty"`
+	// Recording is set only in the replay of an instrumented program.
+	Recording *Recording `json:"recording,omitempty"`
 }
 
 // A ShardChange says which groups serve a shard from the given time on. A shard in transit has no group.
@@ -76,6 +78,7 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []
 
 	b := newTimelineBuilder(len(c.servers), limit == maxEvents)
 	proof, end := []int{}, time.Duration(0)
+	var ends []int // the length of the timeline after each event from start on
 	for i := range events {
 		e := &events[i]
 		if end = e.at; !b.recording && i >= start {
@@ -85,7 +88,12 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []
 		if b.convert(e); slices.Contains(evidence, i) {
 			proof = append(proof, b.visibleEvent(from, e))
 		}
+		if b.recording {
+			ends = append(ends, len(b.Events))
+		}
 	}
+	b.End = milliseconds(end)
+	c.addRecording(b.Timeline, f, events, max(0, start), ends, proof)
 	for id, v := range variables {
 		b.add(end, "server", TimelineEvent{"server": id, "variables": v})
 	}
@@ -102,8 +110,9 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []
 		slices.Sort(involved)
 		e["involved"] = slices.DeleteFunc(slices.Compact(involved), func(id int) bool { return id < 0 })
 		b.add(max(f.At, end), "broken", e)
+		e["at"] = max(e.at(), b.End) // recorded steps may follow the last event
 	}
-	b.End, b.Commands = milliseconds(end), c.events.names.legend(slices.Collect(maps.Values(b.commands)))
+	b.Commands = c.events.names.legend(slices.Collect(maps.Values(b.commands)))
 	return b.Timeline
 }
 

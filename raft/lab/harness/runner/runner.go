@@ -28,6 +28,7 @@ import (
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/exam"
 	"tabraft/raft/lab/harness/gapcases"
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/suite"
 )
 
@@ -109,9 +110,17 @@ func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 		return err
 	default:
 		limitProcess()
+		h.StartRecording()
 		return h.runTest(makeRaft, services)
 	}
 	return nil
+}
+
+// StartRecording handles Request.Record.
+func (h *Host) StartRecording() {
+	if h.Record && !h.Real && h.Disclosure.Has(disclosure.Everything) {
+		record.Start()
+	}
 }
 
 func (h *Host) explainCrash() CrashReport {

@@ -18,7 +18,6 @@ type Report struct {
 	Tests   string      `json:"tests"`
 	Seed    uint64      `json:"seed"`
 	Real    bool        `json:"real"`
-	Race    bool        `json:"race,omitempty"`
 	Year    course.Year `json:"year,omitempty"`
 	Results []Result    `json:"results"`
 	// Of is the number of requested runs. If fewer runs were made, Stopped gives the reason.
@@ -109,6 +108,17 @@ func (r *Report) Shortest() *Result {
 	return shortest
 }
 
+// Shown returns the run whose report Table prints: the shortest failure, or else the earliest finding, or nil.
+func (r *Report) Shown() *Result {
+	shown := r.Shortest()
+	for i := range r.Results {
+		if x := &r.Results[i]; x.Beyond != nil && (shown == nil || shown.Failure == nil && x.Beyond.At < shown.Beyond.At) {
+			shown = x
+		}
+	}
+	return shown
+}
+
 // failed returns the tests that failed at least once.
 func (r *Report) failed() []string {
 	var tests []string
@@ -172,9 +182,6 @@ func (r *Report) describeTests() string {
 	} else if slices.ContainsFunc(r.Results, func(x Result) bool { return x.RealTime }) {
 		time = "real time where virtual time stopped"
 	}
-	if r.Race {
-		time += ", with the race detector"
-	}
 	return fmt.Sprintf("These were %s tests, in %s.", tests, time)
 }
 
@@ -226,7 +233,6 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		width = max(width, len(c.ID()))
 	}
 	fmt.Fprintf(&b, "%-*s %13s  %8s  %12s  %s\n", width, "test", "passed", "findings", "slowest", "shortest failing run")
-	var shortest, found *Result
 	for _, c := range r.cases {
 		passed, runs, findings, skipped, slowest := 0, 0, 0, "", 0.0
 		var worst, untested *Result
@@ -237,9 +243,7 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 			}
 			runs++
 			if x.Beyond != nil {
-				if findings++; found == nil || x.Beyond.At < found.Beyond.At {
-					found = x
-				}
+				findings++
 			}
 			slowest = max(slowest, x.RealSeconds)
 			switch {
@@ -264,9 +268,6 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		if worst != nil {
 			message, _, _ := strings.Cut(worst.Failure.Message, "\n")
 			fmt.Fprintf(&b, "  seed %d: %s", worst.Seed, message)
-			if shortest == nil || worst.Seconds < shortest.Seconds {
-				shortest = worst
-			}
 		}
 		if untested != nil {
 			fmt.Fprintf(&b, "  seed %d could not be tested: %s", untested.Seed, untested.Why)
@@ -274,12 +275,12 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		b.WriteString("\n")
 	}
 	fmt.Fprintf(&b, "\n%s\n", r.Summary())
-	if shortest != nil {
+	if shortest := r.Shortest(); shortest != nil {
 		fmt.Fprintf(&b, "\nThe shortest failing run:\n\n%s%s", shortest.Lines, shortest.Text(replay(shortest.Result)))
 		if shortest.Output != "" {
 			fmt.Fprintf(&b, "  Output of your code:\n%s\n", shortest.Output)
 		}
-	} else if found != nil {
+	} else if found := r.Shown(); found != nil {
 		fmt.Fprintf(&b, "\nThe earliest finding, in %s:\n\n%s", found.Test, found.Beyond.BeyondText(replay(found.Result)))
 	}
 	return b.String()

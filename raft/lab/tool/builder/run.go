@@ -246,10 +246,16 @@ var staleBubble = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
 
 // runProgram starts the program once and returns the number of runs that it made, at least one.
 func runProgram(ctx context.Context, program string, real bool, t task, done func(Result)) (ran int, err error) {
+	request := runner.Request{Test: t.test.ID(), Seed: t.seed, Count: t.count, Mode: t.mode, Real: real}
+	return runRequest(ctx, program, request, t.test, done)
+}
+
+func runRequest(
+	ctx context.Context, program string, request runner.Request, test suite.Case, done func(Result),
+) (ran int, err error) {
 	p := &Process{Path: program}
 	var finding *suite.Failure // of the current run
 	stuck := false
-	request := runner.Request{Test: t.test.ID(), Seed: t.seed, Count: t.count, Mode: t.mode, Real: real}
 	err = p.Run(ctx, request, func(kind string, value []byte) error {
 		var r Result
 		if err := json.Unmarshal(value, &r.Result); err != nil {
@@ -265,11 +271,11 @@ func runProgram(ctx context.Context, program string, real bool, t task, done fun
 		done(r)
 		return nil
 	})
-	if err != nil || ran == t.count || stuck || ran > 0 && staleBubble.MatchString(p.Stderr.String()) {
+	if err != nil || ran == request.Count || stuck || ran > 0 && staleBubble.MatchString(p.Stderr.String()) {
 		return ran, err
 	}
-	r := p.Crash(t.test.ID(), t.seed+uint64(ran))
-	r.Title, r.Service, r.Peers = t.test.Title, t.test.Service, t.test.Servers
+	r := p.Crash(request.Test, request.Seed+uint64(ran))
+	r.Title, r.Service, r.Peers = test.Title, test.Service, test.Servers
 	if r.Failure != nil && finding != nil { // after a finding, only the course's steps run
 		r.Course = suite.Failed
 		r.Failure.ExplainBy(finding)

@@ -32,7 +32,7 @@ func (p *Package) Build(ctx context.Context, target, out string) (explains bool,
 	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-o", out}
 	fits := map[string]bool{}
 	err = p.run(ctx, target, fits, "test", args...)
-	if refused := (*builder.BuildError)(nil); errors.As(err, &refused) {
+	if refused := (*builder.BuildError)(nil); errors.As(err, &refused) && !p.Recorded {
 		return false, p.run(ctx, target, nil, "test", args...)
 	}
 	return p.settings(fits).Watched, err
@@ -61,11 +61,6 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	}
 	if err := errors.Join(source.SetTarget(target), addProbe(source, p.settings(fits))); err != nil {
 		return err
-	}
-	if p.Race {
-		if err := source.EnableRace(ctx); err != nil {
-			return err
-		}
 	}
 	c, err := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
 	if err != nil {
@@ -97,6 +92,9 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 		if name := f.tree.Name.Name; !f.isTest() && name != "" { // so the probe is initialized first
 			files[path.Join(path.Dir(f.path), "zz_tabraft.go")] = fmt.Sprintf("package %s\n\nimport _ %q\n", name, probePackage)
 		}
+	}
+	if p.Recorded && fits != nil {
+		p.instrument(files)
 	}
 	return files
 }

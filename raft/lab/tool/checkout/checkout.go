@@ -53,8 +53,8 @@ type Package struct {
 	Folder string
 	// Download lets the build of a submission fetch modules.
 	Download bool
-	// Race builds the tests with Go's race detector.
-	Race bool
+	// Recorded makes Build instrument the student's code, for Program.Replay.
+	Recorded bool
 
 	checkout fs.FS
 	isStd    func(importPath string) bool

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/instrument"
 )
 
 // Textbook is the name of the unpatched Raft in the program that Build makes.
@@ -24,7 +27,11 @@ const (
 
 // TextbookFiles returns the textbook's files by name, without tests. root is the directory of the module tabraft.
 func TextbookFiles(root string) (map[string]string, error) {
-	names, err := filepath.Glob(filepath.Join(root, textbookFolder, "*.go"))
+	return goFiles(filepath.Join(root, textbookFolder))
+}
+
+func goFiles(dir string) (map[string]string, error) {
+	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +47,7 @@ func TextbookFiles(root string) (map[string]string, error) {
 		files[filepath.Base(name)] = string(text)
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("there is no textbook in %s", root)
+		return nil, fmt.Errorf("there is no Raft in %s", dir)
 	}
 	return files, nil
 }
@@ -54,25 +61,44 @@ func functions(text string) []string {
 // for each Raft's name, and returns the links by name. The links are in dir, which must exist. root is the directory of
 // the module tabraft.
 func Build(ctx context.Context, root, dir string, mutants []Mutant) (map[string]string, error) {
+	return build(ctx, root, dir, mutants, false)
+}
+
+// BuildRecorded is like Build, but instruments the mutants for package record.
+func BuildRecorded(ctx context.Context, root, dir string, mutants []Mutant) (map[string]string, error) {
+	return build(ctx, root, dir, mutants, true)
+}
+
+func build(ctx context.Context, root, dir string, mutants []Mutant, recorded bool) (map[string]string, error) {
 	textbook, err := TextbookFiles(root)
 	if err != nil {
 		return nil, err
 	}
-	source := map[string]string{"main.go": program(mutants)}
-	names := []string{Textbook}
-	for _, m := range mutants {
+	source, names := map[string]string{}, []string{Textbook}
+	mutants = slices.Clone(mutants)
+	for i, m := range mutants {
 		names = append(names, m.Name)
-		if m.Package != "" {
+		if m.Package != "" && !recorded {
 			continue
 		}
 		files, err := m.Patch(textbook)
+		if m.Package != "" { // a copy is instrumented
+			files, err = goFiles(filepath.Join(root, strings.TrimPrefix(m.Package, "tabraft/")))
+			mutants[i].Package = ""
+		}
 		if err != nil {
 			return nil, err
 		}
+		own := map[string]string{}
 		for name, text := range files {
-			source[m.Name+"/"+name] = text
+			own[m.Name+"/"+name] = text
 		}
+		if recorded {
+			own = instrument.Package(own)
+		}
+		maps.Copy(source, own)
 	}
+	source["main.go"] = program(mutants)
 	return Compile(ctx, root, dir, source, names)
 }
 

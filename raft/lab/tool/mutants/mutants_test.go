@@ -32,7 +32,7 @@ const (
 	wantedOpen = 97
 	// wantedLeads is the minimum number of bugs for which the report must lead to the code, and
 	// sampleLeads the same in the sample.
-	wantedLeads, sampleLeads = 55, 5
+	wantedLeads, sampleLeads = 100, 9
 	// sampleSeeds is the number of seeds in the short run.
 	sampleSeeds = 3
 	// slow is a test that takes too long for many seeds. No bug needs it.
@@ -134,7 +134,9 @@ func TestSample(t *testing.T) {
 	programs, textbook := buildThese(t, mutants), sources(t)
 	checkPuzzles(t, programs, textbook)
 	checkTrials(t, programs[Textbook])
-	leads := 0
+	leads, recorded := 0, buildRecorded(t, slices.DeleteFunc(All(), func(m Mutant) bool {
+		return !slices.Contains(sample, m.Name)
+	}))
 	for _, m := range All() {
 		if !slices.Contains(sample, m.Name) {
 			continue
@@ -143,7 +145,7 @@ func TestSample(t *testing.T) {
 		if m.Seeds > 0 {
 			seeds = 1
 		}
-		o := m.judge(run(t, programs[m.Name], only(m.Test), seeds), textbook)
+		o := m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, 1)
 		if o.caught == 0 || o.named == 0 || o.opens < o.named {
 			t.Errorf("%s: caught %d times of %d, named %d times, and opened %d times where it was broken: %s\n%s",
 				m.Name, o.caught, o.runs, o.named, o.opens, o.odd, o.report)
@@ -186,7 +188,7 @@ func pass(t *testing.T, name string, results []builder.Result) {
 // Every mutant is caught with its seeds, as table.md says.
 func TestAll(t *testing.T) {
 	tier.Nightly(t)
-	programs, textbook := buildThese(t, All()), sources(t)
+	programs, recorded := buildThese(t, All()), buildRecorded(t, All())
 	var rows []row
 	for _, m := range All() {
 		seeds := DefaultSeeds
@@ -196,7 +198,7 @@ func TestAll(t *testing.T) {
 		if *seedsFlag > 0 {
 			seeds = min(seeds, *seedsFlag)
 		}
-		r := m.row(m.judge(run(t, programs[m.Name], only(m.Test), seeds), textbook))
+		r := m.row(m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, replays))
 		t.Log(r.line(), r.odd)
 		if r.caught == 0 {
 			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
@@ -238,7 +240,7 @@ func TestSome(t *testing.T) {
 	pattern, err := regexp.Compile(*bugFlag)
 	must.Succeed(t, err)
 	some := slices.DeleteFunc(All(), func(m Mutant) bool { return !pattern.MatchString(m.Name) })
-	programs, textbook := buildThese(t, some), sources(t)
+	programs, recorded := buildThese(t, some), buildRecorded(t, some)
 	if pattern.MatchString(Textbook) {
 		some = append(some, Mutant{Name: Textbook})
 	}
@@ -252,8 +254,9 @@ func TestSome(t *testing.T) {
 			byTest[r.Test] = append(byTest[r.Test], r)
 		}
 		for test, results := range byTest {
-			o := m.judge(results, textbook)
-			t.Logf("%s in %s: caught %d of %d, named %d: %s", m.Name, test, o.caught, o.runs, o.named, o.report)
+			o := m.judgeAndReplay(t, results, recorded, replays)
+			t.Logf("%s in %s: caught %d of %d, named %d, leads %d of %d, %d exact: %s\n%s", m.Name, test, o.caught, o.runs,
+				o.named, o.leads, o.replayed, o.exact, o.report, o.recorded)
 		}
 	}
 }

@@ -14,16 +14,19 @@ import (
 // outcome is the result of a number of runs.
 type outcome struct {
 	runs, caught, named int
-	// opens is the number of runs in which the page opens at the event that broke the rule. leads
-	// is the number in which the report leads to the code with the bug.
-	opens, leads int
-	odd          string // why the page opened elsewhere
-	report       string // of the first run in which the rule was named or, without one, the bug was caught
+	// opens is the number of runs in which the page opens at the event that broke the rule.
+	opens int
+	// replayed is the number of runs that were replayed and recorded. In leads of them, the report names the function
+	// with the bug. exact of the replays repeated their run.
+	replayed, leads, exact int
+	recorded               string // the report of the first replayed run
+	odd                    string // why the page opened elsewhere
+	report                 string // of the first run in which the rule was named or, without one, the bug was caught
 }
 
 // judge counts the runs of a mutant in which the bug was caught, and those in which the report
 // named the right rule.
-func (m Mutant) judge(results []builder.Result, textbook map[string]string) outcome {
+func (m Mutant) judge(results []builder.Result) outcome {
 	o := outcome{runs: len(results)}
 	for _, r := range results {
 		text := r.Text("")
@@ -43,9 +46,6 @@ func (m Mutant) judge(results []builder.Result, textbook map[string]string) outc
 						o.opens++
 					} else {
 						o.odd = why
-					}
-					if m.leadsTo(f.Code, textbook) {
-						o.leads++
 					}
 				}
 			}
@@ -94,8 +94,8 @@ func (r row) line() string {
 		report = string(text[:maxReport]) + "..."
 	}
 	cell := strings.NewReplacer("|", "\\|", "\n", " ").Replace
-	return fmt.Sprintf("| %s | %s | %s | %d of %d | %s | %d | %d | %d | %s |", r.name, cell(r.belief), r.test, r.caught,
-		r.runs, rule, r.named, r.opens, r.leads, cell(report))
+	return fmt.Sprintf("| %s | %s | %s | %d of %d | %s | %d | %d | %d of %d | %s |", r.name, cell(r.belief), r.test,
+		r.caught, r.runs, rule, r.named, r.opens, r.leads, r.replayed, cell(report))
 }
 
 // table has the rows of table.md.
@@ -112,7 +112,7 @@ func (t table) count(is func(row) bool) int {
 	return n
 }
 
-func (r row) doesLead() bool { return 2*r.leads > r.caught }
+func (r row) doesLead() bool { return 2*r.leads > r.replayed }
 
 func (t table) String() string {
 	var b strings.Builder
@@ -124,8 +124,9 @@ There are %d mutants. For %d of them, most runs that detect the mutant report th
 The rule "none" marks a bug that violates no rule of Raft; its report describes the symptom.
 
 For %d mutants, the lab's page opens at the event that violated the rule, on the offending server (column "opens").
-For %d, the terminal report names the function with the bug or one of its callers (column "leads"). No function is
-known for an applied entry, because a channel does not reveal its sender.
+For %d, the function with the bug is among the at most three that the report names, in most of the first few failed
+runs, which are replayed and recorded (column "leads"). A caller does not count. If the bug is a constant, the functions
+that use it count.
 
 | bug | what the student thought | test | caught | rule | named | opens | leads | what the report said |
 |---|---|---|---|---|---|---|---|---|
@@ -157,7 +158,7 @@ func readTable(text string) (table, error) {
 		}
 		r.named = named
 		r.opens, _ = strconv.Atoi(cells[7])
-		r.leads, _ = strconv.Atoi(cells[8])
+		fmt.Sscanf(cells[8], "%d of %d", &r.leads, &r.replayed)
 		t = append(t, r)
 	}
 	return t, nil

@@ -1,0 +1,267 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+const (
+	// maxPlaces is the number of functions that a chain may name, and maxLinks the number of its remarks.
+	maxPlaces, maxLinks = 3, 5
+	// longWait is how long a goroutine must have waited for a lock to appear in a report.
+	longWait = 100 * time.Millisecond
+	// maxValue is the number of characters of a value in a remark.
+	maxValue = 48
+)
+
+// An inquiry builds the chain for one finding. Each rule has a list of queries (see recorded_queries.go), which add
+// remarks in the order of their relevance until the chain is full.
+type inquiry struct {
+	*recordingBuilder
+	at       *record.Server // the offending server
+	evidence []event        // its events among the finding's evidence, the trigger last
+	before   int            // the sequence number at which the violation was complete
+	places   []*record.Site // one in each function that the chain names
+}
+
+// explain fills in Chain, Code, Rule and Locks.
+func (b *recordingBuilder) explain(f *Finding) {
+	q := &inquiry{recordingBuilder: b, before: b.until}
+	switch blocked := b.recorded.Blockages(longWait); {
+	case b.recorded.Panic != nil && b.recorded.Panic.Step.End <= b.until:
+		q.explainPanic(*b.recorded.Panic)
+	case len(blocked) > 0 && (f == nil || !f.Certain && len(queriesOf(f.Rule)) == 0):
+		for _, r := range b.holderOf(blocked[0]) {
+			b.Chain, b.Code = append(b.Chain, r), r.Code
+		}
+		b.Summary, b.Locks = summaryOf(blocked[0], b.Code), b.waitersOf(blocked[0])
+		b.addLocks(blocked[1:])
+	case f != nil && f.Server >= 0:
+		q.explainFinding(f)
+		b.addLocks(blocked)
+	}
+	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return a.seq - b.seq })
+}
+
+func (q *inquiry) explainFinding(f *Finding) {
+	q.Rule, q.at = f.Rule, q.server(f.Server)
+	for _, position := range f.evidence {
+		if i := position - q.events.first(); i >= 0 && i < len(q.history) && int(q.history[i].server) == f.Server {
+			q.evidence = append(q.evidence, q.history[i])
+		}
+	}
+	if last := len(q.evidence) - 1; last >= 0 && f.Certain {
+		q.before = endOf(q.evidence[last].mark)
+	}
+	for _, query := range queriesOf(f.Rule) {
+		query(q)
+	}
+}
+
+// explainPanic names the line that panicked, and the last writes of the variables that it mentions.
+func (q *inquiry) explainPanic(line record.Line) {
+	if q.at = line.Step.Server; q.at == nil {
+		q.at = &record.Server{}
+	}
+	q.add(line, line.Step.At, "panicked")
+	if line.InGetter {
+		q.addCallers(line, line.Step.At, 1)
+	}
+	for _, v := range q.at.Variables {
+		if w := v.Before(q.before); w != nil && slices.Contains(line.Names, shortName(v.Name)) {
+			q.addWrite(w)
+		}
+	}
+}
+
+// add adds a remark about a line, unless the chain is full or the line is in one function too many.
+func (q *inquiry) add(line record.Line, at time.Duration, text string) bool {
+	isNew := !q.names(line.Site)
+	// Room is kept for one remark about each further function.
+	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxLinks {
+		return false
+	}
+	r := q.remark(line, at, text)
+	if slices.ContainsFunc(q.Chain, func(old Remark) bool { return old.step == r.step && *old.Code == *r.Code }) {
+		return true
+	}
+	if q.Chain, q.Code = append(q.Chain, r), cmp.Or(q.Code, r.Code); isNew {
+		q.places = append(q.places, line.Site)
+	}
+	return true
+}
+
+// addPlace is like add, but only for a function that the chain does not name yet.
+func (q *inquiry) addPlace(line record.Line, at time.Duration, text string) {
+	if !q.names(line.Site) {
+		q.add(line, at, text)
+	}
+}
+
+// names reports whether the chain names the function of a site.
+func (q *inquiry) names(s *record.Site) bool {
+	return slices.ContainsFunc(q.places, func(p *record.Site) bool { return p.File == s.File && p.Func == s.Func })
+}
+
+func (q *inquiry) addWrite(w *record.Write) bool {
+	if w == nil {
+		return false
+	}
+	text := fmt.Sprintf("set %s to %s", w.Variable.Name, brief(w.Value))
+	if w.Initial {
+		text = fmt.Sprintf("started with %s = %s", w.Variable.Name, brief(w.Value))
+	} else if w.Previous != nil && w.Previous.Value != "" {
+		text = fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, brief(w.Previous.Value), brief(w.Value))
+	}
+	n := len(q.Chain)
+	named := q.add(w.Line, w.At, text+q.occasion(w.Step))
+	if len(q.Chain) > n {
+		q.Chain[n].seq = w.Seq
+	}
+	return named
+}
+
+// brief shortens a value at its start, because the end of a log matters most.
+func brief(value string) string {
+	if r := []rune(value); len(r) > maxValue {
+		return "…" + string(r[len(r)-maxValue:])
+	}
+	return value
+}
+
+// occasion says which message a step was handling, or returns "".
+func (q *inquiry) occasion(s *record.Step) string {
+	for _, e := range slices.Backward(q.history) {
+		switch {
+		case e.mark.Step == s && e.kind == handled:
+			return fmt.Sprintf(" while handling %v from S%d", e.args.kind, e.peer)
+		case e.mark.Step == s && e.kind == replied:
+			return fmt.Sprintf(" while handling S%d's reply to %v", e.peer, e.args.kind)
+		}
+	}
+	return ""
+}
+
+// addCallers adds up to n of the calls that led to a line.
+func (q *inquiry) addCallers(line record.Line, at time.Duration, n int) {
+	for call := line.Stack; call.Caller != nil && n > 0; call, n = call.Caller, n-1 {
+		q.addPlace(record.Line{Stack: call.Caller, Step: line.Step}, at, "called "+shortName(call.Func))
+	}
+}
+
+// addOrigin adds the go statement that started a step's goroutine, and the calls that led to it.
+func (q *inquiry) addOrigin(s *record.Step, goroutine string) {
+	if from := s.Origin; from != nil {
+		q.addPlace(*from, from.Step.At, "started "+goroutine)
+		q.addCallers(*from, from.Step.At, 1)
+	}
+}
+
+// variablesOf returns a server's Raft variables whose names match.
+func variablesOf(s *record.Server, name pattern) (found []*record.Variable) {
+	for _, v := range s.Variables {
+		if v.OfRaft && name.matches(shortName(v.Name)) {
+			found = append(found, v)
+		}
+	}
+	return found
+}
+
+// writes returns the offending server's writes of the matching variables before the violation, the latest first.
+func (q *inquiry) writes(name pattern) (all []*record.Write) {
+	const maxWrites = 500
+	for _, v := range variablesOf(q.at, name) {
+		for w, n := v.Before(q.before), 0; w != nil && n < maxWrites; w, n = w.Previous, n+1 {
+			all = append(all, w)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *record.Write) int { return b.Seq - a.Seq })
+	return all
+}
+
+// mention returns the first name in a statement that matches, or "".
+func mention(s *record.Site, name pattern) string {
+	if i := slices.IndexFunc(s.Names, name.matches); i >= 0 {
+		return s.Names[i]
+	}
+	return ""
+}
+
+// outsideGetters returns a line, or the line that called it if it is in a getter.
+func outsideGetters(line record.Line) record.Line {
+	for line.InGetter && line.Caller != nil {
+		line.Stack = line.Caller
+	}
+	return line
+}
+
+func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
+	for _, lock := range blocked {
+		b.Locks = slices.Concat(b.Locks, b.holderOf(lock), b.waitersOf(lock))
+	}
+}
+
+// holderOf says where a lock was taken, and what its holder has done since. The line to look at is last.
+func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
+	taken, now := lock.Taken, lock.Holder
+	if isWrapper := lockMethod.matches(shortName(taken.Func)); isWrapper && taken.Caller != nil {
+		taken.Stack = taken.Caller
+	}
+	took := b.remark(taken, lock.Since, "took the lock")
+	if lock.Returned {
+		return []Remark{took, b.remark(now, now.Step.At, "returned without unlocking it")}
+	}
+	text := "is blocked here while it holds the lock"
+	if lock.Twice {
+		text = "waits for the lock that it already holds"
+	} else if lock.Locking {
+		text = "waits for another lock while it holds this one"
+	}
+	blocked := b.remark(now, now.Step.At, text)
+	for call := now.Stack; call.Caller != nil && now.Func != taken.Func; call = call.Caller {
+		if call.Caller.Func == taken.Func {
+			line := record.Line{Stack: call.Caller, Step: now.Step}
+			return []Remark{took, blocked, b.remark(line, now.Step.At, "holds the lock and calls "+shortName(call.Func))}
+		}
+	}
+	return []Remark{took, blocked}
+}
+
+// summaryOf describes a blocked lock. code is the line to look at.
+func summaryOf(lock record.Blockage, code *Code) string {
+	function, line := shortName(code.Func), fmt.Sprintf("%s:%d", path.Base(code.File), code.Line)
+	text := fmt.Sprintf("%s holds the lock while it is blocked at %s", function, line)
+	switch again := shortName(lock.Holder.Func); {
+	case lock.Returned:
+		text = fmt.Sprintf("%s returned at %s without unlocking", function, line)
+	case lock.Twice && again != function:
+		text = fmt.Sprintf("%s holds the lock and calls %s at %s, which locks it again", function, again, line)
+	case lock.Twice:
+		text = fmt.Sprintf("%s takes a lock at %s that it already holds", function, line)
+	}
+	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
+}
+
+// lockMethod matches the names that students give their own methods around Lock.
+const lockMethod pattern = `(?i)^(r?lock|acquire)`
+
+// waitersOf returns one remark for each line at which other goroutines wait for a lock.
+func (b *recordingBuilder) waitersOf(lock record.Blockage) (all []Remark) {
+	for i, line := range lock.Waiters {
+		same := func(other *record.Stack) bool { return other.Site == line.Site }
+		if slices.IndexFunc(lock.Waiters, same) < i {
+			continue
+		}
+		n := len(slices.DeleteFunc(slices.Clone(lock.Waiters), func(other *record.Stack) bool { return !same(other) }))
+		text := strings.Replace(plural(n, "goroutine")+" waits for the lock", "s waits", "s wait", 1)
+		all = append(all, Remark{At: milliseconds(b.recorded.Time()), Server: b.nameOf(lock.Server), Text: text,
+			Code: codeAt(line.Site)})
+	}
+	return all
+}

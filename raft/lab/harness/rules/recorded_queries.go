@@ -1,0 +1,369 @@
+package rules
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+// A pattern is a regular expression that is compiled when it is first used, because most runs record nothing.
+type pattern string
+
+var compiled map[pattern]*regexp.Regexp // record.Inspect guards it
+
+func (p pattern) matches(name string) bool {
+	if compiled == nil {
+		compiled = map[pattern]*regexp.Regexp{}
+	}
+	if compiled[p] == nil {
+		compiled[p] = regexp.MustCompile(string(p))
+	}
+	return compiled[p].MatchString(name)
+}
+
+// These patterns recognize the variables of Figure 2 by the names that students give them. They only select what a chain
+// shows, so a wrong match makes it less useful, but never false.
+const (
+	termVar     pattern = `(?i)^(cur(r|rent)?_?|my)?(term|epoch)$`
+	voteVar     pattern = `(?i)^(vot\w*(for|to)\w*|vote|voted|ballot)$`
+	roleVar     pattern = `(?i)(role|stat(e|us)|identity|mode)$|^(is|am)_?leader$`
+	logVar      pattern = `^_?(logs?|entries|logEntries|logEntry|raftLog|Logs?)$`
+	commitVar   pattern = `(?i)^(last)?commit(ted)?_?(index|idx)?$`
+	appliedVar  pattern = `(?i)^(last_?)?appl(ied|y)_?(index|idx)$|^(last_?appl(ied|y)|applied)$`
+	nextVar     pattern = `(?i)^next_?(ind|idx|$)`
+	matchVar    pattern = `(?i)^match(ed)?_?(ind|idx|$)`
+	snapshotVar pattern = `(?i)(snap\w*|included?)_?(index|idx)$|^(base|offset|first|start)(Index|Idx)?$`
+	timerVar    pattern = `(?i)deadline|timer$|timeout|time$|elapsed|last_?(heard|heart|contact|rec|active|reset)`
+
+	saveCall   pattern = `^Save(RaftState|StateAndSnapshot)?$`
+	encodeCall pattern = `^Encode$`
+	decodeCall pattern = `^Decode$`
+)
+
+// A query adds one kind of remark to a chain.
+type query func(*inquiry)
+
+// queriesOf returns the questions that a person would ask of the recording about a rule, the most telling first.
+func queriesOf(rule Rule) []query {
+	switch rule {
+	case DoubleVote:
+		return []query{earlierWrite(voteVar, 1), lastWrite(voteVar), earlierWrite(voteVar, 2), lastWrite(termVar)}
+	case OldTermVote, TermNotAdopted, OldAppendAccepted, CandidateStays:
+		return []query{handler, usedInStep(termVar), lastWrite(termVar)}
+	case StaleLogVote, VoteRefused:
+		return []query{usedInStep(logVar), handler, lastWrite(voteVar)}
+	case ElectionInOldTerm:
+		return []query{sender, lastWrite(termVar)}
+	case ElectedWithoutMajority, VotesOfOtherTerms, VoteCountedTwice, TwoLeadersInTerm:
+		return []query{callOfStart, lastWriteAndCallers(roleVar), lastWrite(voteVar), sender}
+	case NotElected:
+		return []query{handler, lastWriteAndCallers(roleVar)}
+	case StaysLeader:
+		return []query{lastWriteAndCallers(termVar), lastWrite(roleVar)}
+	case TermWentBack:
+		return []query{decrease(termVar), lastWriteAndCallers(termVar)}
+
+	case TermNotSaved:
+		return []query{unsavedWrite(termVar), saving, restoring, lastWrite(termVar)}
+	case VoteNotSaved:
+		return []query{unsavedWrite(voteVar), saving, restoring, lastWrite(voteVar)}
+	case LogNotSaved:
+		return []query{unsavedWrite(logVar), saving, restoring, lastWrite(logVar)}
+	case NotRestored:
+		return []query{restoring, saving}
+	case SnapshotLost:
+		return []query{saving, restoring, lastWrite(snapshotVar)}
+	case LogNotCompacted:
+		return []query{method("Snapshot"), saving, decrease(logVar)}
+
+	case LogNotChecked, AppendRefused:
+		return []query{handler, usedInStep(logVar)}
+	case LogMisstated:
+		return []query{lastWrite(snapshotVar), lastWrite(logVar), sender}
+	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
+		return []query{decrease(logVar), lastWriteAndCallers(logVar)}
+	case ConflictKept:
+		return []query{lastAppend, lastWrite(logVar)}
+	case EntryWithoutStart:
+		return []query{writers(logVar)}
+	case StartIndex, StartWaits, StartUnwritten:
+		return []query{method("Start"), applier}
+
+	case AppliedUncommitted, CommitUnchecked:
+		return []query{lastWriteAndCallers(commitVar), applier}
+	case CommitWithoutMajority, OldTermCommit:
+		return []query{lastWriteAndCallers(commitVar), lastWrite(matchVar)}
+	case NotCommitted:
+		return []query{usedInStep(commitVar), usedInStep(matchVar), handler, lastWrite(matchVar)}
+	case CommitNotSent:
+		return []query{sender, lastWrite(commitVar)}
+	case StateMachineSafety:
+		return []query{lastWrite(commitVar), lastWrite(logVar), applier}
+	case AppliedTwice:
+		return []query{decrease(appliedVar), applier, writers(appliedVar)}
+	case AppliedGap:
+		return []query{applier, writers(appliedVar), lastWrite(snapshotVar)}
+	case AppliedNotRestored:
+		return []query{writers(appliedVar), restoring}
+	case NothingApplied:
+		return []query{handler, lastUse(appliedVar), lastWrite(commitVar)}
+	case SnapshotRollback, SnapshotContent:
+		return []query{lastWriteAndCallers(snapshotVar), applier}
+
+	case TimerNotReset, TimerNotResetByVote:
+		return []query{handler, usedInStep(termVar), lastWrite(timerVar), sender}
+	case TimerResetByOld, TimerResetByRefused, NeverCampaigns:
+		return []query{lastWriteAndCallers(timerVar), handler, lastUse(timerVar)}
+	case TimeoutTooShort, SameTimeouts:
+		return []query{lastWrite(timerVar), sender}
+	case NoHeartbeats, TooManyHeartbeats:
+		return []query{lastAppendSent, lastUse(nextVar), lastWrite(roleVar)}
+	case SlowBackup, NoBackup:
+		return []query{handler, lastAppendSent, lastWrite(nextVar)}
+	case ResendsMatched:
+		return []query{handler, usedInStep(matchVar), sender, lastWrite(nextVar)}
+	}
+	return nil
+}
+
+// lastWrite adds the last change of a variable.
+func lastWrite(name pattern) query { return earlierWrite(name, 0) }
+
+// earlierWrite adds the change of a variable that n others followed.
+func earlierWrite(name pattern, n int) query {
+	return func(q *inquiry) {
+		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {
+			q.addWrite(writes[n])
+		}
+	}
+}
+
+// lastWriteAndCallers is like lastWrite. The change may be a setter's, so it also adds the calls that led to it.
+func lastWriteAndCallers(name pattern) query {
+	return func(q *inquiry) {
+		if writes := q.writes(name); len(writes) > 0 {
+			q.addWriteAndCallers(writes[0])
+		}
+	}
+}
+
+func (q *inquiry) addWriteAndCallers(w *record.Write) {
+	if q.addWrite(w) {
+		q.addCallers(w.Line, w.At, maxPlaces)
+		q.addOrigin(w.Step, "the goroutine that changed "+w.Variable.Name)
+	}
+}
+
+// decrease adds the last change that made a number smaller or a slice shorter, with its callers.
+func decrease(name pattern) query {
+	return func(q *inquiry) {
+		for _, w := range q.writes(name) {
+			if !w.Initial && w.Previous != nil && w.Size < w.Previous.Size {
+				q.addWriteAndCallers(w)
+				return
+			}
+		}
+	}
+}
+
+// writers adds the last change of a variable in each function that has changed it, on the offending server first.
+func writers(name pattern) query {
+	return func(q *inquiry) {
+		offender := q.at
+		for id := -1; id < len(q.servers); id++ {
+			if id >= 0 {
+				q.at = q.server(id)
+			}
+			for _, w := range q.writes(name) {
+				if !w.Initial && !q.names(w.Site) {
+					q.addWrite(w)
+				}
+			}
+		}
+		q.at = offender
+	}
+}
+
+// unsavedWrite adds the last change of a variable after which its step saved nothing. Changes during a restart do not
+// count.
+func unsavedWrite(name pattern) query {
+	return func(q *inquiry) {
+		for _, w := range q.writes(name) {
+			ran := func(call pattern) bool {
+				return slices.ContainsFunc(w.Step.Lines, func(s *record.Stack) bool { return mention(s.Site, call) != "" })
+			}
+			if ran(saveCall) || slices.ContainsFunc(w.Step.Writes, func(w *record.Write) bool { return w.Initial }) {
+				continue
+			}
+			if n := len(q.Chain); q.addWrite(w) && len(q.Chain) > n {
+				q.Chain[n].Text += ", and did not save in that step"
+			}
+			return
+		}
+	}
+}
+
+// saving adds the line that saves the persistent state, and restoring the line that decodes it.
+func saving(q *inquiry) {
+	if !q.addSite(saveCall, "saves the state") {
+		q.addSite(encodeCall, "encodes the state")
+	}
+}
+
+func restoring(q *inquiry) { q.addSite(decodeCall, "decodes the saved state") }
+
+// addSite adds a line of the Raft that makes a certain call: the one that ran last, or else one that never ran.
+func (q *inquiry) addSite(call pattern, text string) bool {
+	i := slices.IndexFunc(q.at.Variables, func(v *record.Variable) bool { return v.OfRaft })
+	if i < 0 {
+		return false
+	}
+	raft := q.at.Variables[i].Last.Package()
+	matches := func(s *record.Site) bool { return s.Package() == raft && mention(s, call) != "" }
+	if ran := q.lastRan(matches); len(ran) > 0 {
+		q.addPlace(ran[0], ran[0].Step.At, text)
+		return true
+	}
+	sites := record.Sites(matches)
+	if len(sites) > 0 {
+		never := record.Line{Stack: &record.Stack{Site: sites[0]}, Step: &record.Step{}}
+		q.addPlace(never, 0, text+", but has not run on "+q.nameOf(q.at))
+	}
+	return len(sites) > 0
+}
+
+// lastRan returns the most recent executions of the matching statements on the offending server, the latest first.
+func (q *inquiry) lastRan(matches func(*record.Site) bool) []record.Line {
+	lines := slices.DeleteFunc(slices.Collect(maps.Values(q.at.Ran)), func(l record.Line) bool {
+		return !matches(l.Site) || l.Step.Server == nil
+	})
+	slices.SortFunc(lines, func(a, b record.Line) int {
+		return cmp.Or(b.Step.End-a.Step.End, slices.Index(b.Step.Lines, b.Stack)-slices.Index(a.Step.Lines, a.Stack))
+	})
+	return lines
+}
+
+// lastUse adds the last line that mentioned a variable.
+func lastUse(name pattern) query {
+	return func(q *inquiry) {
+		if ran := q.lastRan(func(s *record.Site) bool { return mention(s, name) != "" }); len(ran) > 0 {
+			q.addPlace(outsideGetters(ran[0]), ran[0].Step.At, "last used "+mention(ran[0].Site, name))
+		}
+	}
+}
+
+// method adds the last line that ran in a method of the course's interface.
+func method(name string) query {
+	return func(q *inquiry) {
+		if ran := q.lastRan(func(s *record.Site) bool { return strings.HasSuffix(s.Func, ")."+name) }); len(ran) > 0 {
+			q.addPlace(ran[0], ran[0].Step.At, "is the last line of "+name+" that ran")
+		}
+	}
+}
+
+// callOfStart adds the call of Start, if that call revealed the violation.
+func callOfStart(q *inquiry) {
+	if last := len(q.evidence) - 1; last >= 0 && q.evidence[last].kind == started {
+		method("Start")(q)
+	}
+}
+
+// applier adds the last send on a channel in a function that deals with applying.
+func applier(q *inquiry) {
+	applies := func(name string) bool { return strings.Contains(strings.ToLower(name), "appl") }
+	ran := q.lastRan(func(s *record.Site) bool {
+		return s.Sends && (applies(s.Func) || slices.ContainsFunc(s.Names, applies))
+	})
+	if len(ran) > 0 {
+		q.addPlace(ran[0], ran[0].Step.At, "last sent on its channel")
+	}
+}
+
+// lastEvent returns the last of the events that has a step and matches, or nil.
+func lastEvent(events []event, matches func(*event) bool) *event {
+	for i := len(events) - 1; i >= 0; i-- {
+		if e := &events[i]; e.mark.Step != nil && len(e.mark.Step.Lines) > 0 && matches(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+func (e *event) isDelivery() bool { return e.kind == handled || e.kind == replied }
+
+// handler adds the line at which the server finished with the last message in the evidence.
+func handler(q *inquiry) { q.addHandler(lastEvent(q.evidence, (*event).isDelivery)) }
+
+func (q *inquiry) addHandler(e *event) {
+	if e == nil {
+		return
+	}
+	// After a reply, the first lines may be those of a wrapper around Call. The outermost function decides.
+	step, depth := e.mark.Step, func(s *record.Stack) (n int) {
+		for ; s != nil; s = s.Caller {
+			n++
+		}
+		return n
+	}
+	last := step.Lines[0]
+	for _, line := range step.Lines {
+		if depth(line) <= depth(last) && !slices.ContainsFunc(line.Names, unlockCall.matches) {
+			last = line
+		}
+	}
+	q.addPlace(record.Line{Stack: last, Step: step}, step.At, "got as far as this line"+q.occasion(step))
+}
+
+const unlockCall pattern = `^R?Unlock$`
+
+// usedInStep adds the lines that mentioned a variable while the server handled the last message in the evidence.
+func usedInStep(name pattern) query {
+	return func(q *inquiry) { q.addUses(lastEvent(q.evidence, (*event).isDelivery), name) }
+}
+
+func (q *inquiry) addUses(e *event, name pattern) {
+	if e == nil {
+		return
+	}
+	step := e.mark.Step
+	for _, line := range step.Lines {
+		for _, v := range variablesOf(q.at, name) {
+			if slices.Contains(line.Names, shortName(v.Name)) {
+				q.addPlace(outsideGetters(record.Line{Stack: line, Step: step}), step.At, "used "+v.Name+q.occasion(step))
+			}
+		}
+	}
+}
+
+// lastAppend adds the lines that used the log in the last AppendEntries with entries that any server accepted.
+func lastAppend(q *inquiry) {
+	e := lastEvent(q.history, func(e *event) bool { return e.kind == handled && e.appendsEntries() })
+	q.addUses(e, logVar)
+	q.addHandler(e)
+}
+
+// sender adds the lines that led to the last request in the evidence.
+func sender(q *inquiry) {
+	q.addSender(lastEvent(q.evidence, func(e *event) bool { return e.kind == sent }))
+}
+
+// lastAppendSent adds the lines that led to the offending server's last AppendEntries.
+func lastAppendSent(q *inquiry) {
+	q.addSender(lastEvent(q.history, func(e *event) bool {
+		return e.is(sent, appendEntries) && e.mark.Step.Server == q.at
+	}))
+}
+
+func (q *inquiry) addSender(e *event) {
+	if e == nil {
+		return
+	}
+	step := e.mark.Step
+	q.addOrigin(step, "the goroutine that sent "+e.args.kind.String())
+	call := record.Line{Stack: step.Lines[len(step.Lines)-1].Outermost(), Step: step}
+	q.addPlace(call, step.At, "sent "+e.args.kind.String())
+}

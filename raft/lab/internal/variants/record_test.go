@@ -1,0 +1,78 @@
+package variants
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+func TestRecordingShowsIndependentRaftsAndKeepsTheirRuns(t *testing.T) {
+	tier.Lab(t)
+	checkRecording(t, independent[:4])
+}
+
+func TestRecordingShowsEveryVariantAndKeepsItsRun(t *testing.T) {
+	tier.Nightly(t)
+	checkRecording(t, All())
+}
+
+// checkRecording checks that a recorded run has the same events as a plain run with the same seed, and that it shows
+// each server's term changing.
+func checkRecording(t *testing.T, variants []Variant) {
+	plain, err := mutants.Build(t.Context(), root, t.TempDir(), variants)
+	must.Succeed(t, err)
+	recorded, err := mutants.BuildRecorded(t.Context(), root, t.TempDir(), variants)
+	must.Succeed(t, err)
+	for _, v := range variants {
+		// The operating system can preempt a native run and so change it, which is why it gets several attempts.
+		const attempts = 10
+		var plainDigests, digests []string
+		var r suite.Result
+		for !slices.ContainsFunc(digests, func(d string) bool { return slices.Contains(plainDigests, d) }) {
+			if len(digests) == attempts {
+				t.Errorf("%s: plain runs have the digests %v, and recorded runs %v", v.Name, plainDigests, digests)
+				break
+			}
+			r = runOnce(t, recorded[v.Name], true)
+			plainDigests, digests = append(plainDigests, runOnce(t, plain[v.Name], false).Digest), append(digests, r.Digest)
+		}
+		if r.Story == nil || r.Story.Recording == nil {
+			t.Errorf("%s was not recorded: %s", v.Name, r.Text(""))
+		} else if servers := serversWithNewTerm(r.Story); len(servers) != r.Peers {
+			t.Errorf("%s: the term changed only on %v; the variables are %v", v.Name, servers, r.Story.Recording.Variables)
+		}
+	}
+}
+
+func runOnce(t *testing.T, program string, record bool) (r suite.Result) {
+	request := runner.Request{Test: "BasicAgree2B", Seed: suite.FirstAnyOrder, Story: true, Record: record}
+	must.Succeed(t, (&builder.Process{Path: program}).Run(t.Context(), request, func(_ string, value []byte) error {
+		return json.Unmarshal(value, &r)
+	}))
+	return r
+}
+
+// serversWithNewTerm returns the servers on which a variable for the term was set to 1.
+func serversWithNewTerm(story *rules.Timeline) map[string]bool {
+	servers := map[string]bool{}
+	for _, e := range story.Events {
+		writes, _ := e["writes"].([]any)
+		for _, w := range writes {
+			w := w.(map[string]any)
+			v := story.Recording.Variables[int(w["variable"].(float64))]
+			if w["value"] == "1" && strings.Contains(strings.ToLower(v.Name), "term") {
+				servers[v.Server] = true
+			}
+		}
+	}
+	return servers
+}

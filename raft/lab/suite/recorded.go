@@ -1,0 +1,82 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+
+	"tabraft/raft/lab/harness/record"
+	"tabraft/raft/lab/harness/rules"
+)
+
+// lastSharedOrder is the highest seed that released versions of the lab's page have put into links.
+const lastSharedOrder = 2_000_000
+
+// orderSeed returns the seed of the runtime's own random choices, such as those of select. With it, an instrumented
+// program repeats the run of the plain one. In WebAssembly the host seeds the runtime too, so older seeds get 0, which
+// keeps the runs that links and grades refer to.
+func orderSeed(seed uint64, test string) int32 {
+	if runtime.GOARCH == "wasm" && seed <= lastSharedOrder {
+		return 0
+	}
+	return int32(mixSeed(seed, test)>>33) | 1
+}
+
+// catchPanics makes a panic in a goroutine of an instrumented program fail the test instead of ending the process, so
+// that the report has a timeline.
+func (l *Base) catchPanics() {
+	record.OnPanic = func(server string, value any) { l.panicked(server, "a goroutine", value, debug.Stack()) }
+}
+
+// recording returns the recording in a failure's timeline, or nil.
+func (f *Failure) recording() *rules.Recording {
+	if f.Story == nil {
+		return nil
+	}
+	return f.Story.Recording
+}
+
+func (f *Failure) rule() rules.Rule {
+	if f.Finding == nil {
+		return ""
+	}
+	return f.Finding.Rule
+}
+
+// FirstPlace returns the line to look at first, or nil. It is Code unless a recording knows better.
+func (f *Failure) FirstPlace() *rules.Code {
+	if r := f.recording(); r != nil && r.Explains(f.rule()) {
+		return r.Code
+	}
+	return f.Code
+}
+
+func (f *Failure) recordedText() (text string) {
+	if f.Replay != "" {
+		text = fmt.Sprintf("  Replay:   %s\n", indent(f.Replay))
+	}
+	if r := f.recording(); r != nil {
+		text += r.Text(f.rule())
+	}
+	return text
+}
+
+// TakeRecording copies the recording from the failure of a replay, which may be nil, if that is the same failure as f.
+// exact reports whether it also happened at the same time.
+func (f *Failure) TakeRecording(replay *Failure) (taken, exact bool) {
+	if replay == nil || replay.recording() == nil || replay.rule() != f.rule() ||
+		f.Finding == nil && replay.Kind != cmp.Or(f.Kind, rules.Panicked) { // a crash has no kind
+		return false, false
+	}
+	exact = f.Story == nil || f.Finding != nil && f.Finding.At == replay.Finding.At && f.Finding.At > 0 ||
+		f.Trace == replay.Trace
+	if f.Story, f.Replay = replay.Story, ""; !exact {
+		f.Replay = "Go scheduled the replay differently, so the recorded lines are from another run that failed in " +
+			"the same way."
+	}
+	if r := f.recording(); r.Summary != "" && f.Finding != nil && !f.Finding.Service {
+		f.Finding.Text = r.Summary
+	}
+	return true, exact
+}

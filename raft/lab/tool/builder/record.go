@@ -1,0 +1,101 @@
+package builder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"strings"
+	"sync"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/instrument"
+)
+
+// maxReplays is how often a failed seed is replayed. Go's scheduler does not always repeat a run.
+const maxReplays = 3
+
+// A Replay runs a test with a seed in an instrumented program, which records the run.
+type Replay func(ctx context.Context, test string, seed uint64) (Result, error)
+
+// Record replays a run that has a failure or a finding, and adds the recording to it. It never changes the verdict. If
+// nothing can be recorded, Failure.Replay says why.
+func (replay Replay) Record(ctx context.Context, r suite.Result) {
+	f := cmp.Or(r.Failure, r.Beyond)
+	if f == nil || f.Running { // an endless loop never reaches the end of a replay
+		return
+	}
+	why, recorded := "the replay of this seed did not fail in the same way", false
+	for range maxReplays {
+		again, err := replay(ctx, r.Test, r.Seed)
+		if built := (*BuildError)(nil); errors.As(err, &built) {
+			first, _, _ := strings.Cut(built.Lines, "\n")
+			err = errors.New("the code does not compile with the recorder's calls in it: " + first)
+		}
+		if err != nil {
+			why = err.Error()
+			break
+		}
+		taken, exact := f.TakeRecording(cmp.Or(again.Failure, again.Beyond))
+		if recorded = recorded || taken; exact {
+			break
+		}
+	}
+	if !recorded {
+		f.Replay = "your variables could not be recorded, because " + why + ". The verdict stands."
+	}
+}
+
+// ReplayIn returns a Replay for the lab's own tests. program is called when the first run is replayed, and returns the
+// path of the instrumented program. mode is that of the original runs.
+func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
+	program = sync.OnceValues(program)
+	return func(ctx context.Context, test string, seed uint64) (r Result, err error) {
+		path, err := program()
+		if err != nil {
+			return r, err
+		}
+		request := runner.Request{Test: test, Seed: seed, Count: 1, Mode: mode, Record: true}
+		_, err = runRequest(ctx, path, request, suite.Case{Name: test}, func(result Result) { r = result })
+		return r, err
+	}
+}
+
+// BuildRecorded is like Build, for the program that a Replay runs.
+func (p *Package) BuildRecorded(ctx context.Context, out string) error {
+	if p.OnTextbook {
+		return errors.New("the service runs on the textbook Raft")
+	}
+	overlay := map[string]string{}
+	module := os.DirFS(p.Root)
+	err := fs.WalkDir(module, ".", func(folder string, d fs.DirEntry, err error) error {
+		if err != nil || !d.IsDir() {
+			return err
+		}
+		_, notNested := fs.Stat(module, path.Join(folder, "go.mod"))
+		if folder != "." && (notNested == nil || folder == "vendor" || strings.HasPrefix(d.Name(), ".")) {
+			return fs.SkipDir // such as the lab's own packages
+		}
+		if !rules.IsStudentCode(path.Join(p.module(), folder) + ".f") {
+			return nil
+		}
+		names, _ := fs.Glob(module, path.Join(folder, "*.go")) // a folder with an invalid pattern is not importable
+		sources := map[string]string{}
+		for _, name := range names {
+			if text, err := fs.ReadFile(module, name); err == nil && !strings.HasSuffix(name, "_test.go") {
+				sources[name] = string(text)
+			}
+		}
+		maps.Copy(overlay, instrument.Package(sources))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return p.build(ctx, out, overlay)
+}

@@ -1,0 +1,28 @@
+package checkout
+
+import (
+	"context"
+	"maps"
+
+	"tabraft/raft/lab/harness/runner"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/instrument"
+)
+
+// instrument inserts the calls to package record into the copies of the student's files.
+func (p *Package) instrument(copies map[string]string) {
+	for _, files := range p.folders {
+		sources := map[string]string{}
+		for _, f := range files {
+			if !f.tester && !f.isTest() {
+				sources[f.path] = copies[f.path]
+			}
+		}
+		maps.Copy(copies, instrument.Package(sources))
+	}
+}
+
+// Replay is a builder.Replay for a program that was built with Package.Recorded.
+func (p *Program) Replay(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+	return p.runOnce(ctx, runner.Request{Test: test, Seed: seed, Record: true})
+}
