@@ -26,6 +26,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"tabraft/raft/util/doctest"
+	"tabraft/raft/util/tier"
 	"tabraft/signaling"
 )
 
@@ -217,7 +218,7 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 func need(t *testing.T, program string) {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("this needs %s", program)
+		tier.Missing(t, program+": run make install-test-deps")
 	}
 }
 

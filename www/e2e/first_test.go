@@ -100,9 +100,7 @@ func alarmsOfNewTabs(t *testing.T) (alarms error) {
 func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	if !inPrivateNetwork() {
-		t.Skip("this computer may have no address but localhost")
-	}
+	needPrivateNetwork(t)
 	r := newRoom(t, startServerAt(t, ""), browserOptions{})
 	host := r.openTabs(1)[0]
 	host.front()

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // internet_linux.go: a small internet for far tests. Each host is a network namespace with one line. The other
@@ -61,11 +62,9 @@ type flight struct {
 // newInternet makes an internet with n hosts. It ends with the test.
 func newInternet(t testing.TB, n int) *internet {
 	t.Helper()
-	if !inPrivateNetwork() {
-		t.Skip("a small internet needs root and iproute2")
-	}
+	needPrivateNetwork(t)
 	if _, err := os.Stat("/dev/net/tun"); err != nil {
-		t.Skipf("a small internet needs the kernel's tun devices: %v", err)
+		tier.Missing(t, "the kernel's tun devices: "+err.Error())
 	}
 	world := &internet{t: t, random: rand.New(rand.NewPCG(1, 2))}
 	for i := range n {
@@ -99,7 +98,7 @@ func newComputer(t testing.TB, number byte, hosts int) *computer {
 	})
 	name := fmt.Sprint("tabraft-tun", number)
 	if h.wire, err = openTun(name); err != nil {
-		t.Skipf("a small internet needs the kernel's tun devices: %v", err)
+		tier.Missing(t, "the kernel's tun devices: "+err.Error())
 	}
 	t.Cleanup(func() { h.wire.Close() })
 	mustIP(t, fmt.Sprintf("link set %s netns %d name eth0", name, h.pid))

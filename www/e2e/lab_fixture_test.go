@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 const (
@@ -176,8 +177,7 @@ func (s *student) compareDigests(tb *tab, tests ...string) {
 	s.t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		s.t.Log("no node: digests are not compared")
-		return
+		tier.Missing(s.t, "Node")
 	}
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "native"), 0o755))
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "overlay"), 0o755))

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 // The private network: the test process and all programs that it starts are in one network
@@ -37,11 +38,9 @@ var farEnd *os.Process
 // needFarEnd skips the test if there is no far end.
 func needFarEnd(t testing.TB) {
 	t.Helper()
-	if farEnd == nil {
-		t.Skip("this needs the private network: root and iproute2")
-	}
+	needPrivateNetwork(t)
 	if _, err := exec.LookPath("nsenter"); err != nil {
-		t.Skip("this needs nsenter, of util-linux")
+		tier.Missing(t, "nsenter, of util-linux")
 	}
 }
 
@@ -118,6 +117,19 @@ func inNetwork(w io.Writer, tests func() int) int {
 
 // inPrivateNetwork reports whether this process is in a private network.
 func inPrivateNetwork() bool { return os.Getenv(roleEnv) == roleNear }
+
+// needPrivateNetwork skips a test on the host's network. As root, that counts as a missing tool, unless the user has
+// asked for it.
+func needPrivateNetwork(t testing.TB) {
+	t.Helper()
+	switch {
+	case inPrivateNetwork():
+	case os.Geteuid() == 0 && os.Getenv("TABRAFT_E2E_NET") != "host":
+		tier.Missing(t, "a private network: "+whyHostNetwork())
+	default:
+		t.Skip("this test needs a private network: " + whyHostNetwork())
+	}
+}
 
 func whyHostNetwork() string {
 	if os.Getenv("TABRAFT_E2E_NET") == "host" {
@@ -244,9 +256,7 @@ func dieWithParent(cmd *exec.Cmd) {
 // too.
 func flightMode(t testing.TB) (end func()) {
 	t.Helper()
-	if !inPrivateNetwork() {
-		t.Skip("the host's network is not ours to take down")
-	}
+	needPrivateNetwork(t)
 	must := func(step string) {
 		t.Helper()
 		must.Succeed(t, ip(step))

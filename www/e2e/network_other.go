@@ -17,9 +17,11 @@ func inNetwork(w io.Writer, tests func() int) int {
 
 func inPrivateNetwork() bool { return false }
 
+func needPrivateNetwork(t testing.TB) { t.Skip("this test needs a private network, which needs Linux") }
+
 func dieWithParent(*exec.Cmd) {}
 
 func flightMode(t testing.TB) (end func()) {
-	t.Skip("needs network namespaces")
+	needPrivateNetwork(t)
 	return nil
 }

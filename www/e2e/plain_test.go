@@ -14,9 +14,7 @@ import (
 // startPlainRoom is startRoom with a page that is not a secure context.
 func startPlainRoom(t *testing.T) *room {
 	t.Helper()
-	if !inPrivateNetwork() {
-		t.Skip("an address that is not localhost is only in the private network")
-	}
+	needPrivateNetwork(t)
 	s := startServerAt(t, "")
 	s.url = "http://" + lanAddress + ":" + s.port + "/"
 	return newRoom(t, s, browserOptions{})
