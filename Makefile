@@ -51,9 +51,9 @@ test-js: ## the packages that run in pages again, under GOOS=js in Node
 	$(DEV)
 test-browser: ## the complete site in Chromium, Firefox and WebKit
 	$(DEV)
-test-nightly: ## fresh seeds, long forms, more faults, distant networks, packages and deployment; takes hours
+test-nightly: ## fresh seeds, long forms, more faults, distant networks, packages and deployment, for MINUTES=30
 	$(DEV)
-lint: ## gofmt, go mod tidy, go vet, staticcheck, Prettier, TypeScript, ESLint and actionlint
+lint: ## gofmt, go mod tidy, go vet (also for macOS and Windows), staticcheck, Prettier, TypeScript, ESLint and actionlint
 	$(DEV)
 format: ## format Go, TypeScript and CSS
 	$(DEV)

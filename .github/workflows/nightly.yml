@@ -21,7 +21,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: nightly tier, command: make test-nightly TABRAFT_LONG=10 }
+          - { name: nightly tier, command: make test-nightly MINUTES=170 }
+          - { name: long forms in browsers, command: make test-nightly PKG=./www/e2e MINUTES=170 TABRAFT_LONG=10 }
+          - { name: next Go, command: .ci/next-go }
           - { name: soak, command: make soak MINUTES=30 }
           - { name: simulator, command: make sim FIRST=$((GITHUB_RUN_NUMBER * 10000)) SEEDS=10000 }
           - { name: mutants of the core, command: make mutate }
@@ -33,10 +35,10 @@ jobs:
         with:
           fetch-depth: 0
       - uses: ./.github/setup
-      - run: .ci/install nightly
+      - run: make install-test-deps
       - run: ${{ matrix.command }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: traces-${{ strategy.job-index }}
           path: |

@@ -43,8 +43,8 @@ jobs:
       - run: make site DIR=public
         env:
           SIGNAL: ${{ vars.SIGNAL }}
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: public
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -41,10 +41,10 @@ jobs:
       - uses: ./.github/setup
         with:
           go: ${{ matrix.go }}
-      - run: make install-test-deps
+      - run: .ci/install gate
       - run: make ${{ matrix.target }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: traces-${{ matrix.target }}-${{ matrix.go }}
           path: www/e2e/traces

@@ -26,15 +26,16 @@ type testRun struct {
 	// pattern and folder are the settings RUN and PKG, which narrow the tests down.
 	pattern, folder string
 	seed            string
-	nightly         bool // tests take their nightly forms
-	verbose         bool // print all output, not only that of failures
+	nightly         bool      // tests take their nightly forms
+	verbose         bool      // print all output, not only that of failures
+	deadline        time.Time // if set, tests that still run then are stopped
 
 	passed, skipped int
 	failed          []string
 }
 
-// tier returns the target that runs some tests and ends with a summary.
-func tier(name string, tests func(*testRun) error) func(*shell) error {
+// tierTarget returns the target that runs some tests and ends with a summary.
+func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
 	return func(sh *shell) error {
 		began := time.Now()
 		all, err := inventory(os.DirFS("."))
@@ -61,6 +62,9 @@ func tier(name string, tests func(*testRun) error) func(*shell) error {
 		sh.say("")
 		for _, what := range r.failed {
 			sh.say("failed: %s", what)
+			if command := r.repeat(what); name == "nightly" && command != "" {
+				sh.say("\t%s", command)
+			}
 		}
 		sh.say("%v, with SEED=%s", time.Since(began).Round(time.Second), r.seed)
 		sh.say("%s: %d passed, %d failed, %d skipped", name, r.passed, len(r.failed), r.skipped)
@@ -117,6 +121,9 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		if module != "." { // these tests depend on programs and browsers, which Go's cache of results does not see
 			common = append(common, "-count=1", "-parallel=2")
 		}
+		if !r.deadline.IsZero() {
+			flags = append(flags, "-timeout="+max(time.Until(r.deadline), time.Second).Round(time.Second).String())
+		}
 		c := sh.in(module).with("TABRAFT_TIERS="+tiers, "TABRAFT_TEST_SEED="+r.seed).
 			command("go", slices.Concat(common, args, packages, flags)...)
 		c.Stdout = nil
@@ -139,9 +146,6 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 	for _, t := range tests {
 		enabled[t.tier], folders[t.pkg()], names[t.name] = true, true, true
 	}
-	if r.nightly {
-		enabled["nightly"] = true
-	}
 	// The names of the whole fast tier are too long for a command line, and it runs by default.
 	if !enabled["fast"] || r.pattern != "" {
 		pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(names)), "|") + ")$"
@@ -149,6 +153,9 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 			pattern += "/" + subtests
 		}
 		args = []string{"-run", pattern}
+		if r.nightly { // without -run, that would also start the packages' nightly tests
+			enabled["nightly"] = true
+		}
 	}
 	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), args, slices.Sorted(maps.Keys(folders))
 }

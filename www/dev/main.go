@@ -10,9 +10,11 @@
 //	artifact.go   builds a file again when the content of its inputs has changed
 //	programs.go   the WebAssembly programs and the lab's files
 //	site.go       the site, the program tabraft, the npm package and releases
+//	notices.go    the licenses of the code that they contain
 //	run.go        serves the first page while the rest is built
 //	inventory.go  finds the tests and the tiers that they declare
 //	tiers.go      what each tier runs and needs
+//	nightly.go    the nightly tier's budget and summary
 //	long_runs.go  benchmarks, soak tests and mutation tests
 //	gotest.go     runs go test and prints its results
 //	lint.go       the linters
@@ -49,23 +51,23 @@ var targets = map[string]func(*shell) error{
 	"lint":       lint,
 	"lint-pages": lintPages,
 
-	"test":         tier("fast", testFast),
-	"test-pages":   tier("pages", testPages),
-	"test-long":    tier("long", testLong),
-	"test-lab":     tier("lab", testLab),
-	"test-race":    tier("race", testRace),
-	"test-js":      tier("js", testJS),
-	"test-browser": tier("browser", testBrowser),
-	"test-nightly": tier("nightly", testNightly),
-	"test-deploy":  tier("deploy", testDeploy),
-	"lab-broken":   tier("mutants", testMutants),
-	"model":        tier("model", testModels),
-	"soak":         tier("soak", soak),
+	"test":         tierTarget("fast", testFast),
+	"test-pages":   tierTarget("pages", testPages),
+	"test-long":    tierTarget("long", testLong),
+	"test-lab":     tierTarget("lab", testLab),
+	"test-race":    tierTarget("race", testRace),
+	"test-js":      tierTarget("js", testJS),
+	"test-browser": tierTarget("browser", testBrowser),
+	"test-nightly": tierTarget("nightly", testNightly),
+	"test-deploy":  tierTarget("deploy", testDeploy),
+	"lab-broken":   tierTarget("mutants", testMutants),
+	"model":        tierTarget("model", testModels),
+	"soak":         tierTarget("soak", soak),
 
-	"bench":         tier("bench", bench),
-	"bench-weak":    tier("bench", benchWeak),
-	"bench-network": tier("bench", benchNetwork),
-	"screenshot":    tier("screenshot", screenshot),
+	"bench":         tierTarget("bench", bench),
+	"bench-weak":    tierTarget("bench", benchWeak),
+	"bench-network": tierTarget("bench", benchNetwork),
+	"screenshot":    tierTarget("screenshot", screenshot),
 }
 
 var settings = strings.Fields(

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -264,20 +263,6 @@ func testJS(r *testRun) error {
 func (r *testRun) freshSeed() {
 	r.seed = setting("SEED", strconv.Itoa(2+rand.N(1_000_000)))
 	r.say("SEED=%s repeats the random choices of this run", r.seed)
-}
-
-// testNightly runs the tests of all tiers and modules, with a fresh seed and in their long forms.
-func testNightly(r *testRun) error {
-	r.freshSeed()
-	r.nightly = true
-	tests := r.selectTests(func(t test) bool {
-		return native("fast", "long", "lab")(t) ||
-			t.tier == "nightly" && t.module != browserModule && t.module != deployModule
-	})
-	if err := r.goTest(r.shell, tests, "-count=1", "-timeout=5h"); err != nil {
-		return err
-	}
-	return errors.Join(r.inBrowsers(r.selectTests(inBrowser("browser", "nightly")), r.anySite()), testDeploy(r))
 }
 
 func testDeploy(r *testRun) error {

@@ -85,13 +85,13 @@ func TestMillionCommands(t *testing.T) {
 }
 
 // The memory of a tab does not grow under a steady load of commands. The load lasts as many minutes
-// as TABRAFT_LONG says, or 60 if it is not a number.
+// as TABRAFT_LONG says, or 3 if it is not a number.
 func TestSteadyLoad(t *testing.T) {
 	tier.Nightly(t)
 	long := os.Getenv("TABRAFT_LONG")
 	minutes, err := strconv.Atoi(long)
 	if err != nil {
-		minutes = 60
+		minutes = 3
 	}
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

@@ -253,7 +253,7 @@ func TestHistoryIsLinearizableUnderEachFault(t *testing.T) {
 
 func TestHistoryIsLinearizableUnderRandomFaults(t *testing.T) {
 	tier.Nightly(t)
-	seed := rand.Uint64()
+	seed := tier.Seed(t)
 	random, all := rand.New(rand.NewPCG(seed, 1<<32)), allFaults()
 	faults := make([]fault, 100)
 	for i := range faults {

@@ -1,0 +1,179 @@
+package main
+
+// The nightly tier runs the tests of all tiers with a fresh seed and in their long forms. That would take hours, so it
+// has a budget. The quick tests run every night, and the seed decides which of the slow parts fill the remaining time.
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// defaultMinutes is the budget unless MINUTES sets one. A part starts only if it is expected to end within the budget,
+// and it is stopped at twice the budget.
+const defaultMinutes = "30"
+
+// slowTests has the duration on two cores of each test that takes more than a minute in the nightly tier.
+var slowTests = map[string]time.Duration{
+	"raft TestModelWide":                                                     10 * time.Minute,
+	"raft/lab/internal/kvmutants TestServices":                               15 * time.Minute,
+	"raft/lab/internal/variants TestCorrect":                                 15 * time.Minute,
+	"raft/lab/tool/checkout TestOtherVersionsOfGoRunACourse":                 2 * time.Minute,
+	"raft/lab/tool/gaps TestNoWrongAnswerOfTheServicePasses":                 5 * time.Minute,
+	"raft/lab/tool/gaps TestNoWrongAnswerIsRightInAllRows":                   5 * time.Minute,
+	"raft/lab/tool/grade TestCoursesOwnTestsDecideTheGrade":                  3 * time.Minute,
+	"raft/lab/tool/mutants TestAll":                                          20 * time.Minute,
+	"raft/lab/tool/mutants TestOneSeed":                                      15 * time.Minute,
+	"raft/lab/tool/mutants TestEveryMutantIsAFailureOrAFinding":              10 * time.Minute,
+	"raft/server/internal/faults TestHistoryIsLinearizableUnderRandomFaults": 3 * time.Minute,
+	"www/e2e TestClassOfThirty":                                              3 * time.Minute,
+	"www/e2e TestCommandsOfTheREADME":                                        3 * time.Minute,
+	"www/e2e TestFarApart":                                                   3 * time.Minute,
+	"www/e2e TestFarJoin":                                                    3 * time.Minute,
+	"www/e2e TestLongHidden":                                                 22 * time.Minute,
+	"www/e2e TestLongIdle":                                                   6 * time.Minute,
+	"www/e2e TestMillionCommands":                                            2 * time.Minute,
+	"www/e2e TestPackageFromGit":                                             3 * time.Minute,
+	"www/e2e TestRelease":                                                    8 * time.Minute,
+	"www/e2e TestSteadyLoad":                                                 4 * time.Minute,
+}
+
+// quickParts divide the tests that are not in slowTests. each is their average duration on two cores.
+var quickParts = []struct {
+	name       string
+	has        func(test) bool
+	each       time.Duration
+	everyNight bool
+}{
+	{"the fast tier", native("fast"), 60 * time.Millisecond, true},
+	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 8 * time.Second, true},
+	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, true},
+	{"native nightly tests", native("nightly"), 15 * time.Second, true},
+	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, false},
+	{"the long tier", native("long"), 2 * time.Second, false},
+	{"the lab tier", native("lab"), 4 * time.Second, false},
+	{"the browser tier", inBrowser("browser"), 5 * time.Second, false},
+}
+
+// A part is a set of tests that runs as a whole or not at all.
+type part struct {
+	name     string
+	tests    []test
+	estimate time.Duration
+}
+
+// plan divides tests into parts, and orders them: first those of every night, then the others as the seed decides.
+func plan(tests []test, seed uint64) []part {
+	var everyNight, others []part
+	tests = slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
+		name := path.Dir(t.file) + " " + t.name
+		if slowTests[name] > 0 {
+			others = append(others, part{name, []test{t}, slowTests[name]})
+		}
+		return slowTests[name] > 0
+	})
+	for _, quick := range quickParts {
+		p := part{name: quick.name}
+		tests = slices.DeleteFunc(tests, func(t test) bool {
+			if quick.has(t) {
+				p.tests, p.estimate = append(p.tests, t), p.estimate+quick.each
+			}
+			return quick.has(t)
+		})
+		switch {
+		case len(p.tests) == 0:
+		case quick.everyNight:
+			everyNight = append(everyNight, p)
+		default:
+			others = append(others, p)
+		}
+	}
+	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	return append(everyNight, others...)
+}
+
+func testNightly(r *testRun) error {
+	minutes, err := strconv.ParseFloat(setting("MINUTES", defaultMinutes), 64)
+	if err != nil || !(minutes > 0 && minutes < 1e6) {
+		return fmt.Errorf("MINUTES=%s is not a number of minutes", os.Getenv("MINUTES"))
+	}
+	if r.pattern != "" && os.Getenv("MINUTES") == "" {
+		minutes = 24 * 60 // whoever names a test wants it to run
+	}
+	r.freshSeed()
+	r.nightly, r.shell = true, r.with("MINUTES=") // TestSoak would take the budget for its own duration
+	seed, _ := strconv.ParseUint(r.seed, 10, 64)
+	parts := plan(r.selectTests(func(test) bool { return true }), seed)
+	return r.runParts(parts, time.Duration(minutes*float64(time.Minute)), r.runPart)
+}
+
+func (r *testRun) runPart(p part) error {
+	switch p.tests[0].module {
+	case browserModule:
+		return r.inBrowsers(p.tests, r.anySite())
+	case deployModule:
+		return testDeploy(r)
+	}
+	return r.goTest(r.shell, p.tests, "-count=1")
+}
+
+// runParts runs the parts that fit into the budget, also after a failure, and then prints a line about each.
+func (r *testRun) runParts(parts []part, budget time.Duration, run func(part) error) error {
+	began := time.Now()
+	r.deadline = began.Add(2 * budget)
+	var ran, leftOut []string
+	var missing time.Duration
+	for _, p := range parts {
+		if time.Since(began)+p.estimate > budget {
+			leftOut = append(leftOut, fmt.Sprintf("left out %8v  %s", p.estimate.Round(time.Second), p.name))
+			missing += p.estimate
+			continue
+		}
+		r.say("== %s", p.name)
+		start, passed, failed := time.Now(), r.passed, len(r.failed)
+		if err := run(p); r.ctx.Err() != nil {
+			return r.ctx.Err()
+		} else if err != nil {
+			r.failed = append(r.failed, fmt.Sprintf("%s: %v", p.name, err))
+		}
+		result := "ok"
+		if len(r.failed) > failed {
+			result = "FAIL"
+		}
+		ran = append(ran, fmt.Sprintf("%-8s %8v  %s: %d passed", result, time.Since(start).Round(time.Second), p.name,
+			r.passed-passed))
+	}
+	if len(ran) == 0 && len(leftOut) > 0 {
+		return fmt.Errorf("nothing fits into %v: MINUTES=%.0f runs everything", budget, missing.Minutes()+1)
+	}
+	r.say("\n== summary\n%s", strings.Join(append(ran, leftOut...), "\n"))
+	if len(leftOut) > 0 {
+		r.say("Another seed chooses other parts, and about MINUTES=%.0f runs everything.",
+			(time.Since(began)+missing).Minutes()+1)
+	}
+	return nil
+}
+
+// repeat returns the command that repeats a failure of the nightly tier, which is named by an import path and perhaps a
+// test. It returns "" for other failures, such as a missing tool.
+func (r *testRun) repeat(failure string) string {
+	pkg, name, _ := strings.Cut(failure, " ")
+	folder, ok := strings.CutPrefix(pkg, "tabraft/")
+	if !ok {
+		return ""
+	}
+	pattern := "."
+	if name != "" {
+		pattern = `'^` + name + `\b'` // make would expand a dollar sign
+	}
+	command := fmt.Sprintf("make test-nightly PKG=./%s RUN=%s SEED=%s", folder, pattern, r.seed)
+	if long := os.Getenv("TABRAFT_LONG"); long != "" {
+		command += " TABRAFT_LONG=" + long
+	}
+	return command
+}
