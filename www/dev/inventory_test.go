@@ -99,7 +99,7 @@ func whyUntiered(repository fs.FS, x test, f *ast.FuncDecl) (problem string) {
 	// TestBrowserPackages runs the tests of some packages under GOOS=js in a tab, with flags of their own.
 	inTab, _ := fs.ReadFile(repository, "www/e2e/packages_test.go")
 	runsInTab := strings.Contains(string(inTab), `"`+x.pkg()+`"`)
-	native := slices.ContainsFunc([]string{"linux", "darwin", "windows"}, func(goos string) bool {
+	native := slices.ContainsFunc(systems, func(goos string) bool {
 		return compiled(repository, x.file, goos, "amd64")
 	})
 	js := compiled(repository, x.file, "js", "wasm") && (runsInTab || slices.Contains(jsPackages, path.Dir(x.file)))

@@ -38,6 +38,14 @@ func (sh *shell) anySite() *artifact {
 	return quickSite
 }
 
+// askedSite returns the well compressed site, unless PACK=-fast asks for a quick one.
+func (sh *shell) askedSite() *artifact {
+	if os.Getenv("PACK") == "-fast" {
+		return sh.anySite()
+	}
+	return bestSite
+}
+
 // packArguments returns the arguments of www/cmd/pack. The pages that need the artifacts in later say that they are
 // still being built.
 func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
@@ -54,7 +62,11 @@ func (sh *shell) packPlain(folder, signal string) error {
 	if err := sh.build(pageFiles...); err != nil {
 		return err
 	}
-	return sh.pack(append(strings.Fields(os.Getenv("PACK")), "-plain", "-signal", signal, "-out", folder)...)
+	flags := append(strings.Fields(os.Getenv("PACK")), "-plain", "-signal", signal, "-out", folder)
+	if err := sh.pack(flags...); err != nil {
+		return err
+	}
+	return sh.writeSiteNotices(folder)
 }
 
 func writeSite(sh *shell) error {
@@ -78,13 +90,16 @@ func fromHome(path string) string {
 	return path
 }
 
+// systems are the operating systems that tabraft supports.
+var systems = []string{"linux", "darwin", "windows"}
+
 // program is the path of tabraft for this computer.
 var program = executable("build/tabraft", runtime.GOOS)
 
 // buildProgram builds tabraft, for the system that GOOS and GOARCH name.
 func buildProgram(sh *shell) error {
 	goos, goarch := setting("GOOS", runtime.GOOS), setting("GOARCH", runtime.GOARCH)
-	return sh.link(bestSite, executable("build/tabraft", goos), "GOOS="+goos, "GOARCH="+goarch)
+	return sh.link(sh.askedSite(), executable("build/tabraft", goos), "GOOS="+goos, "GOARCH="+goarch)
 }
 
 // buildForLinux builds the program that Gradescope's machines run.
@@ -120,9 +135,11 @@ func serveLab(sh *shell) error {
 
 var npmFiles = &artifact{
 	name: "npm", doing: "packing the module for npm", needs: []*artifact{tabProgram}, inputs: siteSources,
-	outputs: []string{"build/npm"},
+	outputs: []string{"build/npm", "build/npm/" + noticesFile},
 	step: func(sh *shell) error {
-		return sh.run("go", "run", "./www/cmd/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec())
+		return cmp.Or(
+			sh.run("go", "run", "./www/cmd/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec()),
+			sh.writeNpmNotices("build/npm"))
 	},
 }
 
@@ -158,23 +175,19 @@ func release(sh *shell) error {
 	if err := sh.run("go", append(args, "-check")...); err != nil {
 		return err
 	}
-	embedded := bestSite
-	if os.Getenv("PACK") == "-fast" {
-		embedded = sh.anySite()
-	}
 	if err := cmp.Or(os.RemoveAll("build/release"), os.RemoveAll("build/site")); err != nil {
 		return err
 	}
-	if err := sh.build(embedded, npmPackage); err != nil {
+	if err := sh.build(sh.askedSite(), npmPackage); err != nil {
 		return err
 	}
-	if err := sh.packPlain("build/site", ""); err != nil {
+	if err := cmp.Or(sh.packPlain("build/site", ""), sh.writeSiteNotices("build", systems...)); err != nil {
 		return err
 	}
 	if platforms := os.Getenv("PLATFORMS"); platforms != "" {
 		args = append(args, "-platforms", platforms)
 	}
-	return sh.run("go", append(args, "-site", "build/site")...)
+	return sh.run("go", append(args, "-site", "build/site", "-notices", "build/"+noticesFile)...)
 }
 
 func clean(*shell) error {

@@ -1,8 +1,12 @@
 package e2e
 
 import (
+	"archive/zip"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -29,10 +33,51 @@ func makeRelease(t *testing.T, repository string) string {
 	output(t, "../..", "sh", "-c", `mkdir "$0/build" && cp -pR www/dist "$0/www" &&
 		cp -pR build/*.* build/stamps build/pack build/npm build/packages "$0/build"`, folder)
 	t.Setenv("MAKEFLAGS", "")
-	t.Setenv("PLATFORMS", runtime.GOOS+"/"+runtime.GOARCH)
+	t.Setenv("PLATFORMS", "")
 	t.Setenv("PACK", "-fast")
 	output(t, folder, "sh", "-ec", strings.ReplaceAll(doctest.Find(t, "make release"), "HOST", onGitHub))
 	return filepath.Join(folder, "build/release")
+}
+
+// linkedModule matches a dependency in the build information of a Go program, and its replacement if it has one.
+var linkedModule = regexp.MustCompile(`(?m)^dep\t(\S+)\t(\S+).*(\n=>)?`)
+
+// checkNotices checks that an archive has the licenses of Go and of each module that its programs link.
+func checkNotices(t *testing.T, archive string) {
+	t.Helper()
+	var files fs.FS
+	if zipped, err := zip.OpenReader(archive); err == nil {
+		defer zipped.Close()
+		files = zipped
+	} else {
+		folder := t.TempDir()
+		output(t, folder, "tar", "xzf", archive)
+		files = os.DirFS(folder)
+	}
+	notices, wanted := "", []string{"\nGo\n"}
+	must.Succeed(t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(files, name)
+		if entry.Name() == "THIRD-PARTY-NOTICES.txt" {
+			notices = string(content)
+		}
+		for _, module := range linkedModule.FindAllSubmatch(content, -1) {
+			if len(module[3]) == 0 { // a replaced module is one of tabraft's stand-ins
+				wanted = append(wanted, fmt.Sprintf("\n%s %s: ", module[1], module[2]))
+			}
+		}
+		return err
+	}))
+	if len(wanted) == 1 {
+		t.Errorf("%s has no program that names its modules", archive)
+	}
+	for _, want := range wanted {
+		if !strings.Contains(notices, want) {
+			t.Errorf("%s has no notice for %q", archive, want)
+		}
+	}
 }
 
 // What the documents say of releases, with the pages at work in three tabs.
@@ -48,6 +93,13 @@ func TestRelease(t *testing.T) {
 		if types := strings.Index(text, `"types": "./build`); types < 0 || types > strings.Index(text, `"default"`) {
 			t.Errorf("TypeScript does not find the types first:\n%s", text)
 		}
+	})
+	t.Run("every platform, with the notices of what it links", func(t *testing.T) {
+		for _, name := range []string{"linux-amd64.tar.gz", "linux-arm64.tar.gz", "darwin-amd64.tar.gz",
+			"darwin-arm64.tar.gz", "windows-amd64.zip", "windows-arm64.zip", "site.zip"} {
+			checkNotices(t, filepath.Join(files, "tabraft-v1.0.0-"+name))
+		}
+		checkNotices(t, filepath.Join(files, "tabraft-1.0.0.tgz"))
 	})
 	t.Run("archive", func(t *testing.T) {
 		output(t, files, "tar", "xzf", "tabraft-v1.0.0-"+runtime.GOOS+"-"+runtime.GOARCH+".tar.gz")

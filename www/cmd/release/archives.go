@@ -43,13 +43,9 @@ func (o options) writeFiles(tree string) error {
 		if err != nil {
 			return err
 		}
-		licence, err := os.ReadFile(filepath.Join(tree, "LICENSE"))
-		if err == nil {
-			err = os.WriteFile(filepath.Join(folder, "LICENSE.txt"), licence, 0o644)
-		}
-		if err == nil {
-			err = os.WriteFile(filepath.Join(folder, "README.txt"), []byte(o.readme(system)), 0o644)
-		}
+		err = errors.Join(copyFile(filepath.Join(folder, "LICENSE.txt"), filepath.Join(tree, "LICENSE")),
+			copyFile(filepath.Join(folder, noticesFile), o.notices),
+			os.WriteFile(filepath.Join(folder, "README.txt"), []byte(o.readme(system)), 0o644))
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 // Command release makes what people download, from the current commit and the built files beside it.
 //
-//	go run ./www/cmd/release -tag v1.0.0 -module HOST/PATH/tabraft [-site DIR] [-out DIR] [-platforms OS/ARCH,…]
+//	go run ./www/cmd/release -tag v1.0.0 -module HOST/PATH/tabraft [-notices FILE]
+//		[-site DIR] [-out DIR] [-platforms OS/ARCH,…]
 //
 // In the Git repository it writes the tag. Its commit follows the current one, and no branch has it.
 // In it the module has the path of its repository, and the built pages and the npm package are there.
@@ -11,7 +12,7 @@
 //	npm install --allow-git=root git+https://HOST/PATH/tabraft.git#v1.0.0
 //
 // In -out it writes an archive of the program for each platform, the npm package, the folder -site as a
-// zip, and the checksums of all these.
+// zip, and the checksums of all these. The tag and the programs' archives have the file -notices.
 package main
 
 import (
@@ -29,14 +30,15 @@ import (
 
 // options are the options of the command line.
 type options struct {
-	tag, module, site, out string
-	platforms              []string
+	tag, module, notices, site, out string
+	platforms                       []string
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.tag, "tag", "", "the `version`, such as v1.0.0")
 	flag.StringVar(&o.module, "module", "", "the module's `path`: the address of the Git repository without https://")
+	flag.StringVar(&o.notices, "notices", "build/"+noticesFile, "`file` with the licenses of what the program contains")
 	flag.StringVar(&o.site, "site", "", "folder with the site as plain files, for any web server")
 	flag.StringVar(&o.out, "out", "build/release", "folder for the archives")
 	platforms := flag.String("platforms",

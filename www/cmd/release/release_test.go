@@ -58,11 +58,11 @@ func TestSmallRelease(t *testing.T) {
 			"func main() {\n\ttext, _ := www.Site.ReadFile(\"dist/page\")\n\tprint(string(text))\n}\n",
 		"package.json": `{"name": "tabraft", "version": "0.0.0", "main": "build/npm/tabraft.js",
 			"scripts": {"prepare": "exit 1"}}`,
-		"www/dist/page": "built", "build/npm/tabraft.js": "module.exports = 'built'",
+		"www/dist/page": "built", "build/npm/tabraft.js": "module.exports = 'built'", "build/notices": "BSD",
 	})
 	line(t, repository, "git init -q && git config user.name Mia && git config user.email mia@example.org")
 	t.Chdir(repository)
-	o := options{tag: "v1.0.0", module: "example.org/tabraft.git", out: t.TempDir(),
+	o := options{tag: "v1.0.0", module: "example.org/tabraft.git", out: t.TempDir(), notices: "build/notices",
 		platforms: []string{runtime.GOOS + "/" + runtime.GOARCH}}
 	if err := o.run(); err == nil || !strings.Contains(err.Error(), "go.mod") {
 		t.Errorf("a release of files that are in no commit: %v", err)
@@ -71,6 +71,9 @@ func TestSmallRelease(t *testing.T) {
 	must.Succeed(t, o.run())
 	if branches := line(t, repository, "git branch --contains v1.0.0"); branches != "" {
 		t.Errorf("the release is on the branch %s", branches)
+	}
+	if text := line(t, o.out, "tar xzfO tabraft-v1.0.0-*.tar.gz "+noticesFile); text != "BSD" {
+		t.Errorf("the archive's notices are %q", text)
 	}
 
 	user := t.TempDir()

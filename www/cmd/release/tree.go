@@ -15,6 +15,9 @@ import (
 // built lists the folders of build output that a release commits. Other commits do not contain them.
 var built = []string{"www/dist", "build/npm"}
 
+// noticesFile is the name of the file with the licenses of Go and of the linked modules. www/dev generates it.
+const noticesFile = "THIRD-PARTY-NOTICES.txt"
+
 // makefile replaces the Makefile in a release, because the real one works only with the module path tabraft.
 const makefile = `# This commit is a release. It has built files, and can be run:
 ADDR ?= :8080
@@ -37,6 +40,9 @@ func addBuiltFiles(tree string, o options) error {
 			return err
 		}
 	}
+	if err := copyFile(filepath.Join(tree, noticesFile), o.notices); err != nil {
+		return err
+	}
 	if err := os.WriteFile(filepath.Join(tree, "Makefile"), []byte(makefile), 0o644); err != nil {
 		return err
 	}
@@ -45,6 +51,14 @@ func addBuiltFiles(tree string, o options) error {
 		return err
 	}
 	return run(tree, nil, "npm", "pkg", "delete", "scripts") // nothing has to be built after an installation
+}
+
+func copyFile(to, from string) error {
+	text, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, text, 0o644)
 }
 
 // renameModule gives the module in the tree another path, and changes its imports. Other modules in the
