@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 )
@@ -75,6 +77,7 @@ func lintGo(sh *shell) error {
 		sh.check("go", "mod", "tidy", "-diff"),
 		both(sh, "./..."),
 		sh.check("go", "vet", "-tags", "live", "./www", "./www/cmd/pack"),
+		vetOtherSystems(sh),
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),
@@ -82,6 +85,31 @@ func lintGo(sh *shell) error {
 		// dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),
 		sh.in("raft/bench/load").check("go", "vet", "./..."))
+}
+
+// consequences matches the lines that every analyzer prints for every package after one compile error.
+var consequences = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prerequisites).*\n`)
+
+// vetOtherSystems vets all packages and tests for the systems that this computer is not.
+func vetOtherSystems(sh *shell) error {
+	err := sh.run("go", "build", "-o", toolPath("vet"), "./www/cmd/vet")
+	if err != nil {
+		return err
+	}
+	for _, goos := range systems {
+		for _, module := range []string{".", browserModule} {
+			if goos == runtime.GOOS || goos == "windows" && module == browserModule { // no browser test runs there
+				continue
+			}
+			sh.say("cd %s && GOOS=%s vet ./...", module, goos)
+			vet, findings := sh.in(module).with("GOOS="+goos), &strings.Builder{}
+			vet.err = findings
+			// scannererr is newer than the go vet that checks this computer's system.
+			err = errors.Join(err, vet.run(sh.abs(toolPath("vet")), "-scannererr=false", "./..."))
+			fmt.Fprint(sh.err, consequences.ReplaceAllString(findings.String(), ""))
+		}
+	}
+	return err
 }
 
 func lintPages(sh *shell) error {
