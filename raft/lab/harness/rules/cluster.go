@@ -2,6 +2,9 @@ package rules
 
 import "time"
 
+// MaxDelay is the longest time by which a run in virtual time delays a goroutine: see suite.HasDelays.
+const MaxDelay = 2 * time.Millisecond
+
 // Config holds the settings of an Observer.
 type Config struct {
 	Servers int

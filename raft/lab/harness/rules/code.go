@@ -55,6 +55,18 @@ func SetTesterFiles(files []string) { testerFiles = files }
 // IsTesterFile reports whether a file name from a stack trace belongs to a course's own tester.
 func IsTesterFile(file string) bool { return slices.Contains(testerFiles, file) }
 
+// IsStudentCall reports whether the return address pc, in the named function, is in the student's code.
+func IsStudentCall(pc uintptr, function string) bool {
+	if !IsStudentCode(function) {
+		return false
+	}
+	if testerFiles == nil { // looking up the file draws Go's random numbers, which could change a run in a page
+		return true
+	}
+	file, _ := runtime.FuncForPC(pc - 1).FileLine(pc - 1)
+	return !IsTesterFile(file)
+}
+
 // studentCode returns the location of a stack frame, or nil if the frame is not in the student's code.
 func studentCode(function, file string, line int) *Code {
 	if !IsStudentCode(function) || IsTesterFile(file) {

@@ -63,12 +63,12 @@ func TestEveryVariantPassesASample(t *testing.T) {
 	must.Succeed(t, err)
 	const tests = "BasicAgree2B|Rejoin2B|Persist22C|SnapshotInstallUnreliable2D"
 	for _, v := range All() {
-		pass(t, Variant{Name: v.Name}, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstAnyOrder, Count: 1})
+		pass(t, Variant{Name: v.Name}, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: 1})
 	}
 }
 
 // Every variant and the textbook pass all tests except the slowest, and the short scenarios. With half of the seeds,
-// goroutines run in any order.
+// goroutines run in any order and are delayed.
 func TestCorrect(t *testing.T) {
 	tier.Nightly(t)
 	only := regexp.MustCompile(*onlyFlag)
@@ -83,7 +83,7 @@ func TestCorrect(t *testing.T) {
 	}
 	tests, seeds := cmp.Or(*inFlag, strings.Join(names, "|")), *seedsFlag
 	for _, v := range append(chosen, Variant{Name: mutants.Textbook}) {
-		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstAnyOrder, Count: (seeds + 1) / 2})
+		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: (seeds + 1) / 2})
 		if seeds > 1 {
 			pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: 1, Count: seeds / 2})
 		}

@@ -1,0 +1,93 @@
+package suite
+
+import (
+	"runtime"
+	"time"
+	_ "unsafe" // for go:linkname
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// In virtual time a goroutine starts and takes a free lock instantly, so no message can overtake it. On a real computer
+// one can, which exposes code that acts on a state that it checked earlier. The delays in this file restore that. They
+// are as long as a few round trips, and rare enough that a loop that locks for each entry stays fast.
+//
+// One of goOdds goroutines starts late, and one of lockOdds calls of Lock or RLock waits first.
+const goOdds, lockOdds = 3, 12
+
+// FirstDelayed is the lowest seed from which on every run has delays.
+const FirstDelayed = 2_000_001
+
+// HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
+// start or take a lock. Links and grades of earlier releases have lower seeds than FirstDelayed, and must reproduce
+// their runs. So such a seed has delays only if it runs on all cores, where no run is reproducible.
+func HasDelays(seed uint64) bool {
+	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
+}
+
+// The runtime of package toolchain calls these hooks, if they are set, with the position and the name of the function
+// that starts a goroutine or takes a lock. Go's own runtime ignores them.
+var (
+	//go:linkname onGo tabraft.onGo
+	onGo func(pc uintptr, function string, body func()) func()
+	//go:linkname onLock tabraft.onLock
+	onLock func(pc uintptr, function string)
+)
+
+// The hooks run inside Lock, so their state cannot have a lock. It is not atomic either, because the race detector
+// would take that for synchronization between the student's goroutines. On all cores, a lost update only repeats a
+// delay or a lookup.
+var (
+	delayState uint64
+	// callers caches rules.IsStudentCall: each element is a pc shifted left by one, with the answer in the lowest bit.
+	callers [1024]uintptr
+)
+
+// setDelays turns the delays on or off for the next run.
+//
+//go:norace
+func setDelays(on bool, seed uint64) {
+	if onGo, onLock, delayState = nil, nil, seed; on {
+		onGo, onLock = delayStart, delayLock
+	}
+}
+
+func delayStart(pc uintptr, function string, body func()) func() {
+	delay := drawDelay(pc, function, goOdds)
+	if delay == 0 {
+		return body
+	}
+	return func() {
+		time.Sleep(delay)
+		body()
+	}
+}
+
+func delayLock(pc uintptr, function string) {
+	time.Sleep(drawDelay(pc, function, lockOdds))
+}
+
+// drawDelay returns a delay below rules.MaxDelay in one of odds calls from the student's code, and otherwise 0.
+// Other callers draw no random number, so a change to the lab does not change a seed's delays.
+//
+//go:norace
+func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
+	slot := &callers[(pc^pc>>16)%uintptr(len(callers))]
+	known := *slot
+	if known&^1 != pc<<1 {
+		if known = pc << 1; rules.IsStudentCall(pc, function) {
+			known |= 1
+		}
+		*slot = known
+	}
+	if known&1 == 0 {
+		return 0
+	}
+	delayState += 0x9e3779b97f4a7c15 // SplitMix64
+	z := (delayState ^ delayState>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	if z ^= z >> 31; z%odds != 0 {
+		return 0
+	}
+	return time.Duration(z / odds % uint64(rules.MaxDelay))
+}
