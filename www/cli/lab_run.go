@@ -33,7 +33,7 @@ tests. FOLDER can also be a .zip or .tar.gz. Ctrl-C stops and shows the results 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
 	builder.Options
-	builtin, strict, onTextbook, asJSON bool
+	builtin, strict, onTextbook, asJSON, race bool
 
 	recorder *recorder
 }
@@ -46,6 +46,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.IntVar(&o.Count, "count", 1, "how many times to run each test, each time with the next seed")
 	flags.Uint64Var(&o.Seed, "seed", 0, "the first seed; 0 for a random one")
 	flags.BoolVar(&o.Real, "real", false, "run in real time, as the course does")
+	flags.BoolVar(&o.race, "race", false, "fail a test on a data race, as go test -race does; GOFLAGS=-race implies it")
 	flags.IntVar(&o.Parallel, "parallel", o.Parallel, "how many tests to run in parallel")
 	flags.Func("year", "`year` of the course whose tests and result lines to use, or COS-418; without it, the one "+
 		"that the Raft was written for", func(text string) (err error) {
@@ -62,6 +63,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
 	}
+	o.race = o.race || slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-race")
 	passed, err := o.run(ctx, dir, stdout, stderr)
 	switch {
 	case err != nil:
@@ -96,7 +98,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	}
 	var report *builder.Report
 	switch usage := (*usageError)(nil); {
-	case errors.As(notOwn, &usage), ctx.Err() != nil:
+	case errors.As(notOwn, &usage), errors.Is(notOwn, toolchain.ErrNoRace), ctx.Err() != nil:
 		return false, cmp.Or(ctx.Err(), notOwn)
 	case notOwn == nil:
 		report, err = o.runOwn(ctx, own, dir, temp, stdout, stderr)
@@ -106,6 +108,7 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	if err != nil {
 		return false, err
 	}
+	report.Race = o.race
 	switch {
 	case o.asJSON:
 		report.UseCommonNames()
@@ -125,6 +128,9 @@ func (o *labRunOptions) replay(dir string, pattern func(test string) string) fun
 	flags := ""
 	if o.Real {
 		flags += " -real"
+	}
+	if o.race {
+		flags += " -race"
 	}
 	if o.builtin {
 		flags += " -builtin"
@@ -187,6 +193,7 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 		o.Year = p.Year()
 	}
 	p.TestYear, p.OnTextbook, p.Real, o.Cases, o.Source = o.Year, o.onTextbook, o.Real, p.Cases(o.Year), p.Source
+	p.Race = o.race
 	lab := ""
 	if o.Year != 0 {
 		lab = fmt.Sprintf(" for the lab of %v", o.Year)

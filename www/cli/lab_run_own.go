@@ -82,6 +82,7 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 			program.Dir = filepath.Join(root, filepath.FromSlash(p.Folder))
 		}
 		fmt.Fprintf(stderr, "building the checkout's own tests in %s\n", p.Folder)
+		p.Race = o.race
 		explains, err := p.Build(ctx, "", program.Path)
 		if err != nil {
 			return nil, err

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -46,5 +47,37 @@ func TestRunFindsTestsByTheNamesOfOtherYears(t *testing.T) {
 		if got, err := selectOwn(tests, pattern); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: %v, %v", pattern, got, err)
 		}
+	}
+}
+
+// It is nightly because it compiles Go's library for the race detector.
+func TestLabRunFindsDataRaces(t *testing.T) {
+	tier.Nightly(t)
+	files := sample.Checkout(t, "../..", "")
+	correct := files.Write(t)
+	racy := files.Replace(t, "\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn rf.currentTerm, rf.role",
+		"\treturn rf.currentTerm, rf.role").Write(t)
+	for _, tests := range []string{"-builtin=false", "-builtin"} {
+		status, out, errs := lab(t, "run", "-race", tests, "-seed", "3", "-count", "2", "-run", "Initial|Agree", correct)
+		if status != exitOK || !strings.Contains(out, "with the race detector") {
+			t.Errorf("a correct Raft with %s: %s%s", tests, out, errs)
+		}
+		status, out, errs = lab(t, "run", "-race", tests, "-seed", "1", "-run", "Initial", racy)
+		if status != exitFailed || !strings.Contains(out, "data race between") || !strings.Contains(out, "GetState (raft.go:") {
+			t.Errorf("a data race with %s: %s%s", tests, out, errs)
+		}
+	}
+}
+
+func TestLabRunSaysWhatTheRaceDetectorNeeds(t *testing.T) {
+	tier.Lab(t)
+	if runtime.GOOS == "darwin" {
+		t.Skip("it needs no C compiler on macOS")
+	}
+	t.Setenv("CC", "no-such-compiler")
+	t.Setenv("GOFLAGS", "-race")
+	status, out, errs := lab(t, "run", sample.Checkout(t, "../..", "").Write(t))
+	if status != exitFailed || !strings.Contains(errs, "needs a C compiler, and no-such-compiler was not found") {
+		t.Error(status, out, errs)
 	}
 }

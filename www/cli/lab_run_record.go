@@ -25,7 +25,7 @@ type recorder struct {
 
 // newRecorder returns a recorder that uses replay, or nil if the flags rule out recording.
 func (o *labRunOptions) newRecorder(replay builder.Replay, stderr io.Writer) *recorder {
-	if o.asJSON {
+	if o.asJSON || o.race { // the recorder reads variables without the student's locks
 		return nil
 	}
 	if o.Real {

@@ -28,6 +28,7 @@ const (
 	Deadlock         Kind = "deadlock"
 	Spin             Kind = "endless loop"
 	Panicked         Kind = "panic"
+	DataRace         Kind = "data race"
 	RuleBroken       Kind = "a rule was broken"
 	// Contradiction means that the history of a service's clients is not linearizable.
 	Contradiction Kind = "answers contradict one another"

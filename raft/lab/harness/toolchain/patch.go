@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"os/exec"
 	"path"
+	"runtime"
 	"strings"
 )
 
@@ -48,6 +51,36 @@ func (s *Source) SetTarget(target string) error {
 	if target == SandboxTarget {
 		return s.Apply(patches, "patches/sandbox")
 	}
+	return nil
+}
+
+// ErrNoRace means that this computer cannot build programs with Go's race detector.
+var ErrNoRace = errors.New("the race detector is not available")
+
+// EnableRace makes Command build with the race detector. If something is missing for that, the error wraps ErrNoRace
+// and says what to install.
+func (s *Source) EnableRace(ctx context.Context) error {
+	object := "runtime/race/race_" + runtime.GOOS + "_" + runtime.GOARCH + ".syso"
+	if runtime.GOARCH == "amd64" {
+		object = "runtime/race/internal/amd64v1/race_" + runtime.GOOS + ".syso"
+	}
+	if _, err := os.Stat(s.Path(object)); err != nil {
+		return fmt.Errorf("%w: this Go has none for %s/%s", ErrNoRace, runtime.GOOS, runtime.GOARCH)
+	}
+	s.flags = append(s.flags, "-race")
+	if runtime.GOOS == "darwin" { // only there it works without cgo
+		return nil
+	}
+	out, err := Output(ctx, Command(ctx, s.dir, "env", "CC"))
+	if err != nil {
+		return err
+	}
+	compiler := strings.TrimSpace(string(out))
+	if _, err := exec.LookPath(compiler); err != nil && !strings.Contains(compiler, " ") { // CC may have arguments
+		return fmt.Errorf("%w: it needs a C compiler, and %s was not found. Install gcc (build-essential on Debian "+
+			"and Ubuntu, MinGW-w64 on Windows), or set CC to another compiler", ErrNoRace, compiler)
+	}
+	s.env = append(s.env, "CGO_ENABLED=1")
 	return nil
 }
 

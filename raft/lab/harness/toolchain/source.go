@@ -42,6 +42,7 @@ type Source struct {
 	root      string   // GOROOT
 	program   string   // the go command
 	env       []string // additional variables for the go command
+	flags     []string // additional flags for it
 }
 
 // Open returns the source of the Go toolchain that is used in dir, taking dir's go.mod into account. Patched files are
@@ -146,7 +147,7 @@ func (s *Source) Command(ctx context.Context, command string, args ...string) (*
 	if err := os.WriteFile(overlay, text, 0o644); err != nil {
 		return nil, err
 	}
-	c := Command(ctx, s.dir, append([]string{command, "-trimpath", noDWARF, "-overlay", overlay}, args...)...)
+	c := Command(ctx, s.dir, slices.Concat([]string{command, "-trimpath", noDWARF, "-overlay", overlay}, s.flags, args)...)
 	c.Env = append(c.Env, s.env...)
 	if s.program != "go" {
 		c.Path, c.Err = s.program, nil

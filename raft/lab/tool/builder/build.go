@@ -46,6 +46,8 @@ type Package struct {
 	OnTextbook bool
 	// Real is set if the tests will run in real time, which works with any version of Go.
 	Real bool
+	// Race builds the program with Go's race detector.
+	Race bool
 	// Target is the GOOS and GOARCH to compile for, such as wasip1/wasm, or empty for this computer.
 	Target string
 	// Offline restricts Build to modules that are already in Go's module cache.
@@ -219,6 +221,11 @@ func (p *Package) build(ctx context.Context, out string, overlay map[string]stri
 	}
 	if err := changed.SetTarget(p.Target); err != nil {
 		return err
+	}
+	if p.Race {
+		if err := changed.EnableRace(ctx); err != nil {
+			return err
+		}
 	}
 	build, err := changed.Command(ctx, "build", append(args, "./"+folder)...)
 	if err != nil {

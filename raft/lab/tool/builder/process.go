@@ -52,6 +52,7 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	r.Events = inherit(c, w)
 	request, err := json.Marshal(r)
 	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
+	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // so that a data race belongs to the current run
 	c.Stdin = strings.NewReader(fmt.Sprintf("%s\n%s\n", token, request))
 	if err == nil {
 		err = c.Start()
@@ -99,6 +100,12 @@ func CrashResult(test string, seed uint64, stderr, stdout string) Result {
 		if c.HasExtraSteps() { // the crash may have happened after the course's steps
 			r.Course = ""
 		}
+	}
+	if race := suite.ExplainRace(stderr); race != nil {
+		if r.Failure, r.Output = race, LastLines(stdout); race.Stacks == "" {
+			r.Verdict, r.Why, r.Course, r.Failure = suite.Untested, suite.LabPanic(race.Message), "", nil
+		}
+		return r
 	}
 	// A student's println also writes to the standard error.
 	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {

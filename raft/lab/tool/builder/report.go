@@ -18,6 +18,7 @@ type Report struct {
 	Tests   string      `json:"tests"`
 	Seed    uint64      `json:"seed"`
 	Real    bool        `json:"real"`
+	Race    bool        `json:"race,omitempty"`
 	Year    course.Year `json:"year,omitempty"`
 	Results []Result    `json:"results"`
 	// Of is the number of requested runs. If fewer runs were made, Stopped gives the reason.
@@ -181,6 +182,9 @@ func (r *Report) describeTests() string {
 		time = "real time"
 	} else if slices.ContainsFunc(r.Results, func(x Result) bool { return x.RealTime }) {
 		time = "real time where virtual time stopped"
+	}
+	if r.Race {
+		time += ", with the race detector"
 	}
 	return fmt.Sprintf("These were %s tests, in %s.", tests, time)
 }

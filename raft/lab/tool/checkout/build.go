@@ -62,6 +62,11 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	if err := errors.Join(source.SetTarget(target), addProbe(source, p.settings(fits))); err != nil {
 		return err
 	}
+	if p.Race {
+		if err := source.EnableRace(ctx); err != nil {
+			return err
+		}
+	}
 	c, err := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
 	if err != nil {
 		return err

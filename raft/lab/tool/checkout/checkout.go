@@ -55,6 +55,8 @@ type Package struct {
 	Download bool
 	// Recorded makes Build instrument the student's code, for Program.Replay.
 	Recorded bool
+	// Race builds the tests with Go's race detector.
+	Race bool
 
 	checkout fs.FS
 	isStd    func(importPath string) bool
