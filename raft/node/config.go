@@ -47,6 +47,11 @@ type Config struct {
 	// Voters is the largest number of voters. Further members are learners, which receive the log but do not vote.
 	// The default is DefaultVoters.
 	Voters int
+	// Devices, if it is set and does not return nil, makes the quorum dynamic. It returns the servers that may vote,
+	// grouped by the device on which they run, with the preferred device first. As the leader, this server gives one
+	// vote each to an odd number of the devices that answer, and makes all other members learners. With one voter, a
+	// write is acknowledged when only that server has it. The event loop calls Devices, so it must not block.
+	Devices func() [][]raft.ID
 	// RemoveAfter is how long a member may be disconnected before this server, as the leader, removes it. A voter
 	// is removed only if that lowers the quorum. With 0, no member is removed. SetRemoveAfter changes it.
 	RemoveAfter time.Duration

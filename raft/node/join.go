@@ -95,8 +95,14 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 func (n *Node) changeMembers(now time.Duration) bool {
 	m := &n.membership
 	known := membership.Cluster{Status: n.core.Status(), Now: now, Connected: n.peers, Abstaining: n.silentServers()}
+	if n.cfg.Devices != nil {
+		known.Devices = n.cfg.Devices()
+	}
 	d := m.policy.Decide(&known)
 	m.next, m.due = d.Next, d.Due
+	if n.cfg.Devices != nil && len(known.Progress) > 0 {
+		m.next = min(m.next, now+membership.RetryInterval) // Devices may change at any time
+	}
 	for _, id := range d.Refused {
 		m.refuse(id, n.cfg.Transport, n.header())
 	}

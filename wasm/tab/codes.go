@@ -21,7 +21,8 @@ const (
 	CodeOverloaded = "overloaded"
 	// The key-value store is full. Not executed.
 	CodeRefused = "refused"
-	// Another page holds the lock, and the timeout of lock() has expired. Its function was not called.
+	// Another page holds the lock, and the timeout of lock() has expired. Its function was not called. From
+	// deleteRoom(): a page has the room open.
 	CodeTaken = "taken"
 	// This page has lost the lock. Not executed.
 	CodeLost = "lost"

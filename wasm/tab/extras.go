@@ -69,6 +69,14 @@ func (q *extrasSearch) status() (starts bool, stored []raft.ID) {
 	return q.requestedAt > 0 && q.inc.s.cfg.Clock.Now()-q.requestedAt < extrasStartTime, q.known
 }
 
+// isStuck reports whether several searches have passed without a leader. This server's configuration may then be stale,
+// so that it reaches a quorum of former voters, while the present ones are in the browser's storage.
+func (q *extrasSearch) isStuck() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return !q.inc.s.cfg.Extras.AtStart && q.interval >= 4*searchAfter
+}
+
 // stopIfUnwanted stops the extras if an older tab of this browser turns up after all; on a slow machine its first
 // message can be late. Otherwise an extra that is still starting would wait for that tab's server, and run it as soon
 // as the user closed the tab.
@@ -152,5 +160,5 @@ func (inc *incarnation) hasOlderTab(links []mesh.LinkStatus) bool {
 func (inc *incarnation) lacksMajority() bool {
 	s := inc.s.State()
 	isCut := slices.ContainsFunc(s.Members, func(m view.Member) bool { return m.Blocked })
-	return !isCut && (s.Role == view.RoleJoining || s.Quorum.Alive < s.Quorum.Needed)
+	return !isCut && (s.Role == view.RoleJoining || s.Quorum.Alive < s.Quorum.Needed || inc.search.isStuck())
 }

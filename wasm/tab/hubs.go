@@ -21,7 +21,7 @@ const (
 	hubPollInterval = 2 * time.Second
 )
 
-// roomChanged wakes watchRoom after a membership change or a disconnect. It does not block.
+// roomChanged wakes watchRoom after a change of members, leader or connections. It does not block.
 func (inc *incarnation) roomChanged() {
 	select {
 	case inc.changed <- struct{}{}:
@@ -29,7 +29,7 @@ func (inc *incarnation) roomChanged() {
 	}
 }
 
-// watchRoom calls updateHubs periodically and after each change, until the node stops.
+// watchRoom updates the hubs and the quorum rule periodically and after each change, until the node stops.
 func (inc *incarnation) watchRoom() {
 	tick := time.NewTicker(hubPollInterval)
 	defer tick.Stop()
@@ -41,6 +41,7 @@ func (inc *incarnation) watchRoom() {
 			return
 		}
 		inc.updateHubs()
+		inc.updateQuorumRule()
 	}
 }
 
@@ -85,7 +86,8 @@ func (inc *incarnation) freshDigest(k mesh.LinkStatus) (d digest, ok bool) {
 // Usually all learners fall into a few groups.
 type digestGroup struct {
 	summary
-	Names map[raft.ID]string `json:"names"` // digest.Name
+	Names   map[raft.ID]string  `json:"names"`   // digest.Name
+	Devices map[raft.ID]raft.ID `json:"devices"` // digest.Device
 }
 
 // sendHubReport answers frameHubPoll with the fresh digests of the connected servers.
@@ -101,9 +103,9 @@ func (inc *incarnation) sendHubReport(to raft.ID) {
 		}
 		i := slices.IndexFunc(groups, func(g digestGroup) bool { return g.summary == d.summary })
 		if i < 0 {
-			i, groups = len(groups), append(groups, digestGroup{d.summary, map[raft.ID]string{}})
+			i, groups = len(groups), append(groups, digestGroup{d.summary, map[raft.ID]string{}, map[raft.ID]raft.ID{}})
 		}
-		groups[i].Names[k.Peer.ID] = d.Name
+		groups[i].Names[k.Peer.ID], groups[i].Devices[k.Peer.ID] = d.Name, d.Device
 	}
 	inc.mesh.Send(to, jsonFrame(frameHubReport, groups))
 }
@@ -120,7 +122,7 @@ func (inc *incarnation) handleHubReport(hub raft.ID, frame []byte) {
 	for _, g := range groups {
 		for id, name := range g.Names {
 			if k := view.LinkTo(id, links); k.Listed && k.Transport == "" {
-				digests[id] = digest{summary: g.summary, Name: name}
+				digests[id] = digest{summary: g.summary, Name: name, Device: g.Devices[id]}
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -70,7 +71,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	inc.node, err = node.Start(node.Config{
 		ID: s.id, Cluster: s.cfg.Store.Cluster(), Storage: storage, Transport: inc, Machine: inc.machine,
 		Clock: s.slowClock, Rand: newRand(), MayJoin: inc.mayJoin, MayTakeOver: inc.faults.None,
-		Admitted: s.cfg.Store.SetCluster,
+		Admitted: s.cfg.Store.SetCluster, Devices: inc.devices,
 		Observer: inc.observe, Raft: tuning,
 	})
 	if err != nil {
@@ -147,6 +148,7 @@ func (inc *incarnation) observe(e node.Event) {
 	switch e.Kind {
 	case node.EventRole:
 		inc.updateLeader(e.Peer)
+		inc.roomChanged()
 		inc.ephemeral.checkSoon()
 		inc.s.emit("role", view.RoleEvent{Role: e.Role.String(), Term: e.Term, Leader: e.Peer})
 	case node.EventCommitted:
@@ -154,6 +156,9 @@ func (inc *incarnation) observe(e node.Event) {
 	case node.EventApplied:
 		first, last := e.Entries[0], e.Entries[len(e.Entries)-1]
 		inc.followLink()
+		if inc.s.quorum.pending.Load() || slices.Contains(inc.written, quorumKey) {
+			inc.roomChanged()
+		}
 		inc.ephemeral.onApplied()
 		inc.s.emit("apply", view.AppliedEvent{From: first.Index, Index: last.Index, Term: last.Term, Keys: inc.written,
 			Map: inc.machine})
@@ -251,12 +256,13 @@ func (inc *incarnation) digest() digest {
 		lastTerm = last[0].Term
 	}
 	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
-		Traces: inc.node.Traces(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected())}
+		Traces: inc.node.Traces(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected()),
+		Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load()}
 	if e := inc.elections.latest(); e != nil && e.Leader == inc.s.id {
 		d.Election = e
 	}
 	if inc.s.cfg.isOld {
-		d.Version, d.Connected, d.Election = 0, 0, nil
+		d.Version, d.Connected, d.Election, d.Device = 0, 0, nil, raft.None
 	}
 	d.Version = cmp.Or(inc.s.cfg.version, d.Version)
 	return d

@@ -36,6 +36,7 @@ func (p *Page) openInMemory(observer func(view.Event)) (s *Server, room client.R
 	s, err = NewServer(Config{
 		Room: room, Page: p.Base, Kind: signaling.KindTab, Store: memoryStore{log}, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: true, Settings: p.Settings, Logger: browser.Log{},
+		Guest: p.Fragment != "", Quorum: p.Quorum,
 		Observer: observer, WantsMessages: p.WantsMessages,
 	})
 	return s, room, err

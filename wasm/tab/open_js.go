@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/browser"
@@ -23,6 +24,10 @@ type Page struct {
 	// Storage is the name of the browser's storage: see disk.Open.
 	Storage  string
 	Settings view.Settings
+	// Quorum is the value for Config.Quorum.
+	Quorum view.QuorumKind
+	// Delete is set if the program only deletes the room's stored data: see DeleteRoom.
+	Delete bool
 	// ExtrasAtStart is the value for Extras.AtStart: only a freshly opened page may run extra servers.
 	ExtrasAtStart bool
 	// If this program runs an extra server (see extras.go), Extra is the ID of that server, and Host is the ID of the
@@ -73,6 +78,10 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 		return nil, Config{}, err
 	}
 	room, known, err := chooseRoom(d, p.Fragment)
+	device := newID()
+	if err == nil {
+		device, err = d.DeviceOr(device)
+	}
 	if err != nil {
 		d.Close()
 	}
@@ -84,7 +93,7 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 		Room: room, Signal: p.Signal, Page: p.Base, Guest: !known.Made || known.Class, Name: name,
 		Kind: signaling.KindTab, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Settings: p.Settings, Logger: browser.Log{},
-		Offline: isOffline,
+		Offline: isOffline, Device: device,
 	}, err
 }
 
@@ -99,6 +108,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 		return nil, err
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
+	c.Quorum = p.Quorum
 	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.otherServers,
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}
@@ -143,4 +153,25 @@ func (p *Page) OpenExtra() *Server {
 	s.SetHidden(p.Hidden)
 	s.SetHost(p.Host)
 	return s
+}
+
+// DeleteRoom deletes this browser's data of the room that the page's fragment names.
+func (p *Page) DeleteRoom() *node.Failure {
+	room, err := client.ParseFragment(p.Fragment)
+	if err != nil {
+		return FailureOf(err, CodeInvalid)
+	}
+	d, err := disk.Open(p.Storage)
+	if err == nil {
+		defer d.Close()
+		err = d.DeleteRoom(room.ID())
+	}
+	switch {
+	case errors.Is(err, disk.ErrTaken):
+		return newFailure(CodeTaken, "a page of this browser has the room open. Call leave() there, or close it. "+
+			"Nothing was deleted")
+	case err != nil:
+		return FailureOf(err, CodeFailed)
+	}
+	return nil
 }

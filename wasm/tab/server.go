@@ -23,6 +23,10 @@ type Config struct {
 	Kind   signaling.Kind
 	Store  Store
 	Clock  node.Clock // real time, even in slow motion
+	// Device identifies the browser whose storage holds the server. None means that the server is a device of its own.
+	Device raft.ID
+	// Quorum, if set, becomes the room's kind of quorum, provided that this browser created the room: see quorum.go.
+	Quorum view.QuorumKind
 	// Seed determines the server's random choices: election timeouts, retries, injected faults and incarnations. 0
 	// means a random seed. IDs and keys do not depend on it; they come from the Store and the Room.
 	Seed   uint64
@@ -92,6 +96,7 @@ type Server struct {
 	presence presence
 	lesson   *lesson // never nil
 
+	quorum     quorumState
 	applying   sync.Mutex  // held by applyTeaching
 	moving     sync.Mutex  // held by changeRoom
 	seenOthers atomic.Bool // a leader or an older tab of this browser has been seen

@@ -23,8 +23,8 @@ func (s *Server) facts() view.Facts {
 	s.mu.Lock()
 	inc, why := s.inc, s.why
 	f := view.Facts{ID: s.id, Kind: s.cfg.Kind, Room: s.room, Page: s.cfg.Page, Guest: s.cfg.Guest, Tab: s.page,
-		LastOpened: s.cfg.LastOpened,
-		Settings:   s.settings, Teaching: s.lesson.Teaching, Node: s.last}
+		LastOpened: s.cfg.LastOpened, Device: s.device(),
+		Settings: s.settings, Teaching: s.lesson.Teaching, Node: s.last}
 	s.mu.Unlock()
 	f.Now, f.Storage, f.Kept, f.Outdated = s.cfg.Clock.Now(), s.cfg.Store.Kind(), s.cfg.Store.Archived(),
 		s.cfg.Store.Outdated()
@@ -56,6 +56,7 @@ func (inc *incarnation) facts(members []raft.ID) *view.Run {
 			f.RoundTrips[k.Peer.ID] += inc.mesh.RoundTrip(k.Peer.ID)
 		}
 	}
+	f.Voting, _ = inc.quorumRule()
 	f.StartsExtras, f.StoredHere = inc.search.status()
 	f.Cut = slices.DeleteFunc(slices.Clone(members), func(id raft.ID) bool { return !inc.faults.Blocked(id) })
 	inc.diagnostics.describe(f)

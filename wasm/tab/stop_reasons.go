@@ -72,4 +72,6 @@ func classify(why error) stopReason {
 // Rejoins reports whether a new server should replace one that stopped for this reason.
 func Rejoins(why error) bool { return classify(why).rejoins }
 
-func (e stopReason) describe() view.Stopped { return view.Stopped{Problem: e.problem, Err: e.why} }
+func (e stopReason) describe() view.Stopped {
+	return view.Stopped{Problem: e.problem, Err: e.why, Resumes: e.why == nil || e.rejoins || e.event == pause}
+}

@@ -13,8 +13,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Servers send each other digests of their state, for display. Digests never reach the Raft core. A server broadcasts
-// one soon after a change, and every digestIdle otherwise. Lost digests are not retransmitted.
+// Servers send each other digests of their state, for display and for quorum.go. They never reach the Raft core. A
+// server broadcasts one soon after a change, and every digestIdle otherwise. Lost digests are not retransmitted.
 //
 // In a large room digests would dominate the traffic, so only voters exchange them at this rate, and the other
 // servers get them less often.
@@ -63,9 +63,12 @@ type digest struct {
 	// Election describes the last election that the server witnessed, but only if the server won it. Older versions
 	// omit it.
 	Election *view.Election `json:"election,omitempty"`
+	// Device is the server's Config.Device, and Leaving is set after Resign. Older versions omit both.
+	Device  raft.ID `json:"device,omitempty"`
+	Leaving bool    `json:"leaving,omitempty"`
 }
 
-// summary is the part of a digest that a hub forwards, along with the name.
+// summary is the part of a digest that a hub forwards, along with the name and the device.
 type summary struct {
 	view.Standing
 	LastTerm uint64 `json:"lastTerm"` // of the log's last entry
@@ -240,7 +243,7 @@ func (t *telemetry) reports() map[raft.ID]view.Report {
 	for id, k := range t.others {
 		if k.at > 0 {
 			out[id] = view.Report{Standing: k.digest.Standing, At: k.at, Rate: k.rate, Via: k.via,
-				Election: k.digest.Election}
+				Election: k.digest.Election, Device: k.digest.Device}
 		}
 	}
 	return out

@@ -288,12 +288,19 @@ var controls = map[string]call{
 	}},
 	// leave(): Promise<void>
 	//
-	// Stops this page's server permanently. With `handOver`, a leader first transfers its leadership. After several
-	// calls of join(), only the last leave() stops it.
+	// Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
+	// several calls of join(), only the last leave() stops it.
+	//
+	// With `handOver`, a leader also transfers its leadership.
 	"leave": {local: func(p *page, _ arguments) {
 		if p.server != nil {
 			p.server.Leave()
 		}
+	}},
+	// resign is the first step of leave(). A closing page has no time for it.
+	"resign": {blocks: true, do: func(s *tab.Server, _ arguments) (any, error) {
+		s.Resign()
+		return nil, nil
 	}},
 
 	// The steps of lock(): "lock" joins the queue and returns a key, which the other calls take as Name. "held" waits

@@ -16,6 +16,11 @@ func main() {
 	if err := json.Unmarshal([]byte(host.Get("page").String()), &from); err != nil {
 		panic(err) // the value comes from our own code
 	}
+	if from.Delete {
+		text, _ := json.Marshal(from.DeleteRoom()) // null, or a Failure
+		host.Call("tell", string(text))
+		return
+	}
 	p := newPage(func(text string) { host.Call("tell", text) })
 	from.Request = func(kind string, data any) { p.event(kind, data) }
 	from.WantsMessages = func() bool { return p.wants("message") }

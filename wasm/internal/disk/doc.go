@@ -22,7 +22,7 @@
 // # The database
 //
 //	store    key      value
-//	rooms    id       Room
+//	rooms    id       Room; under "device", the ID of this storage
 //	servers  id       Server
 //	records  [id, n]  Uint8Array, unless the records are in files
 //

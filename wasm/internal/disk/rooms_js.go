@@ -1,7 +1,10 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"tabraft/raft"
 )
@@ -94,4 +97,75 @@ func (d *Disk) changeRoom(id string, change func(r *Room)) error {
 		return fmt.Errorf("store room %.80s: %w", id, err)
 	}
 	return nil
+}
+
+// deviceKey is the key of the device's record in the store of rooms. Older versions take it for a room that this
+// browser did not create, and ignore it.
+const deviceKey = "device"
+
+// DeviceOr returns the ID that all servers in this storage share. If there is none, it stores and returns fresh.
+func (d *Disk) DeviceOr(fresh raft.ID) (raft.ID, error) {
+	type record struct {
+		ID     string  `json:"id"`
+		Device raft.ID `json:"device"`
+	}
+	var known []record
+	err := d.run(storeRooms, func(t *tx) {
+		t.read(storeRooms, deviceKey, &known, func() {
+			if len(known) == 0 {
+				known = []record{{deviceKey, fresh}}
+				t.put(storeRooms, known[0])
+			}
+		})
+	})
+	if err != nil {
+		return raft.None, fmt.Errorf("device id: %w", err)
+	}
+	return known[0].Device, nil
+}
+
+// DeleteRoom deletes a room and all its servers, including the archived ones. It fails with ErrTaken, and deletes
+// nothing, if a tab runs one of them.
+func (d *Disk) DeleteRoom(room string) error {
+	servers, err := d.retireRoom(room)
+	// A page that has just left may not have closed its files yet.
+	for end := time.Now().Add(reloadWait); errors.Is(err, ErrTaken) && time.Now().Before(end); {
+		time.Sleep(reloadPoll)
+		servers, err = d.retireRoom(room)
+	}
+	for _, s := range servers {
+		err = errors.Join(err, d.Delete(s.ID))
+	}
+	return err
+}
+
+// retireRoom atomically deletes a room's record and archives its servers as empty, so that no tab starts them, and
+// Servers deletes them if the caller does not. It returns those servers.
+func (d *Disk) retireRoom(room string) ([]Server, error) {
+	var servers []Server
+	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {
+		return nil, err
+	}
+	servers = slices.DeleteFunc(servers, func(s Server) bool { return s.Room != room })
+	if d.claims != nil && len(d.claims.unclaimed(slices.Clone(servers))) < len(servers) {
+		return nil, ErrTaken
+	}
+	for _, s := range servers {
+		store, err := d.Records(s.ID) // locks the files
+		if err != nil {
+			return nil, err
+		}
+		defer store.Close()
+	}
+	err := d.run([]any{storeRooms, storeServers}, func(t *tx) {
+		t.store(storeRooms).Call("delete", room)
+		for _, s := range servers {
+			s.ChangedAt, s.ArchiveReason, s.LastIndex = max(Now(), s.ChangedAt+1), "deleted", 0
+			t.put(storeServers, s)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return servers, nil
 }

@@ -15,12 +15,13 @@ import (
 // Facts is a snapshot of a server's raw internal state, from which the user-facing State is computed.
 type Facts struct {
 	// Now is the real time, also in slow motion.
-	Now   time.Duration
-	ID    raft.ID
-	Kind  signaling.Kind
-	Room  client.Room
-	Page  string // address of the page that invitations open
-	Guest bool   // the room was not created in this browser
+	Now    time.Duration
+	ID     raft.ID
+	Device raft.ID
+	Kind   signaling.Kind
+	Room   client.Room
+	Page   string // address of the page that invitations open
+	Guest  bool   // the room was not created in this browser
 	Tab
 	LastOpened float64
 	Settings   Settings
@@ -67,6 +68,7 @@ type Run struct {
 	StoredHere []raft.ID
 	// Election is the last change of leader as this server saw it, or nil.
 	Election *Election
+	Voting   Voting
 }
 
 // Report is the status that another server last sent about itself.
@@ -77,6 +79,7 @@ type Report struct {
 	Via  raft.ID       // the hub that forwarded it; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
+	Device   raft.ID // None from older versions
 }
 
 // State computes the state that users see.
@@ -84,8 +87,9 @@ func (f *Facts) State() State {
 	st := f.Node
 	s := State{
 		Standing: StandingOf(st, f.Tab),
-		ID:       f.ID, Name: Name(f.ID),
+		ID:       f.ID, Name: Name(f.ID), Device: f.Device,
 		Room:          RoomState{Name: f.Room.Name, Link: f.Room.Link(f.Page), Guest: f.Guest},
+		Voting:        Voting{Quorum: QuorumFixed},
 		FirstIndex:    max(st.FirstIndex, 1),
 		Configuration: configurationState(st),
 		Settings:      f.Settings,
@@ -108,6 +112,7 @@ func (f *Facts) State() State {
 		return s
 	}
 	s.Signaling = f.Run.Mesh.Signaling
+	s.Voting = f.Run.Voting
 	s.Transfer, s.Votes = st.Transferring, votes(st)
 	s.Members = f.members(s.Standing)
 	s.Election = f.election(s.Members)
@@ -118,6 +123,7 @@ func (f *Facts) State() State {
 	}
 	s.Gone = f.goneMembers(&s)
 	s.Problem, s.Reason = f.problem(&s)
+	s.Waiting = f.waiting(&s)
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+
 			"server keeps running. Reload the tab to update it."
@@ -129,7 +135,7 @@ func (f *Facts) State() State {
 func FailedState(room client.Room, why Stopped) State {
 	s := State{Standing: Standing{Role: RoleStopped}, Members: []Member{}, Gone: []raft.ID{}, Kept: []Kept{},
 		Timer:     TimerState{Kind: "none"},
-		Signaling: mesh.SignalingOffline, Room: RoomState{Name: room.Name},
+		Signaling: mesh.SignalingOffline, Room: RoomState{Name: room.Name}, Voting: Voting{Quorum: QuorumFixed},
 		Configuration: configurationState(node.Status{}), Settings: DefaultSettings,
 		Teaching: DefaultTeaching}
 	s.stop(why, signaling.KindTab)

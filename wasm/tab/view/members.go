@@ -30,6 +30,7 @@ func (f *Facts) members(own Standing) []Member {
 		switch {
 		case id == f.ID:
 			m.Standing, m.Self, m.Link, m.Reachable, m.AgeMs = own, true, "self", f.Run != nil, new(int64)
+			m.Device = f.Device
 		case f.Run != nil:
 			f.describeMember(&m)
 		}
@@ -78,7 +79,7 @@ func (f *Facts) describeMember(m *Member) {
 		age, role := max(0, f.Now-report.At), m.Role
 		ms := age.Milliseconds()
 		m.AgeMs, m.Stale, m.AppliedPerSecond = &ms, age > StaleAfter, report.Rate
-		m.Standing = report.Standing
+		m.Standing, m.Device = report.Standing, report.Device
 		// The local configuration decides whether the member votes. Its report only supplies a voter's role.
 		if !m.Voter || slices.Contains([]string{RoleJoining, RoleLearner, RoleStandby}, m.Role) {
 			m.Role = role

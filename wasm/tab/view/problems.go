@@ -22,7 +22,8 @@ const (
 	TwoClusters Problem = "two-clusters"
 	// This server has not joined yet. It keeps asking, or is receiving the cluster's data.
 	Joining Problem = "joining"
-	// No member is online to admit this server. Wait, ask for the room's current link, or make a new room with #new.
+	// No member is online to admit this server. Wait, ask for the room's current link, or make a new room: with #new
+	// on tabraft's own page, and with the room "new" in join().
 	Alone Problem = "alone"
 	// This server cannot reach a quorum, so nothing commits. If the device is offline, wait. Otherwise reopen the other
 	// servers' tabs or, if they are gone for good, call found().

@@ -66,6 +66,26 @@ func (f *Facts) problem(s *State) (Problem, string) {
 	return f.reachProblem()
 }
 
+// waiting returns why the running server cannot commit, or nil if it can.
+func (f *Facts) waiting(s *State) *Waiting {
+	// A follower needs only its leader. A leader without a quorum steps down soon, unless a lesson prevents that.
+	if s.Role != RoleJoining && s.Leader != raft.None && (s.Leader != f.ID || s.Quorum.Alive >= s.Quorum.Needed) {
+		return nil
+	}
+	return &Waiting{Missing: missingVoters(s.Members),
+		Helps: len(s.Gone) == 0 && !slices.Contains([]Problem{Alone, OtherCluster, TwoClusters, Outdated}, s.Problem)}
+}
+
+func missingVoters(members []Member) []raft.ID {
+	missing := []raft.ID{}
+	for _, m := range members {
+		if m.Voter && !m.Reachable {
+			missing = append(missing, m.ID)
+		}
+	}
+	return missing
+}
+
 // blockedAfter is how long a joining server tries to connect before the page suggests that a firewall is blocking it.
 const blockedAfter = 20 * time.Second
 
@@ -162,6 +182,12 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 	q := s.Quorum
 	reason := fmt.Sprintf("%d of %d servers connected, %d needed: nothing can commit here.", q.Alive, q.Voters,
 		q.Needed)
+	switch s.Voting.Quorum {
+	case QuorumDynamic:
+		reason = "This room is paused until its last voters return. Missing: " + Names(missingVoters(s.Members)) + "."
+	case QuorumHost:
+		reason = "This room is paused until its host returns."
+	}
 	if len(s.Teaching.Groups) > 0 {
 		return Partition, reason + " The network is partitioned."
 	}

@@ -46,6 +46,9 @@ type State struct {
 	Standing
 	ID   raft.ID `json:"id"`
 	Name string  `json:"name"`
+	// Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every reload
+	// and in every room, until the site's data is deleted.
+	Device raft.ID `json:"device"`
 	// link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
 	// browser or for a class; the page's plain URL does not open such a room.
 	Room RoomState `json:"room"`
@@ -63,6 +66,9 @@ type State struct {
 	// configuration is joint. text describes the majorities that it requires.
 	Configuration ConfigurationState `json:"configuration"`
 	Members       []Member           `json:"members"`
+	// null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
+	// without delay, also during an election.
+	Waiting *Waiting `json:"waiting"`
 	// Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
 	// probably gone for good.
 	Gone []raft.ID `json:"gone"`
@@ -78,6 +84,7 @@ type State struct {
 	// "none": the site has no signaling server, and connects only the tabs of one browser.
 	Signaling mesh.SignalingState `json:"signaling"` // "connected" | "connecting" | "offline" | "none"
 	Quorum    Quorum              `json:"quorum"`
+	Voting    Voting              `json:"voting"`
 	Settings  Settings            `json:"settings"`
 	Teaching  Teaching            `json:"teaching"`
 	// error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
@@ -97,6 +104,33 @@ type RoomState struct {
 	Guest bool   `json:"guest"`
 }
 
+// Voting is the room's rule for choosing voters, as far as this server has applied the log.
+type Voting struct {
+	// See Options.quorum.
+	Quorum QuorumKind `json:"quorum"` // "fixed" | "dynamic" | "host"
+	// The device that is preferred as a voter; empty if the quorum is fixed.
+	Host raft.ID `json:"host"`
+}
+
+// QuorumKind says how a room chooses its voters.
+type QuorumKind string
+
+// The kinds of quorums.
+const (
+	QuorumFixed   QuorumKind = "fixed"   // every server votes, up to five
+	QuorumDynamic QuorumKind = "dynamic" // an odd number of the devices that are present vote
+	QuorumHost    QuorumKind = "host"    // only the host votes
+)
+
+// Waiting says why commands cannot commit at the moment. state().reason explains it in words.
+type Waiting struct {
+	// Ids of the voters that this server cannot reach.
+	Missing []raft.ID `json:"missing"`
+	// True if the wait is expected to end by itself, as during an election or while this device is offline. False if a
+	// person has to act, usually because the missing voters have gone: they must return, or somebody calls found().
+	Helps bool `json:"helps"`
+}
+
 // Member is a server of the cluster, as this server knows it. Before its first report ageMs is null, and
 // role is the only field of Standing that is known.
 type Member struct {
@@ -104,6 +138,8 @@ type Member struct {
 	// 16 hex digits.
 	ID   raft.ID `json:"id"`
 	Name string  `json:"name"`
+	// Its state().device. Empty before its first report, and if its page has an older tabraft.
+	Device raft.ID `json:"device"`
 	// False for a learner and for a standby. They do not count for a majority.
 	Voter     bool `json:"voter"`
 	Self      bool `json:"self"`

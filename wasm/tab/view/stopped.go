@@ -4,6 +4,7 @@ import (
 	"errors"
 	"syscall"
 
+	"tabraft/raft"
 	"tabraft/raft/node/wal"
 	"tabraft/signaling"
 )
@@ -16,11 +17,13 @@ import (
 type Stopped struct {
 	Problem Problem
 	Err     error // nil while it starts
+	Resumes bool  // the server, or a new one in its place, will start by itself
 }
 
 // stop sets the fields that explain why the server is not running.
 func (s *State) stop(why Stopped, kind signaling.Kind) {
 	s.Problem, s.Reason = why.Problem, explainStop(why, kind)
+	s.Waiting = &Waiting{Missing: []raft.ID{}, Helps: why.Resumes}
 	if why.Problem == Storage {
 		text := why.Err.Error()
 		s.Storage.Error, s.Storage.Cause = &text, CauseOf(why.Err)

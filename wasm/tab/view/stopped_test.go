@@ -33,7 +33,7 @@ func TestStoppedWords(t *testing.T) {
 			"quota exceeded. It acknowledged nothing that it had not stored. Start it again to try again."},
 	} {
 		for kind, end := range map[signaling.Kind]string{signaling.KindTab: c.tab, signaling.KindNative: c.native} {
-			f := Facts{Kind: kind, Stopped: Stopped{c.problem, c.err}}
+			f := Facts{Kind: kind, Stopped: Stopped{Problem: c.problem, Err: c.err}}
 			s := f.State()
 			if s.Problem != c.problem || s.Role != RoleStopped || !strings.HasSuffix(s.Reason, end) {
 				t.Errorf("%v of a %s: %q: %q", c.err, kind, s.Problem, s.Reason)

@@ -44,6 +44,8 @@ export interface Member extends Standing {
   /** 16 hex digits. */
   id: string;
   name: string;
+  /** Its state().device. Empty before its first report, and if its page has an older tabraft. */
+  device: string;
   /** False for a learner and for a standby. They do not count for a majority. */
   voter: boolean;
   self: boolean;
@@ -151,10 +153,30 @@ export interface Teaching {
   stickiness: boolean;
 }
 
+/** Voting is the room's rule for choosing voters, as far as this server has applied the log. */
+export interface Voting {
+  /** See Options.quorum. */
+  quorum: "fixed" | "dynamic" | "host";
+  /** The device that is preferred as a voter; empty if the quorum is fixed. */
+  host: string;
+}
+
+/** Waiting says why commands cannot commit at the moment. state().reason explains it in words. */
+export interface Waiting {
+  /** Ids of the voters that this server cannot reach. */
+  missing: string[];
+  /** True if the wait is expected to end by itself, as during an election or while this device is offline. False if a
+   * person has to act, usually because the missing voters have gone: they must return, or somebody calls found(). */
+  helps: boolean;
+}
+
 /** State is the state of a server at one moment. The object never changes. */
 export interface State extends Standing {
   id: string;
   name: string;
+  /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every reload
+   * and in every room, until the site's data is deleted. */
+  device: string;
   /** link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
    * browser or for a class; the page's plain URL does not open such a room. */
   room: { name: string; link: string; guest: boolean };
@@ -172,6 +194,9 @@ export interface State extends Standing {
    * configuration is joint. text describes the majorities that it requires. */
   configuration: { index: number; committed: boolean; voters: string[]; outgoing: string[]; learners: string[]; text: string };
   members: Member[];
+  /** null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
+   * without delay, also during an election. */
+  waiting: Waiting | null;
   /** Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
    * probably gone for good. */
   gone: string[];
@@ -187,6 +212,7 @@ export interface State extends Standing {
   /** "none": the site has no signaling server, and connects only the tabs of one browser. */
   signaling: "connected" | "connecting" | "offline" | "none";
   quorum: { alive: number; needed: number; voters: number };
+  voting: Voting;
   settings: Settings;
   teaching: Teaching;
   /** error is the storage failure that stopped this server, or null. cause classifies it: full, cleared, taken (by
@@ -502,8 +528,10 @@ export interface Tabraft {
   /** Changes the given settings, and returns all of them. On tabraft's own page they apply to all tabs of the
    * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;
-  /** Stops this page's server permanently. With `handOver`, a leader first transfers its leadership. After several
-   * calls of join(), only the last leave() stops it. */
+  /** Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
+   * several calls of join(), only the last leave() stops it.
+   *
+   * With `handOver`, a leader also transfers its leadership. */
   leave(): Promise<void>;
 }
 
@@ -511,7 +539,8 @@ export interface Tabraft {
 export interface Options {
   /**
    * Name and key of the room, as at the end of an invite link: #room=NAME&key=KEY. Anyone who has both can join. By
-   * default the page joins the most recently used room that this browser created, or creates one.
+   * default the page joins the most recently used room that this browser created, or creates one. With the
+   * room "new" and no key, every call creates another room.
    */
   room?: string;
   key?: string;
@@ -521,6 +550,15 @@ export interface Options {
    * that only the tabs of one browser connect.
    */
   signal?: string;
+  /**
+   * Who votes. "fixed", the default, gives every tab a vote, up to five, so a room stops when half of them have gone.
+   * With "dynamic", an odd number of the devices that are present vote, and the room continues as guests leave one
+   * after another. With "host", only the device that created the room votes: the room pauses while it is away, and
+   * always resumes when it returns. With one voter, a write is acknowledged when only that device has it.
+   *
+   * The room keeps the value that its creator's browser passed last. Other browsers follow the room.
+   */
+  quorum?: "fixed" | "dynamic" | "host";
   /** The name under which this browser stores the servers and rooms. The default is "tabraft". */
   storage?: string;
   /** URL of tab.wasm, the server's program. Needed only if the bundler does not copy that file. */
@@ -529,9 +567,17 @@ export interface Options {
 
 /**
  * Makes this page a server of the room's cluster and returns its client, or rejects. It is idempotent: a page has one
- * server per room, and further calls return the same object.
+ * server per room, and further calls return the same object. Such a call rejects with "invalid" if it passes a
+ * `signal`, `quorum` or `program` that differs from the running server's.
  */
 export declare function join(options?: Options): Promise<Tabraft>;
+
+/**
+ * Deletes this browser's data of the room with this invite link; other devices keep theirs. It rejects with "taken"
+ * while a page of this browser has the room open, so call leave() first. Of the options, it needs `storage` and
+ * `program`, if join() does.
+ */
+export declare function deleteRoom(link: string, options?: Options): Promise<void>;
 
 /** The configuration that a page passes to its server: see wasm/tab/open_js.go. */
 export interface Page {
@@ -544,6 +590,7 @@ export interface Page {
   hidden: boolean;
   /** See Options.storage. */
   storage: string;
+  quorum?: Options["quorum"];
   settings: Partial<Settings>;
   /** Restricts extra servers to a freshly opened page that finds nobody. */
   extrasAtStart: boolean;

@@ -38,6 +38,17 @@ const frequent = ["apply", "commit", "message"];
 
 /** How long leave() waits for the server before terminating its Worker, in milliseconds. */
 const leaveTimeout = 2000;
+/** How long it waits before that for the server to hand over its vote. The server itself gives up after 3 s. */
+const resignTimeout = 4000;
+
+/** Waits for a promise, but for at most `ms` milliseconds. */
+async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
+  let timer = 0;
+  const late = new Promise((done) => {
+    timer = setTimeout(done, ms);
+  });
+  await Promise.race([promise, late]).finally(() => clearTimeout(timer));
+}
 
 /** An ephemeral key of this page. isSet is false until the write is committed. */
 interface EphemeralKey {
@@ -54,6 +65,8 @@ interface InternalEvents extends Events {
   extras: string[];
   /** The page should stop its extra servers. */
   "no extras": null;
+  /** leave() was called, so the extra servers should hand over their votes. */
+  resigning: null;
   /** This page has stored its first value. */
   stored: null;
   /** A new server has replaced the previous one. */
@@ -322,11 +335,11 @@ export class Client implements Tabraft {
   }
 
   async leave(): Promise<void> {
-    let timer = 0;
-    const late = new Promise((done) => {
-      timer = setTimeout(done, leaveTimeout);
-    });
-    await Promise.race([this.#call("leave"), late]).finally(() => clearTimeout(timer));
+    if (this.#state?.voting?.host) {
+      this.#emit("resigning", null);
+      await atMost(resignTimeout, this.#call("resign")).catch(() => {}); // the server may have been replaced
+    }
+    await atMost(leaveTimeout, this.#call("leave"));
     this.#stop();
     this.end("this page has left the cluster", "");
   }

@@ -2,12 +2,20 @@
 // count as two voters but always fail together.
 
 import type { Tabraft } from "./api";
+import { failure } from "./store";
 
 /** The arguments of join(). fragment names the room as in an invite link, or is "" for the room used last. */
 interface JoinArguments {
   fragment: string;
   storage: string;
+  /** The options that cannot change while a server runs, as the caller passed them. */
+  given?: Record<string, string | undefined>;
+  /** The values that a new server has for the options that were omitted. */
+  defaults?: Record<string, string | undefined>;
 }
+
+/** The fragment that creates a room. That room is then the one used last. */
+export const newRoom = "#new";
 
 /** A server that the page's components share. `users` counts the calls of join() that have no matching leave() yet. */
 interface SharedServer extends JoinArguments {
@@ -21,15 +29,50 @@ const all = new Set<SharedServer>();
 /** Resolves when the server on which leave() was called last has stopped, and so has released its storage. */
 let ended: Promise<unknown> = Promise.resolve();
 
+const nextTask = () => new Promise((resolve) => setTimeout(resolve));
+
+/** Resolves when the calls of leave() that were made in this task have finished, including those of React's effects. */
+export async function afterLeaving(): Promise<void> {
+  await nextTask();
+  await nextTask(); // leave() itself waits for one
+  await ended;
+}
+
+function findServer({ fragment, storage }: JoinArguments): SharedServer | undefined {
+  if (fragment === newRoom) return undefined;
+  const isAsked = (s: SharedServer) =>
+    s.fragment === fragment || s.room() === fragment || (fragment === "" && s.fragment === newRoom);
+  return [...all].reverse().find((s) => s.storage === storage && isAsked(s));
+}
+
+/** Returns the error for a call whose options the running server would ignore, if there are such options. */
+function conflictOf(args: JoinArguments): Error | undefined {
+  const shared = findServer(args);
+  for (const [name, value] of Object.entries(args.given ?? {})) {
+    const running = shared?.given?.[name] ?? shared?.defaults?.[name];
+    if (!shared || value === undefined || value === running) continue;
+    // The values are not shown, because the address of a broker may contain a password.
+    const how = running ? "with another" : "without";
+    return failure(
+      "invalid",
+      `This page has already joined the room ${how} \`${name}\`. ` +
+        "Pass the same options to every join(), or call leave() first.",
+    );
+  }
+  return undefined;
+}
+
 /** Returns the page's cluster for these arguments, calling begin to start a server if there is none. */
 export async function shareCluster(args: JoinArguments, begin: () => Promise<Tabraft>): Promise<Tabraft> {
-  const { fragment, storage } = args;
-  let shared = [...all].find((s) => s.storage === storage && (s.fragment === fragment || s.room() === fragment));
+  if (conflictOf(args)) await afterLeaving(); // a component may be changing its options
+  const conflict = conflictOf(args);
+  if (conflict) throw conflict;
+  let shared = findServer(args);
   if (!shared) {
     shared = {
       ...args,
       users: 0,
-      room: () => fragment,
+      room: () => args.fragment,
       cluster: ended.then(begin).then((cluster) => refCounted(shared!, cluster)),
     };
     all.add(shared);
@@ -47,7 +90,7 @@ function refCounted(shared: SharedServer, cluster: Tabraft): Tabraft {
   cluster.leave = async () => {
     shared.users--;
     // React may unmount and remount a component within one task.
-    await new Promise((resolve) => setTimeout(resolve));
+    await nextTask();
     if (shared.users > 0 || !all.delete(shared)) return;
     const left = leave();
     ended = left.catch(() => {});

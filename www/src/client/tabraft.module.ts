@@ -1,9 +1,10 @@
 // The library's entry point: import { join } from the npm package tabraft, or from a site's tabraft.js. It does
 // nothing until join() is called.
 
-import type { Options, State, Tabraft } from "./api";
-import { shareCluster } from "./join";
+import type { Failure, Options, State, Tabraft } from "./api";
+import { afterLeaving, newRoom, shareCluster } from "./join";
 import { loadProgram, scriptOf } from "./program";
+import { Server } from "./server";
 import { failure } from "./store";
 import { start } from "./tabraft";
 
@@ -28,17 +29,22 @@ function programURL(): string {
 
 export async function join(options: Options = {}): Promise<Tabraft> {
   if (typeof document === "undefined" || typeof Worker === "undefined") throw failure("failed", needsPage);
-  const { room, key = "", signal = SIGNAL && new URL(SIGNAL, import.meta.url).href } = options;
-  const { storage = "tabraft", program } = options;
-  const fragment = room === undefined ? "" : `room=${room}&key=${key}`;
-  return shareCluster({ fragment, storage }, async () => {
-    const loading = loadProgram(program?.toString() ?? programURL());
+  const { room, key = "", storage = "tabraft", quorum } = options;
+  if (quorum !== undefined && !quorums.includes(quorum)) {
+    throw failure("invalid", `quorum must be "fixed", "dynamic" or "host", not ${JSON.stringify(quorum)}`);
+  }
+  const fragment = room === undefined ? "" : room === "new" && !key ? newRoom : `room=${room}&key=${key}`;
+  const given = { signal: signalURL(options.signal), quorum, program: absolute(options.program) };
+  const defaults = { signal: signalURL(SIGNAL && new URL(SIGNAL, import.meta.url).href), program: ownProgram() };
+  return shareCluster({ fragment, storage, given, defaults }, async () => {
+    const loading = loadProgram(options.program?.toString() ?? programURL());
     loading.catch(() => {}); // start may throw first
     const cluster = start(
       { program: loading, script: scriptOf(WORKER) },
       {
-        signal: signal.startsWith("mqtt") ? signal : signal && new URL("signal", signal).href.replace(/^http/, "ws"),
+        signal: given.signal ?? defaults.signal ?? "",
         storage,
+        quorum,
         settings: {},
         extrasAtStart: false,
         base: location.origin + location.pathname,
@@ -49,6 +55,44 @@ export async function join(options: Options = {}): Promise<Tabraft> {
     await Promise.race([loading, runs]); // a load error is more informative than the server's
     return runs;
   });
+}
+
+const quorums = ["fixed", "dynamic", "host"];
+
+/** Converts Options.signal to the address to connect to. */
+function signalURL(signal?: string): string | undefined {
+  return !signal || signal.startsWith("mqtt") ? signal : new URL("signal", signal).href.replace(/^http/, "ws");
+}
+
+function absolute(url?: string | URL): string | undefined {
+  return url === undefined ? undefined : new URL(url, location.href).href;
+}
+
+/** Returns programURL(), or undefined if it is not known. */
+function ownProgram(): string | undefined {
+  try {
+    return programURL();
+  } catch {
+    return undefined;
+  }
+}
+
+export async function deleteRoom(link: string, options: Options = {}): Promise<void> {
+  if (typeof document === "undefined" || typeof Worker === "undefined") {
+    throw failure("failed", "deleteRoom() needs a browser page.");
+  }
+  if (typeof link !== "string") throw failure("invalid", "write deleteRoom(link), with the room's state().room.link");
+  const [program] = await Promise.all([loadProgram(options.program?.toString() ?? programURL()), afterLeaving()]);
+  const page = { delete: true, fragment: link.slice(link.indexOf("#") + 1), storage: options.storage ?? "tabraft" };
+  const failed = await new Promise<Failure | null>((resolve) => {
+    new Server<string>(
+      { program, script: scriptOf(WORKER) },
+      page,
+      (answer) => resolve(JSON.parse(answer) as Failure | null),
+      (message) => resolve({ code: "failed", message }),
+    );
+  });
+  if (failed) throw failure(failed.code, failed.message);
 }
 
 const needsPage =

@@ -80,6 +80,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   client.on("stored", keepStorage);
   client.on("extras", (ids) => extras.run(ids, { ...now(), host: client.state().id }));
   client.on("no extras", () => extras.stop());
+  client.on("resigning", () => extras.notify("resign"));
   client.on("state", (state) => extras.update(state));
   client.on("again", () => {
     stop();

@@ -48,6 +48,9 @@ type Cluster struct {
 	Connected map[raft.ID]bool
 	// Abstaining has the servers that do not count toward a quorum, because they are recovering lost storage.
 	Abstaining []raft.ID
+	// Devices selects a dynamic quorum unless it is nil. It has the servers that may vote, grouped by device. The first
+	// device is the host, which is preferred.
+	Devices [][]raft.ID
 }
 
 // Decision is what a leader should do now.
@@ -109,7 +112,11 @@ func (p *Policy) Decide(c *Cluster) (d Decision) {
 	maps.DeleteFunc(p.leaving, func(id raft.ID, _ time.Duration) bool { return !conf.IsMember(id) })
 	busy := Changing(c.View, *conf) || c.Transferring != raft.None
 	switch {
-	case busy || len(p.joining)+len(p.leaving) > 0 || len(conf.Learners) > 0 && len(conf.Voters) < p.Voters:
+	case busy || len(p.joining)+len(p.leaving) > 0:
+		d.Next = c.Now + growInterval
+	case c.Devices != nil && len(c.Progress) > 0:
+		d.Next = min(c.Now+reviewInterval, c.nextSuspicion())
+	case len(conf.Learners) > 0 && len(conf.Voters) < p.Voters:
 		d.Next = c.Now + growInterval
 	case p.RemoveAfter > 0 && len(c.Progress) > 0 || len(conf.Learners) > 0:
 		d.Next = c.Now + reviewInterval
@@ -159,6 +166,9 @@ func (p *Policy) reviewRemovals(c *Cluster) (removed, refused []raft.ID) {
 // assignVotes divides the members, except the removed ones, into voters and learners.
 func (p *Policy) assignVotes(c *Cluster, removed []raft.ID) (voters, learners []raft.ID) {
 	voters, learners = without(c.Configuration.Voters, removed...), without(c.Configuration.Learners, removed...)
+	if c.Devices != nil {
+		return p.dynamicVoters(c, voters, learners)
+	}
 	return p.fixedVoters(c, voters, learners)
 }
 

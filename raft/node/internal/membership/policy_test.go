@@ -142,6 +142,14 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 			f.Match, f.Next = 1, 2
 		}
 	}
+	if r.IntN(2) == 0 {
+		c.Devices = make([][]raft.ID, 8)
+		for id := raft.ID(1); id <= 10; id++ {
+			if i := r.IntN(9); i < len(c.Devices) { // otherwise it is leaving
+				c.Devices[i] = append(c.Devices[i], id)
+			}
+		}
+	}
 	for id := raft.ID(1); id <= 10; id++ {
 		switch member := c.Configuration.IsMember(id); {
 		case r.IntN(8) > 0:
@@ -186,5 +194,17 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 			silent := slices.DeleteFunc(slices.Clone(d.Voters), func(v raft.ID) bool { return progress[v].LastHeard > requested })
 			check(5, away || !before.IsVoter(id) || 2*len(silent) < len(d.Voters))
 		}
+		promoted, demoted := slices.ContainsFunc(before.Learners, after.IsVoter), slices.ContainsFunc(d.Learners, before.IsVoter)
+		if c.Devices == nil || !promoted && !demoted {
+			continue
+		}
+		voting := 0
+		for i, servers := range c.Devices {
+			votes := len(servers) - len(without(servers, d.Voters...))
+			present := slices.ContainsFunc(servers, func(id raft.ID) bool { return after.IsMember(id) && c.present(id) })
+			check(6, votes <= 1 && (i > 0 || !present || votes == 1))
+			voting += votes
+		}
+		check(6, voting == len(d.Voters) && voting%2 == 1 && c.majorityAnswered(d.Voters, c.Now-confirmWithin))
 	}
 }

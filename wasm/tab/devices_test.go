@@ -1,0 +1,366 @@
+//go:build !js
+
+package tab
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/util/must"
+	"tabraft/signaling"
+	"tabraft/wasm/internal/mesh/meshtest"
+	"tabraft/wasm/tab/view"
+)
+
+// This file is the fixture of quorum_test.go: a room of several devices in virtual time. Each device has tabs and
+// stored servers, and does what a browser's pages do: it reopens stored servers, runs extras, and replaces a removed
+// server.
+
+type party struct {
+	*world
+	quorum  view.QuorumKind
+	devices []*device // the first one has created the room
+
+	mu      sync.Mutex        // guards the fields below, and those of the devices
+	acked   map[uint64]string // the key of each acknowledged write, by log index
+	written int
+	over    bool
+}
+
+type device struct {
+	p       *party
+	id      raft.ID
+	latency time.Duration
+	browser *meshtest.Browser
+	isOld   bool          // its pages do not know dynamic quorums
+	stored  []*memoryHome // its servers that are not archived
+	running []*Server     // of tabs and extras
+	side    int           // only devices on the same side can communicate
+}
+
+// withParty runs a test with n devices, none of which has opened the room yet.
+func withParty(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing.T, p *party)) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &party{world: newVirtualWorld(t), quorum: quorum, acked: map[uint64]string{}}
+		p.settings.RemoveAfterMs = []int64{5000, 60_000}[p.intN(2)]
+		for i := range n {
+			latency := time.Duration(1+p.intN(50)) * time.Millisecond
+			p.devices = append(p.devices, &device{p: p, id: raft.ID(0xd0 + i), latency: latency,
+				browser: meshtest.NewBrowser()})
+		}
+		p.devices[0].stored = []*memoryHome{p.founderHome()}
+		defer func() {
+			p.mu.Lock()
+			p.over = true
+			p.mu.Unlock()
+			for _, d := range p.devices {
+				d.close()
+			}
+			time.Sleep(time.Minute) // for the commands in flight to fail
+		}()
+		test(t, p)
+	})
+}
+
+func (p *party) intN(n int) int { return int(p.draw() >> 1 % uint64(n)) }
+
+// open opens a tab, which takes a stored server if one is free.
+func (d *device) open() *Server {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	i := slices.IndexFunc(d.stored, func(h *memoryHome) bool { return !d.runs(h.id) })
+	if i < 0 {
+		i, d.stored = len(d.stored), append(d.stored, d.p.newHome())
+	}
+	return d.start(d.stored[i], raft.None)
+}
+
+func (d *device) runs(id raft.ID) bool {
+	return slices.ContainsFunc(d.running, func(s *Server) bool { return s.id == id })
+}
+
+// start starts a tab's own server or, if page is not None, an extra of that tab. The caller holds mu.
+func (d *device) start(home *memoryHome, page raft.ID) *Server {
+	p, network := d.p, d.p.network.Host()
+	network.Delay(d.latency)
+	cfg := Config{Room: p.room, Guest: d != p.devices[0], Device: d.id, Kind: signaling.KindTab, Store: home,
+		Clock: p.clock, Broadcaster: d.browser.Tab(), network: network, Signal: "ws://" + p.addr + signaling.Path,
+		Logger: slog.New(slog.DiscardHandler), Seed: p.draw(), Settings: p.settings, isOld: d.isOld}
+	cfg.Ended = func(why error) {
+		if Rejoins(why) {
+			go d.replace(home, page)
+		}
+	}
+	if page == raft.None {
+		cfg.Extras = &Extras{Stored: d.storedIDs, Run: func(ids []raft.ID) { go d.runExtras(ids, home.id) }}
+		if !d.isOld {
+			cfg.Quorum = p.quorum
+		}
+	}
+	s, err := NewServer(cfg)
+	must.Succeed(p.t, err)
+	s.SetHost(page)
+	d.running = append(d.running, s)
+	p.connect()
+	return s
+}
+
+func (d *device) storedIDs() (ids []raft.ID, err error) {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	for _, h := range d.stored {
+		if !d.runs(h.id) {
+			ids = append(ids, h.id)
+		}
+	}
+	return ids, nil
+}
+
+func (d *device) runExtras(ids []raft.ID, page raft.ID) {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	for _, h := range d.stored {
+		if slices.Contains(ids, h.id) && !d.runs(h.id) && d.runs(page) && !d.p.over {
+			d.start(h, page)
+		}
+	}
+}
+
+// replace archives a removed server. Its tab, if it is still open, starts a new one.
+func (d *device) replace(home *memoryHome, page raft.ID) {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	open := d.runs(home.id)
+	d.stored = slices.DeleteFunc(d.stored, func(h *memoryHome) bool { return h == home })
+	d.running = slices.DeleteFunc(d.running, func(s *Server) bool { return s.id == home.id })
+	if open && page == raft.None && !d.p.over {
+		d.stored = append(d.stored, d.p.newHome())
+		d.start(d.stored[len(d.stored)-1], raft.None)
+	}
+}
+
+// servers returns the device's running servers, including extras.
+func (d *device) servers() []*Server {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	return slices.Clone(d.running)
+}
+
+// closeTabs closes tabs at once, without a handover of votes.
+func (d *device) closeTabs(servers ...*Server) {
+	d.p.mu.Lock()
+	d.running = slices.DeleteFunc(d.running, func(s *Server) bool { return slices.Contains(servers, s) })
+	d.p.mu.Unlock()
+	for _, s := range servers {
+		s.Leave()
+	}
+}
+
+func (d *device) close() { d.closeTabs(d.servers()...) }
+
+// leave calls leave() in all tabs.
+func (d *device) leave() {
+	var wg sync.WaitGroup
+	for _, s := range d.servers() {
+		wg.Go(func() {
+			s.Resign()
+			d.closeTabs(s)
+		})
+	}
+	wg.Wait()
+	d.close() // extras that have started in the meantime
+}
+
+// disconnect takes the device's network away. Its connections stay open, but carry nothing.
+func (d *device) disconnect() { d.moveTo(int(d.id)) }
+
+// moveTo puts the device on a side of a partition. All devices start on side 0.
+func (d *device) moveTo(side int) {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	d.side = side
+	d.p.connect()
+}
+
+// connect blocks exactly the links between devices on different sides. The caller holds mu.
+func (p *party) connect() {
+	for _, from := range p.devices {
+		for _, s := range from.running {
+			for _, to := range p.devices {
+				for _, h := range to.stored {
+					s.Faults().Set(h.id, node.Fault{Block: from.side != to.side})
+				}
+			}
+		}
+	}
+}
+
+// comeBack undoes any kind of departure.
+func (d *device) comeBack() {
+	if d.moveTo(0); len(d.servers()) == 0 {
+		d.open()
+	}
+}
+
+// write writes a new key, and reports whether that was acknowledged.
+func (d *device) write() bool {
+	p, servers := d.p, d.servers()
+	if len(servers) == 0 {
+		return false
+	}
+	p.mu.Lock()
+	p.written++
+	key := fmt.Sprint("key ", p.written)
+	p.mu.Unlock()
+	r, err := servers[0].doSync(put(key, "value"))
+	if err != nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if other, taken := p.acked[r.Index]; taken {
+		p.t.Errorf("two histories: both %q and %q were acknowledged as entry %d", other, key, r.Index)
+	}
+	p.acked[r.Index] = key
+	return true
+}
+
+// keepWriting lets the device write with pauses until stop is called, which returns the longest wait for a commit.
+func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
+	stopped, longest := make(chan struct{}), make(chan time.Duration, 1)
+	go func() {
+		var most, failed time.Duration
+		for {
+			began := time.Now()
+			ok := d.write()
+			most = max(most, failed+time.Since(began))
+			select {
+			case <-stopped:
+				longest <- most
+				return
+			case <-time.After(pause):
+			}
+			if failed += time.Since(began); ok {
+				failed = 0
+			}
+		}
+	}()
+	stop = sync.OnceValue(func() time.Duration {
+		close(stopped)
+		return <-longest
+	})
+	d.p.t.Cleanup(func() { stop() })
+	return stop
+}
+
+// voters returns the devices of the voters, sorted, as a device knows them. It is nil during a membership change.
+func (d *device) voters() (ids []raft.ID) {
+	servers := d.servers()
+	if len(servers) == 0 {
+		return nil
+	}
+	conf := servers[0].State().Configuration
+	if !conf.Committed || len(conf.Outgoing) > 0 {
+		return nil
+	}
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	for _, owner := range d.p.devices {
+		for _, h := range owner.stored {
+			if slices.Contains(conf.Voters, h.id) {
+				ids = append(ids, owner.id)
+			}
+		}
+	}
+	return ids
+}
+
+// eventually waits until a condition holds, and describes all servers if it does not.
+func (p *party) eventually(what string, holds func() bool) {
+	p.t.Helper()
+	for end := time.Now().Add(30 * time.Second); !holds(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().Before(end) {
+			continue
+		}
+		for _, d := range p.devices {
+			for _, s := range d.servers() {
+				st := s.State()
+				p.t.Logf("device %v, server %v: %s %+v %+v %s", d.id, s.id, st.Role, st.Voting, st.Configuration, st.Reason)
+			}
+		}
+		p.t.Fatalf("timed out waiting until %s", what)
+	}
+}
+
+// settle waits until the given devices can commit, and the right ones vote. The first device must be among them.
+func (p *party) settle(present ...*device) {
+	p.t.Helper()
+	want := min(len(present)-1+len(present)%2, node.DefaultVoters)
+	if p.quorum == view.QuorumHost {
+		want = 1
+	}
+	p.eventually(fmt.Sprint(want, " devices vote"), func() bool {
+		return !slices.ContainsFunc(present, func(d *device) bool {
+			voters, servers := d.voters(), d.servers()
+			absent := func(id raft.ID) bool {
+				return !slices.ContainsFunc(present, func(d *device) bool { return d.id == id })
+			}
+			return len(voters) != want || len(slices.Compact(voters)) != want || slices.ContainsFunc(voters, absent) ||
+				!slices.Contains(voters, present[0].id) ||
+				slices.ContainsFunc(servers, func(s *Server) bool { return s.State().Waiting != nil })
+		})
+	})
+}
+
+// gather opens the room on all devices, in up to maxTabs tabs each.
+func (p *party) gather(maxTabs int) {
+	p.t.Helper()
+	for _, d := range p.devices {
+		for range 1 + p.intN(maxTabs) {
+			d.open()
+		}
+	}
+	p.settle(p.devices...)
+}
+
+// checkHistory checks that the devices commit, and have every acknowledged write. It returns the number of writes.
+func (p *party) checkHistory(present ...*device) int {
+	p.t.Helper()
+	for _, d := range present {
+		p.mu.Lock()
+		var keys []string
+		for _, key := range p.acked {
+			keys = append(keys, key)
+		}
+		p.mu.Unlock()
+		var s *Server
+		p.eventually("a write and a read succeed", func() bool {
+			ok := d.write()
+			s = d.servers()[0]
+			_, err := s.doSync(get("any"))
+			return ok && err == nil
+		})
+		for _, key := range keys {
+			if _, found := s.Map().Get(key); !found {
+				p.t.Fatalf("device %v lacks the acknowledged write %q", d.id, key)
+			}
+		}
+	}
+	return len(p.acked)
+}
+
+// host returns the host according to a device, or None if the device has no tab.
+func (d *device) host() (id raft.ID) {
+	for _, s := range d.servers() {
+		id = cmp.Or(id, s.State().Voting.Host)
+	}
+	return id
+}

@@ -1,0 +1,209 @@
+package tab
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/kv"
+	"tabraft/raft/node"
+	"tabraft/signaling"
+	"tabraft/wasm/tab/view"
+)
+
+// This file tells the node which devices may vote in a room whose guests come and go: see node.Config.Devices.
+//
+// The room's kind of quorum and its host are a hidden key of the key-value store, so every leader follows the same
+// rule. The browser that created the room sets the kind, and is the host whenever it is present. While it is away and
+// has no vote, the leader's device is the host. Servers announce in their digests on which device they run, and whether
+// they are about to leave.
+//
+// All of this only chooses configurations, which Raft then changes by joint consensus. So a stale or wrong view can
+// delay commits, but cannot lose one or split the room.
+
+// quorumKey holds the kind of quorum, a space and the host's device. It is unset in a room that has always been fixed.
+const quorumKey = kv.Hidden + "quorum"
+
+const (
+	// resignTimeout is how long Resign waits for another device to take over.
+	resignTimeout = 3 * time.Second
+	resignPoll    = 20 * time.Millisecond
+)
+
+// quorumState is a server's state for a dynamic quorum. It outlasts incarnations.
+type quorumState struct {
+	// pending is set until the room has the kind in Config.Quorum. After that, another page may change the kind.
+	pending atomic.Bool
+	writing atomic.Bool // a write of quorumKey is in flight
+	leaving atomic.Bool // Resign has been called
+}
+
+// device returns the ID of the device on which this server runs.
+func (s *Server) device() raft.ID { return cmp.Or(s.cfg.Device, s.id) }
+
+// createdRoom reports whether this server runs in the browser that created the room.
+func (s *Server) createdRoom() bool { return s.cfg.Kind == signaling.KindTab && !s.cfg.Guest }
+
+// quorumRule returns the rule in this server's copy of the store, and the stored text. An unknown kind counts as fixed.
+func (inc *incarnation) quorumRule() (rule view.Voting, stored string) {
+	stored, _ = inc.machine.Get(quorumKey)
+	kind, host, _ := strings.Cut(stored, " ")
+	rule.Quorum = view.QuorumKind(kind)
+	if rule.Quorum != view.QuorumDynamic && rule.Quorum != view.QuorumHost {
+		return view.Voting{Quorum: view.QuorumFixed}, stored
+	}
+	rule.Host, _ = raft.ParseID(host)
+	return rule, stored
+}
+
+// placement says where a server runs.
+type placement struct {
+	device  raft.ID
+	page    raft.ID // the server of the page that runs it: itself, unless it is an extra
+	leaving bool
+}
+
+// placements returns the placements of this server and of the connected ones. A server of an older version names no
+// device, and counts as a device of its own.
+func (inc *incarnation) placements() map[raft.ID]placement {
+	s := inc.s
+	s.mu.Lock()
+	all := map[raft.ID]placement{s.id: {s.device(), cmp.Or(s.page.Host, s.id), s.quorum.leaving.Load()}}
+	s.mu.Unlock()
+	for _, k := range inc.mesh.Status().Links {
+		id := k.Peer.ID
+		if r := inc.telemetry.reportOf(id); k.Transport != "" && r.at > 0 && id != s.id {
+			all[id] = placement{cmp.Or(r.digest.Device, id), cmp.Or(r.digest.Host, id), r.digest.Leaving}
+		}
+	}
+	return all
+}
+
+// candidates returns the servers that may vote, grouped by device, beginning with the host's. If they all are leaving,
+// the vote goes to the host, which is the most likely device to return, or else stays with the leader.
+func candidates(r view.Voting, servers map[raft.ID]placement, leader raft.ID) [][]raft.ID {
+	staying, onHost := map[raft.ID][]raft.ID{}, []raft.ID(nil)
+	for id, p := range servers {
+		if p.device == r.Host {
+			onHost = append(onHost, id)
+		}
+		if !p.leaving && (r.Quorum == view.QuorumDynamic || p.device == r.Host) {
+			staying[p.device] = append(staying[p.device], id)
+		}
+	}
+	switch {
+	case len(staying) > 0:
+		first := staying[r.Host]
+		delete(staying, r.Host)
+		return slices.AppendSeq([][]raft.ID{first}, maps.Values(staying))
+	case len(onHost) > 0 || r.Quorum == view.QuorumHost:
+		return [][]raft.ID{onHost}
+	}
+	return [][]raft.ID{{leader}}
+}
+
+// devices implements node.Config.Devices.
+func (inc *incarnation) devices() [][]raft.ID {
+	rule, _ := inc.quorumRule()
+	if rule.Quorum == view.QuorumFixed || inc.s.cfg.isOld {
+		return nil
+	}
+	return candidates(rule, inc.placements(), inc.s.id)
+}
+
+// updateQuorumRule writes the room's rule if this server is the one to change it. It does not block.
+func (inc *incarnation) updateQuorumRule() {
+	s := inc.s
+	rule, stored := inc.quorumRule()
+	if rule.Quorum == view.QuorumFixed && !s.quorum.pending.Load() || s.quorum.leaving.Load() {
+		return
+	}
+	st := inc.node.Status()
+	if st.Leader == raft.None || !s.CaughtUp() {
+		return
+	}
+	want := rule
+	if s.quorum.pending.Load() {
+		want.Quorum = s.cfg.Quorum
+	}
+	if want.Quorum == view.QuorumFixed {
+		want.Host = raft.None
+	} else if s.createdRoom() || st.Role == raft.Leader && inc.hostIsGone(rule.Host, st.Configuration) {
+		want.Host = s.device()
+	}
+	if want != rule {
+		if s.quorum.writing.CompareAndSwap(false, true) {
+			value := string(want.Quorum) + " " + want.Host.String()
+			s.Do(kv.Command{Op: kv.CAS, Key: quorumKey, Old: stored, OldAbsent: stored == "", Value: value},
+				func(Result, *node.Failure) { s.quorum.writing.Store(false) }) // watchRoom retries after a failure
+		}
+		return
+	}
+	s.quorum.pending.Store(false)
+	// A leader of an older version gives every server a vote, so the host takes over from it.
+	if r := inc.telemetry.reportOf(st.Leader); rule.Host == s.device() && r.at > 0 && r.digest.Device == raft.None {
+		go inc.node.Transfer(context.Background(), s.id)
+	}
+}
+
+// hostIsGone reports whether a device neither stays connected nor can have a vote.
+func (inc *incarnation) hostIsGone(host raft.ID, conf raft.Configuration) bool {
+	servers := inc.placements()
+	for id, p := range servers {
+		if p.device == host && (!p.leaving || conf.IsVoter(id)) {
+			return false
+		}
+	}
+	unknown := func(id raft.ID) bool { return servers[id] == placement{} }
+	return !conf.Joint() && !slices.ContainsFunc(conf.Voters, unknown)
+}
+
+// Resign hands over the votes of this server and of its page's extras, before Leave. It blocks until the others can
+// continue without them, for at most resignTimeout. It returns at once if the quorum is fixed or lost.
+func (s *Server) Resign() {
+	inc, _ := s.current()
+	if inc == nil {
+		return
+	}
+	if rule, _ := inc.quorumRule(); rule.Quorum == view.QuorumFixed || s.State().Role == view.RoleJoining {
+		return
+	}
+	s.quorum.leaving.Store(true)
+	inc.sendDigest(inc.digest().frame(), true)
+	// The leader may be promoting this server right now. This write changes nothing, but it follows the digest to the
+	// leader, and follows any such promotion in the log.
+	var barrier atomic.Uint64
+	s.Do(kv.Command{Op: kv.Delete, Key: kv.Hidden + "departure"}, func(r Result, _ *node.Failure) {
+		barrier.Store(max(r.Index, 1))
+	})
+	for end := s.slowClock.Now() + resignTimeout; s.slowClock.Now() < end && inc.node.Err() == nil; {
+		st, servers := inc.node.Status(), inc.placements()
+		connected := func(id raft.ID) bool { return servers[id] != placement{} }
+		if st.Leader == raft.None && !st.Configuration.HasQuorum(connected) {
+			return
+		}
+		if index := barrier.Load(); index > 0 && index <= st.LastIndex && inc.hasResigned(st, servers) {
+			return
+		}
+		inc.sleep(resignPoll)
+	}
+}
+
+// hasResigned reports whether this page has no vote or, if nobody stays to take it, the only vote.
+func (inc *incarnation) hasResigned(st node.Status, servers map[raft.ID]placement) bool {
+	conf := st.Configuration
+	if conf.Joint() || st.ConfigurationIndex > st.CommitIndex {
+		return false
+	}
+	here := func(id raft.ID) bool { return servers[id].page == servers[inc.s.id].page }
+	rule, _ := inc.quorumRule()
+	if slices.ContainsFunc(slices.Concat(candidates(rule, servers, st.Leader)...), here) {
+		return len(conf.Voters) == 1 && here(conf.Voters[0])
+	}
+	return !slices.ContainsFunc(conf.Voters, here)
+}

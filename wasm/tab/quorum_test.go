@@ -1,0 +1,330 @@
+//go:build !js
+
+package tab
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/tier"
+	"tabraft/wasm/tab/view"
+)
+
+// The manual promises that guests may leave departureGap apart, and that the host then waits at most longestWait.
+const departureGap, longestWait = 3 * time.Second, 3 * time.Second
+
+var departures = []struct {
+	name string
+	do   func(*device)
+}{{"leave", (*device).leave}, {"close", (*device).close}, {"disconnect", (*device).disconnect}}
+
+// guestsLeave lets all guests of a room depart one after another, and then return. kind indexes departures, or is
+// negative for a random mix. It returns the host's longest wait for a commit.
+func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait time.Duration) {
+	withParty(t, quorum, devices, func(t *testing.T, p *party) {
+		p.gather(2)
+		host, guests := p.devices[0], slices.Clone(p.devices[1:])
+		pause := []time.Duration{100 * time.Millisecond, 1300 * time.Millisecond}[p.intN(2)] // busy, or mostly idle
+		stop := host.keepWriting(pause)
+		for len(guests) > 0 {
+			d := guests[p.intN(len(guests))]
+			guests = slices.DeleteFunc(guests, func(other *device) bool { return other == d })
+			for _, s := range d.servers() { // the worst departure is that of a leader
+				if s.State().Role == "follower" && p.intN(3) > 0 {
+					s.Transfer(t.Context(), s.id)
+				}
+			}
+			d.write()
+			if kind < 0 {
+				go departures[p.intN(len(departures))].do(d)
+			} else {
+				go departures[kind].do(d)
+			}
+			time.Sleep(departureGap)
+		}
+		p.settle(host)
+		for _, d := range p.devices {
+			d.comeBack()
+		}
+		p.settle(p.devices...)
+		if wait = stop(); wait > longestWait {
+			t.Errorf("the host waited %v for a commit", wait)
+		}
+		p.checkHistory(p.devices...)
+	})
+	return wait
+}
+
+func TestRoomOutlivesItsGuests(t *testing.T) {
+	tier.Once(t)
+	t.Parallel()
+	for devices := 2; devices <= 8; devices++ {
+		t.Run(fmt.Sprint(devices), func(t *testing.T) { guestsLeave(t, view.QuorumDynamic, devices, -1) })
+	}
+	t.Run("host", func(t *testing.T) { guestsLeave(t, view.QuorumHost, 4, -1) })
+}
+
+func TestRoomOutlivesItsGuestsInManyTrials(t *testing.T) {
+	tier.Nightly(t)
+	for kind, departure := range departures {
+		for devices := 2; devices <= 8; devices++ {
+			var longest time.Duration
+			for trial := range 4 {
+				t.Run(fmt.Sprint(departure.name, devices, "/", trial), func(t *testing.T) {
+					longest = max(longest, guestsLeave(t, view.QuorumDynamic, devices, kind))
+				})
+			}
+			t.Logf("%s, %d devices: the longest wait was %v", departure.name, devices, longest)
+		}
+	}
+}
+
+// randomFaults lets any device depart or return at any time, and partitions the room. The room may pause, but it must
+// never work on both sides of a partition, and must resume with every acknowledged write when all have returned.
+func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int) {
+	withParty(t, quorum, devices, func(t *testing.T, p *party) {
+		p.gather(2)
+		var writers []func() time.Duration
+		for _, d := range p.devices {
+			writers = append(writers, d.keepWriting(400*time.Millisecond))
+		}
+		for range 16 {
+			switch d := p.devices[p.intN(devices)]; p.intN(8) {
+			case 0, 1, 2:
+				go departures[p.intN(len(departures))].do(d)
+			case 3:
+				if servers := d.servers(); len(servers) == 1 {
+					d.open()
+				} else if len(servers) > 1 {
+					d.closeTabs(servers[0])
+				}
+			case 4:
+				p.checkPartition()
+			default:
+				d.comeBack()
+			}
+			time.Sleep(time.Duration(p.intN(1<<p.intN(12))) * time.Millisecond)
+		}
+		time.Sleep(resignTimeout + time.Second)
+		for _, d := range p.devices {
+			d.comeBack()
+		}
+		p.settle(p.devices...)
+		for _, stop := range writers {
+			stop()
+		}
+		writes = p.checkHistory(p.devices...)
+	})
+	return writes
+}
+
+// checkPartition splits the devices at random, gives both sides time to shrink, and checks that at most one commits.
+func (p *party) checkPartition() {
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	working := map[int]bool{}
+	sides := make([]int, len(p.devices))
+	for i, d := range p.devices {
+		sides[i] = p.intN(2)
+		d.moveTo(sides[i])
+	}
+	time.Sleep(departureGap)
+	for i, d := range p.devices {
+		wg.Go(func() {
+			if d.write() {
+				mu.Lock()
+				defer mu.Unlock()
+				working[sides[i]] = true
+			}
+		})
+	}
+	if wg.Wait(); len(working) > 1 {
+		p.t.Errorf("both sides of the partition %v commit", sides)
+	}
+	for _, d := range p.devices {
+		d.moveTo(0)
+	}
+}
+
+func TestDynamicQuorumUnderRandomFaults(t *testing.T) {
+	tier.Once(t)
+	t.Parallel()
+	for devices := 2; devices <= 5; devices++ {
+		t.Run(fmt.Sprint(devices), func(t *testing.T) { randomFaults(t, view.QuorumDynamic, devices) })
+	}
+	t.Run("host", func(t *testing.T) { randomFaults(t, view.QuorumHost, 3) })
+}
+
+func TestDynamicQuorumUnderManyRandomFaults(t *testing.T) {
+	tier.Nightly(t)
+	const histories = 56
+	writes := 0
+	for i := range histories {
+		quorum := view.QuorumDynamic
+		if i%4 == 3 {
+			quorum = view.QuorumHost
+		}
+		t.Run(fmt.Sprint(i), func(t *testing.T) { writes += randomFaults(t, quorum, 2+i%7) })
+	}
+	t.Logf("%d histories with %d acknowledged writes", histories, writes)
+}
+
+func TestLeavingHostHandsOverItsRole(t *testing.T) {
+	t.Parallel()
+	for devices := 2; devices <= 4; devices++ {
+		withParty(t, view.QuorumDynamic, devices, func(t *testing.T, p *party) {
+			p.gather(2)
+			creator, guests := p.devices[0], p.devices[1:]
+			creator.write()
+			creator.leave()
+			p.checkHistory(guests...)
+			var host *device
+			p.eventually("a guest is the host", func() bool {
+				i := slices.IndexFunc(guests, func(d *device) bool { return d.id == guests[0].host() })
+				host = guests[max(i, 0)]
+				return i >= 0
+			})
+			for _, d := range guests {
+				if d != host {
+					d.disconnect()
+					time.Sleep(departureGap)
+				}
+			}
+			p.checkHistory(host)
+			creator.comeBack()
+			p.settle(creator, host)
+			if got := host.host(); got != creator.id {
+				t.Errorf("the room's creator is back, but the host is %v", got)
+			}
+		})
+	}
+}
+
+// At the end of a game, all pages call leave() within moments. The host must be able to resume alone.
+func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
+	t.Parallel()
+	for devices := 2; devices <= 5; devices++ {
+		withParty(t, view.QuorumDynamic, devices, func(t *testing.T, p *party) {
+			p.gather(1)
+			var wg sync.WaitGroup
+			for _, d := range p.devices {
+				d.write()
+			}
+			for _, d := range p.devices {
+				time.Sleep(time.Duration(p.intN(20)) * time.Millisecond)
+				wg.Go(d.leave)
+			}
+			wg.Wait()
+			p.devices[0].comeBack()
+			p.checkHistory(p.devices[0])
+		})
+	}
+}
+
+func TestVoteSurvivesItsTab(t *testing.T) {
+	t.Parallel()
+	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
+		for _, orderly := range []bool{true, false} {
+			withParty(t, quorum, 2, func(t *testing.T, p *party) {
+				p.gather(1)
+				host := p.devices[0]
+				voter := host.servers()[0]
+				other := host.open()
+				p.settle(p.devices...)
+				stop := p.devices[1].keepWriting(100 * time.Millisecond)
+				if orderly {
+					voter.Resign()
+				}
+				host.closeTabs(voter)
+				time.Sleep(departureGap)
+				if wait := stop(); wait > longestWait {
+					t.Errorf("%s: the guest waited %v", quorum, wait)
+				}
+				if leads := other.State().Role == "leader"; leads != orderly { // otherwise an extra has the vote
+					t.Errorf("%s, orderly %v: the host's other tab leads: %v", quorum, orderly, leads)
+				}
+			})
+		}
+	}
+}
+
+func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
+	t.Parallel()
+	for _, departure := range departures[:2] {
+		withParty(t, view.QuorumHost, 3, func(t *testing.T, p *party) {
+			p.gather(1)
+			host, guest := p.devices[0], p.devices[1]
+			voter := host.servers()[0].id
+			guest.write()
+			departure.do(host)
+			for _, helps := range []bool{true, false} {
+				if guest.write() {
+					t.Fatal("a guest commits without the host")
+				}
+				w := guest.servers()[0].State().Waiting
+				if w == nil || w.Helps != helps || !slices.Equal(w.Missing, []raft.ID{voter}) {
+					t.Fatalf("after the host's %s, waiting is %+v, want helps %v", departure.name, w, helps)
+				}
+				time.Sleep(view.GoneAfter)
+			}
+			guest.leave()
+			p.devices[2].close()
+			host.comeBack()
+			p.checkHistory(host)
+		})
+	}
+}
+
+func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
+	t.Parallel()
+	withParty(t, "", 4, func(t *testing.T, p *party) {
+		host, guest := p.devices[0], p.devices[1]
+		for _, d := range p.devices {
+			d.open()
+		}
+		reload := func(d *device, quorum, want view.QuorumKind, voters int) {
+			t.Helper()
+			d.close()
+			p.quorum = quorum
+			d.open()
+			time.Sleep(departureGap)
+			p.checkHistory(p.devices...)
+			p.eventually(fmt.Sprint(voters, " vote in a room that is ", want), func() bool {
+				return len(guest.voters()) == voters && guest.servers()[0].State().Voting.Quorum == want
+			})
+		}
+		reload(guest, view.QuorumHost, view.QuorumFixed, 4)
+		reload(host, view.QuorumDynamic, view.QuorumDynamic, 3)
+		reload(host, "", view.QuorumDynamic, 3)
+		reload(host, view.QuorumHost, view.QuorumHost, 1)
+		reload(host, view.QuorumFixed, view.QuorumFixed, 4)
+	})
+}
+
+func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
+	t.Parallel()
+	withParty(t, view.QuorumDynamic, 4, func(t *testing.T, p *party) {
+		host, guests := p.devices[0], p.devices[1:]
+		for _, d := range guests {
+			d.isOld = true
+		}
+		p.gather(1)
+		for _, d := range guests {
+			if s := d.servers()[0]; s.State().Role == "follower" {
+				s.Transfer(t.Context(), s.id) // it would let all four vote, but the host takes over again
+				time.Sleep(departureGap)
+				p.settle(p.devices...)
+			}
+		}
+		for _, d := range guests {
+			d.write()
+			d.close()
+			time.Sleep(departureGap)
+		}
+		p.checkHistory(host)
+	})
+}
