@@ -102,6 +102,11 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	if err != nil {
 		return err
 	}
+	if f.tests != nil && !f.exam {
+		if err := f.tests.CheckClean(ctx, points); err != nil {
+			return err
+		}
+	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -221,6 +226,9 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	name, next := filepath.Join(dir, pointsFile), dir
 	if f.points != "" {
 		name, next = f.points, "-points "+f.points+" "+dir
+	}
+	if f.course != "" {
+		next = "-course " + f.course + " " + next
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

@@ -38,7 +38,7 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 		points := fmt.Sprint(m.Points)
 		if m.Remedy != "" {
 			points, undecided = "-", append(undecided, studentLabel(m.Identity))
-		} else if m.Problem != "" {
+		} else if m.Points == 0 {
 			zero = append(zero, studentLabel(m.Identity))
 		}
 		line := fmt.Sprintf("%8s of %v  %s", points, m.MaxPoints, studentLabel(m.Identity))
@@ -63,7 +63,7 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	if err == nil {
 		err = c.writeFeedback(all, filled)
 	}
-	c.list("0 points, because the code is missing or does not compile", zero)
+	c.list("0 points, for the reasons above", zero)
 	c.list("NO GRADE yet, for the reasons above", undecided)
 	return err
 }

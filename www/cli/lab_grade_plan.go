@@ -62,7 +62,7 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		strings.Join(platforms, "; "))
 	var planned []*grade.Scorecard
 	for _, h := range c.submissions {
-		selection, err := grade.Select(h, c.options.Points.Service)
+		selection, err := grade.Select(h, c.options.Points)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -110,6 +110,9 @@ func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 	if len(s.Unused) > 0 {
 		fmt.Fprintf(c.out, "      not used: %s\n", strings.Join(s.Unused, ", "))
 	}
+	if len(s.Borrowed) > 0 {
+		fmt.Fprintf(c.out, "      taken from the course: %s\n", strings.Join(s.Borrowed, ", "))
+	}
 	c.printAdvice(s.Remedy)
 }
 
@@ -131,7 +134,7 @@ func (c *gradedClass) printPoints() {
 	}
 	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.ByTest), p.Total(), runs, rule)
 	if p.Course == nil {
-		fmt.Fprintln(c.out, "These are the lab's versions of the course's tests; -course uses your own test files.")
+		fmt.Fprintln(c.out, "These are tabraft's built-in versions of the course's tests; -course uses your own test files.")
 		return
 	}
 	fmt.Fprintf(c.out, "The tests come from %s. Submissions cannot replace these files: %s.\n", p.Course.Dir,

@@ -75,6 +75,8 @@ type file struct {
 	base token.Pos // the position of its first byte
 	// tester is set if the file belongs to the course's tester, and not to the student's work.
 	tester bool
+	// submitted is set if the file comes from a submission. See With.
+	submitted bool
 	// embedded holds the files that this file's go:embed directives name, by their paths relative to its folder.
 	embedded map[string]string
 }

@@ -50,6 +50,16 @@ func (p *Package) TesterFiles() (paths []string) {
 	return paths
 }
 
+// Borrowed returns the paths of the course's files that a submission could have replaced, but has not.
+func (p *Package) Borrowed() (paths []string) {
+	for f := range p.files {
+		if !f.tester && !f.submitted {
+			paths = append(paths, f.path)
+		}
+	}
+	return paths
+}
+
 // Hash returns a hash of all files that are compiled.
 func (p *Package) Hash() string {
 	sum := sha256.New()
@@ -95,6 +105,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 	})
 	declared := map[string]bool{}
 	for _, f := range own {
+		f.submitted = true
 		maps.Copy(declared, submission.Declarations(f.tree))
 	}
 	files = slices.DeleteFunc(files, func(f *file) bool {

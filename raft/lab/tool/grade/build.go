@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
@@ -95,21 +97,27 @@ var (
 // left empty instead of 0.
 func (m *Scorecard) setBuildError(err error, s *staged) {
 	m.Problem, m.Tests = err.Error(), nil
+	borrowed := slices.IndexFunc(m.Borrowed, func(name string) bool {
+		return regexp.MustCompile(`(?m)^(\S*/)?` + regexp.QuoteMeta(path.Base(name)) + `:\d`).MatchString(m.Problem)
+	})
 	switch file, name := s.findMissingDeclaration(m.Problem); {
 	case missingModule.MatchString(m.Problem):
 		m.Problem = "it needs a Go module that is not on the grading computer\n" + m.Problem
 		m.Remedy = "grade again with -download, which lets Go fetch the modules that submissions require"
 	case strings.Contains(m.Problem, "no matching files found"):
 		m.Problem = "it embeds a file that was not submitted\n" + m.Problem
-		m.Remedy = "add that file to the submission, and grade again"
+		m.setFix("add that file to the submission")
 	case strings.Contains(m.Problem, "(-lang was set to"):
 		m.Problem = "it needs a newer Go version than go.mod allows\n" + m.Problem
 		m.Remedy = "raise the go line in go.mod (with -course, in the course's), and grade again"
 	case systemOnly.MatchString(m.Problem):
 		m.Problem = "it uses system calls that the sandbox does not support\n" + m.Problem
-		m.Remedy = "remove those calls from the submission and grade again, or read it and run tabraft lab run"
+		m.setFix("remove those calls from the submission")
 	case file != "":
 		m.Problem = fmt.Sprintf("it needs %s from %s, which is not compiled\n%s", name, file, m.Problem)
-		m.Remedy = "if that file counts, put it beside the Raft as a .go file without build constraints, and grade again"
+		m.setFix("if that file counts, put it beside the Raft as a .go file without build constraints")
+	case borrowed >= 0:
+		m.Problem = fmt.Sprintf("it does not compile with the course's %s\n%s", m.Borrowed[borrowed], m.Problem)
+		m.setFix("add the version of that file that the code was written with")
 	}
 }

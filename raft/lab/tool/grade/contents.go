@@ -69,8 +69,11 @@ type contents struct {
 	names      []string // of all files
 	attempts   []string // sorted
 	unreadable []unreadable
-	misnamed   []string // non-Go files that contain a Raft
-	hasLink    bool     // some text file contains a URL
+	misnamed   []string // non-Go files that contain a Raft or a part of one
+	patches    []string // the output of diff
+
+	hasLink       bool // some text file contains a URL
+	hasRepository bool // there is a Git repository
 
 	wanted map[string]*byteBudget // files to read despite being large or hidden: see referenced.go
 
@@ -85,7 +88,18 @@ func readContents(s *Submission) (*contents, error) {
 		return nil, err
 	}
 	if wanted := c.referenced(); len(wanted) > 0 {
-		return readPass(s, wanted)
+		if c, err = readPass(s, wanted); err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range c.trees {
+		texts := map[string][]byte{}
+		for name, file := range t.files {
+			texts[name] = file.Data
+		}
+		for _, name := range submission.Redundant(texts) {
+			delete(t.files, name)
+		}
 	}
 	return c, nil
 }
@@ -181,6 +195,7 @@ func (c *contents) addName(name string) {
 
 // skip records a file that is not in t.files or t.small.
 func (c *contents) skip(t *tree, name string) {
+	c.hasRepository = c.hasRepository || slices.Contains(strings.Split(name, "/"), ".git")
 	if c.skippedFiles++; c.skippedFiles <= maxNames {
 		t.skipped[name] = &fstest.MapFile{}
 	}
@@ -204,6 +219,10 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	wanted := !isGo && budget != nil && size >= 0 && size+1024 <= budget.left
 	if wanted || !isArchive(base) {
 		c.addName(whole)
+		if ext := strings.ToLower(path.Ext(base)); ext == ".patch" || ext == ".diff" {
+			c.addPatch(whole)
+		}
+		c.hasRepository = c.hasRepository || base == "HEAD" // a bare repository
 		if !wanted && !isGo && (size > maxSmallFile || c.smallBytes+size+1024 > maxSmallFiles) {
 			c.skip(t, name)
 			return nil
@@ -230,15 +249,33 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 		t.files[name] = &fstest.MapFile{Data: text}
 	case wanted:
 		t.small[name], budget.left = &fstest.MapFile{Data: text}, budget.left-size-1024
+	case goDiff.Match(text):
+		c.addPatch(whole)
+		c.skip(t, name)
 	case looksLikeRaft(text) || path.Ext(base) == "" && bytes.HasPrefix(text, []byte(zipMagic)):
 		c.misnamed = append(c.misnamed, whole)
 		c.skip(t, name)
 	default:
 		t.small[name], c.smallBytes = &fstest.MapFile{Data: text}, c.smallBytes+size+1024
 		c.hasLink = c.hasLink || hasLink(text)
+		if decoded, _ := input.Text(text); raftMethod.MatchString(decoded) {
+			c.misnamed = append(c.misnamed, whole)
+		}
 	}
 	return nil
 }
+
+// goDiff matches a unified diff of a Go file.
+var goDiff = regexp.MustCompile(`(?m)^\+\+\+ .*\.go\b.*\n@@ `)
+
+func (c *contents) addPatch(name string) {
+	if !strings.Contains("/"+name, labCopy) {
+		c.patches = append(c.patches, name)
+	}
+}
+
+// labCopy is a part of the paths of the files that `lab new` copies into a module. They are not the student's.
+const labCopy = "/tabraft/raft/lab/"
 
 // addArchive adds the files of an archive. An unreadable archive is only recorded, because the Raft may be in another
 // file.

@@ -46,7 +46,8 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	}
 	p, err := checkout.Open(ctx, files, folder)
 	if errors.Is(err, checkout.ErrProcesses) {
-		return nil, fmt.Errorf("%s: %w or in the sandbox; omit -course to use the lab's equivalent tests", at, err)
+		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. "+
+			"Omit -course, and tabraft's built-in versions of its tests are used", at, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
@@ -140,6 +141,19 @@ func (c *Course) withSubmission(s *staged) (*checkout.Package, error) {
 		return nil, &builder.BuildError{Lines: err.Error()}
 	}
 	return p, nil
+}
+
+// borrowedBy returns the course's files that are compiled with a submission, apart from the tester. It returns nil
+// without a course or a submission.
+func (c *Course) borrowedBy(s *staged) []string {
+	if c == nil || s == nil {
+		return nil
+	}
+	p, err := c.withSubmission(s)
+	if err != nil {
+		return nil // the build reports it
+	}
+	return p.Borrowed()
 }
 
 // keyOf returns a hash of the files that are compiled for a submission, or "" without a course.

@@ -1,13 +1,17 @@
 package grade
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -29,6 +33,54 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 	}
 	if _, err := ParsePointsOf(c, []byte("1A 1\nTestBackup3B 5\n")); err == nil {
 		t.Error("a test that the course does not have has points")
+	}
+}
+
+// starterCourse returns the sample course with the lab's skeleton in place of the solution.
+func starterCourse(t *testing.T) sample.Files {
+	t.Helper()
+	files := sample.Checkout(t, "../../../..", "")
+	solution, err := mutants.TextbookFiles("../../../..")
+	must.Succeed(t, err)
+	for name := range solution {
+		if name != "persister.go" {
+			delete(files, "src/raft/"+name)
+		}
+	}
+	for _, name := range []string{"raft.go", "util.go"} {
+		text, err := lab.Text(lab.Skeleton, "skeleton/"+name)
+		must.Succeed(t, err)
+		files["src/raft/"+name] = strings.ReplaceAll(text, "tabraft/raft/lab/", "example.edu/ds/")
+	}
+	return files
+}
+
+func TestCourseWithASolutionIsRefused(t *testing.T) {
+	tier.Lab(t)
+	solved, partial := sample.Checkout(t, "../../../..", ""), starterCourse(t)
+	partial["src/raft/election.go"] = solved["src/raft/election.go"]
+	for want, files := range map[string]sample.Files{
+		"already passes Test": solved, "does not compile by itself": partial, "<nil>": starterCourse(t),
+	} {
+		c, err := OpenCourse(t.Context(), files.Write(t))
+		must.Succeed(t, err)
+		points, err := ParsePointsOf(c, []byte("1A 1"))
+		must.Succeed(t, err)
+		if got := fmt.Sprint(c.CheckClean(t.Context(), points)); !strings.Contains(got, want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+func TestPlanListsTheFilesFromTheCourse(t *testing.T) {
+	tier.Lab(t)
+	c, err := OpenCourse(t.Context(), starterCourse(t).Write(t))
+	must.Succeed(t, err)
+	dir := t.TempDir()
+	must.Succeed(t, toolchain.WriteFiles(dir, files{"ann/raft.go": smallRaft(1)}))
+	s, err := Select(found(t, dir)[0], &Points{Course: c})
+	if err != nil || !slices.Equal(s.Borrowed, []string{"raft/util.go"}) {
+		t.Errorf("%+v, %v", s, err)
 	}
 }
 

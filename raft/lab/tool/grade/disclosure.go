@@ -19,7 +19,9 @@ const StudentsFolder = "for-students"
 // Compile errors are always included, because they reveal nothing about the tests.
 func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 	cut := *m
-	if m.Remedy != "" {
+	if m.Fix != "" {
+		cut.Remedy = m.Fix + ", and submit again; or ask your teacher"
+	} else if m.Remedy != "" {
 		cut.Remedy = "your teacher will decide"
 	}
 	if step.Has(disclosure.Everything) {

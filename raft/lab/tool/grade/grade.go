@@ -7,9 +7,11 @@
 //
 //	submissions.go  finds the submissions in a download; platforms.go knows each platform's file names
 //	contents.go     reads a submission and its archives; referenced.go adds the files that its code names
-//	source.go       chooses the Raft that counts; platformfiles.go resolves its build constraints
+//	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
+//	                missing.go explains a submission without one, and unused.go lists the other files
+//	staged.go       copies that Raft; platformfiles.go resolves its build constraints
 //	points.go       points.txt: what each test is worth; pointsfile.go tokenizes it
-//	course.go       the teacher's own tests
+//	course.go       the teacher's own tests; clean.go checks that they come without a solution
 //	grade.go        grades all submissions in parallel; job.go grades one, and scorecard.go holds its results
 //	build.go        compiles a submission; leftout.go explains errors caused by files that were not compiled
 //	runs.go         decides how often a test runs

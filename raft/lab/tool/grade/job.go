@@ -40,6 +40,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	g.reportProgress(h.Name, 0)
 	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
 		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
+		m.Borrowed = g.Points.Course.borrowedBy(j.source)
 		if g.Points.Course == nil { // the browser lab cannot run a course's tests
 			m.Link = g.link(j.source)
 		}

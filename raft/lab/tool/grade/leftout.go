@@ -20,7 +20,7 @@ import (
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
-// leftOut returns the files of the Raft's package that are not compiled with it, apart from tests and backups.
+// leftOut returns the files of the Raft's package that are not compiled with it, apart from tests.
 func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 	var clause string
 	compiled := map[string]bool{}
@@ -31,12 +31,12 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 			clause = packageClause.FindString(text)
 		}
 	}
-	found, common := map[string]string{}, pathWords(chosen.name())
+	found := map[string]string{}
 	for _, t := range ch.trees {
 		for _, files := range []fstest.MapFS{t.files, t.small} {
 			for name, file := range files {
 				name = path.Join(t.prefix, name)
-				if compiled[name] || strings.HasSuffix(name, "_test.go") || isBackup(name, common) {
+				if compiled[name] || strings.HasSuffix(name, "_test.go") {
 					continue
 				}
 				if text, _ := input.Text(file.Data); packageClause.FindString(text) == clause {

@@ -18,7 +18,7 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 		{"more.zip", files{"log.go": log}.zip(t), "undefined: limit", "limit from more.zip/log.go"},
 		{"log_darwin.go", log, "undefined: local", ""},
 		{"log.go", log, "e.last undefined (type Entry has no field or method last)", ""},
-		{"old/log.go", log, "undefined: limit", ""},
+		{"old/log.go", log, "undefined: limit", "limit from old/log.go"},
 		{"mr/log.go", strings.Replace(log, "raft", "mr", 1), "undefined: limit", ""},
 	} {
 		dir := t.TempDir()
@@ -28,6 +28,15 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 		m.setBuildError(errors.New("./raft.go:5:1: "+test.error), s)
 		if (m.Remedy == "") != (test.want == "") || !strings.Contains(m.Problem, test.want) {
 			t.Errorf("%s, %s: %q, %q", test.file, test.error, m.Problem, m.Remedy)
+		}
+	}
+}
+
+func TestErrorInAFileOfTheCourseLeavesTheGradeEmpty(t *testing.T) {
+	for text, isEmpty := range map[string]bool{"./util.go:3:1: undefined: x": true, "./my_util.go:3:1: undefined: x": false} {
+		m := Scorecard{Selection: Selection{Borrowed: []string{"raft/util.go"}}}
+		if m.setBuildError(errors.New(text), &staged{}); (m.Remedy != "") != isEmpty {
+			t.Errorf("%s: %q, %q", text, m.Problem, m.Remedy)
 		}
 	}
 }

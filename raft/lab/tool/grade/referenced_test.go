@@ -46,7 +46,7 @@ func TestCopyOfTheLabIsNotListedFileByFile(t *testing.T) {
 	s, selection := stageFiles(t, files{
 		lab + "patch.go": "package toolchain\n\n//go:embed a.patch\nvar patches embed.FS\n", lab + "a.patch": "a",
 	}, false)
-	if s == nil || len(s.embedded) != 0 || !slices.Equal(selection.Unused, []string{courseFilesLabel}) {
+	if s == nil || len(s.embedded) != 0 || len(selection.Unused) != 0 {
 		t.Errorf("%+v", selection)
 	}
 }

@@ -26,7 +26,7 @@ func plan(t *testing.T, download files, choices string) string {
 	must.Succeed(t, ReadChoices([]byte(choices), d.Submissions))
 	var lines []string
 	for _, s := range d.Submissions {
-		selection, err := Select(s, "")
+		selection, err := Select(s, &Points{})
 		must.Succeed(t, err)
 		line := folderOf(s) + ": " + selection.Source
 		if selection.Remedy != "" {
@@ -102,6 +102,8 @@ func TestEverybodyIsFoundOnce(t *testing.T) {
 func TestWhichRaftCounts(t *testing.T) {
 	one, two := smallRaft(1), smallRaft(2)
 	packed := files{"raft.go": one}.zip(t)
+	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {\n\t// Your code here.\n}\n"
+	const log = "package raft\n\nfunc (rf *Raft) last() int { return 0 }\n"
 	bomb := packed
 	for range maxDepth {
 		bomb = files{"a.zip": bomb}.zip(t)
@@ -111,10 +113,28 @@ func TestWhichRaftCounts(t *testing.T) {
 		choice, want string
 	}{
 		{files{"src/raft/raft.go": one, "src/raft_old/raft.go": two, "src/labrpc/labrpc.go": "package labrpc", "a.pdf": ""},
-			"", "src/raft without src/raft_old, a.pdf, " + courseFilesLabel},
+			"ann: src/raft", "src/raft without src/raft_old, a.pdf"},
+		{files{"raft/raft.go": one, "raft_old/raft.go": two}, "",
+			"no grade, it has 2 versions that could count (found: raft, raft_old)"},
+		{files{"lab/raft.go": starter, "lab - Copy/raft.go": one}, "", "lab - Copy without lab"},
+		{files{"raft.go": starter, "raft (1).go": one}, "", ". without raft.go"},
+		{files{"raft.go": one, "raft-1.go": one, "log.go": log, "Copy of log.go": log}, "",
+			". without Copy of log.go, raft-1.go"},
+		{files{"raft.go": one, "log.go": log, "log-1.go": log + "// more\n"}, "",
+			".no grade, log-1.go and log.go both declare Raft.last, so one may be a copy of the other"},
+		{files{"raft.go": starter}, "", "."},
+		{files{"raft.go": starter, "lab3.diff": ""}, "", "no grade, lab3.diff is a patch, not the code itself"},
+		{files{"changes.txt": "--- a/raft.go\n+++ b/raft.go\n@@ -1 +1 @@\n"}, "",
+			"no grade, changes.txt is a patch, not the code itself without changes.txt"},
+		{files{"log.go": log}, "",
+			"no grade, log.go holds a part of the work, but the rest of its package is missing without log.go"},
+		{files{"lab/raft.go": starter, "log.go": log}, "",
+			"no grade, log.go holds a part of the work, but the rest of its package is missing"},
+		{files{".git/HEAD": "ref: refs/heads/main"}, "",
+			"no grade, a Git repository was submitted, but no files are checked out"},
 		{files{"old.zip": files{"raft/raft.go": one, "raft copy/raft.go": two}.zip(t)}, "",
-			"old.zip/raft without old.zip/raft copy"},
-		{files{"raft.go": one, "raft_backup.go": two}, "", "raft.go without raft_backup.go"},
+			"no grade, it has 2 versions that could count (found: old.zip/raft, old.zip/raft copy)"},
+		{files{"raft.go": one, "raft_backup.go": two}, "ann: raft.go", "raft.go without raft_backup.go"},
 		{files{"raft/raft.go": one, "raft_final_copy/raft.go": two}, "",
 			"no grade, it has 2 versions that could count (found: raft, raft_final_copy)"},
 		{files{"raft.go": one, "same.zip": packed}, "", ". without same.zip"},

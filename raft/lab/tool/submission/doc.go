@@ -6,6 +6,7 @@
 //	import.go page.go               separate the student's files from the course's, and rewrite their imports
 //	additions.go persister.go aliases.go
 //	                                keep what students have added to the course's files
+//	skeleton.go                     recognize the starter code, and supply its util.go
 //	explain.go loop.go              explain compiler errors, and locate endless loops
 //
 // The package uses no disk and starts no program, so pages can use it as well as commands.

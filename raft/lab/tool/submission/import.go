@@ -288,6 +288,7 @@ func (t *importer) add(folder string, own []*file) error {
 		t.work.Files[path.Join(folder, f.name)] = t.text(f)
 	}
 	t.addPersister(folder, own)
+	t.addUtil(folder, own)
 	t.addGid(folder, own)
 	return nil
 }

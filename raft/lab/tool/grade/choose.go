@@ -1,0 +1,169 @@
+package grade
+
+import (
+	"fmt"
+	"go/parser"
+	"go/token"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing/fstest"
+
+	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/submission"
+)
+
+// choose.go: chooses which Raft of a submission counts. Names and modification times prove nothing: students work in
+// "lab - Copy", and Git and archivers overwrite times. So if two versions differ, the teacher chooses.
+
+// A candidate is a Raft or service found in a submission, which may contain several.
+type candidate struct {
+	*tree
+	folder string
+	// If several files in the folder declare Make, file is this candidate's, and excluded lists the other such files.
+	file     string
+	excluded []string
+}
+
+// name returns the path of the candidate in the submission.
+func (c candidate) name() string { return path.Join(c.prefix, c.folder, c.file) }
+
+// syntaxError returns the first syntax error in the candidate's files, or nil.
+func (c candidate) syntaxError() error {
+	for _, name := range slices.Sorted(maps.Keys(c.files)) {
+		if path.Dir(name) == c.folder && path.Ext(name) == ".go" {
+			if _, err := parser.ParseFile(token.NewFileSet(), path.Base(name), c.files[name].Data, 0); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// maxCandidates limits how many Rafts of one submission are compared with each other and listed for the teacher.
+const maxCandidates = 12
+
+type chooser struct {
+	*contents
+	submission *Submission
+	dir        string
+	service    course.Kind
+	copies     map[string]*staged // by the name of the candidate
+}
+
+// candidates returns the Rafts of the submission, or its services.
+func (ch *chooser) candidates() (all []candidate) {
+	for _, t := range ch.trees {
+		if ch.service != "" {
+			for _, folder := range submission.Services(t.files, ch.service) {
+				all = append(all, candidate{tree: t, folder: folder})
+			}
+			continue
+		}
+		folders := map[string]fstest.MapFS{}
+		for name, file := range t.files {
+			if folders[path.Dir(name)] == nil {
+				folders[path.Dir(name)] = fstest.MapFS{}
+			}
+			folders[path.Dir(name)][name] = file
+		}
+		for _, folder := range slices.Sorted(maps.Keys(folders)) {
+			all = append(all, raftsIn(t, folder, folders[folder])...)
+		}
+	}
+	return all
+}
+
+// raftsIn returns the Rafts in a folder, given its files.
+func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
+	var makers []string
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		text, base := files[name].Data, path.Base(name)
+		if declaresMake.Match(text) && looksLikeRaft(text) && compilesOn(linux, base, string(text)) &&
+			!strings.HasSuffix(base, "_test.go") {
+			makers = append(makers, base)
+		}
+	}
+	if len(makers) < 2 {
+		// A Raft with a syntax error is still a candidate, so that the note reports that error.
+		if found, _ := submission.Rafts(files); len(found)+len(makers) > 0 {
+			all = append(all, candidate{tree: t, folder: folder})
+		}
+		return all
+	}
+	for i, file := range makers {
+		all = append(all, candidate{t, folder, file, slices.Delete(slices.Clone(makers), i, i+1)})
+	}
+	return all
+}
+
+// choose returns the candidate to grade. If the teacher must choose, the Selection has a Remedy.
+func (ch *chooser) choose(all []candidate) (candidate, Selection) {
+	if choice := ch.submission.Choice; choice != "" {
+		i := slices.IndexFunc(all, func(c candidate) bool { return samePath(c.name(), choice) })
+		if i < 0 {
+			return ch.undecided(fmt.Sprintf("%s names %s, where there is nothing to grade", ChoicesFile, choice), all)
+		}
+		return all[i], Selection{Note: fmt.Sprintf("%s chooses %s", ChoicesFile, all[i].name())}
+	}
+	left := slices.DeleteFunc(slices.Clone(all), ch.isSkeleton)
+	if len(left) == 0 {
+		if s := ch.explainUnread(); s.Remedy != "" {
+			return candidate{}, s
+		}
+		return all[len(all)-1], Selection{Note: "it is still the starter code: every RPC handler is empty"}
+	}
+	last := ch.attempts[len(ch.attempts)-1]
+	if left = slices.DeleteFunc(left, func(c candidate) bool { return c.attempt != last }); len(left) == 0 {
+		return ch.undecided(fmt.Sprintf("the last attempt, %s, has nothing to grade, but an earlier one has", last), all)
+	}
+	for _, u := range ch.unreadable {
+		if u.attempt == last && u.mayHoldCode {
+			return ch.undecided(fmt.Sprintf("%s may hold another version, but cannot be read: %v", u.name, u.why), left)
+		}
+	}
+	differs := func(c candidate) bool { return !ch.same(c, left[0]) }
+	if len(left) > maxCandidates || slices.ContainsFunc(left[1:], differs) {
+		return ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), left)
+	}
+	if len(ch.attempts) > 1 {
+		return left[0], Selection{Note: fmt.Sprintf("the last of %d attempts counts, %s", len(ch.attempts), last)}
+	}
+	return left[0], Selection{}
+}
+
+// isSkeleton reports whether a candidate can earn no points, because it is still the starter code. A service with a
+// second part, such as the rsm, can earn points without any RPC handler.
+func (ch *chooser) isSkeleton(c candidate) bool {
+	own := fstest.MapFS{}
+	for name, file := range c.files {
+		if path.Dir(name) == c.folder && !slices.Contains(c.excluded, path.Base(name)) {
+			own[path.Base(name)] = file
+		}
+	}
+	return len(ch.service.Parts()) == 1 && ch.service != course.Shards && submission.IsSkeleton(own, ".")
+}
+
+func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection) {
+	s := Selection{
+		Remedy: fmt.Sprintf("put one of these lines into %s beside the submissions:", ChoicesFile),
+		Fix:    "keep only the version that should count",
+	}
+	var names []string
+	for _, c := range all[:min(len(all), maxCandidates)] {
+		names = append(names, c.name())
+		s.Remedy += "\n" + folderOf(ch.submission) + ": " + c.name()
+	}
+	s.Problem = why + " (found: " + strings.Join(names, ", ") + ")"
+	return candidate{}, s
+}
+
+func samePath(a, b string) bool { return entryName(a) == entryName(b) }
+
+// same reports whether two candidates have the same code.
+func (ch *chooser) same(a, b candidate) bool {
+	one, err := ch.copy(a)
+	other, otherErr := ch.copy(b)
+	return err == nil && otherErr == nil && one.key == other.key
+}

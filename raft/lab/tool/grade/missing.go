@@ -1,0 +1,100 @@
+package grade
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/util/input"
+)
+
+// missing.go: explains a submission without a Raft. It gets 0 points only if nothing in it may be the student's work.
+
+// explainMissing returns the Selection for a submission without a Raft.
+func (ch *chooser) explainMissing() Selection {
+	s := ch.explainUnread()
+	if s.Unused = collapse(ch.names, nil); len(s.Unused) > 2*maxNamed { // a checkout without a Raft
+		s.Unused = collapse(ch.names, map[string]bool{})
+	}
+	only := func(file string) bool { return len(ch.names) == 1 && path.Base(ch.names[0]) == file }
+	switch {
+	case s.Remedy != "":
+	case len(ch.unreadable) > 0:
+		s.Problem = fmt.Sprintf("%s cannot be read: %v", ch.unreadable[0].name, ch.unreadable[0].why)
+		s.setFix("replace it with the unpacked files")
+	case only("link.html"), ch.goFiles == 0 && ch.hasLink:
+		s.Problem = "a link was submitted, but no code"
+		s.setFix("replace the link with the files that it points to")
+	case ch.goFiles == 0 && ch.hasRepository:
+		s.Problem = "a Git repository was submitted, but no files are checked out"
+		s.setFix("check out the commit that should count")
+	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
+		s.Problem = "only a text was submitted, no files"
+	case len(ch.names) == 0:
+		s.Problem = "the submission is empty"
+	case ch.service != "":
+		s.Problem = fmt.Sprintf("there is no package like the course's %s", ch.service)
+	default:
+		s.Problem = submission.ErrNoRaft.Error()
+	}
+	return s
+}
+
+// explainUnread returns a Selection with a Remedy if the student's work may be in a form that cannot be graded, and an
+// empty Selection otherwise. It is for submissions that have no Raft, or only the skeleton.
+func (ch *chooser) explainUnread() (s Selection) {
+	ignored, partial := ch.looseCode()
+	unreadable := slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.mayHoldCode })
+	switch {
+	case ignored != "":
+		s.Problem = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint", ignored)
+		s.setFix("rename the file or remove the constraint")
+	case len(ch.patches) > 0:
+		s.Problem = fmt.Sprintf("%s is a patch, not the code itself", ch.patches[0])
+		s.setFix("replace it with the files that result from applying it")
+	case len(ch.misnamed) > 0:
+		s.Problem = fmt.Sprintf("%s seems to hold the code, but is neither a Go file nor an archive", ch.misnamed[0])
+		s.setFix("save its code as raft.go, or give an archive its extension")
+	case unreadable >= 0:
+		s.Problem = fmt.Sprintf("%s cannot be read: %v", ch.unreadable[unreadable].name, ch.unreadable[unreadable].why)
+		s.setFix("replace it with the unpacked files")
+	case partial != "":
+		s.Problem = fmt.Sprintf("%s holds a part of the work, but the rest of its package is missing", partial)
+		s.setFix("put all files of the package into one folder")
+	}
+	return s
+}
+
+// looseCode returns a file with a Raft that Go does not compile, and a file with a part of the graded package in a
+// folder that has no candidate. Each is "" if there is none.
+func (ch *chooser) looseCode() (ignored, partial string) {
+	method, all := raftMethod, ch.candidates()
+	if ch.service != "" {
+		method = serviceMethod
+	}
+	for _, t := range ch.trees {
+		for _, name := range slices.Sorted(maps.Keys(t.files)) {
+			text, _ := input.Text(t.files[name].Data)
+			isHere := func(c candidate) bool { return c.tree == t && c.folder == path.Dir(name) }
+			switch {
+			case strings.HasSuffix(name, "_test.go"):
+			case ch.service == "" && looksLikeRaft([]byte(text)) && !compilesOn(linux, name, text):
+				ignored = path.Join(t.prefix, name)
+			case method.MatchString(text) && !slices.ContainsFunc(all, isHere) &&
+				submission.ServiceIn(t.files, path.Dir(name)) == "":
+				partial = path.Join(t.prefix, name)
+			}
+		}
+	}
+	return ignored, partial
+}
+
+// raftMethod and serviceMethod match the methods that students write.
+var (
+	raftMethod    = regexp.MustCompile(`func \(\w+ \*Raft\)`)
+	serviceMethod = regexp.MustCompile(`func \(\w+ \*(KVServer|RaftKV|RSM|ShardKV|ShardCtrler|ShardMaster)\)`)
+)

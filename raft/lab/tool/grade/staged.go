@@ -1,0 +1,123 @@
+package grade
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/util/input"
+)
+
+// staged.go: copies the chosen code of a submission to a temporary folder.
+
+// A staged is the Raft or service that will be graded, copied to a temporary folder.
+type staged struct {
+	top   string            // the root of the temporary copy
+	dir   string            // the folder of the Raft or service, below top
+	key   string            // a hash of its files
+	files map[string]string // the student's own Go files
+	data  map[string]string // the files that the code names, for the sandbox's working directory
+	// embedded has the files that go:embed directives name, and leftOut the Go files that are not compiled. Both are
+	// keyed by their paths in the submission.
+	embedded, leftOut map[string]string
+	renamed           map[string]string // see selectPlatformFiles
+}
+
+var errNotCopied = errors.New("its files cannot be copied")
+
+// copy writes a candidate's tree into a new folder. The result names that folder even if there is an error.
+func (ch *chooser) copy(c candidate) (*staged, error) {
+	if s := ch.copies[c.name()]; s != nil && s.key != "" {
+		return s, nil
+	}
+	top := filepath.Join(ch.dir, strconv.Itoa(len(ch.copies)))
+	s := &staged{top: top, dir: filepath.Join(top, filepath.FromSlash(c.folder)), data: map[string]string{}}
+	ch.copies[c.name()] = s
+	files := map[string]string{}
+	s.embedded = map[string]string{}
+	for name, file := range c.files {
+		if path.Dir(name) == c.folder && slices.Contains(c.excluded, path.Base(name)) {
+			continue
+		}
+		files[name] = string(file.Data)
+		for inside, text := range builder.Embedded(c.small, path.Dir(name), files[name]) {
+			at := path.Join(path.Dir(name), inside)
+			files[at] = text
+			if !strings.Contains("/"+name, labCopy) {
+				s.embedded[path.Join(c.prefix, at)] = text
+			}
+		}
+	}
+	s.renamed = selectPlatformFiles(files)
+	err := toolchain.WriteFiles(top, files)
+	if err != nil {
+		return s, fmt.Errorf("%w: %w", errNotCopied, err)
+	}
+	if s.files, err = builder.Files(s.dir); err != nil {
+		return s, err
+	}
+	if err := s.addReferenced(c); err != nil {
+		return s, err
+	}
+	sum := sha256.New()
+	for _, files := range []map[string]string{s.files, s.data, s.embedded} {
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			fmt.Fprintf(sum, "%q %q\n", name, files[name])
+		}
+	}
+	s.key = hex.EncodeToString(sum.Sum(nil)[:12])
+	return s, nil
+}
+
+// lines returns the source lines that the failures point to, for Scorecard.Lines.
+func (s *staged) lines(tests []*Test) map[string]string {
+	found := map[string]string{}
+	for _, t := range tests {
+		for _, f := range t.failures() {
+			if f.Code == nil {
+				continue
+			}
+			// The file name comes from untrusted code, so the lookup is confined to the submission's folder.
+			saved, _ := fs.ReadFile(os.DirFS(s.dir), strings.TrimPrefix(f.Code.File, importPath+"/"))
+			text, _ := input.Text(saved)
+			if lines := strings.Split(text, "\n"); text != "" && f.Code.Line > 0 && f.Code.Line <= len(lines) {
+				found[fmt.Sprintf("%s:%d", f.Code.File, f.Code.Line)] = strings.TrimSpace(lines[f.Code.Line-1])
+			}
+		}
+	}
+	return found
+}
+
+// collision returns two compiled files of one package that declare the same name, and that name. This happens when
+// one download is unpacked over another. The results are empty if there are no such files.
+func (s *staged) collision() (one, other, name string) {
+	declaredIn := map[[2]string]string{} // by folder and name
+	for _, file := range slices.Sorted(maps.Keys(s.files)) {
+		if !compilesOn(target, file, s.files[file]) {
+			continue
+		}
+		tree, _ := parser.ParseFile(token.NewFileSet(), "", s.files[file], parser.SkipObjectResolution)
+		for _, name := range slices.Sorted(maps.Keys(submission.Declarations(tree))) {
+			key := [2]string{path.Dir(file), name}
+			if first := declaredIn[key]; first != "" {
+				return first, file, name
+			}
+			declaredIn[key] = file
+		}
+	}
+	return "", "", ""
+}

@@ -1,0 +1,85 @@
+package grade
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// unused.go: lists the submitted files that are not graded.
+
+// courseNames matches the files and folders that every checkout has. Listing them would bury the other names.
+var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|test_test|raft_test|server|proxy)\.go|` +
+	`labrpc|labgob|raftapi|tester1?|tabraft|main|mr|mrapps|models1?|porcupine|linearizability|kvtest1|` +
+	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster)$`)
+
+// unused returns the submitted files that do not belong to the chosen Raft. Other Rafts are listed first.
+func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names []string) {
+	used := map[string]bool{}
+	for name := range s.embedded {
+		used[name] = true
+	}
+	for name := range chosen.files {
+		base := path.Base(name)
+		_, own := s.files[base]
+		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder || base == "go.mod" || base == "go.sum"
+		for other := range s.files { // files of other packages are named by a suffix of their path
+			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
+				used[path.Join(chosen.prefix, name)] = true
+			}
+		}
+	}
+	for portable, name := range s.renamed {
+		if _, own := s.files[path.Base(portable)]; own {
+			used[path.Join(chosen.prefix, name)] = true
+		}
+	}
+	for name := range s.data {
+		used[path.Join(chosen.prefix, chosen.folder, name)] = true
+	}
+	var first []string
+	for _, name := range collapse(ch.names, used) {
+		i := slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.name == name })
+		switch {
+		case i >= 0:
+			first = append(first, fmt.Sprintf("%s (%v)", name, ch.unreadable[i].why))
+		case slices.ContainsFunc(all, func(c candidate) bool { return strings.HasPrefix(c.name()+"/", name+"/") }):
+			first = append(first, name)
+		case !courseNames.MatchString(path.Base(name)):
+			names = append(names, name)
+		}
+	}
+	if names = append(first, names...); len(names) > maxUnused {
+		names = append(names[:maxUnused], fmt.Sprintf("%d more", len(names)-maxUnused))
+	}
+	return names
+}
+
+// maxUnused bounds Selection.Unused.
+const maxUnused = 200
+
+// collapse returns the names that are not in used. A folder without any used file is listed once, instead of its files.
+func collapse(names []string, used map[string]bool) []string {
+	open := map[string]bool{}
+	for name, is := range used {
+		for dir := path.Dir(name); is && dir != "." && !strings.HasPrefix(path.Base(name), "go."); dir = path.Dir(dir) {
+			open[dir] = true
+		}
+	}
+	top := map[string]bool{}
+	for _, name := range names {
+		if used[name] {
+			continue
+		}
+		for dir := path.Dir(name); dir != "." && !open[dir] && used != nil; dir = path.Dir(dir) {
+			name = dir
+		}
+		if len(top) < 10*maxUnused {
+			top[name] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(top))
+}
