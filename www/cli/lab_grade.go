@@ -27,6 +27,9 @@ same command resumes. See docs/teach/grading/ in tabraft serve.`
 // pointsFile is the name of the file with the points, beside the submissions.
 const pointsFile = "points.txt"
 
+// localLab is the default of -lab.
+const localLab = "http://localhost:8080/lab/"
+
 // gradeFlags are the flags of `tabraft lab grade`.
 type gradeFlags struct {
 	points, example, table, similar, gradescope, linux, results, lab string
@@ -70,7 +73,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.DurationVar(&f.time, "time", grade.GradescopeTime,
 		"`time` limit per submission, for -gradescope and -results")
 	tellsFlag(flags, &f.tells)
-	flags.StringVar(&f.lab, "lab", "http://localhost:8080/lab/",
+	flags.StringVar(&f.lab, "lab", localLab,
 		"`URL` of the browser lab, for the links that reproduce a run")
 	flags.IntVar(&f.parallel, "parallel", f.parallel, "number of builds and sandboxes to run in parallel")
 	dir := ""
@@ -89,6 +92,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	case !(f.fill.Max >= 0 && f.fill.Max <= 1e6):
 		return errors.New("-max must be a positive number")
 	}
+	began := time.Now()
 	if f.course != "" {
 		var err error
 		if f.tests, err = grade.OpenCourse(ctx, f.course); err != nil {
@@ -119,9 +123,11 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		Lab: f.lab, Version: version(), Disclosure: f.tells, Download: f.download,
 	}
 	if f.results != "" {
-		ctx, stop := context.WithTimeout(ctx, f.time*9/10)
+		ctx, stop := context.WithDeadline(ctx, began.Add(f.time*9/10))
 		defer stop()
-		return grade.GradeOne(ctx, dir, f.results, o)
+		summary, err := grade.GradeOne(ctx, dir, f.results, o)
+		fmt.Fprintln(printable{stdout}, summary) // Classroom 50's format has no place for it
+		return err
 	}
 	c := &gradedClass{gradeFlags: f, dir: dir, options: o, out: printable{stdout}}
 	if err := c.makePlan(ctx); err != nil || f.plan {
@@ -159,25 +165,22 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 var reportPage = func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
 
 func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
-	runs := f.count
-	if runs == 0 {
-		runs = grade.GradescopeRuns(points, f.time)
-	}
-	if needs := grade.GradescopeNeeds(points, runs); needs > f.time {
-		return fmt.Errorf("%s of each test would take about %v on Gradescope, and unfinished tests get no points: "+
-			"raise the timeout in Gradescope's settings, to at most 40 minutes, and pass it here: -time 40m",
-			countWithNoun(runs, "run"), needs)
-	}
 	autograder := grade.Autograder{
-		Program: program, Points: text, Course: points.Course, Runs: runs, Limit: f.time,
-		Disclosure: f.tells, Download: f.download,
+		Program: program, Points: text, Course: points.Course, Runs: f.count, Limit: f.time,
+		Lab: f.lab, Disclosure: f.tells, Download: f.download,
+	}
+	if f.lab == localLab {
+		autograder.Lab = ""
 	}
 	if err := autograder.Write(f.gradescope); err != nil {
 		return err
 	}
-	if runs != points.Runs {
-		fmt.Fprintf(stdout, "On Gradescope each test gets %s instead of %d, because a submission has %v and half a "+
-			"CPU. -count overrides this.\n", countWithNoun(runs, "run"), points.Runs, f.time)
+	if !points.Adaptive && points.Runs > 1 {
+		fmt.Fprintf(stdout, "Every test runs once, and is then repeated while time remains. If %d runs must fit, raise "+
+			"the timeout in Gradescope's settings and pass it here: -time 40m.\n", points.Runs)
+	}
+	if autograder.Lab == "" {
+		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")
 	}
 	if now := time.Now(); f.tells.At(now) != f.tells.At(now.AddDate(100, 0, 0)) {
 		fmt.Fprintln(stdout, "Gradescope stores the results at submission time. "+

@@ -11,21 +11,18 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A teacher can give submissions more time at Gradescope. What does not fit is refused, since tests that have not run give
-// no points.
-func TestGradescopeHasMoreTime(t *testing.T) {
+func TestFlagsReachTheAutograder(t *testing.T) {
 	needLinuxProgram(t)
-	to := filepath.Join(t.TempDir(), "autograder")
-	args := []string{"grade", "-gradescope", to, "-count", "50", t.TempDir()}
-	if status, _, errs := lab(t, args...); status != exitFailed || !strings.Contains(errs, "-time 40m") {
-		t.Error(status, errs)
-	}
-	if status, _, errs := lab(t, append(args, "-time", "40m", "-download")...); status != exitOK {
-		t.Fatal(status, errs)
-	}
-	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
-	if err != nil || !strings.Contains(string(text), "-time 40m0s -count 50 -download ") {
-		t.Errorf("%v\n%s", err, text)
+	for flags, want := range map[string]string{
+		"":                               "-time 10m0s -lab '' ",
+		"-count 50 -time 40m -download":  "-time 40m0s -count 50 -download ",
+		"-lab https://example.edu/it's/": `-lab 'https://example.edu/it'\''s/' `,
+	} {
+		to := filepath.Join(t.TempDir(), "autograder")
+		_, _, errs := lab(t, append([]string{"grade", "-gradescope", to, t.TempDir()}, strings.Fields(flags)...)...)
+		if text, err := os.ReadFile(filepath.Join(to, "run_autograder")); !strings.Contains(string(text), want) {
+			t.Errorf("%s: %v %s\n%s", flags, err, errs, text)
+		}
 	}
 }
 

@@ -20,9 +20,9 @@ const StudentsFolder = "for-students"
 func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 	cut := *m
 	if m.Fix != "" {
-		cut.Remedy = m.Fix + ", and submit again; or ask your teacher"
+		cut.Remedy = m.Fix + ", and submit again, or ask your teacher"
 	} else if m.Remedy != "" {
-		cut.Remedy = "your teacher will decide"
+		cut.Remedy = "ask your teacher, who has to decide"
 	}
 	if step.Has(disclosure.Everything) {
 		return &cut

@@ -20,7 +20,7 @@
 //	write.go        writes the results; disclosure.go limits what students see, and feedback.go packs their pages
 //	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go finds columns, match.go finds students
 //
-// gradescope.go, classroom50.go, exam.go and similar.go implement the flags for autograders, exams and plagiarism checks.
+// gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and similar.go plagiarism checks.
 package grade
 
 import (
@@ -57,13 +57,13 @@ type Options struct {
 	Download bool
 	// Limit is the CPU time allowed for one run. The default is RunLimit.
 	Limit time.Duration
-	// Lab is the URL of the browser lab, for links in reports.
+	// Lab is the URL of the browser lab, for links in reports. If it is empty, there are no links.
 	Lab string
 	// Disclosure limits what students see of their results, by date. If it is nil, they see everything.
 	Disclosure disclosure.Plan
 	// Version is tabraft's version. Saved results of another version are discarded.
 	Version string
-	// OnTest, if not nil, is called with a submission's scorecard after each test.
+	// OnTest, if not nil, is called with a submission's scorecard before the first test and after each test.
 	OnTest func(*Scorecard) error
 	// OnProgress, if not nil, is called with the current student, and the finished and total numbers of tests.
 	OnProgress func(name string, done, of int)

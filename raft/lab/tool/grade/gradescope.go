@@ -1,15 +1,12 @@
 package grade
 
 import (
-	"context"
 	"debug/buildinfo"
-	"errors"
 	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,37 +15,11 @@ import (
 )
 
 // gradescope.go: Gradescope runs the teacher's autograder in a container per submission, with half a CPU, 768 MB and
-// 10 to 40 minutes. After a timeout the student gets no points and no output, so GradeOne rewrites the results after
-// each test and stops in time.
+// 10 to 40 minutes. After a timeout the student gets no points and no output, so GradeOne (results.go) rewrites the
+// results after each test and stops in time.
 
-const (
-	// GradescopeTime is Gradescope's default timeout for a submission.
-	GradescopeTime = 10 * time.Minute
-	// runTime is a conservative estimate of one pass over all Raft tests on Gradescope. The tests of a service take up
-	// to serviceFactor times as long.
-	runTime       = 24 * time.Second
-	serviceFactor = 4
-)
-
-// runTime estimates the time for one pass over all tests on Gradescope.
-func (p *Points) runTime() time.Duration {
-	if p.Service != "" {
-		return serviceFactor * runTime
-	}
-	return runTime
-}
-
-// GradescopeRuns returns the default number of runs per test on Gradescope. It leaves more than half of the time limit
-// for slower submissions.
-func GradescopeRuns(p *Points, limit time.Duration) int {
-	return max(1, min(p.Runs, int(limit*2/5/p.runTime())))
-}
-
-// GradescopeNeeds estimates the time on Gradescope to build a correct Raft and run the tests that are worth points.
-func GradescopeNeeds(p *Points, runs int) time.Duration {
-	tests := time.Duration(runs) * p.runTime() * time.Duration(len(p.ByTest)) / time.Duration(len(p.Cases()))
-	return (tests + time.Minute).Round(time.Minute)
-}
+// GradescopeTime is Gradescope's default timeout for a submission.
+const GradescopeTime = 10 * time.Minute
 
 // setupScript installs Go and grades a skeleton with one test. That fills Go's caches, so that no submission pays for
 // compiling the standard library or needs the network.
@@ -59,13 +30,13 @@ curl -fsSL https://go.dev/dl/{go}.linux-amd64.tar.gz | tar -C /usr/local -xz
 chmod +x /autograder/source/tabraft
 export PATH=/usr/local/go/bin:$PATH HOME=/root
 /autograder/source/tabraft lab new /tmp/first
-echo {test} 1 > /tmp/points.txt
+echo {test} 0 > /tmp/points.txt
 /autograder/source/tabraft lab grade -count 1 {course}-points /tmp/points.txt -results /tmp/first.json {skeleton}
 `
 
 const runScript = `#!/usr/bin/env bash
 export PATH=/usr/local/go/bin:$PATH HOME=/root
-exec /autograder/source/tabraft lab grade -parallel 1 -time {time} -count {count} {flags}{course}\
+exec /autograder/source/tabraft lab grade -parallel 1 -time {time} {flags}{course}\
   -points /autograder/source/points.txt -results /autograder/results/results.json /autograder/submission
 `
 
@@ -77,10 +48,11 @@ type Autograder struct {
 	Points []byte
 	// Course, if not nil, is copied into the autograder, and its tests determine the grades.
 	Course *Course
-	// Runs is the number of runs of each test, and Limit the time for one submission.
+	// Runs, if not 0, overrides the number of runs in Points. Limit is the time for one submission.
 	Runs  int
 	Limit time.Duration
-	// Disclosure and Download are as in Options.
+	// Lab, Disclosure and Download are as in Options.
+	Lab        string
 	Disclosure disclosure.Plan
 	Download   bool
 }
@@ -88,19 +60,23 @@ type Autograder struct {
 // scripts returns the contents of setup.sh and run_autograder, by name.
 func (a *Autograder) scripts() map[string]string {
 	flags, course, skeleton, test := "", "", "/tmp/first", "TestInitialElection"
+	if a.Runs != 0 {
+		flags += fmt.Sprintf("-count %d ", a.Runs)
+	}
 	if a.Disclosure != nil {
-		flags = "-tells " + a.Disclosure.String() + " "
+		flags += "-tells " + a.Disclosure.String() + " "
 	}
 	if a.Download {
 		flags += "-download "
 	}
+	flags += "-lab " + shellQuote(a.Lab) + " "
 	if c := a.Course; c != nil {
 		const copied = "/autograder/source/course"
 		course, skeleton = "-course "+shellQuote(path.Join(copied, c.Folder))+" ", copied
 		test = "Test" + c.Tests()[0]
 	}
 	fill := strings.NewReplacer(
-		"{go}", toolchain.Known[len(toolchain.Known)-1], "{count}", strconv.Itoa(a.Runs), "{time}", a.Limit.String(),
+		"{go}", toolchain.Known[len(toolchain.Known)-1], "{time}", a.Limit.String(),
 		"{flags}", flags, "{course}", course, "{skeleton}", skeleton, "{test}", test)
 	return map[string]string{"setup.sh": fill.Replace(setupScript), "run_autograder": fill.Replace(runScript)}
 }
@@ -166,39 +142,4 @@ func checkLinuxProgram(program string) error {
 		return fmt.Errorf("%s is the program %s, but %s", program, info.Path, advice)
 	}
 	return nil
-}
-
-// GradeOne grades the single submission in dir, and rewrites the results file after each test. The format is
-// Gradescope's, or Classroom 50's if its environment variables are set. If ctx expires, the results say which tests did
-// not run.
-func GradeOne(ctx context.Context, dir, results string, o Options) error {
-	temp, err := os.MkdirTemp("", "tabraft-one-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(temp)
-	var last *Scorecard
-	write := func(m *Scorecard) error {
-		last = m
-		text, err := Gradescope(m, o)
-		if os.Getenv("SUBMISSION_TAG") != "" {
-			text, err = Classroom50(m, os.Getenv, time.Now())
-		}
-		if err != nil {
-			return err
-		}
-		return writeAtomically(results, text)
-	}
-	o.Folder, o.OnTest = temp, write
-	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{path: dir, name: "."}}}
-	all, err := Grade(ctx, []*Submission{h}, o)
-	switch {
-	case err == nil:
-		return write(all[0])
-	case last != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded):
-		const timedOut = "\nThe time was up before all tests had run. Start with the first test that failed."
-		last.Note = strings.TrimSpace(last.Note + timedOut)
-		return write(last)
-	}
-	return err
 }

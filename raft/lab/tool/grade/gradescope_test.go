@@ -3,45 +3,61 @@ package grade
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
-// Gradescope shows nothing of a program that takes too long. So when the time is up, the tests that
-// have run count, and the others say that they did not run.
+// gradescopeResults is the part of results.json that students read.
+type gradescopeResults struct {
+	Score  float64
+	Output string
+	Tests  []struct{ Status, Output string }
+}
+
+func gradeOne(ctx context.Context, t *testing.T, submitted files, o Options) (got gradescopeResults) {
+	t.Helper()
+	dir, results := t.TempDir(), filepath.Join(t.TempDir(), "results.json")
+	must.Succeed(t, toolchain.WriteFiles(dir, submitted))
+	_, err := GradeOne(ctx, dir, results, o)
+	must.Succeed(t, err)
+	text, err := os.ReadFile(results)
+	must.Succeed(t, errors.Join(err, json.Unmarshal(text, &got)))
+	return got
+}
+
+// Gradescope shows nothing of a program that takes too long. So when the time is up, the tests that have run count, and
+// the results name the others.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
-	sources, err := mutants.TextbookFiles("../../../..")
-	must.Succeed(t, err)
-	dir := t.TempDir()
-	must.Succeed(t, toolchain.WriteFiles(dir, sources))
-	points, err := ParsePoints([]byte("runs 1\nInitialElection 5\nReElection 5\nManyElections 5\n"))
+	points, err := ParsePoints([]byte("runs 20\nInitialElection 5\nReElection 5\nManyElections 5\n"))
 	must.Succeed(t, err)
 	ctx, stop := context.WithCancelCause(t.Context())
-	o := Options{Points: points, Host: []string{os.Args[0]}, Parallel: 1, Lab: "http://localhost:8080/lab/",
+	got := gradeOne(ctx, t, textbookFiles(t), Options{Points: points, Host: os.Args[:1], Parallel: 1,
 		OnProgress: func(_ string, done, _ int) {
-			if done == 1 {
+			if done == 2 {
 				stop(context.DeadlineExceeded)
 			}
-		}}
-	results := filepath.Join(t.TempDir(), "results.json")
-	must.Succeed(t, GradeOne(ctx, dir, results, o))
-	text, err := os.ReadFile(results)
-	must.Succeed(t, err)
-	var got struct {
-		Score  float64
-		Output string
-		Tests  []struct{ Status, Output string }
+		}})
+	if got.Score != 10 || len(got.Tests) != 3 || !strings.Contains(got.Output, "worth 5 points: ManyElections3A") ||
+		got.Tests[0].Status != "passed" || got.Tests[1].Output != "1 of 1 runs passed." ||
+		got.Tests[2].Status != "failed" || got.Tests[2].Output != "It did not run." {
+		t.Errorf("%+v", got)
 	}
-	if err := json.Unmarshal(text, &got); err != nil || got.Score != 5 || len(got.Tests) != 3 || !strings.Contains(got.Output, "time was up") ||
-		got.Tests[0].Status != "passed" || got.Tests[1].Status != "failed" || got.Tests[2].Output != "It did not run." {
-		t.Errorf("%+v, %v", got, err)
+}
+
+func TestGradescopeTellsTheStudentHowToGetAGrade(t *testing.T) {
+	two := files{"a/raft.go": smallRaft(1), "b/raft.go": smallRaft(2)}
+	got := gradeOne(t.Context(), t, two, Options{Points: &Points{}})
+	for _, want := range []string{"no grade yet", "found: a, b", "keep only the version that should count, and submit again"} {
+		if !strings.Contains(got.Output, want) {
+			t.Errorf("%s\nwant %s", got.Output, want)
+		}
 	}
 }

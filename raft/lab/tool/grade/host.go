@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -63,6 +64,10 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")
 	}
+	// The system backs this buffer only as far as it is used, provided that Go takes it from fresh memory, which needs
+	// no clearing. It counts as live data, so a low percentage is enough to keep collections rare.
+	linear := &memory{all: make([]byte, memoryPages<<16)}
+	debug.SetGCPercent(15)
 	program, err := os.ReadFile(args[0])
 	if err != nil {
 		return err
@@ -86,10 +91,11 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	if err != nil {
 		return err
 	}
+	debug.FreeOSMemory() // the compiler's garbage and a large run together would not fit into Gradescope's container
 	if _, err := fmt.Fprintln(out); err != nil {
 		return err
 	}
-	ctx = experimental.WithMemoryAllocator(ctx, &memory{})
+	ctx = experimental.WithMemoryAllocator(ctx, linear)
 	box := &sandbox{engine: engine, compiled: compiled, data: data}
 	box.heartbeat = func() {
 		if _, err := fmt.Fprintln(out, int64(cpuTime())); err != nil {
@@ -126,13 +132,8 @@ type memory struct {
 // Allocate implements experimental.MemoryAllocator.
 func (m *memory) Allocate(_, _ uint64) experimental.LinearMemory { return m }
 
-// Reallocate implements experimental.LinearMemory.
+// Reallocate implements experimental.LinearMemory. wazero has checked size against memoryPages.
 func (m *memory) Reallocate(size uint64) []byte {
-	if size > uint64(len(m.all)) {
-		larger := make([]byte, min(2*size, memoryPages<<16))
-		copy(larger, m.all[:m.used])
-		m.all = larger
-	}
 	m.used = max(m.used, size)
 	return m.all[:size:size]
 }

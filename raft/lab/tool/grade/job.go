@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
 		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
 		m.Borrowed = g.Points.Course.borrowedBy(j.source)
-		if g.Points.Course == nil { // the browser lab cannot run a course's tests
+		if g.Points.Course == nil && g.Lab != "" { // the browser lab cannot run a course's tests
 			m.Link = g.link(j.source)
 		}
 		if err := j.test(ctx); err != nil {
@@ -64,8 +65,13 @@ func (j *job) test(ctx context.Context) error {
 	m.Tests = j.Points.tests(known)
 	j.Points.score(m)
 	program := filepath.Join(j.dir, "submission.wasm")
+	w := j.newWorker(program)
+	defer w.stopHost()
+	if err := j.notify(); err != nil {
+		return err
+	}
 	for built := false; ; built = true {
-		needsRun := j.Points.needsRun(m.Tests)
+		needsRun := j.Points.nextPhase(m.Tests)
 		todo := slices.DeleteFunc(slices.Clone(m.Tests), func(t *Test) bool { return t.Untested != "" || !needsRun(t) })
 		if len(todo) == 0 {
 			break
@@ -76,7 +82,7 @@ func (j *job) test(ctx context.Context) error {
 				return j.environmentError(ctx, err)
 			}
 		}
-		err := j.runTests(ctx, todo, program, needsRun, j.record)
+		err := j.runTests(ctx, w, todo, needsRun, j.record)
 		if noResult := (*noResultError)(nil); errors.As(err, &noResult) {
 			m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
 			m.Remedy = "grade again, with a smaller -parallel if memory is low"
@@ -90,6 +96,7 @@ func (j *job) test(ctx context.Context) error {
 		m.Problem = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
 		m.Remedy = "read the submission, run its tests outside the sandbox, and enter the grade yourself"
 	}
+	w.stopHost()
 	if err := j.blame(ctx); err != nil {
 		return err
 	}
@@ -103,8 +110,8 @@ func (j *job) record(t, done *Test) error {
 	*t = *done
 	j.Points.score(j.card)
 	err := save(j.file, j.card)
-	if err == nil && j.OnTest != nil {
-		err = j.OnTest(j.card)
+	if err == nil {
+		err = j.notify()
 	}
 	if first {
 		j.counted++
@@ -113,51 +120,63 @@ func (j *job) record(t, done *Test) error {
 	return err
 }
 
-// runTests runs copies of the tests, in parallel if there are spare slots, and calls record with each test and its
-// updated copy. It returns a *noResultError if the sandbox cannot start.
+func (j *job) notify() error {
+	if j.OnTest == nil {
+		return nil
+	}
+	return j.OnTest(j.card)
+}
+
+func (j *job) newWorker(program string) *worker {
+	return &worker{grading: j.grading, program: program, timeouts: &j.timeouts}
+}
+
+// runTests runs copies of the tests on the worker first, and on more workers if there are spare slots. It calls record
+// with each test and its updated copy. It returns a *noResultError if the sandbox cannot start.
 func (j *job) runTests(
-	ctx context.Context, tests []*Test, program string, needsRun func(*Test) bool, record func(t, done *Test) error,
-) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
+	ctx context.Context, first *worker, tests []*Test, needsRun func(*Test) bool, record func(t, done *Test) error,
+) (err error) {
 	// The first sandbox process compiles the program to native code. Later processes load that code from wazero's
 	// cache.
-	first, err := j.startHost(ctx, program)
-	if err != nil {
-		return err
+	if first.host == nil {
+		if first.host, err = j.startHost(ctx, first.program); err != nil {
+			return err
+		}
 	}
 	queue := make(chan *Test, len(tests))
 	for _, t := range tests {
 		queue <- t
 	}
 	close(queue)
-	var mu sync.Mutex
-	work := func(h *host) {
-		w := &worker{grading: j.grading, program: program, timeouts: &j.timeouts, host: h}
-		defer w.stopHost()
+	var mu sync.Mutex // guards err and the calls of record
+	work := func(w *worker) {
 		for t := range queue {
 			done := *t
-			err := w.runTest(ctx, &done, needsRun)
+			failed := w.runTest(ctx, &done, needsRun)
 			mu.Lock()
-			if err == nil {
+			if err = cmp.Or(err, failed); err == nil {
 				err = record(t, &done)
 			}
-			mu.Unlock()
-			if err != nil {
-				stop(err)
+			failed = err
+			if mu.Unlock(); failed != nil {
 				return
 			}
 		}
 	}
+	help := func() {
+		w := j.newWorker(first.program)
+		defer w.stopHost()
+		work(w)
+	}
 	var helpers sync.WaitGroup
 	emptied := make(chan struct{})
 	for range min(j.Parallel, len(tests)) - 1 {
-		helpers.Go(func() { j.withSpareSlot(emptied, func() { work(nil) }) })
+		helpers.Go(func() { j.withSpareSlot(emptied, help) })
 	}
 	work(first)
 	close(emptied)
 	helpers.Wait()
-	return context.Cause(ctx)
+	return err
 }
 
 // withSpareSlot waits until all submissions have started and a slot is free, and then calls f. It gives up when cancel
@@ -214,7 +233,9 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 		return err
 	}
 	needsRun := func(t *Test) bool { return t.Runs < original[t.ID].Runs }
-	return j.runTests(ctx, tests, program, needsRun, func(_, done *Test) error {
+	w := j.newWorker(program)
+	defer w.stopHost()
+	return j.runTests(ctx, w, tests, needsRun, func(_, done *Test) error {
 		t := original[done.ID]
 		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(done.results, t.Runs-t.Passed, t.Runs)
 		if done.timedOut {

@@ -1,8 +1,10 @@
 package grade
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
@@ -36,7 +38,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 		var runs [3]int
 		for more := true; more; {
 			more = false
-			needsRun := p.needsRun(m.Tests)
+			needsRun := p.nextPhase(m.Tests)
 			for i, one := range m.Tests {
 				for ; needsRun(one); more = true {
 					r := suite.Result{Verdict: suite.Passed, RPCs: test.rpcs}
@@ -54,6 +56,30 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 		if p.score(m); runs != test.runs || m.Points != test.points {
 			t.Errorf("%s: %v runs and %v points, want %v and %v", test.name, runs, m.Points, test.runs, test.points)
 		}
+	}
+}
+
+// The budget is spent on the cheap tests, and a costly test still runs once.
+func TestSamplesOfACoursesTestsShareABudget(t *testing.T) {
+	p := &Points{Course: &Course{}, Runs: 20, Adaptive: true, Reliable: 0.95}
+	var all []*Test
+	rpcs := append(slices.Repeat([]int{100, 1000}, 12), 8000, 8000, 12_000)
+	for range rpcs {
+		all = append(all, &Test{ofCourse: true})
+	}
+	total := time.Duration(0)
+	for more := true; more; {
+		more, total = false, 0
+		needsRun := p.nextPhase(all)
+		for i, one := range all {
+			for ; needsRun(one); more = true {
+				one.add(builder.Result{Result: suite.Result{Verdict: suite.Passed, RPCs: rpcs[i]}})
+			}
+			total += one.Cost
+		}
+	}
+	if total > courseBudget || total < courseBudget*9/10 || all[0].Runs < sampleRuns || all[len(all)-1].Runs != 1 {
+		t.Errorf("they cost %v, with %d runs of a cheap test", total, all[0].Runs)
 	}
 }
 

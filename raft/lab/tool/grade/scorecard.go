@@ -53,12 +53,16 @@ type Test struct {
 	NearDeadline bool          `json:"close,omitempty"`
 
 	// Confirmed is set when a course's test has also failed in real time. Overturned counts the runs that failed in
-	// virtual time only, and so count as passed.
-	Confirmed  bool `json:"confirmed,omitempty"`
-	Overturned int  `json:"overturned,omitempty"`
+	// virtual time only, and so count as passed. Unconfirmed is set while the last run is a failure that still has to
+	// be repeated in real time, and beforeLast is then the test without that run.
+	Confirmed   bool `json:"confirmed,omitempty"`
+	Overturned  int  `json:"overturned,omitempty"`
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	beforeLast  *Test
 
 	part     byte
 	findings bool // Points.Findings
+	ofCourse bool // it is one of the teacher's own tests
 	results  []builder.Result
 	timedOut bool // a run was killed at a time limit
 }
@@ -95,11 +99,11 @@ func (p *Points) tests(known []*Test) (all []*Test) {
 			t.Name = c.Name
 		}
 		for _, old := range known {
-			if old.ID == t.ID && (p.Adaptive || old.Runs == p.Runs) {
+			if old.ID == t.ID && !old.Unconfirmed && (p.Adaptive || old.Runs == p.Runs) {
 				t = *old
 			}
 		}
-		t.part, t.findings = partOf(c), p.Findings
+		t.part, t.findings, t.ofCourse = partOf(c), p.Findings, p.Course != nil
 		all = append(all, &t)
 	}
 	return all
@@ -136,7 +140,11 @@ func (t *Test) add(r builder.Result) {
 		}
 	}
 	t.Runs, t.results = t.Runs+1, append(t.results, r)
-	t.Cost, t.NearDeadline = t.Cost+estimateCost(r.Result), t.NearDeadline || nearDeadline(r.Result)
+	estimate := estimateCost
+	if t.ofCourse {
+		estimate = estimateCourseCost
+	}
+	t.Cost, t.NearDeadline = t.Cost+estimate(r.Result), t.NearDeadline || nearDeadline(r.Result)
 	if r.Verdict == suite.Passed {
 		t.Passed++
 	} else if t.Failure == nil {

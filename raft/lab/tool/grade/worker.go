@@ -48,24 +48,65 @@ func (w *worker) limits() (stall, total time.Duration) {
 // count as failed, because they would probably hang too.
 func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
 	for needsRun(t) && t.Untested == "" {
-		seed := uint64(firstSeed + t.Runs)
-		r, err := w.judge(ctx, t, seed)
+		step := w.runNext
+		if t.Unconfirmed {
+			step = w.confirm
+		}
+		err := step(ctx, t)
 		switch noResult := (*noResultError)(nil); {
-		case errors.As(err, &noResult) && w.Points.Course != nil:
+		case !errors.As(err, &noResult):
+			if err != nil {
+				return err
+			}
+		case noResult.exited: // a submission cannot cause that, but a lack of memory can
+			t.Untested = noResult.why
+		case w.Points.Course != nil:
 			// go test has several threads, so the course's tests tolerate a busy loop that hangs the sandbox.
 			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + noResult.why
-		case errors.As(err, &noResult):
-			t.add(builder.CrashResult(t.ID, seed, noResult.why, ""))
-			t.Runs, t.timedOut = w.Points.Runs, true
-			return nil
-		case err != nil:
-			return err
 		default:
-			if r.Failure != nil && t.Failure == nil || r.Beyond != nil && t.Beyond == nil {
-				w.locate(ctx, r)
-			}
-			t.add(r)
+			t.add(builder.CrashResult(t.ID, uint64(firstSeed+t.Runs), noResult.why, ""))
+			t.Runs, t.timedOut = w.Points.Runs, true
 		}
+	}
+	return nil
+}
+
+// runNext runs a test with its next seed. A failure of a course's test is marked as unconfirmed, unless that test has
+// already failed in real time or the run has violated safety.
+func (w *worker) runNext(ctx context.Context, t *Test) error {
+	r, err := w.judge(ctx, t, uint64(firstSeed+t.Runs))
+	noResult := (*noResultError)(nil)
+	if w.Points.Course != nil && errors.As(err, &noResult) && noResult.overlong {
+		r, err = w.run(ctx, runner.Request{Test: t.ID, Seed: uint64(firstSeed + t.Runs), Real: true})
+		if err == nil && r.Verdict == suite.Passed {
+			t.Overturned++
+		}
+	}
+	if err != nil {
+		return err
+	}
+	before := *t
+	if r.Failure != nil && t.Failure == nil || r.Beyond != nil && t.Beyond == nil {
+		w.locate(ctx, r)
+	}
+	t.add(r)
+	if w.Points.Course != nil && noResult == nil && r.Verdict == suite.Failed && r.Failure.Harm == "" && !t.Confirmed {
+		t.Unconfirmed, t.beforeLast = t.Untested == "", &before
+	}
+	return nil
+}
+
+// confirm repeats the last run of a course's test in real time. A pass replaces the failure, so virtual time alone
+// never costs points.
+func (w *worker) confirm(ctx context.Context, t *Test) error {
+	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: uint64(firstSeed + t.Runs - 1), Real: true})
+	if err != nil {
+		return err
+	}
+	if t.Unconfirmed, t.Confirmed = false, r.Verdict == suite.Failed; r.Verdict == suite.Passed {
+		*t = *t.beforeLast
+		t.Overturned++
+		t.add(r)
 	}
 	return nil
 }
@@ -74,10 +115,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 // the lab's own checks found.
 func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Result, error) {
 	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: seed})
-	if w.Points.Course != nil {
-		return w.confirm(ctx, t, seed, r, err)
-	}
-	if err != nil {
+	if err != nil || w.Points.Course != nil {
 		return r, err
 	}
 	return builder.Judge(r, func(mode suite.Mode) (builder.Result, error) {
@@ -90,28 +128,6 @@ func (w *worker) judge(ctx context.Context, t *Test, seed uint64) (builder.Resul
 		}
 		return again, err
 	})
-}
-
-// confirm repeats a failed run of a course's test in real time, unless that test has already failed in real time or
-// violated safety. A pass in real time replaces the failure, so virtual time alone never costs points.
-func (w *worker) confirm(
-	ctx context.Context, t *Test, seed uint64, r builder.Result, err error,
-) (builder.Result, error) {
-	noResult := (*noResultError)(nil)
-	overlong := errors.As(err, &noResult) && noResult.overlong
-	if !overlong && (err != nil || r.Verdict != suite.Failed || r.Failure.Harm != "" || t.Confirmed) {
-		return r, err
-	}
-	real, realErr := w.run(ctx, runner.Request{Test: t.ID, Seed: seed, Real: true})
-	switch {
-	case realErr == nil && real.Verdict == suite.Passed:
-		t.Overturned++
-		return real, nil
-	case realErr == nil && !overlong:
-		t.Confirmed = real.Verdict == suite.Failed
-		return r, nil
-	}
-	return real, realErr
 }
 
 // locate repeats a run with stack traces enabled, to find the source line that violated the rule.
@@ -190,6 +206,7 @@ func (w *worker) stopHost() {
 type noResultError struct {
 	why      string
 	overlong bool // it exceeded the total limit, as opposed to hanging
+	exited   bool // the process ended without being killed by the grader
 }
 
 func (e *noResultError) Error() string { return e.why }
@@ -275,5 +292,5 @@ func (h *host) readLine(limit time.Duration) ([]byte, error) {
 		return nil, context.Cause(h.ctx)
 	}
 	err := h.process.Wait()
-	return nil, &noResultError{why: fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())}
+	return nil, &noResultError{exited: true, why: fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())}
 }

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -13,18 +14,56 @@ import (
 // A run that waits for a busy computer is no endless loop. Here the process needs longer than its limit, but hardly any
 // processor time.
 func TestBusyComputerFailsNobody(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the slow process is a shell script")
-	}
-	slow := filepath.Join(t.TempDir(), "slow")
-	script := "#!/bin/sh\necho\nread order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n"
-	must.Succeed(t, os.WriteFile(slow, []byte(script), 0o755))
 	points := &Points{Runs: 1}
-	o := Options{Host: []string{slow}, Limit: 900 * time.Millisecond, Points: points}
-	w := &worker{grading: &grading{Options: o}, timeouts: &timeouts{}}
-	defer w.stopHost()
+	w := scriptedWorker(t, points, "read order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n")
+	w.Limit = 900 * time.Millisecond
 	done := &Test{ID: "InitialElection2A"}
 	if err := w.runTest(t.Context(), done, points.needsRun(nil)); err != nil || done.Passed != 1 {
 		t.Errorf("%+v, %v; want a run that passed", done, err)
+	}
+}
+
+// scriptedWorker returns a worker whose sandbox is a shell script.
+func scriptedWorker(t *testing.T, points *Points, script string) *worker {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("the process is a shell script")
+	}
+	program := filepath.Join(t.TempDir(), "sandbox")
+	must.Succeed(t, os.WriteFile(program, []byte("#!/bin/sh\necho\n"+script), 0o755))
+	o := Options{Host: []string{program}, Limit: RunLimit, Points: points}
+	w := &worker{grading: &grading{Options: o}, timeouts: &timeouts{}}
+	t.Cleanup(w.stopHost)
+	return w
+}
+
+func TestSandboxThatDiesFailsNobody(t *testing.T) {
+	points, test := &Points{Runs: 1}, &Test{}
+	w := scriptedWorker(t, points, "read request\nexit 137\n")
+	if err := w.runTest(t.Context(), test, points.needsRun(nil)); err != nil || test.Failure != nil || test.Untested == "" {
+		t.Errorf("%+v, %v", test, err)
+	}
+}
+
+// A run in real time takes long, so it waits until every test has run once.
+func TestFailuresAreConfirmedAfterTheFirstRuns(t *testing.T) {
+	points := &Points{Course: &Course{}, Runs: 1, Reliable: 1}
+	w := scriptedWorker(t, points, `while read request; do case $request in
+		*'"slow"'*'"real"'*) echo '{"verdict":"passed"}';;
+		*) echo '{"verdict":"failed","failure":{}}';;
+	esac; done`)
+	all := []*Test{{ID: "slow"}, {ID: "wrong"}}
+	for _, want := range []string{"1 0 true, 1 0 true, ", "1 1 false, 1 0 false, "} {
+		got, needsRun := "", points.nextPhase(all)
+		for _, test := range all {
+			must.Succeed(t, w.runTest(t.Context(), test, needsRun))
+			got += fmt.Sprintf("%d %d %v, ", test.Runs, test.Passed, test.Unconfirmed)
+		}
+		if got != want {
+			t.Errorf("runs, passes and whether a failure is unconfirmed: %s; want %s", got, want)
+		}
+	}
+	if all[0].Failure != nil || all[0].Overturned != 1 || !all[1].Confirmed {
+		t.Errorf("%+v, %+v", all[0], all[1])
 	}
 }

@@ -178,40 +178,6 @@ func (t *Test) describe() string {
 	return text
 }
 
-// Gradescope returns results.json for one submission, limited to the details that students may see.
-func Gradescope(m *Scorecard, o Options) ([]byte, error) {
-	m, closed := o.forStudent(m)
-	type test struct {
-		Name     string  `json:"name"`
-		Number   string  `json:"number"`
-		Score    float64 `json:"score"`
-		MaxScore float64 `json:"max_score"`
-		Status   string  `json:"status"`
-		Output   string  `json:"output"`
-		Format   string  `json:"output_format"`
-	}
-	results := struct {
-		Score  float64 `json:"score"`
-		Output string  `json:"output,omitempty"`
-		Tests  []test  `json:"tests"`
-	}{m.Points, strings.TrimSpace(strings.Join([]string{m.Problem, m.Note, closed}, "\n")), []test{}}
-	if len(m.Unused) > 0 {
-		results.Output = strings.TrimSpace(results.Output + "\nNot used: " + strings.Join(m.Unused, ", "))
-	}
-	for i, t := range m.Tests {
-		status, output := "passed", t.describe()
-		if t.Points < t.MaxPoints {
-			status = "failed"
-		}
-		if t.Failure != nil && m.Link != "" {
-			output += "\nReproduce it in the browser: " + m.replayLink(t)
-		}
-		results.Tests = append(results.Tests,
-			test{t.Title, strconv.Itoa(i + 1), t.Points, t.MaxPoints, status, output, "text"})
-	}
-	return json.MarshalIndent(results, "", " ")
-}
-
 // JUnit returns the results as JUnit XML, with a test suite per student.
 func JUnit(all []*Scorecard) ([]byte, error) {
 	type failure struct {

@@ -1,0 +1,122 @@
+package grade
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tabraft/raft/lab/harness/disclosure"
+)
+
+// results.go: the results of one submission for an autograder. Its formats have no empty grade, so the text tells the
+// student whenever the score is not final.
+
+// GradeOne grades the single submission in dir, and rewrites the results file after each test. The format is
+// Gradescope's, or Classroom 50's if its environment variables are set. It returns the summary for the student, which
+// says what is missing if ctx has expired.
+func GradeOne(ctx context.Context, dir, results string, o Options) (summary string, err error) {
+	temp, err := os.MkdirTemp("", "tabraft-one-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(temp)
+	write := func(m *Scorecard) error {
+		summary = o.summary(m)
+		text, err := Gradescope(m, o)
+		if os.Getenv("SUBMISSION_TAG") != "" {
+			text, err = Classroom50(m, os.Getenv, time.Now())
+		}
+		if err != nil {
+			return err
+		}
+		return writeAtomically(results, text)
+	}
+	// If the container is killed or the time is up, the last file stays, so each file must explain itself.
+	o.Folder, o.OnTest = temp, func(m *Scorecard) error {
+		interim := *m
+		interim.Note = strings.TrimSpace(m.Note + "\n" + unfinished(m))
+		return write(&interim)
+	}
+	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{path: dir, name: "."}}}
+	all, err := Grade(ctx, []*Submission{h}, o)
+	if err == nil {
+		err = write(all[0])
+	} else if summary != "" && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		err = nil
+	}
+	return summary, err
+}
+
+// unfinished says what it means for the score if grading ends at this point.
+func unfinished(m *Scorecard) string {
+	var names []string
+	points := 0.0
+	for _, t := range m.Tests {
+		if t.Runs == 0 || t.Unconfirmed {
+			names, points = append(names, t.Name), points+t.MaxPoints-t.Points
+		}
+	}
+	if len(names) == 0 {
+		return "Every test has run, but grading ran out of time or memory before all repetitions were done."
+	}
+	return fmt.Sprintf("This score is incomplete. Grading ran out of time or memory before these tests were decided, "+
+		"which are worth %v points: %s.\nFix the first test that failed, remove debug output, and submit again. "+
+		"If that does not help, ask your teacher to grade the submission with more time.",
+		round(points), strings.Join(names, ", "))
+}
+
+// summary returns the text that a student sees above the results of the tests.
+func (o Options) summary(m *Scorecard) string {
+	m, closed := o.forStudent(m)
+	lines := []string{m.Problem, m.Note, closed}
+	if m.Remedy != "" {
+		lines = slices.Insert(lines, 1, "To get a grade: "+m.Remedy+".")
+		lines = slices.Insert(lines, 0, "This submission has no grade yet. The score is only a placeholder.")
+	}
+	if len(m.Unused) > 0 {
+		lines = append(lines, "Not used: "+strings.Join(m.Unused, ", "))
+	}
+	if o.Lab != "" && m.Link == "" && slices.ContainsFunc(m.Tests, func(t *Test) bool { return t.Failure != nil }) &&
+		o.Disclosure.At(time.Now()).Has(disclosure.Everything) {
+		lines = append(lines, "To debug, open your code in the browser lab, which has its own tests: "+o.Lab)
+	}
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
+}
+
+// Gradescope returns results.json for one submission, limited to the details that students may see.
+func Gradescope(m *Scorecard, o Options) ([]byte, error) {
+	type test struct {
+		Name     string  `json:"name"`
+		Number   string  `json:"number"`
+		Score    float64 `json:"score"`
+		MaxScore float64 `json:"max_score"`
+		Status   string  `json:"status"`
+		Output   string  `json:"output"`
+		Format   string  `json:"output_format"`
+	}
+	results := struct {
+		Score  float64 `json:"score"`
+		Output string  `json:"output,omitempty"`
+		Tests  []test  `json:"tests"`
+	}{m.Points, o.summary(m), []test{}}
+	m, _ = o.forStudent(m)
+	for i, t := range m.Tests {
+		status, output := "passed", t.describe()
+		if t.Points < t.MaxPoints {
+			status = "failed"
+		}
+		if t.Failure != nil && m.Link != "" {
+			output += "\nReproduce it in the browser: " + m.replayLink(t)
+		}
+		results.Tests = append(results.Tests,
+			test{cmp.Or(t.Title, t.Name), strconv.Itoa(i + 1), t.Points, t.MaxPoints, status, output, "text"})
+	}
+	return json.MarshalIndent(results, "", " ")
+}
