@@ -110,6 +110,10 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		if err := f.tests.CheckClean(ctx, points); err != nil {
 			return err
 		}
+		if f.tests.BuildError != "" {
+			fmt.Fprintf(stderr, "%s does not compile by itself (%s), so it may hold a part of a solution: "+
+				"a submission that needs one of its files gets no grade\n", f.course, f.tests.BuildError)
+		}
 	}
 	program, err := os.Executable()
 	if err != nil {

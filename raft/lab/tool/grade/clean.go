@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/toolchain"
@@ -18,15 +21,11 @@ import (
 // clean.go: checks that the teacher's course holds no solution. The files that a student does not submit are taken
 // from the course, so a solution there would earn points for everybody.
 
-// cleanCopy tells the teacher what -course needs.
-const cleanCopy = "-course needs a clean copy: the tests and the starter code as students receive them, " +
-	"without any file of your solution"
-
 // cleanLimit limits the real time of one test on the starter code, which may wait forever for an answer.
 const cleanLimit = time.Minute
 
-// CheckClean returns an error if the course's own files pass a test that is worth points, or do not compile. The
-// teacher's files are trusted, so they run outside the sandbox, which saves compiling them to WebAssembly.
+// CheckClean returns an error if the course's own files pass a test that is worth points. If they do not compile,
+// it sets BuildError. The teacher's files are trusted, so they run outside the sandbox, which is faster.
 func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	temp, err := os.MkdirTemp("", "tabraft-course-")
 	if err != nil {
@@ -36,11 +35,8 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	program := &checkout.Program{Path: toolchain.Executable(temp, "tests"), Dir: temp}
 	_, err = c.Build(ctx, "", program.Path)
 	if built := (*builder.BuildError)(nil); errors.As(err, &built) {
-		if rafts, _ := submission.Rafts(c.files); len(rafts) == 0 {
-			return nil // the copy of a service's lab may leave the whole Raft to the students
-		}
-		return fmt.Errorf("%s does not compile by itself, so it may hold a part of a solution. %s.\n%s",
-			c.Dir, cleanCopy, built.Lines)
+		c.BuildError = FirstLine(built.Lines)
+		return nil
 	}
 	if err != nil {
 		return err
@@ -55,9 +51,34 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 			return cmp.Or(ctx.Err(), err)
 		}
 		if r.Verdict == suite.Passed {
-			return fmt.Errorf("%s already passes Test%s, so its files would earn points for students who omit them. %s. "+
-				"If the starter code is meant to pass this test, give the test 0 points", c.Dir, test.Name, cleanCopy)
+			return fmt.Errorf("%s already passes Test%s, so its files would earn points for students who omit them. "+
+				"-course needs a clean copy: the tests and the starter code as students receive them, without any file "+
+				"of your solution. If the starter code is meant to pass this test, give the test 0 points", c.Dir, test.Name)
 		}
 	}
 	return nil
+}
+
+// lend records in s which of the course's files are compiled with a submission, apart from the tester. It returns the
+// submission, or nil if the grade must stay empty because those files could not be checked.
+func (c *Course) lend(source *staged, s *Selection) (*staged, error) {
+	if c == nil || source == nil {
+		return source, nil
+	}
+	p, err := c.withSubmission(source)
+	if err != nil {
+		return source, nil // the build reports it
+	}
+	if s.Borrowed = p.Borrowed(); len(s.Borrowed) > 0 && c.BuildError != "" {
+		s.Problem = fmt.Sprintf("it lacks %s, and the course's version may be a part of a solution, because the course "+
+			"does not compile by itself", strings.Join(s.Borrowed, ", "))
+		s.Remedy, s.Fix = "give -course a clean copy that compiles, and grade again", "add those files"
+		return nil, nil
+	}
+	// The course's util.go is left out if the student has declared one of its names.
+	util, needed := source.files[submission.UtilFile]
+	if needed && !slices.ContainsFunc(s.Borrowed, func(name string) bool { return path.Dir(name) == c.Folder }) {
+		return source, toolchain.WriteFiles(source.dir, map[string]string{submission.UtilFile: util})
+	}
+	return source, nil
 }

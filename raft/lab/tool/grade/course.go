@@ -23,7 +23,10 @@ import (
 type Course struct {
 	*checkout.Package
 	// Dir is the folder of the tests.
-	Dir   string
+	Dir string
+	// BuildError is the compiler's first error if CheckClean could not compile the course by itself.
+	BuildError string
+
 	files fs.FS       // the whole checkout
 	kind  course.Kind // empty for a Raft
 	cases []suite.Case
@@ -141,19 +144,6 @@ func (c *Course) withSubmission(s *staged) (*checkout.Package, error) {
 		return nil, &builder.BuildError{Lines: err.Error()}
 	}
 	return p, nil
-}
-
-// borrowedBy returns the course's files that are compiled with a submission, apart from the tester. It returns nil
-// without a course or a submission.
-func (c *Course) borrowedBy(s *staged) []string {
-	if c == nil || s == nil {
-		return nil
-	}
-	p, err := c.withSubmission(s)
-	if err != nil {
-		return nil // the build reports it
-	}
-	return p.Borrowed()
 }
 
 // keyOf returns a hash of the files that are compiled for a submission, or "" without a course.

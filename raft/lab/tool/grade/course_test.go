@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -55,32 +54,29 @@ func starterCourse(t *testing.T) sample.Files {
 	return files
 }
 
-func TestCourseWithASolutionIsRefused(t *testing.T) {
+func TestNoGradeComesFromTheTeachersSolution(t *testing.T) {
 	tier.Lab(t)
+	dir := t.TempDir()
+	must.Succeed(t, toolchain.WriteFiles(dir, files{"ann/raft.go": smallRaft(1)}))
 	solved, partial := sample.Checkout(t, "../../../..", ""), starterCourse(t)
 	partial["src/raft/election.go"] = solved["src/raft/election.go"]
 	for want, files := range map[string]sample.Files{
-		"already passes Test": solved, "does not compile by itself": partial, "<nil>": starterCourse(t),
+		"already passes Test": solved, "[raft/election.go raft/util.go] give -course a clean copy": partial,
+		"[raft/util.go] .": starterCourse(t),
 	} {
 		c, err := OpenCourse(t.Context(), files.Write(t))
 		must.Succeed(t, err)
 		points, err := ParsePointsOf(c, []byte("1A 1"))
 		must.Succeed(t, err)
-		if got := fmt.Sprint(c.CheckClean(t.Context(), points)); !strings.Contains(got, want) {
+		got := fmt.Sprint(c.CheckClean(t.Context(), points))
+		if got == "<nil>" {
+			s, err := Select(found(t, dir)[0], points)
+			must.Succeed(t, err)
+			got = fmt.Sprintf("%v %s.", s.Borrowed, s.Remedy)
+		}
+		if !strings.Contains(got, want) {
 			t.Errorf("%s, want %s", got, want)
 		}
-	}
-}
-
-func TestPlanListsTheFilesFromTheCourse(t *testing.T) {
-	tier.Lab(t)
-	c, err := OpenCourse(t.Context(), starterCourse(t).Write(t))
-	must.Succeed(t, err)
-	dir := t.TempDir()
-	must.Succeed(t, toolchain.WriteFiles(dir, files{"ann/raft.go": smallRaft(1)}))
-	s, err := Select(found(t, dir)[0], &Points{Course: c})
-	if err != nil || !slices.Equal(s.Borrowed, []string{"raft/util.go"}) {
-		t.Errorf("%+v, %v", s, err)
 	}
 }
 

@@ -39,9 +39,12 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	}
 	defer os.RemoveAll(j.dir)
 	g.reportProgress(h.Name, 0)
-	if j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service); j.source != nil {
+	j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service)
+	if j.source, err = g.Points.Course.lend(j.source, &m.Selection); err != nil {
+		return nil, err
+	}
+	if j.source != nil {
 		m.Key = j.source.key + g.Points.Course.keyOf(j.source) + g.Points.key() + " " + g.Version
-		m.Borrowed = g.Points.Course.borrowedBy(j.source)
 		if g.Points.Course == nil && g.Lab != "" { // the browser lab cannot run a course's tests
 			m.Link = g.link(j.source)
 		}

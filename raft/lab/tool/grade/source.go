@@ -41,8 +41,8 @@ func Select(s *Submission, p *Points) (Selection, error) {
 	}
 	defer os.RemoveAll(temp)
 	copied, selection := stage(s, temp, p.Service)
-	selection.Borrowed = p.Course.borrowedBy(copied)
-	return selection, nil
+	_, err = p.Course.lend(copied, &selection)
+	return selection, err
 }
 
 // stage chooses the Raft to grade, or the service of the given kind, and copies it to a folder below dir. The first

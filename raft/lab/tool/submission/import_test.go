@@ -412,7 +412,7 @@ func TestSkeletonsUtilIsSupplied(t *testing.T) {
 	} {
 		w, err := Import(fstest.MapFS{"raft.go": {Data: []byte("package raft\n\nfunc Make() {\n" + code + "\n}\n")}}, ".", Module)
 		must.Succeed(t, err)
-		if got := w.Files[utilFile]; !strings.Contains(got, want) || (got == "") != (want == "") {
+		if got := w.Files[UtilFile]; !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: %q", code, got)
 		}
 	}

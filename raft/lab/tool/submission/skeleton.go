@@ -63,8 +63,8 @@ func Redundant(files map[string][]byte) (names []string) {
 	return append(names, slices.DeleteFunc(skeletons, func(name string) bool { return !hasOwnMake[path.Dir(name)] })...)
 }
 
-// utilFile is the file that the import generates in place of the skeleton's util.go.
-const utilFile = "skeleton_util.go"
+// UtilFile is the file that the import generates in place of the skeleton's util.go.
+const UtilFile = "skeleton_util.go"
 
 // addUtil adds the names of the skeleton's util.go that the student's files use but do not declare. Students often
 // submit only the files that they have changed.
@@ -90,10 +90,10 @@ func (t *importer) addUtil(folder string, own []*file) {
 	}
 	if missing("DPrintf") {
 		text += "\n// DPrintf prints nothing, like the skeleton's.\n" +
-			"func DPrintf(format string, a ...any) (n int, err error) { return 0, nil }\n"
+			"func DPrintf(format string, a ...interface{}) (n int, err error) { return 0, nil }\n"
 	}
 	if text != "" {
-		t.work.Files[path.Join(folder, utilFile)] = fmt.Sprintf("package %s\n%s", t.packageOf(folder, own), text)
+		t.work.Files[path.Join(folder, UtilFile)] = fmt.Sprintf("package %s\n%s", t.packageOf(folder, own), text)
 	}
 }
 
