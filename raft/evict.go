@@ -1,5 +1,7 @@
 package raft
 
+import "fmt"
+
 // evict.go: keeps the log out of memory between two snapshots. Snapshots of a large state must be rare, because each
 // writes the whole state, so the log between them is large, too. A driver may evict applied entries, which only
 // storage has afterwards. A follower that needs one of them waits until the driver has taken a new snapshot.
@@ -12,6 +14,26 @@ func (c *Core) Evict(index uint64) {
 		c.log.compact(index)
 		c.evicted = true
 	}
+}
+
+// loadEvicted begins the log after the entries that Stored.Evicted stands for, as if Evict had deleted them.
+func (c *Core) loadEvicted(last *Snapshot) error {
+	if last == nil {
+		return nil
+	}
+	if last.Index <= c.log.base || last.Index > maxIndex || last.ConfigurationIndex > last.Index ||
+		last.Term < max(1, c.log.baseTerm) || last.Term > c.currentTerm {
+		return fmt.Errorf("raft: the evicted entries end with entry %d of term %d in term %d", last.Index, last.Term,
+			c.currentTerm)
+	}
+	if err := last.Configuration.validate(); err != nil {
+		return fmt.Errorf("raft: the evicted entries: %w", err)
+	}
+	c.configurations = []configurationAt{{last.ConfigurationIndex, last.Configuration}}
+	c.noteMember(last.ConfigurationIndex, &last.Configuration)
+	c.log.reset(last.Index, last.Term)
+	c.evicted = true
+	return nil
 }
 
 // NeedsSnapshot reports whether this server is the leader and a responsive follower needs evicted entries.

@@ -49,3 +49,35 @@ func TestEvictKeepsWhatIsNotAppliedOrNotSaved(t *testing.T) {
 		t.Errorf("the log has the entries %d to %d", c.FirstIndex(), c.log.lastIndex())
 	}
 }
+
+func TestRestartLeavesEvictedEntriesToTheDriver(t *testing.T) {
+	stored := func(change func(last *Snapshot)) Stored {
+		st := Stored{
+			HardState: HardState{Term: 3, Commit: 21},
+			Snapshot:  &Snapshot{Index: 5, Term: 2, Configuration: Configuration{Voters: []ID{1, 2}}, ConfigurationIndex: 1},
+			Evicted:   &Snapshot{Index: 20, Term: 2, Configuration: Configuration{Voters: []ID{1, 3}}, ConfigurationIndex: 9},
+			Entries:   []Entry{{Index: 21, Term: 2}, {Index: 22, Term: 3}},
+		}
+		change(st.Evicted)
+		return st
+	}
+	c, err := New(testConfig(), stored(func(*Snapshot) {}), 0)
+	must.Succeed(t, err)
+	rd, _ := c.Ready()
+	if c.CheckInvariants(); rd.Save != nil || rd.Snapshot.Index != 5 || len(rd.Committed) != 1 ||
+		rd.Committed[0].Index != 21 || c.FirstIndex() != 21 || !c.Configuration().IsVoter(3) {
+		t.Errorf("Ready is %+v, with the configuration %v", rd, c.Configuration())
+	}
+	for name, change := range map[string]func(*Snapshot){
+		"a gap before the entries":  func(last *Snapshot) { last.Index = 19 },
+		"an index of the snapshot":  func(last *Snapshot) { last.Index, last.ConfigurationIndex = 5, 1 },
+		"a term below the snapshot": func(last *Snapshot) { last.Term = 1 },
+		"a term above the entries":  func(last *Snapshot) { last.Term = 3 },
+		"a later configuration":     func(last *Snapshot) { last.ConfigurationIndex = 21 },
+		"no voters":                 func(last *Snapshot) { last.Configuration.Voters = nil },
+	} {
+		if _, err := New(testConfig(), stored(change), 0); err == nil {
+			t.Errorf("it accepts evicted entries with %s", name)
+		}
+	}
+}

@@ -266,4 +266,7 @@ type Stored struct {
 	// Snapshot is nil if no snapshot was stored. Entries follow the snapshot, or begin at index 1.
 	Snapshot *Snapshot
 	Entries  []Entry
+	// Evicted, if set, stands for committed entries between Snapshot and Entries, which stay in storage: see
+	// Core.Evict. It has no Data. Ready.Committed skips these entries, so the driver must read and apply them itself.
+	Evicted *Snapshot
 }

@@ -250,7 +250,8 @@ func (x *explorer) restart(s *modelServer, written int) {
 func (x *explorer) start(s *modelServer) {
 	cfg := x.model.cfg
 	cfg.ID, cfg.Rand = s.id(), x.rng
-	c, err := New(cfg, Stored{s.disk.HardState, s.disk.Snapshot, slices.Clone(s.disk.Entries)}, 0)
+	st := Stored{HardState: s.disk.HardState, Snapshot: s.disk.Snapshot, Entries: slices.Clone(s.disk.Entries)}
+	c, err := New(cfg, st, 0)
 	if err != nil {
 		panic(&InvariantError{err.Error()})
 	}

@@ -25,7 +25,7 @@
 //	bootstrap.go   bootstrapping a cluster of several empty servers
 //	upgrade.go     switching to a newer version of commands
 //	worker.go      StartConcurrent: a goroutine for the state machine, exactly-once execution (dedup.go), and
-//	               snapshots in files (worker_snapshot.go, fetch.go)
+//	               snapshots in files (worker_snapshot.go, fetch.go); applier.go calls the state machine
 //
 // memory.go implements the interfaces in memory, so that a whole cluster runs inside one test, in the virtual time of
 // testing/synctest.

@@ -1,14 +1,20 @@
 package node
 
 import (
+	"fmt"
 	"slices"
 	"time"
+
+	"tabraft/raft"
 )
 
 // evict.go: evicts the log entries of a Streamer from memory soon after they are applied (raft.Core.Evict), so that a
 // server needs little more memory than its state. Every server keeps the newest entries, for followers that lag a
 // little when it becomes the leader. A leader also keeps the entries that its followers lack: all of them for a
 // responsive follower, and a fraction of the state's size for an unresponsive one.
+//
+// A restart does not load the older entries either, if the storage is a tailLoader. The worker then reads them as it
+// applies them, while the server already takes part in Raft.
 
 const (
 	// evictStep is how many bytes of entries are evicted together.
@@ -51,5 +57,58 @@ func (w *worker) evict(now time.Duration) {
 	if last >= 0 {
 		n.core.Evict(w.steps[last])
 		w.steps = w.steps[last+1:]
+	}
+}
+
+// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. It does so
+// only if the log has sessions or an external snapshot.
+type tailLoader interface {
+	LoadTail() (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error)
+}
+
+func loadTail(storage Storage) (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error) {
+	if s, ok := storage.(tailLoader); ok {
+		return s.LoadTail()
+	}
+	st, err = storage.Load()
+	return st, nil, err
+}
+
+// loadLog loads the stored state, without the older entries if the state machine is a Streamer.
+func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
+	if _, ok := w.machine.(Streamer); !ok {
+		return storage.Load()
+	}
+	if st, w.readEvicted, err = loadTail(storage); st.Evicted != nil {
+		w.evicted, w.sessionsSeen = st.Evicted.Index, true
+	}
+	return st, err
+}
+
+// queueEvicted reads the entries that follow the last applied one, and puts them at the front of the queue. It runs on
+// the worker's goroutine, which holds mu.
+func (w *worker) queueEvicted() {
+	w.mu.Unlock()
+	entries, err := w.readEvicted()
+	if err != nil {
+		// The leader's snapshot may have replaced the log. If so, restores is set by the end of the loop's round.
+		w.n.mu.Lock()
+		defer w.n.mu.Unlock()
+	}
+	w.mu.Lock()
+	switch {
+	case w.restores != nil || w.err != nil:
+	case err != nil:
+		w.err = fmt.Errorf("reading the log after entry %d: %w", w.at.Index, err)
+		w.outcomes = append(w.outcomes, outcome{err: w.err})
+		w.n.inbox.wakeLoop()
+	default:
+		for i := range entries {
+			w.backlog.Add(int64(entrySize(&entries[i])))
+		}
+		w.queue = slices.Insert(w.queue, 0, entries)
+		if entries[len(entries)-1].Index == w.evicted {
+			w.readEvicted = nil // frees its memory
+		}
 	}
 }

@@ -52,12 +52,13 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
 	}
-	n, err := newNode(cfg)
+	w := &worker{store: store, applier: applier{machine: cfg.Machine},
+		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
+	n, err := newNode(cfg, func() (raft.Stored, error) { return w.loadLog(cfg.Storage) })
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{n: n, store: store, machine: cfg.Machine, acknowledged: n.saving.stored,
-		requests: make(chan blockRequest, maxBlockRequests), quit: make(chan struct{})}
+	w.n, w.acknowledged = n, n.saving.stored
 	w.wake.L = &w.mu
 	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
 	w.client.kind, w.stamp = raft.EntrySession, stamper(cfg.ID)
@@ -77,6 +78,7 @@ type worker struct {
 	quit     chan struct{} // closed when the server stops
 	running  sync.WaitGroup
 	backlog  atomic.Int64 // bytes of entries that are queued
+	evicted  uint64       // the last entry that was left in storage at the start, or 0: see evict.go
 
 	mu        sync.Mutex
 	wake      sync.Cond
@@ -88,9 +90,8 @@ type worker struct {
 	err       error         // why the state machine gets no more calls
 
 	// Only the worker's goroutine uses these fields.
-	machine  StateMachine
-	sessions sessionTable // nil until the log has an EntrySession
-	at       ReadResult   // the last applied entry
+	applier
+	readEvicted func() ([]raft.Entry, error) // returns the next entries up to evicted
 
 	// Only the event loop uses these fields.
 	spare        []outcome
@@ -176,6 +177,10 @@ func (w *worker) run() {
 			w.busySince = w.n.now()
 			continue
 		}
+		if w.restores == nil && len(w.queue) > 0 && w.queue[0][0].Index > w.at.Index+1 {
+			w.queueEvicted()
+			continue
+		}
 		calls, o := w.calls, w.next()
 		w.calls = nil
 		w.mu.Unlock()
@@ -183,7 +188,7 @@ func (w *worker) run() {
 			f(w.at, nil)
 		}
 		if o.restored != nil {
-			o.err = w.load(o.restored)
+			o.err = w.load(o.restored, w.quit)
 		} else if o.entry != nil {
 			w.execute(&o)
 		}
@@ -220,29 +225,6 @@ func (w *worker) next() (o outcome) {
 		}
 	}
 	return o
-}
-
-// execute gives an entry to the state machine.
-func (w *worker) execute(o *outcome) {
-	e := o.entry
-	switch e.Kind {
-	case raft.EntryCommand:
-		o.result = w.machine.Apply(e.Index, e.Data)
-	case raft.EntryUpgrade:
-		o.err = upgrade(w.machine, e)
-	case raft.EntrySession:
-		if w.sessions == nil {
-			w.sessions = sessionTable{}
-		}
-		var command []byte
-		if o.server, o.stamp, command = cutStamp(e.Data); o.stamp.Session == 0 {
-			break
-		}
-		if o.verdict = w.sessions.admit(o.server, o.stamp); o.verdict == executed {
-			o.result = w.machine.Apply(e.Index, command)
-		}
-	}
-	w.at = ReadResult{e.Index, e.Term}
 }
 
 // collect handles the worker's outcomes in a round of the event loop.

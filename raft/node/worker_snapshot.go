@@ -41,7 +41,7 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 		w.n.snapshotSaved(0) // a snapshot from the leader may satisfy the callers
 	}
 	switch {
-	case w.taking:
+	case w.taking, w.n.applied < w.evicted: // the core can compact only at an entry that it has
 	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
 		now >= w.takeAgain && w.n.core.NeedsSnapshot(),
 		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postponesSnapshot(now):
@@ -139,76 +139,18 @@ func (w *worker) prune() {
 	})
 }
 
-// pendingRestore is a snapshot that is queued for the state machine. Its file is kept open, so that pruning cannot
-// remove it.
-type pendingRestore struct {
-	*raft.Snapshot
-	size uint64
-	ref  reference
-	file SnapshotFile
-}
-
-func (p *pendingRestore) close() {
-	if p != nil && p.file != nil {
-		p.file.Close()
-	}
-}
-
 // restore queues a snapshot for the state machine, and discards the entries that are still queued.
 func (w *worker) restore(s *raft.Snapshot) {
-	p := &pendingRestore{Snapshot: s, size: uint64(len(s.Data))}
-	if s.External {
-		var err error
-		if p.ref, err = decodeReference(s.Index, s.Data); err == nil {
-			p.size = p.ref.size
-			p.file, err = w.store.Open(p.ref.name())
-		}
-		if err != nil {
-			w.n.end(unreadableSnapshotError(p.ref, err))
-			return
-		}
+	p, err := openSnapshot(w.store, s)
+	if err != nil {
+		w.n.end(err)
+		return
 	}
-	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External
+	w.seenTerm, w.plainSeen, w.sessionsSeen = s.Term, true, s.External || s.Index < w.evicted
 	w.mu.Lock()
 	w.restores.close()
 	w.restores, w.queue = p, nil
 	w.backlog.Store(0)
 	w.mu.Unlock()
 	w.wake.Signal()
-}
-
-// load sets the state machine to a snapshot.
-func (w *worker) load(p *pendingRestore) (err error) {
-	defer p.close()
-	w.at = ReadResult{p.Index, p.Term}
-	if p.External {
-		r := newBlockReader(p.file, p.ref, w.quit)
-		if err = w.loadFile(r); r.err != nil && r.err != io.EOF {
-			return unreadableSnapshotError(p.ref, r.err) // even if the state machine accepted the damaged data
-		}
-	} else {
-		w.sessions, err = nil, w.machine.Restore(p.Data)
-	}
-	if err != nil {
-		return fmt.Errorf("restoring the snapshot up to entry %d: %w", p.Index, err)
-	}
-	return nil
-}
-
-func (w *worker) loadFile(r *blockReader) (err error) {
-	if w.sessions, err = r.sessions(); err != nil {
-		return err
-	}
-	if streamer, ok := w.machine.(Streamer); ok {
-		return streamer.RestoreStream(r)
-	}
-	data := make([]byte, r.left())
-	if _, err := io.ReadFull(r, data); err != nil {
-		return err
-	}
-	return w.machine.Restore(data)
-}
-
-func unreadableSnapshotError(ref reference, err error) error {
-	return fmt.Errorf("cannot read %s, so move the directory away and start again: %w", ref.name(), err)
 }

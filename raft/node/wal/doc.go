@@ -26,6 +26,7 @@
 // when its header was written.
 //
 // A Dir's log may be followed by padding (reserve.go). Snapshots keeps external snapshots in files beside it.
+// Only the end of a long log need be in memory (tail.go).
 //
 // # Versions
 //

@@ -70,8 +70,8 @@ type Log struct {
 	written chan struct{}
 
 	mu      sync.Mutex
-	wake    *sync.Cond // signaled when pending grows or closed is set
-	stored  *raft.Stored
+	wake    *sync.Cond   // signaled when pending grows or closed is set
+	stored  *raft.Stored // nil after Load
 	meta    Meta
 	pending []byte // the next record; empty or longer than RecordHeader
 	waiting int    // bytes of pending that count towards MaxPending
@@ -89,6 +89,7 @@ type Log struct {
 	// the log. See prepare.go.
 	promote, replacing bool
 	prepared           *preparation
+	eviction           eviction // see tail.go
 }
 
 var _ node.Storage = (*Log)(nil)
@@ -97,9 +98,18 @@ var _ node.Storage = (*Log)(nil)
 func Open(store Store) (*Log, error) {
 	l := &Log{store: store, written: make(chan struct{}), stored: &raft.Stored{}}
 	l.wake = sync.NewCond(&l.mu)
-	err := store.Load(func(record []byte) error { return eachItem(record, l.replay) })
+	again, canReread := store.(rereader)
+	err := store.Load(func(record []byte) error {
+		if err := eachItem(record, l.replay); err != nil || !canReread {
+			return err
+		}
+		return l.eviction.step(l.stored, len(record))
+	})
 	if err != nil {
 		return nil, fmt.Errorf("wal: %w", err)
+	}
+	if canReread {
+		l.eviction.records = again.reread()
 	}
 	go l.write()
 	return l, nil
@@ -118,13 +128,19 @@ func (l *Log) replay(kind byte, item []byte) error {
 // Load returns the state that Open read, including the saves since then, so that a program can save raft.Bootstrap and
 // start the first server of a cluster at once. Load can be called only once.
 func (l *Log) Load() (raft.Stored, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stored == nil {
-		return raft.Stored{}, errors.New("wal: already loaded")
+	st, readEvicted, err := l.LoadTail()
+	if st.Evicted == nil {
+		return st, err
 	}
-	st := *l.stored
-	l.stored = nil
+	var older []raft.Entry
+	for len(older) == 0 || older[len(older)-1].Index < st.Evicted.Index {
+		entries, err := readEvicted()
+		if err != nil {
+			return raft.Stored{}, err
+		}
+		older = append(older, entries...)
+	}
+	st.Evicted, st.Entries = nil, append(older, st.Entries...)
 	return st, nil
 }
 
