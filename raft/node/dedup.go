@@ -186,8 +186,11 @@ func (w *worker) maySession() (may, known bool) {
 	case v.Leader == raft.None || w.seenTerm != v.Term:
 		return false, false // the entries that this server lacks may contain a session
 	}
-	return current && !w.plainSeen, true
+	return current, true
 }
+
+// hasOnlyPlainCommands reports whether the committed log has commands, but no sessions.
+func (w *worker) hasOnlyPlainCommands() bool { return w.plainSeen && !w.sessionsSeen }
 
 // answerSessionClients answers the clients that wait for an applied EntrySession.
 func (w *worker) answerSessionClients(o *outcome) {

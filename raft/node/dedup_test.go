@@ -181,6 +181,35 @@ func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 	})
 }
 
+func TestOldMemberThatIsDownCountsAsOutdated(t *testing.T) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
+		c.three()
+		c.propose(c.leader(), "old")
+		restart := func(ids []raft.ID, outdated ...raft.ID) {
+			t.Helper()
+			for _, s := range c.running() {
+				s.crash()
+			}
+			for _, id := range ids {
+				c.start(id)
+			}
+			c.announce()
+			c.propose(c.servers[1], fmt.Sprint("at ", c.clock.Now()))
+			c.agreed()
+			for _, s := range c.running() {
+				if got := s.Status().Outdated; !slices.Equal(got, outdated) {
+					t.Errorf("with %v up, server %d counts %v as outdated, want %v", ids, s.id, got, outdated)
+				}
+			}
+		}
+		c.old = nil
+		restart([]raft.ID{1, 2}, 3)
+		restart([]raft.ID{1, 2, 3})
+		restart([]raft.ID{1, 2}) // the sessions in the log show that server 3 was upgraded
+	})
+}
+
 func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
 	uncertain := 0
 	for after := range 8 {

@@ -23,10 +23,13 @@ func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 	n.protocols[peer] = protocol
 }
 
-// outdatedMembers returns the members that have announced an older protocol than this server's.
+// outdatedMembers returns the members that have announced an older protocol than this server's. In a cluster that has
+// commands but no sessions, a member that has announced nothing counts as old, too.
 func (n *Node) outdatedMembers() (old []raft.ID) {
+	presumedOld := n.worker != nil && n.worker.hasOnlyPlainCommands()
 	for _, id := range n.core.Configuration().Members() {
-		if protocol, heard := n.protocols[id]; heard && protocol < n.protocol {
+		protocol, heard := n.protocols[id]
+		if heard && protocol < n.protocol || !heard && presumedOld && id != n.cfg.ID {
 			old = append(old, id)
 		}
 	}

@@ -30,6 +30,7 @@ type background interface {
 	propose(command []byte, deadline time.Duration, done func(Result, error))
 	betweenEntries(f func(ReadResult, error))
 	maySession() (may, known bool)
+	hasOnlyPlainCommands() bool
 	apply(entries []raft.Entry)
 	restore(s *raft.Snapshot)
 	collect(now time.Duration)
