@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 
 	"tabraft/raft"
 	"tabraft/raft/node"
@@ -33,9 +35,49 @@ const streamMagic = "tabraft stream\n"
 // committing. The state of a node.Streamer is not held in memory.
 func (s *Server) Backup(w io.Writer) error {
 	var write func(io.Writer) error
-	if err := s.view(context.Background(), func(at node.ReadResult) { write = s.captureBackup(at) }); err != nil {
+	err := s.view(context.Background(), func(at node.ReadResult) { write = captureBackup(s.machine, at) })
+	if err != nil {
 		return err
 	}
+	return compress(w, write)
+}
+
+// BackupDir writes a backup from the directory of a stopped server, for a cluster that has lost its quorum. It rebuilds
+// the state in machine, which must be new, and returns the position of the log's last entry. Of several directories,
+// the one with the highest Term, and then the highest Index, is the most complete.
+//
+// Unlike Backup, the result is not linearizable. It lacks the acknowledged commands that had not reached this server,
+// and may have commands that were never committed. The directory stays usable: it is opened as by Start, which
+// truncates a torn write.
+func BackupDir(w io.Writer, dir string, machine node.StateMachine) (last node.ReadResult, err error) {
+	if last, err = replayDir(dir, machine); err != nil {
+		return last, fmt.Errorf("reading the server's directory %s: %w", dir, err)
+	}
+	return last, compress(w, captureBackup(machine, last))
+}
+
+func replayDir(path string, machine node.StateMachine) (last node.ReadResult, err error) {
+	if _, err := os.Stat(filepath.Join(path, "log-a")); err != nil { // OpenDir would create it
+		return last, err
+	}
+	dir, err := wal.OpenDir(path, slog.Default())
+	if err != nil {
+		return last, err
+	}
+	defer func() { err = errors.Join(err, dir.Close()) }()
+	log, err := wal.Open(dir)
+	if err != nil {
+		return last, err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	store, err := wal.OpenSnapshots(path)
+	if err != nil {
+		return last, err
+	}
+	return node.Replay(log, store, machine)
+}
+
+func compress(w io.Writer, write func(io.Writer) error) error {
 	packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	if err := write(packed); err != nil {
 		return err
@@ -44,16 +86,16 @@ func (s *Server) Backup(w io.Writer) error {
 }
 
 // captureBackup returns a function that writes the content of a backup of the present state.
-func (s *Server) captureBackup(at node.ReadResult) func(io.Writer) error {
+func captureBackup(machine node.StateMachine, at node.ReadResult) func(io.Writer) error {
 	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(streamMagic), at.Index), at.Term)
-	if streamer, ok := s.machine.(node.Streamer); ok {
+	if streamer, ok := machine.(node.Streamer); ok {
 		state := streamer.SnapshotStream()
 		return func(w io.Writer) error {
 			_, _ = w.Write(head) // gzip reports the error later; state must be called
 			return state(w)
 		}
 	}
-	data, tail := s.machine.Snapshot(), []byte(nil)
+	data, tail := machine.Snapshot(), []byte(nil)
 	if len(data) <= (raft.Config{}).WithDefaults().MaxSnapshotBytes {
 		save := &raft.Save{
 			HardState: raft.HardState{Term: at.Term, Commit: at.Index},

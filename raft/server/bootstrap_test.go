@@ -182,7 +182,7 @@ func TestFailedBackupIsNoSuccess(t *testing.T) {
 	}
 }
 
-// owners is the state machine of the example, which has written testdata/027124a at that commit.
+// owners is the state machine of the example, which has written the folders of testdata at those commits.
 type owners map[string]string
 
 func (o owners) Apply(_ uint64, command []byte) []byte {
@@ -198,11 +198,23 @@ func (o owners) Restore(data []byte) error { clear(o); return json.Unmarshal(dat
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
-	for _, restore := range []string{"", "testdata/027124a/backup"} {
+	for _, release := range []string{"027124a", "2fa023a"} {
+		t.Run(release, func(t *testing.T) { openRelease(t, filepath.Join("testdata", release)) })
+	}
+}
+
+// openRelease starts a cluster from a release's directories, from its backup, and from a backup of one directory.
+func openRelease(t *testing.T, folder string) {
+	copyDir := func(m *member) {
+		must.Succeed(t, os.CopyFS(m.cfg.Dir, os.DirFS(filepath.Join(folder, fmt.Sprint("server-", m.cfg.ID)))))
+	}
+	stopped := newMembers(t, 1)[0]
+	copyDir(stopped)
+	for _, restore := range []string{"", filepath.Join(folder, "backup"), stopped.backupDir(owners{})} {
 		all := newMembers(t, 3)
 		for _, m := range all {
 			if m.cfg.Restore = restore; restore == "" {
-				must.Succeed(t, os.CopyFS(m.cfg.Dir, os.DirFS(fmt.Sprint("testdata/027124a/server-", m.cfg.ID))))
+				copyDir(m)
 			}
 		}
 		for run := range 2 {

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"os"
 	"strings"
 
 	"tabraft/raft/server"
@@ -40,8 +41,17 @@ func main() {
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
 	acceptLoss := flag.Bool("accept-loss", false, "recover with any majority, and lose what only others had")
+	backup := flag.Bool("backup", false, "write a backup of this stopped server to standard output, and exit")
 	flag.Parse()
 	state := owners{}
+	if *backup {
+		last, err := server.BackupDir(os.Stdout, fmt.Sprintf("server-%d", *id), state)
+		if err != nil {
+			log.Fatal(err)
+		}
+		log.Printf("the backup ends with term %d, index %d", last.Term, last.Index)
+		return
+	}
 	s, err := server.Start(server.Config{
 		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore,
 		Dir: fmt.Sprintf("server-%d", *id), Certificate: "cert.pem", Key: "key.pem", Machine: state,

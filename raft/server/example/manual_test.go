@@ -250,9 +250,19 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	if err := m.shell(backup).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
 		t.Fatalf("without a majority, the backup ends with %v, and the file has %d bytes", err, len(m.file("backup")))
 	}
+	offline := m.next("-backup")
+	if err := m.shell(offline).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
+		t.Fatalf("the backup of a running server's directory ends with %v", err)
+	}
 	m.kill(1)
+	m.run(offline)
 	m.run("rm -r server-*")
 	restore := m.next("-restore backup")
+	m.start(restore, 1, 2, 3)
+	m.want("red", "Tom", 1, 2, 3)
+	m.kill(1, 2, 3)
+	m.run("rm -r server-*")
+	must.Succeed(t, os.WriteFile(filepath.Join(m.dir, "backup"), good, 0o600))
 	m.start(restore, 1, 2, 3)
 	m.want("blue", "Mia", 1, 2, 3)
 	m.want("red", "", 1)

@@ -1,0 +1,104 @@
+package server
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// backupDir returns the name of a file with a backup of the stopped server's directory.
+func (m *member) backupDir(machine node.StateMachine) string {
+	m.t.Helper()
+	var b bytes.Buffer
+	_, err := BackupDir(&b, m.cfg.Dir, machine)
+	must.Succeed(m.t, err)
+	name := filepath.Join(m.t.TempDir(), "backup")
+	must.Succeed(m.t, os.WriteFile(name, b.Bytes(), 0o600))
+	return name
+}
+
+func TestBackupOfTheLastDirectoryRestoresTheCluster(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	startStores(all...)
+	leader, others := leaderOf(t, all...)
+	leader.proposeAll("in the snapshot ", 50, 10, func() {})
+	_, err := leader.Snapshot(t.Context())
+	must.Succeed(t, err)
+	leader.proposeAll("in the log ", 50, 10, func() {})
+	if _, err := BackupDir(io.Discard, leader.cfg.Dir, &store{}); !errors.Is(err, wal.ErrLocked) {
+		t.Errorf("while the server runs: %v", err)
+	}
+	stop(leader)
+	stop(others...)
+	backup := leader.backupDir(&store{})
+
+	startStores(all...) // the directory still works
+	leader.wantOnce(100)
+	for _, m := range all {
+		m.wipe()
+		m.cfg.Restore = backup
+	}
+	startStores(all...)
+	all[0].proposeAll("after the restore ", 1, 10, func() {})
+	for _, m := range all {
+		m.wantOnce(101)
+	}
+}
+
+// A follower that crashes may not have learned that its last entries were committed and acknowledged.
+func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
+	path := t.TempDir()
+	dir, err := wal.OpenDir(path, node.NoLog{})
+	must.Succeed(t, err)
+	log, err := wal.Open(dir)
+	must.Succeed(t, err)
+	save := raft.Found(1, 2, 3)
+	for _, command := range []string{"\x01\x00\x00\x00", "\x01\x02\x01\x01a", "\x01\x02\x02\x01b", "\x01\x02\x01\x01a"} {
+		save.Entries = append(save.Entries, raft.Entry{ // server, session, sequence number, done, command
+			Index: uint64(len(save.Entries) + 1), Term: 1, Kind: raft.EntrySession, Data: []byte(command),
+		})
+	}
+	log.Save(save, func(error) {})
+	must.Succeed(t, errors.Join(log.Close(), dir.Close()))
+
+	var backup bytes.Buffer
+	last, err := BackupDir(&backup, path, &text{})
+	must.Succeed(t, err)
+	at, state, err := openBackup(&backup)
+	must.Succeed(t, err)
+	if got, err := io.ReadAll(state); err != nil || string(got) != "b" || at != last || at.Index != 5 || at.Term != 1 {
+		t.Errorf("the backup has %q at %v, reported as %v: %v", got, at, last, err)
+	}
+}
+
+func TestBackupDirRefusesADirectoryWithoutALog(t *testing.T) {
+	empty, unused := t.TempDir(), t.TempDir()
+	dir, err := wal.OpenDir(unused, node.NoLog{})
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Close())
+	missing := filepath.Join(empty, "missing")
+	for _, path := range []string{missing, empty, unused} {
+		var b bytes.Buffer
+		if _, err := BackupDir(&b, path, &text{}); err == nil || !strings.Contains(err.Error(), path) || b.Len() > 0 {
+			t.Errorf("%s: %d bytes, %v", path, b.Len(), err)
+		}
+	}
+	if _, err := os.Stat(missing); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the missing directory: %v", err)
+	}
+	if files, _ := os.ReadDir(empty); len(files) > 0 {
+		t.Errorf("the empty directory has %v", files)
+	}
+}
