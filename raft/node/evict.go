@@ -88,6 +88,11 @@ func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
 // queueEvicted reads the entries that follow the last applied one, and puts them at the front of the queue. It runs on
 // the worker's goroutine, which holds mu.
 func (w *worker) queueEvicted() {
+	if len(w.outcomes) > 0 { // they keep their entries in memory until the loop has taken them
+		w.n.inbox.wakeLoop()
+		w.wake.Wait()
+		return
+	}
 	w.mu.Unlock()
 	entries, err := w.readEvicted()
 	if err != nil {

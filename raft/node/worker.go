@@ -261,6 +261,9 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 	outcomes, busySince := w.outcomes, w.busySince
 	w.outcomes = w.spare
 	w.mu.Unlock()
+	if n.applied < w.evicted {
+		w.wake.Signal() // for queueEvicted
+	}
 	clear(w.applied)
 	w.applied = w.applied[:0]
 	first := 0 // the first entry that no EventApplied has covered yet

@@ -17,8 +17,8 @@ import (
 
 const (
 	// tailBytes is how many bytes of the newest entries stay in memory, for followers that lag a little.
-	tailBytes = 8 << 20
-	// evictStep is how many bytes Open reads between two evictions.
+	tailBytes = 2 << 20
+	// evictStep is how many bytes are read between two evictions.
 	evictStep = 1 << 20
 	// entryOverhead is the memory that an entry takes besides its data.
 	entryOverhead = 64
@@ -114,8 +114,9 @@ func (e *eviction) reader() func() ([]raft.Entry, error) {
 		return wire.ReplaySave(&st, item)
 	}
 	return func() ([]raft.Entry, error) {
-		for {
-			if last := min(st.HardState.Commit, end); len(st.Entries) > 0 && st.Entries[0].Index <= last {
+		for read := 0; ; {
+			last := min(st.HardState.Commit, end)
+			if (read >= evictStep || last == end) && len(st.Entries) > 0 && st.Entries[0].Index <= last {
 				entries := slices.Clone(st.Entries[:last-st.Entries[0].Index+1])
 				return entries, evict(&st, len(entries))
 			}
@@ -126,6 +127,7 @@ func (e *eviction) reader() func() ([]raft.Entry, error) {
 			if err != nil {
 				return nil, fmt.Errorf("wal: %w", err)
 			}
+			read += len(record)
 		}
 	}
 }

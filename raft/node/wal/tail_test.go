@@ -22,7 +22,10 @@ import (
 	"tabraft/raft/util/must"
 )
 
-const tailEntrySize = 256 << 10
+const (
+	longLogBytes  = 6 * tailBytes
+	tailEntrySize = 256 << 10
+)
 
 func openTestDir(t *testing.T, path string) (log *Log, closeAll func()) {
 	dir, err := OpenDir(path, node.NoLog{})
@@ -38,7 +41,7 @@ func saveDurably(t *testing.T, log *Log, s *raft.Save) {
 	must.Succeed(t, <-done)
 }
 
-// writeLongLog writes a log of twice tailBytes, in which entries are overwritten and the voters change. Entry i has a
+// writeLongLog writes a log of longLogBytes, in which entries are overwritten and the voters change. Entry i has a
 // command that begins with i. It returns what Load should.
 func writeLongLog(t *testing.T, path string, kind raft.EntryKind, voters ...raft.ID) raft.Stored {
 	log, closeAll := openTestDir(t, path)
@@ -52,7 +55,7 @@ func writeLongLog(t *testing.T, path string, kind raft.EntryKind, voters ...raft
 		{Index: 2, Term: 1, Kind: raft.EntryConfiguration, Data: conf.Encode()},
 		{Index: 3, Term: 1, Data: []byte("to be overwritten")},
 	}})
-	for index := uint64(3); index < 2*tailBytes/tailEntrySize; index += 8 {
+	for index := uint64(3); index < longLogBytes/tailEntrySize; index += 8 {
 		s := &raft.Save{HardState: raft.HardState{Term: 2, Commit: index + 3}}
 		for i := index; i < index+8; i++ {
 			var data []byte
@@ -83,7 +86,7 @@ func TestLongLogIsReadInParts(t *testing.T) {
 	defer closeAll()
 	st, readEvicted, err := log.LoadTail()
 	must.Succeed(t, err)
-	if held := liveBytes() - before; held < tailBytes || held > tailBytes*3/2 {
+	if held := liveBytes() - before; held < tailBytes || held > longLogBytes/2 {
 		t.Errorf("the open log holds %d bytes", held)
 	}
 	if e := st.Evicted; e == nil || e.Term != 2 || e.ConfigurationIndex != 2 || e.Configuration.IsVoter(9) {
@@ -222,7 +225,7 @@ func TestDamageToEvictedEntriesStopsTheServer(t *testing.T) {
 		synctest.Wait()
 		f, err := os.OpenFile(filepath.Join(path, logNames[0]), os.O_WRONLY, 0)
 		must.Succeed(t, err)
-		_, err = f.WriteAt([]byte("damage"), tailBytes*2/3)
+		_, err = f.WriteAt([]byte("damage"), longLogBytes/2)
 		must.Succeed(t, errors.Join(err, f.Close()))
 		if time.Sleep(time.Minute); !errors.Is(n.Err(), ErrCorrupt) {
 			t.Errorf("the server's error is %v", n.Err())
