@@ -245,9 +245,10 @@ func Source(at string) (files fs.FS, folder string, err error) {
 		folder, err := filepath.Rel(root, at)
 		return os.DirFS(root), filepath.ToSlash(folder), err
 	}
-	if archive, inside := inArchive(at); archive != "" {
-		files, _, err := Source(archive)
-		return files, inside, err
+	archive, inside := inArchive(at)
+	if archive != "" {
+		at = archive
+		info, err = os.Stat(at)
 	}
 	saved, called := []byte(at), "the link"
 	if !isLink(at) {
@@ -260,7 +261,7 @@ func Source(at string) (files fs.FS, folder string, err error) {
 			return nil, "", err
 		}
 	}
-	if files, folder, err = submission.Open(saved); err != nil {
+	if files, folder, err = submission.Open(saved, inside); err != nil {
 		return nil, "", fmt.Errorf("%s: %w", called, err)
 	}
 	return files, folder, nil

@@ -159,7 +159,7 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 	return candidate{}, s
 }
 
-func samePath(a, b string) bool { return entryName(a) == entryName(b) }
+func samePath(a, b string) bool { return submission.EntryName(a) == submission.EntryName(b) }
 
 // same reports whether two candidates have the same code.
 func (ch *chooser) same(a, b candidate) bool {

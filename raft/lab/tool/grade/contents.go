@@ -1,12 +1,7 @@
 package grade
 
 import (
-	"archive/tar"
-	"archive/zip"
-	"bufio"
 	"bytes"
-	"compress/bzip2"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -27,14 +22,10 @@ import (
 // could point to other students' submissions.
 
 const (
-	// maxFiles limits the number of a submission's Go files, and maxBytes their total size and the size of a nested
-	// archive. At either limit, the grade is left empty.
+	// maxFiles limits the number of a submission's Go files, and maxBytes their total size. At either limit, the grade
+	// is left empty.
 	maxFiles = 20_000
-	maxBytes = 64 << 20
-	// maxUnpacked limits the bytes that are decompressed for one submission.
-	maxUnpacked = 1 << 30
-	// maxDepth limits the nesting of archives.
-	maxDepth = 4
+	maxBytes = submission.MaxSource
 	// maxSmallFile limits the size of a non-Go file, and maxSmallFiles their total size. Larger files are listed, but
 	// read only if the code refers to them.
 	maxSmallFile  = 1 << 20
@@ -77,8 +68,9 @@ type contents struct {
 
 	wanted map[string]*byteBudget // files to read despite being large or hidden: see referenced.go
 
-	goFiles, skippedFiles       int
-	goBytes, smallBytes, packed int64
+	goFiles, skippedFiles int
+	goBytes, smallBytes   int64
+	unpacker              submission.Unpacker
 }
 
 // readContents reads the files of a submission. If the code refers to a file that was skipped, it makes a second pass.
@@ -162,7 +154,7 @@ func (c *contents) addPart(t *tree, p part, all []part) error {
 				name = filepath.ToSlash(at)
 			}
 		}
-		switch hidden := at != p.path && isClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
+		switch hidden := at != p.path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
 		case hidden:
 			if c.skip(t, name); d.IsDir() {
 				return fs.SkipDir
@@ -217,7 +209,7 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	isGo := path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum"
 	budget := c.budgetOf(whole)
 	wanted := !isGo && budget != nil && size >= 0 && size+1024 <= budget.left
-	if wanted || !isArchive(base) {
+	if wanted || !submission.IsArchive(base) {
 		c.addName(whole)
 		if ext := strings.ToLower(path.Ext(base)); ext == ".patch" || ext == ".diff" {
 			c.addPatch(whole)
@@ -232,9 +224,9 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	if err != nil {
 		return err
 	}
-	if !wanted && isArchive(base) {
+	if !wanted && submission.IsArchive(base) {
 		c.skip(t, name)
-		return c.addArchive(whole, t.attempt, r, size, depth)
+		return c.addArchive(whole, t.attempt, r, depth)
 	}
 	if isGo {
 		if c.goFiles, c.goBytes = c.goFiles+1, c.goBytes+size; c.goFiles > maxFiles || size < 0 || c.goBytes > maxBytes {
@@ -279,9 +271,20 @@ const labCopy = "/tabraft/raft/lab/"
 
 // addArchive adds the files of an archive. An unreadable archive is only recorded, because the Raft may be in another
 // file.
-func (c *contents) addArchive(name, attempt string, r io.Reader, size int64, depth int) error {
+func (c *contents) addArchive(name, attempt string, r io.Reader, depth int) error {
 	names, trees, goFiles, goBytes := len(c.names), len(c.trees), c.goFiles, c.goBytes
-	known, err := c.unpack(c.newTree(name, attempt), r, size, depth)
+	t := c.newTree(name, attempt)
+	known, err := c.unpacker.Walk(r, depth, func(e submission.Entry) error {
+		switch name := submission.EntryName(e.Name); {
+		case e.IsLink:
+			c.addLink(t, name)
+		case submission.HasClutter(name) && c.budgetOf(path.Join(t.prefix, name)) == nil:
+			c.skip(t, name)
+		default:
+			return c.addFile(t, name, e.Size, e.Open, e.Depth)
+		}
+		return nil
+	})
 	if err != nil {
 		c.names, c.trees, c.goFiles, c.goBytes = c.names[:names], c.trees[:trees], goFiles, goBytes
 		c.unreadable = append(c.unreadable, unreadable{name, attempt, err, known})
@@ -294,171 +297,18 @@ func (c *contents) addArchive(name, attempt string, r io.Reader, size int64, dep
 
 const zipMagic = "PK\x03\x04"
 
-// foreignFormats maps magic numbers to the names of unsupported archive formats.
-var foreignFormats = map[string]string{
-	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "\x28\xb5\x2f\xfd": ".zst", "# v2 git bundle": "a Git bundle",
-	"version https://git-lfs": "a Git LFS pointer",
-}
-
-// unpack reads an archive into a tree, detecting the format from its content. known reports whether it is an archive at
-// all.
-func (c *contents) unpack(t *tree, r io.Reader, size int64, depth int) (known bool, err error) {
-	if depth >= maxDepth {
-		return true, fmt.Errorf("it is inside %d other archives", depth)
-	}
-	in := bufio.NewReader(&budgeted{r, &c.packed})
-	head, _ := in.Peek(512) // the next read returns the error
-	begins := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
-	for magic, format := range foreignFormats {
-		if begins(magic) {
-			return true, fmt.Errorf("it is %s", format)
-		}
-	}
-	switch {
-	case begins(zipMagic), begins("PK\x05\x06"): // the latter is an empty zip
-		file, ok := r.(*os.File)
-		if ok {
-			return true, c.unzip(t, file, size, depth)
-		}
-		whole, err := readAll(in, maxBytes)
-		if err != nil {
-			return true, err
-		}
-		return true, c.unzip(t, bytes.NewReader(whole), int64(len(whole)), depth)
-	case begins("\x1f\x8b"):
-		z, err := gzip.NewReader(in)
-		if err == nil {
-			_, err = c.unpack(t, z, 0, depth+1)
-		}
-		return true, err
-	case begins("BZh"):
-		_, err := c.unpack(t, bzip2.NewReader(in), 0, depth+1)
-		return true, err
-	case len(head) == 512 && bytes.HasPrefix(head[257:], []byte("ustar")):
-		return true, c.untar(t, in, depth)
-	case len(head) == 0:
-		return false, errors.New("it is empty")
-	case bytes.Count(head, []byte{0}) == len(head):
-		return false, errors.New("it is not an archive")
-	}
-	whole, err := readAll(in, maxBytes)
-	if err != nil {
-		return false, err
-	}
-	saved, err := submission.Unpack(whole) // a .txtar or a link saved from the browser lab
-	if err != nil {
-		return false, err
-	}
-	return true, fs.WalkDir(saved, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := fs.ReadFile(saved, name)
-		return c.addEntry(t, name, int64(len(text)), func() (io.Reader, error) { return bytes.NewReader(text), err }, depth)
-	})
-}
-
-func (c *contents) unzip(t *tree, r io.ReaderAt, size int64, depth int) error {
-	z, err := zip.NewReader(r, size)
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return fmt.Errorf("it is damaged or cut off (%w)", err)
-	}
-	for _, f := range z.File {
-		if f.Mode()&fs.ModeSymlink != 0 {
-			c.addLink(t, entryName(f.Name))
-		}
-		if !f.Mode().IsRegular() || strings.HasSuffix(f.Name, `\`) {
-			continue
-		}
-		open := func() (io.Reader, error) {
-			const encrypted = 1
-			if f.Flags&encrypted != 0 {
-				return nil, errors.New("it has a password")
-			}
-			return f.Open()
-		}
-		if err := c.addEntry(t, f.Name, int64(min(f.UncompressedSize64, maxUnpacked)), open, depth); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c *contents) untar(t *tree, r io.Reader, depth int) error {
-	for archive := tar.NewReader(r); ; {
-		f, err := archive.Next()
-		switch {
-		case err == io.EOF:
-			return nil
-		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
-			return fmt.Errorf("it is damaged, cut off or too large (%w)", err)
-		case f.Typeflag == tar.TypeSymlink:
-			c.addLink(t, entryName(f.Name))
-		case f.Typeflag == tar.TypeReg:
-			if err := c.addEntry(t, f.Name, f.Size, func() (io.Reader, error) { return archive, nil }, depth); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-// addEntry adds a file of an archive.
-func (c *contents) addEntry(t *tree, name string, size int64, open func() (io.Reader, error), depth int) error {
-	if name = entryName(name); name == "" {
-		return nil
-	}
-	if slices.ContainsFunc(strings.Split(name, "/"), isClutter) && c.budgetOf(path.Join(t.prefix, name)) == nil {
-		c.skip(t, name)
-		return nil
-	}
-	return c.addFile(t, name, size, open, depth+1)
-}
-
-// entryName converts the name of an archive entry to a path that cannot escape its folder. A name that is not UTF-8 is
-// decoded as Latin-1, which keeps different names distinct.
-func entryName(name string) string {
-	if strings.ToValidUTF8(name, "") != name {
-		letters := make([]rune, len(name))
-		for i := range len(name) {
-			letters[i] = rune(name[i])
-		}
-		name = string(letters)
-	}
-	return strings.TrimPrefix(path.Clean("/"+strings.NewReplacer(`\`, "/", ":", "_").Replace(name)), "/")
-}
-
-// A budgeted is a reader that fails once all readers that share its counter have read maxUnpacked bytes in total.
-type budgeted struct {
-	io.Reader
-	used *int64
-}
-
-func (b *budgeted) Read(p []byte) (int, error) {
-	if *b.used > maxUnpacked {
-		return 0, fmt.Errorf("unpacked, it has more than %d MiB", maxUnpacked>>20)
-	}
-	n, err := b.Reader.Read(p)
-	*b.used += int64(n)
-	return n, err
-}
-
-// readAll is io.ReadAll, but fails if r has more than limit bytes.
-func readAll(r io.Reader, limit int64) ([]byte, error) {
-	all, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if err == nil && int64(len(all)) > limit {
-		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
-	}
-	return all, err
-}
-
-// readFile is readAll for a file.
+// readFile is os.ReadFile, but fails if the file has more than limit bytes.
 func readFile(name string, limit int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return readAll(f, limit)
+	all, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err == nil && int64(len(all)) > limit {
+		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
+	}
+	return all, err
 }
 
 var webAddress = regexp.MustCompile(`https?://|\bgit@|\bgit(hub|lab)\.`)

@@ -89,7 +89,7 @@ func (c *Course) sources() (map[string]string, error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (isClutter(d.Name()) || madeByTabraft(c.files, name)):
+		case d.IsDir() && name != "." && (submission.IsClutter(d.Name()) || madeByTabraft(c.files, name)):
 			return fs.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go" && name != "go.mod" && name != "go.sum":
 			return nil

@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
 
@@ -115,12 +116,12 @@ func canvasSubmissions(names []string) map[string]*Submission {
 			}
 		}
 		found[name] = best
-		if id := best.parts[0].fileID; id != "" && (isArchive(name) || filepath.Ext(name) == "") {
+		if id := best.parts[0].fileID; id != "" && (submission.IsArchive(name) || filepath.Ext(name) == "") {
 			byFile[best.ID+" "+id] = append(byFile[best.ID+" "+id], name)
 		}
 	}
 	for _, names := range byFile { // lab_3_2026_anna.zip and lab_3_2026_ben.zip: Canvas never repeats a file's number
-		if slices.ContainsFunc(names, func(name string) bool { return stem(name) != stem(names[0]) }) {
+		if slices.ContainsFunc(names, func(name string) bool { return submission.Stem(name) != submission.Stem(names[0]) }) {
 			maps.DeleteFunc(found, func(name string, _ *Submission) bool { return slices.Contains(names, name) })
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
 )
 
 // referenced.go: the files that a submission's code embeds or opens by name. The first pass over a submission skips
@@ -35,7 +36,7 @@ func (c *contents) referenced() map[string]*byteBudget {
 			}
 		}
 		for name := range t.skipped {
-			if whole := path.Join(t.prefix, name); quoted[path.Base(name)] && found[whole] == nil && !isArchive(name) {
+			if whole := path.Join(t.prefix, name); quoted[path.Base(name)] && found[whole] == nil && !submission.IsArchive(name) {
 				found[whole] = data
 			}
 		}

@@ -1,12 +1,17 @@
 package grade
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/must"
 )
 
@@ -105,7 +110,7 @@ func TestWhichRaftCounts(t *testing.T) {
 	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {\n\t// Your code here.\n}\n"
 	const log = "package raft\n\nfunc (rf *Raft) last() int { return 0 }\n"
 	bomb := packed
-	for range maxDepth {
+	for range submission.MaxDepth {
 		bomb = files{"a.zip": bomb}.zip(t)
 	}
 	for _, test := range []struct {
@@ -147,7 +152,8 @@ func TestWhichRaftCounts(t *testing.T) {
 			"all.zip/code.zip without all.zip/report.pdf"},
 		{files{"raft.go": one, "logs.zip": strings.Repeat("\x00", 600)}, "", ". without logs.zip (it is not an archive)"},
 		{files{"raft.go": one, "final.rar": "Rar!"}, "",
-			"no grade, final.rar may hold another version, but cannot be read: it is .rar (found: .)"},
+			"no grade, final.rar may hold another version, but cannot be read: it is .rar; unpack it, or pack the " +
+				"folder as .zip (found: .)"},
 		{files{"cut.zip": packed[:len(packed)-30]}, "",
 			"no grade, cut.zip cannot be read: it is damaged or cut off (zip: not a valid zip file) without cut.zip"},
 		{files{"a.zip": bomb}, "", "no grade, a.zip/a.zip/a.zip/a.zip/a.zip cannot be read: it is inside 4 other archives " +
@@ -164,6 +170,39 @@ func TestWhichRaftCounts(t *testing.T) {
 		got, _ := strings.CutSuffix(plan(t, test.submission.below("ann").and("bo/raft.go", one), test.choice), "\nbo: .")
 		if got != "ann: "+test.want {
 			t.Errorf("%s\nwant %s", got, test.want)
+		}
+	}
+}
+
+// The path that the plan prints leads the other commands to the code that is graded.
+func TestWhateverIsGradedCanBeRerun(t *testing.T) {
+	one, two := files{"raft.go": smallRaft(1)}, files{"raft.go": smallRaft(2)}
+	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {}\n"
+	bzipped, err := os.ReadFile("testdata/raft.tar.bz2")
+	must.Succeed(t, err)
+	for _, test := range []struct{ archive, choice string }{
+		{string(bzipped), ""},
+		{files{"inner.tar.gz": one.below("src/raft").tgz(t)}.tgz(t), ""},
+		{files{"code.zip": one.zip(t), "report.pdf": "", "logs.zip": ""}.zip(t), ""},
+		{one.below(`lab\raft`).and("raft_old/raft.go", smallRaft(1)).zip(t), ""},
+		{one.below("copy").and("lab/raft.go", starter).zip(t), ""},
+		{files{"raft.go": starter, "raft (1).go": smallRaft(1)}.zip(t), ""},
+		{files{"a.zip": two.zip(t), "b.tgz": one.below("raft").tgz(t)}.zip(t), "ann.zip/b.tgz/raft"},
+		{files{"in.zip": one.below("v1").and("v2/raft.go", smallRaft(2)).zip(t)}.zip(t), "ann.zip/in.zip/v1"},
+	} {
+		dir := t.TempDir()
+		must.Succeed(t, toolchain.WriteFiles(dir, files{"ann.zip": test.archive}))
+		h := found(t, dir)[0]
+		h.Choice = test.choice
+		graded, selection := stage(h, t.TempDir(), "")
+		if graded == nil {
+			t.Fatalf("%+v", selection)
+		}
+		for _, at := range []string{selection.Source, cmp.Or(test.choice, "ann.zip")} {
+			rerun, err := builder.Files(filepath.Join(dir, at))
+			if err != nil || !maps.Equal(rerun, graded.files) {
+				t.Errorf("%s: %v, %q", at, err, rerun)
+			}
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"tabraft/raft/lab/tool/submission"
+
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -152,7 +154,7 @@ func (f *finder) list(dir string) (*Download, error) {
 	}
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
 		info, err := os.Stat(filepath.Join(dir, e.Name()))
-		return isClutter(e.Name()) || e.Name() == gradescopeMetadata ||
+		return submission.IsClutter(e.Name()) || e.Name() == gradescopeMetadata ||
 			err == nil && slices.ContainsFunc(f.own, func(own fs.FileInfo) bool { return os.SameFile(own, info) })
 	})
 	named, err := recognize(dir, entries)
@@ -171,8 +173,8 @@ func (f *finder) list(dir string) (*Download, error) {
 			continue
 		case e.IsDir():
 			s = &Submission{Identity: Identity{Name: e.Name(), platform: Folders}, parts: []part{{name: e.Name()}}}
-		case stem(e.Name()) != e.Name() || e.Type()&fs.ModeSymlink != 0:
-			s = &Submission{Identity: Identity{Name: stem(e.Name()), platform: Folders}, parts: []part{{name: e.Name()}}}
+		case submission.Stem(e.Name()) != e.Name() || e.Type()&fs.ModeSymlink != 0:
+			s = &Submission{Identity: Identity{Name: submission.Stem(e.Name()), platform: Folders}, parts: []part{{name: e.Name()}}}
 		default:
 			loose = append(loose, e.Name())
 			continue
@@ -273,7 +275,7 @@ func holdsCode(dir string) bool {
 		if slices.Contains([]string{"go.mod", "src", "raft", "raft1", "labrpc", "Makefile", ".git"}, e.Name()) {
 			return true
 		}
-		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !isClutter(e.Name()) {
+		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !submission.IsClutter(e.Name()) {
 			goFiles++
 			if text, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile); declaresMake.Match(text) {
 				rafts++
@@ -290,29 +292,4 @@ func madeByTabraft(files fs.FS, folder string) bool {
 		return err == nil
 	}
 	return has("base/skeleton") && has("base/textbook") || has("run_autograder") && has("setup.sh") && has("tabraft")
-}
-
-// isClutter reports whether a name is hidden, or is a metadata file of an operating system or editor.
-func isClutter(name string) bool {
-	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "~$") ||
-		slices.Contains([]string{"__MACOSX", "Thumbs.db", "desktop.ini"}, name)
-}
-
-// archives lists the extensions of archives, including unsupported formats, which get an explanatory note.
-var archives = []string{
-	".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".tgz", ".tar", ".gz", ".zip", ".txtar", ".rar", ".7z", ".bundle",
-}
-
-func isArchive(name string) bool {
-	return stem(name) != name && !strings.EqualFold(filepath.Ext(name), ".go")
-}
-
-// stem returns a name without the extension of an archive or a Go file.
-func stem(name string) string {
-	for _, ending := range append(archives, ".go") {
-		if len(name) > len(ending) && strings.EqualFold(name[len(name)-len(ending):], ending) {
-			return name[:len(name)-len(ending)]
-		}
-	}
-	return name
 }

@@ -1,7 +1,8 @@
 // Package submission reads a student's Raft or service, and rewrites it to use the lab's packages. The page,
 // `lab new -from` and the lab's own tests need that; a checkout's own tests do not (see package checkout).
 //
-//	archive.go saved.go upload.go   read archives, links and uploads
+//	walk.go archive.go saved.go upload.go
+//	                                read archives, links and uploads
 //	find.go service.go course.go    find the Raft, the kind of a service, and the course year
 //	import.go page.go               separate the student's files from the course's, and rewrite their imports
 //	additions.go persister.go aliases.go

@@ -1,12 +1,15 @@
 package submission
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
+
+	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/lab/harness/course"
 )
@@ -59,28 +62,70 @@ func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
 }
 
 // Open finds the Raft in an archive that Unpack accepts, which may hold a whole checkout. It returns the checkout's
-// files and the Raft's folder in them.
-func Open(archive []byte) (files fs.FS, folder string, err error) {
-	if files, err = Unpack(archive); err != nil {
+// files and the Raft's folder in them. inside, if not empty, names another package instead: by its path in the archive,
+// as the grader prints it, or by its path in the checkout.
+func Open(archive []byte, inside string) (files fs.FS, folder string, err error) {
+	x, err := extract(archive)
+	if err != nil {
 		return nil, "", err
 	}
-	found, _ := Rafts(files)
-	switch len(found) {
-	case 0:
-		return files, ".", nil
-	case 1:
-		root := Root(found[0], path.Dir, func(name string) bool {
-			_, err := fs.Stat(files, name)
-			return err == nil
-		})
-		files, err = fs.Sub(files, root)
-		if folder = strings.TrimPrefix(found[0], root+"/"); folder == root {
-			folder = "."
-		}
-		return files, folder, err
+	return x.open(inside)
+}
+
+func (x *extraction) open(inside string) (files fs.FS, folder string, err error) {
+	if files, err = txtar.FS(&txtar.Archive{Files: x.files}); err != nil {
+		return nil, "", err
 	}
-	return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; pack one of them alone",
-		ErrArchive, len(found), strings.Join(found, ", "))
+	if named := path.Clean(strings.TrimPrefix(inside+"/", x.wrapper)); inside != "" {
+		if found, _ := read(files, named); len(found) > 0 {
+			return checkoutOf(files, named)
+		}
+	}
+	switch found := versions(files); len(found) {
+	case 0:
+		return files, cmp.Or(inside, "."), nil
+	case 1:
+		files, folder, err = checkoutOf(files, found[0])
+		return files, cmp.Or(inside, folder), err
+	default:
+		return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; in a command, add one of them to the archive's path, "+
+			"or else pack one of them alone", ErrArchive, len(found), strings.Join(found, ", "))
+	}
+}
+
+// versions is like Rafts, but omits the skeleton and exact copies if another Raft remains, as the grader does.
+func versions(files fs.FS) []string {
+	found, _ := Rafts(files)
+	seen := map[string]bool{}
+	distinct := slices.DeleteFunc(slices.Clone(found), func(folder string) bool {
+		var text []byte
+		sources, _ := read(files, folder)
+		for _, f := range sources {
+			if !f.isTest() && !f.isTester() {
+				text = append(text, f.text...)
+			}
+		}
+		isCopy := seen[string(text)]
+		seen[string(text)] = true
+		return isCopy || IsSkeleton(files, folder)
+	})
+	if len(distinct) == 0 {
+		return found[:min(len(found), 1)]
+	}
+	return distinct
+}
+
+// checkoutOf returns the checkout around a package, and the package's folder in it.
+func checkoutOf(files fs.FS, at string) (checkout fs.FS, folder string, err error) {
+	root := Root(at, path.Dir, func(name string) bool {
+		_, err := fs.Stat(files, name)
+		return err == nil
+	})
+	checkout, err = fs.Sub(files, root)
+	if folder = strings.TrimPrefix(at, root+"/"); folder == root {
+		folder = "."
+	}
+	return checkout, folder, err
 }
 
 // Root returns the folder that a package's import paths are relative to: the module root or, in the years without

@@ -169,9 +169,9 @@ func fromLink(work string) (string, error) {
 	}
 	packed := make([]byte, base64.RawURLEncoding.DecodedLen(len(work)))
 	n, _ := base64.RawURLEncoding.Decode(packed, []byte(work)) // flate ignores any text that follows
-	text, err := readAll(flate.NewReader(bytes.NewReader(packed[:n])), maxSource)
+	text, err := readAll(flate.NewReader(bytes.NewReader(packed[:n])), MaxSource)
 	if err != nil {
-		return "", fmt.Errorf("%w: the link is damaged; copy it again, to its end", err)
+		return "", fmt.Errorf("%w: the link is damaged; copy it again, to its end", ErrArchive)
 	}
 	return string(text), nil
 }

@@ -106,7 +106,7 @@ func TestUnpackWhatPeopleSend(t *testing.T) {
 func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 	const german, chinese = "\x9abung/raft.go", "\xca\xb5\xd1\xe9/raft.go"
 	for _, name := range []string{german, chinese} {
-		files, folder, err := Open(zipped(name, "package raft\n\nimport _ \"6.5840/labrpc\"\n\nfunc Make() {}\n"))
+		files, folder, err := Open(zipped(name, "package raft\n\nimport _ \"6.5840/labrpc\"\n\nfunc Make() {}\n"), "")
 		if err != nil {
 			t.Fatalf("%q: %v", name, err)
 		}
@@ -138,15 +138,23 @@ func TestUnpackSaysWhatIsWrong(t *testing.T) {
 		"a .zip with a password":   {locked, "it has a password"},
 		"half a .zip":              {zipped("raft.go", "package raft\n")[:40], "not a valid zip file"},
 		"half a .tar.gz":           {gzipped(tarred("raft.go", strings.Repeat("package raft\n", 99)))[:60], "unexpected EOF"},
-		"a file that grows a lot":  {zipped("raft.go", strings.Repeat(" ", MaxFile+1)), "raft.go: no Raft can be read from it: unpacked, it is longer than 4 MiB"},
-		"files that grow a lot":    {gzipped(tarred(slices.Concat(slices.Repeat([]string{"a.go", strings.Repeat(" ", MaxFile)}, 5))...)), "longer than 16 MiB"},
-		"an archive in an archive": {gzipped(gzipped([]byte("-- raft.go --\n"))), "it is .gz in .gz"},
+		"a file that grows a lot":  {zipped("raft.go", strings.Repeat(" ", MaxFile+1)), "no Raft can be read from it: raft.go: unpacked, it is longer than 4 MiB"},
+		"files that grow a lot":    {bytes.Repeat(gzipped(tarred("a.go", strings.Repeat(" ", MaxFile))[:512+MaxFile]), 17), "longer than 64 MiB"},
+		"an archive in an archive": {gzipped(gzipped(gzipped(gzipped([]byte("-- raft.go --\n"))))), "inside 4 other archives"},
 		"a very long file":         {make([]byte, MaxArchive+1), "leave out what is not Go"},
 	} {
 		if files, err := Unpack(c.archive); err == nil || files != nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: %v, want %q", name, err, c.words)
 		}
 	}
+}
+
+func readArchive(archive []byte) (files []txtar.File, isSaved bool, err error) {
+	x, err := extract(archive)
+	if err != nil {
+		return nil, false, err
+	}
+	return x.files, x.isSaved, nil
 }
 
 func gzipped(content []byte) []byte {
@@ -203,10 +211,12 @@ func TestOpenFindsTheRaftOfACheckout(t *testing.T) {
 		"-- 6.824/src/raft/raft.go --\n" + raft + "-- 6.824/src/labrpc/a.go --\npackage labrpc\n":   "raft: labrpc raft",
 		"-- 6.5840-main/src/go.mod --\nmodule 6.5840\n-- 6.5840-main/src/raft1/raft.go --\n" + raft: "raft1: go.mod raft1",
 		"-- util.go --\npackage raft\n-- mine/raft.go --\n" + raft:                                  ".: raft.go",
-		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft:                                     "it has 2 Rafts, a, b; pack one of them alone",
+		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "var b int\n":                     "pack one of them alone",
+		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft:                                     ".: raft.go",
+		"-- a/raft.go --\n" + raft + "func (*Raft) Vote(a, b *int) {}\n-- b/mine.go --\n" + raft:    ".: mine.go",
 		"-- notes.txt --\n": ".: notes.txt",
 	} {
-		files, folder, err := Open([]byte(archive))
+		files, folder, err := Open([]byte(archive), "")
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = folder + ":"

@@ -64,15 +64,15 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 
 func bringArchive(archive txtar.File) (*Bundle, error) {
 	b := &Bundle{Whole: true}
-	files, ofPage, err := readArchive(archive.Data)
-	if err == nil && ofPage {
-		b.Files = files
+	x, err := extract(archive.Data)
+	if err == nil && x.isSaved && (len(x.inner) == 0 || x.wrapper != "") {
+		b.Files = x.files
 		return b, nil
 	}
 	if err == nil {
 		var checkout fs.FS
 		var folder string
-		if checkout, folder, err = Open(archive.Data); err == nil {
+		if checkout, folder, err = x.open(""); err == nil {
 			err = b.addImported(checkout, folder)
 		}
 	}

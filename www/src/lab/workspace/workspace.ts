@@ -52,7 +52,7 @@ export class Workspace {
   #introduced = new Set<string>();
   /** True if the open file is a complete Raft that duplicates the other files. */
   #whole = false;
-  #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar", hidden: true });
+  #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2", hidden: true });
   readonly menu = h("select", { "aria-label": "File" });
   #noticeText = h("span");
   readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
