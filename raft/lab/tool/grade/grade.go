@@ -18,7 +18,8 @@
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
 //	write.go        writes the results; disclosure.go limits what students see, and feedback.go packs their pages
-//	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go finds columns, match.go finds students
+//	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go finds columns, scale.go the maximum
+//	                grade, and match.go the students
 //
 // gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and similar.go plagiarism checks.
 package grade

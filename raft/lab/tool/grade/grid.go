@@ -32,6 +32,8 @@ type grid struct {
 	utf8      bool
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
+	// isPercent reports whether a cell has a percent format or, in CSV, whether its column has a cell such as 82%.
+	isPercent func(row, column int) bool
 	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, the rows
 	// before the row with index first are dropped.
 	write func(first int, edits []edit) ([]byte, error)
@@ -41,6 +43,7 @@ type grid struct {
 type edit struct {
 	row, column int
 	points      float64
+	isPercent   bool // 50 points are written as 50%
 }
 
 // readGrids returns the possible interpretations of a file. The students' names help to detect its encoding.
@@ -145,6 +148,14 @@ func (t *textFile) grid(separator byte) *grid {
 		}
 		g.rows = append(g.rows, values)
 	}
+	percent := map[int]bool{}
+	for _, row := range g.rows {
+		for column, cell := range row {
+			percent[column] = percent[column] || strings.HasSuffix(cell, "%") && strings.Trim(cell, digits+".,\u00a0 ") == "%" &&
+				strings.ContainsAny(cell, digits)
+		}
+	}
+	g.isPercent = func(_, column int) bool { return percent[column] }
 	g.write = func(first int, edits []edit) ([]byte, error) {
 		var out strings.Builder
 		done := spans[first][0].from
@@ -152,6 +163,9 @@ func (t *textFile) grid(separator byte) *grid {
 			row, text := spans[e.row], formatNumber(e.points)
 			if separator == ';' {
 				text = strings.ReplaceAll(text, ".", ",")
+			}
+			if e.isPercent {
+				text += "%"
 			}
 			cell := span{row[len(row)-1].to, row[len(row)-1].to}
 			if missing := e.column + 1 - len(row); missing > 0 { // the row ends before the column

@@ -1,10 +1,8 @@
 package grade
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,7 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// layout.go: detects a table's header, platform, grade column and maximum grade. Columns are identified by name, never
+// layout.go: detects a table's header, platform and grade column. Columns are identified by name, never
 // by position, because teachers reorder them.
 
 // A table is a grid whose layout is known.
@@ -32,6 +30,7 @@ type table struct {
 	names []int
 	// identifying lists the columns that may identify a student, and teams the columns that may name a team.
 	identifying, teams []int
+	repository         int // the column with the name of a Git repository, or -1
 }
 
 // headerRows is the number of rows that are searched for the header, which may follow titles and comments.
@@ -78,6 +77,9 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 			}
 		}
 		t.people = slices.DeleteFunc(t.people, isOther)
+	}
+	if maxRow == nil {
+		maxRow = t.takeMaxRow(names)
 	}
 	if t.maxGrade = o.Max; t.maxGrade == 0 {
 		t.maxGrade, err = t.findScale(maxRow)
@@ -212,6 +214,8 @@ var (
 		`^(assignment|course) (name|id|url)$`)
 	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID      = regexp.MustCompile(`(?i)^id$`)
+	splitName     = regexp.MustCompile(`^(LastName|FirstName)$`) // as Canvas spells them
+	repository    = regexp.MustCompile(`(?i)^(student )?repo(sitory)?( name)?$`)
 	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
 		`nombre de usuario|gebruikersnaam)$`)
 
@@ -236,6 +240,8 @@ func isGradeName(name string) bool {
 func (t *table) findPlatform(all []*Scorecard) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
+	case len(ids) == 1 && len(t.matching(splitName)) == 2 && slices.ContainsFunc(t.head, columnSuffix.MatchString):
+		t.platform, t.id = Canvas, ids[0]
 	case len(students) == 1 && len(ids) == 1:
 		t.platform, t.id, t.names = Canvas, ids[0], students
 	case len(t.head) > 3 && len(t.matching(blackboardMax)) > 0:
@@ -338,6 +344,7 @@ func (t *table) findPeople() {
 		return slices.DeleteFunc(columns, func(at int) bool { return slices.Contains(without, at) })
 	}
 	t.teams = except(t.matching(teamName), others)
+	t.repository = append(t.matching(repository), -1)[0]
 	logins := except(t.matching(loginName), others)
 	names := except(except(except(t.matching(personName), others), t.teams), logins)
 	first, last := t.matching(firstName), t.matching(lastName)
@@ -363,81 +370,4 @@ func (t *table) findPeople() {
 	if t.platform == Moodle && len(t.teams) == 0 {
 		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
 	}
-}
-
-// findScale returns the maximum grade of the target column, or 0 if the table states none.
-func (t *table) findScale(maxRow []string) (float64, error) {
-	title := t.head[t.target]
-	if maxRow != nil && maxRow[t.target] != "" {
-		if most, err := parseMaximum(maxRow[t.target]); most > 0 || err != nil {
-			return most, err
-		}
-		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
-			title, maxRow[t.target])
-	}
-	for _, pattern := range []*regexp.Regexp{blackboardMax, ownListMax} {
-		if m := pattern.FindStringSubmatch(title); m != nil {
-			return parseMaximum(cmp.Or(m[1:]...))
-		}
-	}
-	if strings.HasSuffix(strings.TrimRight(title, ")]"), "%") &&
-		!strings.ContainsAny(title[max(0, len(title)-5):], digits) {
-		return 100, nil
-	}
-	columns := slices.DeleteFunc(t.matching(maxColumnName), func(at int) bool {
-		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
-	})
-	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMax(next) {
-		columns = []int{next}
-	}
-	var maxima []float64
-	for _, at := range columns {
-		for _, cell := range t.column(at) {
-			x, err := parseMaximum(cell)
-			if err != nil {
-				return 0, err
-			}
-			if x > 0 && !slices.Contains(maxima, x) {
-				maxima = append(maxima, x)
-			}
-		}
-	}
-	switch {
-	case len(maxima) == 1:
-		return maxima[0], nil
-	case len(maxima) > 1:
-		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
-			maxima[0], maxima[1], title)
-	case t.platform == Moodle && isGradeName(title):
-		return 0, errors.New("this Moodle worksheet has no maximum grade: give it with -max")
-	}
-	return 0, nil
-}
-
-const digits = "0123456789"
-
-var (
-	// thousandOrOne matches numbers such as 1,000, whose value depends on the language.
-	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
-	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator can only be a thousands separator.
-	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
-)
-
-// parseMaximum is like parseDecimal, but rejects ambiguous numbers such as 1,000.
-func parseMaximum(text string) (float64, error) {
-	if thousandOrOne.MatchString(text) {
-		return 0, fmt.Errorf("its maximum grade %s may mean %v or %v: give it with -max",
-			text, parseDecimal(text), math.Round(1000*parseDecimal(text)))
-	}
-	return parseDecimal(text), nil
-}
-
-// parseDecimal parses a number with a decimal point or comma. It returns 0 for anything else.
-func parseDecimal(text string) float64 {
-	text = grouped.ReplaceAllString(text, "$1$2$3$4")
-	x, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
-	if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {
-		return 0
-	}
-	return x
 }

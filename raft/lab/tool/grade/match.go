@@ -47,6 +47,8 @@ type rowKeys struct {
 	names  [][]string // the words of each cell, and pair of cells, that could be a name
 	teams  [][]string
 	logins []string
+	// repository is the name of the student's Git repository, which the members of a team share.
+	repository string
 }
 
 func (t *table) rowKeys(row int) (l rowKeys) {
@@ -67,6 +69,9 @@ func (t *table) rowKeys(row int) (l rowKeys) {
 			local, _, _ := strings.Cut(values[at], "@")
 			l.logins = append(l.logins, values[at], strings.TrimSuffix(local, ".0"))
 		}
+	}
+	if t.repository >= 0 {
+		l.repository = values[t.repository]
 	}
 	for _, at := range t.teams {
 		l.teams = append(l.teams, words(values[at]))
@@ -116,7 +121,8 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 		return own != "" && slices.ContainsFunc(l.logins, func(login string) bool { return strings.EqualFold(login, own) })
 	}
 	switch {
-	case slices.ContainsFunc(l.teams, is) && t.platform != Moodle && !isNumber(p.Name):
+	case slices.ContainsFunc(l.teams, is) && t.platform != Moodle && !isNumber(p.Name),
+		l.repository != "" && strings.EqualFold(l.repository, p.Name):
 		return certain
 	case slices.ContainsFunc(p.logins, isLogin):
 		return byLogin

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -325,6 +326,9 @@ func (p *Points) parseWorth(name, value string, parts map[byte]float64) (string,
 	x, _, err := parseNumber(value)
 	if err != nil {
 		return "", err
+	}
+	if thousandOrOne.MatchString(value) && (strings.Contains(value, ",") || strings.HasSuffix(value, "0")) {
+		return "", fmt.Errorf("%s may mean %v or %v: write one of these", value, x, math.Round(1000*x))
 	}
 	if part := strings.ToUpper(strings.TrimLeft(name, "12345")); len(part) == 1 &&
 		slices.ContainsFunc(p.Cases(), func(c suite.Case) bool { return partOf(c) == part[0] }) {

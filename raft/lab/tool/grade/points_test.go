@@ -42,6 +42,7 @@ func TestPoints(t *testing.T) {
 		"": "no test has points", "3A": `line 1, "3A"`, "3A 1\n3E 1": `line 2, "3E 1": there is no test or part`, "3A -1": "not a number",
 		"runs 0\n3A 1": "from 1 to", "reliable 101\n3A 1": "at most 100%", "3A ten": `"ten" is not a number`,
 		"TestReElection3A 10\nReElection 5": "line 1 already sets this", "3A 1\n2a 2": "line 1 already sets",
+		`3C,"1,000"`: "may mean 1 or 1000", "3C 1.500": "may mean 1.5 or 1500",
 		"3A NaN":                   "not a number",
 		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
 		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",

@@ -121,7 +121,7 @@ func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 	case slices.Contains(placeholders, strings.ToLower(old)):
 	case strings.EqualFold(old, "EX"): // excused
 		return nil
-	case parseDecimal(old) == points && strings.Trim(old, digits+".,") == "":
+	case parseDecimal(strings.TrimRight(old, " %")) == points && strings.Trim(old, digits+".,% ") == "":
 		return nil
 	case overwrite:
 		f.Replaced = append(f.Replaced, both)
@@ -129,7 +129,7 @@ func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 		f.Kept = append(f.Kept, both)
 		return nil
 	}
-	return []edit{{row, t.target, points}}
+	return []edit{{row, t.target, points, t.showsPercent(row)}}
 }
 
 // describeRow returns the name and ID of a row's student, for messages.
@@ -144,6 +144,14 @@ func (t *table) describeRow(row int) string {
 		cells = append(cells, values[at])
 	}
 	if countFilled(cells) == 0 {
+		cells = nil
+		for _, at := range t.matching(loginName) {
+			if values[at] != "" && len(cells) < 2 && slices.Contains(t.identifying, at) {
+				cells = append(cells, values[at])
+			}
+		}
+	}
+	if len(cells) == 0 {
 		cells = values[:2]
 	}
 	return normalize(strings.Join(cells, " "))

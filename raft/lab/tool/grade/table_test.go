@@ -49,6 +49,28 @@ var tables = []struct{ name, column, marks, table, says string }{{
 "Participant 101","Ana García López",Submitted,<87.5>,100.00,-
 "Participant 7","Max, the Second","No ""submission""",,100.00,-
 `}, {
+	name: "GitHub Classroom's teams", column: "points_awarded", marks: "lab-3-red, , 50\nlab-3-blue, , 25",
+	says: "missing u4 u4@example.org",
+	table: `assignment_name,assignment_url,github_username,roster_identifier,student_repository_name,points_awarded
+Lab 3,https://example.org/a,u1,u1@example.org,lab-3-red,<50>
+Lab 3,https://example.org/a,u2,u2@example.org,lab-3-red,<50>
+Lab 3,https://example.org/a,u3,u3@example.org,lab-3-blue,<25>
+Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
+`}, {
+	name: "Canvas with split names", column: "Lab 3", marks: "doejane, 55, 50\ndoejane, 56, 25",
+	table: "LastName,FirstName,ID,Section,Lab 3 (4711)\nPoints Possible,,,,10\nDoe,Jane,56,A,<5>\nDoe,Jane,55,A,<10>\n",
+}, {
+	name: "percent in the title", column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (%)\nAnn,<50>\n",
+}, {
+	name: "a weight in the title", column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (20 %)\nAnn,<25>\n",
+}, {
+	name: "percent in the cells", column: "Lab 3", marks: "Ann, , 25\nBo, , 41", table: "Name,Lab 3\nAnn,<50%>\nBo,82%\n",
+}, {
+	name: "a row with the maxima", column: "Lab 3", marks: "Ann, , 25", table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\n",
+}, {
+	name: "a student called Max", column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
+	table: "Name,Lab 2,Lab 3\nAnn,41,<25>\nMax,30,10\n",
+}, {
 	name: "Moodle in German", marks: "Ana García López, 101, 43.75",
 	table: `Bezeichnung,"Vollständiger Name",Status,Bewertung,Bestwertung
 Teilnehmer/in101,"Ana García López",Abgegeben,<87.5>,"100,00"
@@ -117,7 +139,7 @@ Max,Moe,
 	name: "teams in a list", marks: "Team A, , 12", says: "missing Max",
 	table: "Name,Team,Grade\nJane,Team A,<12>\nRita,Team A,<12>\nMax,Team B,\n",
 }, {
-	name: "GitHub Classroom", column: "points_awarded", marks: "ann, , 25", says: "missing lab-3 bo",
+	name: "GitHub Classroom", column: "points_awarded", marks: "ann, , 25", says: "missing bo",
 	table: "assignment_name,github_username,points_awarded,points_available\nlab-3,ann,<15>,30\nlab-3,bo,,30\n",
 }, {
 	name: "a comma without quotes", marks: "Jane, , 12\nRita, , 1",
@@ -300,6 +322,23 @@ func workbook(t *testing.T, rows [][]any, sheets ...string) []byte {
 	file, err := book.WriteToBuffer()
 	must.Succeed(t, err)
 	return file.Bytes()
+}
+
+func TestWorkbookWithLongNumbersAndPercentCells(t *testing.T) {
+	book, err := openWorkbook(workbook(t, [][]any{{"Student ID", "Grade"}, {202612340001}, {202612340002}}, "Sheet1"))
+	must.Succeed(t, err)
+	for column, style := range map[string]*excelize.Style{"A": {Font: &excelize.Font{Bold: true}}, "B": {NumFmt: 10}} {
+		id, err := book.NewStyle(style)
+		must.Succeed(t, errors.Join(err, book.SetColStyle("Sheet1", column, id)))
+	}
+	file, err := book.WriteToBuffer()
+	must.Succeed(t, err)
+	got, err := FillTable(file.Bytes(), TableOptions{}, marks(t, "202612340001, , 10\n202612340002, , 50"))
+	must.Succeed(t, err)
+	sheets, err := readWorkbook(got.Table)
+	if must.Succeed(t, err); sheets[0].rows[1][1] != "20.00%" || sheets[0].rows[2][1] != "100.00%" {
+		t.Errorf("%q", sheets[0].rows)
+	}
 }
 
 func TestWorkbook(t *testing.T) {

@@ -4,6 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -41,7 +45,8 @@ func readWorkbook(file []byte) (all []*grid, err error) {
 				formula, _ := book.GetCellFormula(sheet, cellName(row, column))
 				return formula != ""
 			},
-			write: func(_ int, edits []edit) ([]byte, error) { return writeWorkbook(book, sheet, edits) },
+			isPercent: func(row, column int) bool { return hasPercentFormat(book, sheet, cellName(row, column)) },
+			write:     func(_ int, edits []edit) ([]byte, error) { return writeWorkbook(book, sheet, edits) },
 		})
 	}
 	if len(all) == 0 {
@@ -50,7 +55,7 @@ func readWorkbook(file []byte) (all []*grid, err error) {
 	return all, nil
 }
 
-// readSheet returns the cells of a sheet as Excel shows them.
+// readSheet returns the cells of a sheet as Excel shows them, but with all digits of long numbers.
 func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
 	rows, err := book.Rows(sheet)
 	if err != nil {
@@ -65,13 +70,48 @@ func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
 		if cells += 1 + len(row); cells > maxCells {
 			return nil, fmt.Errorf("it has more than %d cells", maxCells)
 		}
+		for column, cell := range row {
+			if exponent.MatchString(cell) {
+				row[column] = inFull(book, sheet, cellName(len(all), column), cell)
+			}
+		}
 		all = append(all, row)
 	}
 	return all, rows.Error()
 }
 
+// exponent matches a number that a spreadsheet has shortened, such as the student number 2.02612E+11.
+var exponent = regexp.MustCompile(`^\d(\.\d+)?E\+\d+$`)
+
+// inFull returns all digits of a cell's number, or shown if the cell holds no number.
+func inFull(book *excelize.File, sheet, cell, shown string) string {
+	raw, _ := book.GetCellValue(sheet, cell, excelize.Options{RawCellValue: true})
+	if x, err := strconv.ParseFloat(raw, 64); err == nil && raw != shown {
+		return formatNumber(x)
+	}
+	return shown
+}
+
+// literalText matches the parts of a number format that are printed as they are.
+var literalText = regexp.MustCompile(`"[^"]*"|\\.`)
+
+func hasPercentFormat(book *excelize.File, sheet, cell string) bool {
+	id, _ := book.GetCellStyle(sheet, cell)
+	style, err := book.GetStyle(id)
+	if err != nil {
+		return false
+	}
+	if style.CustomNumFmt != nil {
+		return strings.Contains(literalText.ReplaceAllString(*style.CustomNumFmt, ""), "%")
+	}
+	return style.NumFmt == 9 || style.NumFmt == 10 // the built-in 0% and 0.00%
+}
+
 func writeWorkbook(book *excelize.File, sheet string, edits []edit) ([]byte, error) {
 	for _, e := range edits {
+		if e.isPercent {
+			e.points = math.Round(e.points*100) / 10_000
+		}
 		if err := book.SetCellFloat(sheet, cellName(e.row, e.column), e.points, -1, 64); err != nil {
 			return nil, err
 		}

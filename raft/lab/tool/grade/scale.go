@@ -1,0 +1,129 @@
+package grade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// scale.go: finds the grade that a table gives for full points.
+
+var (
+	// percentTitle matches "Lab 3 (%)" and "Lab 3 in percent". weightTitle matches "Lab 3 (20%)", which is no unit.
+	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
+	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
+	// shortMaxLabel matches a label of the row with the maximum grades that may also be a student's name.
+	shortMaxLabel = regexp.MustCompile(`(?i)^max(imum|\.)?:?$`)
+)
+
+// takeMaxRow removes a row such as "Max,50,50" from the students' rows, and returns it, or nil. Max is also a name, so
+// the row must be the first or the last, have the highest number in every column, and match no submission.
+func (t *table) takeMaxRow(submitted []string) []string {
+	if len(t.people) < 2 || slices.ContainsFunc(submitted, shortMaxLabel.MatchString) {
+		return nil
+	}
+	for _, i := range []int{0, len(t.people) - 1} {
+		row := t.values(t.people[i])
+		label := slices.IndexFunc(row, shortMaxLabel.MatchString)
+		isMax := label >= 0 && parseDecimal(row[t.target]) > 0
+		for at, cell := range row {
+			isHigher := func(other string) bool { return parseDecimal(other) > parseDecimal(cell) }
+			if isMax && at != label && cell != "" {
+				isMax = parseDecimal(cell) > 0 && (thousandOrOne.MatchString(cell) || !slices.ContainsFunc(t.column(at), isHigher))
+			}
+		}
+		if isMax {
+			t.people = slices.Delete(t.people, i, i+1)
+			return row
+		}
+	}
+	return nil
+}
+
+// showsPercent reports whether a row's grade is shown as a percentage. A platform's export never is, because
+// platforms take plain numbers.
+func (t *table) showsPercent(row int) bool { return !t.isExport() && t.isPercent(row, t.target) }
+
+// findScale returns the maximum grade of the target column, or 0 if the table states none.
+func (t *table) findScale(maxRow []string) (float64, error) {
+	title := t.head[t.target]
+	if slices.ContainsFunc(t.people, t.showsPercent) {
+		return 100, nil
+	}
+	if maxRow != nil && maxRow[t.target] != "" {
+		if most, err := parseMaximum(maxRow[t.target]); most > 0 || err != nil {
+			return most, err
+		}
+		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
+			title, maxRow[t.target])
+	}
+	for _, pattern := range []*regexp.Regexp{blackboardMax, ownListMax} {
+		if m := pattern.FindStringSubmatch(title); m != nil {
+			return parseMaximum(cmp.Or(m[1:]...))
+		}
+	}
+	if percentTitle.MatchString(title) && !weightTitle.MatchString(title) {
+		return 100, nil
+	}
+	columns := slices.DeleteFunc(t.matching(maxColumnName), func(at int) bool {
+		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
+	})
+	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMax(next) {
+		columns = []int{next}
+	}
+	var maxima []float64
+	for _, at := range columns {
+		for _, cell := range t.column(at) {
+			x, err := parseMaximum(cell)
+			if err != nil {
+				return 0, err
+			}
+			if x > 0 && !slices.Contains(maxima, x) {
+				maxima = append(maxima, x)
+			}
+		}
+	}
+	switch {
+	case len(maxima) == 1:
+		return maxima[0], nil
+	case len(maxima) > 1:
+		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
+			maxima[0], maxima[1], title)
+	case t.platform == Moodle && isGradeName(title):
+		return 0, errors.New("this Moodle worksheet has no maximum grade: give it with -max")
+	}
+	return 0, nil
+}
+
+const digits = "0123456789"
+
+// parseMaximum is like parseDecimal, but rejects ambiguous numbers such as 1,000.
+func parseMaximum(text string) (float64, error) {
+	if thousandOrOne.MatchString(text) {
+		return 0, fmt.Errorf("its maximum grade %s may mean %v or %v: give it with -max",
+			text, parseDecimal(text), math.Round(1000*parseDecimal(text)))
+	}
+	return parseDecimal(text), nil
+}
+
+// parseDecimal parses a number with a decimal point or comma. It returns 0 for anything else.
+func parseDecimal(text string) float64 {
+	text = grouped.ReplaceAllString(text, "$1$2$3$4")
+	x, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
+	if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {
+		return 0
+	}
+	return x
+}
+
+var (
+	// thousandOrOne matches numbers such as 1,000, whose value depends on the language.
+	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
+	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator can only be a thousands separator.
+	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)
+)
