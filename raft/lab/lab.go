@@ -76,6 +76,13 @@ var probe embed.FS
 //go:embed textbook/persist.go textbook/raft.go textbook/snapshot.go
 var Textbook embed.FS
 
+// Services has the solutions of the services, in the folder service. The grader compares submissions with them.
+//
+//go:embed service/kvsrv/*.go service/kvsrv1/*.go service/kvsrv1/lock/*.go service/kvraft/*.go service/raftkv/*.go
+//go:embed service/kvraft1/*.go service/kvraft1/rsm/*.go service/shardctrler/*.go service/shardkv/*.go
+//go:embed service/shardkv1/*.go service/shardkv1/shardctrler/*.go service/shardkv1/shardgrp/*.go
+var Services embed.FS
+
 // Skeleton has the files of a student's package. They are in the folder skeleton.
 //
 //go:embed skeleton/raft.go skeleton/util.go skeleton/persister.go skeleton/raft_test.go

@@ -33,13 +33,16 @@ func (c *gradedClass) removeUploads() error {
 
 // finish prints the grades, and writes the files for the platform.
 func (c *gradedClass) finish(all []*grade.Scorecard) error {
-	var undecided, zero []string
+	var undecided, zero, copied []string
 	for _, m := range all {
 		points := fmt.Sprint(m.Points)
 		if m.Remedy != "" {
 			points, undecided = "-", append(undecided, studentLabel(m.Identity))
 		} else if m.Points == 0 {
 			zero = append(zero, studentLabel(m.Identity))
+		}
+		if m.Copied != "" {
+			copied = append(copied, studentLabel(m.Identity))
 		}
 		line := fmt.Sprintf("%8s of %v  %s", points, m.MaxPoints, studentLabel(m.Identity))
 		if reason := m.Reason(); reason != "" {
@@ -54,15 +57,17 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	fmt.Fprintf(c.out, "\nThe grades are in %s. For details, open %s in a browser.\n",
 		filepath.Join(c.dir, grade.TableFile), filepath.Join(c.options.Folder, "index.html"))
 	if c.similar != "" {
-		if err := grade.WriteSimilar(c.similar, c.submissions, c.options.Points.Service); err != nil {
+		if err := grade.WriteSimilar(c.similar, c.submissions, c.options.Points); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.out, "%s has the submissions, with the starter code in its folder base.\n", c.similar)
+		fmt.Fprintf(c.out, "%s has the submissions and tabraft's own solution, with the starter code in its folder base.\n",
+			c.similar)
 	}
 	filled, err := c.writeTable(all)
 	if err == nil {
 		err = c.writeFeedback(all, filled)
 	}
+	c.list("Perhaps copied, with no effect on the points; see their notes", copied)
 	c.list("0 points, for the reasons above", zero)
 	c.list("NO GRADE yet, for the reasons above", undecided)
 	return err

@@ -68,9 +68,13 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		}
 		// No cell holds -1, so a trial fill reports every cell that already has a grade.
 		planned = append(planned, &grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -1})
-		c.printSelection(h.Identity, selection)
+	}
+	common := grade.Compare(planned, c.options.Points.Service)
+	for _, m := range planned {
+		c.printSelection(m.Identity, m.Selection)
 	}
 	fmt.Fprintln(c.out)
+	c.list("Not used, although most submissions have them", common)
 	c.list("Not used, because they belong to nobody", download.Skipped)
 	c.printPoints()
 	if c.table != "" && !c.exam {
@@ -104,11 +108,13 @@ func (c *gradedClass) printSelection(who grade.Identity, s grade.Selection) {
 		what += " (late)"
 	}
 	fmt.Fprintf(c.out, "  %s: %s\n", studentLabel(who), what)
-	if s.Note != "" {
-		fmt.Fprintf(c.out, "      %s\n", s.Note)
+	for _, note := range []string{s.Note, s.Copied} {
+		if note != "" {
+			fmt.Fprintf(c.out, "      %s\n", note)
+		}
 	}
-	if len(s.Unused) > 0 {
-		fmt.Fprintf(c.out, "      not used: %s\n", strings.Join(s.Unused, ", "))
+	if unused := s.NotablyUnused(); len(unused) > 0 {
+		fmt.Fprintf(c.out, "      not used: %s\n", strings.Join(unused, ", "))
 	}
 	if len(s.Borrowed) > 0 {
 		fmt.Fprintf(c.out, "      taken from the course: %s\n", strings.Join(s.Borrowed, ", "))

@@ -19,6 +19,7 @@ const StudentsFolder = "for-students"
 // Compile errors are always included, because they reveal nothing about the tests.
 func (m *Scorecard) disclosed(step disclosure.Step) *Scorecard {
 	cut := *m
+	cut.Copied = ""
 	if m.Fix != "" {
 		cut.Remedy = m.Fix + ", and submit again, or ask your teacher"
 	} else if m.Remedy != "" {

@@ -21,7 +21,8 @@
 //	table.go        fills a gradebook: grid.go and xlsx.go read it, layout.go finds columns, scale.go the maximum
 //	                grade, and match.go the students
 //
-// gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and similar.go plagiarism checks.
+// gradescope.go, results.go and classroom50.go implement autograders, exam.go exams, and copies.go and similar.go
+// the checks for copied code.
 package grade
 
 import (
@@ -106,6 +107,7 @@ func Grade(ctx context.Context, submissions []*Submission, o Options) ([]*Scorec
 	}
 	close(g.allStarted)
 	wg.Wait()
+	Compare(all, o.Points.Service)
 	if slices.Contains(all, nil) {
 		return all, context.Cause(ctx)
 	}

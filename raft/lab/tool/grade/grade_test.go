@@ -357,8 +357,11 @@ func written(t *testing.T, dir string, submissions []*Submission, all []*Scoreca
 		t.Errorf("a second call: %v", err)
 	}
 	similar := filepath.Join(t.TempDir(), "compare")
-	must.Succeed(t, WriteSimilar(similar, submissions, ""))
-	for _, pattern := range []string{"base/*/raft.go", "hand-ins/anna/raft.go", "hand-ins/sam/raft.go"} {
+	must.Succeed(t, WriteSimilar(similar, submissions, o.Points))
+	for _, pattern := range []string{
+		"base/skeleton/raft.go", "hand-ins/anna/raft.go", "hand-ins/sam/raft.go",
+		"hand-ins/tabraft-solution/*leader.go",
+	} {
 		if found, _ := filepath.Glob(filepath.Join(similar, pattern)); len(found) == 0 {
 			t.Errorf("there is no %s to compare", pattern)
 		}

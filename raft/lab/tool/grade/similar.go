@@ -6,33 +6,41 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// WriteSimilar lays out the submissions for a plagiarism checker: a folder per student, and the folder base with the
-// skeleton and the textbook Raft, which everybody has. dir must be empty or not exist.
-func WriteSimilar(dir string, submissions []*Submission, service course.Kind) error {
+// solutionFolder is the name under which tabraft's own solution stands among the submissions.
+const solutionFolder = "tabraft-solution"
+
+// WriteSimilar lays out the submissions for a plagiarism checker. The folder hand-ins has a folder per student, and one
+// with tabraft's own solution. The folder base has the starter code, which the checker should ignore. dir must be empty
+// or not exist.
+func WriteSimilar(dir string, submissions []*Submission, p *Points) error {
 	if old, err := os.ReadDir(dir); err == nil && len(old) > 0 {
 		return fmt.Errorf("the folder %s is not empty", dir)
 	}
-	base := map[string]string{}
-	for name, files := range map[string]fs.FS{"skeleton": lab.Skeleton, "textbook": lab.Textbook} {
-		err := fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() {
+	files := map[string]string{}
+	for name, text := range embeddedFiles(lab.Skeleton, "skeleton") {
+		files["base/"+name] = text
+	}
+	if c := p.Course; c != nil && c.BuildError == "" {
+		for _, name := range c.Borrowed() {
+			text, err := fs.ReadFile(c.files, name)
+			if err != nil {
 				return err
 			}
-			text, err := fs.ReadFile(files, path)
-			base[name+"/"+filepath.Base(path)] = string(text)
-			return err
-		})
-		if err != nil {
-			return err
+			files["base/course/"+name] = string(text)
 		}
 	}
-	if err := toolchain.WriteFiles(filepath.Join(dir, "base"), base); err != nil {
+	for _, solution := range solutions(p.Service) {
+		for name, text := range solution { // in one folder, which MOSS's pattern matches
+			files["hand-ins/"+solutionFolder+"/"+strings.ReplaceAll(name, "/", "-")] = text
+		}
+	}
+	if err := toolchain.WriteFiles(dir, files); err != nil {
 		return err
 	}
 	temp, err := os.MkdirTemp("", "tabraft-similar-")
@@ -41,7 +49,7 @@ func WriteSimilar(dir string, submissions []*Submission, service course.Kind) er
 	}
 	defer os.RemoveAll(temp)
 	for i, h := range submissions {
-		s, _ := stage(h, filepath.Join(temp, strconv.Itoa(i)), service)
+		s, _ := stage(h, filepath.Join(temp, strconv.Itoa(i)), p.Service)
 		if s == nil {
 			continue // grading reports the reason
 		}

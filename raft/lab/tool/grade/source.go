@@ -28,6 +28,11 @@ type Selection struct {
 	// if a change to the submission would help, and names that change for the student.
 	Remedy string `json:"decide,omitempty"`
 	Fix    string `json:"fix,omitempty"`
+	// Copied tells the teacher, and never the student, what the code resembles. See Compare.
+	Copied string `json:"copied,omitempty"`
+
+	code   fingerprint // nil for the skeleton
+	common []string    // see omitCommon
 }
 
 // setFix leaves the grade empty until the teacher or the student has changed the submission.
@@ -78,6 +83,9 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		return nil, selection
 	}
 	selection.Unused, copied.leftOut = ch.unused(chosen, copied, all), ch.leftOut(chosen, copied)
+	if !ch.isSkeleton(chosen) {
+		selection.code = fingerprintOf(copied.files)
+	}
 	return copied, selection
 }
 

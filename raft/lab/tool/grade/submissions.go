@@ -248,7 +248,9 @@ func fileName(text string) string {
 
 // separateFolders gives each student a folder of their own, also on systems that ignore case.
 func separateFolders(all []*Submission) {
-	taken := map[string]bool{StudentsFolder: true, "con": true, "prn": true, "aux": true, "nul": true}
+	taken := map[string]bool{
+		StudentsFolder: true, solutionFolder: true, "con": true, "prn": true, "aux": true, "nul": true,
+	}
 	for _, name := range outFiles {
 		taken[name] = true
 	}
@@ -291,5 +293,6 @@ func madeByTabraft(files fs.FS, folder string) bool {
 		_, err := fs.Stat(files, path.Join(folder, name))
 		return err == nil
 	}
-	return has("base/skeleton") && has("base/textbook") || has("run_autograder") && has("setup.sh") && has("tabraft")
+	return has("base/skeleton") && (has("hand-ins") || has("base/textbook")) ||
+		has("run_autograder") && has("setup.sh") && has("tabraft")
 }

@@ -83,3 +83,32 @@ func collapse(names []string, used map[string]bool) []string {
 	}
 	return slices.Sorted(maps.Keys(top))
 }
+
+// omitCommon finds the unused files that more than half of the submissions have, such as a README.md, removes them from
+// each scorecard's NotablyUnused, and returns their names.
+func omitCommon(all []*Scorecard) (common []string) {
+	const minSubmissions = 3
+	count := map[string]int{}
+	for _, m := range all {
+		own := map[string]bool{}
+		for _, name := range m.Unused {
+			own[path.Base(name)] = true
+		}
+		for name := range own {
+			if count[name]++; count[name] == max(minSubmissions, len(all)/2+1) {
+				common = append(common, name)
+			}
+		}
+	}
+	slices.Sort(common)
+	for _, m := range all {
+		m.common = common
+	}
+	return common
+}
+
+// NotablyUnused returns Unused without the files that Compare has found in most submissions.
+func (s *Selection) NotablyUnused() []string {
+	isCommon := func(name string) bool { return slices.Contains(s.common, path.Base(name)) }
+	return slices.DeleteFunc(slices.Clone(s.Unused), isCommon)
+}

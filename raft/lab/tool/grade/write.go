@@ -117,7 +117,7 @@ const maxNamed = 8
 
 // Remark returns the note column of the grade table.
 func (m *Scorecard) Remark() string {
-	all := []string{m.Reason(), "", m.Note}
+	all := []string{m.Reason(), "", m.Copied, m.Note}
 	if m.Late {
 		all[1] = "late"
 	}
@@ -127,7 +127,7 @@ func (m *Scorecard) Remark() string {
 	if m.TextbookPoints > 0 {
 		all = append(all, fmt.Sprintf("%v points on tabraft's own Raft", m.TextbookPoints))
 	}
-	if unused := m.Unused; len(unused) > 0 {
+	if unused := m.NotablyUnused(); len(unused) > 0 {
 		if len(unused) > maxNamed+1 {
 			unused = append(unused[:maxNamed:maxNamed], "and more on the student's page")
 		}
@@ -314,7 +314,9 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	overviewReport := Report{Title: "Grades", Mistakes: Mistakes(all)}
 	for i, m := range all {
 		folder := folderOf(submissions[i])
-		report := Report{Title: m.Name, People: []*Scorecard{m}}
+		shown := *m
+		shown.Copied = "" // a teacher may pass this page on
+		report := Report{Title: m.Name, People: []*Scorecard{&shown}}
 		if o.Disclosure != nil {
 			report.Students = "../" + StudentsFolder + "/" + folder + "/index.html"
 			if err := o.writeForStudent(folder, m, page); err != nil {
