@@ -3,13 +3,14 @@
 //	S1 requests S0's vote for term 5. How does S0 reply?
 //
 // The Raft runs short scenarios on a reliable network. A seed selects the runs and the questions, so no two exams are
-// alike. Each question pauses a run at one event. Read the files in this order:
+// alike. Each question pauses a run at one event, and has that run to itself, because the picture of a later event
+// would show the answer. Read the files in this order:
 //
 //	exam.go    the kinds of questions, and how an exam is selected
 //	run.go     a recorded run, with each server's state before each event
 //	votes.go   questions about elections
 //	logs.go    questions about replication and commitment
-//	own.go     questions about the student's own lines and variables
+//	own.go     questions about the student's own code, which no picture answers
 //
 // # Why an answer is correct
 //
@@ -42,6 +43,7 @@ type Question struct {
 	// Own is set if the question is about the student's source code.
 	Own bool `json:"own,omitempty"`
 
+	run   int // the index of its run among those of the exam
 	place int // the number of events of the run that precede the question
 }
 
@@ -63,44 +65,74 @@ var kinds = []kind{
 	{name: "what can be committed", ask: askCommitIndex},
 	{name: "which command wins", ask: askAppliedCommand},
 	{name: "line that sends", ask: askSendingLine, own: true},
-	{name: "own variable", ask: askVariableValue, own: true},
+	{name: "heartbeat interval", ask: askHeartbeatInterval, own: true},
 }
 
 // scenes is the pattern that selects the suite's scenarios for exams. Those scenarios have three or five servers.
 const scenes = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
 
+// maxRounds limits how often the scenarios run for one exam.
+const maxRounds = 5
+
 // Make returns an exam, with at most one question of each kind, about the Raft that makeRaft creates. An unfinished
 // Raft gets fewer questions, and one that elects no leader gets none.
 func Make(makeRaft any, seed uint64) ([]Question, error) {
-	report, err := suite.Run(suite.Options{
-		Make: suite.Scenarios(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
-	})
-	if err != nil {
-		return nil, err
-	}
-	var stories []*rules.Timeline
-	for _, r := range report.Results {
-		if r.Story != nil {
-			stories = append(stories, r.Story)
+	rng := rand.New(rand.NewPCG(seed, 0))
+	var offers [][][]Question // by run and kind
+	var chosen []Question
+	for round := range uint64(maxRounds) {
+		plain := (2*(seed*maxRounds+round) + 1) % 1_000_000 // small, odd seeds run on one core and without delays
+		report, err := suite.Run(suite.Options{
+			Make: suite.Scenarios(makeRaft), Run: scenes, Seed: plain, Story: true, Lines: true,
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range report.Results {
+			if r.Story != nil {
+				offers = append(offers, offersOf(r.Story))
+			}
+		}
+		if chosen = choose(offers, rng); len(chosen) == len(kinds) || len(chosen) == 0 {
+			break
 		}
 	}
-	return choose(stories, seed), nil
+	return chosen, nil
 }
 
-// choose selects one question of each kind from the runs.
-func choose(stories []*rules.Timeline, seed uint64) []Question {
-	rng := rand.New(rand.NewPCG(seed, 0))
-	var chosen []Question
+// offersOf returns all questions about a run, by kind.
+func offersOf(story *rules.Timeline) (all [][]Question) {
 	for _, k := range kinds {
-		var all []Question
-		for _, story := range stories {
-			all = append(all, questions(k, story)...)
-		}
-		if len(all) > 0 {
-			chosen = append(chosen, chooseOne(all, rng))
+		all = append(all, questions(k, story))
+	}
+	return all
+}
+
+// choose selects one question of each kind, each from another run. The kinds that the fewest runs offer choose first.
+func choose(offers [][][]Question, rng *rand.Rand) []Question {
+	order, runs := rng.Perm(len(kinds)), make([]int, len(kinds))
+	for _, ofRun := range offers {
+		for k, all := range ofRun {
+			runs[k] += min(1, len(all))
 		}
 	}
-	return chosen
+	slices.SortStableFunc(order, func(a, b int) int { return runs[a] - runs[b] })
+	chosen, used := make([]Question, len(kinds)), map[int]bool{}
+	for _, k := range order {
+		var all []Question
+		for run, ofRun := range offers {
+			for _, q := range ofRun[k] {
+				if q.run = run; !used[run] {
+					all = append(all, q)
+				}
+			}
+		}
+		if len(all) > 0 {
+			chosen[k] = chooseOne(all, rng)
+			used[chosen[k].run] = true
+		}
+	}
+	return slices.DeleteFunc(chosen, func(q Question) bool { return q.Story == nil })
 }
 
 // chooseOne picks a question so that each distinct correct answer is equally likely. Picking uniformly among the

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,25 +33,16 @@ var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string
 		return answerTo(s, q, "AppendEntries")
 	},
 	"deciding vote": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		var leader, term int
-		fmt.Sscanf(q.Text, "S%d has become leader of term %d", &leader, &term)
-		last, votes := "", 1
-		for i, e := range s.Events[:q.place] {
-			if e["kind"] != "received" {
-				continue
+		missing := 0
+		for _, e := range s.Events[q.place:] {
+			if e["role"] == "leader" && e["server"] == subject(q) {
+				break
 			}
-			for _, sent := range s.Events[:i] {
-				vote := sent["yes"] == true && sent["type"] == "RequestVote" && sent["to"] == leader && sent["term"] == term
-				if vote && sent["message"] == e["message"] {
-					last = fmt.Sprintf("S%v", sent["from"])
-					votes++
-				}
+			if isVoteFor(s, e, subject(q), numbersIn(q.Text)[1]) {
+				missing++
 			}
 		}
-		if 2*(votes-1) > len(s.Servers) || 2*votes <= len(s.Servers) {
-			return fmt.Sprintf("it has %d votes", votes)
-		}
-		return last
+		return q.Choices[missing]
 	},
 	"two leaders": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		// Only one of the two leads in the term of the next entries that are applied.
@@ -97,31 +89,24 @@ var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string
 		return end[first].log[index-1].text
 	},
 	"line that sends": func(t *testing.T, _ *rules.Timeline, q Question) string {
-		method := strings.Fields(q.Text)[2]
-		found := ""
-		for _, c := range q.Choices {
-			file, number, _ := strings.Cut(c, ", line ")
-			text, err := os.ReadFile(filepath.Join("../../textbook", file))
-			must.Succeed(t, err)
-			line := 0
-			fmt.Sscan(number, &line)
-			if strings.Contains(strings.Split(string(text), "\n")[line-1], `Call("Raft.`+method+`"`) {
-				found += c
-			}
-		}
-		return found
+		text, err := os.ReadFile(filepath.Join("../../textbook", regexp.MustCompile(`\w+\.go`).FindString(q.Text)))
+		must.Succeed(t, err)
+		before, _, _ := strings.Cut(string(text), `Call("Raft.`+strings.Fields(q.Text)[2]+`"`)
+		return fmt.Sprint("Line ", 1+strings.Count(before, "\n"))
 	},
-	"own variable": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		for _, e := range s.Events {
-			values, _ := e["variables"].(rules.Variables)
-			for _, v := range values {
-				if strings.HasSuffix(q.Text, fmt.Sprintf(" %s on S%v?", v.Name, e["server"])) {
-					return v.Value
-				}
-			}
-		}
-		return "no variable"
+	"heartbeat interval": func(t *testing.T, _ *rules.Timeline, _ Question) string {
+		text, err := os.ReadFile("../../textbook/leader.go")
+		must.Succeed(t, err)
+		return "About " + string(regexp.MustCompile(`heartbeatInterval += (\d+)`).FindSubmatch(text)[1]) + " ms"
 	},
+}
+
+// isVoteFor reports whether an event is the arrival of a vote for a candidate in a term.
+func isVoteFor(s *rules.Timeline, e rules.TimelineEvent, candidate, term int) bool {
+	return e["kind"] == "received" && slices.ContainsFunc(s.Events, func(sent rules.TimelineEvent) bool {
+		return sent["message"] == e["message"] && sent["yes"] == true && sent["type"] == "RequestVote" &&
+			sent["to"] == candidate && sent["term"] == term
+	})
 }
 
 // answerTo returns what a server answered to the request that has just arrived.
@@ -173,7 +158,7 @@ func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
 	}
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
-			asked := 0
+			asked, positions := 0, map[int]bool{}
 			for _, story := range stories {
 				for _, q := range questions(k, story) {
 					asked++
@@ -186,7 +171,9 @@ func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
 					if right != 1 || q.Choices[q.Right] != truth {
 						t.Errorf("%s\n%q: number %d, but the run says %q", q.Text, q.Choices, q.Right, truth)
 					}
-					if seen := solvers[k.name](t, q); seen != truth {
+					if k.own {
+						positions[q.Right] = true
+					} else if seen := solvers[k.name](t, q); seen != truth {
 						t.Errorf("%s\nthe picture implies %q, but the run says %q", q.Text, seen, truth)
 					}
 					if end := story.Events[q.place-1]["at"]; q.Story.End != end || q.Story.Calls != nil || q.Why == "" {
@@ -196,6 +183,9 @@ func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
 			}
 			if asked == 0 {
 				t.Error("no run has such a question")
+			}
+			if k.own && len(positions) != ownChoices {
+				t.Errorf("the right choice is only at the positions %v", positions)
 			}
 		})
 	}
@@ -209,9 +199,15 @@ func TestExams(t *testing.T) {
 		if err != nil || len(asked) != len(kinds) {
 			t.Errorf("seed %d: %d questions, %v", seed+1, len(asked), err)
 		}
-		all := ""
+		all, runs := "", map[string]bool{}
 		for _, q := range asked {
 			all += q.Text
+			// The picture of a later event of the same run would show the answer.
+			if run := fmt.Sprint(len(q.Story.Servers), q.Story.Events[0]["at"]); runs[run] {
+				t.Errorf("another question is about the run of %q", q.Text)
+			} else {
+				runs[run] = true
+			}
 		}
 		if seen[all] {
 			t.Error("two exams are alike")

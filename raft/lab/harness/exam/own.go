@@ -1,18 +1,16 @@
 package exam
 
 import (
-	"cmp"
 	"fmt"
+	"math"
 	"path"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"tabraft/raft/lab/harness/rules"
 )
 
-// askSendingLine generates questions about which source line sends a message. The wrong choices are lines that send or
-// handle other messages.
+// askSendingLine generates questions about which source line sends a message. The choices are evenly spaced numbers,
+// because the name of a function or a file would give the answer away.
 func askSendingLine(r *run) (all []Question) {
 	asked := map[rules.Code]bool{}
 	for i, e := range r.Events {
@@ -26,32 +24,73 @@ func askSendingLine(r *run) (all []Question) {
 		if k < 0 || asked[calls[k]] {
 			continue
 		}
-		lines := []rules.Code{calls[k]}
-		for _, other := range r.messageLines() {
-			if !slices.Contains(calls, other) && len(lines) < 5 {
-				lines = append(lines, other)
+		right := calls[k]
+		asked[right] = true
+		text := fmt.Sprintf("%s sends %s to %s in term %d. Look at your code: which line of %s sends it?",
+			name(number(e, "from")), e["type"], name(number(e, "to")), number(e, "term"), path.Base(right.File))
+		const spacing = 9
+		var wrong []int
+		for line := right.Line % spacing; line < right.Line+ownChoices*spacing; line += spacing {
+			if line > 0 && !slices.ContainsFunc(calls, func(c rules.Code) bool { return c.Line == line }) {
+				wrong = append(wrong, line)
 			}
 		}
-		slices.SortFunc(lines, func(a, b rules.Code) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
+		why := fmt.Sprintf("The call stack of this RPC includes line %d, in %s.", right.Line, right.Func)
+		all = append(all, inEveryPosition(i+1, text, why, "Line %d", right.Line, wrong)...)
+	}
+	return all
+}
+
+// ownChoices is the number of choices of a question about the student's code.
+const ownChoices = 4
+
+// inEveryPosition returns a question for each way to surround the right number with its neighbors among the wrong ones,
+// so that its position is no hint.
+func inEveryPosition(place int, text, why, format string, right int, wrong []int) (all []Question) {
+	numbers := slices.Sorted(slices.Values(append(wrong, right)))
+	for first := range max(0, len(numbers)-ownChoices+1) {
 		var choices []choice
-		for _, line := range lines {
-			choices = append(choices, choice{location(line), line == calls[k]})
+		for _, n := range numbers[first : first+ownChoices] {
+			choices = append(choices, choice{fmt.Sprintf(format, n), n == right})
 		}
-		text := fmt.Sprintf("%s sends %s to %s in term %d. Which line of the code sends it?",
-			name(number(e, "from")), e["type"], name(number(e, "to")), number(e, "term"))
-		if q, ok := question(i+1, text, "The call stack of this RPC includes "+location(calls[k])+".", choices...); ok {
-			all, asked[calls[k]] = append(all, q), true
+		if q, ok := question(place, text, why, choices...); ok {
+			all = append(all, q)
 		}
 	}
 	return all
 }
 
-// decoration matches the receiver prefix and the closure suffix that Go adds to function names.
-var decoration = regexp.MustCompile(`^\(?\*?\w+\)?\.|\.(func|gowrap)?\d+`)
-
-// location formats a source line together with its function's name, because students do not remember line numbers.
-func location(c rules.Code) string {
-	return fmt.Sprintf("%s, line %d, in %s", path.Base(c.File), c.Line, decoration.ReplaceAllString(c.Func, ""))
+// askHeartbeatInterval generates questions about the time between an idle leader's heartbeats. The picture ends before
+// the first one. A Raft without a steady interval is not asked.
+func askHeartbeatInterval(r *run) []Question {
+	var gaps []float64
+	last := map[[3]int]float64{} // the time of the last heartbeat, by sender, receiver and term
+	for _, e := range r.Events {
+		if e["kind"] != "sent" || e["type"] != "AppendEntries" || e["reply"] == true {
+			continue
+		}
+		at, _ := e["at"].(float64)
+		link := [3]int{number(e, "from"), number(e, "to"), number(e, "term")}
+		if before, ok := last[link]; ok && isHeartbeat(e) {
+			gaps = append(gaps, at-before)
+		}
+		if last[link] = at; !isHeartbeat(e) {
+			delete(last, link)
+		}
+	}
+	const minGaps = 8
+	elected := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["role"] == "leader" })
+	if slices.Sort(gaps); len(gaps) < minGaps || elected < 0 || gaps[len(gaps)*3/4] > 1.1*gaps[len(gaps)/4] {
+		return nil
+	}
+	right := int(math.Round(gaps[len(gaps)/2]/5)) * 5
+	wrong := slices.DeleteFunc([]int{10, 20, 30, 50, 75, 100, 150, 200, 250, 350, 500}, func(ms int) bool {
+		return math.Abs(float64(ms-right)) < 0.2*float64(max(ms, right))
+	})
+	text := fmt.Sprintf("%s has become leader, and no commands arrive. How long does your code wait between two "+
+		"heartbeats to a follower?", name(number(r.Events[elected], "server")))
+	why := fmt.Sprintf("Later in this run, the heartbeats are %d ms apart.", right)
+	return inEveryPosition(elected+1, text, why, "About %d ms", right, wrong)
 }
 
 func isHeartbeat(e rules.TimelineEvent) bool {
@@ -63,79 +102,6 @@ func isHeartbeat(e rules.TimelineEvent) bool {
 func (r *run) isInAllRequests(c rules.Code) bool {
 	for message, calls := range r.Calls {
 		if message%2 == 0 && !slices.Contains(calls, c) {
-			return false
-		}
-	}
-	return true
-}
-
-// messageLines returns the source lines that sent a request or a reply, in the order of the messages.
-func (r *run) messageLines() (all []rules.Code) {
-	for _, e := range r.Events {
-		message, _ := e["message"].(uint64)
-		if calls := r.Calls[message]; e["kind"] == "sent" && len(calls) > 0 && !slices.Contains(all, calls[0]) {
-			all = append(all, calls[0])
-		}
-	}
-	return all
-}
-
-// askVariableValue generates questions about the final value of a student's variable. It uses only variables that equal
-// the term on every server, or the last applied index on every server.
-func askVariableValue(r *run) (all []Question) {
-	end := slices.IndexFunc(r.Events, func(e rules.TimelineEvent) bool { return e["variables"] != nil })
-	if end < 0 {
-		return nil
-	}
-	now := r.before[end]
-	for _, seen := range []struct {
-		name *regexp.Regexp // without this check, votedFor could equal the term by chance
-		why  string
-		of   func(server) int
-	}{
-		{regexp.MustCompile(`(?i)term`), "It is the server's current term, %d.", func(s server) int { return s.term }},
-		{regexp.MustCompile(`(?i)appl|commit`), "The server has applied the entries up to index %d.",
-			func(s server) int { return s.applied }},
-	} {
-		for variable, values := range r.variables(end) {
-			for id, value := range values {
-				if !seen.name.MatchString(variable) || !matchesEverywhere(values, now, seen.of) || !now[id].up {
-					continue
-				}
-				text := fmt.Sprintf("The run ends here. What is the value of the variable %s on %s?", variable, name(id))
-				why := fmt.Sprintf(seen.why, value)
-				choices := numberChoices(value, now[id].term, now[id].applied, value+1, value-1, value+2)
-				if q, ok := question(end, text, why, choices...); ok {
-					all = append(all, q)
-				}
-			}
-		}
-	}
-	return all
-}
-
-// variables returns the servers' integer variables, by name and server.
-func (r *run) variables(end int) map[string]map[int]int {
-	all := map[string]map[int]int{}
-	for _, e := range r.Events[end:] {
-		values, _ := e["variables"].(rules.Variables)
-		for _, v := range values {
-			if n, err := strconv.Atoi(v.Value); err == nil {
-				if all[v.Name] == nil {
-					all[v.Name] = map[int]int{}
-				}
-				all[v.Name][number(e, "server")] = n
-			}
-		}
-	}
-	return all
-}
-
-// matchesEverywhere reports whether, on every running server, a variable's value equals the result of seen for that
-// server.
-func matchesEverywhere(values map[int]int, now []server, seen func(server) int) bool {
-	for id, s := range now {
-		if value, ok := values[id]; s.up && (!ok || value != seen(s)) {
 			return false
 		}
 	}

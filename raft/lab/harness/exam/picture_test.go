@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// solvers answer each kind of question as a student does: by applying Raft's rules to the text and the picture.
+// solvers answer each kind of question about Raft's rules as a student does, from the text and the picture.
 var solvers = map[string]func(t *testing.T, q Question) string{
 	"term of a candidate": func(_ *testing.T, q Question) string {
 		s := drawn(q)[subject(q)]
@@ -47,9 +47,17 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 		}
 		return "Yes."
 	},
-	"deciding vote": func(t *testing.T, q Question) string {
-		q.place = len(q.Story.Events)
-		return truths[q.Kind](t, q.Story, q)
+	"deciding vote": func(_ *testing.T, q Question) string {
+		missing := len(q.Story.Servers) / 2
+		for _, e := range q.Story.Events {
+			if isVoteFor(q.Story, e, subject(q), drawn(q)[subject(q)].term()) {
+				missing--
+			}
+		}
+		if drawn(q)[subject(q)].fields["role"] != "candidate" {
+			return "the picture shows the answer"
+		}
+		return q.Choices[missing]
 	},
 	"two leaders": func(_ *testing.T, q Question) string {
 		servers, named := drawn(q), numbersIn(q.Text)
@@ -92,19 +100,6 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			}
 		}
 		return "no majority"
-	},
-	"line that sends": func(t *testing.T, q Question) string {
-		if m, _ := lastMessage(t, q); m["from"] != subject(q) {
-			return "the picture ends with another message"
-		}
-		return truths[q.Kind](t, nil, q) // the rest follows from the source code
-	},
-	"own variable": func(_ *testing.T, q Question) string {
-		s := drawn(q)[subject(q)]
-		if regexp.MustCompile(`(?i)variable \w*term`).MatchString(q.Text) {
-			return fmt.Sprint(s.term())
-		}
-		return fmt.Sprint(number(s.fields, "lastApplied"))
 	},
 }
 

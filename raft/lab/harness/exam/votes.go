@@ -1,6 +1,9 @@
 package exam
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // askCandidateTerm generates questions about the term in which a new candidate requests votes.
 func askCandidateTerm(r *run) (all []Question) {
@@ -58,51 +61,53 @@ func describeLast(index, term int) string {
 	return fmt.Sprintf("ends at index %d with term %d", index, term)
 }
 
-// askDecidingVote generates questions about whose vote completed a candidate's majority.
+// askDecidingVote generates questions about whether a vote completes a candidate's majority. It uses only elections
+// that the candidate wins with exactly a majority.
 func askDecidingVote(r *run) (all []Question) {
 	for i, e := range r.Events {
 		if e["kind"] != "server" || e["role"] != "leader" {
 			continue
 		}
 		id := number(e, "server")
-		term, votes := r.before[i][id].term, r.votesFor(id, i)
+		term := r.before[i][id].term
+		voters, arrivals := r.votesFor(id, i)
 		need := len(r.Servers) / 2 // besides its own vote
-		if len(votes) != need || e["term"] != nil && e["term"] != term {
+		if len(voters) != need || e["term"] != nil && e["term"] != term {
 			continue
 		}
-		var choices []choice
-		for other := range r.Servers {
-			if other != id {
-				choices = append(choices, choice{name(other), other == votes[need-1]})
+		var names []string
+		for k, voter := range voters {
+			names = append(names, name(voter))
+			text := fmt.Sprintf("%s is a candidate in term %d, and has received a vote from %s. Does it become leader now?",
+				name(id), term, strings.Join(names, " and from "))
+			why := fmt.Sprintf("A majority is %d of %d. With its own vote, %s has %d.", need+1, len(r.Servers), name(id), k+2)
+			missing := need - k - 1
+			q, ok := question(arrivals[k]+1, text, why, choice{"Yes.", missing == 0},
+				choice{"No: it needs one more vote.", missing == 1}, choice{"No: it needs two more votes.", missing == 2},
+				choice{"No: it must first commit an entry.", false})
+			if ok {
+				all = append(all, q)
 			}
-		}
-		choices = append(choices, choice{"Its own vote was enough", false})
-		text := fmt.Sprintf("%s has become leader of term %d. Whose vote completed its majority?",
-			name(id), term)
-		why := fmt.Sprintf("A majority is %d of %d. Counting its own vote first, the vote of %s was number %d.",
-			need+1, len(r.Servers), name(votes[need-1]), need+1)
-		if q, ok := question(i+1, text, why, choices...); ok {
-			all = append(all, q)
 		}
 	}
 	return all
 }
 
-// votesFor returns the servers that granted a candidate their vote in its current term, in order of arrival. Only votes
-// that arrived before the event with index before are included.
-func (r *run) votesFor(candidate, before int) (voters []int) {
+// votesFor returns the servers that granted a candidate their vote in its current term, in order of arrival, and the
+// indexes of those arrivals. Only votes that arrived before the event with index before are included.
+func (r *run) votesFor(candidate, before int) (voters, arrivals []int) {
 	term, sent := r.before[before][candidate].term, map[uint64]int{}
-	for _, e := range r.Events[:before] {
+	for i, e := range r.Events[:before] {
 		message, _ := e["message"].(uint64)
 		vote := e["kind"] == "sent" && e["type"] == "RequestVote" && e["yes"] == true
 		if vote && number(e, "to") == candidate && number(e, "term") == term {
 			sent[message] = number(e, "from")
 		}
 		if voter, ok := sent[message]; ok && e["kind"] == "received" {
-			voters = append(voters, voter)
+			voters, arrivals = append(voters, voter), append(arrivals, i)
 		}
 	}
-	return voters
+	return voters, arrivals
 }
 
 // askTwoLeaders generates questions about which of two simultaneous leaders can still commit an entry.
