@@ -94,6 +94,13 @@ func TestClassHasTwoTests(t *testing.T) {
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := me(t, student).Name
 	teacher.front()
+	pressInClass(t, teacher, "Start a poll")
+	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
+	student.click(".class-ask button.quiet")
+	waitText(t, teacher, ".answers", "I do not know", spreadTimeout)
+	waitText(t, projector, "main", "I do not know", spreadTimeout)
+	pressInClass(t, teacher, "Show the answer")
+	waitText(t, student, ".class-ask", "Close", spreadTimeout)
 	pressInClass(t, teacher, "Start a 10-minute quiz")
 	waitText(t, projector, "main", "0 of 1 submitted", spreadTimeout)
 	waitText(t, projector, ".clock", ":", spreadTimeout)
@@ -102,6 +109,7 @@ func TestClassHasTwoTests(t *testing.T) {
 		document.querySelector(".steps li:last-child button").click(),
 		[...document.querySelectorAll(".actions button")].find((b) => b.textContent === "Hand in").click()`, nil)
 	waitText(t, projector, "main", "1 of 1 submitted", spreadTimeout)
+	waitTrue(t, student, "no poll to cover the quiz", spreadTimeout, `!document.querySelector(".class-ask").open`)
 	projector.front()
 	wantReadable(t, projector, "projector, test")
 

@@ -17,7 +17,7 @@ import {
   type ProjectorState,
 } from "./board";
 import type { Classroom } from "./classroom";
-import { readQuestion, type Question } from "./question";
+import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
 
@@ -90,6 +90,7 @@ export class Activities {
     else {
       this.room.broadcast("exam", JSON.stringify({ at: now, ends: now + quizDuration }));
       this.room.broadcast("go", "exam");
+      for (const poll of ["ask", "answer"]) this.room.broadcast(poll, ""); // its dialog would cover the quiz
     }
   }
 
@@ -116,7 +117,9 @@ export class Activities {
     if (!question) return undefined;
     const { lesson, choices, ...words } = question,
       given = countVotes(this.room.people, lesson, choices.length);
-    return { ...words, choices: choices.map((text, i) => ({ text, people: given[i]! })) };
+    const counted = choices.map((text, i) => ({ text, people: given[i]! })),
+      unsure = this.room.people.filter(({ guesses }) => guesses[lesson] === unknownGuess).length;
+    return { ...words, choices: unsure > 0 ? [...counted, { text: unknownText, people: unsure }] : counted };
   }
 
   /** The rules that students' Rafts currently violate. */

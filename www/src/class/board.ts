@@ -12,6 +12,8 @@ import { resultsOf, quizTime } from "./results";
 export interface Student {
   id: string;
   name: string;
+  /** The student number, or "". */
+  number: string;
   here: boolean;
   /** When the student was last connected. */
   lastSeen: number;
@@ -81,6 +83,7 @@ function studentRow(id: string, facts: Facts, present: boolean, now: number, ope
   return {
     id,
     name: name === "" || isRude(name) ? generatedName(id) : name,
+    number: normalizeName(getValue(facts, "number")),
     here: present || now - Math.max(seen, opened) < reloadGrace,
     lastSeen: seen,
     activity: getValue(facts, "place"),
@@ -278,13 +281,13 @@ export function countCorrect({ right }: Result): number {
   return Object.values(right).filter((is) => is).length;
 }
 
-/** Returns the class's progress as CSV, with two columns per quiz. Names are escaped so that a spreadsheet does not
+/** Returns the class's progress as CSV, with two columns per quiz. Texts are escaped so that a spreadsheet does not
  * evaluate them as formulas. */
 export function progressCsv(people: readonly Student[], classTests: readonly string[] = []): string {
   const columns = classTests.length > 0 ? classTests : [""];
   const plain = (text: string) => (/^[=+\-@\t\r\n|%]/.test(text) ? `'${text}` : text),
     cell = (text: string | number) => `"${String(text).replaceAll('"', '""')}"`;
-  const rows = people.map(({ name, lessons, gaps, tests, results }) => [
+  const rows = people.map(({ name, number, lessons, gaps, tests, results }) => [
     plain(name),
     lessons.length,
     gaps.length,
@@ -297,6 +300,7 @@ export function progressCsv(people: readonly Student[], classTests: readonly str
       .flatMap<string | number>((result) =>
         result ? [countCorrect(result), Object.keys(result.right).length] : ["", ""],
       ),
+    plain(number),
   ]);
   const titles = [
     "Name",
@@ -310,6 +314,7 @@ export function progressCsv(people: readonly Student[], classTests: readonly str
       columns.length > 1 ? `Questions right in quiz ${i + 1} (${quizTime(test)})` : "Questions right",
       "of",
     ]),
+    "Student number",
   ];
   return [titles, ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("");
 }

@@ -7,7 +7,7 @@ import { qrCode } from "../ui/qr";
 import { forOthers } from "../ui/site";
 import type { Member } from "./member";
 import { generatedName } from "./names";
-import { readQuestion, type Question } from "./question";
+import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 
 /** The state of the connection to the teacher's page. */
 export type Connection = "here" | "away" | "offline" | "out";
@@ -32,6 +32,7 @@ interface StatusOptions {
   link: string;
   /** Returns why the name was refused, or "". */
   rename(name: string): string;
+  setNumber(number: string): void;
   leave(): void;
 }
 
@@ -40,6 +41,7 @@ export class ClassStatus extends HTMLElement {
   #count = h("span", { class: "count" });
   #open = button("", () => this.#toggle(this.#card.hidden), { class: "quiet", "aria-expanded": "false" });
   #field = h("input", { type: "text", maxlength: 30, "aria-label": "Your name in this class", autocomplete: "off" });
+  #number = h("input", { type: "text", maxlength: 30, autocomplete: "off" });
   #refused = h("p", { class: "refused", role: "alert" });
   #contact = h("p", { role: "status" });
   #dots = h("dl");
@@ -56,7 +58,7 @@ export class ClassStatus extends HTMLElement {
   #paused = false;
   #played = false;
 
-  begin({ id, link, rename, leave }: StatusOptions): void {
+  begin({ id, link, rename, setNumber, leave }: StatusOptions): void {
     let tries = 0;
     const form = h(
       "form",
@@ -76,11 +78,13 @@ export class ClassStatus extends HTMLElement {
       event.preventDefault();
       say(this.#refused, rename(this.#field.value));
     });
+    this.#number.addEventListener("input", () => setNumber(this.#number.value));
     this.#open.append(h("i"), this.#name, this.#count);
     this.#card.append(
       h("strong", {}, "Your name in this class"),
       form,
       this.#refused,
+      h("label", {}, "Student number, if your teacher asks for it", this.#number),
       this.#contact,
       this.#dots,
       h("p", {}, "Only your teacher sees your progress. Other students see your name while the class forms a cluster."),
@@ -114,7 +118,7 @@ export class ClassStatus extends HTMLElement {
     this.append(h("p", { class: "refused", role: "alert" }, "The link to the class is damaged. Scan the code again."));
   }
 
-  draw({ name, membership: kept }: Member, contact: Connection): void {
+  draw({ name, number, membership: kept }: Member, contact: Connection): void {
     const { lessons: done, gaps, gapsOf, passed, testsOf } = progress();
     say(this.#name, name);
     say(this.#count, contact === "here" ? `${done.length + gaps.length + passed.length} ✓` : connectionLabel[contact]);
@@ -125,6 +129,7 @@ export class ClassStatus extends HTMLElement {
     );
     say(this.#contact, connectionText[contact]);
     if (kept && document.activeElement !== this.#field) this.#field.value = name;
+    if (document.activeElement !== this.#number) this.#number.value = number;
     const dots = [
       ["Lessons", `${done.length} done`],
       ["Gaps", `${gaps.length} of ${gapsOf}`],
@@ -164,15 +169,14 @@ export class ClassStatus extends HTMLElement {
   }
 
   #showChoices({ lesson, about, choices }: Question, guessed: (lesson: number, choice: number) => void): void {
+    const answer = (choice: number) => {
+      this.#question.close();
+      guessed(lesson, choice);
+    };
     this.#question.prepend(h("p", {}, about));
     this.#question.append(
-      ...choices.map((choice, i) =>
-        button(choice, () => {
-          this.#question.close();
-          guessed(lesson, i);
-        }),
-      ),
-      button("I do not know", () => this.#question.close(), { class: "quiet" }),
+      ...choices.map((choice, i) => button(choice, () => answer(i))),
+      button(unknownText, () => answer(unknownGuess), { class: "quiet" }),
     );
   }
 

@@ -405,6 +405,7 @@ test("a name is no formula in the table of marks", () => {
   const register = classOf({
     [ann]: told({
       name: [0, '=HYPERLINK("x")'],
+      number: [0, " 00123 "],
       "lesson 1": [1, "done"],
       "lesson 12": [1, "done"],
       "test Backup2B": [1, "done"],
@@ -412,7 +413,7 @@ test("a name is no formula in the table of marks", () => {
   });
   assert.equal(
     progressCsv(studentsOf(register, register.present, noon)).split("\r\n")[1],
-    `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","",""`,
+    `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","","","00123"`,
   );
 });
 
@@ -431,7 +432,7 @@ const testCells = (register: Roster) =>
     .trim()
     .split("\r\n")
     .slice(1)
-    .map((row) => row.replaceAll('"', "").split(",").slice(7).join());
+    .map((row) => row.replaceAll('"', "").split(",").slice(7, -1).join());
 
 test("each test of a class keeps its own results, also in a file", () => {
   const register = classOf({ [ann]: told({ name: [0, "Ann"] }), [bob]: told({ name: [0, "Bob"] }) });

@@ -27,6 +27,8 @@ export interface Membership {
   tells?: string;
   /** The current quiz, a ClassTest as JSON (lab/exam/paper.ts). */
   exam?: string;
+  /** See TeacherMessage.seat. */
+  seat?: number;
   /** The room of the class's cluster, if the teacher's last navigation command sent the student to that room. */
   room?: string;
 }
@@ -44,6 +46,8 @@ export interface TeacherMessage {
   said: Facts;
   /** The teacher's copy of the student's facts. It is sent only if the student's message lacked some of them. */
   you?: Facts;
+  /** The student's index in the roster, sent once there is a quiz. It gives each student other questions. */
+  seat?: number;
   /** The teacher has removed the student. */
   out?: boolean;
   /** It is this student's turn to preload the lab. */
@@ -56,7 +60,7 @@ export interface TeacherMessage {
 
 /** The keys of a student's facts. */
 export const studentKeys =
-  /^(?:name|place|laptop|lab|exam|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
+  /^(?:name|number|place|laptop|lab|exam|lesson \d{1,3}|guess \d{1,3}|gap \d{1,2}|test \w{1,40}|broken [\w-]{1,60})$/;
 /** The keys that the teacher broadcasts:
  *
  *   go      a navigation command: "lesson 3", "exam", or "room " and the fragment of an invitation link
@@ -139,6 +143,11 @@ export class Member {
     return getValue(this.membership?.facts ?? {}, "name");
   }
 
+  /** The student number for the teacher's export, or "". */
+  get number(): string {
+    return getValue(this.membership?.facts ?? {}, "number");
+  }
+
   /** The student's name on the board, which has a number appended if another student has the same name. */
   get boardName(): string {
     return this.#boardName || this.name;
@@ -190,9 +199,13 @@ export class Member {
       const facts = merge(kept.facts, readFacts(message.you, studentKeys, message.at + maxClockSkew)),
         ahead = message.at - now;
       const tells = getValue(this.said, "tells"),
-        exam = getValue(this.said, "exam");
-      const same = facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "");
-      return same && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000 ? kept : { ...kept, facts, ahead, tells, exam };
+        exam = getValue(this.said, "exam"),
+        seat = Number.isSafeInteger(message.seat) ? Math.abs(message.seat!) : (kept.seat ?? 0);
+      const same =
+        facts === kept.facts && tells === (kept.tells ?? "") && exam === (kept.exam ?? "") && seat === (kept.seat ?? 0);
+      return same && Math.abs(ahead - (kept.ahead ?? Infinity)) < 1000
+        ? kept
+        : { ...kept, facts, ahead, tells, exam, seat };
     });
     return message;
   }

@@ -11,6 +11,10 @@ export interface Question {
   why?: string;
 }
 
+/** The answer that every poll offers besides its choices, and the guess that stands for it in a student's facts. */
+export const unknownText = "I do not know";
+export const unknownGuess = -1;
+
 /** Parses a Question, or returns undefined if it is malformed. */
 export function readQuestion(text: string): Question | undefined {
   try {

@@ -108,6 +108,7 @@ export class Roster {
       at: now,
       said: invited ? this.said : others,
       ...(known && merge(has, known) !== has && { you: known }),
+      ...(this.said["exam"] && { seat: Object.keys(this.people).indexOf(id) }),
       ...(out && { out }),
       ...(this.#loading.has(id) && { load: true }),
     };

@@ -13,6 +13,7 @@ import { ClassStatus, type Connection } from "./class-status";
 import { getValue } from "./facts";
 import { loadLab } from "./load-lab";
 import { inClassCluster, Member, newMembership, progressValues } from "./member";
+import { unknownGuess } from "./question";
 import { newIncarnation, type Peer } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
@@ -108,7 +109,11 @@ function start(): void {
     if (document.hidden) return;
     status.pause(contact() === "here" && getValue(member.said, "pause") === "on");
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
-    status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => noteLesson(lesson, { guess }));
+    status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => {
+      // The lesson still asks a student who does not know, so that answer is no progress.
+      if (guess !== unknownGuess) noteLesson(lesson, { guess });
+      else if (member.recordProgress({ [`guess ${lesson}`]: String(guess) })) sendState();
+    });
     const where = member.removed ? undefined : member.takeCommand();
     if (where?.startsWith("lesson ")) location.assign(at(`learn/#lesson=${Number(where.slice(7))}`));
     else if (where === "exam") location.assign(at(progress().tests > 0 && isLaptop() ? "lab/#exam" : "lab/exam/"));
@@ -186,6 +191,9 @@ function start(): void {
       if (!refused) sendState();
       draw();
       return refused;
+    },
+    setNumber: (number) => {
+      if (member.recordProgress({ number: normalizeName(number) })) sendState();
     },
     id,
     link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),

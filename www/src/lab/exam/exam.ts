@@ -1,6 +1,7 @@
 // /lab/exam/ asks questions about paused runs of Raft. They are runs of the student's own Raft if the lab page has
 // generated the questions (lab.ts), and otherwise runs of the reference Raft.
 
+import { membership } from "../../class/entry";
 import { button, h, say, set } from "../../ui/dom";
 import { PageHeader } from "../../room/elements/page-header";
 import { stateTable } from "../../pictures/state-table";
@@ -12,6 +13,7 @@ import { applyTheme } from "../../ui/theme";
 import {
   classTest,
   choose,
+  chooseForSeat,
   storeExam,
   storedExam,
   newExam,
@@ -213,7 +215,10 @@ class Exam {
 async function referenceExam(): Promise<ExamState> {
   const { content } = document.querySelector<HTMLMetaElement>("meta[name=exam]")!;
   const pool = readQuestions(await (await fetch(content)).json(), maxPool);
-  const paper = newExam(choose(pool, Math.random), false);
+  const test = classTest();
+  const questions =
+    test && timeLeft(test) > 0 ? chooseForSeat(pool, membership().seat ?? 0, test) : choose(pool, Math.random);
+  const paper = newExam(questions, false);
   storeExam(paper);
   return paper;
 }

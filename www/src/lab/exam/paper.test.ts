@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choose, readQuestions, readResult, readTest, resultOf, runNumbers, type Question } from "./paper";
+import {
+  choose,
+  chooseForSeat,
+  readQuestions,
+  readResult,
+  readTest,
+  resultOf,
+  runNumbers,
+  type Question,
+} from "./paper";
 
 const story = { servers: [], events: [], end: 0 };
 const question = (kind: string, text: string): Question => ({
@@ -26,6 +35,16 @@ test("an exam has one question of each kind", () => {
     choose(pool, () => 0.9).map(({ text }) => text),
     ["3", "2"],
   );
+});
+
+test("the seats of a class test get different questions, and different wordings first", () => {
+  const pool = [..."aabc"].flatMap((text) => [question("votes", text), question("logs", text)]);
+  for (const at of [0, 1, 2, 3]) {
+    const papers = [0, 1, 2, 3, 4].map((seat) => chooseForSeat(pool, seat, { at, ends: 0 }));
+    assert.equal(new Set(papers.slice(0, 4).flat()).size, pool.length);
+    assert.equal(new Set(papers.slice(0, 3).map(([first]) => first!.text)).size, 3);
+    assert.notEqual(papers[4]![1], papers[0]![1]);
+  }
 });
 
 test("a student's program cannot break the page with its questions", () => {

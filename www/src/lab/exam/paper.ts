@@ -77,6 +77,20 @@ export function choose(pool: readonly Question[], random: () => number): Questio
   });
 }
 
+/** Chooses one question of each kind for a seat in a class test. Seats share a question, or its wording, only when the
+ * pool has no other. */
+export function chooseForSeat(pool: readonly Question[], seat: number, test: ClassTest): Question[] {
+  return [...new Set(pool.map(({ kind }) => kind))].map((kind, k) => {
+    const all = pool.filter((question) => question.kind === kind),
+      start = (test.at + k) % all.length;
+    const rotated = [...all.slice(start), ...all.slice(0, start)],
+      repeats = (i: number) => rotated.slice(0, i).filter(({ text }) => text === rotated[i]!.text).length;
+    const order = rotated.map((_, i) => i).sort((a, b) => repeats(a) - repeats(b));
+    // Each further pass over the pool combines the kinds differently.
+    return rotated[order[(seat + k * Math.floor(seat / all.length)) % all.length]!]!;
+  });
+}
+
 /** Numbers the runs that the questions are about, from 1. Two questions share a run if one story begins with the
  * other, apart from its last event (the message in question, which a longer story may omit). */
 export function runNumbers(questions: readonly Question[]): number[] {
