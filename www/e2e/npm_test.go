@@ -91,7 +91,7 @@ func (p project) develop(vite string) string {
 	port := freePort(p.t)
 	// Where CI is set, Vite colours its output, and "Local:" has a code in it.
 	plain := processOptions{dir: p.folder, env: append(os.Environ(), "NO_COLOR=1")}
-	server, err := startProcessWith(plain, "node", "node_modules/"+vite+"/bin/vite.js", "--port", port, "--strictPort")
+	server, err := startProcessWith(plain, "node", filepath.Join("node_modules", vite, "bin/vite.js"), "--port", port, "--strictPort")
 	must.Succeed(p.t, err)
 	p.t.Cleanup(server.kill)
 	if _, err := server.line("Local:", viteTimeout); err != nil {
@@ -214,6 +214,15 @@ func TestPackageInOtherBundlers(t *testing.T) {
 	t.Run("Vite 7 in development", func(t *testing.T) {
 		p.page("./react.js")
 		threeTabs(t, p.develop("vite7"), byBroadcast)
+	})
+	t.Run("Vite 7 in a workspace", func(t *testing.T) {
+		app := project{t, filepath.Join(p.folder, "app")} // its packages are in the folder above
+		must.Succeed(t, os.Mkdir(app.folder, 0o755))
+		p.run("npm", "pkg", "set", "workspaces[0]=app")
+		app.write("package.json", `{"name": "app"}`)
+		app.write("main.js", `import { join } from "tabraft"; window.tabraft = await join();`)
+		app.page("./main.js")
+		threeTabs(t, app.develop("../../node_modules/vite7"), byBroadcast)
 	})
 	t.Run("a plain page", func(t *testing.T) {
 		threeTabs(t, p.plainPage(), byBroadcast)

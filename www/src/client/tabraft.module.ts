@@ -13,18 +13,37 @@ import { start } from "./tabraft";
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 
 /**
- * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. Vite 7's
- * development server moves only this module, hence the replacement.
+ * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. It fails in a bundle
+ * that is not an ES module.
  */
-function programURL(): string {
+function programURL(): string | undefined {
   try {
-    return new URL(PROGRAM, import.meta.url).href.replace("/.vite/deps/", "/tabraft/build/npm/");
+    return new URL(PROGRAM, import.meta.url).href;
   } catch {
+    return undefined;
+  }
+}
+
+/** Loads the program from Options.program, or else from beside this module. */
+function load(given?: string | URL): Promise<WebAssembly.Module> {
+  const url = given?.toString() ?? programURL();
+  if (url === undefined) {
     throw new Error(
       "tabraft does not know where its file tab.wasm is, since this bundle is not an ES module. " +
         "Tell join(): join({ program: ADDRESS })",
     );
   }
+  return url.includes("/.vite/deps/") ? askVite(url).then(loadProgram) : loadProgram(url);
+}
+
+/**
+ * Vite 7's development server moves this module into its cache, but not the program. The package may be anywhere, as in
+ * a workspace, so this asks the server to resolve it. The answer is a module that exports the URL.
+ */
+async function askVite(cached: string): Promise<string> {
+  const base = cached.split(/\/(?:@fs|node_modules)\//)[0]!;
+  const module = await (await fetch(`${base}/@id/tabraft/tab.wasm?import&url`)).text();
+  return /^export default "(.*?)"/.exec(module)?.[1] ?? cached.replace("/.vite/deps/", "/tabraft/build/npm/");
 }
 
 export async function join(options: Options = {}): Promise<Tabraft> {
@@ -35,9 +54,9 @@ export async function join(options: Options = {}): Promise<Tabraft> {
   }
   const fragment = room === undefined ? "" : room === "new" && !key ? newRoom : `room=${room}&key=${key}`;
   const given = { signal: signalURL(options.signal), quorum, program: absolute(options.program) };
-  const defaults = { signal: signalURL(SIGNAL && new URL(SIGNAL, import.meta.url).href), program: ownProgram() };
+  const defaults = { signal: signalURL(SIGNAL && new URL(SIGNAL, import.meta.url).href), program: programURL() };
   return shareCluster({ fragment, storage, given, defaults }, async () => {
-    const loading = loadProgram(options.program?.toString() ?? programURL());
+    const loading = load(options.program);
     loading.catch(() => {}); // start may throw first
     const cluster = start(
       { program: loading, script: scriptOf(WORKER) },
@@ -68,21 +87,12 @@ function absolute(url?: string | URL): string | undefined {
   return url === undefined ? undefined : new URL(url, location.href).href;
 }
 
-/** Returns programURL(), or undefined if it is not known. */
-function ownProgram(): string | undefined {
-  try {
-    return programURL();
-  } catch {
-    return undefined;
-  }
-}
-
 export async function deleteRoom(link: string, options: Options = {}): Promise<void> {
   if (typeof document === "undefined" || typeof Worker === "undefined") {
     throw failure("failed", "deleteRoom() needs a browser page.");
   }
   if (typeof link !== "string") throw failure("invalid", "write deleteRoom(link), with the room's state().room.link");
-  const [program] = await Promise.all([loadProgram(options.program?.toString() ?? programURL()), afterLeaving()]);
+  const [program] = await Promise.all([load(options.program), afterLeaving()]);
   const page = { delete: true, fragment: link.slice(link.indexOf("#") + 1), storage: options.storage ?? "tabraft" };
   const failed = await new Promise<Failure | null>((resolve) => {
     new Server<string>(
