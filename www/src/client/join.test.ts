@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { State, Tabraft } from "./api";
-import { shareCluster } from "./join";
+import { newRoom, shareCluster } from "./join";
 
 /** Starts a server of which only the state, the event "end" and leave() are needed. */
 class Servers {
@@ -75,4 +75,33 @@ test("a page that could not join can try again", async () => {
   await assert.rejects(failed, /no network/);
   await (await shareCluster(asked(), servers.begin)).leave();
   assert.equal(servers.begun, 1);
+});
+
+test("a second join() rejects an option that the running server would ignore", async () => {
+  const servers = new Servers();
+  const join = (given: Record<string, string | undefined>) =>
+    shareCluster({ ...asked(), given, defaults: { signal: "" } }, servers.begin);
+  const first = await join({ quorum: "host" });
+  await assert.rejects(join({ signal: "wss://a" }), { code: "invalid", message: /without `signal`/ });
+  await assert.rejects(join({ quorum: "dynamic" }), { code: "invalid", message: /with another `quorum`/ });
+  assert.equal(await join({ signal: "", quorum: undefined }), first);
+  await first.leave();
+  void Promise.resolve().then(() => first.leave()); // the cleanup of an effect whose options have changed
+  await (await join({ quorum: "dynamic" })).leave();
+  assert.deepEqual([servers.begun, servers.running], [2, 0]);
+});
+
+test("every join() of a new room starts a server, and the newest is the room used last", async () => {
+  const begin = () => new Servers().begin();
+  const [first, second] = [await shareCluster(asked(newRoom), begin), await shareCluster(asked(newRoom), begin)];
+  assert.notEqual(first, second);
+  assert.equal(await shareCluster(asked(), begin), second);
+  for (const cluster of [first, second, second]) await cluster.leave();
+});
+
+test("join() without a room shares the server of an own room that was opened by its link", async () => {
+  const servers = new Servers();
+  const cluster = await shareCluster(asked("room=1&key=k"), servers.begin);
+  assert.equal(await shareCluster(asked(), servers.begin), cluster);
+  await Promise.all([cluster.leave(), cluster.leave()]);
 });

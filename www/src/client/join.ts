@@ -21,6 +21,8 @@ export const newRoom = "#new";
 interface SharedServer extends JoinArguments {
   cluster: Promise<Tabraft>;
   room: () => string;
+  /** Whether this browser created the room. False until the server runs. */
+  isOwn?: boolean;
   users: number;
 }
 
@@ -42,7 +44,8 @@ function findServer({ fragment, storage }: JoinArguments): SharedServer | undefi
   if (fragment === newRoom) return undefined;
   const isAsked = (s: SharedServer) =>
     s.fragment === fragment || s.room() === fragment || (fragment === "" && s.fragment === newRoom);
-  return [...all].reverse().find((s) => s.storage === storage && isAsked(s));
+  const servers = [...all].reverse().filter((s) => s.storage === storage);
+  return servers.find(isAsked) ?? servers.find((s) => fragment === "" && s.isOwn);
 }
 
 /** Returns the error for a call whose options the running server would ignore, if there are such options. */
@@ -86,6 +89,7 @@ export async function shareCluster(args: JoinArguments, begin: () => Promise<Tab
 function refCounted(shared: SharedServer, cluster: Tabraft): Tabraft {
   const leave = cluster.leave.bind(cluster);
   shared.room = () => cluster.state().room.link.split("#")[1] ?? "";
+  shared.isOwn = !cluster.state().room.guest;
   cluster.on("end", () => all.delete(shared));
   cluster.leave = async () => {
     shared.users--;
