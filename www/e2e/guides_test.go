@@ -102,7 +102,7 @@ func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
 	var link string
 	first.eval("tabraft.state().room.link", &link)
 	second := startBrowser(t, browserOptions{}).open(link)
-	c.waitCluster(2, first, second)
+	waitQuorum(t, 1, first, second)
 	c.put(second, "color", "green")
 	c.waitAcked(first, second)
 }

@@ -1,0 +1,141 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"tabraft/raft/util/doctest"
+	"tabraft/raft/util/tier"
+)
+
+// appWith serves a page that has joined a room with a dynamic quorum, and then runs a script. It returns the page's
+// address. The room's signaling server is on another origin, as for a real application.
+func appWith(t *testing.T, script string) string {
+	t.Helper()
+	signaling := startServer(t)
+	page := pageWith(t, func() string {
+		return fmt.Sprintf(`import * as library from "tabraft"
+			const signal = %q, { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
+			let cluster = await library.join({ signal, quorum: "dynamic", room, key })
+			Object.assign(window, { library, current: () => cluster })
+			%s`, signaling.url, script)
+	})
+	signaling.stop()
+	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/app/")}
+	signaling.start()
+	return page
+}
+
+// waitQuorum waits until all tabs can commit, and know a committed configuration with that many voters, all reachable.
+func waitQuorum(t *testing.T, voters int, tabs ...*tab) {
+	t.Helper()
+	for _, tb := range tabs {
+		waitTrue(t, tb, fmt.Sprint(voters, " voters"), gatherTimeout, fmt.Sprintf(`tabraft.fresh().then(
+			({ waiting, voting, quorum, configuration: c }) => !waiting && voting.quorum !== "fixed" && c.committed &&
+				c.outgoing.length === 0 && quorum.voters === %[1]d && quorum.alive === %[1]d)`, voters))
+	}
+}
+
+func TestRoomsGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	page := appWith(t, `document.body.innerHTML = '<p id="notice"></p>' +
+			'<button id="continueButton" hidden>Continue</button><button id="newGameButton">New game</button>'
+		`+strings.Join(doctest.Blocks(t), ""))
+	home, c := startBrowser(t, browserOptions{}), newCluster[*tab](t)
+	host := home.open(page)
+	waitQuorum(t, 1, host)
+	link := host.state().Room.Link
+	guest := startBrowser(t, browserOptions{}).open(link)
+	waitQuorum(t, 1, host, guest)
+	c.put(guest, "guest", "was here")
+	var device string
+	host.eval("tabraft.state().device", &device)
+
+	// The host leaves in good order, and the guest continues alone. Then the host returns, and votes again.
+	host.eval("tabraft.leave()", nil)
+	c.put(guest, "host", "has left")
+	host.close()
+	host = home.open(link)
+	waitTrue(t, host, "the host's vote", gatherTimeout,
+		fmt.Sprintf(`tabraft.state().role === "leader" && tabraft.state().device === %q`, device))
+	waitQuorum(t, 1, host, guest)
+	c.waitAcked(host, guest)
+	wantRejection(t, host, `library.join({ quorum: "host" })`, "invalid")
+	wantRejection(t, host, "library.deleteRoom(tabraft.state().room.link)", "taken")
+
+	// The only voter vanishes. The guest learns for whom it waits, and continues without it.
+	name := host.state().Name
+	host.close()
+	waitText(t, guest, "#notice", "Waiting for "+name, gatherTimeout)
+	waitTrue(t, guest, "the offer to continue", gatherTimeout, "!continueButton.hidden")
+	guest.click("#continueButton")
+	waitQuorum(t, 1, guest)
+	c.put(guest, "found", "anew")
+	c.waitAcked(guest)
+
+	guest.eval("newGameButton.onclick().then(() => { window.tabraft = current() })", nil)
+	waitQuorum(t, 1, guest)
+	if guest.state().Room.Link == link || guest.get("guest").Value != nil {
+		t.Error("the new room is the old one")
+	}
+	var files int
+	guest.eval(`(async () => {
+		const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle("tabraft")
+		return (await Array.fromAsync(folder.keys())).length
+	})()`, &files)
+	if files != 2 {
+		t.Errorf("the browser has %d files, want only the two of the new room's server", files)
+	}
+}
+
+// wantRejection checks that a promise rejects with an error code.
+func wantRejection(t *testing.T, tb *tab, promise, code string) {
+	t.Helper()
+	var got string
+	if tb.eval(promise+`.then(() => "no error", (error) => error.code)`, &got); got != code {
+		t.Errorf("%s: %s, want %s", promise, got, code)
+	}
+}
+
+// Each device is a browser of its own. While the host writes, guests take the lead and then depart, 3 s apart.
+func TestGuestsLeaveOneAfterAnother(t *testing.T) {
+	tier.Nightly(t)
+	const devices, gap, longestWait = 6, 3 * time.Second, 3000
+	departures := []func(*tab){
+		func(tb *tab) { tb.signal(syscall.SIGSTOP); t.Cleanup(func() { tb.signal(syscall.SIGCONT) }) }, // total silence
+		(*tab).close,
+		func(tb *tab) { tb.eval("tabraft.leave()", nil) },
+	}
+	host := startBrowser(t, browserOptions{}).open(appWith(t, ""))
+	waitQuorum(t, 1, host)
+	tabs, c := []*tab{host}, newCluster[*tab](t)
+	for len(tabs) < devices {
+		tabs = append(tabs, startBrowser(t, browserOptions{}).open(host.state().Room.Link))
+	}
+	waitQuorum(t, 5, tabs...)
+	host.eval(`void (async () => {
+		for (window.longest = 0; ; await new Promise((next) => setTimeout(next, 50))) {
+			const began = performance.now()
+			while (!await tabraft.put("host", "writes").catch(() => false));
+			longest = Math.max(longest, performance.now() - began)
+		}
+	})()`, nil)
+	for i, guest := range tabs[1:] {
+		c.put(guest, fmt.Sprint("guest ", i), "was here")
+		guest.eval("tabraft.transfer(tabraft.state().id).catch(() => {})", nil) // fails for a learner
+		departures[i%len(departures)](guest)
+		time.Sleep(gap)
+	}
+	waitQuorum(t, 1, host)
+	c.put(host, "host", "writes")
+	c.waitAcked(host)
+	var longest float64
+	host.eval("longest", &longest)
+	if t.Logf("the host's longest wait was %.0f ms", longest); longest > longestWait {
+		t.Errorf("that is more than %d ms", longestWait)
+	}
+}
