@@ -23,7 +23,7 @@ func (s *Server) facts() view.Facts {
 	s.mu.Lock()
 	inc, why := s.inc, s.why
 	f := view.Facts{ID: s.id, Kind: s.cfg.Kind, Room: s.room, Page: s.cfg.Page, Guest: s.cfg.Guest, Tab: s.page,
-		LastOpened: s.cfg.LastOpened, Device: s.device(),
+		LastOpened: s.cfg.LastOpened, Device: s.device(), InApplication: s.cfg.Extras != nil && !s.cfg.Extras.AtStart,
 		Settings: s.settings, Teaching: s.lesson.Teaching, Node: s.last}
 	s.mu.Unlock()
 	f.Now, f.Storage, f.Kept, f.Outdated = s.cfg.Clock.Now(), s.cfg.Store.Kind(), s.cfg.Store.Archived(),

@@ -324,6 +324,41 @@ func TestLastRoom(t *testing.T) {
 
 // If somebody sends another link of a room, it does not replace the link that the cluster agreed
 // on.
+func TestDeviceIsStoredOnceAndIsNoRoom(t *testing.T) {
+	storage := name(t)
+	for _, fresh := range []raft.ID{id, other} {
+		if got, err := opened(t, storage).DeviceOr(fresh); got != id || err != nil {
+			t.Errorf("the device is %v, %v", got, err)
+		}
+	}
+	if last, err := opened(t, storage).LastRoomOr(Room{ID: "r", Made: true}); last.ID != "r" || err != nil {
+		t.Errorf("the last room is %+v, %v", last, err)
+	}
+}
+
+func TestDeleteRoom(t *testing.T) {
+	storage := name(t)
+	tab, d := opened(t, storage), opened(t, storage)
+	used(t, d, Room{ID: "r", Made: true})
+	store := take(t, tab, id)
+	ok(t, d.Put(Server{ID: other, Room: "r", ArchiveReason: "removed", LastIndex: 1}, Server{ID: other + 1, Room: "s"}))
+	count := func(room string) int {
+		own, archived, err := d.Servers(room)
+		ok(t, err)
+		return len(own) + len(archived)
+	}
+	if want(t, d.DeleteRoom("r"), ErrTaken); count("r") != 2 {
+		t.Error("a room that is open has lost a server")
+	}
+	store.Close()
+	tab.Close()
+	ok(t, d.DeleteRoom("r"))
+	last, err := d.LastRoomOr(Room{ID: "fresh", Made: true})
+	if count("r") != 0 || count("s") != 1 || last.ID != "fresh" || err != nil {
+		t.Errorf("%d servers are left, and %d of another room; the last room is %+v, %v", count("r"), count("s"), last, err)
+	}
+}
+
 func TestNewLink(t *testing.T) {
 	d := opened(t, name(t))
 	room := Room{ID: "a", Link: "first", Made: true, Used: 10}

@@ -22,6 +22,8 @@ type Facts struct {
 	Room   client.Room
 	Page   string // address of the page that invitations open
 	Guest  bool   // the room was not created in this browser
+	// InApplication is set if the page is not tabraft's own, but has called join().
+	InApplication bool
 	Tab
 	LastOpened float64
 	Settings   Settings

@@ -151,15 +151,14 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Joining, "Connecting to the signaling server, to find the other servers."
 	case n.near == 0 && signals == mesh.SignalingNone:
 		return Alone, "This page connects the tabs of one browser only, and no other tab of this browser is in " +
-			"this room. Make a room of your own: open the page with #new at the end of its address."
+			"this room. Make a room of your own" + f.howToCreateRoom()
 	case n.present == 0 && n.near == 0:
 		return Alone, "No server of this room is online. This server joins automatically when one appears. If " +
 			"the room has a new link, ask for it. Safari also deletes rooms that were not visited for seven " +
-			"days. If no server can come back, make a new room: open the page with #new at the end of its address."
+			"days. If no server can come back, make a new room" + f.howToCreateRoom()
 	case f.onlyNewcomers():
 		return Alone, "The other servers here are also waiting to join, and no member of the cluster is online. " +
-			"Open the room in a browser that has one. If there is none, make a new room: " +
-			"open the page with #new at the end of its address."
+			"Open the room in a browser that has one. If there is none, make a new room" + f.howToCreateRoom()
 	case n.beyond == n.present && n.near == 0:
 		return Alone, "All servers that are here now are in a browser without WebRTC, so only tabs of that " +
 			"browser can join them. Ask the room's owner to create it in another browser."
@@ -175,6 +174,14 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Joining, "Connecting to the room's other servers."
 	}
 	return Joining, "Asking the cluster to admit this server" + f.SlowNetwork() + "." + notYet
+}
+
+// howToCreateRoom ends a sentence that suggests a new room. Only tabraft's own pages know #new.
+func (f *Facts) howToCreateRoom() string {
+	if f.InApplication {
+		return "."
+	}
+	return ": open the page with #new at the end of its address."
 }
 
 // noQuorum explains that this server cannot reach a quorum. The other servers may still form a quorum without it.

@@ -95,6 +95,8 @@ func TestProblems(t *testing.T) {
 		"joining": {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
 		"joining a full one": {func(f *Facts) { f.joins(); f.Run.JoinError = node.ErrFull }, Joining,
 			"Not yet: the cluster is full: 64 servers", ""},
+		"alone in an application": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.InApplication = nil, true }, Alone,
+			"make a new room.", "#new"},
 		"joining and alone":   {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
 		"joining, connecting": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
 		"joining, offline":    {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
