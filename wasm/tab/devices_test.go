@@ -21,8 +21,7 @@ import (
 )
 
 // This file is the fixture of quorum_test.go: a room of several devices in virtual time. Each device has tabs and
-// stored servers, and does what a browser's pages do: it reopens stored servers, runs extras, and replaces a removed
-// server.
+// stored servers, and does what a browser's pages do: it reopens stored servers, and runs extras.
 
 type party struct {
 	*world
@@ -40,17 +39,17 @@ type device struct {
 	id      raft.ID
 	latency time.Duration
 	browser *meshtest.Browser
-	isOld   bool          // its pages do not know dynamic quorums
-	stored  []*memoryHome // its servers that are not archived
-	running []*Server     // of tabs and extras
-	side    int           // only devices on the same side can communicate
+	isOld   bool // its pages do not know dynamic quorums
+	stored  []*memoryHome
+	running []*Server // of tabs and extras
+	side    int       // only devices on the same side can communicate
 }
 
 // withParty runs a test with n devices, none of which has opened the room yet.
 func withParty(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing.T, p *party)) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &party{world: newVirtualWorld(t), quorum: quorum, acked: map[uint64]string{}}
-		p.settings.RemoveAfterMs = []int64{5000, 60_000}[p.intN(2)]
+		p.settings.RemoveAfterMs = 5000
 		for i := range n {
 			latency := time.Duration(1+p.intN(50)) * time.Millisecond
 			p.devices = append(p.devices, &device{p: p, id: raft.ID(0xd0 + i), latency: latency,
@@ -94,11 +93,6 @@ func (d *device) start(home *memoryHome, page raft.ID) *Server {
 	cfg := Config{Room: p.room, Guest: d != p.devices[0], Device: d.id, Kind: signaling.KindTab, Store: home,
 		Clock: p.clock, Broadcaster: d.browser.Tab(), network: network, Signal: "ws://" + p.addr + signaling.Path,
 		Logger: slog.New(slog.DiscardHandler), Seed: p.draw(), Settings: p.settings, isOld: d.isOld}
-	cfg.Ended = func(why error) {
-		if Rejoins(why) {
-			go d.replace(home, page)
-		}
-	}
 	if page == raft.None {
 		cfg.Extras = &Extras{Stored: d.storedIDs, Run: func(ids []raft.ID) { go d.runExtras(ids, home.id) }}
 		if !d.isOld {
@@ -131,19 +125,6 @@ func (d *device) runExtras(ids []raft.ID, page raft.ID) {
 		if slices.Contains(ids, h.id) && !d.runs(h.id) && d.runs(page) && !d.p.over {
 			d.start(h, page)
 		}
-	}
-}
-
-// replace archives a removed server. Its tab, if it is still open, starts a new one.
-func (d *device) replace(home *memoryHome, page raft.ID) {
-	d.p.mu.Lock()
-	defer d.p.mu.Unlock()
-	open := d.runs(home.id)
-	d.stored = slices.DeleteFunc(d.stored, func(h *memoryHome) bool { return h == home })
-	d.running = slices.DeleteFunc(d.running, func(s *Server) bool { return s.id == home.id })
-	if open && page == raft.None && !d.p.over {
-		d.stored = append(d.stored, d.p.newHome())
-		d.start(d.stored[len(d.stored)-1], raft.None)
 	}
 }
 

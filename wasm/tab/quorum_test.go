@@ -225,6 +225,20 @@ func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 	}
 }
 
+func TestGuestCanWriteAsSoonAsItReturns(t *testing.T) {
+	t.Parallel()
+	withParty(t, view.QuorumDynamic, 3, func(t *testing.T, p *party) {
+		p.gather(1)
+		guest := p.devices[1]
+		guest.close()
+		time.Sleep(2 * p.settings.RemoveAfter())
+		if guest.comeBack(); !guest.write() {
+			t.Error("its first write failed")
+		}
+		p.settle(p.devices...)
+	})
+}
+
 func TestVoteSurvivesItsTab(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {

@@ -17,11 +17,18 @@ import (
 // dead phone become three. Three voters with a dead phone stay three, because two voters would tolerate no failure
 // either, and the phone could not come back as the same server.
 //
+// With a dynamic quorum, members that are away are learners, and cost no availability. Their devices are expected back,
+// and a removed server would have to start over under a new id. So the leader keeps those that have left last.
+//
 // The leader removes no member while it does not hear from a majority. Time during which it was suspended does not
 // count, because the core takes it out of LastHeard. A new leader counts from its election.
 
-// silenceShown is how long a member must be silent before Decision.Due shows its upcoming removal.
-const silenceShown = 2 * time.Second
+const (
+	// silenceShown is how long a member must be silent before Decision.Due shows its upcoming removal.
+	silenceShown = 2 * time.Second
+	// keptAway is how many silent members a dynamic quorum keeps, as long as as many new servers would still fit.
+	keptAway = 16
+)
 
 // silentMembers returns the members that are away, the longest silence first, and the times at which silent members
 // will be removed.
@@ -45,6 +52,11 @@ func (p *Policy) silentMembers(c *Cluster) (away []raft.ID, due map[raft.ID]time
 		return nil, nil
 	}
 	slices.SortStableFunc(silent, func(a, b raft.ProgressStatus) int { return cmp.Compare(a.LastHeard, b.LastHeard) })
+	if c.Devices != nil {
+		others := len(conf.Members()) - len(silent)
+		kept := min(keptAway, max(0, raft.MaxMembers-keptAway-others))
+		silent = silent[:max(0, len(silent)-kept)]
+	}
 	due = map[raft.ID]time.Duration{}
 	var voters []raft.ID // the silent voters
 	for _, f := range silent {
