@@ -230,7 +230,7 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 }
 
 // A reporter formats the results of a run. One bug can fail many tests, and a leaked goroutine shows up in all of them,
-// so it explains each problem only once.
+// so it shows each rule's diagram and each warning only once.
 type reporter struct {
 	rules    map[rules.Rule]string // the first test that broke a rule
 	warnings map[string]bool       // by their first line, without a leading number
@@ -261,8 +261,10 @@ func (t *reporter) text(r suite.Result, replay string) string {
 		r.Beyond = nil
 		return r.Text(replay) + fmt.Sprintf("  Beyond the course's test: the same finding as in %s [%s]\n", first, rule)
 	}
-	return fmt.Sprintf("  ... FAILED after %.3f s, apparently for the same reason as %s [%s]\n  Again:    %s\n",
-		f.At, first, rule, replay)
+	brief := *f
+	brief.Trace = fmt.Sprintf("  The same rule as in %s, so the diagram is left out.\n", first)
+	r.Failure = &brief
+	return r.Text(replay)
 }
 
 // progress is a progress bar. It prints nothing unless the output is a terminal.

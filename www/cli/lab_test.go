@@ -38,7 +38,7 @@ func TestLab(t *testing.T) {
 		t.Fatal(status, errs)
 	}
 	if status, out, errs := lab(t, "run", "-run", "2A|BasicAgree", dir); status != exitFailed ||
-		strings.Count(out, "What happened at the end") != 1 || strings.Count(out, "for the same reason as") != 3 {
+		strings.Count(out, "What happened at the end") != 1 || strings.Count(out, "The same rule as in") != 3 {
 		t.Error(status, out, errs)
 	}
 	textbook := filepath.Join("..", "..", "raft", "lab", "textbook")

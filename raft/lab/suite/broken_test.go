@@ -144,6 +144,15 @@ var bugs = []bug{
 		},
 	},
 	{
+		name: "applies its entry 0", in: "SnapshotBasic2D", kind: rules.BadState,
+		apply: func(in <-chan textbook.ApplyMsg, out chan<- textbook.ApplyMsg) {
+			out <- textbook.ApplyMsg{CommandValid: true}
+			for m := range in {
+				out <- m
+			}
+		},
+	},
+	{
 		name: "leaves out an entry", in: "Count2B", kind: rules.ApplyOrder, rules: []rules.Rule{rules.AppliedGap},
 		apply: func(in <-chan textbook.ApplyMsg, out chan<- textbook.ApplyMsg) {
 			for m := range in {

@@ -63,3 +63,9 @@ func (g External) Hangs(message string) *Failure {
 	}
 	return f
 }
+
+// Explain adds the rule, the source line and the diagram from an observer to a failure. kind is the failure's kind from
+// the Raft's point of view.
+func (g External) Explain(f *Failure, watch *rules.Observer, kind rules.Kind) {
+	g.l.explainRaft(f, watch, kind)
+}

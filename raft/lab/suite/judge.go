@@ -71,22 +71,6 @@ func (r Result) withFindingSeparated() Result {
 	return r
 }
 
-// ExplainBy copies the rule, the source line and the diagram of an earlier finding into f, a failure of the course's
-// test.
-func (f *Failure) ExplainBy(found *Failure) {
-	f.Finding, f.Also, f.Code, f.Trace, f.Story = found.Finding, found.Also, found.Code, found.Trace, found.Story
-	if f.Harm == "" {
-		f.Harm = found.Harm
-	}
-}
-
-// TakeHarm copies into f the safety violation that an Aimed run observed, if that run violated the same rule.
-func (f *Failure) TakeHarm(aimed Result) {
-	if other := aimed.Failure; other != nil && other.Harm != "" && other.Names(f.Finding.Rule) {
-		f.Harm = "in a second run that was aimed at it, " + other.Harm
-	}
-}
-
 // Names reports whether any of the failure's findings is a violation of the given rule.
 func (f *Failure) Names(rule rules.Rule) bool {
 	return f.Finding != nil && f.Finding.Rule == rule ||

@@ -85,7 +85,7 @@ type Failure struct {
 	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
 	// commands at an index, a lost or misordered command, or a history that is not linearizable.
 	Harm string `json:"harm,omitempty"`
-	// Finding is the first known violation of a rule. The field Also lists further violations.
+	// Finding is the violation that caused the failure, if one is connected to it. The field Also lists the others.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
 	// Trace is the end of the timeline as text, with one column per server. Story is the timeline for the page's
@@ -222,8 +222,11 @@ func (f *Failure) BeyondText(replay string) string {
 	return b.String()
 }
 
-// explain writes the violated rule, the source line and the diagram of a failure to b.
+// explain writes the stacks, the violated rule, the source line and the diagram of a failure to b.
 func (f *Failure) explain(b *strings.Builder) {
+	if f.Stacks != "" {
+		fmt.Fprintf(b, "  Stacks:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
+	}
 	if f.Finding != nil {
 		b.WriteString(f.Finding.Report(f.Harm != ""))
 	}
@@ -235,10 +238,16 @@ func (f *Failure) explain(b *strings.Builder) {
 		fmt.Fprintf(b, "  Harm:     %s\n", f.Harm)
 	}
 	for _, a := range f.Also {
-		fmt.Fprintf(b, "  Also:     %s\n", indent(a.Line()))
+		if !a.Unrelated {
+			fmt.Fprintf(b, "  Also:     %s\n", indent(a.Line()))
+		}
 	}
-	if f.Stacks != "" {
-		fmt.Fprintf(b, "  Stacks:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
+	heading := "  Other findings, for which the run shows no connection to the above:\n"
+	for _, a := range f.Also {
+		if a.Unrelated {
+			fmt.Fprintf(b, "%s            %s\n", heading, indent(a.Line()))
+			heading = ""
+		}
 	}
 	if f.Trace != "" {
 		b.WriteString(f.Trace)
@@ -295,7 +304,7 @@ func (l *Base) result(stuck *Failure) Result {
 	if found := l.finding.Load(); found != nil {
 		beyond := *found
 		if harm := l.harm.Load(); harm != nil {
-			beyond.Harm = *harm
+			beyond.AddHarm(*harm, cmp.Or(l.explainer.Load(), l.observer))
 		}
 		if r.Failure != nil && r.Course == Failed {
 			r.Failure.ExplainBy(&beyond)
@@ -318,14 +327,7 @@ func (l *Base) explain(r *Result) {
 	}
 	if f != nil {
 		kind := l.subject.RaftFailureKind(f) // which may call ExplainWith
-		watch := cmp.Or(l.explainer.Load(), l.observer)
-		e := watch.Explain(kind)
-		if f.Finding == nil {
-			f.Finding, f.Code = e.Finding, cmp.Or(f.Code, e.Code)
-		} else { // the goroutine stacks have already identified the rule
-			e.Timeline = watch.Timeline(f.Finding)
-		}
-		f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
+		l.explainRaft(f, cmp.Or(l.explainer.Load(), l.observer), kind)
 	}
 	l.subject.Report(r)
 }

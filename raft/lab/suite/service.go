@@ -35,6 +35,10 @@ func (l *lab) handleApply(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 	switch {
 	case m.SnapshotValid:
 		l.applySnapshot(s, lf, m)
+	case m.CommandValid && m.CommandIndex == 0 && !l.observer.WasStarted(m.Command):
+		if l.snapshots { // the course's other tests ignore the log's placeholder
+			l.fail(rules.BadState, fmt.Sprintf("server %d applied index 0, but indexes start at 1", s.id))
+		}
 	case m.CommandValid:
 		if l.applyCommand(s, lf, m) && l.snapshots && (m.CommandIndex+1)%snapshotEvery == 0 {
 			l.snapshot(s, lf, m.CommandIndex)

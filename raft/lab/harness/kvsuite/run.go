@@ -22,10 +22,10 @@ import (
 // The ways in which a service test can fail, in addition to those in package rules. The values appear in JSON results.
 const (
 	Contradiction            = rules.Contradiction
-	WrongAnswer   rules.Kind = "wrong answer of the service"
-	NoAnswer      rules.Kind = "no answer"
-	Minority      rules.Kind = "an answer without a majority"
-	TooSlow       rules.Kind = "too slow"
+	WrongAnswer              = causes.WrongAnswer
+	NoAnswer                 = causes.NoAnswer
+	Minority                 = causes.Minority
+	TooSlow                  = causes.TooSlow
 	TooLarge      rules.Kind = "a snapshot is too large"
 	TooMuchMemory rules.Kind = "too much memory"
 	TwoHolders    rules.Kind = "two clients hold a lock"
@@ -63,8 +63,8 @@ func newTestRun(b *suite.Base, t test, f functions) *testRun {
 // testRun.calls.
 type shardObserver interface {
 	step(clientEnd, labrpc.Event)
-	asOfRaft(*suite.Failure) rules.Kind
-	explain(*suite.Failure, []linearizability.Op, linearizability.Verdict) *rules.Finding
+	raftKind(causes.Symptom) rules.Kind
+	explain(*suite.Failure, causes.Symptom) *rules.Finding
 	served() []rules.ShardChange
 	stalled() bool
 	lastAsked(op linearizability.Op) (group int)
@@ -190,13 +190,21 @@ func (l *testRun) Commits() int { return 0 }
 // RaftFailureKind implements suite.Subject.
 func (l *testRun) RaftFailureKind(f *suite.Failure) rules.Kind {
 	if l.shards != nil {
-		return l.shards.asOfRaft(f)
+		return l.shards.raftKind(l.symptom(f))
 	}
-	waits := f.Kind == NoAnswer || f.Kind == rules.Timeout
-	if waits && l.calls.RaftStalled(l.history.Ops(), time.Duration(f.At*float64(time.Second))) {
-		return rules.Stalled
+	if f.Kind == Uneven || f.Kind == TwoHolders {
+		return Contradiction
 	}
-	return f.Kind
+	return l.calls.RaftKind(l.symptom(f))
+}
+
+func (l *testRun) symptom(f *suite.Failure) causes.Symptom {
+	s := causes.Symptom{Kind: f.Kind, Message: f.Message, At: time.Duration(f.At * float64(time.Second)),
+		Ops: l.history.Ops()}
+	if verdict := l.verdict.Load(); verdict != nil {
+		s.Verdict = *verdict
+	}
+	return s
 }
 
 // Report implements suite.Subject. It adds the clients' operations to the timeline, and explains a failure.
@@ -216,14 +224,10 @@ func (l *testRun) Report(r *suite.Result) {
 	if f == nil {
 		return
 	}
-	if f.Kind == Contradiction && f.Finding != nil && !f.Finding.Certain {
-		f.Finding = nil // a suspicion about the Raft is weaker than a certain violation
-	}
 	var why *rules.Finding
-	if f.Finding == nil || !f.Finding.Certain && f.Stacks == "" {
-		if why = l.findCause(f, ops, *verdict); why != nil {
-			f.Finding = why
-		}
+	byRaft := f.Kind == rules.RuleBroken && f.Finding != nil && f.Finding.Certain // the Raft's violation is the failure
+	if !byRaft && f.ExplainByService(l.findCause(f)) {
+		why = f.Finding
 	}
 	if f.Finding != nil && why == nil {
 		verdict = &linearizability.Verdict{} // the timeline ends with the Raft's violation
@@ -253,37 +257,17 @@ func (l *testRun) addShards(s *rules.Timeline) {
 }
 
 // findCause returns the violated service rule that explains a failure, or nil.
-func (l *testRun) findCause(f *suite.Failure, ops []linearizability.Op,
-	verdict linearizability.Verdict) *rules.Finding {
-	if l.shards != nil {
-		return l.shards.explain(f, ops, verdict)
+func (l *testRun) findCause(f *suite.Failure) *rules.Finding {
+	switch s := l.symptom(f); {
+	case l.shards != nil:
+		return l.shards.explain(f, s)
+	case l.functions.Kind == course.RSM && !slices.Contains([]rules.Kind{rules.Panicked, rules.LogTooLarge}, f.Kind):
+		return l.calls.Machines(l.machines(), s.At)
+	case f.Kind == TwoHolders:
+		return l.calls.TwoHolders(s.Ops, l.holders)
+	default:
+		return l.calls.Explain(s)
 	}
-	if l.functions.Kind == course.RSM && f.Kind != rules.Panicked && f.Kind != rules.LogTooLarge {
-		now := time.Duration(f.At * float64(time.Second))
-		return l.calls.Machines(l.machines(), now)
-	}
-	if l.RaftFailureKind(f) == rules.Stalled {
-		return nil
-	}
-	switch f.Kind {
-	case Contradiction:
-		return l.calls.Contradiction(ops, verdict)
-	case WrongAnswer:
-		return l.calls.Versions(ops)
-	case Minority:
-		return l.calls.WithoutMajority(ops)
-	case NoAnswer, rules.Timeout:
-		return cmp.Or(l.calls.Unanswered(ops, time.Duration(f.At*float64(time.Second))), l.calls.Slow(ops))
-	case TwoHolders:
-		return l.calls.TwoHolders(ops, l.holders)
-	case TooSlow:
-		return l.calls.Slow(ops)
-	case rules.LogTooLarge:
-		return l.calls.MissingSnapshot()
-	case rules.Panicked:
-		return causes.Panicked(f.Message)
-	}
-	return nil
 }
 
 // formatCounterexample lists the operations that are not linearizable, or returns "".

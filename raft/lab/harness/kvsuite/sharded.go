@@ -3,7 +3,6 @@
 package kvsuite
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -30,9 +29,9 @@ const (
 
 // The kinds of failure that occur only in the tests of sharded services.
 const (
-	WrongConfig rules.Kind = "a wrong configuration"
+	WrongConfig            = causes.WrongConfig
 	NotSharded  rules.Kind = "a group answers for others"
-	StaysLarge  rules.Kind = "moved data stays behind"
+	StaysLarge             = causes.StaysLarge
 )
 
 // A shardRun is one run of a test of a sharded service.
@@ -95,52 +94,27 @@ func (s *shardRun) groupIn(number int) (group, server int) {
 	return (number-s.Servers)/perGroup + int(shardcfg.Gid1), (number - s.Servers) % perGroup
 }
 
-// asOfRaft implements shardObserver. If a group has no leader or does not reply, its Raft is suspected.
-func (s *shardRun) asOfRaft(f *suite.Failure) rules.Kind {
-	if f.Kind != NoAnswer && f.Kind != rules.Timeout {
-		return f.Kind
-	}
-	now := time.Duration(f.At * float64(time.Second))
-	if group := s.requests.Leaderless(now, perGroup); group > 0 {
+// raftKind implements shardObserver.
+func (s *shardRun) raftKind(symptom causes.Symptom) rules.Kind {
+	kind, group := s.requests.RaftKind(symptom, perGroup)
+	if group > 0 {
 		s.ExplainWith(s.groupOf(group).watch)
-		return rules.NoLeader
 	}
-	if group := s.requests.BlockedGroup(now); group > 0 {
-		s.ExplainWith(s.groupOf(group).watch)
-		return rules.Stalled
-	}
-	return f.Kind
+	return kind
 }
 
 // explain implements shardObserver.
-func (s *shardRun) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
-	if f.Kind == rules.Panicked {
-		return causes.Panicked(f.Message)
-	}
+func (s *shardRun) explain(f *suite.Failure, symptom causes.Symptom) *rules.Finding {
 	if broken := s.broken.Load(); broken != nil && f.Kind == rules.RuleBroken {
 		return broken
 	}
-	if f.Finding != nil && s.asOfRaft(f) != f.Kind {
-		return nil
+	if _, group := s.requests.RaftKind(symptom, perGroup); group > 0 && f.Finding != nil {
+		return nil // the Raft of that group explains it
 	}
 	if s.shardKV != nil {
-		return s.shardKV.explain(f, ops, verdict)
+		return s.shardKV.Explain(symptom)
 	}
-	if why := cmp.Or(s.requests.CheckStore(), s.requests.ConflictingConfigs()); why != nil {
-		return why
-	}
-	now := time.Duration(f.At * float64(time.Second))
-	switch f.Kind {
-	case Contradiction:
-		return s.requests.Contradiction(ops, verdict)
-	case NoAnswer, TooSlow, rules.Timeout:
-		return s.requests.Unanswered(ops, now)
-	case WrongConfig:
-		return s.requests.Unchanged(now)
-	case StaysLarge:
-		return s.requests.Undeleted()
-	}
-	return nil
+	return s.requests.Explain(symptom)
 }
 
 // stalled implements shardObserver.

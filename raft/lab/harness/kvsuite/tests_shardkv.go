@@ -11,7 +11,6 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite/causes"
-	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
@@ -128,16 +127,6 @@ func (o *shardKV) checkOwnership(ops []linearizability.Op) {
 		o.s.Violation(f.Text)
 		o.s.Sleep(0) // exits the goroutine if the test has failed
 	}
-}
-
-func (o *shardKV) explain(f *suite.Failure, ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
-	switch f.Kind {
-	case Contradiction:
-		return o.Contradiction(ops, verdict)
-	case NoAnswer, TooSlow, rules.Timeout:
-		return o.Unanswered(ops, time.Duration(f.At*float64(time.Second)))
-	}
-	return nil
 }
 
 // A shardKVRow describes a test as a script for runScript.

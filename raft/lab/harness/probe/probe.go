@@ -8,7 +8,8 @@
 //	output.go   what the tester and the student's code print
 //	network.go  hooks in labrpc, and the cost of calls in virtual time
 //	servers.go  hooks in the Raft and the Persister, and an observer for each group of servers
-//	service.go  hooks in a key/value service's Clerk, and the rules for services
+//	service.go  hooks in a key/value service's Clerk
+//	explain.go  the explanation of a failure, and the findings of a passed test
 package probe
 
 import (
@@ -203,35 +204,6 @@ func (r *Run) Panicked(value any) {
 // labPanic matches the stack trace of a panic in the lab's own code. The trace must start at the call of panic.
 var labPanic = regexp.MustCompile(`^\npanic\(.*\n.*\n(runtime\..*\n.*\n)*tabraft/`)
 
-// kinds maps the testers' usual error messages to kinds of failure. A kind affects only the explanation.
-var kinds = []struct {
-	words string
-	kind  rules.Kind
-}{
-	{`\(>1\) leaders`, rules.TwoLeaders},
-	{`expected one leader`, rules.NoLeader},
-	{`expected no leader`, rules.UnexpectedLeader},
-	{`commit index=|values do not match`, rules.ApplyDiffers},
-	{`apply out of order`, rules.ApplyOrder},
-	{`not linearizable`, rules.Contradiction},
-	{`reach agreement|decided for index`, rules.NoAgreement},
-	{`but no majority|committed before Start`, rules.UnexpectedCommit},
-	{`disagree on term|term changed`, rules.Unstable},
-	{`too many RPC bytes`, rules.TooManyBytes},
-	{`too many.* RPCs`, rules.TooManyRPCs},
-	{`size too large|not trimmed`, rules.LogTooLarge},
-	{`took longer than`, rules.Timeout},
-}
-
-func kindOf(message string) rules.Kind {
-	for _, k := range kinds {
-		if regexp.MustCompile(k.words).MatchString(message) {
-			return k.kind
-		}
-	}
-	return rules.BadState
-}
-
 // seconds returns the duration of the run on the clock that the findings use. A goroutine outside the bubble reads a
 // clock that is years away, so it gets an approximation.
 func (r *Run) seconds() float64 {
@@ -260,6 +232,8 @@ func (r *Run) fail(f *suite.Failure) {
 func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 	if verdict == suite.Failed {
 		r.fail(f)
+	} else if verdict == suite.Passed {
+		r.checkHistory()
 	}
 	r.mu.Lock()
 	if r.ended {

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -140,6 +139,8 @@ func Make(args ...any) (made func(raft any)) {
 	}
 	if g := l.group; g.recordsLog() {
 		g.service.calls.ServerStarted(now(), me, snapshot)
+	} else if g.service != nil && len(snapshot) > 0 {
+		g.service.restored(g.id)
 	}
 	s.mark()
 	return func(raft any) {
@@ -276,7 +277,9 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	}
 	w := l.group.observer
 	began := w.Now()
+	l.group.servers[l.id].mark() // the goroutines that Start creates are the server's
 	return func(index, term *int, ok *bool) {
+		run.external.AsTester()
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")
 		w.StartReturned(l.id, l.number, method.Func.Pointer(), command, *index, *term, *ok, began, w.Now()-began)
 		if *ok && strings.Contains(run.Test, "Churn") {
@@ -328,84 +331,13 @@ func Applied(applyCh, message any) {
 		index, _ = field("SnapshotIndex").(int)
 		l.tookSnapshot(index)
 		l.group.observer.AppliedSnapshot(l.id, l.number, index)
-	case field("CommandValid") == false, field("UseSnapshot") == true, index < 1: // some courses apply an entry 0
+	case field("CommandValid") == false, field("UseSnapshot") == true:
 		return
-	default:
+	case index > 0: // some courses apply an entry 0
 		l.group.observer.Applied(l.id, l.number, index, field("Command"))
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	c := &run.cluster
 	c.applied, c.commits, l.applied = applyEvent{l, index, l.applied}, max(c.commits, index), index
-}
-
-// onViolation handles a certain finding. It explains the first finding immediately, while the observer still has the
-// events that led to it.
-func (g *group) onViolation(found rules.Finding) {
-	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
-	run.mu.Lock()
-	c := &run.cluster
-	first := c.found == nil
-	if first {
-		c.found = f
-	}
-	if found.IsHarm() {
-		c.found.Harm = cmp.Or(c.found.Harm, found.Text)
-	}
-	run.mu.Unlock()
-	if first {
-		e := g.observer.Explain(rules.RuleBroken)
-		run.mu.Lock()
-		defer run.mu.Unlock()
-		addExplanation(f, e)
-	}
-}
-
-// addExplanation copies an observer's explanation into a failure. A finding that was derived from the goroutine stacks
-// takes precedence.
-func addExplanation(f *suite.Failure, e rules.Explanation) {
-	if f.Finding == nil && e.Finding != nil {
-		finding := *e.Finding // the observer continues
-		f.Finding, f.Code = &finding, cmp.Or(f.Code, e.Code)
-	}
-	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
-}
-
-// explain adds the violated rule, the source line and the diagram to a failure of the course's test. A certain
-// violation by the Raft takes precedence over a violation by the service. With several groups, the diagram shows the
-// group at fault or, if that is unknown, the group that was called last.
-func (r *Run) explain(f *suite.Failure) {
-	defer f.FindHarm()
-	r.mu.Lock()
-	last, g, service := r.cluster.applied, r.cluster.asked, r.cluster.service
-	if g == nil && len(r.cluster.all) > 0 {
-		g = r.cluster.all[0]
-	}
-	r.mu.Unlock()
-	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
-		last.by.group.observer.BadApply(last.by.id, f.Kind, last.index, last.before)
-	}
-	var ofService *rules.Finding
-	if service != nil {
-		finding, atFault := service.explain(f)
-		ofService, g = finding, cmp.Or(atFault, g)
-	}
-	r.mu.Lock()
-	found := r.cluster.found
-	if found != nil {
-		f.ExplainBy(found)
-	}
-	r.mu.Unlock()
-	if found != nil || g == nil {
-		return
-	}
-	kind := f.Kind
-	if r.Service && kind != rules.LogTooLarge { // a Raft's slow timers do not explain a service's wrong answers
-		kind = rules.Stalled
-	}
-	e := g.observer.Explain(kind)
-	if ofService != nil || r.Service && f.Kind != rules.Timeout && f.Kind != rules.LogTooLarge {
-		e.Finding, e.Also, e.Code = ofService, nil, nil
-	}
-	addExplanation(f, e)
 }

@@ -9,14 +9,12 @@ import (
 	"unsafe"
 
 	"tabraft/raft/lab/harness/kvsuite/causes"
-	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
-	"tabraft/raft/lab/suite"
 	"tabraft/raft/linearizability"
 )
 
-// A service records the clients of a replicated key/value service, for the rules of package causes. Run.mu guards the
-// maps and slices; the recorders have their own locks.
+// A service records the clients of a key/value service, for the rules of package causes. Without Raft it has no
+// servers, and records only the history. Run.mu guards the maps and slices; the recorders have their own locks.
 type service struct {
 	history *linearizability.Recorder
 	calls   *causes.Recorder
@@ -25,6 +23,14 @@ type service struct {
 	clients map[any]*client // by Clerk, and by the labels of the client's goroutines
 	servers []*group        // the group of each server, by the server's number in calls
 	groupOf map[int]*group  // by operation: the group that it was last sent to
+	// incomplete is set if an operation could not be recorded, in which case the history proves nothing.
+	incomplete bool
+}
+
+func newService(servers int) *service {
+	return &service{history: linearizability.NewRecorder(now), calls: causes.NewRecorder(servers),
+		moves: causes.NewShards(), older: causes.ShardKV{Restarts: map[int]time.Duration{}},
+		clients: map[any]*client{}, groupOf: map[int]*group{}}
 }
 
 type client struct {
@@ -48,13 +54,12 @@ func (c *cluster) addGroup(g *group) *service {
 	if !run.Service {
 		return nil
 	}
-	if c.service == nil || g.name == "" { // a group without a name is the only one of its test
+	if c.service == nil || len(c.service.servers) == 0 || g.name == "" { // a group without a name is the only one of its test
 		size := maxSharded
 		if g.name == "" {
 			size = len(g.servers)
 		}
-		c.service = &service{history: linearizability.NewRecorder(now), calls: causes.NewRecorder(size),
-			moves: causes.NewShards(), clients: map[any]*client{}, groupOf: map[int]*group{}}
+		c.service = newService(size)
 	}
 	s := c.service
 	if g.first = len(s.servers); g.first+len(g.servers) > maxSharded {
@@ -74,11 +79,19 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	op, ok := readOperation(method, args)
 	run.mu.Lock()
 	defer run.mu.Unlock()
+	if c := &run.cluster; c.service == nil && c.incarnations == 0 && !strings.Contains(run.Test, "Mem") {
+		c.service = newService(0) // a single server; the history would disturb the tests that measure memory
+	}
 	s, key := run.cluster.service, addressOf(clerk)
-	if s == nil || !ok || key == nil || s.clients[key] != nil && s.clients[key].op >= 0 { // one method may call another
+	if s == nil {
 		return func(...any) {}
 	}
 	c := s.clients[key]
+	if busy := c != nil && c.op >= 0; busy || !ok || key == nil {
+		// One method may call another, which is harmless, but a test may also use a Clerk concurrently.
+		s.incomplete = s.incomplete || !busy || s.clients[goroutineLabels()] != c
+		return func(...any) {}
+	}
 	if c == nil {
 		c = &client{id: len(s.clients) / 2}
 		c.label = run.external.Server(fmt.Sprint("client ", c.id))
@@ -150,8 +163,8 @@ type clientCall struct {
 // newClientCall determines which client, if any, sends the calling goroutine's RPC. The caller holds Run.mu.
 func (c *cluster) newClientCall(server any) clientCall {
 	call := clientCall{service: c.service, op: -1, to: c.byName[server]}
-	if call.service == nil {
-		return call
+	if call.service == nil || len(call.servers) == 0 {
+		return clientCall{op: -1, to: call.to}
 	}
 	call.client = call.clients[goroutineLabels()]
 	if call.to != nil {
@@ -185,9 +198,20 @@ func (c clientCall) step(e labrpc.Event) {
 	} else if e.Step == labrpc.Handled {
 		c.readConfiguration(e.Reply)
 	}
-	if run.Shards {
-		c.moves.ClientRPC(now(), id, group, c.server, e)
+	if c.to != nil && c.to.name == "" && !run.Shards {
+		return
 	}
+	if found := c.moves.ClientRPC(now(), id, group, c.server, e); found != nil && run.Shards {
+		c.to.onViolation(*found)
+	}
+}
+
+// restored records that a server of a sharded service's group starts from a snapshot.
+func (s *service) restored(group int) {
+	s.moves.GroupRestored(now(), group)
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	s.older.Restarts[group] = now()
 }
 
 // readConfiguration records the next configuration if it appears in a reply of the shard controller. It applies to the
@@ -218,45 +242,4 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 		return reflect.Value{}
 	}
 	return v.FieldByName(name)
-}
-
-// explain looks for a violation by the service that explains a failure, and returns it with the group at fault. Either
-// may be nil. If the clients' history is not linearizable, explain also records that in f.Harm.
-func (s *service) explain(f *suite.Failure) (*rules.Finding, *group) {
-	run.mu.Lock()
-	defer run.mu.Unlock()
-	var recorded interface {
-		Contradiction([]linearizability.Op, linearizability.Verdict) *rules.Finding
-		Unanswered([]linearizability.Op, time.Duration) *rules.Finding
-	} = s.calls
-	if o := &s.older; run.Shards {
-		recorded = s.moves
-	} else if o.Owners != nil {
-		o.Recorder, o.Group = s.calls, func(server int) int { return s.servers[server].id }
-		o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // as in all these years
-		recorded = o
-	}
-	ops, single := s.history.Ops(), recorded == s.calls
-	if f.Kind == rules.Panicked { // the panic has ended an operation without an answer
-		return causes.Panicked(f.Message), nil
-	}
-	if v := linearizability.Check(ops); len(v.Ops) > 0 {
-		f.Harm = v.Text
-		return recorded.Contradiction(ops, v), s.groupOf[v.Last]
-	}
-	switch {
-	case f.Kind == rules.Timeout || strings.Contains(f.Message, "did not complete"):
-		for i, op := range ops {
-			if op.Return == 0 {
-				return recorded.Unanswered(ops, time.Duration(f.At*float64(time.Second))), s.groupOf[i]
-			}
-		}
-	case single && f.Kind == rules.LogTooLarge:
-		return s.calls.MissingSnapshot(), nil
-	case single && strings.Contains(f.Message, "too slowly"):
-		return s.calls.Slow(ops), nil
-	case single && strings.Contains(f.Message, "in minority"):
-		return s.calls.WithoutMajority(ops), nil
-	}
-	return nil, nil
 }

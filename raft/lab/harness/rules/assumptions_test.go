@@ -27,7 +27,7 @@ func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 		p := unsure()
 		p.twoVotes()
 		p.expect(t, "")
-		if e := p.Explain(NoLeader); e.Finding == nil || e.Finding.Rule != DoubleVote || e.Finding.Certain {
+		if e := p.Explain(TwoLeaders); e.Finding == nil || e.Finding.Rule != DoubleVote || e.Finding.Certain {
 			t.Errorf("not confirmed: %+v", e.Finding)
 		}
 		p.elect(0, 2)

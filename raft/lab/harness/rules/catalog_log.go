@@ -93,6 +93,10 @@ var LogWentBack = define("log-went-back", ruleInfo{
 	evidence:  []evidenceFunc{acknowledgedMore},
 })
 
+// losesEntries lists the violations after which a follower lacks entries that it has acknowledged. A leader that does
+// not back up below matchIndex then makes no progress.
+var losesEntries = []Rule{LogNotSaved, HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack}
+
 var ConflictKept = define("conflict-kept", ruleInfo{
 	statement: "A follower deletes an entry that conflicts with a new one, and all entries after it.",
 	source:    "Figure 2, AppendEntries 3 and 4 (5.3)",
@@ -191,6 +195,7 @@ var AppliedGap = define("applied-out-of-order", ruleInfo{
 	hint1:     "In which order do entries reach applyCh, and which goroutines send them?",
 	hint2:     "Two goroutines that each send a batch of entries can overtake each other.",
 	certain:   true,
+	explains:  ranks{ApplyOrder: 3},
 	trigger:   (*event).isApply,
 	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
 })
@@ -290,6 +295,8 @@ var SnapshotLost = define("snapshot-lost", ruleInfo{
 	hint1:     "Save replaces both the state and the snapshot. What do you pass as the snapshot?",
 	hint2:     "Look at every call to Save, including those that have nothing to do with snapshots.",
 	certain:   true,
+	explains:  ranks{ApplyOrder: 2, NoAgreement: 6},
+	causes:    []Rule{AppliedGap},
 	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.flag })},
 })
 

@@ -99,7 +99,7 @@ var TooManyHeartbeats = define("too-many-heartbeats", ruleInfo{
 	source:    "the lab's requirements",
 	hint1:     "What makes your leader send again?",
 	hint2:     "Look for a loop that sends without sleeping, or for several loops that send to the same server.",
-	explains:  ranks{NoAgreement: 23, TooManyRPCs: 1, TooManyBytes: 3},
+	explains:  ranks{TooManyRPCs: 1, TooManyBytes: 3},
 	evidence:  []evidenceFunc{sentBefore},
 })
 

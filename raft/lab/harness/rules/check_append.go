@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -99,7 +100,7 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 	k.heartbeatsSucceed = k.heartbeatsSucceed || c.reply.yes && c.count == 0
 	// A server may accept the entries, learn of a higher term, and only then reply negatively.
 	termRoseMeanwhile := c.reply.term > c.term && !k.isStale(c, s)
-	if !c.reply.no || k.confirmed&assumeAcks == 0 || termRoseMeanwhile {
+	if !c.reply.no || k.confirmed&assumeAcks == 0 || termRoseMeanwhile || k.isNeutral(c) {
 		s.mayAccept(c)
 	} else if c.reply.term <= c.term {
 		s.possible.addRequest(c) // it may have kept some of the entries
@@ -118,6 +119,9 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 		k.checkRejection(c, s)
 	}
 }
+
+// isNeutral reports whether a negative reply may mean nothing, because this Raft never answers heartbeats positively.
+func (k *appendChecker) isNeutral(c *call) bool { return c.count == 0 && !k.heartbeatsSucceed }
 
 func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	if k.isStale(c, s) {
@@ -202,7 +206,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 		s.log.truncateFrom(c.index, k.now) // it may delete the conflicting entries
 	}
 	if !current || c.overtaken || s.acked != (entryID{c.index, c.term}) || !k.before(s.ackedAt, c.deliveredAt) ||
-		c.count == 0 && !k.heartbeatsSucceed {
+		k.isNeutral(c) {
 		return
 	}
 	rule := truncationRule(s.beforeAcked)
@@ -222,12 +226,19 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 			k.suspect(CandidateStays, assumeNothing, s.id,
 				"rejected AppendEntries from server %d, the leader of term %d; it was a candidate in that term", c.from, c.term)
 		}
-	} else if c.count > 0 {
+	} else if c.count > 0 && !k.mayHaveLost(s, c.index) {
 		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
 			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d that matches its log; "+
 				"it has the entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
 		}
 	}
+}
+
+// mayHaveLost reports whether s may have wrongly deleted the entry at an index, so that it is right to reject a request
+// that follows that entry.
+func (k *appendChecker) mayHaveLost(s *server, index int) bool {
+	return index > 0 && (s.beforeEnd != nil && s.beforeEnd.index+s.beforeEnd.count < index ||
+		slices.ContainsFunc(losesEntries, func(rule Rule) bool { return rule != LogNotSaved && k.occurred[rule].last > 0 }))
 }
 
 // deferViolation attaches a violation to a call instead of reporting it, because some Rafts put the real outcome of a

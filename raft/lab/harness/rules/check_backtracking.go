@@ -20,6 +20,11 @@ type backtrackChecker struct {
 	appendChecker *appendChecker
 	searches      [][]backtrack // by leader and follower
 	resends       []int         // by leader
+
+	// The number of entries sent in the run, how many of them the receiver had already acknowledged, and the first
+	// request with such entries.
+	sent, resent int
+	firstResend  []Finding
 }
 
 // A backtrack tracks consecutive rejections of AppendEntries by one follower, while the leader decrements nextIndex.
@@ -38,7 +43,8 @@ func (k *backtrackChecker) onReply(c *call) {
 	if c.reply.yes {
 		*b = backtrack{}
 	}
-	if !c.reply.no || c.reply.term > c.term || k.servers[c.to].term > c.term || !c.hasLog {
+	if !c.reply.no || c.reply.term > c.term || k.servers[c.to].term > c.term || !c.hasLog ||
+		k.appendChecker.isNeutral(c) {
 		return // not a log mismatch
 	}
 	switch {
@@ -76,6 +82,12 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 		acked = newest.index
 	}
 	redundant := c.index < acked || c.kind == installSnapshot && c.index > 0 && c.index == acked
+	if k.sent += c.count; c.count > 0 && redundant {
+		if k.resent += min(c.count, acked-c.index); k.firstResend == nil {
+			k.firstResend = append(k.firstResend, k.draft(ResendsMatched, assumeIndexes, s.id,
+				"sent server %d the entries from index %d on again"+resendReason, c.to, c.index+1, acked, c.term))
+		}
+	}
 	if wasRejected := k.searches[s.id][c.to].term == c.term; wasRejected || !redundant {
 		k.resends[s.id] = 0
 		return
@@ -83,12 +95,21 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 	if k.resends[s.id]++; k.resends[s.id] < maxResends {
 		return
 	}
-	const reason = "; that server has acknowledged everything up to index %d in term %d"
 	if c.kind == installSnapshot {
-		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d its snapshot up to index %d"+reason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d its snapshot up to index %d"+resendReason,
 			c.to, c.index, acked, c.term)
 	} else {
-		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d the entries from index %d on"+reason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d the entries from index %d on"+resendReason,
 			c.to, c.index+1, acked, c.term)
+	}
+}
+
+const resendReason = "; that server has acknowledged everything up to index %d in term %d"
+
+// onTooManyBytes reports resent entries if they make up a quarter of all that were sent, even if no request was
+// repeated often.
+func (k *backtrackChecker) onTooManyBytes() {
+	if 4*k.resent >= k.sent {
+		k.add(k.firstResend...)
 	}
 }

@@ -81,7 +81,7 @@ func (k *commitChecker) onSent(c *call, s *server) {
 		return
 	}
 	k.states[s.id].announced = max(k.states[s.id].announced, c.commit)
-	if age := k.now - s.appliedAt; c.commit < s.lastApplied && age > reactionTime {
+	if age := k.now - s.appliedAt; max(c.commit, 0) < s.lastApplied && age > reactionTime {
 		k.suspect(CommitNotSent, assumeIndexes, s.id,
 			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
 			c.commit, c.term, s.lastApplied, millis(age))
@@ -213,6 +213,8 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 		last = k.events.at(i).kind
 	}
 	switch restored := s.storage.restoredIndex; {
+	case index < 1:
+		k.suspect(AppliedGap, assumeNothing, s.id, "applied index %d; indexes start at 1", index)
 	case restored > 0 && previous == restored && index <= previous && last == applied:
 		report(AppliedNotRestored, "applied index %d again after a restart; its snapshot already covers index %d",
 			index, previous)
@@ -220,6 +222,7 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
 			"the snapshot up to index %d was not passed to Save as the second argument", index, s.storage.snapshotIndex)
 	case kind == ApplyDiffers:
+		k.findContestedSince(index)
 		k.checkConflictKept(s, index)
 		report(StateMachineSafety, "applied a different command at index %d than was applied there before", index)
 	case kind == BadSnapshot:
@@ -231,6 +234,17 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	default:
 		report(AppliedGap, "applied index %d out of order; the last index it had applied was %d", index, previous)
 	}
+}
+
+// findContestedSince sets contestedSince for an index at which servers have applied different commands.
+func (k *commitChecker) findContestedSince(index int) {
+	first := math.MaxInt
+	for _, s := range k.servers {
+		if term, ok := s.possible.firstTerm[index]; ok {
+			first = min(first, term)
+		}
+	}
+	k.contestedSince = k.termBegan[first]
 }
 
 // checkConflictKept finds two servers that acknowledged the same entry but applied different commands for it.

@@ -23,6 +23,7 @@ type leaderChecker struct {
 	// The request.variant and the term of the first RequestVote in the run.
 	firstVariant uint64
 	firstTerm    int
+	hadRivals    bool // two servers have acted as leaders of one term
 }
 
 // A candidate is a leaderChecker's state for one server.
@@ -79,8 +80,10 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 				"started an election for term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
 		}
-		k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; it had been in term %d since %s",
-			c.term, s.term, seconds(s.termSince))
+		if !k.reportNotAdopted(s, c.term, "started an election for") {
+			k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; it had been in term %d since %s",
+				c.term, s.term, seconds(s.termSince))
+		}
 	}
 	if age := k.now - k.candidates[s.id].startedAt; c.term == s.campaignTerm && age > maxRetryTime {
 		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
@@ -95,7 +98,7 @@ func (k *leaderChecker) onElection(c *call, s *server) {
 	if s.campaignTerm == 0 {
 		resumes := c.term == s.termAtRestart && s.campaigned[c.term]
 		if k.cfg.Persistence && c.term <= s.termAtRestart && !resumes {
-			s.forgotTerm = true
+			s.forgotTerm, k.termForgotten = true, true
 			k.suspect(TermNotSaved, assumeNothing, s.id,
 				"started an election for term %d after a restart; it had already reached term %d before the restart",
 				c.term, s.termAtRestart)
@@ -170,6 +173,10 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		cand.election, s.electedTerm = e, term
 		return
 	}
+	for _, other := range k.servers {
+		_, led := k.elected[voteRequest{term, other.id}]
+		k.hadRivals = k.hadRivals || led
+	}
 	voters, total := map[int]bool{}, cand.elections
 	for t, tally := range s.tallies {
 		for id := range tally.granted {
@@ -219,6 +226,18 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 			"counted its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
 			term, v.candidate, seconds(v.at), detail)
 	}
+}
+
+// reportNotAdopted is called when s acts in an earlier term than that of a request that it has accepted. If s has never
+// stated a higher term itself, nothing shows that its term decreased, so reportNotAdopted reports that s did not adopt
+// the request's term, and returns true.
+func (k *leaderChecker) reportNotAdopted(s *server, term int, action string) bool {
+	if s.statedTerm > term {
+		return false
+	}
+	k.violation(TermNotAdopted, assumeVotes, s.id, "%s term %d; it had accepted a request of term %d at %s, "+
+		"but has not used that term itself", action, term, s.term, seconds(s.termSince))
+	return true
 }
 
 // staleReplyHint returns a hint if a vote's reply had a lower term than the request. That is not a violation in itself,

@@ -21,6 +21,7 @@ type voteChecker struct {
 	leaderChecker *leaderChecker
 	lastStartAt   time.Duration // when any server last accepted a command
 	inventedTerms int
+	forStaleLogs  map[voteRequest]bool // the elections in which a candidate got a vote despite its stale log
 }
 
 // onGetState checks the term that GetState returns.
@@ -29,7 +30,7 @@ func (k *voteChecker) onGetState(s *server, term int) {
 		k.violation(TermWentBack, assumeNothing, s.id, "went back to term %d; GetState had returned term %d at %s",
 			term, last.term, seconds(last.at))
 	} else if term < s.termAtRestart && k.cfg.Persistence && k.now-s.startedAt > restoreTime {
-		s.forgotTerm = true
+		s.forgotTerm, k.termForgotten = true, true
 		k.suspect(TermNotSaved, assumeNothing, s.id,
 			"restarted in term %d; it had already reached term %d before the restart",
 			term, s.termAtRestart)
@@ -42,7 +43,7 @@ func (k *voteChecker) onGetState(s *server, term int) {
 
 // checkReplyTerm checks the term with which s replies to any request.
 func (k *voteChecker) checkReplyTerm(c *call, s *server) {
-	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) {
+	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) && s.statedTerm > c.term {
 		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
 	}
@@ -91,7 +92,7 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 
 // checkGrant checks and records the first vote of s in a term.
 func (k *voteChecker) checkGrant(c *call, s *server) {
-	if k.isStale(c, s) {
+	if k.isStale(c, s) && !k.leaderChecker.reportNotAdopted(s, c.term, "voted in") {
 		k.violation(OldTermVote, assumeVotes, s.id,
 			"voted for server %d in the stale term %d; it had been in term %d since %s",
 			c.from, c.term, s.term, seconds(s.termSince))
@@ -99,6 +100,7 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
 	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
+		k.forStaleLogs[voteRequest{c.term, c.from}] = true
 		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
 			"the candidate's log ends at index %d of term %d, but the voter's log has index %d of term %d",
 			c.term, c.from, c.index, c.logTerm, own.index, own.term)

@@ -34,6 +34,12 @@ type cluster struct {
 	leaders      map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
 	hasSnapshots bool
 	covered      map[CoveragePoint]bool
+
+	termBegan     map[int]time.Duration // when a term was first seen
+	termForgotten bool                  // some server has restarted in an earlier term
+	// contestedSince is set if servers applied different commands at an index. It is the beginning of the first term
+	// that put a command there, before which nothing can have caused the conflict.
+	contestedSince time.Duration
 }
 
 // before reports whether time a is certainly earlier than time b. In real time it requires a margin, because events are

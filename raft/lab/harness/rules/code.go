@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"path"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -45,6 +46,12 @@ func IsStudentCode(function string) bool {
 	return !slices.Contains(standardPackages, pkg) && !strings.HasPrefix(pkg, "internal/") &&
 		!strings.HasPrefix(pkg, "runtime/")
 }
+
+// inRaft matches a function of the Raft below a service, by the usual names of its package.
+var inRaft = regexp.MustCompile(`^((my)?raft\d*|textbook)\.`)
+
+// IsInRaft reports whether a function, named as in "raft1.(*Raft).applier", belongs to the Raft below a service.
+func IsInRaft(function string) bool { return inRaft.MatchString(function) }
 
 var testerFiles []string
 

@@ -61,7 +61,8 @@
 //	observer.go              locking and the clock
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers
 //	observer_server.go       does the same for all other events
-//	explain.go               chooses the finding to show for a failed test
+//	cause.go                 decides which finding, if any, is the cause of a failed test
+//	explain.go               the explanation of a failed test
 //
 // To add a rule, describe it in a catalog file, report it from a checker, and add a mutant that violates it to package
 // mutants. Package internal/variants checks that correct Rafts cause no findings.

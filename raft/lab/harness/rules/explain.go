@@ -3,10 +3,11 @@ package rules
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 )
 
-// maxAlso is the maximum number of secondary findings in an Explanation.
+// maxAlso is the maximum number of secondary findings in an Explanation, and also that of unrelated ones.
 const maxAlso = 3
 
 // An Explanation holds an Observer's findings about a failed test, and the events that led to the failure.
@@ -18,7 +19,7 @@ type Explanation struct {
 	Code     *Code // the code that violated the rule, or nil if it is unknown
 }
 
-// Explain explains a failure by the first certain violation or, if there is none, by the most likely cause.
+// Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
 func (o *Observer) Explain(kind Kind) Explanation {
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
@@ -29,23 +30,23 @@ func (o *Observer) Explain(kind Kind) Explanation {
 			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state; "+
 				"it still includes the entries that its snapshot covers", o.largestSave)
 		}
+		if kind == TooManyBytes {
+			o.backtrack.onTooManyBytes()
+		}
 		o.commitChecker.onFailure()
 		o.timing.checkLastHeartbeats()
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	main := o.mainFinding(kind)
+	if kind == RuleBroken && slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
+		kind = TwoLeaders // the harm needs an explanation, whichever rule was violated first
+	}
+	main := o.cause(kind)
 	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown, o.variables)}
 	if main != nil {
 		e.Code = o.codeOf(main)
 	}
-	for _, f := range o.findings {
-		sameRule := func(other Finding) bool { return other.Rule == f.Rule }
-		if len(e.Also) < maxAlso && (main == nil || !sameRule(*main)) && !slices.ContainsFunc(e.Also, sameRule) &&
-			(f.Certain || catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
-			e.Also = append(e.Also, f)
-		}
-	}
+	e.Also = o.others(main, kind)
 	return e
 }
 
@@ -78,42 +79,23 @@ func (o *Observer) FullTimeline() *Timeline {
 	return o.timeline(nil, maxEvents, o.variables)
 }
 
-// isPlausible reports whether a finding may be shown, which requires its assumptions to be confirmed. assumeVotes is
-// exempt, because the bug may prevent the election that would confirm it. The other assumptions, if true, are confirmed
-// as soon as entries are replicated.
-func (o *Observer) isPlausible(f Finding) bool {
-	return f.Certain || f.assumes&^assumeVotes&^o.confirmed == 0
-}
-
-// mainFinding selects the finding that best explains a failure. In order of preference, that is the root cause of the
-// first certain finding, the suspected cause with the best rank, or a violation whose assumptions are unconfirmed.
-func (o *Observer) mainFinding(kind Kind) *Finding {
-	first := func(matches func(Finding) bool) *Finding {
-		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
-			return &o.findings[i]
-		}
-		return nil
-	}
-	var best *Finding
-	for cause := first(func(f Finding) bool { return f.Certain }); cause != nil; {
-		best = cause
-		cause = first(func(f Finding) bool {
-			return f.firstSeen <= best.firstSeen && slices.Contains(catalog[f.Rule].causes, best.Rule)
-		})
-	}
-	if best != nil {
-		return best
-	}
-	for i, f := range o.findings {
-		rank := catalog[f.Rule].explains[kind]
-		if rank > 0 && o.isPlausible(f) && (best == nil || rank < catalog[best.Rule].explains[kind]) {
-			best = &o.findings[i]
+// Unresponsive returns the goroutine label of a running server that has been handling a request for more than
+// reactionTime, or "".
+func (o *Observer) Unresponsive() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, s := range o.servers {
+		for c := range s.handling {
+			if !s.up || o.lastEventAt-c.deliveredAt < reactionTime {
+				continue
+			}
+			if o.cfg.Name == "" {
+				return strconv.Itoa(s.id)
+			}
+			return strconv.Itoa(s.id) + " of " + o.cfg.Name
 		}
 	}
-	if best != nil {
-		return best
-	}
-	return first(func(f Finding) bool { return f.provable })
+	return ""
 }
 
 // codeOf returns the location in the student's code that caused a finding. Depending on the evidence, that is

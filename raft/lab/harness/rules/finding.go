@@ -42,6 +42,8 @@ type Finding struct {
 	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
 	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
+	// Unrelated is set if the run shows no connection between the finding and the test's failure.
+	Unrelated bool `json:"unrelated,omitempty"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
 	Service  bool   `json:"service,omitempty"`
 	Sentence string `json:"sentence"` // the rule's statement
@@ -129,6 +131,13 @@ type reporter struct {
 	confirmed, refuted assumptions
 	findings           []Finding // in the order in which the rules were first violated
 	pending            []Finding // certain findings that have not been passed to Config.OnViolation yet
+	occurred           map[Rule]occurrences
+}
+
+// occurrences summarizes all violations of a rule, of which reporter.findings keeps only the first.
+type occurrences struct {
+	last    time.Duration
+	servers uint64 // a bit set
 }
 
 // violation reports that a server broke a rule, provided that the assumptions hold. The formatted text is prefixed with
@@ -170,6 +179,8 @@ func (r *reporter) add(findings ...Finding) {
 		if f.assumes&r.refuted != 0 || len(r.findings) >= maxFindings {
 			continue
 		}
+		all := r.occurred[f.Rule]
+		r.occurred[f.Rule] = occurrences{max(all.last, f.At), all.servers | 1<<f.Server}
 		i := slices.IndexFunc(r.findings, func(old Finding) bool {
 			return old.Rule == f.Rule &&
 				(old.Certain || old.provable == f.provable && old.assumes&^f.assumes == 0 || old.provable && !f.provable)

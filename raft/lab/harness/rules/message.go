@@ -54,13 +54,16 @@ func readRequest(method string, args any) request {
 		return request{}
 	}
 	r := request{term: intField(v, l.term)}
+	hasLast := l.slice < 0 && l.prevIndex < 0 && l.lastIndex >= 0 && l.lastTerm >= 0
 	switch {
 	case strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool():
 		r.kind = preVote
 	case l.snapIndex >= 0 && l.slice < 0:
 		r.kind, r.index, r.logTerm = installSnapshot, intField(v, l.snapIndex), intField(v, l.snapTerm)
 		r.hasLog = l.snapTerm >= 0
-	case strings.Contains(name, "vote") || l.slice < 0 && l.prevIndex < 0 && l.lastIndex >= 0 && l.lastTerm >= 0:
+	case hasLast && (strings.Contains(name, "snap") || strings.Contains(name, "install")):
+		r.kind, r.index, r.logTerm, r.hasLog = installSnapshot, intField(v, l.lastIndex), intField(v, l.lastTerm), true
+	case strings.Contains(name, "vote") || hasLast:
 		r.kind, r.index, r.logTerm = requestVote, intField(v, l.lastIndex), intField(v, l.lastTerm)
 		r.hasLog = l.lastIndex >= 0 && l.lastTerm >= 0
 		h := fnv.New64a()

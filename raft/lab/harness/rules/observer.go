@@ -37,8 +37,11 @@ type Observer struct {
 func New(cfg Config) *Observer {
 	record.SetEpoch(cfg.StartTime)
 	n := cfg.Servers
-	c := &cluster{cfg: cfg, leaders: map[int]int{}, covered: map[CoveragePoint]bool{}}
+	c := &cluster{
+		cfg: cfg, leaders: map[int]int{}, termBegan: map[int]time.Duration{}, covered: map[CoveragePoint]bool{},
+	}
 	c.group, c.recordStacks, c.events.digest = cfg.Name, cfg.RecordStacks, 14695981039346656037
+	c.occurred = map[Rule]occurrences{}
 	for id := range n {
 		c.servers = append(c.servers, newServer(id, n))
 	}
@@ -46,12 +49,16 @@ func New(cfg Config) *Observer {
 	o.leaderChecker = &leaderChecker{
 		cluster: c, candidates: make([]candidate, n), elected: map[voteRequest]election{}, claimed: map[int]int{},
 	}
-	o.voteChecker = &voteChecker{cluster: c, leaderChecker: o.leaderChecker}
+	o.voteChecker = &voteChecker{cluster: c, leaderChecker: o.leaderChecker, forStaleLogs: map[voteRequest]bool{}}
 	o.appendChecker = &appendChecker{
 		cluster: c, awaiting: matrix[*call](n), rejected: matrix[*call](n), newestSentAt: make([]time.Duration, n),
 	}
-	o.backtrack = &backtrackChecker{c, o.appendChecker, matrix[backtrack](n), make([]int, n)}
-	o.commitChecker = &commitChecker{c, make([]commitState, n), map[any][]entryID{}, map[int]firstApply{}}
+	o.backtrack = &backtrackChecker{
+		cluster: c, appendChecker: o.appendChecker, searches: matrix[backtrack](n), resends: make([]int, n),
+	}
+	o.commitChecker = &commitChecker{
+		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{}, firstApplied: map[int]firstApply{},
+	}
 	o.timing = &timingChecker{cluster: c, links: matrix[linkTiming](n), shortest: math.MaxInt64}
 	o.coverage = &coverageChecker{c, o.timing, o.backtrack, make([]coverageState, n)}
 	return o
@@ -134,6 +141,9 @@ func (o *Observer) onTermReceived(s *server, term int) {
 		s.timer.reset(o.now, byHigherTerm)
 	}
 	if term > s.heard.term {
+		if _, known := o.termBegan[term]; !known {
+			o.termBegan[term] = o.now
+		}
 		o.leaderChecker.onTermOver(s)
 		s.heard = termAt{term, o.now}
 	}
@@ -163,6 +173,13 @@ func (o *Observer) Coverage() []CoveragePoint {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(maps.Keys(o.covered))
+}
+
+// WasStarted reports whether Start has accepted a command.
+func (o *Observer) WasStarted(cmd any) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.commitChecker.resultsOf(cmd)) > 0
 }
 
 // Command describes one of the test's commands for a failure message, such as "command c (8907)".

@@ -75,6 +75,7 @@ func (o *Observer) onSent(e labrpc.Event, s, to *server) {
 	c := o.newCall(e, s.incarnation, s, to, o.callers())
 	if c.kind.inPaper() {
 		o.coverage.onSent(c, s)
+		s.statedTerm = max(s.statedTerm, c.term)
 	}
 	switch c.kind {
 	case unknownRPC:
@@ -170,6 +171,7 @@ func (o *Observer) onHandled(c *call, s *server) {
 	o.coverage.onHandled(c, s)
 	if c.kind.inPaper() {
 		o.voteChecker.checkReplyTerm(c, s)
+		s.statedTerm = max(s.statedTerm, c.reply.term)
 	}
 	switch c.kind {
 	case requestVote:

@@ -103,6 +103,7 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 			o.leaderChecker.onNotLeader(s)
 		}
 		o.onTermAdopted(s, term)
+		s.statedTerm = max(s.statedTerm, term)
 		s.lastState = getState{termAt{term, o.now}, incarnation, isLeader}
 	})
 }

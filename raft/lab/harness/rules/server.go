@@ -11,6 +11,7 @@ import (
 type server struct {
 	id          int
 	incarnation int // changes with each restart
+	starts      int // the number of incarnations so far
 	up          bool
 	startedAt   time.Duration
 	connected   bool
@@ -55,8 +56,11 @@ type durable struct {
 
 // volatile holds the facts about a server that are reset when it restarts.
 type volatile struct {
-	term          int // the highest term that it has shown it knows
-	termSince     time.Duration
+	term      int // the highest term that it has shown it knows
+	termSince time.Duration
+	// statedTerm is the highest term in its own requests, replies and results of GetState. It is lower than term if the
+	// server has accepted a request, but replied with an earlier term or with none.
+	statedTerm    int
 	termAtRestart int  // revealedTerm when it restarted
 	forgotTerm    bool // it restarted in a term below termAtRestart
 	// staleReply is the last reply whose term was higher than its request's, but lower than the server's.
@@ -140,6 +144,7 @@ func newServer(id, servers int) *server {
 
 func (s *server) restart(incarnation, restoredIndex int, now time.Duration) {
 	s.incarnation, s.up, s.startedAt, s.handling = incarnation, true, now, map[*call]bool{}
+	s.starts++
 	s.timer, s.storage.restoredIndex = electionTimer{resetAt: now}, restoredIndex
 	s.volatile = volatile{
 		termSince: now, termAtRestart: s.revealedTerm, match: make([]int, len(s.match)),

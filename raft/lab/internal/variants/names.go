@@ -8,6 +8,17 @@ var nameVariants = []Variant{
 			patch("", "VoteGranted", "VoteGrented"),
 			patch("", "PrevLogTerm", "PervLogTerm"),
 		}},
+	{Name: "snapshot-named-like-a-vote", Belief: "A snapshot ends at LastLogIndex and LastLogTerm.",
+		Patches: []Patch{
+			patch("", "LastIncludedIndex", "LastLogIndex"),
+			patch("", "LastIncludedTerm", "LastLogTerm"),
+		}},
+	{Name: "heartbeats-never-succeed", Belief: "Success is about entries, and a heartbeat has none.",
+		Patches: []Patch{
+			patch("follower.go", "reply.Success = true", "reply.Success = len(args.Entries) > 0"),
+			patch("leader.go", "if reply.Success {",
+				"if len(args.Entries) == 0 && reply.XIndex == 0 {\n\t\treturn\n\t}\n\tif reply.Success {"),
+		}},
 	{Name: "names-with-underscores", Belief: "Candidate_Curr_Term is what it is.",
 		Patches: []Patch{
 			patch("", "LastLogIndex", "Last_Log_Idx"),

@@ -10,11 +10,13 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite/causes"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/submission"
@@ -78,12 +80,12 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if err != nil {
 		return nil, err
 	}
-	if b = BlameFromRuns(textbooks.Results, 0, 0); b.Fault == "" {
+	if b = BlameFromRuns(failed, textbooks.Results, 0, 0); b.Fault == "" {
 		own, err := Run(ctx, program, o)
 		if err != nil {
 			return nil, err
 		}
-		if b = BlameFromRuns(textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == Raft {
+		if b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == Raft {
 			b.Text += alone
 		} else if b.Fault == Unknown {
 			b.Text += " -count 100 shows how often it fails."
@@ -94,7 +96,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 }
 
 // Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain uses
-// the lab's version of the test instead. It returns nil if that version passes or does not exist. If the failure names
+// the lab's version of the test instead. It returns nil unless that version fails in the same way. If the failure names
 // no violated rule yet, as happens with an rsm, the text begins with the report of the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
 	if b := BlameFromReport(failed); b != nil {
@@ -102,10 +104,14 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	}
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, minFailures, nil
 	report, err := Run(ctx, program, o)
-	if err != nil || report.Shortest() == nil {
+	if err != nil {
 		return nil, err
 	}
-	own := *report.Shortest()
+	i := slices.IndexFunc(report.Results, func(r Result) bool { return failsAlike(r, failed) })
+	if i < 0 {
+		return nil, nil
+	}
+	own := report.Results[i]
 	b, err := p.Blame(ctx, program, own, o)
 	if failed.Failure.Finding == nil && own.Failure.Finding != nil {
 		b = cmp.Or(b, &Blame{Test: failed.Test, Fault: Service})
@@ -119,6 +125,8 @@ func BlameFromReport(failed Result) *Blame {
 	switch f := failed.Failure.Finding; {
 	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
 		return &Blame{failed.Test, Raft, "The fault is in your Raft: one of its RPC handlers panicked."}
+	case (f == nil || !f.Service) && onlyInRaft(panicStack(failed.Failure)):
+		return &Blame{failed.Test, Raft, "The fault is in your Raft: one of its goroutines panicked."}
 	case f == nil || !f.Certain:
 		return nil
 	case f.Rule.IsForService():
@@ -130,15 +138,51 @@ func BlameFromReport(failed Result) *Blame {
 	}
 }
 
-// BlameFromRuns assigns blame by comparing runs on the textbook Raft with runs of the same seeds on the student's Raft.
-// of is the number of runs on the student's Raft, and failed is how many of them failed. If of is 0 and the textbook's
-// runs do not decide on their own, the result's Fault is empty.
-func BlameFromRuns(textbooks []Result, failed, of int) *Blame {
+// panicStack returns the calls in the student's code that led to a panic, innermost first, or nil for other failures.
+func panicStack(f *suite.Failure) (calls []string) {
+	if f.Kind != rules.Panicked && f.Kind != "" { // a crash of the process has no kind
+		return nil
+	}
+	for line := range strings.Lines(f.Stacks) {
+		if strings.HasPrefix(line, " ") {
+			calls = append(calls, strings.TrimSpace(line))
+		}
+	}
+	return calls
+}
+
+func onlyInRaft(calls []string) bool {
+	return len(calls) > 0 && !slices.ContainsFunc(calls, func(call string) bool { return !rules.IsInRaft(call) })
+}
+
+// failsAlike reports whether a run fails like another: both with a panic on the same line, both with a safety
+// violation, or both with neither. Otherwise one says nothing about the other, because a service may have two bugs.
+func failsAlike(r, other Result) bool {
+	if r.Verdict != suite.Failed {
+		return false
+	}
+	line := func(f *suite.Failure) string {
+		if calls := panicStack(f); calls != nil {
+			return calls[0][strings.LastIndexByte(calls[0], ' ')+1:]
+		}
+		return ""
+	}
+	return line(r.Failure) == line(other.Failure) && (r.Failure.Harm == "") == (other.Failure.Harm == "")
+}
+
+// BlameFromRuns assigns blame for a failure by comparing runs on the textbook Raft with runs of the same seeds on the
+// student's Raft. of is the number of runs on the student's Raft, and failed is how many of them failed. If of is 0 and
+// the textbook's runs do not decide on their own, the result's Fault is empty.
+func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *Blame {
 	if n := (&Report{Results: textbooks}).count(suite.Failed); n > 0 {
 		if expectsSnapshot(textbooks) {
 			return &Blame{Fault: Unknown, Text: "The fault may be in the service or in the Raft: " +
 				"the service does not read its snapshot when it starts. " +
 				"Your Raft may send it on applyCh, but the textbook Raft does not, so the service fails on it."}
+		}
+		if !slices.ContainsFunc(textbooks, func(r Result) bool { return failsAlike(r, failure) }) {
+			return &Blame{Fault: Unknown, Text: "This failure may be the service's or the Raft's. " +
+				"On the textbook Raft the service fails in another way, which -textbook shows."}
 		}
 		return &Blame{Fault: Service, Text: fmt.Sprintf(
 			"The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.", n, len(textbooks))}

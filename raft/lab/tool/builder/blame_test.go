@@ -16,6 +16,9 @@ func TestCompare(t *testing.T) {
 	unread := Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{
 		Finding: &rules.Finding{Rule: causes.SnapshotNotRead},
 	}}}
+	panicked := Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{
+		Kind: rules.Panicked, Stacks: "client 0 runs\n    kvraft.(*Clerk).Put (client.go:9)\n",
+	}}}
 	four := func(r Result) []Result { return slices.Repeat([]Result{r}, 4) }
 	for _, c := range []struct {
 		textbooks  []Result
@@ -24,8 +27,9 @@ func TestCompare(t *testing.T) {
 	}{
 		{four(failed), 0, 0, Service}, {four(unread), 4, 4, Unknown}, {four(passed), 0, 0, ""},
 		{four(passed), 4, 4, Raft}, {four(passed), 1, 4, Unknown}, {append(four(passed), failed), 4, 4, Service},
+		{four(panicked), 4, 4, Unknown},
 	} {
-		if b := BlameFromRuns(c.textbooks, c.failed, c.of); b.Fault != c.want {
+		if b := BlameFromRuns(failed, c.textbooks, c.failed, c.of); b.Fault != c.want {
 			t.Errorf("%d of %d fail, and it is %q: %s; want %q", c.failed, c.of, b.Fault, b.Text, c.want)
 		}
 	}

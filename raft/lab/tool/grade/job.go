@@ -240,7 +240,7 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 	defer w.stopHost()
 	return j.runTests(ctx, w, tests, needsRun, func(_, done *Test) error {
 		t := original[done.ID]
-		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(done.results, t.Runs-t.Passed, t.Runs)
+		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(*t.Failure, done.results, t.Runs-t.Passed, t.Runs)
 		if done.timedOut {
 			t.Blame = &builder.Blame{Fault: builder.Unknown, Text: "The fault may be in the service or in the Raft: " +
 				"a run on tabraft's own Raft timed out too."}

@@ -26,4 +26,6 @@
 //	moves.go       how shards move, and how clients find them
 //	ownership.go   the owners of each shard over time, for the page
 //	shardkv.go     the sharded service until 2024
+//
+//	diagnose.go    which of these rules can explain which failure; diagnose_shards.go does the same for shards
 package causes

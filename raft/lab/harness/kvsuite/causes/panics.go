@@ -28,7 +28,7 @@ var ClosedChannel = rules.Define("answer-on-closed-channel",
 // Panicked explains a panic from its message.
 func Panicked(message string) *rules.Finding {
 	first, _, _ := strings.Cut(message, "\n")
-	first, _, _ = strings.Cut(first, ", at ")
+	first, where, _ := strings.Cut(first, ", at ")
 	who, what, called := strings.Cut(first, " panicked ")
 	if !called {
 		who, what, _ = strings.Cut(first, ": panic: ") // in a goroutine of the student's
@@ -41,7 +41,8 @@ func Panicked(message string) *rules.Finding {
 		{"client ", "index out of range ", who + " used a server index that does not exist: %s", ServerIndexOutOfRange},
 		{"", "send on closed channel", "a result was sent on a closed channel%s", ClosedChannel},
 	} {
-		if _, rest, ok := strings.Cut(cmp.Or(what, first), p.says); ok && strings.HasPrefix(who, p.who) {
+		if _, rest, ok := strings.Cut(cmp.Or(what, first), p.says); ok && strings.HasPrefix(who, p.who) &&
+			(p.rule == NotRegistered || !rules.IsInRaft(where)) {
 			return newFinding(p.rule, 0, -1, "", p.text, rest)
 		}
 	}

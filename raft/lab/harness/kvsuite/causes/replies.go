@@ -20,10 +20,10 @@ var TimeoutTreatedAsResult = rules.Define("silence-taken-for-answer",
 	"Call returns false if no reply arrives. Has the request been executed in that case?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var ClientCaches = rules.Define("answer-without-asking",
-	"A client does not cache values, because other clients can change them at any time.",
+var NoRequestSent = rules.Define("answer-without-asking",
+	"A client sends every operation to the servers, because only they have the current values.",
 	"section 8 of the paper: linearizable semantics",
-	"Where did your client get this result?",
+	"Is this method of your Clerk written yet? If so, where did it get this result?",
 	"Every call to Get, Put or Append must contact the servers.")
 
 // returnedWithoutResult finds a client that returned from an operation although no server had executed it.
@@ -34,7 +34,7 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	}
 	calls := l.callsOf[op]
 	if len(calls) == 0 {
-		return newFinding(ClientCaches, o.Return, -1, "The client sent no RPC.",
+		return newFinding(NoRequestSent, o.Return, -1, "The client sent no RPC.",
 			"%s returned from %v without contacting any server", l.client(op), o)
 	}
 	why := ""

@@ -1,0 +1,76 @@
+package causes
+
+import (
+	"cmp"
+	"time"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/linearizability"
+)
+
+// The ways in which a service's test can fail, in addition to those in package rules. The values appear in JSON
+// results.
+const (
+	WrongAnswer rules.Kind = "wrong answer of the service"
+	NoAnswer    rules.Kind = "no answer"
+	Minority    rules.Kind = "an answer without a majority"
+	TooSlow     rules.Kind = "too slow"
+	WrongConfig rules.Kind = "a wrong configuration"
+	StaysLarge  rules.Kind = "moved data stays behind"
+)
+
+// A Symptom is the failure of a test, which may be the lab's or a course's own, with the clients' history.
+type Symptom struct {
+	Kind    rules.Kind
+	Message string
+	At      time.Duration
+	Ops     []linearizability.Op
+	Verdict linearizability.Verdict
+}
+
+func (s Symptom) waits() bool { return s.Kind == NoAnswer || s.Kind == rules.Timeout }
+
+// raftKind returns the symptom's kind from the point of view of a Raft that makes progress. No rule of Raft explains
+// NoAnswer.
+func (s Symptom) raftKind() rules.Kind {
+	switch s.Kind {
+	case rules.Contradiction, WrongAnswer, Minority:
+		return rules.Contradiction
+	case rules.RuleBroken, rules.Panicked, rules.Blocked, rules.LogTooLarge:
+		return s.Kind
+	}
+	return NoAnswer
+}
+
+// RaftKind returns the kind of failure that a Raft test would report, which determines the rules of Raft that can
+// explain the symptom.
+func (r *Recorder) RaftKind(s Symptom) rules.Kind {
+	if s.waits() && r.RaftStalled(s.Ops, s.At) {
+		return rules.Stalled
+	}
+	return s.raftKind()
+}
+
+// Explain returns the violation by a service with one group that explains a symptom, or nil.
+func (r *Recorder) Explain(s Symptom) *rules.Finding {
+	if r.RaftKind(s) == rules.Stalled {
+		return nil
+	}
+	switch s.Kind {
+	case rules.Contradiction:
+		return r.Contradiction(s.Ops, s.Verdict)
+	case WrongAnswer:
+		return r.Versions(s.Ops)
+	case Minority:
+		return r.WithoutMajority(s.Ops)
+	case NoAnswer, rules.Timeout:
+		return cmp.Or(r.Unanswered(s.Ops, s.At), r.Slow(s.Ops))
+	case TooSlow:
+		return r.Slow(s.Ops)
+	case rules.LogTooLarge:
+		return r.MissingSnapshot()
+	case rules.Panicked:
+		return Panicked(s.Message)
+	}
+	return nil
+}

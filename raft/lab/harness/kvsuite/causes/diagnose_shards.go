@@ -1,0 +1,58 @@
+//go:build !js
+
+package causes
+
+import (
+	"cmp"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// RaftKind is like Recorder.RaftKind, for groups of the given number of servers. If a group has no leader or does not
+// reply, it also returns that group, and otherwise 0.
+func (r *Shards) RaftKind(s Symptom, servers int) (kind rules.Kind, group int) {
+	if !s.waits() {
+		return s.raftKind(), 0
+	}
+	if group := r.Leaderless(s.At, servers); group > 0 {
+		return rules.NoLeader, group
+	}
+	if group := r.BlockedGroup(s.At); group > 0 {
+		return rules.Stalled, group
+	}
+	return s.raftKind(), 0
+}
+
+// Explain returns the violation by the sharded service since 2025 that explains a symptom, or nil.
+func (r *Shards) Explain(s Symptom) *rules.Finding {
+	if s.Kind == rules.Panicked {
+		return Panicked(s.Message)
+	}
+	if why := cmp.Or(r.CheckStore(), r.ConflictingConfigs()); why != nil {
+		return why
+	}
+	switch s.Kind {
+	case rules.Contradiction:
+		return r.Contradiction(s.Ops, s.Verdict)
+	case NoAnswer, TooSlow, rules.Timeout:
+		return r.Unanswered(s.Ops, s.At)
+	case WrongConfig:
+		return r.Unchanged(s.At)
+	case StaysLarge:
+		return r.Undeleted()
+	}
+	return nil
+}
+
+// Explain returns the violation by the sharded service until 2024 that explains a symptom, or nil.
+func (r *ShardKV) Explain(s Symptom) *rules.Finding {
+	switch s.Kind {
+	case rules.Panicked:
+		return Panicked(s.Message)
+	case rules.Contradiction:
+		return r.Contradiction(s.Ops, s.Verdict)
+	case NoAnswer, TooSlow, rules.Timeout:
+		return r.Unanswered(s.Ops, s.At)
+	}
+	return nil
+}

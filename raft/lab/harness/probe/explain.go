@@ -1,0 +1,192 @@
+package probe
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"tabraft/raft/lab/harness/kvsuite/causes"
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/linearizability"
+)
+
+// kinds maps the testers' usual error messages to kinds of failure. A kind affects only the explanation.
+var kinds = []struct {
+	words string
+	kind  rules.Kind
+}{
+	{`\(>1\) leaders`, rules.TwoLeaders},
+	{`expected one leader`, rules.NoLeader},
+	{`expected no leader`, rules.UnexpectedLeader},
+	{`commit index=|values do not match`, rules.ApplyDiffers},
+	{`apply out of order`, rules.ApplyOrder},
+	{`not linearizable`, rules.Contradiction},
+	{`reach agreement|decided for index`, rules.NoAgreement},
+	{`but no majority|committed before Start`, rules.UnexpectedCommit},
+	{`disagree on term|term changed`, rules.Unstable},
+	{`too many RPC bytes`, rules.TooManyBytes},
+	{`too many.* RPCs`, rules.TooManyRPCs},
+	{`size too large|not trimmed`, rules.LogTooLarge},
+	{`took longer than`, rules.Timeout},
+	{`(?i)did ?n.t (complete|finish)`, causes.NoAnswer},
+	{`too slowly`, causes.TooSlow},
+	{`in minority`, causes.Minority},
+	{`to fail with Err|(Get|Put) err |(?i)wrong (version|number of puts)|never returned ErrMaybe`, causes.WrongAnswer},
+	{`(?i)didn.t recover|wrong num |isn.t a member|member after leave`, causes.WrongConfig},
+	{`use too much space`, causes.StaysLarge},
+}
+
+func kindOf(message string) rules.Kind {
+	for _, k := range kinds {
+		if regexp.MustCompile(k.words).MatchString(message) {
+			return k.kind
+		}
+	}
+	return rules.BadState
+}
+
+// onViolation handles a certain finding about a group's Raft or service. It explains the first finding immediately,
+// while the observer still has the events that led to it.
+func (g *group) onViolation(found rules.Finding) {
+	run.mu.Lock()
+	earlier := run.cluster.found
+	run.mu.Unlock()
+	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
+	switch {
+	case earlier != nil && found.IsHarm():
+		*f = *earlier
+		f.AddHarm(found.Text, g.observer)
+	case earlier != nil:
+		return
+	case found.Service:
+		f.Finding, f.Trace = &found, g.observer.Trace()
+	default:
+		run.external.Explain(f, g.observer, rules.RuleBroken)
+		f.FindHarm()
+	}
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	if run.cluster.found == earlier {
+		run.cluster.found = f
+	}
+}
+
+// explain adds the violated rule, the source line and the diagram to a failure of the course's test. With several
+// groups, the diagram shows the group at fault or, if that is unknown, the group that was called last.
+func (r *Run) explain(f *suite.Failure) {
+	r.mu.Lock()
+	last, g, service, found := r.cluster.applied, r.cluster.asked, r.cluster.service, r.cluster.found
+	if g == nil && len(r.cluster.all) > 0 {
+		g = r.cluster.all[0]
+	}
+	r.mu.Unlock()
+	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
+		last.by.group.observer.BadApply(last.by.id, f.Kind, last.index, last.before)
+	}
+	if service != nil {
+		service.explain(f, service.symptom(f), g)
+	} else if g != nil {
+		r.external.Explain(f, g.observer, f.Kind)
+	}
+	if f.FindHarm(); found != nil {
+		f.ExplainBy(found)
+	}
+}
+
+// symptom describes a failure for package causes. The testers have many messages for a wrong value, so a history that
+// is not linearizable determines the kind, unless the failure is clearly something else.
+func (s *service) symptom(f *suite.Failure) causes.Symptom {
+	symptom := causes.Symptom{Kind: f.Kind, Message: f.Message, At: time.Duration(f.At * float64(time.Second)),
+		Ops: s.history.Ops()}
+	run.mu.Lock()
+	incomplete := s.incomplete
+	run.mu.Unlock()
+	if f.Kind != rules.Panicked && !incomplete { // a panic ends an operation without an answer
+		symptom.Verdict = linearizability.Check(symptom.Ops)
+	}
+	wrongValue := slices.Contains([]rules.Kind{rules.BadState, causes.WrongAnswer, rules.Contradiction}, f.Kind)
+	if len(symptom.Verdict.Ops) > 0 && wrongValue {
+		symptom.Kind = rules.Contradiction
+	} else if f.Kind == rules.Contradiction {
+		symptom.Kind = causes.WrongAnswer // the lab's history does not show it
+	}
+	return symptom
+}
+
+// explain is Run.explain for a service. g is the group to draw if none is at fault, or nil without Raft.
+func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
+	if len(symptom.Verdict.Ops) > 0 {
+		f.Harm = symptom.Verdict.Text
+	}
+	if g == nil {
+		return
+	}
+	run.mu.Lock()
+	kind, stuck, diagnose := s.calls.RaftKind(symptom), 0, s.calls.Explain
+	if older := s.shardKV(); run.Shards || older != nil {
+		if kind, stuck = s.moves.RaftKind(symptom, len(g.servers)); run.Shards {
+			diagnose = s.moves.Explain
+		} else {
+			diagnose = older.Explain
+		}
+	}
+	why := diagnose(symptom)
+	if len(symptom.Verdict.Ops) > 0 {
+		g = cmp.Or(s.groupOf[symptom.Verdict.Last], g)
+	} else if i := slices.IndexFunc(symptom.Ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 {
+		g = cmp.Or(s.groupOf[i], g)
+	}
+	for _, other := range s.servers {
+		if stuck > 0 && other.id == stuck {
+			g = other
+		}
+	}
+	run.mu.Unlock()
+	if run.external.Explain(f, g.observer, kind); stuck == 0 || f.Finding == nil {
+		f.ExplainByService(why)
+	}
+}
+
+// shardKV returns the record of a sharded service until 2024, or nil if the service is another one. The caller holds
+// Run.mu.
+func (s *service) shardKV() *causes.ShardKV {
+	o := &s.older
+	if o.Owners == nil || run.Shards {
+		return nil
+	}
+	o.Recorder, o.Group = s.calls, func(server int) int { return s.servers[server].id }
+	o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // as in all these years
+	return o
+}
+
+// checkHistory makes the checks of a service that need the whole run, after the course's test has passed.
+func (r *Run) checkHistory() {
+	r.mu.Lock()
+	s, g, found := r.cluster.service, r.cluster.asked, r.cluster.found
+	r.mu.Unlock()
+	if s == nil {
+		return
+	}
+	f := &suite.Failure{Kind: rules.Contradiction, At: r.seconds()}
+	symptom := s.symptom(f)
+	if symptom.Kind != rules.Contradiction {
+		var ownership *rules.Finding
+		r.mu.Lock()
+		if older := s.shardKV(); older != nil {
+			ownership = older.CheckOwnership(symptom.Ops)
+		}
+		if r.mu.Unlock(); ownership != nil && g != nil {
+			g.onViolation(*ownership)
+		}
+		return
+	}
+	f.Message = symptom.Verdict.Text
+	if s.explain(f, symptom, g); found != nil {
+		f.ExplainBy(found)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.cluster.found = f
+}

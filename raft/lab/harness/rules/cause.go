@@ -1,0 +1,144 @@
+package rules
+
+import (
+	"slices"
+	"time"
+)
+
+// A Raft often has several bugs, and a run often violates a rule without any consequence. So a finding counts as the
+// cause of a failure only if it is connected to that failure in three ways:
+//
+//   - the violation can produce that kind of failure;
+//   - the run shows the step in between, such as a restart after an unsaved write;
+//   - the rule was violated at a time when it could matter.
+
+var (
+	logFailures      = []Kind{ApplyDiffers, LostCommand, UnexpectedCommit, Contradiction}
+	electionFailures = append([]Kind{TwoLeaders, UnexpectedLeader}, logFailures...)
+	applyFailures    = []Kind{ApplyOrder, ApplyDiffers, BadSnapshot}
+)
+
+// consequences lists the failures that a proven violation can produce, in addition to those in ruleInfo.explains.
+var consequences = []struct {
+	failures []Kind
+	rules    []Rule
+}{
+	{electionFailures, []Rule{DoubleVote, VoteNotSaved, OldTermVote, TwoLeadersInTerm, ElectedWithoutMajority,
+		VotesOfOtherTerms, VoteCountedTwice, StaysLeader, TermNotAdopted, TermWentBack, TermNotSaved}},
+	{logFailures, []Rule{StaleLogVote, LogNotChecked, LogNotSaved, LogMisstated, HeartbeatTruncates, OldAppendTruncates,
+		AcknowledgedLost, LogWentBack, AppliedUncommitted, CommitUnchecked, CommitWithoutMajority, OldTermCommit}},
+	{applyFailures, []Rule{StateMachineSafety, AppliedTwice, AppliedGap, AppliedNotRestored, SnapshotRollback,
+		SnapshotContent, SnapshotLost}},
+	{[]Kind{NoAgreement, BadState, UnexpectedCommit}, []Rule{StartUnwritten}},
+}
+
+// lookBack is how long before a failure of each kind its cause must have occurred: the time for which the test waited,
+// and a margin. The other kinds depend on the whole run.
+var lookBack = map[Kind]time.Duration{
+	NoLeader: 7 * time.Second, NoAgreement: 14 * time.Second, Panicked: 50 * time.Millisecond,
+}
+
+// isConnected reports whether a finding can be the cause of a failure of the given kind.
+func (o *Observer) isConnected(f Finding, kind Kind) bool {
+	if kind == RuleBroken { // the finding itself is the failure
+		return true
+	}
+	canProduce := catalog[f.Rule].explains[kind] > 0
+	for _, c := range consequences {
+		canProduce = canProduce || f.provable && slices.Contains(c.rules, f.Rule) && slices.Contains(c.failures, kind)
+	}
+	if f.Certain && slices.Contains(losesEntries, f.Rule) && !canProduce {
+		i := slices.IndexFunc(o.findings, func(f Finding) bool { return f.Rule == NoBackup })
+		return i >= 0 && o.isConnected(o.findings[i], kind) && o.hadEffect(f.Rule, kind)
+	}
+	since := o.contestedSince
+	if window, ok := lookBack[kind]; ok {
+		since = o.now - window
+	}
+	return canProduce && o.occurred[f.Rule].last >= since && o.hadEffect(f.Rule, kind)
+}
+
+// hadEffect reports whether the run shows the event without which a violation of the rule is harmless.
+func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
+	twoLeaders := kind == TwoLeaders || o.leaderChecker.hadRivals
+	restarted := slices.ContainsFunc(o.servers, func(s *server) bool {
+		return s.starts > 1 && o.occurred[rule].servers>>s.id&1 == 1
+	})
+	switch rule {
+	case DoubleVote, OldTermVote:
+		return twoLeaders
+	case VoteNotSaved:
+		return restarted && twoLeaders
+	case TermNotSaved:
+		return restarted && (twoLeaders || o.termForgotten)
+	case LogNotSaved:
+		return restarted
+	case StaleLogVote:
+		for vote := range o.voteChecker.forStaleLogs {
+			if _, won := o.leaderChecker.elected[vote]; won {
+				return true
+			}
+		}
+		return false
+	}
+	return true
+}
+
+// cause selects the finding that best explains a failure, among those that are connected to it. In order of preference,
+// that is the root cause of the first certain finding, the suspected cause with the best rank, or a violation whose
+// assumptions are unconfirmed.
+func (o *Observer) cause(kind Kind) *Finding {
+	first := func(matches func(Finding) bool) *Finding {
+		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
+			return &o.findings[i]
+		}
+		return nil
+	}
+	var best *Finding
+	for cause := first(func(f Finding) bool { return f.Certain && o.isConnected(f, kind) }); cause != nil; {
+		best = cause
+		cause = first(func(f Finding) bool {
+			return f.firstSeen <= best.firstSeen && slices.Contains(catalog[f.Rule].causes, best.Rule) &&
+				o.occurred[f.Rule].last >= o.contestedSince && o.hadEffect(f.Rule, kind)
+		})
+	}
+	if best != nil {
+		return best
+	}
+	for i, f := range o.findings {
+		rank := catalog[f.Rule].explains[kind]
+		if rank > 0 && o.isPlausible(f) && o.isConnected(f, kind) &&
+			(best == nil || rank < catalog[best.Rule].explains[kind]) {
+			best = &o.findings[i]
+		}
+	}
+	if best != nil {
+		return best
+	}
+	return first(func(f Finding) bool { return f.provable && o.isConnected(f, kind) })
+}
+
+// isPlausible reports whether a finding may be shown, which requires its assumptions to be confirmed. assumeVotes is
+// exempt, because the bug may prevent the election that would confirm it. The other assumptions, if true, are confirmed
+// as soon as entries are replicated.
+func (o *Observer) isPlausible(f Finding) bool {
+	return f.Certain || f.assumes&^assumeVotes&^o.confirmed == 0
+}
+
+// others returns the findings to list beside the cause, which may be nil: all certain ones, and the connected suspected
+// ones. Those that are not connected to the failure are marked as Unrelated, and come last.
+func (o *Observer) others(cause *Finding, kind Kind) (all []Finding) {
+	for _, unrelated := range []bool{false, true} {
+		listed := 0
+		for _, f := range o.findings {
+			sameRule := func(other Finding) bool { return other.Rule == f.Rule }
+			f.Unrelated = !o.isConnected(f, kind)
+			if f.Unrelated == unrelated && listed < maxAlso && (cause == nil || !sameRule(*cause)) &&
+				!slices.ContainsFunc(all, sameRule) &&
+				(f.Certain || !unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
+				all, listed = append(all, f), listed+1
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,99 @@
+package rules
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+var allKinds = []Kind{NoLeader, TwoLeaders, UnexpectedLeader, NoAgreement, UnexpectedCommit, LostCommand, ApplyOrder,
+	ApplyDiffers, BadSnapshot, BadState, Unstable, TooManyRPCs, TooManyBytes, LogTooLarge, Timeout, Blocked, Deadlock,
+	Spin, Panicked, Contradiction, Stalled}
+
+func causeOf(e Explanation) Rule {
+	if e.Finding == nil {
+		return ""
+	}
+	return e.Finding.Rule
+}
+
+func TestUnsavedStateExplainsNothingWithoutARestart(t *testing.T) {
+	for _, rule := range []Rule{VoteNotSaved, TermNotSaved, LogNotSaved} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.observe(func() { p.violation(rule, assumeNothing, 1, "did not save") })
+			p.restart(2) // another server
+			for _, kind := range allKinds {
+				e := p.Explain(kind)
+				apart := slices.ContainsFunc(e.Also, func(f Finding) bool { return f.Rule == rule && f.Unrelated })
+				if causeOf(e) == rule || !apart {
+					t.Errorf("%s, %q: the cause is %q, and the others are %+v", rule, kind, causeOf(e), e.Also)
+				}
+			}
+		})
+	}
+}
+
+func TestUnsavedVoteExplainsTwoLeadersAfterARestart(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.lazy = true
+		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
+		p.restart(1)
+		for kind, want := range map[Kind]Rule{TwoLeaders: VoteNotSaved, ApplyDiffers: "", ApplyOrder: "", Panicked: ""} {
+			if got := causeOf(p.Explain(kind)); got != want {
+				t.Errorf("%q: the cause is %q, want %q", kind, got, want)
+			}
+		}
+	})
+}
+
+func TestNoEarlierViolationExplainsAPanic(t *testing.T) {
+	for _, rule := range All() {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.observe(func() { p.violation(rule, assumeNothing, 1, "did something") })
+			time.Sleep(time.Second)
+			p.restart(1)
+			if got := causeOf(p.Explain(Panicked)); got != "" {
+				t.Errorf("%s explains a later panic", got)
+			}
+		})
+	}
+}
+
+func TestCauseOfAStallIsRecent(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		slow := func() { p.suspect(SlowBackup, assumeNothing, 1, "backs up slowly") }
+		p.observe(slow)
+		time.Sleep(20 * time.Second)
+		p.save(0)
+		if got := causeOf(p.Explain(NoAgreement)); got == SlowBackup {
+			t.Error("a violation that ended long ago explains a stall")
+		}
+		p.observe(slow)
+		if got := causeOf(p.Explain(NoAgreement)); got != SlowBackup {
+			t.Errorf("the cause is %q", got)
+		}
+	})
+}
+
+func TestCommitIndexMayStartBelowZero(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.elect(0, 1)
+		time.Sleep(time.Second)
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, LeaderCommit: -1}, &appendReply{1, true})
+		if got := causeOf(p.Explain(NoAgreement)); got == CommitNotSent {
+			t.Error("a leader that has applied nothing is said to hide a commit")
+		}
+	})
+}
+
+func TestTermThatWasNeverAdoptedDidNotDecrease(t *testing.T) {
+	for replyTerm, want := range map[int]Rule{1: TermNotAdopted, 5: TermWentBack} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 5}, &appendReply{replyTerm, true})
+			time.Sleep(time.Second)
+			p.elect(1, 2)
+			p.expect(t, want)
+		})
+	}
+}
