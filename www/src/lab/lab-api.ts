@@ -4,6 +4,16 @@ import type { RuleState } from "./results/figure";
 import type { Outcome } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
 
+/** A run's outcome with the verdict words of `tabraft lab run -json`: the verdict is the course's, and beyond is true
+ * if the other fields describe a finding in a run that passes the course's test. */
+export type RunResult = Omit<Outcome, "verdict"> & { verdict: Outcome["verdict"] | "untested"; beyond?: boolean };
+
+export function toResult(outcome: Outcome): RunResult {
+  if (outcome.untested) return { ...outcome, verdict: "untested" };
+  const beyond = outcome.verdict === "failed" && outcome.course === "passed";
+  return beyond ? { ...outcome, verdict: "passed", beyond } : outcome;
+}
+
 export interface LabApi {
   files(): SourceFile[];
   /** Replaces or adds a file. The change can be undone in the editor. */
@@ -12,11 +22,12 @@ export interface LabApi {
   build(): Promise<Problem[]>;
   /** Runs a test, such as "InitialElection2A". Resolves to undefined if the files do not
    * compile. */
-  run(test: string, seed: number): Promise<Outcome | undefined>;
+  run(test: string, seed: number): Promise<RunResult | undefined>;
   /** Runs all tests, each with this many seeds. */
-  runAll(count?: number): Promise<Outcome[]>;
-  /** Returns the displayed run of each failed test. Runs from before the page was loaded have no story. */
-  failures(): Outcome[];
+  runAll(count?: number): Promise<RunResult[]>;
+  /** Returns the displayed run of each test with a failure or a finding. Runs from before the page was loaded have
+   * no story. */
+  failures(): RunResult[];
   /** Returns the rules of the paper's Figure 2, and whether the runs so far obey them. */
   figure2(): { text: string; state: RuleState }[];
   /** Returns all files as one text, the format of myraft.txtar. */

@@ -20,7 +20,7 @@ import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
 import { sharded } from "./gaps/services";
-import type { LabApi } from "./lab-api";
+import { toResult, type LabApi } from "./lab-api";
 import { Model } from "./model";
 import { cores, drawPage } from "./page";
 import { Reader } from "./workspace/reader";
@@ -161,10 +161,11 @@ function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabAp
     run: async (name, seed) => {
       const test = runs.find(name);
       if (!test) throw new Error(`there is no test ${name}`);
-      return runs.run(test, seed);
+      const outcome = await runs.run(test, seed);
+      return outcome && toResult(outcome);
     },
-    runAll: (count = 1) => runs.runAll(count),
-    failures: () => runs.all.flatMap(({ failed, shown }) => (failed && shown ? [shown] : [])),
+    runAll: async (count = 1) => (await runs.runAll(count)).map(toResult),
+    failures: () => runs.all.flatMap(({ failed, shown }) => (failed && shown ? [toResult(shown)] : [])),
     figure2: () => figure.states(),
     save: () => files.text,
   };

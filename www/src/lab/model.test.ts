@@ -4,6 +4,7 @@ import { mock, test } from "node:test";
 import { servePlan } from "../ui/disclosure";
 import type { Precompiled } from "./compile/builds";
 import type { Help } from "./compile/compiler";
+import { toResult } from "./lab-api";
 import { Model } from "./model";
 import type { RunRequest } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
@@ -627,8 +628,8 @@ test("a finding in a run that passes the course's test is not called a failure",
     return seed === "2" ? run : { verdict: "passed", beyond: run.failure };
   });
   const first = model.runs.find("First")!;
-  await model.runs.run(first, 1);
-  assert.equal(first.stateText, "passed, with a finding");
+  const { verdict, beyond } = toResult((await model.runs.run(first, 1))!);
+  assert.deepEqual([first.stateText, verdict, beyond], ["passed, with a finding", "passed", true]);
   Object.assign(model.runs, { repeats: 3, seed: 1 });
   await model.runs.many([first]);
   assert.deepEqual([first.stateText, first.shown?.seed], ["failed", 2]);

@@ -72,6 +72,8 @@ export interface Outcome {
   test: string;
   seed: number;
   verdict: "passed" | "failed" | "skipped";
+  /** True if the verdict is "skipped" because the lab could not run the test. */
+  untested?: boolean;
   /** A one-line summary: the statistics of a passed run, or the failure. */
   line: string;
   /** The report, including the trace. */
@@ -224,23 +226,28 @@ export class Program {
       took: (performance.now() - begun) / 1000,
     };
     if (result) return { ...outcome, ...describe(result, changes === undefined) };
-    const finding = read<TestResult>(end, "finding"); // it explains a later crash
-    Object.assign(outcome, finding && describe(finding, true), { course: "failed", loops: end.loops });
     const refused = read<string>(end, "refused");
-    if (refused) return { ...outcome, line: refused };
+    if (refused) return { ...outcome, verdict: "skipped", untested: true, line: `could not be tested: ${refused}` };
+    outcome.course = "failed";
+    // Nothing connects an earlier finding to the end of the program, so the report lists it apart.
+    const finding = read<TestResult>(end, "finding")?.failure?.message;
+    const apart = finding
+      ? `  Other findings, for which the run shows no connection to the above:\n    ${finding}\n`
+      : "";
     if (end.stopped) {
       const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // advice follows
       const again = isOpen("seed")
         ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n  Again:    ${replay}\n`
         : "";
-      return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}` };
+      return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}${apart}` };
     }
     if (!finding && !changes) {
       // The program may have crashed in a step that the lab adds to the course's test.
       const courseOnly = read<TestResult>(await this.#start({ ...request, mode: "course" }, signal), "result");
       if (courseOnly?.verdict === "passed") outcome.course = "passed";
     }
-    return this.#explain(outcome, end, replay, signal);
+    const crashed = await this.#explain(outcome, end, replay, signal);
+    return { ...crashed, report: crashed.report + apart };
   }
 
   /** Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. */
@@ -383,6 +390,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> {
     course = result.beyond ? "passed" : complete && failure ? "failed" : result.course;
   return {
     verdict: failure ? "failed" : result.verdict === "untested" ? "skipped" : result.verdict,
+    ...(result.verdict === "untested" && { untested: true }),
     digest: result.digest,
     loops: failure?.kind === "endless loop",
     located: Boolean(failure?.stacks) || !isOpen("everything"), // the stacks name the line
