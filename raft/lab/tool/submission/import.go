@@ -108,7 +108,8 @@ func (t *importer) run() (*Work, error) {
 }
 
 // languageOf returns the Go language version for a course's checkout: the version in its go.mod, or else the version
-// that the course used in that year. It ignores the go.mod of an unrelated enclosing project.
+// that the course used in that year. It ignores the go.mod of an unrelated enclosing project. Imports such as
+// "../labrpc" work only in GOPATH mode, where go test uses the version of the installed Go.
 func (t *importer) languageOf(found []*file) string {
 	const oldest = "go1.21" // build constraints cannot select an older one
 	if t.mod != nil && t.mod.Module != nil && t.mod.Go != nil {
@@ -119,6 +120,10 @@ func (t *importer) languageOf(found []*file) string {
 			}
 			return oldest
 		}
+	}
+	inGOPATH := func(at string) bool { return labPackage(at) != "" && strings.Trim(path.Dir(at), "./") == "" }
+	if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inGOPATH) }) {
+		return modern
 	}
 	if year := YearOf(t.from, t.main); year != 0 {
 		return year.Labs().Go

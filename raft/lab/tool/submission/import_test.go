@@ -176,6 +176,15 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 	}
 }
 
+func TestGOPATHCheckoutGetsTheInstalledLanguage(t *testing.T) {
+	for _, labrpc := range []string{"labrpc", "../labrpc"} {
+		files := unpack(t, "-- raft/raft.go --\npackage raft\n\nimport \""+labrpc+"\"\n\nfunc Make([]*labrpc.ClientEnd) {}\n")
+		if w, err := Import(files, "raft", "myraft"); err != nil || w.Version != "" {
+			t.Errorf("%s: %+v, %v", labrpc, w, err)
+		}
+	}
+}
+
 func TestTakeOverOfPackageMain(t *testing.T) {
 	files := unpack(t, "-- raft.go --\npackage main\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n\nfunc main() {}\n")
 	w, err := Import(files, ".", "myraft")
