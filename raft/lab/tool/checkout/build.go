@@ -101,6 +101,9 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 	if p.Recorded && fits != nil {
 		p.instrument(files)
 	}
+	if p.hasDaemons() {
+		p.replaceDaemons(files)
+	}
 	return files
 }
 
@@ -120,6 +123,9 @@ func (p *Package) settings(fits map[string]bool) probe.Settings {
 		Limit: defaultLimit, Service: p.IsService(), Saves: fits["Persister"],
 		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
 		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !fits[hook] }),
+	}
+	if p.hasDaemons() {
+		s.Tester = append(s.Tester, path.Join(p.module, socketsFolder, "sockrpc.go"))
 	}
 	for f := range p.files {
 		if !f.tester {

@@ -8,6 +8,7 @@
 //	checkout.go  which packages and tests there are
 //	merge.go     a teacher's clean copy with a student's files
 //	hooks.go     the hooks
+//	processes.go keeps the servers of 2026 in one process
 //	build.go     the test binary
 //	run.go       runs the test binary natively
 package checkout
@@ -20,6 +21,7 @@ import (
 	"go/build"
 	"go/parser"
 	"go/token"
+	"go/version"
 	"io"
 	"io/fs"
 	"maps"
@@ -42,7 +44,7 @@ import (
 var (
 	// ErrNoTests means that a folder has no tests that start servers on a course's network.
 	ErrNoTests = errors.New("it has no tests of a course")
-	// ErrProcesses means that the tests cannot run in virtual time.
+	// ErrProcesses means that the tester starts processes in another way than that of 2026.
 	ErrProcesses = errors.New("its tester starts processes, which cannot run in virtual time")
 )
 
@@ -84,14 +86,15 @@ type file struct {
 // Open reads the package in a folder of a checkout. The checkout's root is the folder with go.mod or, in the years
 // without one, the parent of labrpc. The error is ErrNoTests or ErrProcesses if the package's own tests cannot be used.
 func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) {
-	root, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOROOT"))
+	env, err := toolchain.Output(ctx, toolchain.Command(ctx, os.TempDir(), "env", "GOVERSION", "GOROOT"))
 	if err != nil {
 		return nil, err
 	}
+	release, root, _ := strings.Cut(string(env), "\n")
 	p := &Package{Folder: folder, checkout: checkout, isStd: func(at string) bool {
-		return hasGo(os.DirFS(string(bytes.TrimSpace(root))), "src/"+at)
+		return hasGo(os.DirFS(strings.TrimSpace(root)), "src/"+at)
 	}}
-	p.readModule()
+	p.readModule(release)
 	if err := p.load(); err != nil {
 		return nil, err
 	}
@@ -101,7 +104,7 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 			return nil, ErrNoTests // it was written for the lab's own tests
 		}
 		network = network || f.function("", "MakeNetwork") == nil && strings.Contains(f.text, "MakeNetwork(")
-		processes = processes || f.tester && slices.Contains(f.imports(), "os/exec")
+		processes = processes || f.tester && slices.Contains(f.imports(), "os/exec") && !f.startsDaemons()
 	}
 	switch {
 	case !network || len(p.Tests()) == 0:
@@ -153,14 +156,14 @@ func (p *Package) IsService() bool {
 	return !slices.ContainsFunc(p.folders[p.Folder], func(f *file) bool { return f.function("", "Make") != nil })
 }
 
-// gopathModule is the go.mod for a checkout without one. GOPATH mode also uses the language version 1.21.
-const gopathModule = "module course\n\ngo 1.21\n"
-
-func (p *Package) readModule() {
+// readModule reads go.mod. A checkout without one gets the language version of the installed Go release, as it does
+// from go test in GOPATH mode.
+func (p *Package) readModule(release string) {
 	saved, _ := fs.ReadFile(p.checkout, "go.mod")
 	text, _ := input.Text(saved)
 	if modfile.ModulePath([]byte(text)) == "" {
-		text = gopathModule
+		number, _, _ := strings.Cut(strings.TrimSpace(release), " ")
+		text = "module course\n\ngo " + strings.TrimPrefix(version.Lang(number), "go") + "\n"
 	}
 	p.mod, p.module = []byte(text), modfile.ModulePath([]byte(text))
 	p.sum, _ = fs.ReadFile(p.checkout, "go.sum") // if it is missing, the go command writes one

@@ -105,7 +105,41 @@ func TestFailureOfAServiceGetsItsRule(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t, "op.Number > kv.last[op.Client]", "op.Number > 2",
 		`ck.Append("key", "x")`, `ck.Append("key", fmt.Sprintf("<%d>", len(want)))`)
-	want(t, build(t, files, "kvraft")("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewRequestSkipped))
+	files["src/kvraft/careless_test.go"] = strings.NewReplacer("TestBusyClient", "TestCareless", "got != want",
+		`got == ""`).Replace(files["src/kvraft/course_test.go"])
+	run := build(t, files, "kvraft")
+	want(t, run("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewRequestSkipped))
+	want(t, run("Careless"), suite.Passed, "Beyond the course's test", string(causes.NewRequestSkipped))
+}
+
+func TestUnrelatedFindingDoesNotHideAPanicOrAHeldLock(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "vote-saved-after-reply").Replace(t, "\trf.log = append(rf.log, LogEntry{Term: rf.currentTerm,",
+		"\tif command == 13 {\n\t\tpanic(\"thirteen\")\n\t}\n\trf.log = append(rf.log, LogEntry{Term: rf.currentTerm,")
+	files["src/raft/follower.go"] = strings.Replace(files["src/raft/follower.go"], "defer rf.mu.Unlock()",
+		"defer func() { if len(args.Entries) == 0 { rf.mu.Unlock() } }()", 1)
+	files["src/raft/course_test.go"] += `func TestPersistThirteen(t *testing.T) { begin(t, "13").agree(13) }`
+	run := build(t, files, "raft")
+	r := run("PersistThirteen")
+	want(t, r, suite.Failed, "panic: thirteen", "Stacks:", "Other findings", string(rules.VoteNotSaved))
+	if r.Failure.Finding != nil {
+		t.Errorf("the panic has a cause:\n%s", r.Text(""))
+	}
+	r = run(restart)
+	if want(t, r, suite.Failed, "waits for a lock"); r.Failure.Finding.Rule != rules.LockNotReleased {
+		t.Error(r.Text(""))
+	}
+}
+
+func TestServersThatAreProcessesRunInVirtualTime(t *testing.T) {
+	tier.Lab(t)
+	p, err := open(t, course(t, "").WithProcesses(), "raft")
+	must.Succeed(t, err)
+	run, explains := runner(t, p)
+	r := run("KilledLeaderIsReplaced")
+	if want(t, r, suite.Passed); !explains || r.RealTime || r.Peers != 3 || r.Beyond != nil {
+		t.Errorf("explains: %v, %+v", explains, r)
+	}
 }
 
 func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {
@@ -138,9 +172,9 @@ func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 		"me int, applyCh chan ApplyMsg) *Raft {\n\tpersister := &Persister{}\n\tapplyCh <- ApplyMsg{CommandValid: true}",
 		"i, c.disks[i], applyCh)", "i, applyCh)")
 	delete(files, "src/go.mod")
-	for name, text := range files { // the textbook needs a newer Go than such a checkout gets
-		files[name] = "//go:build go1.23\n\n" + text
-	}
+	// Each iteration has its own variable, because GOPATH mode uses the language of the installed Go.
+	files.Replace(t, "go rf.askForVote(peer, args, &votes)", "go func() { rf.askForVote(peer, args, &votes) }()",
+		"for peer := range rf.peers {", "for peer := 0; peer < len(rf.peers); peer++ {")
 	r := build(t, files, "raft")(agreement)
 	if want(t, r, suite.Passed); r.Beyond != nil {
 		t.Error(r.Text(""))

@@ -57,6 +57,10 @@ func (e *editor) String() string {
 // records which hooks could be placed.
 func (p *Package) copyOf(f *file, fits map[string]bool) string {
 	e := &editor{file: f, fits: fits}
+	if p.hasDaemons() {
+		e.joinDaemons()
+	}
+	joined := len(e.edits)
 	if fits != nil {
 		e.hookNetwork()
 		e.hookPersister()
@@ -66,7 +70,7 @@ func (p *Package) copyOf(f *file, fits map[string]bool) string {
 			e.hookStudentCode(path.Dir(f.path) == p.Folder)
 		}
 	}
-	if len(e.edits) > 0 {
+	if len(e.edits) > joined {
 		e.insert(f.tree.Name.End(), fmt.Sprintf("; import _probe %q", probePackage))
 	}
 	for i, at := range f.imports() {

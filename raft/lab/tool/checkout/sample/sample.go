@@ -20,6 +20,9 @@ import (
 //go:embed course.txtar
 var course []byte
 
+//go:embed processes.txtar
+var processes []byte
+
 // Files are the files of a checkout, by path.
 type Files map[string]string
 
@@ -49,6 +52,15 @@ func Checkout(t *testing.T, root, bug string) Files {
 		files[f.Name] = string(f.Data)
 	}
 	return files
+}
+
+// WithProcesses gives the course a tester that starts each server of the Raft as a process, like that of 2026.
+func (f Files) WithProcesses() Files {
+	f["src/tester1/persister.go"] = strings.Replace(f["src/raft/persister.go"], "package raft", "package tester", 1)
+	for _, file := range txtar.Parse(processes).Files {
+		f[file.Name] = string(file.Data)
+	}
+	return f
 }
 
 // Replace replaces pairs of texts in all files. Some file must have each.
