@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
 	"tabraft/raft/wire"
 )
 
@@ -195,15 +196,16 @@ func (w *worker) hasOnlyPlainCommands() bool { return w.plainSeen && !w.sessions
 // answerSessionClients answers the clients that wait for an applied EntrySession.
 func (w *worker) answerSessionClients(o *outcome) {
 	n := w.n
-	if request, mine := n.proposals.stamped[o.stamp]; mine && o.server == n.cfg.ID {
+	if o.server == n.cfg.ID {
+		outcome := proposal.Outcome{Index: o.entry.Index, Term: o.entry.Term, Value: o.result}
 		switch o.verdict {
-		case executed:
-			n.finish(request, Result{o.entry.Index, o.entry.Term, o.result}, nil)
 		case duplicate:
-			n.finish(request, Result{}, ErrResultLost) // a snapshot has skipped the first copy
+			outcome = proposal.Outcome{Failure: proposal.ResultLost} // a snapshot has skipped the first copy
 		case expired:
+			outcome = proposal.Outcome{Failure: proposal.SessionExpired}
+		}
+		if n.proposals.FinishStamped(proposal.Stamp(o.stamp), outcome) && o.verdict == expired {
 			w.client.Expire(o.stamp.Session)
-			n.finish(request, Result{}, errExpired)
 		}
 	}
 	n.answer(o.entry, o.result, o.verdict == executed)

@@ -13,9 +13,9 @@
 // Read interfaces.go and config.go first, then loop.go, frames.go and ready.go. The other files add what the core
 // leaves to its driver:
 //
-//	propose.go     proposals at any server: forwarding to the leader, retries and timeouts
+//	propose.go     proposals at any server; internal/proposal has the forwarding, retries and timeouts
 //	session.go     client sessions, which make retries idempotent
-//	read.go        linearizable reads at any server, by ReadIndex
+//	read.go        linearizable reads at any server, by internal/readindex
 //	snapshot.go    log compaction
 //	join.go        joining; remove.go is leaving, and internal/membership the policy for learners and voters
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency

@@ -69,7 +69,7 @@ func (w *worker) install(now time.Duration, m *raft.Message) error {
 		w.beginFetch(now, ref)
 	}
 	f := w.fetch
-	if f.install.From != m.From || now-max(f.movedAt, n.proposals.progressAt) >= fetchTimeout+n.latency.networkTime() {
+	if f.install.From != m.From || now-max(f.movedAt, n.progressAt) >= fetchTimeout+n.latency.networkTime() {
 		f.requested, f.movedAt = f.received, now
 	}
 	f.install = *m

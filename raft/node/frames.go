@@ -49,7 +49,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 			n.worker.handleBlock(now, &f)
 		}
 	case wire.KindProposeReply:
-		n.handleReplies(now, f)
+		n.proposals.HandleReplies(n.proposalRound(now), f.Replies)
 	case wire.KindRemove:
 		n.requestRemoval(f.From, f.Remove)
 	case wire.KindRemoveRefused:

@@ -294,7 +294,7 @@ func (n *Node) notifyRemoved(id raft.ID) bool {
 	if n.membership.notifying == nil {
 		n.membership.notifying = map[raft.ID]bool{}
 	}
-	q := &read{done: func(_ ReadResult, err error) {
+	q := read{done: func(_ ReadResult, err error) {
 		delete(n.membership.notifying, id)
 		if err == nil && outside() {
 			reply := wire.JoinReply{Code: wire.CodeRemoved, Leader: n.cfg.ID}

@@ -11,14 +11,10 @@ import (
 //
 // Anybody with the room's key can be a member, and Raft trusts its members. But no peer gets more than its share of
 // this server's memory, and no peer can impersonate another. A rejected message changes nothing, and is reported to the
-// observer as EventRejected.
+// observer as EventRejected. The limits on queued frames are in inbox.go, and those on forwarded commands in package
+// proposal.
 
 const (
-	// maxForwarded and maxForwardedBytes limit the uncommitted commands that one peer has forwarded, and their bytes.
-	// Further commands are answered with CodeOverloaded. A correct server has at most maxOutstanding commands in
-	// flight, and may have sent each twice.
-	maxForwarded      = 2 * maxOutstanding
-	maxForwardedBytes = 8 << 20
 	// maxTermRise is how far a message's term may be above this server's term. A term never falls,
 	// and after the highest possible term there could be no election. A server that campaigns
 	// without pause needs 77 days for 2^24 elections.
@@ -52,38 +48,4 @@ func (n *Node) checkTerm(m *raft.Message) error {
 		return nil
 	}
 	return errStranger
-}
-
-// forwardedLoad counts one peer's commands that are not committed yet, and their bytes.
-type forwardedLoad struct{ commands, bytes int }
-
-// mayForward reports whether a peer may forward another command of a size.
-func (ps *proposals) mayForward(peer raft.ID, size int) bool {
-	l := ps.loads[peer]
-	return l.commands < maxForwarded && (l.commands == 0 || l.bytes+size <= maxForwardedBytes)
-}
-
-// await adds a waiter for the entry at an index. It replaces a waiter for an earlier entry at that
-// index, which was never committed.
-func (ps *proposals) await(index uint64, w waiter) {
-	ps.forget(index)
-	ps.inLog.set(index, w)
-	if w.peer != raft.None {
-		l := ps.loads[w.peer]
-		ps.loads[w.peer] = forwardedLoad{l.commands + 1, l.bytes + w.size}
-	}
-}
-
-// forget removes the waiter for the entry at an index, if there is one.
-func (ps *proposals) forget(index uint64) (w waiter, found bool) {
-	w, found = ps.inLog.remove(index)
-	if w.peer == raft.None {
-		return w, found
-	}
-	if l := ps.loads[w.peer]; l.commands > 1 {
-		ps.loads[w.peer] = forwardedLoad{l.commands - 1, l.bytes - w.size}
-	} else {
-		delete(ps.loads, w.peer)
-	}
-	return w, found
 }

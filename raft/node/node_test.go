@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
 	"tabraft/raft/util/must"
 )
 
@@ -332,7 +333,7 @@ func TestProposeWithoutQuorumFails(t *testing.T) {
 		if _, err := left.Propose(t.Context(), []byte("not taken")); !errors.Is(err, ErrNoLeader) {
 			t.Errorf("without a leader: %v", err)
 		}
-		if took := c.clock.Now() - start; took < ProposeTimeout || took > ProposeTimeout+2*recheckInterval {
+		if took := c.clock.Now() - start; took < ProposeTimeout || took > ProposeTimeout+2*proposal.RecheckInterval {
 			t.Errorf("it failed after %v, want %v", took, ProposeTimeout)
 		}
 	})

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
+	"tabraft/raft/node/internal/readindex"
 	"tabraft/raft/util/must"
 )
 
@@ -97,7 +99,7 @@ func TestReadsShareTickets(t *testing.T) {
 			must.Succeed(t, <-done)
 		}
 		synctest.Wait()
-		if asked == 0 || asked > 3*maxTickets {
+		if asked == 0 || asked > 3*readindex.MaxTickets {
 			t.Errorf("1000 reads took %d messages", asked)
 		}
 	})
@@ -113,7 +115,7 @@ func TestReadWithoutQuorum(t *testing.T) {
 		if _, err := left.Read(t.Context()); !errors.Is(err, ErrNoLeader) {
 			t.Errorf("by a leader that just lost its followers: %v", err)
 		}
-		if took := c.clock.Now() - start; took < ProposeTimeout || took > ProposeTimeout+2*recheckInterval {
+		if took := c.clock.Now() - start; took < ProposeTimeout || took > ProposeTimeout+2*proposal.RecheckInterval {
 			t.Errorf("it failed after %v, want %v", took, ProposeTimeout)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -166,7 +168,7 @@ func TestReadsAreAskedAgain(t *testing.T) {
 		c.net.Cut(follower.id, leader.id, false)
 		start := c.clock.Now()
 		must.Succeed(t, <-done)
-		if took := c.clock.Now() - start; took > resubmitAfter+2*recheckInterval {
+		if took := c.clock.Now() - start; took > proposal.ResubmitAfter+2*proposal.RecheckInterval {
 			t.Errorf("after a lost request, the read took %v", took)
 		}
 		ask()

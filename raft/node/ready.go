@@ -34,7 +34,7 @@ func (n *Node) processReady(now time.Duration) {
 			}
 		}
 		n.apply(rd.Committed)
-		n.grantTickets(rd.Reads)
+		n.reads.Grant(rd.Reads)
 		if rd.Save != nil {
 			n.takeSaveResults(now) // a fast storage has finished the save
 		}
@@ -109,6 +109,6 @@ func (n *Node) apply(entries []raft.Entry) {
 	}
 	n.applied, n.busy = entries[len(entries)-1].Index, len(entries) > 1
 	n.emit(Event{Kind: EventApplied, Entries: entries})
-	n.flushReplies()
+	n.forwarded.Flush(n.cfg.Transport, n.header(), n.peers)
 	n.noteApplied(bytes)
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
+	"tabraft/raft/node/internal/seqmap"
 )
 
 // session.go: the client's side of a session (dissertation, 6.3). A node retries a command whose reply is lost, so the
@@ -39,16 +41,16 @@ type session struct {
 	id uint64
 
 	mu         sync.Mutex
-	unanswered seqMap[struct{}] // by Seq
+	unanswered seqmap.Map[struct{}] // by Seq
 }
 
 // next returns the Stamp for the next command. It fails if Seq would be window or more above Done.
 func (s *session) next(window uint64) (stamp Stamp, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stamp = Stamp{s.id, s.unanswered.end(), s.unanswered.first}
+	stamp = Stamp{s.id, s.unanswered.End(), s.unanswered.First()}
 	if ok = stamp.Seq-stamp.Done < window; ok {
-		s.unanswered.set(stamp.Seq, struct{}{})
+		s.unanswered.Set(stamp.Seq, struct{}{})
 	}
 	return stamp, ok
 }
@@ -56,7 +58,7 @@ func (s *session) next(window uint64) (stamp Stamp, ok bool) {
 func (s *session) answered(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.unanswered.remove(seq)
+	s.unanswered.Remove(seq)
 }
 
 type sessionCommand struct {
@@ -113,25 +115,25 @@ func (c *Client) propose(q sessionCommand) {
 
 // send stamps a command and proposes it. Without a session, the command gets the zero Stamp and is never repeated.
 func (c *Client) send(s *session, q sessionCommand) {
-	p := proposal{deadline: q.deadline, done: q.done, session: s, atMostOnce: s == nil}
+	p := proposal.Proposal[proposer]{Deadline: q.deadline, AtMostOnce: s == nil, Client: proposer{done: q.done}}
 	if s != nil {
 		stamp, ok := s.next(c.window)
 		if !ok {
 			q.done(Result{}, ErrOverloaded)
 			return
 		}
-		p.kind, p.stamp = c.kind, stamp
+		p.Kind, p.Stamp, p.Client = c.kind, proposal.Stamp(stamp), proposer{q.done, s, stamp.Seq}
 	}
-	p.command = q.encode(q.command, p.stamp)
+	p.Command = q.encode(q.command, Stamp(p.Stamp))
 	c.node.submit(p)
 }
 
 // openSession opens a session, and then sends the queued commands in order, before any later command.
 func (c *Client) openSession(deadline time.Duration) {
-	c.node.submit(proposal{command: c.open, kind: c.kind, deadline: deadline, done: func(r Result, err error) {
+	done := func(r Result, err error) {
 		var s *session
 		if err == nil {
-			s = &session{id: r.Index, unanswered: seqMap[struct{}]{first: 1}}
+			s = &session{id: r.Index, unanswered: seqmap.From[struct{}](1)}
 		} else if err != errNoSessions {
 			c.notOpened(err)
 			return
@@ -141,7 +143,10 @@ func (c *Client) openSession(deadline time.Duration) {
 				c.send(s, q)
 			}
 		}
-	}})
+	}
+	c.node.submit(proposal.Proposal[proposer]{
+		Command: c.open, Kind: c.kind, Deadline: deadline, Client: proposer{done: done},
+	})
 }
 
 // opened returns the commands that were queued for the session. Once none is left, new commands use the session

@@ -115,7 +115,8 @@ func (n *Node) restore(snapshot *raft.Snapshot) {
 func (n *Node) restored(index uint64, size int) {
 	s := &n.snapshots
 	n.applied, s.index, s.size, s.err = index, max(s.index, index), size, nil
-	n.skipProposals(index)
+	n.proposals.Restored(index)
+	n.forwarded.Restored(index)
 	n.emit(Event{Kind: EventRestored, Index: index, Size: size})
 }
 

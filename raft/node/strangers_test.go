@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
 	"tabraft/raft/wire"
 )
 
@@ -159,7 +160,7 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 		for _, to := range []raft.ID{greedy, other} { // nothing commits meanwhile
 			c.net.Cut(to, leader.id, true)
 		}
-		for n := uint64(1); n <= 3*maxForwarded; n += 512 {
+		for n := uint64(1); n <= 3*proposal.MaxForwarded; n += 512 {
 			var many []wire.Proposal
 			for i := range uint64(512) {
 				many = append(many, wire.Proposal{Request: n + i, Command: []byte("x")})
@@ -168,7 +169,7 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 		}
 		synctest.Wait()
 		at := leader.Status().LastIndex
-		if at > maxForwarded+10 {
+		if at > proposal.MaxForwarded+10 {
 			t.Errorf("%d commands of one member are in the log", at)
 		}
 		leader.Deliver(other, wire.AppendPropose(nil, from(other), []wire.Proposal{{Request: 1, Command: []byte("y")}}))
@@ -185,26 +186,6 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 		})
 		c.propose(c.servers[greedy], "again")
 	})
-}
-
-// If an entry is replaced, its command does not count towards the peer's share any more.
-func TestReplacedEntryFreesItsShare(t *testing.T) {
-	var ps proposals
-	ps.init()
-	ps.await(5, waiter{peer: 2, request: 1, size: 10, term: 1})
-	ps.await(6, waiter{peer: 2, request: 2, size: 20, term: 1})
-	if got := ps.loads[2]; got != (forwardedLoad{2, 30}) {
-		t.Fatalf("%+v", got)
-	}
-	ps.await(5, waiter{request: 7, term: 2})
-	if got := ps.loads[2]; got != (forwardedLoad{1, 20}) {
-		t.Fatalf("%+v", got)
-	}
-	ps.forget(6)
-	ps.forget(6)
-	if len(ps.loads) != 0 {
-		t.Fatalf("%+v", ps.loads)
-	}
 }
 
 // Two clusters with one key learn of each other when two of their servers are connected. They do

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/proposal"
 	"tabraft/raft/wire"
 )
 
@@ -231,8 +232,8 @@ func (w *worker) next() (o outcome) {
 // collect handles the worker's outcomes in a round of the event loop.
 func (w *worker) collect(now time.Duration) {
 	n := w.n
-	if busySince := w.takeOutcomes(); now-recheckInterval >= busySince {
-		n.proposals.workedAt = now
+	if busySince := w.takeOutcomes(); now-proposal.RecheckInterval >= busySince {
+		n.workedAt = now
 	}
 	if n.err != nil {
 		return

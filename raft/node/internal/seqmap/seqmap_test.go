@@ -1,14 +1,16 @@
-package node
+package seqmap
 
 import (
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
-// A numbered has the same items as a map, in whatever order they are set and removed.
-func TestNumberedIsLikeAMap(t *testing.T) {
+// A Map has the same items as a map, in whatever order they are set and removed.
+func TestMapIsLikeABuiltInMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	var q seqMap[int]
+	var q Map[int]
 	want := map[uint64]int{}
 	next := uint64(1)
 	for step := range 20000 {
@@ -19,19 +21,19 @@ func TestNumberedIsLikeAMap(t *testing.T) {
 			next += uint64(rng.IntN(5))
 		}
 		if rng.IntN(2) == 0 {
-			q.set(next, step+1)
+			q.Set(next, step+1)
 			want[next] = step + 1
 			next++
 		} else {
 			number := next - min(next, uint64(rng.IntN(60)))
-			if got, found := q.remove(number); got != want[number] || found != (got != 0) {
+			if got, found := q.Remove(number); got != want[number] || found != (got != 0) {
 				t.Fatalf("step %d: removed %d at %d, want %d", step, got, number, want[number])
 			}
 			delete(want, number)
 		}
 		for number := next - min(next, 70); number < next+50; number++ {
 			got := 0
-			if item := q.get(number); item != nil {
+			if item := q.Get(number); item != nil {
 				got = *item
 			}
 			if got != want[number] {
@@ -39,8 +41,16 @@ func TestNumberedIsLikeAMap(t *testing.T) {
 			}
 		}
 	}
+	var inOrder []int
+	for _, number := range slices.Sorted(maps.Keys(want)) {
+		inOrder = append(inOrder, want[number])
+	}
+	middle := slices.Sorted(maps.Keys(want))[len(want)/2]
+	if got := slices.Collect(q.RemoveUpTo(middle)); !slices.Equal(got, inOrder[:len(want)/2+1]) {
+		t.Errorf("%d of %d items are removed up to the middle", len(got), len(want))
+	}
 	for number := range want {
-		q.remove(number)
+		q.Remove(number)
 	}
 	if q.head != len(q.slots) {
 		t.Errorf("%d items stay in an empty queue", len(q.slots)-q.head)

@@ -1,0 +1,336 @@
+package proposal
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/must"
+	"tabraft/raft/wire"
+)
+
+const timeout = 5 * time.Second
+
+// cluster stands for Raft with one shared log. Server 1 has the clients, which are numbered, and the Tracker.
+type cluster struct {
+	t      *testing.T
+	now    time.Duration
+	term   uint64
+	leader raft.ID
+	log    []raft.Entry
+	commit int
+	full   bool // the leader's log takes no more
+	// servers has the servers 1 to 3.
+	servers  map[raft.ID]*server
+	frames   []frame // in flight, in order
+	linkFull bool
+	tracker  *Tracker[int]
+	commands []Proposal[int]
+	outcomes map[int]Outcome
+}
+
+type frame struct {
+	to   raft.ID
+	data []byte
+}
+
+// server implements Log and Transport.
+type server struct {
+	*cluster
+	id        raft.ID
+	applied   uint64
+	forwarded Forwarded
+}
+
+func newCluster(t *testing.T, leader raft.ID) *cluster {
+	c := &cluster{t: t, now: time.Second, term: 1, leader: leader, servers: map[raft.ID]*server{},
+		tracker: NewTracker[int](Config{Timeout: timeout, MaxPending: 100, FirstRequest: 7}), outcomes: map[int]Outcome{}}
+	for id := raft.ID(1); id <= 3; id++ {
+		c.servers[id] = &server{cluster: c, id: id}
+	}
+	return c
+}
+
+func (s *server) View() raft.View {
+	v := raft.View{Term: s.term, Leader: s.leader}
+	if s.leader == s.id {
+		v.Role = raft.Leader
+	}
+	return v
+}
+
+func (s *server) Propose(_ time.Duration, data []byte) (index, term uint64, err error) {
+	switch {
+	case s.leader != s.id:
+		return 0, 0, raft.ErrNotLeader
+	case s.full:
+		return 0, 0, raft.ErrOverloaded
+	}
+	s.log = append(s.log, raft.Entry{Index: uint64(len(s.log) + 1), Term: s.term, Data: data})
+	return uint64(len(s.log)), s.term, nil
+}
+
+func (s *server) ProposeSession(now time.Duration, data []byte) (index, term uint64, err error) {
+	return s.Propose(now, data)
+}
+
+func (s *server) Committed(index, term uint64) {
+	if int(index) > s.commit || s.log[index-1].Term != term {
+		s.t.Fatalf("entry %d of term %d is taken for committed", index, term)
+	}
+}
+
+func (s *server) Send(to raft.ID, data []byte) bool {
+	if !s.linkFull {
+		s.frames = append(s.frames, frame{to, data})
+	}
+	return !s.linkFull
+}
+
+func (s *server) round() *Round {
+	return &Round{Now: s.now, Log: s, Transport: s, Header: wire.Header{Cluster: 1, From: s.id}, Applied: s.applied}
+}
+
+// apply applies the committed entries, or skips them by a snapshot.
+func (s *server) apply(bySnapshot bool) {
+	for ; !bySnapshot && int(s.applied) < s.commit; s.applied++ {
+		e := &s.log[s.applied]
+		result := e.Data[:min(4, len(e.Data))]
+		if s.forwarded.Applied(s.id, e, result, true); s.id == 1 {
+			s.tracker.Applied(e, result, true)
+		}
+	}
+	if bySnapshot {
+		s.applied = uint64(s.commit)
+		if s.forwarded.Restored(s.applied); s.id == 1 {
+			s.tracker.Restored(s.applied)
+		}
+	}
+	s.forwarded.Flush(s, s.round().Header, map[raft.ID]bool{1: true})
+}
+
+// add adds a command that begins with its client's number, and returns that number.
+func (c *cluster) add(size int, atMostOnce bool) int {
+	p := Proposal[int]{Command: make([]byte, 4+size), AtMostOnce: atMostOnce, Client: len(c.commands)}
+	binary.BigEndian.PutUint32(p.Command, uint32(p.Client))
+	if c.tracker.Add(c.now, &p) {
+		c.commands = append(c.commands, p)
+	}
+	return p.Client
+}
+
+func (c *cluster) deliver(client int, o Outcome) {
+	if first, twice := c.outcomes[client]; twice {
+		c.t.Fatalf("client %d gets %+v after %+v", client, o, first)
+	}
+	c.outcomes[client] = o
+}
+
+// pass lets time pass, and runs a round of server 1.
+func (c *cluster) pass(d time.Duration) {
+	c.now += d
+	c.tracker.Submit(c.servers[1].round())
+	c.tracker.Answer(c.servers[1].round(), c.deliver)
+}
+
+func (c *cluster) receive(count int) {
+	for _, next := range c.frames[:count] {
+		f, err := new(wire.Decoder).Decode(next.data)
+		must.Succeed(c.t, err)
+		if s := c.servers[next.to]; f.Kind == wire.KindProposeReply {
+			c.tracker.HandleReplies(s.round(), f.Replies)
+		} else {
+			s.forwarded.Handle(s.round(), f.From, raft.EntryCommand, f.Proposals)
+		}
+	}
+	c.frames = c.frames[count:]
+}
+
+// elect begins a term, whose leader has the first entries of the log. There may be no leader.
+func (c *cluster) elect(leader raft.ID, entries int) {
+	c.term++
+	c.leader, c.log = leader, c.log[:entries]
+	c.log = append(c.log, raft.Entry{Index: uint64(entries + 1), Term: c.term, Kind: raft.EntryNoop})
+}
+
+// exchange runs one round of all servers without faults.
+func (c *cluster) exchange() {
+	c.pass(RecheckInterval)
+	c.receive(len(c.frames))
+	c.commit = len(c.log)
+	for id := raft.ID(1); id <= 3; id++ {
+		c.servers[id].apply(false)
+	}
+	c.receive(len(c.frames))
+	c.pass(0)
+}
+
+func (c *cluster) checkSums() {
+	t, inFlight, count := c.tracker, 0, 0
+	for request := t.pending.First(); request < t.pending.End(); request++ {
+		if p := t.pending.Get(request); p != nil {
+			inFlight, count = inFlight+p.weight, count+1
+		}
+	}
+	if inFlight != t.link.inFlight || inFlight > maxUnacknowledged || count != t.count {
+		c.t.Fatalf("%d commands with %d bytes in flight are counted as %d with %d", count, inFlight, t.count, t.link.inFlight)
+	}
+	for _, s := range c.servers {
+		var sum load
+		for index := s.forwarded.waiters.First(); index < s.forwarded.waiters.End(); index++ {
+			if w := s.forwarded.waiters.Get(index); w != nil {
+				sum = load{sum.commands + 1, sum.bytes + w.size}
+			}
+		}
+		if sum != s.forwarded.loads[1] {
+			c.t.Fatalf("server %d counts %v as %v", s.id, sum, s.forwarded.loads[1])
+		}
+	}
+}
+
+func (c *cluster) randomStep(random *rand.Rand) {
+	switch s := c.servers[raft.ID(1+random.IntN(3))]; random.IntN(24) {
+	case 0:
+		c.elect(raft.ID(random.IntN(4)), c.commit+random.IntN(len(c.log)-c.commit+1))
+	case 1:
+		c.frames = c.frames[min(1, len(c.frames)):]
+	case 2:
+		c.frames = nil
+		c.tracker.PeerDown(c.leader)
+	case 3:
+		c.full, c.linkFull = random.IntN(4) == 0, random.IntN(4) == 0
+	case 4:
+		c.pass(time.Duration(random.Int64N(int64(timeout))))
+	case 5, 6, 7:
+		c.commit += random.IntN(len(c.log) - c.commit + 1)
+	case 8, 9, 10, 11, 12:
+		s.apply(random.IntN(10) == 0)
+	case 13, 14, 15, 16:
+		c.receive(random.IntN(len(c.frames) + 1))
+	case 17, 18, 19:
+		c.add(random.IntN(10)/9*100_000, random.IntN(2) == 0)
+	default:
+		c.pass(time.Duration(random.IntN(50)) * time.Millisecond)
+	}
+}
+
+func TestOutcomesAreTrueUnderRandomFaults(t *testing.T) {
+	seen := map[Failure]int{}
+	for seed := range uint64(80) {
+		c, random := newCluster(t, 2), rand.New(rand.NewPCG(seed, 0))
+		for range 400 {
+			c.randomStep(random)
+			c.checkSums()
+		}
+		c.tracker.Abort(c.deliver)
+		c.full, c.linkFull = false, false
+		c.exchange() // copies that are in flight may still be committed
+		copies := map[int]int{}
+		for _, e := range c.log {
+			if e.Kind == raft.EntryCommand {
+				copies[int(binary.BigEndian.Uint32(e.Data))]++
+			}
+		}
+		for client, p := range c.commands {
+			o, answered := c.outcomes[client]
+			seen[o.Failure]++
+			if !answered || p.AtMostOnce && copies[client] > 1 || o.Failure > 0 && o.Failure <= Aborted && copies[client] > 0 ||
+				o.Failure == 0 && (c.log[o.Index-1].Term != o.Term || !slices.Equal(o.Value, p.Command[:4])) {
+				t.Fatalf("seed %d: command %d, at most once: %t, is committed %d times; answered: %t, %+v", seed, client,
+					p.AtMostOnce, copies[client], answered, o)
+			}
+		}
+	}
+	for _, f := range []Failure{0, NoLeader, LeaderOverloaded, Aborted, NoAnswer, NotRepeated, AbortedInFlight} {
+		if seen[f] == 0 {
+			t.Errorf("no command has the failure %d: %v", f, seen)
+		}
+	}
+}
+
+func TestSlowLeaderGetsNoDuplicateButALostCommandIsRepeated(t *testing.T) {
+	c := newCluster(t, 2)
+	lost := c.add(0, false)
+	c.pass(0)
+	c.frames = nil
+	if c.pass(ResubmitAfter - RecheckInterval); len(c.frames) > 0 {
+		t.Fatal("the command is repeated early")
+	}
+	c.add(0, false)
+	c.pass(0)
+	c.receive(1)
+	c.commit = 1
+	c.servers[2].apply(false)
+	c.receive(1) // the later command's reply shows the loss
+	if c.exchange(); c.outcomes[lost].Index != 2 || len(c.log) != 2 {
+		t.Errorf("the outcomes are %v, with %d entries", c.outcomes, len(c.log))
+	}
+}
+
+func TestLargeCommandsAreForwardedInOrderWithinTheWindow(t *testing.T) {
+	c := newCluster(t, 2)
+	for _, size := range []int{100_000, 100_000, 100_000, 0} {
+		c.add(size, false)
+	}
+	if c.exchange(); len(c.log) != 2 {
+		t.Fatalf("%d commands were in flight", len(c.log))
+	}
+	c.exchange()
+	for client := range c.commands {
+		if o := c.outcomes[client]; o.Index != uint64(client+1) {
+			t.Errorf("command %d has the outcome %+v", client, o)
+		}
+	}
+}
+
+func TestResultWaitsUntilItsEntryIsAppliedHere(t *testing.T) {
+	c := newCluster(t, 2)
+	client := c.add(0, false)
+	c.pass(0)
+	c.receive(1)
+	c.commit = 1
+	c.servers[2].apply(false)
+	c.receive(1)
+	if c.pass(time.Second); len(c.outcomes) > 0 {
+		t.Fatal("the client could not read its own write")
+	}
+	c.servers[1].apply(false)
+	if c.pass(0); c.outcomes[client].Index != 1 {
+		t.Errorf("the outcomes are %v", c.outcomes)
+	}
+}
+
+func TestLeaderLimitsTheCommandsOfEachServer(t *testing.T) {
+	c := newCluster(t, 2)
+	leader, command := c.servers[2], []wire.Proposal{{Request: 1, Command: make([]byte, maxForwardedBytes/64)}}
+	for range 65 {
+		leader.forwarded.Handle(leader.round(), 1, raft.EntryCommand, command)
+	}
+	leader.forwarded.Handle(leader.round(), 3, raft.EntryCommand, command)
+	if replies := leader.forwarded.replies; len(c.log) != 65 || len(replies) != 1 || len(replies[1]) != 1 ||
+		replies[1][0].Code != wire.CodeOverloaded {
+		t.Errorf("%d entries, and the replies %v", len(c.log), replies)
+	}
+}
+
+func TestReplacedEntryFreesItsShare(t *testing.T) {
+	var f Forwarded
+	f.await(5, waiter{peer: 2, request: 1, size: 10, term: 1})
+	f.await(6, waiter{peer: 2, request: 2, size: 20, term: 1})
+	if got := f.loads[2]; got != (load{2, 30}) {
+		t.Fatalf("%+v", got)
+	}
+	f.await(5, waiter{peer: 3, request: 7, term: 2})
+	if got := f.loads[2]; got != (load{1, 20}) {
+		t.Fatalf("%+v", got)
+	}
+	for _, index := range []uint64{5, 6, 6} {
+		f.Applied(1, &raft.Entry{Index: index, Term: 2}, nil, true)
+	}
+	if len(f.loads) != 0 {
+		t.Fatalf("%+v", f.loads)
+	}
+}

@@ -1,0 +1,279 @@
+package proposal
+
+import (
+	"math"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node/internal/seqmap"
+	"tabraft/raft/wire"
+)
+
+// tracker.go: the pending commands of this server's clients, and their results. submit.go sends them.
+
+// Config configures a Tracker.
+type Config struct {
+	// Timeout is how long a command waits for its result, after the last result of any command.
+	Timeout time.Duration
+	// MaxPending limits the commands without a result.
+	MaxPending int
+	// FirstRequest precedes the first request number. It must be random, so that a late reply to a command from before
+	// a restart is not mistaken for the reply to a new command.
+	FirstRequest uint64
+	// MayOpenSession reports whether all members understand sessions, and whether that is known yet. Only a Tracker
+	// that gets commands of the kind raft.EntrySession calls it.
+	MayOpenSession func() (may, known bool)
+}
+
+// Stamp is a node.Stamp.
+type Stamp struct{ Session, Seq, Done uint64 }
+
+// Proposal is a command. The Tracker returns Client with the command's Outcome.
+type Proposal[C any] struct {
+	Command []byte
+	Kind    raft.EntryKind
+	// Stamp is the command's place in its session. An EntrySession with the zero Stamp opens a session.
+	Stamp Stamp
+	// AtMostOnce is set if the command must not be retried, because nothing would detect the duplicate.
+	AtMostOnce bool
+	Deadline   time.Duration // 0 for Config.Timeout from now
+	Client     C
+}
+
+// Outcome is a command's entry and the state machine's result, unless Failure is set.
+type Outcome struct {
+	Index, Term uint64
+	Value       []byte
+	Failure     Failure
+}
+
+// Failure is the reason why a command has no result.
+type Failure uint8
+
+// After these failures, the command was not executed.
+const (
+	NoLeader         Failure = iota + 1 // it timed out without a leader
+	Overloaded                          // it timed out behind other commands
+	LeaderOverloaded                    // the leader refused it
+	TooLarge                            // the leader refused its size
+	NoSessions                          // it would open a session, which a member may not understand
+	Aborted                             // by Abort
+)
+
+// After these failures, the command may have been executed.
+const (
+	NoAnswer        Failure = iota + Aborted + 1 // it timed out after it was sent
+	NotRepeated                                  // it is AtMostOnce, and the leader's answer was lost
+	ResultLost                                   // it was executed
+	SessionExpired                               // the state machine has a newer session of this server
+	AbortedInFlight                              // by Abort, after it was sent
+)
+
+// Tracker has the commands of this server's clients, from Add to Answer.
+type Tracker[C any] struct {
+	cfg Config
+
+	// pending has the commands without an outcome, by request number. count is its size, and last is the highest number
+	// so far.
+	pending seqmap.Map[pending[C]]
+	count   int
+	last    uint64
+	// stamped has the request number of each pending EntrySession that does not open a session.
+	stamped map[Stamp]uint64
+	// appended has the commands that this server has appended as the leader, by log index, until that index is applied.
+	appended seqmap.Map[appended]
+	// finished has the outcomes that Answer has not delivered yet. answeredAt is when it last delivered a result.
+	finished   []finished[C]
+	answeredAt time.Duration
+
+	link link
+	scan scan
+}
+
+// pending is a command and its copies on the way to leaders.
+type pending[C any] struct {
+	Proposal[C]
+	attempts
+}
+
+// attempts describes the copies of a command that were sent to leaders.
+type attempts struct {
+	// sent counts the copies that may still be committed. It is at most 1 for an AtMostOnce command.
+	sent   int
+	leader raft.ID       // the receiver of the last copy; None if the command is to be sent again
+	at     time.Duration // when the last copy was sent
+	order  uint64        // the value of link.sends at that time
+	weight int           // the command's share of link.inFlight
+	// giveUp, if set, is when an AtMostOnce command stops waiting for a former leader's answer.
+	giveUp time.Duration
+	// executed is the command's log index, if the leader has replied without the result.
+	executed uint64
+}
+
+type appended struct{ request, term uint64 }
+
+type finished[C any] struct {
+	Outcome
+	deadline time.Duration
+	client   C
+}
+
+// NewTracker returns a Tracker without commands.
+func NewTracker[C any](cfg Config) *Tracker[C] {
+	return &Tracker[C]{cfg: cfg, last: cfg.FirstRequest, stamped: map[Stamp]uint64{}}
+}
+
+// Add takes a command, which the next Submit sends. It returns false if Config.MaxPending commands are pending.
+func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
+	if t.count >= t.cfg.MaxPending {
+		return false
+	}
+	if p.Deadline == 0 {
+		p.Deadline = now + t.cfg.Timeout
+	}
+	t.last++
+	t.count++
+	t.pending.Set(t.last, pending[C]{Proposal: *p})
+	if p.Kind == raft.EntrySession && p.Stamp.Session != 0 {
+		t.stamped[p.Stamp] = t.last
+	}
+	return true
+}
+
+// Idle reports whether neither Submit nor Answer has anything to do.
+func (t *Tracker[C]) Idle() bool { return t.count == 0 && len(t.finished) == 0 }
+
+// Deadline returns the time at which Submit must be called even without an input.
+func (t *Tracker[C]) Deadline() time.Duration {
+	if t.count == 0 {
+		return math.MaxInt64
+	}
+	return t.scan.next
+}
+
+// finish gives a command its outcome, unless it has one.
+func (t *Tracker[C]) finish(request uint64, o Outcome) {
+	p := t.pending.Get(request)
+	if p == nil {
+		return
+	}
+	t.count--
+	t.link.release(&p.attempts)
+	delete(t.stamped, p.Stamp)
+	t.finished = append(t.finished, finished[C]{o, p.Deadline, p.Client})
+	t.pending.Remove(request)
+}
+
+func (t *Tracker[C]) fail(request uint64, why Failure) { t.finish(request, Outcome{Failure: why}) }
+
+// refused records that the last copy of a command can never be committed.
+func (p *pending[C]) refused() {
+	if p.AtMostOnce {
+		p.sent, p.giveUp, p.leader = 0, 0, raft.None
+	}
+}
+
+// Applied is called for each applied entry. executed is false if the state machine has dropped it as a duplicate.
+func (t *Tracker[C]) Applied(e *raft.Entry, result []byte, executed bool) {
+	switch a, found := t.appended.Remove(e.Index); {
+	case !found:
+	case a.term != e.Term: // a later leader has overwritten the entry
+		if p := t.pending.Get(a.request); p != nil {
+			p.refused()
+		}
+	case executed:
+		t.finish(a.request, Outcome{Index: e.Index, Term: e.Term, Value: result})
+	}
+}
+
+// FinishStamped gives the EntrySession with a Stamp its outcome, and reports whether it was pending. A server thus takes
+// the result from its own state machine, whichever server leads.
+func (t *Tracker[C]) FinishStamped(s Stamp, o Outcome) bool {
+	request, found := t.stamped[s]
+	if found {
+		t.finish(request, o)
+	}
+	return found
+}
+
+// Restored is called when a snapshot has replaced the entries up to index. This server cannot know whether the snapshot
+// contains the commands that it had appended there, so it sends them again.
+func (t *Tracker[C]) Restored(index uint64) {
+	for a := range t.appended.RemoveUpTo(index) {
+		if p := t.pending.Get(a.request); p != nil {
+			p.leader = raft.None
+		}
+	}
+}
+
+// HandleReplies handles a leader's replies to forwarded commands.
+func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
+	t.link.repliedAt = r.Now
+	for _, reply := range replies {
+		p := t.pending.Get(reply.Request)
+		switch {
+		case p == nil: // it has its outcome
+		case reply.Code == wire.CodeOK:
+			if p.sent == 1 {
+				t.link.passed = max(t.link.passed, p.order)
+			}
+			r.Log.Committed(reply.Index, reply.Term)
+			t.finish(reply.Request, Outcome{Index: reply.Index, Term: reply.Term, Value: reply.Result})
+		case reply.Code == wire.CodeOverloaded:
+			if p.sent == 1 { // otherwise another copy may be in the log
+				t.fail(reply.Request, LeaderOverloaded)
+			}
+		case reply.Code == wire.CodeTooLarge && reply.Index == 0:
+			t.fail(reply.Request, TooLarge)
+		case reply.Code == wire.CodeTooLarge: // the result is
+			r.Log.Committed(reply.Index, reply.Term)
+			p.executed = reply.Index
+			t.link.release(&p.attempts)
+		default: // it goes to the next known leader
+			if reply.Code == wire.CodeNotLeader || reply.Code == wire.CodeUnavailable {
+				p.refused()
+			}
+			p.leader = raft.None
+			t.link.release(&p.attempts)
+		}
+	}
+}
+
+// Answer delivers the outcomes. A result waits until this server has applied its entry, so that the client can read its
+// own write here, but not beyond the command's deadline.
+func (t *Tracker[C]) Answer(r *Round, deliver func(C, Outcome)) {
+	if len(t.finished) == 0 {
+		return
+	}
+	early, answeredAt := t.finished[:0], t.answeredAt
+	for i := range t.finished {
+		f := &t.finished[i]
+		if f.Index > r.Applied && !t.timedOut(r, f.deadline) {
+			early = append(early, *f)
+			continue
+		}
+		if deliver(f.client, f.Outcome); f.Failure == 0 {
+			answeredAt = r.Now
+		}
+	}
+	clear(t.finished[len(early):])
+	t.finished, t.answeredAt = early, answeredAt
+}
+
+// Abort fails all pending commands, and delivers all outcomes.
+func (t *Tracker[C]) Abort(deliver func(C, Outcome)) {
+	for t.count > 0 {
+		if request := t.pending.First(); t.pending.Get(request).sent > 0 {
+			t.fail(request, AbortedInFlight)
+		} else {
+			t.fail(request, Aborted)
+		}
+	}
+	t.Answer(&Round{Applied: math.MaxUint64}, deliver)
+}
+
+func (t *Tracker[C]) timedOut(r *Round, deadline time.Duration) bool {
+	now := r.Now - t.link.transitTime(r)
+	last := max(t.answeredAt, r.ProgressAt, r.WorkedAt)
+	return now >= deadline && (last == 0 || now-last >= t.cfg.Timeout)
+}

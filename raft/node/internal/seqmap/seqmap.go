@@ -1,0 +1,82 @@
+// Package seqmap has a map for nearly consecutive keys, such as log indexes and request numbers.
+package seqmap
+
+import "iter"
+
+// Map uses a slice, because most items are removed in the order of their keys. The zero value is empty.
+type Map[T any] struct {
+	first uint64 // the key of slots[head]
+	slots []slot[T]
+	head  int // where the items begin; the slots before it are free
+}
+
+type slot[T any] struct {
+	item T
+	used bool
+}
+
+// From returns an empty Map whose First and End are key.
+func From[T any](key uint64) Map[T] { return Map[T]{first: key} }
+
+// First returns the lowest key, or End if the map is empty.
+func (q *Map[T]) First() uint64 { return q.first }
+
+// End returns the key after that of the last slot.
+func (q *Map[T]) End() uint64 { return q.first + uint64(len(q.slots)-q.head) }
+
+// Get returns the item with the given key, or nil. The pointer is valid until the next call of Set or Remove.
+func (q *Map[T]) Get(number uint64) *T {
+	if number < q.first || number >= q.End() {
+		return nil
+	}
+	s := &q.slots[q.head+int(number-q.first)]
+	if !s.used {
+		return nil
+	}
+	return &s.item
+}
+
+// Set stores an item under the given key.
+func (q *Map[T]) Set(number uint64, item T) {
+	switch {
+	case q.head == len(q.slots):
+		q.first, q.slots, q.head = number, q.slots[:0], 0
+	case number < q.first: // the log was truncated
+		q.slots = append(make([]slot[T], q.first-number), q.slots[q.head:]...)
+		q.first, q.head = number, 0
+	case len(q.slots) == cap(q.slots) && q.head > len(q.slots)/2:
+		rest := copy(q.slots, q.slots[q.head:])
+		clear(q.slots[rest:])
+		q.slots, q.head = q.slots[:rest], 0
+	}
+	for q.End() <= number {
+		q.slots = append(q.slots, slot[T]{})
+	}
+	q.slots[q.head+int(number-q.first)] = slot[T]{item, true}
+}
+
+// Remove removes and returns the item with the given key, if there is one.
+func (q *Map[T]) Remove(number uint64) (item T, found bool) {
+	there := q.Get(number)
+	if there == nil {
+		return item, false
+	}
+	item = *there
+	q.slots[q.head+int(number-q.first)] = slot[T]{}
+	for q.head < len(q.slots) && !q.slots[q.head].used {
+		q.head++
+		q.first++
+	}
+	return item, true
+}
+
+// RemoveUpTo removes and yields the items whose keys are at most last, in order.
+func (q *Map[T]) RemoveUpTo(last uint64) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for q.first <= last && q.first < q.End() {
+			if item, _ := q.Remove(q.first); !yield(item) {
+				return
+			}
+		}
+	}
+}
