@@ -160,6 +160,27 @@ func TestKeysComeBackWithTheirPage(t *testing.T) {
 		w.gone("here", tom, time.Second)
 		must.Succeed(t, mia.Restart())
 		check("after a crash")
+
+		// The restarted server's copy of the store is out of date, so its first attempt fails. The write comes before
+		// the second.
+		tom.must(kv.Command{Op: kv.Delete, Key: "turn"})
+		mia.must(owned("turn", "mia"))
+		mia.must(put("commit", "the entries so far"))
+		mia.must(kv.Command{Op: kv.Delete, Key: "commit"})
+		mia.Crash()
+		w.gone("here", tom, time.Second)
+		tom.must(put("turn", "tom"))
+		must.Succeed(t, mia.Restart())
+		mia.must(owned(machineKeys+"present", ""))
+		check("after a crash, if the page writes another key first")
+
+		mia.Crash()
+		w.gone(machineKeys+"present", tom, time.Second)
+		must.Succeed(t, mia.Restart())
+		w.await("a machine's hidden key is there again", func() bool {
+			_, found := tom.Map().Get(machineKeys + "present")
+			return found
+		})
 	})
 }
 

@@ -18,7 +18,13 @@ type presence struct {
 	mu      sync.Mutex
 	values  map[string]string
 	writing bool
+	// expired is true if values must be restored although the ownerKey exists, because a later write has created it.
+	expired bool
 }
+
+// machineKeys is the prefix of the hidden keys that a page writes for machine(). Other hidden keys, such as those of
+// locks, are not restored.
+const machineKeys = kv.Hidden + "machine/"
 
 // track records the ephemeral keys that a kv.Update command writes. It is called before the command is sent, and again
 // with done set once the command has succeeded.
@@ -29,7 +35,9 @@ func (q *presence) track(c *kv.Command, done bool) {
 		switch {
 		case !w.Owned:
 			delete(q.values, w.Key)
-		case done && !strings.HasPrefix(w.Key, kv.Hidden):
+		case !done && strings.HasPrefix(w.Key, ownerKey):
+			q.expired = len(q.values) > 0
+		case done && (!strings.HasPrefix(w.Key, kv.Hidden) || strings.HasPrefix(w.Key, machineKeys)):
 			if q.values == nil {
 				q.values = map[string]string{}
 			}
@@ -57,8 +65,9 @@ func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 	for _, o := range p.inc.machine.Owned("") {
 		owners[o.Key] = o.Owner
 	}
-	if owners[ownerKey+p.self] != "" {
-		maps.DeleteFunc(q.values, func(key, _ string) bool { return owners[key] != p.self })
+	isLost := func(key, _ string) bool { return owners[key] != p.self }
+	if owners[ownerKey+p.self] != "" && !q.expired {
+		maps.DeleteFunc(q.values, isLost)
 		return false
 	}
 	if !st.Configuration.IsMember(p.inc.s.id) || st.ConfigurationIndex > st.LastApplied {
@@ -68,19 +77,20 @@ func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 	for _, key := range slices.Sorted(maps.Keys(q.values)) {
 		value, found := p.inc.machine.Get(key)
 		// missing, or owned by an earlier incarnation of this server
-		if !found || strings.HasPrefix(owners[key], p.self[:idLength]) {
+		if !found || owners[key] != p.self && strings.HasPrefix(owners[key], p.self[:idLength]) {
 			c.Batch.Checks = append(c.Batch.Checks, kv.Check{Key: key, Value: value, Absent: !found})
 			c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: key, Value: q.values[key], Owned: true})
 		}
 	}
 	if len(c.Batch.Writes) == 0 {
-		clear(q.values)
+		q.expired = false
+		maps.DeleteFunc(q.values, isLost)
 		return false
 	}
 	q.writing = true
-	go p.inc.s.Do(c, func(Result, *node.Failure) {
+	go p.inc.s.Do(c, func(_ Result, err *node.Failure) {
 		q.mu.Lock()
-		q.writing = false
+		q.writing, q.expired = false, q.expired && err != nil
 		q.mu.Unlock()
 		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // in case it failed
 	})
