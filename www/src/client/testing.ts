@@ -157,6 +157,18 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
   };
   const client = new Client(() => end("this member has left the cluster"));
   const page = { signal: "", base: "memory:", fragment, volatile: true, settings: { removeAfterMs: 0 } };
+  const set = (run: () => void, ms = 0) => {
+    const timer = setTimeout(() => {
+      timers.delete(timer);
+      run();
+    }, ms);
+    timers.add(timer);
+    return timer;
+  };
+  const clear = (timer: unknown) => {
+    timers.delete(timer);
+    clearTimeout(timer);
+  };
   const world = {
     Object,
     Array,
@@ -168,6 +180,8 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
     console,
     crypto,
     performance: { now },
+    setTimeout: set,
+    clearTimeout: clear,
     BroadcastChannel: function (name: string) {
       const channel = network.open(name, later);
       channels.add(channel);
@@ -182,19 +196,7 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
       },
     },
   } as object as { Go: new () => GoRuntime };
-  const set = (run: () => void, ms: number) => {
-    const timer = setTimeout(() => {
-      timers.delete(timer);
-      run();
-    }, ms);
-    timers.add(timer);
-    return timer;
-  };
-  const clear = (timer: unknown) => {
-    timers.delete(timer);
-    clearTimeout(timer);
-  };
-  new Function("globalThis", "setTimeout", "clearTimeout", `with (globalThis) { ${RUNTIME} }`)(world, set, clear);
+  new Function("globalThis", `with (globalThis) { ${RUNTIME} }`)(world);
   const go = new world.Go(),
     instance = await WebAssembly.instantiate(module, go.importObject);
   client.open((calls) => later(() => hear(calls)));
