@@ -19,7 +19,7 @@ const (
 	CodeUncertain = "uncertain"
 	// Too many commands are pending (backpressure). Not executed.
 	CodeOverloaded = "overloaded"
-	// The key-value store is full. Not executed.
+	// The key-value store is full, or a machine's state would be too large. Not executed.
 	CodeRefused = "refused"
 	// Another page holds the lock, and the timeout of lock() has expired. Its function was not called. From
 	// deleteRoom(): a page has the room open.
@@ -29,14 +29,15 @@ const (
 	// An open page, which the message names, is too old for the command, or the room has a newer `version` of this
 	// page's state machine. Not executed.
 	CodeOutdated = "outdated"
-	// This server is not running. Not executed, unless the command was in flight when it stopped.
+	// This server is not running, or the machine is closed or deleted. Not executed, unless the command was in flight
+	// when it stopped.
 	CodeStopped = "stopped"
 	// The state machine's reducer threw this error. Nothing changed.
 	CodeRejected = "rejected"
 	// The state machine's reducer is not deterministic: two pages computed different states. Not executed, unless the
 	// action was in flight.
 	CodeDiverged = "diverged"
-	// An operation other than a command failed, such as removing an unknown server.
+	// An operation other than a command failed, such as removing an unknown server or a machine's `migrate`.
 	CodeFailed = "failed"
 )
 

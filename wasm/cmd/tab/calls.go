@@ -171,6 +171,10 @@ var commands = map[string]kv.Command{
 	//
 	// Runs your own replicated state machine: every page that calls it applies the same actions in the same order.
 	"append": {Op: kv.Append},
+
+	// deleteMachine(name: string): Promise<void>
+	//
+	// Deletes a machine for the whole room. Its replicas stop, and the next machine() starts from `initial`.
 }
 
 // controls are the calls that change the server or the cluster, other than key-value commands. Their answers are

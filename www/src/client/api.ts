@@ -298,18 +298,41 @@ export interface Definition<S, A> {
   /** Converts the state of an older version. By default the state is kept unchanged. */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- older states have types that are gone
   migrate?: (state: any, fromVersion: number) => S;
+  /**
+   * Returns the next state when `context.device` has opened the machine, before that device's first action. It
+   * follows the same rules as `reduce`.
+   */
+  onArrive?: (state: S, context: ActionContext) => S;
+  /** Returns the next state when the last page of `context.device` has closed the machine, or is unreachable. */
+  onDepart?: (state: S, context: ActionContext) => S;
 }
 
 /** Metadata of an action, identical in every page. */
 export interface ActionContext {
   /** The state().id of the page that dispatched it. */
   by: string;
-  /** Its sequence number among the accepted actions, from 1. */
+  /** The state().device of the page that dispatched it, which survives a reload. */
+  device: string;
+  /** Its sequence number among the accepted actions, arrivals and departures, from 1. */
   seq: number;
   /** Like Math.random, but deterministic: it returns the same numbers in every page. */
   random: () => number;
   /** The version of the page that dispatched it. */
   version: number;
+}
+
+/** What a page knows about a machine besides its state. The object never changes. */
+export interface MachineStatus {
+  /** True once this page has loaded the room's state. */
+  ready: boolean;
+  /** null while actions can be committed. Otherwise see state().waiting; the state may then be out of date. */
+  waiting: State["waiting"];
+  /** Explains the wait to a person. It is empty during a short one. */
+  reason: string;
+  /** This page's state().device. */
+  device: string;
+  /** The devices that have the machine open, sorted. */
+  present: readonly string[];
 }
 
 /** A page's replica of a state machine. */
@@ -320,6 +343,7 @@ export interface Machine<S, A> {
   readonly ready: Promise<void>;
   /** Why this replica has stopped, if it has. Its code is "outdated", "diverged", "stopped" or "failed". */
   readonly error: Error | undefined;
+  readonly status: MachineStatus;
   /**
    * Applies an action in all pages, at most once. Resolves to the resulting state once the action is committed.
    * Rejects with the error that `reduce` throws, or with "overloaded" if too many actions are pending (backpressure).
@@ -330,6 +354,8 @@ export interface Machine<S, A> {
    * `onError` is called if the replica stops. Returns a function that unsubscribes.
    */
   subscribe(fn: (state: S) => void, onError?: (error: Error) => void): () => void;
+  /** Calls `fn` with the status, and again after each change. Returns a function that unsubscribes. */
+  onStatus(fn: (status: MachineStatus) => void): () => void;
   /** Stops this replica once its pending actions have settled. The room keeps the state. */
   close(): void;
 }
@@ -491,6 +517,8 @@ export interface Tabraft {
   lead(name: string, fn: (held: Held) => unknown): () => void;
   /** Runs your own replicated state machine: every page that calls it applies the same actions in the same order. */
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A>;
+  /** Deletes a machine for the whole room. Its replicas stop, and the next machine() starts from `initial`. */
+  deleteMachine(name: string): Promise<void>;
   /** Crashes this server. It loses its memory but keeps its storage, and the page stays open. */
   crash(): Promise<void>;
   /** Restarts this server from its storage. If the storage does not answer, the promise rejects, and the server

@@ -6,6 +6,7 @@
 
 import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
 import { Requests } from "./requests";
+import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
 import { failure, callGuarded, lead, lock, retry, toText, update, updateAll, type Server, type Update } from "./store";
 import { toSortedObject, Watches, type Changes } from "./watch";
@@ -98,13 +99,20 @@ export class Client implements Tabraft {
     write: (writes) => this.#update(writes),
   };
   #host: Host = {
-    id: () => this.state().id,
+    state: () => this.#state,
+    onState: (changed) => this.on("state", changed),
+    get: async (key) => (await this.get(key)).value,
     append: async (log, entry) => {
       const { value } = await this.#send("append", log, entry, "");
       this.#noteStored();
       return Number(value);
     },
     write: (writes) => this.#update(writes),
+    hold: (key) => {
+      const isRunning = () => this.#stopReason === undefined;
+      this.putWhileOpen(key, "").catch(() => {});
+      return () => void retry(() => this.delete(key), isRunning).catch(() => {});
+    },
     watch: (prefix, listener) => this.#watches.add(prefix, listener),
     onServerChange: (replaced, ended) => {
       const end = () => ended(failure("stopped", this.#stopReason!));
@@ -327,6 +335,9 @@ export class Client implements Tabraft {
 
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {
     return machine(this.#host, name, definition);
+  }
+  deleteMachine(name: string): Promise<void> {
+    return deleteMachine(this.#host, name);
   }
 
   /** Reports whether the watches reflect everything that the server has sent. */

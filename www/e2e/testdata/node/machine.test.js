@@ -3,23 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createRoom } from "tabraft/testing";
-
-async function roomOf(t, members = 3) {
-  const room = await createRoom({ members });
-  t.after(room.close);
-  return room;
-}
-
-const failureOf = (machine) => new Promise((resolve) => { machine.subscribe(() => {}, resolve); });
-const counter = { initial: { n: 0 }, reduce: ({ n }, by) => ({ n: n + by }) };
-const list = { initial: [], reduce: (all, item) => [...all, item] };
-
-/** Resolves when a member has a snapshot of the machine "m" after an action. */
-const snapshotAfter = (member, seq) => new Promise((resolve) => {
-  member.watch("\0machine/m\0snapshot", (all) => {
-    if (Object.values(all).some((text) => JSON.parse(text).seq === seq)) resolve();
-  });
-});
+import { counter, failureOf, list, roomOf, snapshotAfter, stored } from "./helpers.js";
 
 test("all members apply concurrent actions once, in one order, with the same context", async (t) => {
   const room = await roomOf(t);
@@ -154,52 +138,88 @@ test("a reducer that is not deterministic is reported", async (t) => {
   await assert.rejects(machines.find(({ error }) => error).dispatch("roll"), { code: "diverged" });
 });
 
-test("a newer version takes the state over as the older rules have left it", async (t) => {
-  const room = await roomOf(t, 2), [first, second] = room.members;
-  const old = first.machine("m", counter), failed = failureOf(old);
-  await old.dispatch(3);
-  const rules = {
-    version: 2, initial: { sum: 0 }, migrate: ({ n }, from) => ({ sum: n, from }),
-    reduce: (state, by) => ({ ...state, sum: state.sum + 100 * by }),
+test("a page whose reducer throws alone stops, and erases nothing", async (t) => {
+  const room = await roomOf(t, 1), [member] = room.members;
+  // The odd page also accepts an action that the others reject.
+  const rules = (thrown) => ({
+    initial: [],
+    reduce(all, item) {
+      if (item === "new" && thrown) throw thrown;
+      if (item === "bad" || (item === "if not new" && all.includes("new"))) throw new Error("refused");
+      return [...all, item];
+    },
+  });
+  const scenarios = {
+    "another page is open": async (open, odd) => {
+      const author = open();
+      await open().ready;
+      await Promise.allSettled(["bad", "new"].map(author.dispatch));
+      author.close();
+      await odd.dispatch("if not new");
+    },
+    "no other page is open": async (open, odd, name) => {
+      const author = open();
+      await author.dispatch("new");
+      author.close();
+      await odd.dispatch("if not new");
+      // A machine that takes longer for its snapshot shows that the odd page's time has passed.
+      const slower = member.machine(`${name} 2`, rules());
+      await slower.dispatch("x".repeat(55_000));
+      await snapshotAfter(member, 1, `${name} 2`);
+      await Promise.allSettled(["bad", "last"].map(slower.dispatch));
+      await snapshotAfter(member, 2, `${name} 2`);
+      open();
+    },
+    "the odd page is the author": async (open, odd) => {
+      await open().ready;
+      await Promise.allSettled(["bad", "new"].map(odd.dispatch));
+    },
   };
-  assert.deepEqual(await second.machine("m", rules).dispatch(1), { sum: 103, from: 1 });
-  assert.equal((await failed).code, "outdated");
-  assert.deepEqual(old.state, { n: 3 });
-  const again = first.machine("m", counter);
-  again.subscribe(assert.fail, () => {});
-  await assert.rejects(again.dispatch(1), { code: "outdated", message: /version 2 in this room/ });
-  assert.deepEqual(await first.machine("m", rules).dispatch(1), { sum: 203, from: 1 });
+  await Promise.all(Object.entries(scenarios).flatMap(([scenario, run]) =>
+    [new TypeError("groupBy is not a function"), new Error("odd")].map(async (thrown) => {
+      const name = `${scenario}: ${thrown.name}`, pages = [], odd = member.machine(name, rules(thrown));
+      const open = () => pages[pages.push(member.machine(name, rules())) - 1], failed = failureOf(odd);
+      await odd.ready;
+      await run(open, odd, name);
+      assert.equal((await failed).code, "diverged", name);
+      assert.deepEqual(await open().dispatch("end"), ["new", "end"], name);
+      assert.deepEqual(pages.flatMap(({ error }) => error ?? []), [], name);
+    })));
 });
 
-test("without a page of the older version, the newer one applies its last actions and says so", async (t) => {
-  const [member] = (await roomOf(t, 1)).members, warned = t.mock.method(console, "warn", () => {});
-  const old = member.machine("m", list);
-  await old.ready;
-  const last = old.dispatch("a");
-  old.close();
-  await last;
-  const reduce = (all, item, { version }) => [...all, item + version];
-  const next = member.machine("m", { version: 2, initial: [], reduce });
-  await next.ready;
-  assert.deepEqual(await next.dispatch("b"), ["a1", "b2"]);
-  assert.match(warned.mock.calls[0].arguments[0], /version 2 applies its last actions/);
+test("other pages take a snapshot after a rejection, when its author has closed", async (t) => {
+  const [member] = (await roomOf(t, 1)).members, rules = { initial: 0, reduce: (n, ok) => ok ? n + 1 : assert.fail() };
+  const [author, other] = [0, 1].map(() => member.machine("m", rules)), rejected = author.dispatch(false);
+  author.close();
+  await assert.rejects(rejected);
+  await other.dispatch(true);
+  await snapshotAfter(member, 1);
 });
 
-test("a migrate that fails stops its page, and a corrected one gets the state", async (t) => {
+test("an action that exceeds a limit of the state is rejected, and the state before it can be loaded", async (t) => {
   const [member] = (await roomOf(t, 1)).members;
-  await Promise.all([
-    [() => { throw Object.assign(new Error("no such field"), { code: "mine" }); }, /migrate.*no such field/],
-    [() => {}, /migrate returned undefined/],
-    [() => new Map(), /migrate.*instance of Map/],
-    [async () => { throw new Error("later"); }, /migrate returned a Promise/],
-  ].map(async ([migrate, message], i) => {
-    const name = `m${i}`, old = member.machine(name, counter), outdated = failureOf(old);
-    await old.dispatch(3);
-    const broken = member.machine(name, { ...counter, version: 2, migrate }), failed = failureOf(broken);
-    await assert.rejects(broken.ready, { code: "failed", message });
-    assert.deepEqual([(await failed).code, (await outdated).code], ["failed", "outdated"]);
-    assert.deepEqual(await member.machine(name, { ...counter, version: 2 }).dispatch(1), { n: 4 });
-  }));
+  const reduce = (state, action) => action === "undo" ? state.previous : { previous: state };
+  const undo = member.machine("m", { initial: {}, reduce });
+  const results = await Promise.allSettled(Array.from({ length: 257 }, () => undo.dispatch("move")));
+  assert.equal(results.findIndex(({ reason }) => reason), 255);
+  assert.match(results[256].reason.message, /257 levels deep, at most 256/);
+  await snapshotAfter(member, 255);
+  assert.deepEqual(await member.machine("m", { initial: {}, reduce }).dispatch("undo"), results[253].value);
+
+  const double = (state, times) => times === 0 ? state : double([state, state], times - 1);
+  const tree = member.machine("tree", { initial: [], reduce: double });
+  await assert.rejects(tree.dispatch(100), { code: "refused", message: /bytes as JSON, at most 10485760/ });
+});
+
+test("a member holds megabytes, and a state that shrinks frees them", async (t) => {
+  const [member] = (await roomOf(t, 1)).members;
+  const reduce = (_, count) => Array(count).fill("x".repeat(60_000));
+  const machine = member.machine("m", { initial: [], reduce });
+  await machine.dispatch(80);
+  await snapshotAfter(member, 1);
+  await member.snapshot();
+  await machine.dispatch(0);
+  await stored(member, "m", (keys) => Object.values(keys).every(({ length }) => length < 1000));
 });
 
 test("createRoom refuses a number in place of its options", async () => {

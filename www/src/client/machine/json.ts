@@ -1,23 +1,40 @@
 // States and actions must be JSON values. A page that loads a snapshot must get exactly the state that the other pages
-// have computed, so a value that would not survive a JSON round trip is an error.
+// have computed, so a value that would not survive a JSON round trip is an error. See references.ts for objects that
+// occur in several places.
 
 import { failure } from "../store";
 
-type Fields = Record<string, unknown>;
+export type Fields = Record<string | number, unknown>;
 
-/** Values nested deeper than this are assumed to be circular. */
-const maxDepth = 256;
+/** The maximum nesting of a value. A deeper one is probably circular. */
+export const maxDepth = 256;
 
-/** The objects that frozenCopy() has returned. */
-const frozenObjects = new WeakSet<object>();
+/** The size and the nesting depth of each object that this file has frozen. */
+const extents = new WeakMap<object, { bytes: number; depth: number }>();
+
+export const isObject = (value: unknown): value is Fields => typeof value === "object" && value !== null;
+
+const encoder = new TextEncoder();
+export const byteLength = (text: string): number => encoder.encode(text).length;
+
+/** Returns the size of a primitive or a frozen value as JSON, in bytes. */
+export function bytesOf(value: unknown): number {
+  if (isObject(value)) return extents.get(value)!.bytes;
+  if (typeof value !== "string") return String(value).length;
+  return /[^ !#-[\]-~]/.test(value) ? byteLength(JSON.stringify(value)) : value.length + 2;
+}
+
+/** Returns the number of nested levels in a primitive or a frozen value. */
+export const depthOf = (value: unknown): number => (isObject(value) ? extents.get(value)!.depth : 0);
 
 /**
  * Returns a deeply frozen copy of a JSON value, or throws an error that names the invalid part. Parts that are
  * already such copies are shared, so only the changes in a new state are copied; `before`, the previous state, speeds
- * this up. Undefined properties are omitted, as in JSON.
+ * this up. An object that occurs twice is copied once. Undefined properties and symbol keys are omitted, as in JSON.
  */
 export function frozenCopy<T>(name: string, value: T, before?: unknown): T {
-  const path: (string | number)[] = [];
+  const path: (string | number)[] = [],
+    copies = new Map<object, object>();
   const refuse = (what: string) => {
     const where = path
       .slice(0, 8)
@@ -25,7 +42,7 @@ export function frozenCopy<T>(name: string, value: T, before?: unknown): T {
       .join("");
     return failure("invalid", `${name}${where} is ${what}, which is not JSON; nothing was changed`);
   };
-  const child = (key: string | number, value: unknown, before: unknown): unknown => {
+  const child: CopyItem = (key, value, before) => {
     path.push(key);
     const result = copy(value, before);
     path.pop();
@@ -36,35 +53,98 @@ export function frozenCopy<T>(name: string, value: T, before?: unknown): T {
     if (typeof value === "number" && Number.isFinite(value)) return value + 0; // JSON has no -0
     if (typeof value === "number" || value === undefined) throw refuse(String(value));
     if (typeof value !== "object") throw refuse(`a ${typeof value}`);
-    if (frozenObjects.has(value)) return value;
+    if (extents.has(value)) return value;
     if (path.length > maxDepth) throw refuse(`circular, or more than ${maxDepth} levels deep`);
-    let result: object;
-    if (Array.isArray(value)) {
-      // Copying is much faster than reading a frozen array item by item.
-      const items = [...value] as unknown[],
-        old = Array.isArray(before) ? ([...before] as unknown[]) : [];
-      for (let i = sharedLength(items, old); i < items.length; i++) {
-        if (i >= old.length || !Object.is(items[i], old[i])) items[i] = child(i, items[i], old[i]);
-      }
-      result = items;
-    } else if (isPlain(value)) {
-      const fields: Fields = { ...value },
-        old = (before ?? {}) as Fields;
-      for (const key of Object.keys(fields)) {
-        const item = fields[key],
-          was = Object.hasOwn(old, key) ? old[key] : undefined;
-        if (item === undefined) delete fields[key];
-        else if (!Object.is(item, was)) fields[key] = child(key, item, was);
-      }
-      result = fields;
-    } else {
-      throw refuse(`an instance of ${value.constructor?.name || "a class"}`);
-    }
-    frozenObjects.add(Object.freeze(result));
+    let result = copies.get(value);
+    if (result) return result;
+    if (Array.isArray(value)) result = copyArray(value, Array.isArray(before) ? before : [], child);
+    else if (isPlain(value)) result = copyObject(value, isPlain(before) ? before : {}, child);
+    else throw refuse(`an instance of ${value.constructor?.name || "a class"}`);
+    copies.set(value, result);
     return result;
   };
   return copy(value, before) as T;
 }
+
+/** Returns the frozen copy of an item that has replaced `before`. */
+type CopyItem = (key: string | number, item: unknown, before: unknown) => unknown;
+
+function copyArray(value: unknown[], before: unknown[], copyItem: CopyItem): object {
+  // Copying is much faster than reading a frozen array item by item.
+  const items = [...value],
+    old = [...before],
+    extent = new Extent(before);
+  for (let i = sharedLength(items, old); i < items.length; i++) {
+    if (i < old.length && Object.is(items[i], old[i])) continue;
+    if (i < old.length) extent.remove(old[i]);
+    extent.add((items[i] = copyItem(i, items[i], old[i])));
+  }
+  for (let i = items.length; i < old.length; i++) extent.remove(old[i]);
+  return extent.freeze(items);
+}
+
+function copyObject(value: Fields, before: Fields, copyItem: CopyItem): object {
+  const fields = { ...value },
+    extent = new Extent(before);
+  for (const key of Object.getOwnPropertySymbols(fields)) Reflect.deleteProperty(fields, key);
+  for (const key of Object.keys(fields)) {
+    const item = fields[key],
+      was = Object.hasOwn(before, key) ? before[key] : undefined;
+    if (item === undefined) delete fields[key];
+    else if (!Object.is(item, was)) {
+      if (was !== undefined) extent.remove(was, key);
+      extent.add((fields[key] = copyItem(key, item, was)), key);
+    }
+  }
+  for (const key of Object.keys(before)) if (!Object.hasOwn(fields, key)) extent.remove(before[key], key);
+  return extent.freeze(fields);
+}
+
+/** Freezes, without copying it, an object or array whose items are frozen already. */
+export function freeze(value: Fields): void {
+  const extent = new Extent([]);
+  if (Array.isArray(value)) for (const item of value) extent.add(item);
+  else for (const key of Object.keys(value)) extent.add(value[key], key);
+  extent.freeze(value);
+}
+
+/** Computes the size and depth of an object from those of its predecessor, so that unchanged items cost nothing. */
+class Extent {
+  /** The size of the items, each with one comma or bracket. */
+  #bytes = 0;
+  /** No item is deeper than #depth. If #isDepthExact, one is that deep, or #depth is 0. */
+  #depth = 0;
+  #isDepthExact = true;
+
+  constructor(before: object) {
+    const { bytes = 2, depth = 1 } = extents.get(before) ?? {};
+    if (bytes > 2) [this.#bytes, this.#depth] = [bytes - 1, depth - 1];
+  }
+
+  add(item: unknown, key?: string): void {
+    this.#bytes += itemBytes(item, key);
+    const depth = depthOf(item);
+    if (depth >= this.#depth) [this.#depth, this.#isDepthExact] = [depth, true];
+  }
+
+  remove(item: unknown, key?: string): void {
+    this.#bytes -= itemBytes(item, key);
+    if (this.#depth > 0 && depthOf(item) === this.#depth) this.#isDepthExact = false;
+  }
+
+  freeze(value: object): object {
+    let depth = this.#isDepthExact ? this.#depth : 0;
+    if (depth < this.#depth) {
+      for (const item of Array.isArray(value) ? value : Object.values(value)) {
+        if ((depth = Math.max(depth, depthOf(item))) === this.#depth) break;
+      }
+    }
+    extents.set(value, { bytes: Math.max(2, this.#bytes + 1), depth: depth + 1 });
+    return Object.freeze(value);
+  }
+}
+
+const itemBytes = (item: unknown, key?: string) => bytesOf(item) + 1 + (key === undefined ? 0 : bytesOf(key) + 1);
 
 /** Returns the length of the common prefix of two arrays. */
 function sharedLength(a: unknown[], b: unknown[]): number {
@@ -74,8 +154,9 @@ function sharedLength(a: unknown[], b: unknown[]): number {
   return n;
 }
 
-/** Reports whether an object is a plain object, possibly from another frame. */
-function isPlain(value: object): boolean {
+/** Reports whether a value is a plain object, possibly from another frame. */
+export function isPlain(value: unknown): value is Fields {
+  if (!isObject(value)) return false;
   const prototype = Object.getPrototypeOf(value) as object | null;
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

@@ -1,55 +1,78 @@
 // The layout of a state machine in the key-value store. All its keys are hidden, and start with "\0machine/NAME\0":
 //
 //   log/                  the number of the last entry: see raft/kv/append.go
-//   log/0000000000000007  an entry: "VERSION BY TOKEN", a line break, and comma-separated JSON actions
+//   log/0000000000000007  an entry: "VERSION BY TOKEN NOTES", a line break, and comma-separated JSON actions
 //   snapshot              a Snapshot, as JSON
-//   part/SLOT/0, ...      a snapshot's state as JSON, split into values
+//   part/SLOT/0, ...      a snapshot's state as JSON, split into values, and then its list of references.ts
 //   writer                present while a page writes a snapshot that takes several commands
+//   present/DEVICE/TOKEN  an ephemeral key of each open replica
 //
 // Snapshots alternate between two slots, so the previous one stays intact until the next is complete. Servers only
 // store these keys and never run a reducer, so `tabraft peer` replicates a machine without knowing its definition.
+//
+// Older builds share this layout. They neither write nor read NOTES, references and presence.
 
 import type { Update } from "../store";
+import { byteLength } from "./json";
+import { findReferences } from "./references";
 
 /** A log entry: a batch of actions from one page, which recognizes it by its token. */
 export interface Entry {
   version: number;
   by: string;
   token: string;
+  notes?: (Notes & { device: string }) | undefined;
   actions: unknown[];
 }
+
+/** What a page tells the others besides its actions. With the rest of the header, they must fit into 536 bytes. */
+export interface Notes {
+  /** The actions of an earlier entry of this page that it has rejected: see rejections.ts. */
+  rejected?: Rejected | undefined;
+  /** Devices that no longer have the machine open. */
+  departed?: Arrival[] | undefined;
+}
+
+/** The number of an entry, a hash of the indexes of its rejected outcomes, and the first of these indexes. */
+export type Rejected = [at: number, hash: number, ...indexes: number[]];
+
+/** A device, and the number of the entry with which it arrived. */
+export type Arrival = [device: string, at: number];
 
 /** The state after entry number `at`, and after `seq` accepted actions. */
 export interface Position<S = unknown> {
   at: number;
   seq: number;
   state: S;
+  /** The devices that have arrived and not departed. Only a definition that reacts to them tracks them. */
+  present?: Arrival[] | undefined;
 }
 
-/** The metadata of a stored state. seed initializes the machine's random numbers. */
-export interface Snapshot {
-  at: number;
-  seq: number;
+/** The metadata of a stored state. seed initializes the machine's random numbers, and changes only by deletion. */
+export interface Snapshot extends Omit<Position, "state"> {
   version: number;
   seed: number;
   slot: number;
+  /** The number of parts that hold the state, and of those after them that hold its references. */
   parts: number;
+  referenceParts?: number;
+  /** Marks a tombstone, which has only `at` and a version that stops the pages of older builds. */
+  deleted?: true;
 }
 
-/** The maximum size of an entry's actions, and of a snapshot's part, in bytes. */
+/** The maximum size of an entry's actions, in bytes. */
 export const maxActions = 65_000;
 /** The maximum size of the keys and values of one command, in bytes. */
 const maxCommand = 190_000;
 
-const encoder = new TextEncoder();
-export const byteLength = (text: string): number => encoder.encode(text).length;
+type Write = [key: string, value: string | null];
 
 /** Returns a random string of 16 characters. */
 export const newToken = (): string =>
   Array.from(crypto.getRandomValues(new Uint32Array(2)), (n) => n.toString(16).padStart(8, "0")).join("");
 
-export function encodeEntry({ version, by, token }: Omit<Entry, "actions">, actions: string[]): string {
-  return `${version} ${by} ${token}\n${actions.join(",")}`;
+export function encodeEntry({ version, by, token, notes }: Omit<Entry, "actions">, actions: string[]): string {
+  return `${version} ${by} ${token}${notes ? ` ${JSON.stringify(notes)}` : ""}\n${actions.join(",")}`;
 }
 
 /** A page's copy of the keys of one machine. */
@@ -57,37 +80,57 @@ export class Log {
   readonly prefix: string;
   /** The key that entries are appended to. */
   readonly key: string;
+  /** The key of the Snapshot. */
+  readonly head: string;
   values: ReadonlyMap<string, string> = new Map();
+  #writer: string;
 
   constructor(name: string) {
     this.prefix = `\0machine/${name}\0`;
     this.key = `${this.prefix}log/`;
+    this.head = `${this.prefix}snapshot`;
+    this.#writer = `${this.prefix}writer`;
+  }
+
+  /** The number of the last entry. */
+  get length(): number {
+    return Number(this.#get(this.key));
   }
 
   /** Returns the nth entry and its size, or undefined if it does not exist yet or was compacted. */
   entry(n: number): (Entry & { size: number }) | undefined {
-    const text = this.values.get(this.key + String(n).padStart(16, "0"));
-    if (text === undefined) return undefined;
+    const text = this.#entryText(n);
+    if (text === null) return undefined;
     const end = text.indexOf("\n"),
-      [version, by = "", token = ""] = text.slice(0, end).split(" ");
+      [version, by = "", token = "", notes] = text.slice(0, end).split(" ");
     const actions = JSON.parse(`[${text.slice(end + 1)}]`) as unknown[];
-    return { version: Number(version), by, token, actions, size: text.length };
+    return { version: Number(version), by, token, notes: notes && JSON.parse(notes), actions, size: text.length };
+  }
+
+  /** Returns the version of the nth entry. It is NaN, which fails every comparison, if there is no such entry. */
+  versionOf(n: number): number {
+    return parseInt(this.#entryText(n) ?? "");
   }
 
   /** The latest snapshot. There is none before the first page has stored the initial state. */
   get snapshot(): Snapshot | undefined {
-    const text = this.#get("snapshot");
+    const text = this.#get(this.head);
     return text === null ? undefined : (JSON.parse(text) as Snapshot);
   }
 
   /** The progress marker of a page that is writing a snapshot in several commands. It changes with each command. */
   get writer(): string | null {
-    return this.#get("writer");
+    return this.#get(this.#writer);
   }
 
   /** Returns the state of the latest snapshot, as JSON. */
   text({ slot, parts }: Snapshot): string {
-    return Array.from({ length: parts }, (_, i) => this.#get(`part/${slot}/${i}`)).join("");
+    return this.#join(slot, 0, parts);
+  }
+
+  /** Returns the references in the state of the latest snapshot. */
+  references({ slot, parts, referenceParts = 0 }: Snapshot): number[] {
+    return JSON.parse(`[${this.#join(slot, parts, referenceParts)}]`) as number[];
   }
 
   /**
@@ -95,38 +138,90 @@ export class Log {
    * compact the log only up to the previous snapshot, so that a lagging page can still learn the outcomes of its own
    * actions.
    */
-  commands({ at, seq, state }: Position, version: number, seed: number): Update[] {
+  commands({ state, ...position }: Position, version: number, seed: number): Update[] {
     const previous = this.snapshot,
       slot = previous?.slot === 0 ? 1 : 0,
-      parts = splitIntoValues(JSON.stringify(state));
-    const [head, writer, part] = [`${this.prefix}snapshot`, `${this.prefix}writer`, `${this.prefix}part/${slot}/`];
-    const writes: [string, string | null][] = [];
-    for (const key of this.values.keys()) {
-      const isCompacted =
-        key.startsWith(this.key) && key !== this.key && Number(key.slice(this.key.length)) <= (previous?.at ?? 0);
-      const isSurplus = key.startsWith(part) && Number(key.slice(part.length)) >= parts.length;
-      if (isCompacted || isSurplus) writes.push([key, null]);
-    }
-    writes.push(...parts.map((text, i): [string, string] => [part + i, text]));
-    writes.push([head, JSON.stringify({ at, seq, version, seed, slot, parts: parts.length } satisfies Snapshot)]);
-
-    const token = newToken(),
-      all = groupWrites(writes);
+      parts = splitIntoValues(JSON.stringify(state)),
+      references = splitIntoValues(findReferences(state).join());
+    const snapshot = { ...position, version, seed, slot, parts: parts.length, referenceParts: references.length };
+    const token = newToken();
+    const all = groupWrites([
+      ...this.#deleteEntries(previous?.at ?? 0),
+      ...this.#deleteParts(slot, parts.length + references.length),
+      ...[...parts, ...references].map((text, i): Write => [this.#part(slot) + i, text]),
+      [this.head, JSON.stringify(snapshot satisfies Snapshot)],
+      ...this.#deleteParts(1 - slot),
+    ]);
     return all.map((some, i) => ({
-      checks: i === 0 ? { [head]: this.#get("snapshot"), [writer]: this.writer } : { [writer]: token + (i - 1) },
-      writes: { ...Object.fromEntries(some), [writer]: i === all.length - 1 ? null : token + i },
+      checks: i === 0 ? this.#unchanged : { [this.#writer]: token + (i - 1) },
+      writes: { ...some, [this.#writer]: i === all.length - 1 ? null : token + i },
     }));
   }
 
-  #get(name: string): string | null {
-    return this.values.get(this.prefix + name) ?? null;
+  /** Returns the command that moves the snapshot past the entries of newer versions that follow it. */
+  withdrawal(): Update {
+    const snapshot = this.snapshot!;
+    while (this.versionOf(snapshot.at + 1) > snapshot.version) snapshot.at++;
+    return { checks: this.#unchanged, writes: { [this.head]: JSON.stringify(snapshot), [this.#writer]: null } };
+  }
+
+  /**
+   * Returns the command that replaces a snapshot by a tombstone. Entries keep their numbers, so that no page can take
+   * the entries of a later machine with this name for those of its own. The command works in a full store, because it
+   * also deletes a part.
+   */
+  tombstone(snapshot: string, at: number): Update {
+    const text = JSON.stringify({ at, version: Number.MAX_SAFE_INTEGER, deleted: true });
+    const writes = { [this.head]: text, [this.#writer]: null, [this.#part(0) + 0]: null, [this.#part(1) + 0]: null };
+    return { checks: { [this.head]: snapshot }, writes };
+  }
+
+  /** Returns the commands that delete the data behind a tombstone. They fail once a page creates the machine again. */
+  cleanup(): Update[] {
+    const writes = [...this.#deleteEntries(this.snapshot!.at), ...this.#deleteParts(0), ...this.#deleteParts(1)];
+    return groupWrites(writes).map((writes) => ({ checks: { ...this.#unchanged, [this.#writer]: null }, writes }));
+  }
+
+  get #unchanged(): Update["writes"] {
+    return { [this.head]: this.#get(this.head), [this.#writer]: this.writer };
+  }
+
+  #deleteEntries(last: number): Write[] {
+    return this.#deleteNumbered(this.key, (n) => n > 0 && n <= last);
+  }
+
+  #deleteParts(slot: number, first = 0): Write[] {
+    return this.#deleteNumbered(this.#part(slot), (n) => n >= first);
+  }
+
+  #deleteNumbered(prefix: string, isDeleted: (n: number) => boolean): Write[] {
+    return [...this.values.keys()]
+      .filter((key) => key.startsWith(prefix) && isDeleted(Number(key.slice(prefix.length))))
+      .map((key) => [key, null]);
+  }
+
+  #part(slot: number): string {
+    return `${this.prefix}part/${slot}/`;
+  }
+
+  #join(slot: number, first: number, length: number): string {
+    return Array.from({ length }, (_, i) => this.#get(this.#part(slot) + (first + i))).join("");
+  }
+
+  #entryText(n: number): string | null {
+    return this.#get(this.key + String(n).padStart(16, "0"));
+  }
+
+  #get(key: string): string | null {
+    return this.values.get(key) ?? null;
   }
 }
 
 /** Splits a string into values, at character boundaries. */
 function splitIntoValues(text: string): string[] {
   const parts: string[] = [],
-    buffer = new Uint8Array(60_000);
+    buffer = new Uint8Array(60_000),
+    encoder = new TextEncoder();
   for (let at = 0; at < text.length;) {
     const { read } = encoder.encodeInto(text.slice(at, at + buffer.length + 1), buffer);
     parts.push(text.slice(at, (at += read)));
@@ -135,16 +230,16 @@ function splitIntoValues(text: string): string[] {
 }
 
 /** Divides writes into commands. */
-function groupWrites(writes: [string, string | null][]): [string, string | null][][] {
-  const all: (typeof writes)[] = [];
+function groupWrites(writes: Write[]): Update["writes"][] {
+  const all: Update["writes"][] = [];
   let bytes = Infinity;
-  for (const write of writes) {
-    const size = 8 + byteLength(write[0] + (write[1] ?? ""));
+  for (const [key, value] of writes) {
+    const size = 8 + byteLength(key + (value ?? ""));
     if ((bytes += size) > maxCommand) {
-      all.push([]);
+      all.push({});
       bytes = size;
     }
-    all.at(-1)!.push(write);
+    all.at(-1)![key] = value;
   }
   return all;
 }

@@ -2,20 +2,27 @@
 //
 //   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
 
-import type { Definition, Machine } from "../api";
+import type { Definition, Failure, Machine, MachineStatus, State } from "../api";
 import { failure, callGuarded, type Update } from "../store";
 import type { Listener } from "../watch";
-import { encodeEntry, Log } from "./log";
+import { encodeEntry, Log, type Entry, type Notes } from "./log";
 import { Outbox } from "./outbox";
-import { Replica } from "./replica";
-import { checkDefinition } from "./rules";
+import { Presence } from "./presence";
+import { Replica, type Owner } from "./replica";
+import { checkDefinition, machineFailure, type Rules } from "./rules";
 
 /** The operations of the page's server that a state machine uses. */
 export interface Host {
-  id(): string;
+  /** Returns undefined until the server has reported its first state. */
+  state(): State | undefined;
+  onState(changed: () => void): () => void;
+  /** A linearizable read. */
+  get(key: string): Promise<string | null>;
   /** Resolves to the number of the new entry. */
   append(log: string, entry: string): Promise<number>;
   write(update: Update): Promise<unknown>;
+  /** Sets an ephemeral key, and returns a function that deletes it. */
+  hold(key: string): () => void;
   watch(prefix: string, listener: Listener): () => void;
   /** Calls `replaced` when a new server has replaced this one, and `ended` when it has stopped permanently. */
   onServerChange(replaced: () => void, ended: (why: Error) => void): () => void;
@@ -29,111 +36,209 @@ interface Subscriber<S> {
 
 /** Creates a replica. Its methods do not use `this`, so they work through a Proxy and when destructured. */
 export function machine<S, A>(host: Host, name: string, definition: Definition<S, A>): Machine<S, A> {
-  const rules = checkDefinition(name, definition),
-    subscribers = new Set<Subscriber<S>>(),
-    log = new Log(name);
-  let state = rules.initial,
-    isLoaded = false,
-    error: Error | undefined;
-  let loaded = (): void => {},
-    notLoaded: (why: Error) => void = () => {};
-  const ready = new Promise<void>((resolve, reject) => {
-    [loaded, notLoaded] = [resolve, reject];
-  });
-  ready.catch(() => {}); // awaiting it is optional
+  const instance = new Instance(host, checkDefinition(name, definition));
+  return {
+    get state() {
+      return instance.state;
+    },
+    get error() {
+      return instance.error;
+    },
+    get status() {
+      return instance.status;
+    },
+    ready: instance.ready,
+    dispatch: (action) => instance.dispatch(action),
+    subscribe: (changed, failed) => instance.subscribe(changed, failed),
+    onStatus: (changed) => instance.onStatus(changed),
+    close: () => instance.close(),
+  };
+}
 
-  const append = (token: string, actions: string[]) =>
-    host.append(log.key, encodeEntry({ version: rules.version, by: host.id(), token }, actions));
-  let isClosed = false;
-  const outbox = new Outbox<S>(append, () => {
-    if (isClosed) release();
-  });
+/** Connects a replica and its outbox to the page's server and to the application. */
+class Instance<S, A> {
+  state: S;
+  error: Error | undefined;
+  status!: MachineStatus;
+  readonly ready: Promise<void>;
+  #settleReady!: { resolve(): void; reject(why: Error): void };
+  #isLoaded = false;
+  #isClosed = false;
+  #subscribers = new Set<Subscriber<S>>();
+  #statusListeners = new Set<() => void>();
+  #log: Log;
+  #presence: Presence;
+  #outbox: Outbox<S>;
+  /** undefined once the instance has stopped following the log. */
+  #replica: Replica<S, A> | undefined;
+  #unwatch = () => {};
+  #unfollow: (() => void)[];
+  #deletePresenceKey: (() => void) | undefined;
 
-  function notify(subscriber: Subscriber<S>): void {
-    if (!subscribers.has(subscriber)) return;
-    subscriber.called = true;
-    callGuarded(() => subscriber.changed(state));
+  constructor(
+    private host: Host,
+    private rules: Rules<S, A>,
+  ) {
+    this.state = rules.initial;
+    this.ready = new Promise((resolve, reject) => {
+      this.#settleReady = { resolve, reject };
+    });
+    this.ready.catch(() => {}); // awaiting it is optional
+    this.#log = new Log(rules.name);
+    this.#presence = new Presence(this.#log);
+    this.#outbox = new Outbox({
+      append: (token, actions, notes) => this.#append(token, actions, { device: this.status.device, ...notes }),
+      notes: () => this.#notes(),
+      probe: () => host.get(this.#log.key),
+      idle: () => this.#isClosed && this.#release(),
+    });
+    this.#unfollow = [
+      host.onState(() => this.#updateStatus()),
+      host.onServerChange(
+        () => this.#restart(),
+        (why) => this.#fail(why, true),
+      ),
+    ];
+    this.#restart();
+    this.#updateStatus();
   }
 
-  function publish(next: S): void {
-    if (isLoaded && next === state) return;
-    [state, isLoaded] = [next, true];
-    loaded();
-    for (const subscriber of [...subscribers]) notify(subscriber);
+  dispatch(action: A): Promise<S> {
+    return this.error || this.#isClosed ? Promise.reject(this.error ?? this.#closed()) : this.#outbox.add(action);
   }
 
-  function fail(why: Error, isExpected = false): void {
-    outbox.rejectAll(why);
-    if (error) return;
-    error = why;
-    notLoaded(why);
-    const handlers = [...subscribers].flatMap(({ failed }) => failed ?? []);
-    if (handlers.length === 0 && !isExpected) console.error(why);
-    for (const failed of handlers) callGuarded(() => failed(why));
+  subscribe(changed: (state: S) => void, failed?: (error: Error) => void): () => void {
+    if (typeof changed !== "function") throw failure("invalid", "subscribe() needs a function");
+    const subscriber = { changed, failed, called: false },
+      earlier = this.error;
+    this.#subscribers.add(subscriber);
+    queueMicrotask(() => {
+      if (this.#isLoaded && !subscriber.called) this.#notify(subscriber);
+      if (earlier && this.#subscribers.has(subscriber)) callGuarded(() => failed?.(earlier));
+    });
+    return () => void this.#subscribers.delete(subscriber);
+  }
+
+  onStatus(changed: (status: MachineStatus) => void): () => void {
+    if (typeof changed !== "function") throw failure("invalid", "onStatus() needs a function");
+    let told: MachineStatus | undefined;
+    const listener = () => {
+      if (this.#statusListeners.has(listener) && told !== this.status) callGuarded(() => changed((told = this.status)));
+    };
+    this.#statusListeners.add(listener);
+    queueMicrotask(listener);
+    return () => void this.#statusListeners.delete(listener);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#subscribers.clear();
+    this.#statusListeners.clear();
+    this.#settleReady.reject(this.#closed());
+    this.#updateStatus();
+    if (this.#outbox.isIdle) this.#release();
   }
 
   /**
    * Starts a replica from the snapshot. This is repeated whenever a new server replaces the page's server, since its
    * log may differ.
    */
-  function open(): () => void {
-    const owner = { write: host.write, announce: () => append("", []), publish, fail };
-    const replica = new Replica(name, rules, log, outbox, owner);
-    const unwatch = host.watch(log.prefix, (values) => {
-      log.values = values;
+  #restart(): void {
+    this.#stopReplica();
+    this.#outbox.advanceTo(-1);
+    if (this.#outbox.isStored) this.#outbox.rejectUncertain();
+    const owner: Owner<S> = {
+      write: this.host.write,
+      announce: () => this.#append("", []),
+      publish: (state) => this.#publish(state),
+      fail: (why) => this.#fail(why),
+    };
+    const replica = (this.#replica = new Replica(this.rules, this.#log, this.#outbox, owner));
+    let isFirst = true;
+    this.#unwatch = this.host.watch(this.#log.prefix, (values, changed) => {
+      this.#log.values = values;
+      const hasChanged = this.#presence.update(isFirst ? undefined : changed.keys());
+      isFirst = false;
+      if (hasChanged) this.#updateStatus();
       replica.catchUp();
     });
-    return () => {
-      replica.close();
-      unwatch();
+  }
+
+  #stopReplica(): void {
+    this.#replica?.close();
+    this.#replica = undefined;
+    this.#unwatch();
+  }
+
+  #release(): void {
+    this.#stopReplica();
+    for (const unfollow of this.#unfollow) unfollow();
+    this.#deletePresenceKey?.();
+    this.#deletePresenceKey = undefined;
+  }
+
+  async #append(token: string, actions: string[], notes?: Entry["notes"]): Promise<number> {
+    const entry = encodeEntry({ version: this.rules.version, by: this.host.state()!.id, token, notes }, actions);
+    try {
+      return await this.host.append(this.#log.key, entry);
+    } catch (error) {
+      const { code, message } = error as Failure;
+      throw code === "refused" ? failure(code, `${message} (deleteMachine() frees the space of a machine)`) : error;
+    }
+  }
+
+  #notes(): Notes | undefined {
+    const { now, rejections } = this.#replica ?? {};
+    const isTracked = now && this.rules.presence && !this.#isClosed;
+    const notes = isTracked ? this.#presence.notes(this.status.device, now.present) : undefined;
+    return rejections?.unreported ? { ...notes, rejected: rejections.unreported } : notes;
+  }
+
+  #publish(state: S): void {
+    const wasLoaded = this.#isLoaded;
+    if (wasLoaded && state === this.state) return;
+    [this.state, this.#isLoaded] = [state, true];
+    this.#settleReady.resolve();
+    if (!wasLoaded) this.#updateStatus();
+    for (const subscriber of [...this.#subscribers]) this.#notify(subscriber);
+  }
+
+  #notify(subscriber: Subscriber<S>): void {
+    if (!this.#subscribers.has(subscriber)) return;
+    subscriber.called = true;
+    callGuarded(() => subscriber.changed(this.state));
+  }
+
+  /** Recomputes the status. It also joins the presence list as soon as the device is known. */
+  #updateStatus(): void {
+    const { device = "", waiting = { missing: [], helps: true }, reason = "" } = this.host.state() ?? {};
+    if (device && this.#replica) this.#deletePresenceKey ??= this.host.hold(this.#presence.newKey(device));
+    const stopped = this.error ?? (this.#isClosed ? this.#closed() : undefined);
+    const status = {
+      ready: this.#isLoaded,
+      waiting: stopped ? { missing: [], helps: false } : waiting,
+      reason: stopped?.message ?? (waiting ? reason : ""),
+      device,
+      present: this.#presence.devices,
     };
+    if (JSON.stringify(status) === JSON.stringify(this.status)) return;
+    this.status = Object.freeze(status);
+    for (const listener of [...this.#statusListeners]) listener();
   }
 
-  let end = open();
-  const unfollow = host.onServerChange(
-    () => {
-      end();
-      outbox.advanceTo(0);
-      if (outbox.isStored) outbox.rejectUncertain();
-      if (!error) end = open();
-    },
-    (why) => {
-      fail(why, true);
-      release();
-    },
-  );
-
-  function release(): void {
-    end();
-    unfollow();
+  #fail(why: Error, isExpected = false): void {
+    this.#outbox.rejectAll(why);
+    this.#release();
+    if (this.error) return;
+    this.error = why;
+    this.#settleReady.reject(why);
+    this.#updateStatus();
+    const handlers = [...this.#subscribers].flatMap(({ failed }) => failed ?? []);
+    if (handlers.length === 0 && !isExpected) console.error(why);
+    for (const failed of handlers) callGuarded(() => failed(why));
   }
 
-  const closed = () => failure("stopped", `the machine "${name}" is closed`);
-  return {
-    get state() {
-      return state;
-    },
-    get error() {
-      return error;
-    },
-    ready,
-    dispatch: (action) => (error || isClosed ? Promise.reject(error ?? closed()) : outbox.add(action)),
-    subscribe(changed, failed) {
-      if (typeof changed !== "function") throw failure("invalid", "subscribe() needs a function");
-      const subscriber = { changed, failed, called: false },
-        earlier = error;
-      subscribers.add(subscriber);
-      queueMicrotask(() => {
-        if (isLoaded && !subscriber.called) notify(subscriber);
-        if (earlier && subscribers.has(subscriber)) callGuarded(() => failed?.(earlier));
-      });
-      return () => void subscribers.delete(subscriber);
-    },
-    close() {
-      isClosed = true;
-      subscribers.clear();
-      notLoaded(closed());
-      if (outbox.isIdle) release();
-    },
-  };
+  #closed(): Error {
+    return machineFailure(this.rules, "stopped", "is closed");
+  }
 }

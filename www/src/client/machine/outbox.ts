@@ -1,11 +1,11 @@
 // Queues a page's dispatched actions until their outcomes are known. Only one log entry is in flight at a time, and the
 // actions dispatched in the meantime form the next entry. This keeps a page's actions in order even if messages are
-// lost, and batches them.
+// lost, and batches them. Nothing is sent before the replica has loaded the machine in its own version.
 
 import type { Failure } from "../api";
-import { failure } from "../store";
-import { frozenCopy } from "./json";
-import { byteLength, maxActions, newToken } from "./log";
+import { failure, sleep } from "../store";
+import { bytesOf, frozenCopy } from "./json";
+import { maxActions, newToken, type Notes } from "./log";
 import type { Outcome } from "./rules";
 
 interface Pending<S> {
@@ -22,6 +22,21 @@ interface InFlightEntry<S> {
   at?: number;
 }
 
+/** What an outbox needs from its machine. */
+export interface Sender {
+  /** Adds an entry to the log, and resolves to its number. */
+  append(token: string, actions: string[], notes: Notes): Promise<number>;
+  /** Returns the notes that are due. They are sent even if no action is waiting. */
+  notes(): Notes | undefined;
+  /** Rejects if the cluster cannot execute commands. */
+  probe(): Promise<unknown>;
+  /** Is called when nothing is left to send. */
+  idle(): void;
+}
+
+/** The pause between probes, and before notes are sent again, in milliseconds. */
+const retryAfter = 1000;
+
 /** The maximum size of the queued actions, in bytes. */
 const maxWaiting = 16 << 20;
 
@@ -32,23 +47,22 @@ export class Outbox<S> {
   #isFlushing = false;
   #token = newToken();
   #count = 0;
-  /** The number of the last entry that the replica has applied or skipped. */
-  #position = 0;
+  /** The number of the last entry that the replica has applied or skipped, or -1 before it has loaded a snapshot. */
+  #position = -1;
+  #isProbing = false;
+  /** True for a while after a failure. Notes do not cause an entry then. */
+  #isBackingOff = false;
 
-  /** append adds an entry to the log, and resolves to its number. idle is called when no action is left. */
-  constructor(
-    private append: (token: string, actions: string[]) => Promise<number>,
-    private idle: () => void,
-  ) {}
+  constructor(private sender: Sender) {}
 
   get isIdle(): boolean {
-    return !this.#sent && this.#waiting.length === 0;
+    return !this.#sent && this.#waiting.length === 0 && (this.#isBackingOff || !this.sender.notes());
   }
 
   add(action: unknown): Promise<S> {
     return new Promise((resolve, reject) => {
-      const text = JSON.stringify(frozenCopy("action", action)),
-        bytes = byteLength(text) + 1;
+      const copy = frozenCopy("action", action),
+        bytes = bytesOf(copy) + 1;
       if (bytes > maxActions + 1) {
         throw failure(
           "invalid",
@@ -59,7 +73,7 @@ export class Outbox<S> {
         throw failure("overloaded", "too many actions are waiting; try again when some have been answered");
       }
       this.#bytes += bytes;
-      this.#waiting.push({ text, bytes, resolve, reject });
+      this.#waiting.push({ text: JSON.stringify(copy), bytes, resolve, reject });
       void this.#flush();
     });
   }
@@ -69,12 +83,13 @@ export class Outbox<S> {
     return this.#sent?.token === token;
   }
 
-  /** Settles the actions of the entry in flight. */
+  /** Settles the actions of the entry in flight. Outcomes before theirs belong to an arrival or to departures. */
   settle(outcomes: Outcome<S>[]): void {
-    this.#take().forEach(({ resolve, reject }, i) => {
-      const outcome = outcomes[i]!;
-      if ("error" in outcome) reject(outcome.error);
-      else resolve(outcome.state);
+    const actions = this.#take();
+    outcomes.forEach((outcome, i) => {
+      const action = actions[i - outcomes.length + actions.length];
+      if ("error" in outcome) (action?.reject ?? console.error)(outcome.error);
+      else action?.resolve(outcome.state);
     });
   }
 
@@ -82,6 +97,7 @@ export class Outbox<S> {
   advanceTo(at: number): void {
     this.#position = at;
     if ((this.#sent?.at ?? Infinity) <= at) this.rejectUncertain();
+    else if (!this.#sent && !this.isIdle) void this.#flush();
   }
 
   /** Rejects the actions in flight as uncertain. */
@@ -114,8 +130,22 @@ export class Outbox<S> {
     // Yield a few times, because callers that were just answered often dispatch again and should share this entry.
     for (let turn = 0; turn < 8; turn++) await undefined;
     this.#isFlushing = false;
-    if (this.isIdle) this.idle();
-    else if (!this.#sent) await this.#send();
+    if (this.isIdle) this.sender.idle();
+    else if (!this.#sent) await (this.#position < 0 ? this.#probe() : this.#send());
+  }
+
+  /** Rejects the actions that wait for the machine to load, if the cluster is unavailable. */
+  async #probe(): Promise<void> {
+    if (this.#isProbing) return;
+    this.#isProbing = true;
+    try {
+      await this.sender.probe();
+      if (this.#position < 0) await sleep(retryAfter);
+    } catch (error) {
+      if (this.#position < 0 && (error as Failure).code !== "uncertain") this.rejectAll(error as Error);
+    }
+    this.#isProbing = false;
+    void this.#flush();
   }
 
   async #send(): Promise<void> {
@@ -129,16 +159,22 @@ export class Outbox<S> {
     const sent: InFlightEntry<S> = { token, actions: this.#waiting.splice(0, count) };
     this.#sent = sent;
     try {
-      sent.at = await this.append(
-        sent.token,
-        sent.actions.map(({ text }) => text),
-      );
+      const texts = sent.actions.map(({ text }) => text);
+      sent.at = await this.sender.append(token, texts, this.sender.notes() ?? {});
       this.advanceTo(this.#position);
     } catch (error) {
       if (this.#sent !== sent) return;
+      void this.#backOff();
       // Otherwise each further entry would wait for its own timeout.
       if (["no-leader", "outdated"].includes((error as Failure).code)) this.rejectAll(error as Error);
       else for (const { reject } of this.#take()) reject(error as Error);
     }
+  }
+
+  async #backOff(): Promise<void> {
+    this.#isBackingOff = true;
+    await sleep(retryAfter);
+    this.#isBackingOff = false;
+    void this.#flush();
   }
 }

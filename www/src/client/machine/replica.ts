@@ -1,24 +1,21 @@
 // A page's replica of a state machine: it loads the latest snapshot, and applies the entries after it.
 //
 // Pages also write the snapshots, since servers cannot run the reducer. Every other page compares a new snapshot with
-// its own state at that entry, which detects a nondeterministic reducer.
-//
-// The first entry of a newer version retires the older one. Pages of the older version write a final snapshot at that
-// point, and stop. A page of the newer version migrates this state and stores it as a snapshot, which all newer pages
-// load. Later entries of the older version are skipped.
+// its own state at that entry, which detects a nondeterministic reducer. See rejections.ts for a reducer that throws
+// in one page only, and upgrade.ts for changes of the version.
 
-import type { Definition, Failure } from "../api";
-import { failure, type Update } from "../store";
-import { frozenCopy } from "./json";
+import type { Failure } from "../api";
+import { bytesOf, isPlain } from "./json";
 import type { Log, Position, Snapshot } from "./log";
 import type { Outbox } from "./outbox";
-import { applyEntry, checkState, type Outcome } from "./rules";
+import { parseState } from "./references";
+import { Rejections } from "./rejections";
+import { applyEntry, machineFailure, type Rules } from "./rules";
+import { Scheduler, takeOverAfter } from "./scheduler";
+import { storeSnapshot, Upgrade, withdrawAfter, type Writer } from "./upgrade";
 
 /** The callbacks through which a replica writes to the cluster and reports to its page. */
-export interface Owner<S> {
-  write(update: Update): Promise<unknown>;
-  /** Appends an entry without actions. */
-  announce(): Promise<unknown>;
+export interface Owner<S> extends Writer {
   publish(state: S): void;
   fail(why: Error): void;
 }
@@ -40,12 +37,11 @@ const snapshotDelay = 500,
  */
 const maxTail = 512 << 10,
   entryOverhead = 128;
-/** How long a page waits for another page to write a snapshot, in milliseconds. */
-const takeOverAfter = 3000;
-const retryAfter = 1000;
 
 export class Replica<S, A> {
-  #now: Position<S> | undefined;
+  /** The latest position, once a snapshot is loaded. */
+  now: Position<S> | undefined;
+  readonly rejections = new Rejections<S>();
   #seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
   #history = new Map<number, Position<S>>();
   /** The position and size of the last snapshot loaded or compared, and the size of the entries since. */
@@ -58,27 +54,28 @@ export class Replica<S, A> {
    * snapshot sooner than the other pages.
    */
   #lastOwnEntry = 0;
-  /** True if the next entry after #now belongs to a newer version of the state machine. */
-  #isRetired = false;
   #isClosed = false;
-
-  #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Identifies the write that the timer is for. The timer restarts if this changes. */
-  #scheduled = "";
-  #isWriting = false;
   #reported = "";
+  #scheduler: Scheduler;
+  #upgrade: Upgrade<S, A>;
 
   constructor(
-    private name: string,
-    private rules: Required<Definition<S, A>>,
+    private rules: Rules<S, A>,
     private log: Log,
     private outbox: Outbox<S>,
     private owner: Owner<S>,
-  ) {}
+  ) {
+    this.#scheduler = new Scheduler(
+      log,
+      (error) => this.#onWriteError(error),
+      () => this.catchUp(),
+    );
+    this.#upgrade = new Upgrade(rules, log, this.#scheduler, owner);
+  }
 
   close(): void {
     this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#scheduler.cancel();
   }
 
   /** Catches up after the log has changed. */
@@ -86,56 +83,81 @@ export class Replica<S, A> {
     if (this.#isClosed) return;
     try {
       const snapshot = this.log.snapshot;
-      if (!snapshot) this.#schedule("create", 0, () => this.#store({ at: 0, seq: 0, state: this.rules.initial }));
-      else if (snapshot.version < this.rules.version) this.#upgrade(snapshot);
+      if (this.now && snapshot?.seed !== this.#seed) throw machineFailure(this.rules, "stopped", "was deleted");
+      if (!snapshot || snapshot.deleted) this.#create(snapshot);
+      else if (snapshot.version < this.rules.version) this.#upgrade.advance(snapshot);
       else this.#advance(snapshot);
     } catch (error) {
       this.#abort(error);
     }
   }
 
-  #abort(error: unknown): void {
+  #abort(cause: unknown): void {
     this.close();
-    const isOurs = error instanceof Error && "code" in error;
-    if (isOurs) this.owner.fail(error);
-    else this.owner.fail(Object.assign(this.#failure("failed", `cannot go on: ${error}`), { cause: error }));
+    if (cause instanceof Error && "code" in cause) return this.owner.fail(cause);
+    this.outbox.rejectUncertain();
+    this.owner.fail(Object.assign(machineFailure(this.rules, "failed", `cannot go on: ${cause}`), { cause }));
+  }
+
+  #onWriteError(error: Error & Failure): boolean {
+    const { code, message } = error;
+    if (this.#isClosed) return false;
+    if (code === "failed") this.#abort(error);
+    else if (["outdated", "refused"].includes(code)) {
+      const why = machineFailure(this.rules, code, `cannot store its state: ${message}`);
+      if (message !== this.#reported) console.error(why);
+      this.#reported = message;
+      if (!this.now) this.outbox.rejectAll(why);
+    }
+    return !this.#isClosed;
+  }
+
+  /** Stores the initial state. After a deletion it comes after a new entry, so that every page notices the change. */
+  #create(tombstone: Snapshot | undefined): void {
+    const at = tombstone ? this.log.length : 0;
+    if (at === tombstone?.at) this.#scheduler.set(`reserve ${at}`, 0, () => this.owner.announce());
+    else this.#scheduler.set(`create ${at}`, 0, () => this.#store({ at, seq: 0, state: this.rules.initial }));
   }
 
   #advance(snapshot: Snapshot): void {
     if (snapshot.at > this.#checked || snapshot.version > this.rules.version) {
       this.#applyUpTo(snapshot.at);
       if (snapshot.version > this.rules.version) {
-        if (this.#now && this.#now.at < snapshot.at) this.outbox.rejectUncertain();
-        if (this.#now) this.owner.publish(this.#now.state);
+        if (this.now && this.now.at < snapshot.at) this.outbox.rejectUncertain();
+        if (this.now) this.owner.publish(this.now.state);
         throw this.#outdated(snapshot.version);
       }
       this.#check(snapshot);
     }
     this.#applyUpTo(Infinity);
-    const now = this.#now!;
-    this.outbox.advanceTo(now.at);
-    this.owner.publish(now.state);
-    if (this.#isRetired) this.owner.fail(this.#outdated(this.log.entry(now.at + 1)!.version));
-    if (now.at > snapshot.at) this.#scheduleSnapshot(snapshot);
-    else this.#cancel();
+    const { at, state } = this.now!,
+      isPaused = at < this.log.length; // by the announcement of a newer version
+    this.outbox.advanceTo(at);
+    this.owner.publish(state);
+    if (this.#isClosed) return; // by a subscriber
+    if (at > snapshot.at) this.#scheduleSnapshot(snapshot, isPaused);
+    else if (!isPaused) this.#scheduler.cancel();
+    else this.#scheduler.set(`withdraw ${at}`, withdrawAfter, () => this.owner.write(this.log.withdrawal()));
   }
 
   #applyUpTo(last: number): void {
-    while (this.#now && this.#now.at < last) {
-      const entry = this.log.entry(this.#now.at + 1);
-      if (!entry || (this.#isRetired = entry.version > this.rules.version)) return;
-      if (entry.version < this.rules.version) entry.actions = [];
-      const outcomes: Outcome<S>[] | undefined = this.outbox.owns(entry.token) ? [] : undefined;
-      this.#moveTo(applyEntry(this.rules, this.#seed, this.#now, entry, outcomes));
+    while (this.now && this.now.at < last) {
+      const before = this.now,
+        entry = this.log.entry(before.at + 1);
+      if (!entry || entry.version > this.rules.version) return;
+      const { after, outcomes } = applyEntry(this.rules, this.#seed, before, entry),
+        isOwn = this.outbox.owns(entry.token);
+      this.#moveTo(after);
       this.#tailSize += entry.size + entryOverhead;
-      if (!outcomes) continue;
-      this.#lastOwnEntry = this.#now.at;
+      this.rejections.record(before, entry, outcomes, isOwn);
+      if (!isOwn) continue;
+      this.#lastOwnEntry = after.at;
       this.outbox.settle(outcomes);
     }
   }
 
   #moveTo(now: Position<S>): void {
-    this.#now = now;
+    this.now = now;
     this.#appliedAt = performance.now();
     this.#history.set(now.at, now);
     if (now.at % stride !== recentStates) this.#history.delete(now.at - recentStates);
@@ -144,135 +166,80 @@ export class Replica<S, A> {
 
   /** Compares a snapshot with this page's state, or loads it if the page lacks entries before it. */
   #check(snapshot: Snapshot): void {
-    const { at, seq, seed } = snapshot,
+    const { at, seq, seed, present } = snapshot,
       text = this.log.text(snapshot),
       mine = this.#history.get(at);
     [this.#checked, this.#stateSize, this.#tailSize, this.#seed] = [at, text.length, 0, seed];
-    if (!this.#now || this.#now.at < at) {
+    if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) throw this.#diverged(mine, seq);
+    // A page that cannot compare loads the snapshot, too, if its state rests on an unconfirmed rejection.
+    if (!mine && (this.rejections.beforeUnconfirmed ?? this.now ?? { at: -1 }).at < at) {
+      const state = parseState(text, this.log.references(snapshot)) as S;
+      if (!this.now) this.#warnOfNewFields(state);
       this.#history.clear();
-      this.#moveTo({ at, seq, state: frozenCopy("state", JSON.parse(text) as S) });
-    } else if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) {
-      throw this.#failure(
-        "diverged",
-        `has another state in this page than in another one, after action ${seq}. ` +
-          "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change. " +
-          "If the pages have different rules, raise the version. Reload this page to go on with the room's state.",
-      );
+      this.rejections.forget(Infinity);
+      this.#moveTo({ at, seq, state, present });
     }
+    this.rejections.forget(at);
   }
 
-  #scheduleSnapshot({ at }: Snapshot): void {
-    const isMine = this.#lastOwnEntry > at,
-      limit = Math.max(maxTail, this.#stateSize) * (isMine ? 1 : 2);
-    const delay = Math.max(snapshotDelay, this.#stateSize / snapshotRate) * (Math.random() / 2 + (isMine ? 1 : 3));
-    const isUrgent = this.#isRetired || this.#tailSize > limit;
-    this.#schedule(`snapshot ${at} ${isMine} ${isUrgent}`, isUrgent ? 0 : delay, () => {
+  #warnOfNewFields(state: S): void {
+    const { name, initial } = this.rules;
+    if (!isPlain(initial) || !isPlain(state)) return;
+    const missing = Object.keys(initial).filter((key) => !Object.hasOwn(state, key));
+    if (missing.length === 0) return;
+    console.warn(
+      `tabraft: the stored state of the machine "${name}" lacks these fields of initial: ${missing.slice(0, 8)}. ` +
+        "If they are new, raise version and add them in migrate, or start over with cluster.deleteMachine().",
+    );
+  }
+
+  #scheduleSnapshot({ at }: Snapshot, isPaused: boolean): void {
+    const { rejections } = this,
+      size = Math.min(this.#stateSize, bytesOf(this.now!.state)),
+      hasShrunk = size < this.#stateSize / 2,
+      limit = Math.max(maxTail, size);
+    if (rejections.beforeUnconfirmed?.at === at) {
+      // The rejection's author may have crashed before its note. The log must not grow forever, or block an upgrade.
+      if (!isPaused && this.#tailSize <= 2 * limit) this.#scheduler.cancel();
+      else this.#scheduler.set(`unconfirmed ${at}`, takeOverAfter / 2, () => this.#store(this.now!));
+      return;
+    }
+    // The page that has dispatched goes first, and a page whose reducer has thrown goes last.
+    const turn = rejections.last ? 4 : this.#lastOwnEntry > at ? 1 : 3;
+    const delay = Math.max(snapshotDelay, size / snapshotRate) * (turn + Math.random() / 2);
+    const mustBeLatest = isPaused || rejections.contestedAt > at,
+      isUrgent = mustBeLatest || this.#tailSize > limit * Math.min(turn, 2);
+    this.#scheduler.set(`snapshot ${at} ${turn} ${isUrgent} ${hasShrunk}`, isUrgent ? 0 : delay, () => {
       // In a busy room, pick a state that the other pages will still remember when the snapshot arrives.
-      const now = this.#now!,
+      const now = rejections.beforeUnconfirmed ?? this.now!,
         remembered = this.#history.get(now.at - (now.at % stride));
-      const isBusy = !this.#isRetired && performance.now() - this.#appliedAt < snapshotDelay / 5;
+      const isBusy = !mustBeLatest && performance.now() - this.#appliedAt < snapshotDelay / 5;
       return this.#store(isBusy && remembered && remembered.at > at ? remembered : now);
     });
   }
 
-  /** Migrates the machine from an older version. */
-  #upgrade(snapshot: Snapshot): void {
-    let end = snapshot.at; // the last entry of the older version
-    while ((this.log.entry(end + 1)?.version as number) <= snapshot.version) end++;
-    if (!this.log.entry(end + 1)) {
-      this.#schedule("announce", 0, () => this.owner.announce());
-      return;
-    }
-    this.#schedule(`upgrade ${snapshot.at}`, end === snapshot.at ? 0 : takeOverAfter, () => {
-      const { at, seq, seed, version } = snapshot,
-        old = JSON.parse(this.log.text(snapshot)) as unknown;
-      let now = { at, seq, state: this.#migrate(old, version) };
-      if (end > at) {
-        console.warn(
-          `tabraft: no page with version ${version} of the machine "${this.name}" is open, so version ` +
-            `${this.rules.version} applies its last actions`,
-        );
-      }
-      while (now.at < end) {
-        const entry = this.log.entry(now.at + 1)!;
-        now = applyEntry(this.rules, seed, now, entry.version < version ? { ...entry, actions: [] } : entry);
-      }
-      this.#seed = seed;
-      return this.#store(now);
-    });
+  #store(position: Position<S>): Promise<void> {
+    return storeSnapshot(this.owner, this.log, position, this.rules.version, this.#seed);
   }
 
-  #migrate(old: unknown, from: number): S {
-    try {
-      return checkState("migrate", this.rules.migrate(old, from));
-    } catch (cause) {
-      const why = this.#failure("failed", `cannot migrate its state from version ${from}: ${cause}`);
-      throw Object.assign(why, { cause });
-    }
-  }
-
-  /**
-   * Schedules a write, replacing any previously scheduled write. If another page is in the middle of writing a large
-   * snapshot, that page gets time to finish.
-   */
-  #schedule(what: string, delay: number, write: () => Promise<unknown>): void {
-    const { writer } = this.log,
-      awaited = `${what} ${writer}`;
-    if (this.#isWriting || this.#scheduled === awaited) return;
-    this.#cancel();
-    this.#scheduled = awaited;
-    if (writer !== null) delay = Math.max(delay, takeOverAfter);
-    if (delay === 0)
-      void this.#run(write); // timers are throttled in hidden tabs
-    else this.#timer = setTimeout(() => void this.#run(write), delay);
-  }
-
-  #cancel(): void {
-    clearTimeout(this.#timer);
-    this.#scheduled = "";
-  }
-
-  async #run(write: () => Promise<unknown>): Promise<void> {
-    let written: Promise<unknown>;
-    try {
-      written = write();
-    } catch (error) {
-      // thrown by migrate
-      this.#abort(error);
-      return;
-    }
-    this.#isWriting = true;
-    try {
-      await written;
-    } catch (error) {
-      const { code, message } = error as Failure;
-      if (["outdated", "refused"].includes(code) && message !== this.#reported) {
-        console.error(this.#failure(code, `cannot store its state: ${(this.#reported = message)}`));
-      }
-      if (code !== "mismatch" && !this.#isClosed) {
-        if (!this.#now && this.outbox.isStored) this.outbox.rejectUncertain();
-        await new Promise((done) => {
-          setTimeout(done, retryAfter);
-        });
-        this.#cancel();
-      }
-    }
-    this.#isWriting = false;
-    this.catchUp(); // this reschedules the same write only after a failure, since the log may not show a success yet
-  }
-
-  async #store(position: Position<S>): Promise<void> {
-    for (const command of this.log.commands(position, this.rules.version, this.#seed)) await this.owner.write(command);
+  #diverged(mine: Position<S>, seq: number): Error {
+    const cause = mine.seq < seq ? this.rejections.last?.error : undefined;
+    const why = cause
+      ? `has rejected an action in this page that another page has applied. Its reduce last threw "${cause}". ` +
+        "Does this browser lack a feature that it uses?"
+      : `has another state in this page than in another one, after action ${seq}. ` +
+        "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change.";
+    const advice =
+      "If the pages have different rules, raise the version. Reload this page to go on with the room's state.";
+    return Object.assign(machineFailure(this.rules, "diverged", `${why} ${advice}`), { cause });
   }
 
   #outdated(version: number): Error {
-    return this.#failure(
+    return machineFailure(
+      this.rules,
       "outdated",
-      `has version ${version} in this room and version ${this.rules.version} in this ` + "page: reload the page",
+      `has version ${version} in this room and version ${this.rules.version} in this page: reload the page. ` +
+        `To return to older rules, give them version ${version + 1}, or start over with cluster.deleteMachine().`,
     );
-  }
-
-  #failure(code: string, what: string): Error {
-    return failure(code, `the machine "${this.name}" ${what}`);
   }
 }

@@ -1,57 +1,135 @@
-// Calls the application's reduce and migrate functions. This file is deterministic if those functions are.
+// Calls the application's functions. This file is deterministic if those functions are.
 
-import type { Definition } from "../api";
+import type { ActionContext, Definition } from "../api";
 import { failure } from "../store";
-import { frozenCopy } from "./json";
+import { bytesOf, depthOf, frozenCopy, maxDepth } from "./json";
 import type { Entry, Position } from "./log";
+import { parseState } from "./references";
+
+/** The maximum size of a state as JSON, in bytes. The store must hold two snapshots and the entries between them. */
+const maxState = 10 << 20;
+
+/** A checked definition with its defaults. */
+export interface Rules<S, A> extends Required<Pick<Definition<S, A>, "initial" | "reduce" | "version" | "migrate">> {
+  name: string;
+  /** undefined if the definition reacts neither to arrivals nor to departures. */
+  presence: Required<Pick<Definition<S, A>, "onArrive" | "onDepart">> | undefined;
+}
 
 /** The outcome of an action: the resulting state, or the reason why it was rejected. */
 export type Outcome<S> = { state: S } | { error: Error };
 
-/** Checks the arguments of machine(), and returns the definition with its defaults. */
-export function checkDefinition<S, A>(name: unknown, definition: Definition<S, A>): Required<Definition<S, A>> {
+export const machineFailure = ({ name }: { name: string }, code: string, what: string): Error =>
+  failure(code, `the machine "${name}" ${what}`);
+
+export function checkName(name: unknown): void {
   if (typeof name !== "string" || !/^[^\0\p{Surrogate}]{1,100}$/u.test(name)) {
     throw failure("invalid", "the name of a machine is a text of 1 to 100 characters");
   }
-  const { initial, reduce, version = 1, migrate = (state: S) => state } = definition ?? {};
-  if (typeof reduce !== "function" || typeof migrate !== "function") {
-    throw failure("invalid", "write machine(name, { initial, reduce }); reduce and migrate are functions");
+}
+
+/** Checks the arguments of machine(). */
+export function checkDefinition<S, A>(name: string, definition: Definition<S, A>): Rules<S, A> {
+  checkName(name);
+  const keep = (state: S) => state;
+  const { initial, reduce, version = 1, migrate = keep, onArrive = keep, onDepart = keep } = definition ?? {};
+  if ([reduce, migrate, onArrive, onDepart].some((call) => typeof call !== "function")) {
+    const functions = "reduce, migrate, onArrive and onDepart are functions";
+    throw failure("invalid", `write machine(name, { initial, reduce }); ${functions}`);
   }
   if (!Number.isSafeInteger(version) || version < 0) {
     throw failure("invalid", "the version of a machine is a whole number, such as 1");
   }
-  return { initial: frozenCopy("initial", initial), reduce, version, migrate };
+  const presence = onArrive === keep && onDepart === keep ? undefined : { onArrive, onDepart };
+  return { name, initial: checkLimits(frozenCopy("initial", initial)), reduce, version, migrate, presence };
 }
 
-/** Applies the actions of the entry that follows a position, appending each one's outcome to `outcomes`. */
+/**
+ * Applies the entry that follows a position, or skips it if it is older than `oldest`. The outcomes are those of its
+ * departures and its arrival, and then those of its actions.
+ */
 export function applyEntry<S, A>(
-  { reduce }: Definition<S, A>,
+  { reduce, presence, version: current }: Rules<S, A>,
   seed: number,
-  { at, seq, state }: Position<S>,
-  { by, version, actions }: Entry,
-  outcomes?: Outcome<S>[],
-): Position<S> {
-  for (const action of actions) {
+  { at, seq, state, present }: Position<S>,
+  { by, version, notes, actions }: Entry,
+  oldest = current,
+): { after: Position<S>; outcomes: Outcome<S>[] } {
+  const outcomes: Outcome<S>[] = [];
+  const step = (name: string, device: string, call: (context: ActionContext) => S) => {
     try {
-      const next = reduce(state, action as A, { by, seq: seq + 1, version, random: randomOf(seed, seq + 1) });
-      state = checkState("reduce", next, state);
+      const context = { by, device, seq: seq + 1, version, random: randomOf(seed, seq + 1) },
+        next = checkState(name, call(context), state);
+      state = notes ? checkLimits(next, state) : next; // older builds have acknowledged actions beyond the limits
       seq++;
-      outcomes?.push({ state });
+      outcomes.push({ state });
     } catch (error) {
-      outcomes?.push({ error: toRejection(error) });
+      outcomes.push({ error: toRejection(error) });
+    }
+  };
+  at++;
+  if (version < oldest) return { after: { at, seq, state, present }, outcomes };
+  if (presence && notes) {
+    present ??= [];
+    for (const [device, since] of notes.departed ?? []) {
+      if (!present.some((arrival) => arrival[0] === device && arrival[1] === since)) continue;
+      present = present.filter((arrival) => arrival[0] !== device);
+      step("onDepart", device, (context) => presence.onDepart(state, context));
+    }
+    if (!present.some(([device]) => device === notes.device)) {
+      present = [...present, [notes.device, at]];
+      step("onArrive", notes.device, (context) => presence.onArrive(state, context));
     }
   }
-  return { at: at + 1, seq, state };
+  for (const action of actions) step("reduce", notes?.device ?? by, (context) => reduce(state, action as A, context));
+  return { after: { at, seq, state, present: presence && present }, outcomes };
 }
 
-/** Validates and freezes the state that reduce or migrate has returned. `before` is the previous state. */
-export function checkState<S>(call: "reduce" | "migrate", result: S, before?: S): S {
+/** Converts the stored state of an older version, or throws an error with the code "failed". */
+export function migrateState<S, A>(rules: Rules<S, A>, text: string, references: number[], from: number): S {
+  const { migrate } = rules,
+    run = (old: unknown) => checkLimits(checkState("migrate", migrate(old, from)));
+  if (references.length > 0) {
+    // migrate may modify its argument, and would then modify a shared object twice. Such a migrate gets plain JSON.
+    try {
+      const old = parseState(text, references, () => {}),
+        state = run(old);
+      if (JSON.stringify(old) === text) return state;
+    } catch {
+      // The second attempt reports the error.
+    }
+  }
+  try {
+    return run(JSON.parse(text));
+  } catch (cause) {
+    const why = machineFailure(rules, "failed", `cannot migrate its state from version ${from}: ${cause}`);
+    throw Object.assign(why, { cause });
+  }
+}
+
+/** Validates and freezes the state that a function has returned. `before` is the previous state. */
+function checkState<S>(call: string, result: S, before?: S): S {
   if (result === undefined) throw failure("invalid", `${call} returned undefined: it must return the next state`);
   if (result instanceof Promise) {
     result.catch(() => {}); // otherwise every page would get an unhandled rejection, which terminates Node
     throw failure("invalid", `${call} returned a Promise: it must not be async`);
   }
   return frozenCopy("state", result, before);
+}
+
+/** Rejects a frozen state that exceeds a limit. A state that an older build has stored beyond it may still shrink. */
+function checkLimits<S>(state: S, before: S | null = null): S {
+  const [depth, bytes] = [depthOf(state), bytesOf(state)];
+  if (depth > maxDepth && depth > depthOf(before)) {
+    throw failure(
+      "invalid",
+      `the state would be ${depth} levels deep, at most ${maxDepth} levels; nothing was changed`,
+    );
+  }
+  if (bytes > maxState && bytes > bytesOf(before)) {
+    throw failure("refused", `the state would have ${bytes} bytes as JSON, at most ${maxState}; nothing was changed`);
+  }
+  return state;
 }
 
 /** Matches the messages of JavaScript engines about modifying a frozen object. */
@@ -75,7 +153,7 @@ function randomOf(seed: number, seq: number): () => number {
 }
 
 /** The finalizer of MurmurHash3. */
-function mix(n: number): number {
+export function mix(n: number): number {
   n = Math.imul(n ^ (n >>> 16), 0x85ebca6b);
   n = Math.imul(n ^ (n >>> 13), 0xc2b2ae35);
   return (n ^ (n >>> 16)) >>> 0;

@@ -1,0 +1,46 @@
+// Tracks the devices that have a machine open. Each replica holds an ephemeral key, which the cluster deletes when its
+// page is gone.
+//
+// The rules learn of changes through the log, so that all pages see them in one order. A device arrives with its first
+// entry, and so before its first action. It departs with an entry of any page that finds none of its keys. That entry
+// names the arrival that it ends, so repeated and late ones have no effect.
+
+import { newToken, type Arrival, type Log, type Notes } from "./log";
+
+/** The maximum number of departures in one entry. */
+const maxDepartures = 6;
+
+export class Presence {
+  /** The devices that hold a key, sorted. */
+  devices: readonly string[] = Object.freeze([]);
+  #prefix: string;
+
+  constructor(private log: Log) {
+    this.#prefix = `${log.prefix}present/`;
+  }
+
+  newKey(device: string): string {
+    return `${this.#prefix}${device}/${newToken()}`;
+  }
+
+  /** Updates `devices` after some keys of the log have changed, or by default all. Reports whether it was affected. */
+  update(changed?: Iterable<string>): boolean {
+    if (changed && this.#devicesOf(changed).length === 0) return false;
+    this.devices = Object.freeze(this.#devicesOf(this.log.values.keys()));
+    return true;
+  }
+
+  #devicesOf(keys: Iterable<string>): string[] {
+    const devices = new Set<string>();
+    for (const key of keys)
+      if (key.startsWith(this.#prefix)) devices.add(key.slice(this.#prefix.length).split("/")[0]!);
+    return [...devices].sort();
+  }
+
+  /** Returns the notes of an entry that brings `present` up to date, or undefined if no entry is needed. */
+  notes(self: string, present: Arrival[] = []): Notes | undefined {
+    const departed = present.filter(([device]) => device !== self && !this.devices.includes(device));
+    if (departed.length > 0) return { departed: departed.slice(0, maxDepartures) };
+    return this.devices.includes(self) && !present.some(([device]) => device === self) ? {} : undefined;
+  }
+}

@@ -1,0 +1,59 @@
+// A reducer may throw in one page only, for example because that browser lacks a function. Such a page must not write
+// a snapshot, which would erase an action that the other pages have applied and acknowledged.
+//
+// So a page that rejects an action of its own says so in its next entry. Until that note confirms a rejection, the
+// other pages write no snapshot that includes it. If a page has applied an action that its author has rejected, it
+// writes a snapshot at once. Either way, the state with the action becomes the room's, and the odd page stops.
+
+import type { Entry, Position, Rejected } from "./log";
+import { mix, type Outcome } from "./rules";
+
+/** The maximum number of indexes in a note. */
+const maxIndexes = 16;
+
+export class Rejections<S> {
+  /** The note that this page's next entry must carry. */
+  unreported: Rejected | undefined;
+  /** The latest rejection in this page that no snapshot has confirmed. */
+  last: { at: number; error: Error } | undefined;
+  /** The last entry whose author has rejected an action that this page has applied. */
+  contestedAt = 0;
+  /** The entries with rejections that their authors have not confirmed, in log order. */
+  #unconfirmed = new Map<number, { rejected: Rejected; before: Position<S> }>();
+
+  /** Records the outcomes of the entry that follows a position. */
+  record(before: Position<S>, { notes }: Entry, outcomes: Outcome<S>[], isOwn: boolean): void {
+    if (notes?.rejected) this.#compare(notes.rejected, isOwn);
+    const at = before.at + 1;
+    let rejected: Rejected | undefined;
+    for (const [i, outcome] of outcomes.entries()) {
+      if (!("error" in outcome)) continue;
+      rejected ??= [at, 0];
+      rejected[1] = mix(rejected[1] + i + 1);
+      if (rejected.length < 2 + maxIndexes) rejected.push(i);
+      this.last = { at, error: outcome.error };
+    }
+    if (isOwn) this.unreported = rejected;
+    else if (rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
+  }
+
+  /** Compares an author's note with this page's outcomes. The first difference counts, since it causes the others. */
+  #compare([at, hash, ...theirs]: Rejected, isOwn: boolean): void {
+    const [, myHash, ...mine] = this.#unconfirmed.get(at)?.rejected ?? [];
+    const first = theirs.findIndex((index, i) => index !== mine[i]),
+      isContested = first >= 0 && theirs[first]! < (mine[first] ?? Infinity);
+    if (isContested || hash === myHash) this.#unconfirmed.delete(at);
+    if (isContested && !isOwn) this.contestedAt = Math.max(this.contestedAt, at);
+  }
+
+  /** The position before the first unconfirmed rejection, if there is one. */
+  get beforeUnconfirmed(): Position<S> | undefined {
+    return this.#unconfirmed.values().next().value?.before;
+  }
+
+  /** Forgets the rejections up to an entry, because a snapshot has settled them. */
+  forget(upTo: number): void {
+    for (const at of this.#unconfirmed.keys()) if (at <= upTo) this.#unconfirmed.delete(at);
+    if (this.last && this.last.at <= upTo) this.last = undefined;
+  }
+}
