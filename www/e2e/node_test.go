@@ -1,13 +1,21 @@
 package e2e
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"tabraft/raft/util/doctest"
+	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
 // These tests use the npm package in Node. Files of this repository import it by its own name, from build/npm.
+
+const nodeTests = "www/e2e/testdata/node/"
 
 // inNode runs Node in the repository, and returns what it prints.
 func inNode(t *testing.T, args ...string) string {
@@ -21,11 +29,60 @@ func inNode(t *testing.T, args ...string) string {
 func TestPackageInNode(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	inNode(t, "--test", "www/e2e/testdata/node/machine.test.js", "www/e2e/testdata/node/watch.test.js",
+	inNode(t, "--test", "--test-concurrency=4", nodeTests+"machine.test.js", nodeTests+"upgrade.test.js",
+		nodeTests+"presence.test.js", nodeTests+"property.test.js", nodeTests+"watch.test.js",
 		"www/examples/snakes.test.js")
+}
+
+func TestMachinesAgreeOnManyReducers(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	inNode(t, nodeTests+"property.test.js", "120", fmt.Sprint(tier.Seed(t)%1e9))
+}
+
+// The machine() of the last release comes from the repository's history.
+func TestMachinesOfTheLastRelease(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	const release = "2fa023a6"
+	if exec.Command("git", "cat-file", "-e", release).Run() != nil {
+		tier.Missing(t, "the repository's history")
+	}
+	folder := t.TempDir()
+	output(t, "../..", "git", "archive", "-o", filepath.Join(folder, "client.tar"), release+":www/src/client")
+	output(t, folder, "tar", "-xf", "client.tar")
+	bundle := filepath.Join(folder, "machine.mjs")
+	output(t, "../..", "go", "run", "github.com/evanw/esbuild/cmd/esbuild", "--bundle", "--format=esm",
+		"--outfile="+bundle, filepath.Join(folder, "machine/machine.ts"))
+	inNode(t, nodeTests+"released.test.js", bundle)
+}
+
+// The hooks and the manual's React application are tested as users test components: in Vitest, with jsdom.
+func TestComponentsInVitest(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	if _, err := exec.LookPath("npm"); err != nil {
+		tier.Missing(t, "npm")
+	}
+	p := project{t, t.TempDir()}
+	must.Succeed(t, os.CopyFS(p.folder, os.DirFS("../../build/components")))
+	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", archive(t))
+	p.write("hooks.test.jsx", doctest.Read(t, nodeTests+"hooks.test.jsx"))
+	example := ""
+	for _, name := range []string{"poker.jsx", "poker.test.jsx"} {
+		text := doctest.Read(t, "www/examples/"+name)
+		p.write(name, text)
+		example += text
+	}
+	for line := range strings.Lines(strings.Join(doctest.Blocks(t), "")) {
+		if !strings.Contains(example, line) {
+			t.Errorf("the manual has a line that the example lacks: %s", line)
+		}
+	}
+	p.run("node", "node_modules/vitest/vitest.mjs", "run", "--environment=jsdom", "--testTimeout=60000")
 }
 
 func TestPackageKeepsTheHistoryOfAMachineUnderFaults(t *testing.T) {
 	tier.Nightly(t)
-	t.Log(inNode(t, "www/e2e/testdata/node/history.js", "120"))
+	t.Log(inNode(t, nodeTests+"history.js", "120"))
 }

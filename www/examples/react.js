@@ -1,68 +1,184 @@
-// React hooks for a room. The npm package has this file as tabraft/react.
+// React hooks for a room. The npm package has this file as tabraft/react, and react.d.ts describes it.
 //
-//	const [items, cluster] = useCluster("item/");
-//	const [state, dispatch] = useMachine("auction", { initial, reduce });
+//	<RoomProvider options={{ signal, room, key }}> ... </RoomProvider>
+//	const [items, cluster, error, status] = useCluster("item/");
+//	const [state, dispatch, error, status] = useMachine("auction", { initial, reduce });
 //
-// The last argument of both is the options of join(). The third value is an error, if there is one. Components
-// that are there at the same time share one server.
+// Components share one server for each room, and one machine for each room, name and version.
 
-import { useEffect, useMemo, useState } from "react";
+"use client";
+
+import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from "react";
 import { join } from "tabraft";
 
 const nothing = Object.freeze({});
+const joining = { ready: false, waiting: { missing: [], helps: true }, reason: "", device: "" };
+const stopped = ({ message }) => ({ waiting: { missing: [], helps: false }, reason: message });
 
-// Calls follow(show) in an effect, and again when the key changes. Returns what it has shown for the present key,
-// so a component never sees the data of its earlier arguments.
-function useFollowed(key, follow) {
-  const [shown, setShown] = useState(nothing);
-  useEffect(() => {
-    let isCurrent = true, all = { key };
-    const end = follow((news) => isCurrent && setShown(all = { ...all, ...news }));
-    return () => {
-      isCurrent = false;
-      setShown(nothing);
-      end?.();
+// A source describes a room, a watch or a machine. It is open while somebody holds it. Sources with one key share a
+// resource, whose `view` is what components render. open(show, resource) returns a function that closes it, and
+// defer(fn) delays the closing, because React often releases a source and holds it again in one commit.
+const resources = new Map();
+
+// A component passes `changed`, and an action that is under way does not.
+function hold(source, changed) {
+  const { key } = source, holder = { changed };
+  let resource = resources.get(key);
+  if (changed && resource?.view.error && resource.holders.size === 0) {
+    resource.close(); // mounting all its components anew tries again
+    resource = undefined;
+  }
+  if (!resource) {
+    resource = { source, view: nothing, holders: new Set() };
+    const show = (news) => {
+      resource.view = { ...resource.view, ...news };
+      for (const { changed } of [...resource.holders]) changed?.();
     };
-  }, key);
-  return shown.key?.every((part, i) => part === key[i]) ? shown : nothing;
+    resource.close = source.open(show, resource);
+    resources.set(key, resource);
+  }
+  if (changed) resource.source = source;
+  resource.holders.add(holder);
+  const release = () => {
+    resource.holders.delete(holder);
+    source.defer(() => {
+      if (resource.holders.size > 0 || resources.get(key) !== resource) return;
+      resources.delete(key);
+      resource.close();
+    });
+  };
+  return { resource, release };
 }
 
-// items has all keys that begin with prefix. cluster is there as soon as this page has joined.
+// Returns the view of a source, which may be undefined. Rendering opens nothing, so it also works on a server.
+function useView(source) {
+  const subscribe = useMemo(() => (changed) => source ? hold(source, changed).release : () => {}, [source]);
+  return useSyncExternalStore(subscribe, () => resources.get(source?.key)?.view ?? nothing, () => nothing);
+}
+
+const clusterIDs = new WeakMap();
+let lastClusterID = 0;
+
+function idOf(cluster) {
+  if (!clusterIDs.has(cluster)) clusterIDs.set(cluster, ++lastClusterID);
+  return clusterIDs.get(cluster);
+}
+
+const roomSource = (key, options, given) => ({
+  key,
+  defer: (close) => queueMicrotask(close), // join() accepts other options for a room after a leave() in the same task
+  open(show, resource) {
+    let ends = [];
+    const follow = (cluster) => {
+      const update = () => {
+        const { waiting, reason, device } = cluster.state();
+        const status = { waiting, reason: waiting ? reason : "", device };
+        if (JSON.stringify(status) !== JSON.stringify(resource.view.status)) show({ cluster, status });
+      };
+      const end = (why) => show({ status: { ...resource.view.status, ...stopped(why) } });
+      ends = [cluster.on("state", update), cluster.on("end", end)];
+      update();
+    };
+    resource.joined = given ? Promise.resolve(given) : join(options);
+    resource.joined.then(follow, (error) => show({ error, status: stopped(error) }));
+    return () => resource.joined.then((cluster) => {
+      for (const end of ends) end();
+      return given ? undefined : cluster.leave();
+    }).catch(() => {});
+  },
+});
+
+const watchSource = (cluster, prefix) => ({
+  key: JSON.stringify(["watch", idOf(cluster), prefix]),
+  defer: (close) => queueMicrotask(close),
+  open: (show) => cluster.watch(prefix, (items) => show({ items })),
+});
+
+const machineSource = (cluster, name, definition) => ({
+  key: JSON.stringify(["machine", idOf(cluster), name, definition.version ?? 1]),
+  definition,
+  defer: (close) => setTimeout(close), // an action from the last cleanup needs some microtasks to get here
+  open(show, resource) {
+    const { initial, version, migrate } = definition, current = { initial, version, migrate };
+    // The machine calls the functions of the component that mounted last, so that a hot reload takes effect.
+    for (const call of ["reduce", "onArrive", "onDepart"]) {
+      const first = definition[call], latest = (...args) => (resource.source.definition[call] ?? first)(...args);
+      current[call] = typeof first === "function" ? latest : first;
+    }
+    try {
+      const machine = resource.machine = cluster.machine(name, current);
+      // The status may report `ready` before the first call of subscribe(), so it brings the state along.
+      machine.onStatus((status) => show(status.ready ? { status, state: machine.state } : { status }));
+      machine.subscribe((state) => show({ state }), (error) => show({ error }));
+      return machine.close;
+    } catch (error) {
+      show({ error, status: stopped(error) });
+      return () => {};
+    }
+  },
+});
+
+const Provided = createContext(nothing);
+
+function useRoomSource(own, provided) {
+  const entries = [provided.options, own].flatMap((options) => Object.entries(options ?? {}));
+  const options = Object.fromEntries(entries.filter(([, value]) => value !== undefined)), { cluster } = provided;
+  const key = JSON.stringify(["room", cluster ? idOf(cluster) : Object.entries(options).sort()]);
+  return useMemo(() => roomSource(key, options, cluster), [key]);
+}
+
+export function RoomProvider({ options, cluster, children }) {
+  const room = useRoomSource(undefined, { options, cluster });
+  useEffect(() => hold(room, () => {}).release, [room]); // the page stays in the room while its components come and go
+  const value = useMemo(() => ({ options, cluster }), [room]);
+  return createElement(Provided.Provider, { value }, children);
+}
+
 export function useCluster(prefix, options) {
-  const { cluster, error } = useFollowed([JSON.stringify(options)], (show) => {
-    const joined = join(options);
-    joined.then((cluster) => show({ cluster }), (error) => show({ error }));
-    return () => joined.then((cluster) => cluster.leave()).catch(() => {});
-  });
-  const { items = nothing } = useFollowed([cluster, prefix], (show) => cluster?.watch(prefix, (items) => show({ items })));
-  return [items, cluster, error];
+  const room = useView(useRoomSource(options, useContext(Provided))), { cluster, error } = room;
+  const { items } = useView(useMemo(() => cluster && watchSource(cluster, prefix), [cluster, prefix]));
+  const ready = items !== undefined;
+  const status = useMemo(() => ({ ...joining, ...room.status, ready, cluster }), [room, ready]);
+  return [items ?? nothing, cluster, error, status];
 }
 
-// state is definition.initial until the room's state has come. The definition is read again only when the name,
-// the version or the options change, so it may be written in place.
-export function useMachine(name, definition, options) {
-  const use = useMemo(() => {
-    const use = { initial: definition.initial, pending: new Set() };
-    use.machine = new Promise((resolve) => { use.begin = resolve; }); // effects of children run before ours
-    use.machine.catch(() => {});
-    use.dispatch = (action) => {
-      const done = use.machine.then((machine) => machine.dispatch(action)), forget = () => use.pending.delete(done);
-      use.pending.add(done);
-      return done.finally(forget);
-    };
-    return use;
-  }, [JSON.stringify([name, definition.version, options])]);
+// For each machine's name: resolves when all actions so far have reached their machines. Hooks whose options differ
+// may join one room at different times, and their actions must still keep their order.
+const queues = new Map();
 
-  const { state = use.initial, error } = useFollowed([use], (show) => {
-    const joined = join(options), opened = joined.then((cluster) => cluster.machine(name, definition));
-    const fail = (error) => show({ error });
-    opened.then((machine) => machine.subscribe((state) => show({ state }), fail), fail);
-    use.begin(use.machine = opened);
-    return async () => {
-      await Promise.allSettled(use.pending); // the page leaves the room only after its actions
-      opened.then((machine) => machine.close(), () => {});
-      joined.then((cluster) => cluster.leave()).catch(() => {});
-    };
-  });
-  return [state, use.dispatch, error];
+function dispatcher(room, name, definition) {
+  const sender = { initial: definition.initial, definition, isUnmounted: false };
+  sender.dispatch = async (action) => {
+    const held = [], take = (source) => held[held.push(hold(source)) - 1].resource;
+    // A late action must not join a room again that the page has left. But children's effects run before ours.
+    const isLate = () => sender.isUnmounted && !resources.has(room.key);
+    let joined = isLate() ? undefined : take(room).joined;
+    const sent = Promise.resolve(queues.get(name)).then(async () => {
+      if (!joined && isLate()) throw Object.assign(new Error("this page has left the room"), { code: "stopped" });
+      const { machine, view } = take(machineSource(await (joined ??= take(room).joined), name, definition));
+      return { done: machine ? machine.dispatch(action) : Promise.reject(view.error) };
+    });
+    queues.set(name, sent.then(() => {}, () => {}));
+    try {
+      return await (await sent).done;
+    } finally {
+      for (const { release } of held) release(); // the page leaves the room only after its actions
+    }
+  };
+  return sender;
+}
+
+export function useMachine(name, definition, options) {
+  const source = useRoomSource(options, useContext(Provided)), room = useView(source), { cluster } = room;
+  const sender = useMemo(() => dispatcher(source, name, definition), [source, name, definition.version]);
+  useEffect(() => {
+    sender.isUnmounted = false;
+    return () => { sender.isUnmounted = true; };
+  }, [sender]);
+  const view = useView(useMemo(() => cluster && machineSource(cluster, name, sender.definition), [cluster, sender]));
+  const status = useMemo(
+    () => ({ ...joining, present: [], ...room.status, ...view.status, cluster }),
+    [room, view.status],
+  );
+  return ["state" in view ? view.state : sender.initial, sender.dispatch, room.error ?? view.error, status];
 }

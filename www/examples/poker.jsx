@@ -1,0 +1,42 @@
+// Planning poker in React: render <App />, and send the invitation to the other players. poker.test.jsx tests it.
+
+import { RoomProvider, useMachine } from "tabraft/react";
+
+const cards = [1, 2, 3, 5, 8, 13];
+
+// votes has a card or null for each device at the table.
+const rules = {
+  initial: { votes: {} },
+  onArrive: (table, { device }) => ({ ...table, votes: { ...table.votes, [device]: null } }),
+  onDepart: (table, { device }) => ({ ...table, votes: { ...table.votes, [device]: undefined } }),
+  reduce({ votes, isShown }, action, { device }) {
+    if (action === "show") return { votes, isShown: true };
+    if (action === "next") return { votes: Object.fromEntries(Object.keys(votes).map((id) => [id, null])) };
+    if (isShown) throw new Error("The cards are on the table already.");
+    return { votes: { ...votes, [device]: action } };
+  },
+};
+
+export function App() {
+  const { room, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+  const options = { signal: "https://raft.example.org/", quorum: "dynamic", room, key };
+  return <RoomProvider options={options}><Table /></RoomProvider>;
+}
+
+export function Table() {
+  const [{ votes, isShown }, dispatch, error, { ready, waiting, reason, device, cluster }] = useMachine("poker", rules);
+  const send = (action) => () => dispatch(action).catch(({ message }) => alert(message));
+  if (error || !ready) return <p role="status">{error?.message || reason || "Loading…"}</p>;
+  return (
+    <main>
+      <p role="status">{waiting ? reason || "Reconnecting…" : <a href={cluster.state().room.link}>Invitation</a>}</p>
+      <ul>
+        {Object.entries(votes).map(([id, card], i) => (
+          <li key={id}>{id === device ? "You" : `Player ${i + 1}`}: {card ? isShown ? card : "voted" : "thinking"}</li>
+        ))}
+      </ul>
+      {cards.map((n) => <button key={n} aria-pressed={votes[device] === n} onClick={send(n)}>{n}</button>)}
+      <button onClick={send(isShown ? "next" : "show")}>{isShown ? "Next round" : "Show cards"}</button>
+    </main>
+  );
+}
