@@ -29,7 +29,7 @@ func inNode(t *testing.T, args ...string) string {
 func TestPackageInNode(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	inNode(t, "--test", "--test-concurrency=4", nodeTests+"machine.test.js", nodeTests+"upgrade.test.js",
+	inNode(t, "--test", "--test-concurrency=3", nodeTests+"machine.test.js", nodeTests+"upgrade.test.js",
 		nodeTests+"presence.test.js", nodeTests+"property.test.js", nodeTests+"watch.test.js",
 		"www/examples/snakes.test.js")
 }

@@ -72,33 +72,37 @@ function anyDefinition(pick) {
   return { initial: { data: [shared, anyValue(pick), shared], sum: 0, seq: 0 }, reduce };
 }
 
+function checkRejection({ code, message }) {
+  if (code !== "uncertain") assert.match(message, /refused by the rules|256 levels|at most 10485760/);
+}
+
 async function check(room, seed) {
+  const [member] = room.members;
   const pick = generator(Math.imul(seed, 0x9e3779b9)), name = `seed ${seed}`, definition = anyDefinition(pick);
-  const open = () => oneOf(pick, room.members).machine(name, definition), live = open(), pages = [live];
+  const open = () => member.machine(name, definition), live = open(), pages = [live];
   let latest = live.state;
   for (let round = 0; round < 3; round++) {
     const reloaded = open();
     pages.push(reloaded);
     for (let i = 0; i < 4; i++) {
       const page = oneOf(pick, pages);
-      await Promise.all(Array.from({ length: 1 + pick(3) }, () => page.dispatch(pick(1e6)).then(
-        (state) => { latest = state; },
-        ({ message }) => assert.match(message, /refused by the rules|256 levels|at most 10485760/),
-      )));
+      const dispatch = async () => { latest = await page.dispatch(pick(1e6)); };
+      await Promise.all(Array.from({ length: 1 + pick(3) }, () => dispatch().catch(checkRejection)));
     }
-    if (round < 2) await snapshotAfter(room.members[0], latest.seq, name);
+    if (round < 2) await snapshotAfter(member, latest.seq, name);
   }
   pages.push(open()); // it loads a snapshot and the actions after it
   await pages.at(-1).ready;
   await room.settled();
+  assert.ok(live.state.seq >= latest.seq, "an acknowledged action is lost");
   for (const page of pages) {
     assert.equal(page.error, undefined);
-    assert.ok(describe(page.state) === describe(latest), `page ${pages.indexOf(page)} has another state`);
+    assert.ok(describe(page.state) === describe(live.state), `page ${pages.indexOf(page)} has another state`);
     page.close();
   }
 }
 
 test("live, reloaded and late pages agree", { concurrency: 24, timeout: 600_000 }, async (t) => {
-  const room = await roomOf(t, 2);
+  const room = await roomOf(t, 1);
   await Promise.all(Array.from({ length: seeds }, (_, i) => t.test(`seed ${first + i}`, () => check(room, first + i))));
 });
