@@ -84,6 +84,7 @@ func TestReportPrintsFailuresAndCounts(t *testing.T) {
 {"Action":"output","Package":"a","Test":"TestNode","Output":"--- SKIP\n"}
 {"Action":"skip","Package":"a","Test":"TestNode"}
 {"Action":"fail","Package":"a"}
+{"Action":"fail","Package":"b","Test":"TestFirst"}
 {"Action":"output","Package":"b","Test":"TestHangs","Output":"panic: test timed out\n"}
 {"Action":"fail","Package":"b"}
 {"Action":"build-output","Output":"c.go:1: undefined: x\n"}
@@ -96,7 +97,7 @@ func TestReportPrintsFailuresAndCounts(t *testing.T) {
 	r.report(strings.NewReader(events), false)
 	const want = "got 1, want 2\nskip\ta TestNode\tthis test needs Node\npanic: test timed out\nc.go:1: undefined: x\n" +
 		"ok d (cached)\n"
-	failed := []string{"a TestBad", "b", "c"}
+	failed := []string{"a TestBad", "b TestFirst", "b", "c"}
 	if out.String() != want || r.passed != 1 || r.skipped != 1 || !slices.Equal(r.failed, failed) {
 		t.Errorf("%d passed, %d skipped, failed: %q\n%s", r.passed, r.skipped, r.failed, &out)
 	}

@@ -167,8 +167,8 @@ const otherTier = "not in this tier"
 // test, and the output of what fails.
 func (r *testRun) report(events io.Reader, eachTest bool) {
 	type key struct{ pkg, test string }
-	output := map[key][]string{} // of the packages and the top-level tests that have not ended
-	failedTests := map[string]bool{}
+	output := map[key][]string{}   // of the packages and the top-level tests that have not ended
+	explained := map[string]bool{} // packages whose failure is that of tests which are already counted
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -194,7 +194,7 @@ func (r *testRun) report(events io.Reader, eachTest bool) {
 			output[at] = append(output[at], e.Output)
 		case subtest || e.Action != "pass" && e.Action != "fail" && e.Action != "skip":
 		case e.Test != "":
-			failedTests[e.Package] = failedTests[e.Package] || e.Action == "fail"
+			explained[e.Package] = explained[e.Package] || e.Action == "fail"
 			r.testEnded(e.Action, e.Package+" "+e.Test, e.Elapsed, output[at], eachTest)
 			delete(output, at)
 		case e.Action == "pass" && !r.verbose && len(output[at]) > 0:
@@ -203,10 +203,11 @@ func (r *testRun) report(events io.Reader, eachTest bool) {
 			for unfinished, text := range output { // a panic or a timeout ends a package in the middle of a test
 				if unfinished.pkg == e.Package && unfinished.test != "" {
 					fmt.Fprint(r.out, strings.Join(text, ""))
+					explained[e.Package] = false
 				}
 			}
 			fmt.Fprint(r.out, strings.Join(output[at], ""))
-			if !failedTests[e.Package] {
+			if !explained[e.Package] {
 				r.failed = append(r.failed, e.Package)
 			}
 		}
