@@ -39,6 +39,7 @@ type device struct {
 	id      raft.ID
 	latency time.Duration
 	browser *meshtest.Browser
+	created bool // its storage says that it has created the room
 	isOld   bool // its pages do not know dynamic quorums
 	stored  []*memoryHome
 	running []*Server // of tabs and extras
@@ -55,7 +56,7 @@ func withParty(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing
 			p.devices = append(p.devices, &device{p: p, id: raft.ID(0xd0 + i), latency: latency,
 				browser: meshtest.NewBrowser()})
 		}
-		p.devices[0].stored = []*memoryHome{p.founderHome()}
+		p.devices[0].created, p.devices[0].stored = true, []*memoryHome{p.founderHome()}
 		defer func() {
 			p.mu.Lock()
 			p.over = true
@@ -90,7 +91,7 @@ func (d *device) runs(id raft.ID) bool {
 func (d *device) start(home *memoryHome, page raft.ID) *Server {
 	p, network := d.p, d.p.network.Host()
 	network.Delay(d.latency)
-	cfg := Config{Room: p.room, Guest: d != p.devices[0], Device: d.id, Kind: signaling.KindTab, Store: home,
+	cfg := Config{Room: p.room, Guest: !d.created, Device: d.id, Kind: signaling.KindTab, Store: home,
 		Clock: p.clock, Broadcaster: d.browser.Tab(), network: network, Signal: "ws://" + p.addr + signaling.Path,
 		Logger: slog.New(slog.DiscardHandler), Seed: p.draw(), Settings: p.settings, isOld: d.isOld}
 	if page == raft.None {
@@ -274,7 +275,8 @@ func (p *party) eventually(what string, holds func() bool) {
 		for _, d := range p.devices {
 			for _, s := range d.servers() {
 				st := s.State()
-				p.t.Logf("device %v, server %v: %s %+v %+v %s", d.id, s.id, st.Role, st.Voting, st.Configuration, st.Reason)
+				p.t.Logf("device %v, server %v: %s %+v %+v %s",
+					d.id, s.id, st.Role, st.Voting, st.Configuration, st.Reason)
 			}
 		}
 		p.t.Fatalf("timed out waiting until %s", what)

@@ -27,7 +27,12 @@ import (
 // delay commits, but cannot lose one or split the room.
 
 // quorumKey holds the kind of quorum, a space and the host's device. It is unset in a room that has always been fixed.
-const quorumKey = kv.Hidden + "quorum"
+// actingMark follows if that device only stands in for the room's creator. The creator takes the role back only then,
+// or else two copies of its profile would take it from each other forever.
+const (
+	quorumKey  = kv.Hidden + "quorum"
+	actingMark = " acting"
+)
 
 const (
 	// resignTimeout is how long Resign waits for another device to take over.
@@ -57,7 +62,7 @@ func (inc *incarnation) quorumRule() (rule view.Voting, stored string) {
 	if rule.Quorum != view.QuorumDynamic && rule.Quorum != view.QuorumHost {
 		return view.Voting{Quorum: view.QuorumFixed}, stored
 	}
-	rule.Host, _ = raft.ParseID(host)
+	rule.Host, _ = raft.ParseID(strings.TrimSuffix(host, actingMark))
 	return rule, stored
 }
 
@@ -120,7 +125,8 @@ func (inc *incarnation) devices() [][]raft.ID {
 func (inc *incarnation) updateQuorumRule() {
 	s := inc.s
 	rule, stored := inc.quorumRule()
-	if rule.Quorum == view.QuorumFixed && !s.quorum.pending.Load() || s.quorum.leaving.Load() {
+	pending := s.quorum.pending.Load()
+	if rule.Quorum == view.QuorumFixed && !pending || s.quorum.leaving.Load() {
 		return
 	}
 	st := inc.node.Status()
@@ -128,17 +134,21 @@ func (inc *incarnation) updateQuorumRule() {
 		return
 	}
 	want := rule
-	if s.quorum.pending.Load() {
-		want.Quorum = s.cfg.Quorum
-	}
-	if want.Quorum == view.QuorumFixed {
-		want.Host = raft.None
-	} else if s.createdRoom() || st.Role == raft.Leader && inc.hostIsGone(rule.Host, st.Configuration) {
+	switch {
+	case pending:
+		if want = (view.Voting{Quorum: s.cfg.Quorum}); want.Quorum != view.QuorumFixed {
+			want.Host = s.device()
+		}
+	case s.createdRoom() && strings.HasSuffix(stored, actingMark),
+		st.Role == raft.Leader && inc.hostIsGone(rule.Host, st.Configuration):
 		want.Host = s.device()
 	}
 	if want != rule {
 		if s.quorum.writing.CompareAndSwap(false, true) {
 			value := string(want.Quorum) + " " + want.Host.String()
+			if !s.createdRoom() {
+				value += actingMark
+			}
 			s.Do(kv.Command{Op: kv.CAS, Key: quorumKey, Old: stored, OldAbsent: stored == "", Value: value},
 				func(Result, *node.Failure) { s.quorum.writing.Store(false) }) // watchRoom retries after a failure
 		}

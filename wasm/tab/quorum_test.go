@@ -303,7 +303,9 @@ func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
 		reload := func(d *device, quorum, want view.QuorumKind, voters int) {
 			t.Helper()
 			d.close()
+			p.mu.Lock()
 			p.quorum = quorum
+			p.mu.Unlock()
 			d.open()
 			time.Sleep(departureGap)
 			p.checkHistory(p.devices...)
@@ -316,6 +318,24 @@ func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
 		reload(host, "", view.QuorumDynamic, 3)
 		reload(host, view.QuorumHost, view.QuorumHost, 1)
 		reload(host, view.QuorumFixed, view.QuorumFixed, 4)
+	})
+}
+
+func TestCopiesOfTheCreatorsProfileAgreeOnAHost(t *testing.T) {
+	t.Parallel()
+	withParty(t, view.QuorumDynamic, 2, func(t *testing.T, p *party) {
+		for _, d := range p.devices {
+			d.created = true
+			d.open()
+		}
+		time.Sleep(departureGap)
+		p.checkHistory(p.devices...)
+		time.Sleep(time.Second) // for the last write to reach the learner
+		s := p.devices[0].servers()[0]
+		before := s.State().LastIndex
+		if time.Sleep(10 * time.Second); s.State().LastIndex != before {
+			t.Errorf("the log of the idle room has grown from %d to %d entries", before, s.State().LastIndex)
+		}
 	})
 }
 
