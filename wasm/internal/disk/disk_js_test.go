@@ -355,7 +355,8 @@ func TestDeleteRoom(t *testing.T) {
 	ok(t, d.DeleteRoom("r"))
 	last, err := d.LastRoomOr(Room{ID: "fresh", Made: true})
 	if count("r") != 0 || count("s") != 1 || last.ID != "fresh" || err != nil {
-		t.Errorf("%d servers are left, and %d of another room; the last room is %+v, %v", count("r"), count("s"), last, err)
+		t.Errorf("%d servers are left, and %d of another room; the last room is %+v, %v",
+			count("r"), count("s"), last, err)
 	}
 }
 

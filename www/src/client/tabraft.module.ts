@@ -13,8 +13,8 @@ import { start } from "./tabraft";
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 
 /**
- * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. It fails in a bundle
- * that is not an ES module.
+ * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. It fails in a
+ * bundle that is not an ES module.
  */
 function programURL(): string | undefined {
   try {

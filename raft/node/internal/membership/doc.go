@@ -15,6 +15,6 @@
 //  3. A learner is promoted only if it has answered recently and has caught up with the log.
 //  4. A member is removed only on request, or after it has been disconnected for Policy.RemoveAfter.
 //  5. A voter is removed on request only if a majority of the remaining voters has answered since the request.
-//  6. With a dynamic quorum, votes move only to an odd number of servers on different devices, which include the host if
-//     it is present, and of which a majority has just answered.
+//  6. With a dynamic quorum, votes move only to an odd number of servers on different devices, which include the host
+//     if it is present, and of which a majority has just answered.
 package membership

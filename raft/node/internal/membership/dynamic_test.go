@@ -18,18 +18,30 @@ func TestDynamicVoters(t *testing.T) {
 		silent           silence // all other members have just answered
 		want             ids
 	}{
-		"a guest does not vote":           {ids{1}, ids{2}, [][]raft.ID{{1}, {2}}, nil, ids{1}},
-		"two guests do":                   {ids{1}, ids{2, 3}, [][]raft.ID{{1}, {2}, {3}}, nil, ids{1, 2, 3}},
-		"two tabs of one guest do not":    {ids{1}, ids{2, 3}, [][]raft.ID{{1}, {2, 3}}, nil, ids{1}},
-		"a fourth device moves no vote":   {ids{1, 3, 4}, ids{2}, [][]raft.ID{{1}, {2}, {3}, {4}}, nil, ids{1, 3, 4}},
-		"unless it is the host":           {ids{1, 3, 4}, ids{2}, [][]raft.ID{{2}, {1}, {3}, {4}}, nil, ids{1, 2, 3}},
-		"it replaces a silent voter":      {ids{1, 3, 4}, ids{2}, [][]raft.ID{{1}, {2}, {3}, {4}}, silence{3: time.Second}, ids{1, 2, 4}},
-		"a short silence changes nothing": {ids{1, 2, 3}, nil, [][]raft.ID{{1}, {2}, {3}}, silence{3: 900 * time.Millisecond}, ids{1, 2, 3}},
-		"three shrink to the host":        {ids{1, 2, 3}, nil, [][]raft.ID{{2}, {1}, {3}}, silence{3: time.Second}, ids{2}},
-		"or else to the leader":           {ids{1, 2, 3}, nil, [][]raft.ID{{3}, {2}, {1}}, silence{3: time.Second}, ids{1}},
-		"the leader leaves":               {ids{1}, ids{2}, [][]raft.ID{nil, {2}}, nil, ids{2}},
-		"but waits for a recent answer":   {ids{1}, ids{2}, [][]raft.ID{nil, {2}}, silence{2: confirmWithin}, ids{1}},
-		"nobody may take the vote":        {ids{1}, ids{2}, [][]raft.ID{nil}, nil, ids{1}},
+		"a guest does not vote": {
+			ids{1}, ids{2}, [][]raft.ID{{1}, {2}}, nil, ids{1}},
+		"two guests do": {
+			ids{1}, ids{2, 3}, [][]raft.ID{{1}, {2}, {3}}, nil, ids{1, 2, 3}},
+		"two tabs of one guest do not": {
+			ids{1}, ids{2, 3}, [][]raft.ID{{1}, {2, 3}}, nil, ids{1}},
+		"a fourth device moves no vote": {
+			ids{1, 3, 4}, ids{2}, [][]raft.ID{{1}, {2}, {3}, {4}}, nil, ids{1, 3, 4}},
+		"unless it is the host": {
+			ids{1, 3, 4}, ids{2}, [][]raft.ID{{2}, {1}, {3}, {4}}, nil, ids{1, 2, 3}},
+		"it replaces a silent voter": {
+			ids{1, 3, 4}, ids{2}, [][]raft.ID{{1}, {2}, {3}, {4}}, silence{3: time.Second}, ids{1, 2, 4}},
+		"a short silence changes nothing": {
+			ids{1, 2, 3}, nil, [][]raft.ID{{1}, {2}, {3}}, silence{3: 900 * time.Millisecond}, ids{1, 2, 3}},
+		"three shrink to the host": {
+			ids{1, 2, 3}, nil, [][]raft.ID{{2}, {1}, {3}}, silence{3: time.Second}, ids{2}},
+		"or else to the leader": {
+			ids{1, 2, 3}, nil, [][]raft.ID{{3}, {2}, {1}}, silence{3: time.Second}, ids{1}},
+		"the leader leaves": {
+			ids{1}, ids{2}, [][]raft.ID{nil, {2}}, nil, ids{2}},
+		"but waits for a recent answer": {
+			ids{1}, ids{2}, [][]raft.ID{nil, {2}}, silence{2: confirmWithin}, ids{1}},
+		"nobody may take the vote": {
+			ids{1}, ids{2}, [][]raft.ID{nil}, nil, ids{1}},
 	} {
 		silent := silence{}
 		for _, id := range slices.Concat(test.voters[1:], test.learners) {
@@ -47,7 +59,9 @@ func TestDynamicVoters(t *testing.T) {
 }
 
 func TestDynamicQuorumKeepsTheMembersThatLeftLast(t *testing.T) {
-	for _, test := range []struct{ present, away, removed int }{{0, 3, 0}, {0, keptAway + 2, 2}, {40, 10, 3}, {50, 5, 5}} {
+	for _, test := range []struct{ present, away, removed int }{
+		{0, 3, 0}, {0, keptAway + 2, 2}, {40, 10, 3}, {50, 5, 5},
+	} {
 		t.Run(fmt.Sprint(test), func(t *testing.T) {
 			var learners []raft.ID
 			silent := silence{}

@@ -11,22 +11,28 @@ import (
 // Server 9 asks. Servers 1 to 3 are the cluster that it knows, 4 and 5 are others.
 func TestWhomToAsk(t *testing.T) {
 	connected := map[raft.ID]bool{2: true, 4: true, 5: true}
-	outside, voter, learner := raft.Configuration{}, raft.Configuration{Voters: []raft.ID{1, 2, 3, 9}}, raft.Configuration{Voters: []raft.ID{1, 2, 3}, Learners: []raft.ID{9}}
+	outside, voter := raft.Configuration{}, raft.Configuration{Voters: []raft.ID{1, 2, 3, 9}}
+	learner := raft.Configuration{Voters: []raft.ID{1, 2, 3}, Learners: []raft.ID{9}}
 	for name, test := range map[string]struct {
 		asker Joiner
 		view  raft.View
 		conf  raft.Configuration
 		want  string // the server for each of five questions, and whether it knows that it was a member
 	}{
-		"a new server asks one after the other": {Joiner{}, raft.View{}, outside, "4 5 2 4 5 false"},
+		"a new server asks one after the other": {Joiner{}, raft.View{}, outside,
+			"4 5 2 4 5 false"},
 		"it asks the leader that another server named": {Joiner{leader: 5}, raft.View{}, outside,
 			"5 5 5 5 4 false"},
 		"a removed server knows that it was a member": {Joiner{leader: 5}, raft.View{LeftOut: true}, outside,
 			"5 5 5 5 4 true"},
-		"a member with a leader does not ask":             {Joiner{leaderless: true}, raft.View{Leader: 1}, voter, "0 0 0 0 0 false"},
-		"a member without a leader waits first":           {Joiner{}, raft.View{}, voter, "0 0 0 0 0 false"},
-		"then a voter asks servers that it does not know": {Joiner{leaderless: true}, raft.View{}, voter, "5 4 5 4 5 true"},
-		"a learner asks any server":                       {Joiner{leaderless: true}, raft.View{}, learner, "4 5 2 4 5 true"},
+		"a member with a leader does not ask": {Joiner{leaderless: true}, raft.View{Leader: 1}, voter,
+			"0 0 0 0 0 false"},
+		"a member without a leader waits first": {Joiner{}, raft.View{}, voter,
+			"0 0 0 0 0 false"},
+		"then a voter asks servers that it does not know": {Joiner{leaderless: true}, raft.View{}, voter,
+			"5 4 5 4 5 true"},
+		"a learner asks any server": {Joiner{leaderless: true}, raft.View{}, learner,
+			"4 5 2 4 5 true"},
 		"perhaps it was never let in": {Joiner{leaderless: true}, raft.View{ConfigurationIndex: 1}, learner,
 			"4 5 2 4 5 false"},
 	} {

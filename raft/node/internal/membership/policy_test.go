@@ -43,24 +43,40 @@ func TestDecide(t *testing.T) {
 		busy             bool
 		want             string // voters, learners, removed because they are away, and due for that
 	}{
-		"nothing to do":                          {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, want: "-"},
-		"a new server becomes a learner":         {voters: []raft.ID{1}, joining: []raft.ID{2}, want: "[1] [2] [] []"},
-		"two new servers in one change":          {voters: []raft.ID{1}, joining: []raft.ID{2, 3}, want: "[1] [2 3] [] []"},
-		"not during another change":              {voters: []raft.ID{1}, joining: []raft.ID{2}, busy: true, want: "-"},
-		"a learner with the log becomes a voter": {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: here}, want: "[1 2] [] [] []"},
-		"a silent learner does not":              {voters: []raft.ID{1}, learners: []raft.ID{2}, silence: silence{2: time.Second}, want: "-"},
-		"the sixth server stands by":             {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6}, silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
+		"nothing to do": {voters: []raft.ID{1, 2, 3},
+			silence: silence{2: here, 3: here}, want: "-"},
+		"a new server becomes a learner": {voters: []raft.ID{1},
+			joining: []raft.ID{2}, want: "[1] [2] [] []"},
+		"two new servers in one change": {voters: []raft.ID{1},
+			joining: []raft.ID{2, 3}, want: "[1] [2 3] [] []"},
+		"not during another change": {voters: []raft.ID{1},
+			joining: []raft.ID{2}, busy: true, want: "-"},
+		"a learner with the log becomes a voter": {voters: []raft.ID{1}, learners: []raft.ID{2},
+			silence: silence{2: here}, want: "[1 2] [] [] []"},
+		"a silent learner does not": {voters: []raft.ID{1}, learners: []raft.ID{2},
+			silence: silence{2: time.Second}, want: "-"},
+		"the sixth server stands by": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
+			silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
 		"it replaces a voter that is gone": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
 			silence: silence{2: here, 3: here, 4: here, 5: ReplaceVoterAfter, 6: here}, want: "[1 2 3 4 6] [5] [] []"},
-		"people remove a voter":                        {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: here}, leaving: []raft.ID{3}, want: "[1 2] [] [] []"},
-		"people remove one, and another one comes":     {voters: []raft.ID{1, 2}, silence: silence{2: here}, leaving: []raft.ID{2}, joining: []raft.ID{3}, want: "[1] [3] [] []"},
-		"one of three that is away stays":              {voters: []raft.ID{1, 2, 3}, silence: silence{2: here, 3: time.Hour}, want: "-"},
-		"one of four that is away goes":                {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
-		"it is announced before":                       {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: here, 4: silenceShown}, want: "- [4]"},
-		"two of five go together":                      {voters: []raft.ID{1, 2, 3, 4, 5}, silence: silence{2: here, 3: here, 4: removeAfter, 5: time.Hour}, want: "[1 2 3] [] [5 4] [4 5]"},
-		"nobody goes while no majority answers":        {voters: []raft.ID{1, 2, 3, 4}, silence: silence{2: here, 3: time.Hour, 4: time.Hour}, want: "-"},
-		"a new server takes the place of one of three": {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4}, silence: silence{2: here, 3: time.Hour, 4: here}, want: "[1 2 4] [] [3] []"},
-		"a learner that is away goes":                  {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4}, silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
+		"people remove a voter": {voters: []raft.ID{1, 2, 3},
+			silence: silence{2: here, 3: here}, leaving: []raft.ID{3}, want: "[1 2] [] [] []"},
+		"people remove one, and another one comes": {voters: []raft.ID{1, 2},
+			silence: silence{2: here}, leaving: []raft.ID{2}, joining: []raft.ID{3}, want: "[1] [3] [] []"},
+		"one of three that is away stays": {voters: []raft.ID{1, 2, 3},
+			silence: silence{2: here, 3: time.Hour}, want: "-"},
+		"one of four that is away goes": {voters: []raft.ID{1, 2, 3, 4},
+			silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
+		"it is announced before": {voters: []raft.ID{1, 2, 3, 4},
+			silence: silence{2: here, 3: here, 4: silenceShown}, want: "- [4]"},
+		"two of five go together": {voters: []raft.ID{1, 2, 3, 4, 5},
+			silence: silence{2: here, 3: here, 4: removeAfter, 5: time.Hour}, want: "[1 2 3] [] [5 4] [4 5]"},
+		"nobody goes while no majority answers": {voters: []raft.ID{1, 2, 3, 4},
+			silence: silence{2: here, 3: time.Hour, 4: time.Hour}, want: "-"},
+		"a new server takes the place of one of three": {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4},
+			silence: silence{2: here, 3: time.Hour, 4: here}, want: "[1 2 4] [] [3] []"},
+		"a learner that is away goes": {voters: []raft.ID{1, 2, 3}, learners: []raft.ID{4},
+			silence: silence{2: here, 3: here, 4: removeAfter}, want: "[1 2 3] [] [4] [4]"},
 	} {
 		p, c := newPolicy(), newCluster(test.voters, test.learners, test.silence)
 		c.TermCommitted = !test.busy
@@ -191,17 +207,20 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 			away := !c.Connected[id] && c.Now-progress[id].LastHeard >= removeAfter
 			requested, asked := leaving[id]
 			check(4, asked || away)
-			silent := slices.DeleteFunc(slices.Clone(d.Voters), func(v raft.ID) bool { return progress[v].LastHeard > requested })
+			silent := slices.DeleteFunc(slices.Clone(d.Voters),
+				func(v raft.ID) bool { return progress[v].LastHeard > requested })
 			check(5, away || !before.IsVoter(id) || 2*len(silent) < len(d.Voters))
 		}
-		promoted, demoted := slices.ContainsFunc(before.Learners, after.IsVoter), slices.ContainsFunc(d.Learners, before.IsVoter)
+		promoted := slices.ContainsFunc(before.Learners, after.IsVoter)
+		demoted := slices.ContainsFunc(d.Learners, before.IsVoter)
 		if c.Devices == nil || !promoted && !demoted {
 			continue
 		}
 		voting := 0
 		for i, servers := range c.Devices {
 			votes := len(servers) - len(without(servers, d.Voters...))
-			present := slices.ContainsFunc(servers, func(id raft.ID) bool { return after.IsMember(id) && c.present(id) })
+			present := slices.ContainsFunc(servers,
+				func(id raft.ID) bool { return after.IsMember(id) && c.present(id) })
 			check(6, votes <= 1 && (i > 0 || !present || votes == 1))
 			voting += votes
 		}
