@@ -34,7 +34,8 @@ const (
 // A Process is one execution of a test program: the host's side of the protocol of package runner.
 type Process struct {
 	Path string
-	Dir  string // the working directory; empty for the current one
+	Dir  string   // the working directory; empty for the current one
+	Env  []string // additional environment variables
 
 	Stdout, Stderr Tail
 	status         string // how the process ended, such as "exit status 2"
@@ -53,6 +54,7 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	request, err := json.Marshal(r)
 	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
 	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // so that a data race belongs to the current run
+	c.Env = append(c.Env, p.Env...)
 	c.Stdin = strings.NewReader(fmt.Sprintf("%s\n%s\n", token, request))
 	if err == nil {
 		err = c.Start()

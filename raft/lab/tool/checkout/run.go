@@ -19,6 +19,8 @@ type Program struct {
 	Path string
 	// Dir is the folder in which the tests run, as with go test.
 	Dir string
+	// Env has additional environment variables.
+	Env []string
 	// Real makes all runs use real time.
 	Real bool
 
@@ -46,7 +48,7 @@ func (p *Program) Run(ctx context.Context, test string, seed uint64) (builder.Re
 }
 
 func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builder.Result, err error) {
-	process, began := &builder.Process{Path: p.Path, Dir: p.Dir}, time.Now()
+	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env}, time.Now()
 	err = process.Run(ctx, request, func(_ string, value []byte) error { return json.Unmarshal(value, &r.Result) })
 	if r.Verdict == "" {
 		r = process.Crash(request.Test, request.Seed)

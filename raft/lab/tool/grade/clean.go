@@ -32,7 +32,10 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	program := &checkout.Program{Path: toolchain.Executable(temp, "tests"), Dir: temp}
+	// The tester of 2025 leaves a temporary file for each failure.
+	program := &checkout.Program{
+		Path: toolchain.Executable(temp, "tests"), Dir: temp, Env: []string{"TMPDIR=" + temp, "TMP=" + temp},
+	}
 	_, err = c.Build(ctx, "", program.Path)
 	if built := (*builder.BuildError)(nil); errors.As(err, &built) {
 		c.BuildError = FirstLine(built.Lines)

@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -9,13 +8,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing/fstest"
 
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
 )
 
 // contents.go: reads the files of a submission, including nested archives. It does not follow symbolic links, which
@@ -60,11 +57,7 @@ type contents struct {
 	names      []string // of all files
 	attempts   []string // sorted
 	unreadable []unreadable
-	misnamed   []string // non-Go files that contain a Raft or a part of one
-	patches    []string // the output of diff
-
-	hasLink       bool // some text file contains a URL
-	hasRepository bool // there is a Git repository
+	clues
 
 	wanted map[string]*byteBudget // files to read despite being large or hidden: see referenced.go
 
@@ -211,11 +204,8 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	wanted := !isGo && budget != nil && size >= 0 && size+1024 <= budget.left
 	if wanted || !submission.IsArchive(base) {
 		c.addName(whole)
-		if ext := strings.ToLower(path.Ext(base)); ext == ".patch" || ext == ".diff" {
-			c.addPatch(whole)
-		}
-		c.hasRepository = c.hasRepository || base == "HEAD" // a bare repository
 		if !wanted && !isGo && (size > maxSmallFile || c.smallBytes+size+1024 > maxSmallFiles) {
+			c.classify(whole, nil)
 			c.skip(t, name)
 			return nil
 		}
@@ -241,29 +231,12 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 		t.files[name] = &fstest.MapFile{Data: text}
 	case wanted:
 		t.small[name], budget.left = &fstest.MapFile{Data: text}, budget.left-size-1024
-	case goDiff.Match(text):
-		c.addPatch(whole)
-		c.skip(t, name)
-	case looksLikeRaft(text) || path.Ext(base) == "" && bytes.HasPrefix(text, []byte(zipMagic)):
-		c.misnamed = append(c.misnamed, whole)
+	case c.classify(whole, text):
 		c.skip(t, name)
 	default:
 		t.small[name], c.smallBytes = &fstest.MapFile{Data: text}, c.smallBytes+size+1024
-		c.hasLink = c.hasLink || hasLink(text)
-		if decoded, _ := input.Text(text); raftMethod.MatchString(decoded) {
-			c.misnamed = append(c.misnamed, whole)
-		}
 	}
 	return nil
-}
-
-// goDiff matches a unified diff of a Go file.
-var goDiff = regexp.MustCompile(`(?m)^\+\+\+ .*\.go\b.*\n@@ `)
-
-func (c *contents) addPatch(name string) {
-	if !strings.Contains("/"+name, labCopy) {
-		c.patches = append(c.patches, name)
-	}
 }
 
 // labCopy is a part of the paths of the files that `lab new` copies into a module. They are not the student's.
@@ -309,21 +282,4 @@ func readFile(name string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
 	}
 	return all, err
-}
-
-var webAddress = regexp.MustCompile(`https?://|\bgit@|\bgit(hub|lab)\.`)
-
-// hasLink reports whether a file is text that contains a URL. PDFs are excluded, because their metadata always has
-// URLs.
-func hasLink(file []byte) bool {
-	text, _ := input.Text(file)
-	return !strings.HasPrefix(text, "%PDF") && webAddress.MatchString(text)
-}
-
-var declaresMake = regexp.MustCompile(`(?m)^func Make\(`)
-
-// looksLikeRaft reports whether a text contains a Raft, or a link that opens one in the browser lab.
-func looksLikeRaft(text []byte) bool {
-	has := func(s string) bool { return bytes.Contains(text, []byte(s)) }
-	return has("func Make(") && has("package ") && has("labrpc") || has("/#") && has("work=")
 }

@@ -6,7 +6,8 @@
 // The files, in the order of the work:
 //
 //	submissions.go  finds the submissions in a download; platforms.go knows each platform's file names
-//	contents.go     reads a submission and its archives; referenced.go adds the files that its code names
+//	contents.go     reads a submission and its archives; referenced.go adds the files that its code names, and
+//	                clues.go notices work in other forms
 //	source.go       decides what is graded: choose.go picks a Raft, and choices.go reads the teacher's picks;
 //	                missing.go explains a submission without one, and unused.go lists the other files
 //	staged.go       copies that Raft; platformfiles.go resolves its build constraints

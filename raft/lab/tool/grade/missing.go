@@ -29,9 +29,6 @@ func (ch *chooser) explainMissing() Selection {
 	case only("link.html"), ch.goFiles == 0 && ch.hasLink:
 		s.Problem = "a link was submitted, but no code"
 		s.setFix("replace the link with the files that it points to")
-	case ch.goFiles == 0 && ch.hasRepository:
-		s.Problem = "a Git repository was submitted, but no files are checked out"
-		s.setFix("check out the commit that should count")
 	case only("text.html"), only("onlinetext.html"), len(ch.names) == 0 && ch.submission.parts[0].receipt:
 		s.Problem = "only a text was submitted, no files"
 	case len(ch.names) == 0:
@@ -65,6 +62,12 @@ func (ch *chooser) explainUnread() (s Selection) {
 	case partial != "":
 		s.Problem = fmt.Sprintf("%s holds a part of the work, but the rest of its package is missing", partial)
 		s.setFix("put all files of the package into one folder")
+	case ch.goFiles == 0 && ch.hasRepository:
+		s.Problem = "a Git repository was submitted, but no files are checked out"
+		s.setFix("check out the commit that should count")
+	case len(ch.opaque) > 0:
+		s.Problem = fmt.Sprintf("%s may hold the work, but is too large or not text", ch.opaque[0])
+		s.setFix("replace it with the Go files if it does, or else delete it")
 	}
 	return s
 }
