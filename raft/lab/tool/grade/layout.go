@@ -214,7 +214,7 @@ var (
 		`^(assignment|course) (name|id|url)$`)
 	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID      = regexp.MustCompile(`(?i)^id$`)
-	splitName     = regexp.MustCompile(`^(LastName|FirstName)$`) // as Canvas spells them
+	canvasSection = regexp.MustCompile(`(?i)^(section|sis .* id)$`)
 	repository    = regexp.MustCompile(`(?i)^(student )?repo(sitory)?( name)?$`)
 	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
 		`nombre de usuario|gebruikersnaam)$`)
@@ -240,7 +240,8 @@ func isGradeName(name string) bool {
 func (t *table) findPlatform(all []*Scorecard) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
-	case len(ids) == 1 && len(t.matching(splitName)) == 2 && slices.ContainsFunc(t.head, columnSuffix.MatchString):
+	case len(ids) == 1 && len(t.matching(lastName)) == 1 && len(t.matching(canvasSection)) > 0 &&
+		slices.ContainsFunc(t.head, columnSuffix.MatchString): // with split names
 		t.platform, t.id = Canvas, ids[0]
 	case len(students) == 1 && len(ids) == 1:
 		t.platform, t.id, t.names = Canvas, ids[0], students
