@@ -19,30 +19,31 @@ var (
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
 	// shortMaxLabel matches a label of the row with the maximum grades that may also be a student's name.
 	shortMaxLabel = regexp.MustCompile(`(?i)^max(imum|\.)?:?$`)
+	sumLabel      = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
 )
 
 // takeMaxRow removes a row such as "Max,50,50" from the students' rows, and returns it, or nil. Max is also a name, so
-// the row must be the first or the last, have the highest number in every column, and match no submission.
+// the row must have no other text, have the highest number in every column, and match no submission.
 func (t *table) takeMaxRow(submitted []string) []string {
-	if len(t.people) < 2 || slices.ContainsFunc(submitted, shortMaxLabel.MatchString) {
+	i := slices.IndexFunc(t.people, func(row int) bool { return slices.ContainsFunc(t.values(row), shortMaxLabel.MatchString) })
+	if i < 0 || slices.ContainsFunc(submitted, shortMaxLabel.MatchString) {
 		return nil
 	}
-	for _, i := range []int{0, len(t.people) - 1} {
-		row := t.values(t.people[i])
-		label := slices.IndexFunc(row, shortMaxLabel.MatchString)
-		isMax := label >= 0 && parseDecimal(row[t.target]) > 0
-		for at, cell := range row {
-			isHigher := func(other string) bool { return parseDecimal(other) > parseDecimal(cell) }
-			if isMax && at != label && cell != "" {
-				isMax = parseDecimal(cell) > 0 && (thousandOrOne.MatchString(cell) || !slices.ContainsFunc(t.column(at), isHigher))
-			}
+	row := t.values(t.people[i])
+	for at, cell := range row {
+		if cell == "" && at != t.target || shortMaxLabel.MatchString(cell) || thousandOrOne.MatchString(cell) {
+			continue
 		}
-		if isMax {
-			t.people = slices.Delete(t.people, i, i+1)
-			return row
+		isHigher := func(other int) bool {
+			values := t.values(other)
+			return parseDecimal(values[at]) > parseDecimal(cell) && !slices.ContainsFunc(values, sumLabel.MatchString)
+		}
+		if parseDecimal(cell) <= 0 || slices.ContainsFunc(t.people, isHigher) {
+			return nil
 		}
 	}
-	return nil
+	t.people = slices.Delete(t.people, i, i+1)
+	return row
 }
 
 // showsPercent reports whether a row's grade is shown as a percentage. A platform's export never is, because

@@ -66,7 +66,8 @@ Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
 }, {
 	name: "percent in the cells", column: "Lab 3", marks: "Ann, , 25\nBo, , 41", table: "Name,Lab 3\nAnn,<50%>\nBo,82%\n",
 }, {
-	name: "a row with the maxima", column: "Lab 3", marks: "Ann, , 25", table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\n",
+	name: "a row with the maxima", column: "Lab 3", marks: "Ann, , 25", says: "missing Total",
+	table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\nTotal,91,\n",
 }, {
 	name: "a student called Max", column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
 	table: "Name,Lab 2,Lab 3\nAnn,41,<25>\nMax,30,10\n",

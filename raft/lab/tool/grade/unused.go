@@ -12,9 +12,9 @@ import (
 // unused.go: lists the submitted files that are not graded.
 
 // courseNames matches the files and folders that every checkout has. Listing them would bury the other names.
-var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|test_test|raft_test|server|proxy)\.go|` +
+var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|\w+_test|server|proxy)\.go|` +
 	`labrpc|labgob|raftapi|tester1?|tabraft|main|mr|mrapps|models1?|porcupine|linearizability|kvtest1|` +
-	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster)$`)
+	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster|shardcfg)$`)
 
 // unused returns the submitted files that do not belong to the chosen Raft. Other Rafts are listed first.
 func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names []string) {
