@@ -93,6 +93,8 @@ func TestClassHasTwoTests(t *testing.T) {
 	teacher, link := b.openClass(s.url)
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
 	name := me(t, student).Name
+	student.eval(`((field) => { field.value = "0042"; field.dispatchEvent(new Event("input")); })(
+		document.querySelector("class-status label input"))`, nil)
 	teacher.front()
 	pressInClass(t, teacher, "Start a poll")
 	waitText(t, student, ".class-ask", "I do not know", spreadTimeout)
@@ -122,6 +124,14 @@ func TestClassHasTwoTests(t *testing.T) {
 	waitText(t, teacher, ".results", "1 of 1 submitted", spreadTimeout)
 	waitText(t, teacher, ".results table", name, spreadTimeout)
 	wantReadable(t, teacher, "class, results")
+	var exported string
+	teacher.eval(`new Promise((done) => {
+		URL.createObjectURL = (file) => (done(file.text()), "#");
+		[...document.querySelectorAll("button")].find((b) => b.textContent === "Export progress as CSV").click();
+	})`, &exported)
+	if !contains(exported, `"0042"`) {
+		t.Errorf("the export has no student number: %s", exported)
+	}
 	teacher.view(1366, 768, "light")
 	waitTrue(t, teacher, "the results to fit a laptop", spreadTimeout,
 		`(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth)(document.querySelector(".results"))`)

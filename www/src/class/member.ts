@@ -183,8 +183,13 @@ export class Member {
     const name = normalizeName(typed);
     if (name === "") return "Type a name first.";
     if (isRude(name)) return "Please choose another name.";
-    this.#change((kept) => ({ ...kept, facts: put(kept.facts, "name", name, this.#now(kept)) }));
+    this.setFact("name", name);
     return "";
+  }
+
+  /** Sets a fact that is not part of this browser's progress. Returns false after leaving the class. */
+  setFact(key: string, value: string): boolean {
+    return this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
   }
 
   /** Handles a message from the teacher. Returns undefined if it is malformed. */

@@ -14,6 +14,7 @@ import { getValue } from "./facts";
 import { loadLab } from "./load-lab";
 import { inClassCluster, Member, newMembership, progressValues } from "./member";
 import { unknownGuess } from "./question";
+import { normalizeName } from "./names";
 import { newIncarnation, type Peer } from "./peer";
 import { codeOf, idOf, keysOf, Cipher, roomOf, readKey, withSender } from "./crypto";
 import { Signaling } from "./signaling";
@@ -112,7 +113,7 @@ function start(): void {
     status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => {
       // The lesson still asks a student who does not know, so that answer is no progress.
       if (guess !== unknownGuess) noteLesson(lesson, { guess });
-      else if (member.recordProgress({ [`guess ${lesson}`]: String(guess) })) sendState();
+      else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
     });
     const where = member.removed ? undefined : member.takeCommand();
     if (where?.startsWith("lesson ")) location.assign(at(`learn/#lesson=${Number(where.slice(7))}`));
@@ -193,7 +194,7 @@ function start(): void {
       return refused;
     },
     setNumber: (number) => {
-      if (member.recordProgress({ number: normalizeName(number) })) sendState();
+      if (member.setFact("number", normalizeName(number))) sendState();
     },
     id,
     link: at(`learn/#class=${toLink(key)}&me=${toLink(secret)}`),
