@@ -79,7 +79,7 @@ func (r *Run) explain(f *suite.Failure) {
 	r.mu.Lock()
 	last, g, service, found := r.cluster.applied, r.cluster.asked, r.cluster.service, r.cluster.found
 	if g == nil && len(r.cluster.all) > 0 {
-		g = r.cluster.all[0]
+		g = r.cluster.all[len(r.cluster.all)-1] // a test may start several clusters in turn
 	}
 	r.mu.Unlock()
 	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {

@@ -97,3 +97,27 @@ func TestTermThatWasNeverAdoptedDidNotDecrease(t *testing.T) {
 		})
 	}
 }
+
+func TestFollowerThatAppliesAnOldEntryShowsTheLeadersMistake(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.elect(0, 1)
+		p.start(0, 1, 1)
+		p.save(0)
+		p.rpc(0, 1, "RequestVote", voteArgs{2, 0, 1, 1}, &voteReply{2, true})
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 2, Entries: []entry{{1}}}, &appendReply{2, true})
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 2, PrevLogIndex: 1, PrevLogTerm: 1, LeaderCommit: 1},
+			&appendReply{2, true})
+		p.Applied(1, 1, 1, 101)
+		p.expect(t, OldTermCommit)
+	})
+}
+
+func TestWinnerThatIncreasesItsTermHasNotCountedOldVotes(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.elect(0, 1)
+		p.save(0)
+		p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{})
+		p.GetStateReturned(0, 1, 2, true)
+		p.expect(t, StaysLeader)
+	})
+}

@@ -47,8 +47,9 @@ type election struct {
 	votesOfAllTerms   int  // includes the votes from its earlier elections
 	duplicate         bool // some vote arrived more than once
 	lastGranted       bool
-	campaignTerm      int // the last term in which it had asked for votes
-	previousTerm      int // the last term in which it had acted as leader
+	campaignTerm      int  // the last term in which it had asked for votes
+	previousTerm      int  // the last term in which it had acted as leader
+	justWon           bool // it had won the term before, a moment before it asked for votes in this one
 }
 
 // A victory records when, and in which term, a candidate had received votes from a majority.
@@ -190,6 +191,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		term: term, incarnation: s.incarnation, replies: len(s.tallies[term].replied) + 1, votes: s.votesIn(term),
 		votesOfAllTerms: len(voters) + 1, duplicate: s.tallies[term].duplicate, lastGranted: cand.lastGranted,
 		campaignTerm: s.campaignTerm, previousTerm: s.electedTerm,
+		justWon: cand.won.term == term-1 && cand.won.term > s.electedTerm && k.now-cand.won.at < 10*MaxDelay,
 	}
 	if !k.isMajority(e.replies) {
 		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // it may never reset its count
@@ -216,11 +218,11 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 			"its saved state has not changed since an earlier term", term)
 	}
 	if v, voted := s.votes[term]; voted {
-		rule, detail := DoubleVote, staleReplyHint(v.replyTerm, term)
+		rule, detail := DoubleVote, ""
 		if v.incarnation != e.incarnation {
 			rule, detail = TermNotSaved, ", before a restart"
-		} else if detail != "" {
-			rule = TermNotAdopted
+		} else if 0 < v.replyTerm && v.replyTerm < term { // so it voted first, and then increased its term to this one
+			rule, detail = TermNotAdopted, fmt.Sprintf(", but stayed in term %d", v.replyTerm)
 		}
 		k.violation(rule, assumeVotes, s.id,
 			"counted its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
@@ -238,15 +240,6 @@ func (k *leaderChecker) reportNotAdopted(s *server, term int, action string) boo
 	k.violation(TermNotAdopted, assumeVotes, s.id, "%s term %d; it had accepted a request of term %d at %s, "+
 		"but has not used that term itself", action, term, s.term, seconds(s.termSince))
 	return true
-}
-
-// staleReplyHint returns a hint if a vote's reply had a lower term than the request. That is not a violation in itself,
-// because some Rafts fill in the reply before they update their term.
-func staleReplyHint(replyTerm, term int) string {
-	if replyTerm <= 0 || replyTerm >= term {
-		return ""
-	}
-	return fmt.Sprintf(". It replied with term %d: did it adopt the candidate's term?", replyTerm)
 }
 
 // isInitial reports whether a term precedes the first election. Some Rafts start with a predetermined leader.
@@ -277,6 +270,9 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
 		k.violation(StaysLeader, assumes, s.id, "stayed leader in term %d without an election; it was elected in term %d",
 			e.term, e.previousTerm)
+	case e.justWon && e.campaignTerm == e.term:
+		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
+			"it had just won term %d, and then increased its term", e.term, e.term-1)
 	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
 		report(ElectedWithoutMajority, "with only %d of %d votes; the last reply it received was a refusal")
 	case e.duplicate:

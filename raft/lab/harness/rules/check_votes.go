@@ -76,7 +76,7 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 	if leader, known := k.leaders[c.term]; known && s.heardLeader.term >= c.term && leader != first.candidate {
 		return
 	}
-	rule, detail := DoubleVote, staleReplyHint(first.replyTerm, c.term)
+	rule, detail := DoubleVote, ""
 	switch {
 	case first.incarnation != s.incarnation && s.forgotTerm:
 		rule, detail = TermNotSaved, ", and then restarted in an earlier term"
@@ -137,7 +137,7 @@ func (k *voteChecker) checkVoteSaved(c *call, s *server) {
 	// Some Rafts keep votedFor in a new term. They may refuse other candidates, but this vote is already saved.
 	if !sameCandidate || s.campaignTerm >= s.lastVoted {
 		k.violation(VoteNotSaved, assumeVotes, s.id, "voted for server %d in term %d without persisting the vote; "+
-			"its saved state has not changed since the request arrived%s", c.from, c.term, staleReplyHint(c.reply.term, c.term))
+			"its saved state has not changed since the request arrived", c.from, c.term)
 	}
 }
 
