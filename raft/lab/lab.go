@@ -37,6 +37,7 @@
 //	gaps         the textbook and the services with gaps to fill in
 //	mutants      Rafts with one bug each, which the suite must detect
 //	compiler     makes Go's compiler and the lab's packages loadable by a page
+//	language     completion, hover and signatures for the page's editor
 //
 // Fixtures for the lab's own tests, in internal:
 //

@@ -1,0 +1,105 @@
+package language
+
+import (
+	"errors"
+	"fmt"
+	"go/format"
+	"go/scanner"
+	"strings"
+	"unicode/utf16"
+)
+
+// maxFileSize is the size in bytes of the largest file that is analyzed. A larger one is treated as empty.
+const maxFileSize = 1 << 20
+
+// A Request is a question of www/src/lab/editor/language.ts. As in JavaScript, its offset and the columns of its answer
+// count UTF-16 code units.
+type Request struct {
+	// Kind is complete, describe, signature, correct or format.
+	Kind string `json:"kind"`
+	// Changed has the text of each file that has changed since the last request, or "" if it was removed.
+	Changed map[string]string `json:"changed"`
+	File    string            `json:"file"`
+	Offset  int               `json:"offset"`
+}
+
+// described is the answer to a request of kind describe.
+type described struct {
+	Declaration string    `json:"declaration"`
+	Doc         string    `json:"doc"`
+	Position    *position `json:"position,omitempty"`
+}
+
+// A position's line and column count from 1.
+type position struct {
+	File   string `json:"file"`
+	Line   int    `json:"line"`
+	Column int    `json:"column"`
+}
+
+// formatted is the answer to a request of kind format: the new text, or the first syntax error.
+type formatted struct {
+	Text  string `json:"text"`
+	Error string `json:"error,omitempty"`
+}
+
+// Answer applies the changes of a request, and returns its answer, to be encoded as JSON.
+func (w *Workspace) Answer(r Request) any {
+	for name, text := range r.Changed {
+		if len(text) > maxFileSize {
+			text = ""
+		}
+		w.SetFile(name, text)
+	}
+	f := w.files[r.File]
+	if f == nil {
+		return nil
+	}
+	offset := byteOffset(f.text, r.Offset)
+	switch r.Kind {
+	case "complete":
+		return w.Complete(r.File, offset)
+	case "signature":
+		return w.Signature(r.File, offset)
+	case "correct":
+		return w.Correct(r.File, offset)
+	case "format":
+		return gofmt(f.text)
+	case "describe":
+		if d := w.Describe(r.File, offset); d != nil {
+			return described{d.Declaration, d.Doc, w.position(d.File, d.Offset)}
+		}
+	}
+	return nil
+}
+
+// byteOffset converts an offset in UTF-16 code units.
+func byteOffset(text string, units int) int {
+	for i, r := range text {
+		if units <= 0 {
+			return i
+		}
+		units -= utf16.RuneLen(r)
+	}
+	return len(text)
+}
+
+func (w *Workspace) position(name string, offset int) *position {
+	f := w.files[name]
+	if f == nil {
+		return nil
+	}
+	before := []rune(f.text[lineStart(f.text, offset):offset])
+	return &position{name, 1 + strings.Count(f.text[:offset], "\n"), 1 + len(utf16.Encode(before))}
+}
+
+func gofmt(text string) formatted {
+	result, err := format.Source([]byte(text))
+	if list, ok := errors.AsType[scanner.ErrorList](err); ok {
+		err = fmt.Errorf("line %d: %s", list[0].Pos.Line, list[0].Msg)
+	}
+	if err != nil {
+		return formatted{Error: err.Error()}
+	}
+	return formatted{Text: string(result)}
+}
