@@ -23,7 +23,7 @@ var (
 	labPackages = &artifact{
 		name: "lab", doing: "compiling the lab's packages", inputs: labSources,
 		outputs: []string{"build/packages.wasm", "build/base.wasm", "build/first.wasm", "build/lab.json",
-			"build/shards.wasm", "build/shardkv1.wasm"},
+			"build/shards.wasm", "build/shardkv1.wasm", "build/outlines.json"},
 		step: compilerStep("packages", "build"),
 	}
 	labBugs = &artifact{

@@ -24,6 +24,9 @@ type file struct {
 }
 
 func main() {
+	if host := js.Global().Get("labLanguage"); host.Truthy() {
+		serveLanguage(host)
+	}
 	host := js.Global().Get("labFiles")
 	given := host.Get("files")
 	var files []txtar.File

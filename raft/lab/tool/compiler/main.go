@@ -3,7 +3,7 @@
 //	compiler program FILE     Go's compiler and linker, as one WebAssembly program for a Worker
 //	compiler packages FOLDER  base.wasm, the base program with every package that a Raft may import; packages.wasm,
 //	                          their export data and symbols; first.wasm, the prebuilt starter Raft; the files for
-//	                          shards; and lab.json (see Lab)
+//	                          shards; lab.json (see Lab); and outlines.json, for the editor
 //	compiler bugs FILE        recorded runs of mutants, in which students find the bug
 //	compiler exam FILE        questions about runs of the textbook Raft, for students without their own
 //

@@ -23,6 +23,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/gaps"
+	"tabraft/raft/lab/tool/language/outline"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -114,7 +115,9 @@ type Test struct {
 }
 
 // packageFiles are the files that makePackages writes.
-var packageFiles = []string{"packages.wasm", "base.wasm", "first.wasm", "shards.wasm", "shardkv1.wasm", "lab.json"}
+var packageFiles = []string{
+	"packages.wasm", "base.wasm", "first.wasm", "shards.wasm", "shardkv1.wasm", "lab.json", "outlines.json",
+}
 
 // makePackages compiles the packages and writes their files.
 func makePackages(folder string) error {
@@ -200,13 +203,30 @@ func makePackages(folder string) error {
 	if err != nil {
 		return err
 	}
+	outlines, err := outlinesOf(slices.Concat(paths, names))
+	if err != nil {
+		return err
+	}
 	symbols := packages.add("symbols", made.symbols)
-	for i, content := range [][]byte{symbols, made.base, made.first, shards, made.shards, description} {
+	for i, content := range [][]byte{symbols, made.base, made.first, shards, made.shards, description, outlines} {
 		if err := os.WriteFile(filepath.Join(folder, packageFiles[i]), content, 0o644); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// outlinesOf returns the content of outlines.json, from which the editor knows the packages.
+func outlinesOf(paths []string) ([]byte, error) {
+	goroot, err := goEnv("GOROOT")
+	if err != nil {
+		return nil, err
+	}
+	outlines, err := outline.Packages(goroot, ".", paths)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(outlines)
 }
 
 // compilePackages compiles packages and their dependencies. It returns their import paths, and the archive file of
