@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"os/exec"
+	"slices"
 	"testing"
 	"time"
 )
@@ -44,6 +45,7 @@ func benchLab(t *testing.T, table *table) {
 	tb.waitBuilt("")
 	tb.runLabTest(first) // the given Raft has gaps, so it fails
 	table.add("first visit of /lab/ with the given Raft, to the first test's result", fmt.Sprintf("%.1f s", time.Since(begun).Seconds()), "6 s", "")
+	benchCompletion(tb, table)
 	visitor.close()
 	url, _ := startLab(t, s.folder)
 	b := startBrowser(t, browserOptions{})
@@ -89,4 +91,33 @@ func benchLab(t *testing.T, table *table) {
 	waitText(t, tb, "section.controls", "28 of 28 tests passed", labRunTimeout)
 	table.add("all 28 tests in a tab", fmt.Sprintf("%.1f s", time.Since(begun).Seconds()), "10 s", fmt.Sprintf("%.1f s natively", native))
 	visit(b, "a later visit", "")
+}
+
+// benchCompletion measures the time from typing a dot to the list of completions.
+func benchCompletion(tb *tab, table *table) {
+	waitText(tb.t, tb, ".build", "No compile errors", labBuildTimeout)
+	tb.edit("func (rf *Raft) edited() {\n\t‸\n}")
+	tb.shortcut(ctrl, " ", "Space", 32)
+	tb.waitInEditor(completionList, "rf")
+	var times []float64
+	for range 20 {
+		tb.press("rf")
+		time.Sleep(100 * time.Millisecond)
+		tb.eval(`window.listed = new Promise((resolve) => addEventListener("keydown", ({ timeStamp }) => {
+			const observer = new MutationObserver(() => {
+				if (!`+editorRoot+`.querySelector("`+completionList+`")?.textContent.startsWith("applyCh")) return;
+				observer.disconnect();
+				resolve(performance.now() - timeStamp);
+			});
+			observer.observe(`+editorRoot+`, { subtree: true, childList: true, attributes: true });
+		}, { once: true, capture: true })); 0`, nil)
+		tb.press(".")
+		var took float64
+		tb.eval("listed", &took)
+		times = append(times, took)
+		tb.press("me++; ")
+		time.Sleep(time.Second) // the compiler checks the file
+	}
+	table.add("a dot to the list of completions, median of 20", fmt.Sprintf("%.0f ms", median(times)), "100 ms",
+		fmt.Sprintf("at most %.0f ms", slices.Max(times)))
 }

@@ -15,9 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/input"
-	"github.com/chromedp/chromedp/kb"
-
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -74,6 +71,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	waitFor(t, "the way to the next gap", labRunTimeout, func() error {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
 	})
+	tb.labPress(".files", "election.go")
+	tb.waitInEditor(".cm-line", "// GAP 1: When to vote.…") // the instructions of a solved gap are folded
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
 		!contains(r.Report, "votedFor is for the current term") {
@@ -162,9 +161,7 @@ func (tb *tab) waitGaps(labels string) {
 }
 
 func (tb *tab) pressCtrlEnter() {
-	mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
-		Type: kb.KeyDown, Modifiers: 2 /* Ctrl */, Key: "Enter", Code: "Enter", WindowsVirtualKeyCode: 13,
-	})
+	tb.shortcut(ctrl, "Enter", "Enter", 13)
 }
 
 // fullDisk fills the storage with other data. The page says what to do, and stores the work again

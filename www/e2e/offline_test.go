@@ -154,7 +154,7 @@ func TestLearnOnlyWorkerIsReplaced(t *testing.T) {
 	stageHas(t, tb, "a leader", stageLeads)
 }
 
-// Offline, the lab compiles an edit and runs a test, still in a frame with an opaque origin.
+// Offline, the lab completes names, compiles an edit and runs a test, still in a frame with an opaque origin.
 func TestLabOffline(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -171,6 +171,10 @@ func TestLabOffline(t *testing.T) {
 	if row := tb.waitLabTest("InitialElection2A"); row.State != "passed" {
 		t.Errorf("%+v", row)
 	}
+	tb.edit("func (rf *Raft) edited() {\n\t‸\n}")
+	tb.press("rf.votedF")
+	tb.shortcut(ctrl, " ", "Space", 32)
+	tb.waitInEditor(completionList, "votedFor")
 	var isolated bool
 	tb.eval(`document.querySelector("iframe[src*='lab/frame/']").contentDocument === null`, &isolated)
 	if !isolated {

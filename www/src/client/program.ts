@@ -74,7 +74,8 @@ export function newWorker(script: string): Worker {
   }
 }
 
-async function fetchFile(address: string): Promise<Response> {
+/** Fetches a file, and rejects unless the server has it. */
+export async function fetchFile(address: string): Promise<Response> {
   const response = await fetch(address);
   if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
   return response;

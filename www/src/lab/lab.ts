@@ -5,6 +5,7 @@
 // files. bugs/, exam/, report/ and room/ are separate pages.
 
 import { inClass } from "../class/entry";
+import { fetchFile, loadScript } from "../client/program";
 import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { noteLab, progress } from "../ui/progress";
@@ -15,6 +16,7 @@ import { count } from "../ui/labels";
 import { readVariant } from "./run/variant";
 import type { Builds } from "./compile/builds";
 import { Compiler, type Lab, type SizedAsset } from "./compile/compiler";
+import { Language, type LanguageProgram } from "./editor/language";
 import { type Workspace, showsFolder } from "./workspace/workspace";
 import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
@@ -60,13 +62,26 @@ async function main(): Promise<void> {
   });
   if (own) await model.builds.prepare(); // start the download before the slow first render
   const reader = new Reader({ exec: assetUrl("exec"), worker: assetUrl("reader"), program: assetUrl("files") });
-  const { workspace, editor, figure } = drawPage(model, lab, reader, () => void runInTabs(model, workspace));
+  const language = new Language(model.files, () => loadLanguage(reader));
+  const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(model, figure);
   window.addEventListener("hashchange", () => void followLink(model, workspace));
   await followLink(model, workspace);
-  await model.warmUp().finally(storeForOffline);
+  await model
+    .warmUp()
+    .then(() => language.warmUp())
+    .finally(storeForOffline);
+}
+
+async function loadLanguage(reader: Reader): Promise<LanguageProgram> {
+  const [script, [, program], outlines] = await Promise.all([
+    loadScript(assetUrl("exec"), assetUrl("language")),
+    reader.load(), // the same program
+    fetchFile(assetUrl("outlines")).then((response) => response.text()),
+  ]);
+  return { script, program, outlines };
 }
 
 /** Returns the meta element of index.html that holds an asset's URL. */

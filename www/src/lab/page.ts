@@ -8,6 +8,8 @@ import { TestRunner } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";
 import type { Lab } from "./compile/compiler";
 import { compilerLine } from "./editor/compiler-line";
+import type { Language } from "./editor/language";
+import { foldSolvedGaps } from "./editor/solved-gaps";
 import { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
@@ -32,6 +34,7 @@ export function drawPage(
   model: Model,
   lab: Lab,
   reader: Reader,
+  language: Language,
   runInTabs: () => void,
 ): { workspace: Workspace; editor: CodeEditor; figure: Figure2Checklist } {
   const editor = document.createElement("code-editor") as CodeEditor,
@@ -41,7 +44,10 @@ export function drawPage(
   editor.init(
     model.files,
     guidedServices(lab.services).map(({ folder }) => folder),
+    language,
   );
+  editor.failed.on((why) => workspace.say(why, true));
+  foldSolvedGaps(model, editor);
   bench.init(model);
   figure.init(lab.figure);
   model.runs.changed.on(() => figure.draw());
@@ -64,7 +70,7 @@ export function drawPage(
       { here: "lab", guide: "docs/labs/start/" },
       h(
         "header",
-        {},
+        { role: "none" }, // tabraft-header is the banner
         h("h1", { class: "offscreen" }, "Write your Raft"),
         h(
           "nav",
@@ -95,12 +101,14 @@ export function drawPage(
     document,
     (event) => {
       if (!(event.ctrlKey || event.metaKey) || event.altKey) return;
-      const nonLatin = event.key > "~"; // a keyboard layout that has no letter s
-      const saves = event.key.toLowerCase() === "s" || (nonLatin && event.code === "KeyS");
-      if (event.key !== "Enter" && !saves) return;
+      const nonLatin = event.key > "~"; // a keyboard layout that has no Latin letters
+      const letter = (nonLatin ? event.code.replace("Key", "") : event.key).toLowerCase();
+      if (event.key === "Enter") void model.runs.runPart();
+      else if (letter === "s") void workspace.save().then(() => editor.format(true));
+      else if (letter === "f" && event.shiftKey && editor.offsetParent) editor.search();
+      else return;
       event.preventDefault();
       event.stopPropagation(); // otherwise the editor would add a line
-      void (saves ? workspace.save() : model.runs.runPart());
     },
     { capture: true },
   );

@@ -4,7 +4,6 @@ import { Requests } from "../../client/requests";
 import { loadScript } from "../../client/program";
 import { isUsed } from "./constraint";
 import { joinImports, packagesByName } from "../editor/imports";
-import { explainNames } from "../editor/suggest-receiver";
 import type { Problem, SourceFile } from "../editor/source";
 
 /** The contents of lab.json, which raft/lab/tool/compiler generates. */
@@ -218,7 +217,7 @@ export class Compiler {
       textbook,
       files: files.filter(isUsed),
     });
-    return { ...result, problems: explainNames(joinImports(result.problems, files, this.#packages), files) };
+    return { ...result, problems: joinImports(result.problems, files, this.#packages) };
   }
 
   async #start(

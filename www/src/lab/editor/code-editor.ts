@@ -3,8 +3,15 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h, set } from "../../ui/dom";
+import { Emitter } from "../../ui/emitter";
+import { completion } from "./completion";
+import { offsetOf } from "./corrections";
 import type { EditedFile, Files, Position } from "./files";
+import type { Language } from "./language";
+import { SearchPanel } from "./search";
 import type { Problem } from "./source";
+import { theme } from "./theme";
+import { hover, showHover, signatureHelp } from "./tooltips";
 
 /** The description of the editor for screen readers. */
 const label = "Go code. Tab indents; press Escape and then Tab to leave.";
@@ -12,47 +19,17 @@ const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 /** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
-/** In a narrower window nearly every line would wrap, so the code scrolls sideways instead. */
-const wrapsLines = matchMedia("(min-width: 761px)");
+/** After this many milliseconds, the changes of gofmt are computed less precisely, which can move the cursor. */
+const maxDiffTime = 500;
 
 const fields = { history: cm.historyField };
 
-const highlighting = cm.HighlightStyle.define([
-  { tag: cm.tags["comment"], color: "var(--soft)" },
-  { tag: cm.tags["keyword"], color: "var(--accent)", fontWeight: "600" },
-  { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--success)" },
-  { tag: [cm.tags["number"], cm.tags["bool"], cm.tags["null"]], color: "var(--warning)" },
-  { tag: [cm.tags.function(cm.tags.definition(cm.tags["variableName"]))], fontWeight: "600" },
-]);
-
-const theme = cm.EditorView.theme({
-  "&": {
-    height: "100%",
-    fontSize: "var(--code, max(0.8rem, 13px))",
-    background: "var(--surface)",
-    color: "var(--ink)",
-  },
-  "&.cm-focused": { outline: "none" },
-  ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
-  // The padding lets the last lines scroll above the list of compile errors.
-  ".cm-content": { caretColor: "var(--ink)", padding: "0.4rem 0 10rem" },
-  ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },
-  ".cm-gutters": { background: "var(--sunken)", color: "var(--soft)", border: "none" },
-  ".cm-activeLine, .cm-activeLineGutter": { background: "color-mix(in srgb, var(--accent) 8%, transparent)" },
-  "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": {
-    background: "color-mix(in srgb, var(--accent) 28%, transparent)",
-  },
-  ".cm-matchingBracket, &.cm-focused .cm-matchingBracket": {
-    background: "color-mix(in srgb, var(--accent) 22%, transparent)",
-    color: "inherit",
-  },
-  ".cm-panels, .cm-tooltip": { background: "var(--surface)", color: "var(--ink)", border: "1px solid var(--line)" },
-  ".cm-diagnostic": { whiteSpace: "pre-wrap", maxWidth: "32rem", fontFamily: "system-ui, sans-serif" },
-  ".cm-textfield, .cm-button": { background: "var(--sunken)", color: "var(--ink)", border: "1px solid var(--line)" },
-});
-
 export class CodeEditor extends HTMLElement {
+  /** Emitted with the reason why a command has failed. */
+  readonly failed = new Emitter<string>();
+  language!: Language;
   #files!: Files;
+  #search!: SearchPanel;
   #parts: readonly string[] = [];
   /** Each file's editor state and text, by name. */
   #states = new Map<string, { state: cm.EditorState; text: string }>();
@@ -62,11 +39,13 @@ export class CodeEditor extends HTMLElement {
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
   /** Connects the editor to the files. The files in each folder of `parts` are listed apart from all others. */
-  init(files: Files, parts: readonly string[]): void {
+  init(files: Files, parts: readonly string[], language: Language): void {
+    this.language = language;
     this.#files = files;
+    this.#search = new SearchPanel(files, () => this.focus());
     this.#parts = parts;
     const box = h("div", { class: "code" });
-    this.append(this.#tabs, box);
+    this.append(this.#search.element, this.#tabs, box);
     const root = box.attachShadow({ mode: "open" });
     this.#view = new cm.EditorView({ parent: root, root });
     root.addEventListener("beforeinput", (event) => this.#insertLines(event as InputEvent), { capture: true });
@@ -96,6 +75,59 @@ export class CodeEditor extends HTMLElement {
     return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
   }
 
+  /** Opens the search in all files, for the selected text if there is any. */
+  search(): void {
+    const { doc, selection } = this.#view.state;
+    this.#search.open(doc.sliceString(selection.main.from, selection.main.to).split("\n")[0]!);
+  }
+
+  /** Runs gofmt on the open file, as one step of its undo history. If quiet is true, a syntax error is not reported. */
+  async format(quiet = false): Promise<void> {
+    const file = this.#open,
+      text = this.#files.read(file)!;
+    if (this.readOnly || !file.endsWith(".go")) return;
+    const result = await this.#command("format");
+    if (result?.error && !quiet)
+      this.failed.emit(`${file} cannot be formatted because of a syntax error in ${result.error}.`);
+    if (!result || result.error || result.text === text || this.#files.read(file) !== text) return;
+    const changes = cm
+      .diff(text, result.text, { timeout: maxDiffTime })
+      .map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: result.text.slice(fromB, toB) }));
+    if (file === this.#open) this.#view.dispatch({ changes, annotations: cm.isolateHistory.of("full") });
+    else this.#files.write(file, result.text);
+  }
+
+  /** Goes to the declaration of the name at the cursor. That of an imported name is shown in a tooltip. */
+  async #goToDefinition(): Promise<void> {
+    const { doc, selection } = this.#view.state,
+      found = await this.#command("describe");
+    if (!found || this.#view.state.doc !== doc || this.#view.state.selection.main.head !== selection.main.head) return;
+    if (found.position) this.#files.reveal(found.position);
+    else showHover(this.#view);
+  }
+
+  /** Asks the language service about the cursor, for a command that the student is waiting for. */
+  #command<K extends "format" | "describe">(kind: K) {
+    return this.language.ask(kind, this.#open, this.#view.state.selection.main.head).catch((error: unknown) => {
+      this.failed.emit(`This command is not available now: ${(error as Error).message}. Try it again.`);
+      return null;
+    });
+  }
+
+  /** Folds the text from a position to the end of a line. */
+  fold({ file, line, column = 1 }: Position, lastLine: number): void {
+    this.#update(file, ({ doc }) => ({
+      effects: cm.foldEffect.of({ from: doc.line(line).from + column - 1, to: doc.line(lastLine).to }),
+    }));
+  }
+
+  /** Applies a transaction to the state of a file, whether it is open or not. */
+  #update(name: string, transaction: (state: cm.EditorState) => cm.TransactionSpec): void {
+    const file = this.#states.get(name)!;
+    if (name === this.#open) this.#view.dispatch(transaction(this.#view.state));
+    else file.state = file.state.update(transaction(file.state)).state;
+  }
+
   /** Applies changes to the files that were made outside the editor. */
   #draw(): void {
     this.#saveViewState();
@@ -108,8 +140,7 @@ export class CodeEditor extends HTMLElement {
       }
       const changes = minimalChange(old.text, text);
       old.text = text;
-      if (name === this.#open) this.#view.dispatch({ changes });
-      else old.state = old.state.update({ changes }).state;
+      this.#update(name, () => ({ changes }));
     }
     this.#drawTabs();
     const { open } = this.#files,
@@ -155,24 +186,19 @@ export class CodeEditor extends HTMLElement {
 
   /** Underlines compile errors, and marks the tabs of their files. */
   mark(problems: readonly Problem[]): void {
-    this.#saveViewState();
-    for (const [name, { state, text }] of this.#states) {
+    for (const [name, { text }] of this.#states) {
       const found = problems
         .filter((problem) => problem.file === name)
         .map((problem): cm.Diagnostic => {
-          const line = state.doc.line(Math.max(1, Math.min(problem.line, state.doc.lines)));
-          const from = Math.min(line.from + problem.column - 1, line.to);
-          const word = /^\w+/.exec(line.text.slice(from - line.from))?.[0].length ?? 1;
+          const from = offsetOf(text, problem);
           return {
             from,
-            to: Math.min(from + word, line.to),
+            to: from + /^(?:\w+|.?)/u.exec(text.slice(from))![0].length,
             severity: "error",
             message: problem.plain ? `${problem.plain}\n\n${problem.message}` : problem.message,
           };
         });
-      const marked = cm.setDiagnostics(state, found);
-      if (name === this.#open) this.#view.dispatch(marked);
-      else this.#states.set(name, { state: state.update(marked).state, text });
+      this.#update(name, (state) => cm.setDiagnostics(state, found));
     }
     for (const tab of this.#tabs.children)
       set(
@@ -210,21 +236,19 @@ export class CodeEditor extends HTMLElement {
 
   #drawTabs(): void {
     const names = [...this.#states.keys()];
-    if (names.join() !== [...this.#tabs.children].map((tab) => tab.textContent).join()) {
-      this.#tabs.replaceChildren(
-        ...names.map((name) =>
-          button(
-            name,
-            () => {
-              this.#files.choose(name);
-              this.#view.focus();
-            },
-            { role: "tab", class: "quiet" },
-          ),
-        ),
-      );
-    }
     const partOf = (name: string) => this.#parts.find((folder) => name.startsWith(`${folder}/`));
+    const tabOf = (name: string) => {
+      const folder = partOf(name) ? `${partOf(name)}/` : "";
+      const choose = () => {
+        this.#files.choose(name);
+        this.#view.focus();
+      };
+      const tab = button(name.slice(folder.length), choose, { role: "tab", class: "quiet" });
+      tab.prepend(h("span", { class: "folder" }, folder));
+      return tab;
+    };
+    if (names.join() !== [...this.#tabs.children].map((tab) => tab.textContent).join())
+      this.#tabs.replaceChildren(...names.map(tabOf));
     for (const tab of this.#tabs.children)
       set(tab, "data-other-part", !this.#files.readOnly && partOf(tab.textContent!) !== partOf(this.#open));
     for (const tab of this.#tabs.children) {
@@ -244,10 +268,36 @@ export class CodeEditor extends HTMLElement {
       this.#tabs.scrollLeft = left - (clientWidth - offsetWidth) / 2;
   }
 
+  /** Binds the commands to the keys of VS Code. */
+  #commands(): cm.Extension {
+    return cm.EditorView.domEventHandlers({
+      keydown: ({ key, code, altKey, shiftKey, ctrlKey, metaKey }) => {
+        if (ctrlKey || metaKey) return false;
+        // On a Mac, Shift-Alt-F has the key Ï.
+        if (altKey && shiftKey && (key > "~" ? code === "KeyF" : key.toLowerCase() === "f")) void this.format();
+        else if (key === "F12" && !altKey && !shiftKey) void this.#goToDefinition();
+        else return false;
+        return true;
+      },
+      mousedown: (event, view) => {
+        const anchor = (event.ctrlKey || event.metaKey) && event.button === 0 ? view.posAtCoords(event) : null;
+        if (anchor === null) return false;
+        view.dispatch({ selection: { anchor } });
+        view.focus();
+        void this.#goToDefinition();
+        return true;
+      },
+    });
+  }
+
   #state(file: EditedFile): cm.EditorState {
     const extensions: cm.Extension = [
+      // This listener comes first, because later ones ask the language service about the new text.
+      cm.EditorView.updateListener.of((update) => {
+        if (update.docChanged) this.#typed(this.#view.state.doc.toString());
+      }),
       cm.lineNumbers(),
-      wrapsLines.matches ? cm.EditorView.lineWrapping : [],
+      cm.EditorView.lineWrapping,
       cm.EditorView.inputHandler.of(indentBelowComment),
       cm.highlightActiveLine(),
       cm.highlightActiveLineGutter(),
@@ -260,17 +310,22 @@ export class CodeEditor extends HTMLElement {
       cm.search({ top: true }),
       cm.lintGutter(),
       cm.goLanguage,
-      cm.syntaxHighlighting(highlighting),
+      cm.codeFolding(),
       cm.indentUnit.of("\t"),
       cm.EditorState.tabSize.of(4),
       theme,
+      this.readOnly ? [] : [completion(this.language, file.name), signatureHelp(this.language, file.name)],
+      hover(this.language, file.name),
+      this.#commands(),
       cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.searchKeymap, ...cm.lintKeymap, cm.indentWithTab]),
-      cm.EditorView.contentAttributes.of({ "aria-label": label, autocapitalize: "off", spellcheck: "false" }),
+      cm.EditorView.contentAttributes.of({
+        "aria-label": label,
+        tabindex: "0",
+        autocapitalize: "off",
+        spellcheck: "false",
+      }),
       cm.EditorState.readOnly.of(this.readOnly),
       cm.EditorView.editable.of(!this.readOnly),
-      cm.EditorView.updateListener.of((update) => {
-        if (update.docChanged) this.#typed(this.#view.state.doc.toString());
-      }),
     ];
     if (file.editor) {
       try {

@@ -3,6 +3,7 @@
 import { button, h, say, set } from "../../ui/dom";
 import { fixCharacters } from "./characters";
 import type { CodeEditor } from "./code-editor";
+import { applyCorrection, withCorrection } from "./corrections";
 import type { Model } from "../model";
 import type { Problem } from "./source";
 
@@ -21,18 +22,33 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
         class: "quiet",
       }),
       h("span", {}, problem.plain || problem.message),
-      problem.lacks
-        ? button("Add the import", () => builds.addImport(problem))
-        : hasTypography(problem)
-          ? button("Replace with ASCII", () => fixFile(problem))
-          : problem.plain
-            ? h("code", {}, problem.message)
-            : "",
+      fix(problem) ?? (problem.plain ? h("code", {}, problem.message) : ""),
     );
-  const fixFile = ({ file }: Problem) => files.write(file, fixCharacters(files.read(file)!));
+  const fix = (problem: Problem) => {
+    const rewrite = (label: string, change: (text: string) => string) =>
+      button(label, () => files.write(problem.file, change(files.read(problem.file)!)));
+    if (problem.lacks) return button("Add the import", () => builds.addImport(problem));
+    if (problem.correction) return rewrite("Correct it", (text) => applyCorrection(text, problem));
+    return hasTypography(problem) ? rewrite("Replace with ASCII", fixCharacters) : undefined;
+  };
   const hasTypography = ({ file, line }: Problem) => {
     const text = files.read(file)?.split("\n")[line - 1] ?? "";
     return fixCharacters(text) !== text;
+  };
+  const draw = (problems: readonly Problem[]) => {
+    editor.mark(problems);
+    list.hidden = problems.length === 0;
+    list.replaceChildren(...problems.slice(0, maxProblems).map(line));
+    editor.setOverlayHeight(list.offsetHeight);
+  };
+  /** Draws the errors again when their corrections arrive. */
+  const addCorrections = async (problems: readonly Problem[]) => {
+    const { text } = files;
+    const listed = await Promise.all(
+      problems.slice(0, maxProblems).map((each) => withCorrection(each, editor.language)),
+    );
+    if (problems === drawn && files.text === text && listed.some(({ correction }) => correction))
+      draw([...listed, ...problems.slice(maxProblems)]);
   };
   let drawn = builds.problems;
   builds.changed.on(() => {
@@ -44,10 +60,17 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
     if (programs > 0) set(document.documentElement, "data-program", programs);
     if (problems === drawn) return;
     drawn = problems;
-    editor.mark(problems);
-    list.hidden = problems.length === 0;
-    list.replaceChildren(...problems.slice(0, maxProblems).map(line));
-    editor.setOverlayHeight(list.offsetHeight);
+    draw(problems);
+    void addCorrections(problems);
   });
-  return h("div", { class: "compiler" }, list, status, bar);
+  const search = button("Search", () => editor.search(), {
+      class: "quiet",
+      title: "Search in all files (Ctrl-Shift-F)",
+    }),
+    format = button("Format", () => void editor.format(), {
+      class: "quiet",
+      title: "Run gofmt (Shift-Alt-F or Ctrl-S)",
+    });
+  files.replaced.on(() => set(format, "hidden", editor.readOnly));
+  return h("div", { class: "compiler" }, list, status, bar, h("div", { class: "tools" }, search, format));
 }

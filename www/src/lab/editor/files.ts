@@ -142,12 +142,16 @@ export class Files {
     );
   }
 
-  /** Shows a position, and puts the cursor there. */
+  /** Reveals a position whose file is given as for resolve. */
   show(position: Position): void {
-    const name = this.resolve(position.file);
-    if (!name) return;
-    this.choose(name);
-    this.revealed.emit({ ...position, file: name });
+    const file = this.resolve(position.file);
+    if (file) this.reveal({ ...position, file });
+  }
+
+  /** Shows a position, and puts the cursor there. */
+  reveal(position: Position): void {
+    this.choose(position.file);
+    this.revealed.emit(position);
   }
 
   #update(): void {

@@ -16,4 +16,6 @@ export interface Problem {
   plain: string;
   /** The path of a package that the file has to import: see imports.ts. */
   lacks?: string;
+  /** The misspelled name at the error, and the text to put in its place: see corrections.ts. */
+  correction?: { name: string; replacement: string };
 }

@@ -1,0 +1,162 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp/kb"
+
+	"tabraft/raft/util/tier"
+)
+
+// The modifier keys of the DevTools protocol.
+const (
+	alt   = 1
+	ctrl  = 2
+	shift = 8
+)
+
+const (
+	editorRoot     = `document.querySelector("code-editor .code").shadowRoot`
+	completionList = ".cm-tooltip-autocomplete:not(.cm-tooltip-autocomplete-disabled) [aria-selected]"
+	editedHeader   = "package raft\n\n"
+)
+
+// shortcut presses a key that types nothing.
+func (tb *tab) shortcut(modifiers int64, key, code string, keyCode int64) {
+	mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
+		Type: kb.KeyDown, Modifiers: modifiers, Key: key, Code: code, WindowsVirtualKeyCode: keyCode,
+	})
+}
+
+// edit opens edited.go with some declarations, and puts the cursor in place of the ‸ in them.
+func (tb *tab) edit(code string) {
+	tb.t.Helper()
+	before, after, _ := strings.Cut(code, "‸")
+	tb.writeFiles("", map[string]string{"edited.go": editedHeader + before + after + "\n"})
+	tb.labPress(".files", "edited.go")
+	tb.shortcut(ctrl, "End", "End", 35)
+	for range after + "\n" {
+		tb.shortcut(0, "ArrowLeft", "ArrowLeft", 37)
+	}
+}
+
+func (tb *tab) waitEdited(text string) {
+	tb.t.Helper()
+	waitFor(tb.t, fmt.Sprintf("edited.go to contain %q", text), loadTimeout, func() error {
+		var is string
+		err := tb.tryEval(`lab.files().find(({ name }) => name === "edited.go").text`, &is)
+		if err == nil && !strings.Contains(is, text) {
+			err = fmt.Errorf("it is:\n%s", is)
+		}
+		return err
+	})
+}
+
+// waitInEditor waits until an element in the editor contains a text.
+func (tb *tab) waitInEditor(selector, text string) {
+	tb.t.Helper()
+	waitTrue(tb.t, tb, fmt.Sprintf("%q in %s", text, selector), loadTimeout, fmt.Sprintf(`(() => {
+		const text = [...%s.querySelectorAll(%q)].map(({ textContent }) => textContent).join();
+		return text.includes(%q) || text;
+	})()`, editorRoot, selector, text))
+}
+
+// accept presses a key once the first completion is the wanted one. CodeMirror ignores keys for a moment after its
+// list has opened, so that fast typing accepts nothing by accident.
+func (tb *tab) accept(completion, key string, keyCode int64) {
+	tb.t.Helper()
+	tb.waitInEditor(completionList, completion)
+	tb.eval(`new Promise((resolve) => setTimeout(resolve, 100))`, nil)
+	tb.shortcut(0, key, key, keyCode)
+}
+
+// mouseAt sends a mouse event to the middle of a word in the line of the cursor.
+func (tb *tab) mouseAt(word string, event input.DispatchMouseEventParams) {
+	tb.t.Helper()
+	var at struct{ X, Y float64 }
+	tb.eval(fmt.Sprintf(`(() => {
+		const texts = document.createTreeWalker(%s.querySelector(".cm-activeLine"), NodeFilter.SHOW_TEXT), word = %q;
+		while (texts.nextNode() && !texts.currentNode.data.includes(word));
+		const range = new Range(), start = texts.currentNode.data.indexOf(word);
+		range.setStart(texts.currentNode, start);
+		range.setEnd(texts.currentNode, start + word.length);
+		const { x, y, width, height } = range.getBoundingClientRect();
+		return { x: x + width / 2, y: y + height / 2 };
+	})()`, editorRoot, word), &at)
+	event.X, event.Y = at.X, at.Y
+	mustCall(tb, input.DispatchMouseEvent, event)
+}
+
+func TestEditorUnderstandsGo(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	const method = "func (rf *Raft) edited() {\n\t"
+
+	// Completion, in a function that lacks its closing brace.
+	tb.edit(method + "‸")
+	tb.shortcut(ctrl, " ", "Space", 32)
+	tb.waitInEditor(completionList, "rf")
+	tb.press("rf.vot")
+	tb.accept("votedFor", "Enter", 13)
+	tb.press(" = 1; time.Slee")
+	tb.waitInEditor(".cm-completionInfo", "Sleep pauses")
+	tb.accept("Sleep", "Tab", 9)
+	tb.press("(")
+	tb.waitInEditor(".about b", "d time.Duration")
+	tb.press("1); return")
+	tb.accept("return", "Enter", 13) // the word is complete, so Enter starts a new line
+	tb.waitEdited("import \"time\"\n\n" + method + "rf.votedFor = 1; time.Sleep(1); return\n\t\n")
+
+	// Hover, and go to definition by mouse and by keyboard.
+	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
+	tb.mouseAt("votedFor", input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseMoved})
+	tb.waitInEditor(".about", "field votedFor int")
+	click := input.DispatchMouseEventParams{
+		Type: input.DispatchMouseEventTypeMousePressed, Button: "left", ClickCount: 1, Modifiers: ctrl,
+	}
+	tb.mouseAt("votedFor", click)
+	click.Type = input.DispatchMouseEventTypeMouseReleased
+	mustCall(tb, input.DispatchMouseEvent, click)
+	waitText(t, tb, ".files [aria-selected=true]", "raft.go", loadTimeout)
+	tb.waitInEditor(".cm-activeLine", "votedFor ")
+	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
+	tb.shortcut(0, "F12", "F12", 123)
+	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) lastIndex()")
+
+	// gofmt keeps the cursor, and is one step to undo.
+	tb.edit("func f( ){\nx:=1\n_=x+1‸0\n      }")
+	tb.shortcut(shift|alt, "F", "KeyF", 70)
+	tb.waitEdited("func f() {\n\tx := 1\n\t_ = x + 10\n}")
+	tb.press("2")
+	tb.waitEdited("x + 120")
+	tb.shortcut(ctrl, "z", "KeyZ", 90)
+	tb.shortcut(ctrl, "z", "KeyZ", 90)
+	tb.waitEdited("func f( ){\nx:=1\n_=x+10\n      }")
+	tb.shortcut(ctrl, "s", "KeyS", 83)
+	tb.waitEdited("x := 1")
+	tb.press("+)")
+	tb.labPress(".compiler", "Format")
+	waitText(t, tb, ".notice-line", "edited.go cannot be formatted because of a syntax error in line 5", loadTimeout)
+
+	tb.edit(method + "rf.votedfor = 1‸\n}")
+	waitText(t, tb, ".problems", "Did you mean rf.votedFor?", labRunTimeout)
+	tb.labPress(".problems", "Correct it")
+	tb.waitEdited("rf.votedFor = 1")
+
+	tb.shortcut(ctrl|shift, "F", "KeyF", 70)
+	tb.press("func (rf *raft) upto")
+	waitText(t, tb, ".file-search", "1 line in 1 file", loadTimeout)
+	wantReadable(t, tb, "lab, search")
+	tb.shortcut(0, "Enter", "Enter", 13)
+	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) upToDate(")
+
+	// The base program contains the reference Raft, but the editor knows nothing about it.
+	waitTrue(t, tb, "the outlines to be without solutions", loadTimeout, `(async () => {
+		const outlines = await (await fetch(document.querySelector("meta[name=lab-outlines]").content)).json();
+		return !/textbook|kvraft|harness/.test(Object.keys(outlines).join());
+	})()`)
+}

@@ -1,0 +1,110 @@
+// The page's handle on the language service, which knows the types in the student's files. It runs in a Worker: see
+// raft/lab/tool/language, whose request.go defines the requests and the answers.
+
+import { Requests } from "../../client/requests";
+import { isUsed } from "../compile/constraint";
+import type { Files, Position } from "./files";
+
+export interface Completion {
+  name: string;
+  kind: string;
+  type?: string;
+  doc?: string;
+  rank: number;
+  key?: boolean;
+  import?: string;
+}
+
+export interface Signature {
+  name: string;
+  parameters: string[];
+  results: string;
+  doc: string;
+  active: number;
+}
+
+/** The answer to each kind of request. */
+interface Answers {
+  complete: Completion[];
+  describe: { declaration: string; doc: string; position?: Position };
+  signature: Signature;
+  correct: { replacement: string; result: string };
+  format: { text: string; error?: string };
+}
+
+/** The URL of the Worker's script, labfiles.wasm, and the text of outlines.json. */
+export interface LanguageProgram {
+  script: string;
+  program: WebAssembly.Module;
+  outlines: string;
+}
+
+/** The messages to and from the Worker. request and answer are JSON. There is no answer if the program has crashed. */
+export interface Question {
+  number: number;
+  request: string;
+}
+export interface Reply {
+  number: number;
+  answer: string | undefined;
+}
+
+export class Language {
+  #requests = new Requests<string>();
+  #loading: Promise<LanguageProgram> | undefined;
+  #worker: Worker | undefined;
+  /** The texts that the Worker has, by file name. */
+  #sent = new Map<string, string>();
+
+  constructor(
+    readonly files: Files,
+    readonly load: () => Promise<LanguageProgram>,
+  ) {}
+
+  /** False until the first request. Typing and hovering ask nothing until then, because the download would compete
+   * with that of the compiler. */
+  get started(): boolean {
+    return this.#loading !== undefined;
+  }
+
+  /** Loads the service and lets it read the imported packages, so that the first completion is quick. */
+  async warmUp(): Promise<void> {
+    await this.ask("complete", this.files.open, Number.MAX_SAFE_INTEGER).catch(() => {}); // the next request retries
+  }
+
+  /** Asks about an offset in the current text of a file. Resolves to null if there is nothing to say, and rejects if
+   * the service cannot be loaded or has crashed. */
+  async ask<K extends keyof Answers>(kind: K, file: string, offset = 0): Promise<Answers[K] | null> {
+    const texts = new Map(
+      this.files.list.filter((each) => isUsed(each) || each.name === file).map(({ name, text }) => [name, text]),
+    );
+    const program = await (this.#loading ??= this.load().catch((error: unknown) => {
+      this.#loading = undefined;
+      throw error;
+    }));
+    const worker = (this.#worker ??= this.#start(program));
+    const changed = Object.fromEntries([
+      ...[...this.#sent.keys()].filter((name) => !texts.has(name)).map((name) => [name, ""] as const),
+      ...[...texts].filter(([name, text]) => this.#sent.get(name) !== text),
+    ]);
+    this.#sent = texts;
+    const request = JSON.stringify({ kind, file, offset, changed });
+    const answer = await this.#requests.ask((number) => worker.postMessage({ number, request } satisfies Question));
+    return JSON.parse(answer) as Answers[K] | null;
+  }
+
+  #start({ script, ...program }: LanguageProgram): Worker {
+    const worker = new Worker(script);
+    const crashed = () => {
+      worker.terminate();
+      this.#worker = undefined;
+      this.#sent = new Map();
+      this.#requests.drop(new Error("the language service has crashed"));
+    };
+    worker.onmessage = ({ data: { number, answer } }: MessageEvent<Reply>) =>
+      answer === undefined ? crashed() : this.#requests.answer(number, answer);
+    worker.onerror = crashed;
+    worker.postMessage(program);
+    return worker;
+  }
+}

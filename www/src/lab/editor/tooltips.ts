@@ -1,0 +1,105 @@
+// The tooltips that describe the name under the mouse, and the signature of the call at the cursor.
+
+import * as cm from "../../../vendor/codemirror.mjs";
+import { h } from "../../ui/dom";
+import type { Language, Signature } from "./language";
+
+/** Renders a doc comment. Its paragraphs are wrapped anew, but indented lines, such as examples, stay as they are. */
+export function documentation(text: string): HTMLElement {
+  return h(
+    "div",
+    { class: "doc" },
+    text.replace(/^(\S.*)(?:\n\S.*)+/gm, (lines) => lines.replaceAll("\n", " ")),
+  );
+}
+
+function tooltip(code: (string | Node)[], doc: string): { dom: HTMLElement } {
+  // The browser may not translate code, and a screen reader announces a status.
+  const dom = h("div", { class: "about", role: "status" }, h("code", { translate: "no" }, ...code));
+  if (doc) dom.append(documentation(doc));
+  return { dom };
+}
+
+/** Describes the name at the cursor until the cursor moves. */
+export function showHover(view: cm.EditorView): void {
+  const until = ({ docChanged, selection }: cm.Transaction) => docChanged || selection !== undefined;
+  cm.activateHover(view, view.state.selection.main.head, 1, { until });
+}
+
+export function hover(language: Language, file: string): cm.Extension {
+  const source = async ({ state }: cm.EditorView, position: number): Promise<cm.Tooltip | null> => {
+    const word = state.wordAt(position);
+    const found = word && language.started && (await language.ask("describe", file, position).catch(() => null));
+    if (!word || !found) return null;
+    return { pos: word.from, end: word.to, above: true, create: () => tooltip([found.declaration], found.doc) };
+  };
+  const byKeyboard = (view: cm.EditorView) => {
+    void language.warmUp().then(() => showHover(view));
+    return true;
+  };
+  const close = (view: cm.EditorView) => {
+    view.dispatch({ effects: [cm.closeHoverTooltips, setSignature.of(null)] });
+    return false; // Escape also lets Tab leave the editor
+  };
+  return [
+    cm.hoverTooltip(source, { hideOnChange: true }),
+    cm.keymap.of([
+      { key: "Mod-k Mod-i", run: byKeyboard },
+      { key: "Escape", run: close },
+    ]),
+  ];
+}
+
+const setSignature = cm.StateEffect.define<cm.Tooltip | null>();
+
+const shownSignature = cm.StateField.define<cm.Tooltip | null>({
+  create: () => null,
+  update(shown, { effects, changes, docChanged }) {
+    for (const effect of effects) if (effect.is(setSignature)) return effect.value;
+    return shown && docChanged ? { ...shown, pos: changes.mapPos(shown.pos) } : shown;
+  },
+  provide: (field) => cm.showTooltip.from(field),
+});
+
+function signatureTooltip({ name, parameters, results, doc, active }: Signature, pos: number): cm.Tooltip {
+  const list = parameters.flatMap((text, i) => [i > 0 ? ", " : "", i === active ? h("b", {}, text) : text]);
+  const [summary = ""] = doc.split("\n\n");
+  return { pos, above: true, create: () => tooltip([`${name}(`, ...list, `) ${results}`], summary) };
+}
+
+/** Shows the signature after an opening parenthesis or a comma, and on Ctrl-Shift-Space, until the cursor leaves the
+ * call. */
+export function signatureHelp(language: Language, file: string): cm.Extension {
+  let asking = false;
+  // One request is in flight at a time, so that fast typing builds up no queue.
+  const show = async (view: cm.EditorView): Promise<void> => {
+    if (asking) return;
+    asking = true;
+    const { doc, selection } = view.state,
+      { head } = selection.main;
+    const found = await language.ask("signature", file, head).catch(() => null);
+    asking = false;
+    if (language.files.open !== file || !view.hasFocus) return;
+    if (view.state.doc !== doc || view.state.selection.main.head !== head) return show(view);
+    const line = doc.lineAt(head),
+      callee = found ? line.text.lastIndexOf(`${found.name}(`, head - line.from) : -1;
+    view.dispatch({
+      effects: setSignature.of(found && signatureTooltip(found, callee < 0 ? head : line.from + callee)),
+    });
+  };
+  const follow = ({ view, state, docChanged, selectionSet, focusChanged, transactions }: cm.ViewUpdate) => {
+    const { head } = state.selection.main,
+      shown = state.field(shownSignature) !== null;
+    const opens =
+      language.started &&
+      transactions.some((each) => each.isUserEvent("input.type")) &&
+      /[(,]/.test(state.doc.sliceString(head - 1, head));
+    if (shown && focusChanged && !view.hasFocus) view.dispatch({ effects: setSignature.of(null) });
+    else if (opens || (shown && (docChanged || selectionSet))) void show(view);
+  };
+  const run = (view: cm.EditorView) => {
+    void show(view);
+    return true;
+  };
+  return [shownSignature, cm.EditorView.updateListener.of(follow), cm.keymap.of([{ key: "Mod-Shift-Space", run }])];
+}
