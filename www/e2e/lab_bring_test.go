@@ -48,6 +48,7 @@ func TestHabitsInTheLab(t *testing.T) {
 	waitText(t, tb, ".notice-line", "is a complete Raft", loadTimeout)
 	tb.eval(`lab.write(mine.name, mine.text); 0`, nil)
 	waitTrue(t, tb, "the question to end", loadTimeout, `document.querySelector(".notice-line").hidden`)
+	tb.writeFiles("kvraft/", map[string]string{"server.go": "package kvraft // my work\n"})
 	course := strings.NewReplacer(`"tabraft/raft/lab/labrpc"`, `"6.5840/labrpc"`, "pause()", "").Replace(string(raft))
 	tb.eval(fmt.Sprintf(`(() => {
 		const data = new DataTransfer();
@@ -57,6 +58,10 @@ func TestHabitsInTheLab(t *testing.T) {
 	waitText(t, tb, ".notice-line", "raft.go is a complete Raft", loadTimeout)
 	tb.labPress(".notice-line", "Replace the other files")
 	waitText(t, tb, ".notice-line", "This is raft.go. Your previous work is under File, Earlier versions.", loadTimeout)
+	const hasService = `lab.save().includes("// my work")`
+	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
+	tb.labPress(".notice-line", "Remove them")
+	waitTrue(t, tb, "the service to be removed", loadTimeout, "!"+hasService)
 	if tb.eval(build, &problems); problems != "" {
 		t.Errorf("the course's raft.go has the problems %s", problems)
 	}

@@ -79,11 +79,14 @@ func TestLabInTwoTabs(t *testing.T) {
 		t.Errorf("a test in the first tab %s when the student came back from a tab with the same text (%v)", verdict, err)
 	}
 
+	one.labPress(".files", "apply.go")
+	two.labPress(".files", "log.go")
 	two.writeWord("second")
 	// A test that ends does not store the older text of its tab.
 	one.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil)
 	one.eval(look, nil)
 	one.waitWord("second")
+	waitText(t, one, ".files [aria-selected=true]", "apply.go", loadTimeout) // it keeps its own place
 
 	two.writeWord("third")
 	one.writeWord("fourth")
@@ -208,7 +211,7 @@ func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 		indented: lab.files().some(({ text }) => text.includes("\n\t// typed\n")),
 		tabs: document.querySelector(".files").innerText,
 	})`, &got)
-	if !got.Indented || !contains(got.Tabs, "kvraft/client.go") || contains(got.Tabs, "election.go") {
+	if !got.Indented || !contains(got.Tabs, "client.go") || contains(got.Tabs, "election.go") {
 		t.Errorf("want indented code and only the database's files, got %+v", got)
 	}
 }

@@ -29,6 +29,17 @@ export interface Work {
   replaced?: { at: number; words: string };
 }
 
+/** Returns another tab's work with this tab's place in it: the open file, the cursors, the gap and the test. */
+export function withPlaceOf(mine: Work, theirs: Work): Work {
+  const unchanged = (file: EditedFile) => mine.files.find(({ name, text }) => name === file.name && text === file.text);
+  return {
+    ...mine,
+    files: theirs.files.map((file) => unchanged(file) ?? file),
+    results: theirs.results,
+    ...(theirs.gaps && { gaps: { ...(mine.gaps ?? theirs.gaps), right: theirs.gaps.right } }),
+  };
+}
+
 /** An earlier state of the work, as text. */
 export interface Version {
   at: number;

@@ -7,6 +7,7 @@ import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import type { CodeEditor } from "../editor/code-editor";
 import type { Lab } from "../compile/compiler";
+import { serviceIn } from "../compile/packages";
 import { NewerData } from "./indexed-db";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
@@ -16,7 +17,7 @@ import { maxFileSize, type InputFile, type Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
 import { isWholeRaft } from "./whole-raft";
 import { pack, writeArchive } from "./work";
-import { displacedService, type Version, type Work, WorkStore } from "./work-store";
+import { displacedService, type Version, withPlaceOf, type Work, WorkStore } from "./work-store";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
@@ -225,7 +226,7 @@ export class Workspace {
   }
 
   /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
-  say(words: string, passing = false, ...more: Node[]): void {
+  say(words: string, passing = false, ...more: (Node | string)[]): void {
     clearTimeout(this.#noticeTimer);
     if (passing)
       this.#noticeTimer = window.setTimeout(() => {
@@ -285,8 +286,11 @@ export class Workspace {
     if (!work) return;
     const { replaced } = work,
       known = this.#replaced?.at;
+    if (!replaced || replaced.at === known) {
+      this.#show(withPlaceOf(this.#work, work));
+      return;
+    }
     this.#show(work);
-    if (!replaced || replaced.at === known) return;
     this.#versions = await this.#store.versions().catch(() => this.#versions);
     this.#fillMenu();
     this.say(
@@ -383,7 +387,7 @@ export class Workspace {
   }
 
   /**
-   * Imports files. They replace the current work if they are a complete Raft or if `alone` is true, and are otherwise
+   * Imports files. They replace the current Raft if they are a complete one or if `alone` is true, and are otherwise
    * added to it.
    */
   async #import(given: readonly InputFile[], alone = false): Promise<void> {
@@ -398,14 +402,38 @@ export class Workspace {
         this.#whole = true; // do not ask again
       };
       if (whole || alone) {
-        await this.replace(found, `before ${name}`, `This is ${name}.`);
-        if (notes.length > 0) this.say([this.notice.textContent, ...notes].join(" ").trim());
+        await this.#replaceRaft(found, name, notes);
       } else if (isWholeRaft(found, files.withoutService)) {
         this.#askWhole(name, () => given, button("Add it anyway", add));
       } else add();
     } catch (error) {
       this.#refuse(name, (error as Error).message);
     }
+  }
+
+  /** Replaces the Raft by imported files, and the services that they include. The student's other services stay. */
+  async #replaceRaft(found: readonly SourceFile[], name: string, notes: readonly string[]): Promise<void> {
+    const { files } = this.model;
+    const isIn = (folder: string) => (file: SourceFile) => file.name.startsWith(`${folder}/`);
+    const folders = files.services.filter((folder) => files.list.some(isIn(folder)) && !found.some(isIn(folder)));
+    const isKept = (file: SourceFile) => folders.some((folder) => isIn(folder)(file));
+    await this.replace([...found, ...this.editor.edited.filter(isKept)], `before ${name}`, `This is ${name}.`);
+    files.activate(serviceIn(found, files.services));
+    const words = [this.notice.textContent, ...notes].join(" ").trim();
+    if (folders.length === 0) {
+      if (notes.length > 0) this.say(words);
+      return;
+    }
+    // A service that does not fit the new Raft would keep it from compiling.
+    const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
+    const remove = () =>
+      void this.replace(
+        this.editor.edited.filter((file) => !isKept(file)),
+        `with ${list}`,
+        `The files in ${list} were removed.`,
+      );
+    const keep = button("Keep them", () => this.say(""));
+    this.say(`${words} Your files in ${list} were kept. `, false, keep, " ", button("Remove them", remove));
   }
 
   #refuse(name: string, why: string): void {
