@@ -8,11 +8,16 @@ import { createRoom } from "tabraft/testing";
 const until = performance.now() + 1000 * Number(process.argv[2]);
 const pick = (items) => items[Math.floor(Math.random() * items.length)];
 const rules = {
-  initial: { ids: [] },
-  reduce({ ids }, id) {
+  // `faults` counts the arrivals of present devices, and the actions and departures of absent ones.
+  initial: { ids: [], present: [], faults: 0 },
+  reduce({ ids, present, faults }, id, { device }) {
     if (id % 10 === 0) throw new Error("refused by the rules");
-    return { ids: [...ids, id] };
+    return { ids: [...ids, id], present, faults: faults + !present.includes(device) };
   },
+  onArrive: ({ ids, present, faults }, { device }) =>
+    ({ ids, present: [...present, device], faults: faults + present.includes(device) }),
+  onDepart: ({ ids, present, faults }, { device }) =>
+    ({ ids, present: present.filter((other) => other !== device), faults: faults + !present.includes(device) }),
 };
 
 const room = await createRoom({ members: 5 });
@@ -76,7 +81,9 @@ await Promise.all([disturb(), ...machines.flatMap((_, page) => [client(page), cl
 await room.leader();
 await machines[0].dispatch(-1);
 machines.push((await room.join()).machine("history", rules));
+for (let i = 0; i < 100 && machines.at(-1).state.present.length !== machines.length; i++) await sleep(100);
 await room.settled();
+assert.deepEqual([machines[0].state.present.length, machines[0].state.faults], [machines.length, 0]);
 assert.deepEqual(machines.map(({ error }) => error).filter(Boolean), []);
 await room.close();
 
