@@ -78,8 +78,12 @@ export class Outbox<S> {
     });
   }
 
-  /** Reports whether an entry is the one in flight. */
-  owns(token: string): boolean {
+  /** Reports whether this outbox has sent an entry. It may have given up on it. */
+  hasSent(token: string): boolean {
+    return token.startsWith(this.#token);
+  }
+
+  isInFlight(token: string): boolean {
     return this.#sent?.token === token;
   }
 

@@ -33,8 +33,8 @@ export class Rejections<S> {
       if (rejected.length < 2 + maxIndexes) rejected.push(i);
       this.last = { at, error: outcome.error };
     }
-    if (isOwn) this.unreported = rejected;
-    else if (rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
+    if (isOwn && (rejected || notes?.rejected?.[0] === this.unreported?.[0])) this.unreported = rejected;
+    if (!isOwn && rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
   }
 
   /** Compares an author's note with this page's outcomes. The first difference counts, since it causes the others. */

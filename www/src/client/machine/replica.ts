@@ -146,13 +146,12 @@ export class Replica<S, A> {
         entry = this.log.entry(before.at + 1);
       if (!entry || entry.version > this.rules.version) return;
       const { after, outcomes } = applyEntry(this.rules, this.#seed, before, entry),
-        isOwn = this.outbox.owns(entry.token);
+        isOwn = this.outbox.hasSent(entry.token);
       this.#moveTo(after);
       this.#tailSize += entry.size + entryOverhead;
       this.rejections.record(before, entry, outcomes, isOwn);
-      if (!isOwn) continue;
-      this.#lastOwnEntry = after.at;
-      this.outbox.settle(outcomes);
+      if (isOwn) this.#lastOwnEntry = after.at;
+      if (this.outbox.isInFlight(entry.token)) this.outbox.settle(outcomes);
     }
   }
 
