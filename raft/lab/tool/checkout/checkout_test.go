@@ -224,8 +224,8 @@ func misbehave() {
 
 func TestLoopThatNeverWaitsRunsInRealTime(t *testing.T) {
 	tier.Nightly(t)
-	files := course(t, "").Replace(t, "\treturn rf\n",
-		"\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\treturn rf\n")
+	files := course(t, "").Replace(t, "\tgo rf.ticker()\n",
+		"\tgo func() {\n\t\tfor me == 0 && !rf.killed() {\n\t\t}\n\t}()\n\tgo rf.ticker()\n")
 	r := build(t, files, "raft")(election)
 	if want(t, r, suite.Passed, "in real time", "without waiting"); !r.RealTime {
 		t.Error("the result does not say that it ran in real time")
