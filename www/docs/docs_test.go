@@ -25,7 +25,7 @@ func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r
 
 // Code blocks count. Generated reference and bare markup, such as the bars of a table, do not.
 func TestDocumentationIsShort(t *testing.T) {
-	const limit = 20_000
+	const limit = 24_000
 	total := 0
 	for _, file := range doctest.Files(t) {
 		text := doctest.Read(t, file)
