@@ -74,6 +74,9 @@ func (c *Core) checkAppend(m Message) error {
 	if (m.LogIndex == 0) != (m.LogTerm == 0) || m.LogTerm > m.Term {
 		return fmt.Errorf("entry %d of term %d in a message of term %d", m.LogIndex, m.LogTerm, m.Term)
 	}
+	if c.contradicts(&m, Position{m.LogTerm, m.LogIndex}) {
+		return fmt.Errorf("it follows an entry %d that differs from the committed one", m.LogIndex)
+	}
 	term := max(1, m.LogTerm)
 	for i, e := range m.Entries {
 		if e.Index != m.LogIndex+1+uint64(i) || e.Term < term || e.Term > m.Term {
@@ -81,7 +84,7 @@ func (c *Core) checkAppend(m Message) error {
 				e.Index, e.Term, m.LogIndex+uint64(i), term, m.Term)
 		}
 		term = e.Term
-		if e.Index <= c.commitIndex && e.Index >= c.log.base && c.log.term(e.Index) != e.Term && m.Term >= c.currentTerm {
+		if c.contradicts(&m, Position{e.Term, e.Index}) {
 			return fmt.Errorf("it would change the committed entry %d", e.Index)
 		}
 		if !e.Kind.known() {
@@ -99,6 +102,18 @@ func (c *Core) checkAppend(m Message) error {
 	return nil
 }
 
+// contradicts reports whether an entry in the log of the leader that sent m differs from the committed entry at its
+// index. Of a compacted entry we know only that its term is not later than the snapshot's. Stale leaders may differ.
+func (c *Core) contradicts(m *Message, at Position) bool {
+	if at.Index > c.commitIndex || m.Term < c.currentTerm {
+		return false
+	}
+	if at.Index < c.log.base {
+		return at.Term > c.log.baseTerm
+	}
+	return at.Term != c.log.term(at.Index)
+}
+
 func (c *Core) checkChunk(m *Message) error {
 	k := m.Chunk
 	switch {
@@ -108,8 +123,7 @@ func (c *Core) checkChunk(m *Message) error {
 		return fmt.Errorf("a snapshot of %d bytes, at most %d are accepted", k.Size, c.cfg.MaxSnapshotBytes)
 	case k.Offset > k.Size || uint64(len(k.Data)) > k.Size-k.Offset:
 		return fmt.Errorf("%d bytes at offset %d of a snapshot of %d", len(k.Data), k.Offset, k.Size)
-	case m.LogIndex >= c.log.base && m.LogIndex <= c.commitIndex &&
-		c.log.term(m.LogIndex) != m.LogTerm && m.Term >= c.currentTerm:
+	case c.contradicts(m, Position{m.LogTerm, m.LogIndex}):
 		return fmt.Errorf("its snapshot would change the committed entry %d", m.LogIndex)
 	}
 	_, err := DecodeConfiguration(k.Configuration)

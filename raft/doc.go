@@ -18,7 +18,7 @@
 //	read.go         linearizable reads by ReadIndex (8; dissertation, 6.4)
 //	transfer.go     leadership transfer (dissertation, 3.10)
 //	quorum.go       majorities, of one configuration or two (6)
-//	recovery.go     for a server whose storage has lost data
+//	recovery.go     for a server whose storage has lost data, with report.go and survey.go
 //	invariant.go    what must always be true (Figure 3)
 //
 // # In a program of your own
@@ -69,7 +69,7 @@
 // many bytes as that snapshot.
 //
 // If storage fails, the driver must drop the core: the server has crashed. New then makes a core
-// from the stored state.
+// from the stored state. If storage may have lost data, the driver calls Recover next.
 //
 // Time is a duration since any fixed moment, the same for all calls. It must not run backwards. The
 // core uses deadlines, not tick counts, since a hidden or suspended tab misses ticks. If a Tick is

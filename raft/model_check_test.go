@@ -6,7 +6,7 @@ import "fmt"
 // between servers.
 
 // checkQuorum checks that the entries that a leader has just committed are on the disks of a
-// quorum. The configuration before the input counts.
+// quorum. The configuration before the input counts. A server that has lost data may have stored them before.
 func (x *explorer) checkQuorum(st *modelState, old, s *modelServer, from int) string {
 	if int(s.core.commitIndex) <= from {
 		return ""
@@ -19,7 +19,7 @@ func (x *explorer) checkQuorum(st *modelState, old, s *modelServer, from int) st
 	for _, half := range [][]ID{conf.Voters, conf.Outgoing} {
 		have := 0
 		for _, id := range half {
-			if x.stores(x.servers[st.servers[id-1]], s.core.commitIndex, last) {
+			if voter := x.servers[st.servers[id-1]]; voter.lost || x.stores(voter, s.core.commitIndex, last) {
 				have++
 			}
 		}
@@ -67,6 +67,9 @@ func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	}
 	if what := x.checkMatching(st, s); what != "" {
 		return what
+	}
+	if s.lost && !old.lost {
+		return ""
 	}
 	return x.checkDisk(h, st, old, s)
 }
@@ -139,7 +142,7 @@ func (x *explorer) checkDisk(h *modelHistory, st *modelState, old, s *modelServe
 		}
 		have := 0
 		for _, number := range st.servers[:x.voters] {
-			if x.stores(x.servers[number], index, fact) {
+			if voter := x.servers[number]; voter.lost || x.stores(voter, index, fact) {
 				have++
 			}
 		}

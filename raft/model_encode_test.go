@@ -24,9 +24,15 @@ type encoder struct {
 
 func (e *encoder) n(v uint64)         { e.b = binary.AppendUvarint(e.b, v) }
 func (e *encoder) t(v time.Duration)  { e.b = binary.AppendVarint(e.b, int64(v)) }
-func (e *encoder) id(id ID)           { e.b = append(e.b, byte(e.to[id])) }
 func (e *encoder) data(b []byte)      { e.n(uint64(len(b))); e.b = append(e.b, b...) }
 func (e *encoder) entries(es []Entry) { eachOf(e, es, e.entry) }
+
+func (e *encoder) id(id ID) {
+	if id != Abstained {
+		id = e.to[id]
+	}
+	e.b = append(e.b, byte(id))
+}
 
 func (e *encoder) yes(v ...bool) {
 	for _, b := range v {
@@ -171,6 +177,30 @@ func (e *encoder) core(c *Core) {
 	sorted(e, c.out, e.message)
 	eachOf(e, c.answered, func(r *Read) { e.n(r.Ticket); e.n(r.Index) })
 	e.n(c.lastTicket)
+	e.recovery(&c.recovery)
+}
+
+func (e *encoder) position(p Position) { e.n(p.Term); e.n(p.Index) }
+
+func (e *encoder) report(r *Report) {
+	e.id(r.From)
+	e.b = append(e.b, byte(r.Role), byte(r.Phase))
+	e.n(r.Term)
+	e.position(r.Last)
+	e.position(r.Commit)
+	e.configuration(&r.Configuration)
+	e.yes(r.MayLead, r.Lost, r.Forced, r.Outdated)
+}
+
+func (e *encoder) recovery(r *recovery) {
+	sorted(e, r.reports, e.report)
+	e.b = append(e.b, byte(r.phase))
+	e.yes(r.lost, r.forced)
+	e.ids(r.servers)
+	e.ids(r.waiting)
+	e.position(r.fence)
+	e.position(r.floor)
+	e.id(r.holder)
 }
 
 func (e *encoder) progress(p *progress) {

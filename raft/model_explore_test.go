@@ -24,8 +24,11 @@ type model struct {
 	// distinct: states that differ only in names are not merged. This is for leaders that step down,
 	// which choose among equal followers by id.
 	distinct bool
-	meets    string // what the exploration must meet: names from note, separated by commas
-	fault    fault
+	// listed is the list of servers for Recover. assumeRollback: every restart begins a recovery.
+	listed         []ID
+	assumeRollback bool
+	meets          string // what the exploration must meet: names from note, separated by commas
+	fault          fault
 }
 
 // limits has a limit for each kind of input. An input without a limit never happens, except for
@@ -35,7 +38,7 @@ type limits [inputKinds]uint8
 // unlimited inputs need no count: the states that they lead to are finite.
 const unlimited = 255
 
-const inputKinds = int(inPeerDown) + 1
+const inputKinds = int(inHelp) + 1
 
 // modelHistory is the part of the past that the checks need.
 type modelHistory struct {
@@ -70,6 +73,8 @@ type explorer struct {
 	serverOf  map[sum128]uint32
 	messages  []modelMessage
 	messageOf map[sum128]uint32
+	reports   []Report
+	reportOf  map[string]uint32
 	contents  []Entry
 	contentOf map[contentKey]uint16
 	logs      map[string]modelLog
@@ -99,7 +104,8 @@ type explorer struct {
 func newExplorer(m *model) *explorer {
 	x := &explorer{model: m, fault: m.fault.withDefaults(), rng: rand.New(rand.NewPCG(1, 1)),
 		serverOf: map[sum128]uint32{}, messageOf: map[sum128]uint32{}, contentOf: map[contentKey]uint16{},
-		logs: map[string]modelLog{}, historyOf: map[modelHistory]uint32{}, met: map[string]int{}, began: time.Now()}
+		reportOf: map[string]uint32{},
+		logs:     map[string]modelLog{}, historyOf: map[modelHistory]uint32{}, met: map[string]int{}, began: time.Now()}
 	x.renamings = []renaming{{0, 1, 2, 3}, {0, 1, 3, 2}, {0, 2, 1, 3}, {0, 2, 3, 1}, {0, 3, 1, 2}, {0, 3, 2, 1}}
 	if m.distinct {
 		x.renamings = x.renamings[:1]
@@ -141,7 +147,8 @@ func (x *explorer) found() {
 // elect makes server 1 the leader. Its first entry commits, and all servers learn of the commit.
 func (x *explorer) elect() {
 	m := x.model
-	x.model = &model{cfg: m.cfg, maxTerm: 2, limits: limits{inTimeout: unlimited, inHeartbeat: unlimited}}
+	x.model = &model{cfg: m.cfg, maxTerm: 2,
+		limits: limits{inTimeout: unlimited, inHeartbeat: unlimited, inLose: m.limits[inLose]}}
 	x.do(newInput(inTimeout, 0, 0))
 	x.settle()
 	for range 2 {
@@ -292,7 +299,8 @@ func (x *explorer) inputs(st *modelState, try func(input) bool) {
 	}
 	for i := range modelServers {
 		s := x.servers[st.servers[i]]
-		if !x.ofServer(s, used, may, func(kind inputKind, arg int) bool { return try(newInput(kind, i, uint32(arg))) }) {
+		at := func(kind inputKind, arg int) bool { return try(newInput(kind, i, uint32(arg))) }
+		if !x.ofServer(s, used, may, at) || x.limits[inLose] > 0 && !x.ofRecovery(st, s, may, at) {
 			return
 		}
 	}

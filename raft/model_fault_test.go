@@ -124,7 +124,7 @@ var modelFaults = []struct {
 		m.cfg.RetainedBytes, m.limits = -1, limits{inTimeout: 1, inPropose: 1, inCompact: 1, inHeartbeat: 1}
 	}, fault{
 		deliver: onReply(InstallSnapshot, func(_ *Core, m *Message) { m.LogTerm = 1 }),
-	}), "it would change the committed entry 3"},
+	}), "differs from the committed one"},
 }
 
 // commitOldTerms leaves out "and log[N].term == currentTerm" (section 5.4.2).

@@ -20,6 +20,7 @@ func (x *explorer) serverNumber(s *modelServer) uint32 {
 			e.entries(w.save.Entries)
 		})
 		e.data(s.machine)
+		e.yes(s.suspect, s.lost)
 		s.sums[i], x.buf = sumOf('s', e.b), e.b
 	}
 	if n, known := x.serverOf[s.sums[0]]; known {
@@ -35,6 +36,9 @@ func (x *explorer) serverNumber(s *modelServer) uint32 {
 		base = s.disk.Snapshot.Index
 	}
 	s.stored, s.disk.Entries = x.logOf(base, s.disk.Entries)
+	if x.limits[inLose] > 0 {
+		s.report = x.reportNumber(s.core.Report())
+	}
 	n := uint32(len(x.servers))
 	x.servers = append(x.servers, s)
 	x.serverOf[s.sums[0]] = n

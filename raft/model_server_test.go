@@ -21,10 +21,13 @@ type modelServer struct {
 	saving []savingOne
 	// machine is the state machine. It stores all applied entries.
 	machine []byte
+	// suspect is set from a loss, or a restart with assumeRollback, until the server has recovered. lost: it was a loss.
+	suspect, lost bool
 
 	// For the checks of the cluster, taken from the fields above.
 	log, stored modelLog
 	sums        sums
+	report      uint32 // the number of its Report
 }
 
 type savingOne struct {
@@ -54,12 +57,16 @@ const (
 	inHandOver                     // the leader leaves
 	inRead                         // ReadIndex; the ticket is one more than the argument
 	inPeerDown                     // the connection to this server has closed
+	inLose                         // the disk keeps only this many entries and no vote, and the server restarts
+	inSurvey                       // a recovering server receives the report with that number
+	inHelp                         // a leader receives the report with that number, of a recovering server
 )
 
 // inputNames are the names of the inputs that have limits, in the plural.
 var inputNames = [inputKinds]string{inTimeout: "timeouts", inHeartbeat: "heartbeats", inLapse: "lapses", inCrash: "crashes",
 	inPropose: "commands", inReconfigure: "changes of members", inCompact: "compactions", inTransfer: "transfers",
-	inGiveUp: "transfers given up", inHandOver: "hand-overs", inRead: "reads", inPeerDown: "closed connections"}
+	inGiveUp: "transfers given up", inHandOver: "hand-overs", inRead: "reads", inPeerDown: "closed connections",
+	inLose: "losses", inHelp: "reports to leaders"}
 
 func newInput(kind inputKind, server int, arg uint32) input {
 	if arg >= 1<<24 {
@@ -101,7 +108,8 @@ func (x *explorer) outcomeOf(server uint32, in input) *outcome {
 
 func (x *explorer) run(server uint32, in input) (o outcome) {
 	old := x.servers[server]
-	s := &modelServer{core: copyCore(old.core), disk: old.disk, saving: slices.Clone(old.saving), machine: old.machine}
+	s := &modelServer{core: copyCore(old.core), disk: old.disk, saving: slices.Clone(old.saving), machine: old.machine,
+		suspect: old.suspect, lost: old.lost}
 	o.server = server
 	defer func() {
 		switch r := recover().(type) {
@@ -120,6 +128,9 @@ func (x *explorer) run(server uint32, in input) (o outcome) {
 	s.core.CheckInvariants()
 	if !x.lazy || in.kind() == inReady {
 		x.ready(s, &o)
+	}
+	if s.core.recovery.phase == Intact {
+		s.suspect, s.lost = false, false
 	}
 	x.note(old, s, in, &o)
 	if !x.fault.tolerant {
@@ -144,6 +155,12 @@ func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 		meet("saves lost", old.unwritten() > int(in.arg()))
 		return
 	}
+	if in.kind() == inLose {
+		return
+	}
+	meet("recoveries", old.lost && !s.lost)
+	meet("candidates in catch-up", c.role == Candidate && c.recovery.phase == CatchingUp)
+	meet("sole voters in catch-up", c.soleVoter() && c.recovery.phase == CatchingUp)
 	led := was.role == Leader
 	meet("elections", !led && c.role == Leader)
 	meet("depositions", led && c.role != Leader)
@@ -212,6 +229,10 @@ func (x *explorer) feed(s *modelServer, in input) error {
 		return err
 	case inPeerDown:
 		c.PeerDown(0, ID(in.arg()))
+	case inLose:
+		x.lose(s, int(in.arg()))
+	case inSurvey, inHelp:
+		c.TakeReport(0, x.reports[in.arg()])
 	}
 	return nil
 }
@@ -244,6 +265,7 @@ func (x *explorer) restart(s *modelServer, written int) {
 	}
 	s.saving = nil
 	x.fault.restart(&s.disk)
+	s.suspect = s.suspect || x.assumeRollback
 	x.start(s)
 }
 
@@ -256,6 +278,9 @@ func (x *explorer) start(s *modelServer) {
 		panic(&InvariantError{err.Error()})
 	}
 	s.core, s.machine = c, nil
+	if s.suspect {
+		c.Recover(0, s.lost, x.listed)
+	}
 }
 
 // ready calls Ready and does what it returns.
@@ -320,6 +345,9 @@ func applied(e *Entry) []byte {
 // check compares a server with its state before the input.
 func (s *modelServer) check(old *modelServer, in input, o *outcome) {
 	c, was := s.core, old.core
+	if in.kind() == inLose {
+		return
+	}
 	if h, d := s.disk.HardState, old.disk.HardState; h.Term < d.Term || h.Term == d.Term && d.Vote != None && h.Vote != d.Vote {
 		o.fail("its disk goes from %+v to %+v", d, h)
 	}

@@ -21,7 +21,7 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Core](): "cfg broadcastTime now currentTerm votedFor log commitIndex lastApplied role leader " +
 		"leaderContact electionDeadline " +
 		"electionTimeout justWoke votes disconnected candidacy voteSeq peers heartbeatDeadline heartbeatAt termStart uncommittedBytes settledAt reads " +
-		"transfer configurations memberSince snapshot incoming evicted saves out spare answered lastTicket",
+		"transfer recovery configurations memberSince snapshot incoming evicted saves out spare answered lastTicket",
 	reflect.TypeFor[raftLog]():     "base baseTerm pieces",
 	reflect.TypeFor[saves]():       "issued durable durableIndex pending hard hardSeq index snapshot held",
 	reflect.TypeFor[pendingSave](): "lastIndex done",
@@ -42,7 +42,9 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Snapshot]():        "Index Term Configuration ConfigurationIndex Data External",
 	reflect.TypeFor[HardState]():       "Term Vote Commit",
 	reflect.TypeFor[Save]():            "Seq HardState Snapshot Entries",
-	reflect.TypeFor[Stored]():          "HardState Snapshot Entries",
+	reflect.TypeFor[Stored]():          "HardState Snapshot Evicted Entries", // no model evicts
+	reflect.TypeFor[recovery]():        "reports phase lost servers forced waiting fence floor holder",
+	reflect.TypeFor[Report]():          "From Role Term Last Commit Configuration MayLead Phase Lost Forced Outdated",
 	reflect.TypeFor[Read]():            "Ticket Index",
 }
 
@@ -83,6 +85,7 @@ func copyCore(c *Core) *Core {
 	d.saves.pending, d.saves.held = slices.Clone(c.saves.pending), slices.Clone(c.saves.held)
 	d.out, d.spare = slices.Clone(c.out), nil
 	d.answered = slices.Clone(c.answered)
+	d.recovery.reports = slices.Clone(c.recovery.reports)
 	return &d
 }
 
@@ -100,6 +103,7 @@ const longAgo = -testTimeout
 //   - Tickets have no random start, since the model numbers the reads itself.
 //   - Fields that only a leader or a candidate reads, and sets when it becomes one, are zero on
 //     other servers.
+//   - Reports are forgotten after the survey, as if the connections had closed. So no report protects a commit.
 func canonical(c *Core) {
 	done := c.saves.durable
 	c.saves.issued -= done
@@ -116,6 +120,13 @@ func canonical(c *Core) {
 	}
 	if c.role != Leader {
 		c.termStart, c.settledAt, c.uncommittedBytes = 0, 0, 0
+	}
+
+	if r := &c.recovery; !r.phase.silent() {
+		r.reports, r.waiting, r.fence = nil, nil, Position{}
+		if r.holder != c.cfg.ID {
+			r.holder = None
+		}
 	}
 
 	past := func(t *time.Duration) {

@@ -14,7 +14,7 @@ import (
 // model_test.go: an exhaustive small model. It explores, breadth first, every state that three real
 // cores can reach within bounds. Any message may be delivered at any time, in any order, any number
 // of times or never. Timeouts fire at any time. Saves take any time. Servers crash with or without
-// the saves in flight.
+// the saves in flight. Disks lose data: see model_recovery_test.go.
 //
 // Each state is checked:
 //

@@ -102,6 +102,10 @@ func (x *explorer) showInput(in input) string {
 		return "the transfer takes too long"
 	case inHandOver:
 		return "it hands over"
+	case inLose:
+		return fmt.Sprintf("its disk keeps only %d entries, and it restarts", arg)
+	case inSurvey, inHelp:
+		return fmt.Sprintf("it receives the report %+v", x.reports[arg])
 	case inRead:
 		return fmt.Sprintf("it is asked for read %d", arg)
 	}

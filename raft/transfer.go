@@ -90,7 +90,8 @@ func (c *Core) stepDownToBest() {
 
 // handleTimeoutNow starts an election at the leader's request, if this server is a voter.
 func (c *Core) handleTimeoutNow(m Message) {
-	if (c.leader == m.From || c.leader == None) && c.role != Candidate && c.Configuration().IsVoter(c.cfg.ID) {
+	if (c.leader == m.From || c.leader == None) && c.role != Candidate && c.Configuration().IsVoter(c.cfg.ID) &&
+		c.mayCampaign() {
 		c.becomeCandidate(true)
 	}
 }

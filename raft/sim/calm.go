@@ -9,7 +9,8 @@ import (
 
 // calm.go: the liveness check at the end of a run. In this calm phase there are no faults: all servers are up, all
 // messages arrive, and disks are fast. The cluster must then make progress. Every client finishes its operation and
-// then a write and a read, the last membership change completes, all members apply everything, and the leader stays.
+// then a write and a read, the last membership change completes, all members recover and apply everything, and the
+// leader stays.
 
 const (
 	// calmStep is how long a message takes in the calm phase.
@@ -62,6 +63,7 @@ func (w *world) runCalmUntil(what string, reached func() bool) {
 // calmRound advances time to the next deadline, but by at least calmStep. Then every server does its pending work.
 func (w *world) calmRound() {
 	w.passTime()
+	w.exchangeReports()
 	for _, s := range w.servers {
 		if s.up() && s.core.NextDeadline() <= w.localTime(s) {
 			w.do(Event{Kind: Tick, A: uint8(s.id)})
@@ -172,7 +174,7 @@ func (w *world) settled(final []int) bool {
 		}
 	}
 	for _, id := range members(leader.conf) {
-		if w.servers[id-1].applied < leader.view.CommitIndex {
+		if s := w.servers[id-1]; s.applied < leader.view.CommitIndex || s.loss.suspect {
 			return false
 		}
 	}

@@ -24,6 +24,8 @@ const (
 	dueFault                // ref is the kind of fault
 	dueHeal                 // ref is the partition
 	dueThaw                 // a's clock runs again
+	dueSendReports
+	dueTakeReport // from a to b
 )
 
 // timer is the scheduler's state for one server: its next timer event, its pending Ready and its suspension.
@@ -113,6 +115,9 @@ func (c *chaos) begin() {
 	for kind := range faultCount {
 		c.nextFault(kind)
 	}
+	if set.DamageEvery > 0 {
+		c.sendReports()
+	}
 }
 
 // setClock makes a server's clock jump or change its rate, and reschedules the server's timer accordingly.
@@ -173,6 +178,12 @@ func (c *chaos) dispatch(d *scheduledItem) {
 	case dueHeal:
 		if d.ref == c.partition {
 			c.heal()
+		}
+	case dueSendReports:
+		c.sendReports()
+	case dueTakeReport:
+		if !c.links[d.a-1][d.b-1].cut && c.w.server(d.b).timer.suspended <= c.w.now {
+			c.do(Event{Kind: TakeReport, A: d.a, B: d.b})
 		}
 	case dueThaw:
 		c.setClock(s, 0, c.randomClockRate())

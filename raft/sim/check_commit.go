@@ -35,13 +35,13 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 }
 
 // checkQuorum checks that a quorum has stored a committed entry. It does not use the core's own
-// count, which may be wrong.
+// count, which may be wrong. A server that has lost data may have stored the entry before.
 func (w *world) checkQuorum(index uint64) {
 	f := &w.commits[index]
 	for _, half := range [2][]raft.ID{f.conf.Voters, f.conf.Outgoing} {
 		have := 0
 		for _, id := range half {
-			if d := &w.servers[id-1].disk; d.term(index) == f.Term || d.base > index {
+			if s := w.servers[id-1]; s.disk.term(index) == f.Term || s.disk.base > index || s.loss.real {
 				have++
 			}
 		}

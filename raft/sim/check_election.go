@@ -23,7 +23,9 @@ func (w *world) checkElectors(s *server) {
 		have := 0
 		for _, id := range half {
 			own := s.disk.hard // a sole voter sends no message with its vote
-			if w.votes[ballot{id, s.view.Term}] == s.id || id == s.id && own.Term == s.view.Term && own.Vote == id {
+			b := ballot{id, s.view.Term}
+			if w.votes[b] == s.id || w.forgottenVotes[vote{b, s.id}] ||
+				id == s.id && own.Term == s.view.Term && own.Vote == id {
 				have++
 			}
 		}

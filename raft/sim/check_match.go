@@ -4,7 +4,7 @@ import "tabraft/raft"
 
 // A leader counts only stored entries. Up to its matchIndex of a follower, the follower's disk has
 // the same log as the leader ("index of highest log entry known to be replicated on server", Figure
-// 2). A follower in a later term may have lost these entries again.
+// 2). A follower in a later term, or with a damaged disk, may have lost these entries again.
 
 // matchSampling is the sampling rate of checkMatch: it checks one of this many acknowledgments in the leader's term.
 const matchSampling = 8
@@ -18,7 +18,7 @@ func (w *world) checkMatch(s *server, m *raft.Message) {
 	for i := range st.Progress {
 		p := &st.Progress[i]
 		d := &w.servers[p.ID-1].disk
-		if p.Match <= d.base || d.hard.Term > s.view.Term {
+		if p.Match <= d.base || d.hard.Term > s.view.Term || w.servers[p.ID-1].loss.real {
 			continue
 		}
 		if term, known := s.core.Term(p.Match); known && d.term(p.Match) != term {

@@ -41,6 +41,15 @@ func (d *disk) stored() raft.Stored {
 	return raft.Stored{HardState: d.hard, Snapshot: d.snapshot, Entries: slices.Clone(d.entries)}
 }
 
+// reset replaces everything on the disk.
+func (d *disk) reset(st raft.Stored) {
+	*d = disk{hard: st.HardState, snapshot: st.Snapshot, entries: slices.Clone(st.Entries)}
+	if st.Snapshot != nil {
+		d.base = st.Snapshot.Index
+	}
+	d.replayed = d.stored()
+}
+
 // dropPendingSaves drops the unfinished saves, which a crash loses.
 func (d *disk) dropPendingSaves() { d.writing, d.unreported = nil, nil }
 

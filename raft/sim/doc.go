@@ -5,6 +5,7 @@
 //   - Messages are lost, duplicated, delayed or reordered. Links are slow or partitioned, in one
 //     direction or both.
 //   - Disks are slow, fail, lose unfinished writes at a crash, and report out of order.
+//   - Disks are emptied, truncated or rolled back, and their servers recover (recovery.go).
 //   - Clocks run fast or slow, jump, and stand still.
 //   - Servers crash, are suspended, and restart.
 //   - Members change in any way, leaders hand over, snapshots are taken and sent.

@@ -56,10 +56,19 @@ const (
 	HandOver
 	// Compact: A takes a snapshot of the state that it had N entries before its last applied entry.
 	Compact
+	// Copy: a copy of A's disk is taken, for a later Damage.
+	Copy
+	// Damage: the disk of A, which is down, loses data. N&3 says how: see damageEmpty.
+	Damage
+	// SendReport: A sends B its raft.Report, which replaces the one in flight.
+	SendReport
+	// TakeReport: B receives the report that A sent last.
+	TakeReport
 )
 
 var kindNames = [...]string{"?", "tick", "ready", "deliver", "repeat", "drop", "write", "report", "crash",
-	"disk-error", "start", "clock", "client", "peer-down", "reconfigure", "transfer", "hand-over", "compact"}
+	"disk-error", "start", "clock", "client", "peer-down", "reconfigure", "transfer", "hand-over", "compact",
+	"copy", "damage", "send-report", "take-report"}
 
 func (k Kind) String() string {
 	if int(k) < len(kindNames) && k > 0 {
@@ -87,13 +96,13 @@ func (e Event) String() string {
 	switch e.Kind {
 	case Deliver, Repeat, Drop:
 		return s + fmt.Sprintf(" %d %s %x", e.B, raft.MessageType(e.M), e.N)
-	case Report, Crash, DiskError, Compact:
+	case Report, Crash, DiskError, Compact, Damage:
 		return s + fmt.Sprintf(" %d", e.N)
 	case Client:
 		return s + fmt.Sprintf(" %d %d", e.B, e.N)
 	case Clock:
 		return s + fmt.Sprintf(" %d %d", e.N&0xffff, e.N>>16)
-	case PeerDown, Transfer:
+	case PeerDown, Transfer, SendReport, TakeReport:
 		return s + fmt.Sprintf(" %d", e.B)
 	case Reconfigure:
 		return s + fmt.Sprintf(" %s %s", formatServerSet(e.N&0xff), formatServerSet(e.N>>8&0xff))
@@ -139,14 +148,14 @@ func ParseEvent(line string) (Event, error) {
 		return bad("unknown kind")
 	case Deliver, Repeat, Drop:
 		e.B, e.M, e.N = p.number8(), p.messageType(), p.number(16)
-	case Report, Crash, DiskError, Compact:
+	case Report, Crash, DiskError, Compact, Damage:
 		e.N = p.number(10)
 	case Client:
 		e.B, e.N = p.number8(), p.number(10)
 	case Clock:
 		rate, jump := p.number(10), p.number(10)
 		e.N = rate&0xffff | jump<<16
-	case PeerDown, Transfer:
+	case PeerDown, Transfer, SendReport, TakeReport:
 		e.B = p.number8()
 	case Reconfigure:
 		e.N = p.set() | p.set()<<8

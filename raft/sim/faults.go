@@ -19,6 +19,7 @@ const (
 	faultReconfigure
 	faultTransfer
 	faultCompact
+	faultDamage
 	faultCount
 )
 
@@ -26,7 +27,7 @@ const (
 func (c *chaos) faultInterval(kind int) time.Duration {
 	set := &c.w.set
 	return [faultCount]time.Duration{set.PartitionEvery, set.CrashEvery, set.FailEvery, set.SuspendEvery, set.JumpEvery,
-		set.PeerDowns, set.ReconfigureEvery, set.TransferEvery, set.CompactEvery}[kind]
+		set.PeerDowns, set.ReconfigureEvery, set.TransferEvery, set.CompactEvery, set.DamageEvery}[kind]
 }
 
 func (c *chaos) nextFault(kind int) {
@@ -78,6 +79,8 @@ func (c *chaos) fault(kind int) {
 		} else if l != nil {
 			c.do(Event{Kind: HandOver, A: uint8(l.id)})
 		}
+	case faultDamage:
+		c.damage(s)
 	case faultCompact:
 		if s.up() {
 			c.do(Event{Kind: Compact, A: a, N: uint64(c.rng.IntN(10))})

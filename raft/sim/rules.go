@@ -59,7 +59,12 @@ func (w *world) observe(s *server) {
 	}
 	if replaced > 0 || now.ConfigurationIndex != was.ConfigurationIndex {
 		s.conf = copyOf(s.core.Configuration()) // a copy, for the check of the next input
+		if w.set.DamageEvery > 0 {
+			w.noteVoters(now.ConfigurationIndex, s.conf.Voters)
+			w.noteVoters(now.ConfigurationIndex, s.conf.Outgoing)
+		}
 	}
+	w.observeRecovery(s)
 	w.noteTransfer(s, &was)
 	w.countChanges(s, &was)
 	if w.trace != nil {

@@ -15,6 +15,8 @@ type server struct {
 	disk  disk
 	clock clock
 	lives uint64
+	copy  raft.Stored // an earlier state of the disk
+	loss  loss
 
 	// Volatile state, which exists only while the server is running.
 	core    *raft.Core
@@ -80,6 +82,7 @@ func (w *world) start(s *server) {
 	s.disk.lastSave = raft.Save{HardState: st.HardState}
 	s.view, s.terms = raft.View{Term: st.HardState.Term}, s.terms[:1]
 	s.conf = copyOf(core.Configuration())
+	w.beginRecovery(s)
 	w.input(s)
 }
 

@@ -54,6 +54,11 @@ type Settings struct {
 	// The disks.
 	WriteMin, WriteMax time.Duration
 	FailEvery          time.Duration // a write fails: the server crashes
+	// DamageEvery is for disks that lose data: see recovery.go.
+	DamageEvery time.Duration `json:",omitempty"`
+	// Listed: a recovering server gets the list of all servers. AssumeRollback, which needs that list: a server recovers
+	// after every restart.
+	Listed, AssumeRollback bool `json:",omitempty"`
 
 	// The servers.
 	Pace         time.Duration // the longest wait from input to Ready
@@ -148,6 +153,10 @@ func Draw(seed uint64, steps int) Settings {
 	s.Hasty = pick(0, 0, 300, 700)
 	s.Maps, s.Wire = rng.IntN(8) == 0, rng.IntN(8) == 0
 	s.IdleInterval = time.Duration(pick(0, 1)) * s.ElectionTimeout / 2
+	if s.DamageEvery = ms(0, 0, 0, 50, 200); s.DamageEvery > 0 {
+		s.Listed = pick(0, 1) == 1
+		s.AssumeRollback = s.Listed && pick(0, 1) == 1
+	}
 	return s
 }
 
@@ -164,12 +173,14 @@ func (s *Settings) validate() error {
 	case min(s.DelayMin, s.DelayMax-s.DelayMin, s.WriteMin, s.WriteMax-s.WriteMin, s.Think, s.Long, s.Pace, s.DownMax,
 		s.SuspendMax) < 0,
 		min(s.PartitionEvery, s.FailEvery, s.CrashEvery, s.SuspendEvery, s.JumpEvery, s.PeerDowns, s.ReconfigureEvery,
-			s.TransferEvery, s.CompactEvery) < 0:
+			s.TransferEvery, s.CompactEvery, s.DamageEvery) < 0:
 		return fmt.Errorf("sim: a duration is negative")
 	case min(s.CompactEntries, s.SnapshotBytes, s.SnapshotChunkBytes) < 0 ||
 		max(s.SnapshotBytes, s.SnapshotChunkBytes) > maxBytes:
 		return fmt.Errorf("sim: snapshots every %d entries, of %d bytes, in chunks of %d, cannot be", s.CompactEntries,
 			s.SnapshotBytes, s.SnapshotChunkBytes)
+	case s.AssumeRollback && (!s.Listed || s.DamageEvery == 0):
+		return fmt.Errorf("sim: AssumeRollback needs Listed and DamageEvery")
 	case s.Skew < 0 || s.Skew >= 1000:
 		return fmt.Errorf("sim: clocks cannot run at 1000 ± %d thousandths", s.Skew)
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"hash/fnv"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -55,6 +57,29 @@ func TestShort(t *testing.T) {
 	}
 }
 
+// Every run of this test loses disks, in clusters whose members change and that mostly grow from one server.
+func TestDiskLossWhileMembersChange(t *testing.T) {
+	tier.Once(t)
+	first := cmp.Or(*flagFirst, tier.Seed(t)*1e4)
+	var sum Stats
+	for seed := first; seed < first+uint64(*flagSeeds); seed++ {
+		set := Draw(seed, *flagSteps)
+		set.Servers, set.Founders = max(set.Servers, 3), 1+2*int(seed%4/3)
+		set.ReconfigureEvery = max(set.ReconfigureEvery, 100*time.Millisecond)
+		set.DamageEvery, set.Listed, set.AssumeRollback = 40*time.Millisecond, seed%3 > 0, seed%3 > 1
+		r, err := Run(set, nil)
+		must.Succeed(t, err)
+		if sum.Add(&r.Stats); r.Broken != nil {
+			report(t, set, r.Broken)
+			return
+		}
+	}
+	t.Logf("%d recoveries in %d events", sum[Recoveries], sum[Steps])
+	if sum[Recoveries] < uint64(*flagSeeds) {
+		t.Error("the runs test too little")
+	}
+}
+
 // report shrinks a run that broke a rule, and writes its trace to a file that stays after the test.
 func report(t *testing.T, set Settings, broken *Broken) {
 	t.Helper()
@@ -68,8 +93,8 @@ func report(t *testing.T, set Settings, broken *Broken) {
 	writeTrace(t, file, set, short)
 	text, err := os.ReadFile(file)
 	must.Succeed(t, err)
-	t.Errorf("seed %d (go run ./signaling/cmd/tabraft sim -seed %d -steps %d): %v\nshrunk to %d of %d events, in %s: %v\n%s",
-		set.Seed, set.Seed, set.Steps, broken, len(short), len(events), file, again, text)
+	t.Errorf("seed %d: %v\nshrunk to %d of %d events (go run ./signaling/cmd/tabraft sim -replay %s): %v\n%s",
+		set.Seed, broken, len(short), len(events), file, again, text)
 }
 
 // The replay of a recorded run has the same transcript, byte for byte.

@@ -32,6 +32,10 @@ const (
 	Crashes
 	LostWrites
 	DiskErrors
+	DisksEmptied
+	DisksTruncated
+	DisksRestored
+	Recoveries
 	Starts
 	Suspensions
 	FrozenClocks
@@ -91,6 +95,10 @@ var statNames = [statCount]string{
 	Crashes:                   "crashes",
 	LostWrites:                "crashes that lost writes",
 	DiskErrors:                "failed writes",
+	DisksEmptied:              "disks emptied",
+	DisksTruncated:            "disks truncated",
+	DisksRestored:             "disks rolled back to a copy",
+	Recoveries:                "recoveries completed",
 	Starts:                    "restarts",
 	Suspensions:               "suspensions",
 	FrozenClocks:              "suspensions in which the clock stood still",

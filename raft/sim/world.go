@@ -55,6 +55,11 @@ type world struct {
 	leaders   map[uint64]*server // by term
 	votes     map[ballot]raft.ID // the candidate that got a server's vote in a term
 
+	// For disks that lose data.
+	forgottenVotes map[vote]bool
+	voterSets      []voterSet // those that may be in force
+	nextReports    time.Duration
+
 	// The history of the clients' operations.
 	keys       []string               // all keys, in the order of their first use
 	history    map[string]*keyHistory // by key
@@ -86,7 +91,7 @@ func newWorld(set Settings) (*world, error) {
 	w := &world{
 		set: set.withFlawSettings(), flaw: flaws[set.Flaw], now: time.Second,
 		oracle: kv.NewMap(), history: map[string]*keyHistory{},
-		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{},
+		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{}, forgottenVotes: map[vote]bool{},
 		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newMeetings(),
 	}
 	conf := raft.Configuration{}
@@ -98,14 +103,14 @@ func newWorld(set Settings) (*world, error) {
 	w.results = []kv.Result{{}}
 	w.digests = []uint64{0}
 	w.commit(committedEntry{founding, 1, &conf})
+	w.noteVoters(1, conf.Voters)
 	for i := range set.Servers {
 		id := raft.ID(i + 1)
 		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]readRequest{},
 			terms: []uint64{0}}
 		if i < set.Founders {
-			s.disk.hard = raft.HardState{Term: 1, Commit: 1}
-			s.disk.entries = []raft.Entry{founding}
-			s.disk.replayed = s.disk.stored()
+			s.copy = raft.Stored{HardState: raft.HardState{Term: 1, Commit: 1}, Entries: []raft.Entry{founding}}
+			s.disk.reset(s.copy)
 		}
 		w.servers = append(w.servers, s)
 	}
@@ -176,6 +181,13 @@ func (w *world) apply(e *Event) bool {
 		}
 		w.start(a)
 		return true
+	case Copy:
+		a.copy = a.disk.stored()
+		return true
+	case Damage:
+		return w.damage(a, e.N)
+	case SendReport, TakeReport:
+		return b != nil && w.exchange(e.Kind, a, b)
 	case Clock:
 		a.clock.set(w.now, time.Duration(e.N>>16)*time.Microsecond, int64(e.N&0xffff))
 		return true
@@ -325,6 +337,9 @@ func (w *world) reconfigure(s *server, sets uint64) {
 		case sets>>(8+i)&1 == 1:
 			learners = append(learners, id)
 		}
+	}
+	if len(voters) > 0 && !w.tolerates(voters, nil) {
+		return
 	}
 	_, err := s.core.Reconfigure(voters, learners)
 	switch {

@@ -1,6 +1,8 @@
 package main
 
 var coreMutants = []mutant{
+	{name: "a surveying server follows a leader", rule: "recovery.go: survey",
+		old: "if c.recovery.phase.silent() {", new: "if false {"},
 	{name: "higher term ignored", rule: "Figure 2, all servers: a higher term is adopted",
 		old: "c.becomeFollower(m.Term, None)", new: "_ = m"},
 	{name: "AppendEntries of an earlier term accepted", rule: "Figure 2, AppendEntries 1",

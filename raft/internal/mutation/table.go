@@ -26,6 +26,8 @@ func mutants() []mutant {
 		{"check.go", checkMutants},
 		{"election.go", electionMutants},
 		{"recovery.go", recoveryMutants},
+		{"survey.go", surveyMutants},
+		{"report.go", reportMutants},
 		{"replication.go", replicationMutants},
 		{"log.go", logMutants},
 		{"progress.go", progressMutants},

@@ -1,0 +1,138 @@
+package raft
+
+import "slices"
+
+// survey.go: decides when a recovering server knows a floor, which covers everything that it may have promised. Reports
+// from a majority are not enough, because a server outside it could still count a forgotten vote. And no log can be
+// trusted to say who the voters are, because the intact servers may all have moved on to another configuration.
+// There are three ways to end a survey.
+//
+// A new commit. A leader has committed an entry that it appended after the loss, and so without this server. That
+// leader has all committed entries. A candidate that still holds a forgotten vote lacks the new entry, so it can no
+// longer win. This argument needs no configuration, and it suffices while a minority of the voters is recovering.
+//
+// Reports from everybody. If the intact servers cannot elect a leader although all are there, no new commit will come.
+// That happens if half of the voters recover, or if all restart under suspicion. Then every candidate that this server
+// voted for has reported its term, and every entry that it helped to commit is in a reported log, provided that
+// "everybody" is complete. The logs tell who that is only if each majority of their voters includes an intact server,
+// which would know of a later configuration. Otherwise only the driver's list of servers can tell.
+//
+// Force. The operator accepts the loss, and the most up-to-date log that can win an election becomes the floor.
+
+// forcedTermGap is added to the term by a forced recovery. The absent servers may have used later terms than the
+// present ones know. If both sides had entries of one term, Log Matching would hide the difference between them.
+const forcedTermGap = 1000
+
+// survey is the input of the decision. It has no other state.
+type survey struct {
+	// reports are those of the connected servers, and last the recovering server's own.
+	reports []Report
+	// fence, servers and forced are as in recovery.
+	fence   Position
+	servers []ID
+	forced  bool
+}
+
+// surveyResult is the next phase. In CatchingUp, term is the term to abstain in. The other fields are as in recovery.
+type surveyResult struct {
+	phase   RecoveryPhase
+	waiting []ID
+	term    uint64
+	floor   Position
+	holder  ID
+}
+
+func (s *survey) conclude() surveyResult {
+	if witness := s.best(s.showsNewCommit); witness != nil {
+		return surveyResult{phase: CatchingUp, term: s.fence.Term, floor: s.fence, holder: witness.From}
+	}
+	if winner := s.best(func(r *Report) bool { return s.canWin(r, anyServer) }); s.forced && winner != nil {
+		return s.catchUpWith(winner, forcedTermGap)
+	}
+	if s.best(func(r *Report) bool { return s.canWin(r, isIntact) }) != nil && s.best(isOutdated) == nil {
+		return surveyResult{phase: Surveying} // they will commit without this server
+	}
+	return s.concludeFromEverybody()
+}
+
+func (s *survey) concludeFromEverybody() surveyResult {
+	var committed Position
+	for i := range s.reports {
+		if committed.Before(s.reports[i].Commit) {
+			committed = s.reports[i].Commit
+		}
+	}
+	// A log without the committed entries cannot win an election, and may name servers that were removed long ago.
+	current := func(r *Report) bool { return !r.Last.Before(committed) }
+	everybody := union(s.servers, nil)
+	for i := range s.reports {
+		if r := &s.reports[i]; current(r) {
+			everybody = union(everybody, r.Configuration.voters())
+		}
+	}
+	waiting := slices.DeleteFunc(everybody, func(id ID) bool { return s.reportOf(id) != nil })
+	latest := &s.best(anyServer).Configuration
+	// A learner's further entries are not committed, and no leader may ever have them.
+	candidate := s.best(func(r *Report) bool { return r.MayLead && current(r) })
+	switch {
+	case len(waiting) > 0:
+		return surveyResult{phase: Surveying, waiting: waiting}
+	case s.majorityOf(latest, isLost), len(s.servers) == 0 && s.majorityOf(latest, isRecovering):
+		return surveyResult{phase: MajorityLost}
+	case candidate == nil: // the voters have changed between two reports
+		return surveyResult{phase: Surveying}
+	}
+	return s.catchUpWith(candidate, 0)
+}
+
+func anyServer(*Report) bool      { return true }
+func isIntact(r *Report) bool     { return r.Phase == Intact }
+func isRecovering(r *Report) bool { return r.Phase != Intact }
+func isLost(r *Report) bool       { return r.Lost }
+func isOutdated(r *Report) bool   { return r.Outdated }
+
+func (s *survey) showsNewCommit(r *Report) bool {
+	return s.fence.Term > 0 && r.Commit.Term == s.fence.Term && r.Commit.Index > s.fence.Index
+}
+
+// catchUpWith makes a server's log the floor, in a term that is gap beyond the latest reported one.
+func (s *survey) catchUpWith(holder *Report, gap uint64) surveyResult {
+	term := uint64(0)
+	for i := range s.reports {
+		term = max(term, s.reports[i].Term)
+	}
+	return surveyResult{phase: CatchingUp, term: term + gap, floor: holder.Last, holder: holder.From}
+}
+
+// canWin reports whether a server could win an election among the servers that satisfy takesPart.
+func (s *survey) canWin(candidate *Report, takesPart func(*Report) bool) bool {
+	return candidate.MayLead && takesPart(candidate) && candidate.Configuration.HasQuorum(func(id ID) bool {
+		voter := s.reportOf(id)
+		return voter != nil && takesPart(voter) && !candidate.Last.Before(voter.Last)
+	})
+}
+
+// majorityOf reports whether the servers that satisfy is form a majority of either set of voters.
+func (s *survey) majorityOf(conf *Configuration, is func(*Report) bool) bool {
+	in := func(id ID) bool { r := s.reportOf(id); return r != nil && is(r) }
+	return (&Configuration{Voters: conf.Voters}).HasQuorum(in) || (&Configuration{Voters: conf.Outgoing}).HasQuorum(in)
+}
+
+// best returns the report with the most up-to-date log among those that satisfy is, or nil.
+func (s *survey) best(is func(*Report) bool) (best *Report) {
+	for i := range s.reports {
+		if r := &s.reports[i]; (best == nil || best.Last.Before(r.Last)) && is(r) {
+			best = r
+		}
+	}
+	return best
+}
+
+func (s *survey) reportOf(id ID) *Report {
+	for i := range s.reports {
+		if s.reports[i].From == id {
+			return &s.reports[i]
+		}
+	}
+	return nil
+}
