@@ -51,9 +51,9 @@ func files(t *testing.T, dir string) map[string]string {
 		all[f.Name()] = string(text)
 	}
 	must.Succeed(t, err)
-	for _, name := range []string{"lock", "length", "origin"} { // they hold no data
-		delete(all, name)
-	}
+	maps.DeleteFunc(all, func(name, _ string) bool { // these hold no data
+		return name == "lock" || name == "length" || name == "origin" || strings.HasPrefix(name, "marker-")
+	})
 	return all
 }
 

@@ -20,7 +20,8 @@ type Dir struct {
 	*Files
 	lock         *dirLock
 	length       *os.File // see length.go
-	fingerprint  uint64
+	identity     identity
+	loaded       bool
 	reserved     int64 // where the padding ends: see reserve.go
 	smallRecords int
 }
@@ -60,17 +61,20 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 		return nil, err
 	}
 	open = append(open, length)
-	fingerprint, err := fingerprintOf(filepath.Join(path, originName), length)
+	id, err := identify(path, length)
 	if err != nil {
 		return nil, err
 	}
 	// A crash must not lose the names of the files either.
-	return &Dir{Files: NewFiles(files[0], files[1], logger), lock: lock, length: length, fingerprint: fingerprint},
-		syncDir(path)
+	return &Dir{Files: NewFiles(files[0], files[1], logger), lock: lock, length: length, identity: id}, syncDir(path)
 }
 
 // Close closes the files, and unlocks the directory.
 func (d *Dir) Close() error {
+	if d.loaded {
+		d.loaded = false
+		_ = d.identity.renewMarker() // fails if the directory has been moved or deleted, and the next Load retries
+	}
 	return errors.Join(d.truncatePadding(), d.Files.Close(), d.length.Close(), d.lock.Close())
 }
 

@@ -49,7 +49,8 @@
 //
 // # After a loss
 //
-// A damaged last record may also have been acknowledged, if the file was truncated or the disk has lied. So Open
-// sets node.Recovery.Suspect, and the node asks the other servers before it votes. A Dir has two more files, by which
-// it notices a log that ends too early, and a directory that was copied: see length.go.
+// A damaged last record may also have been acknowledged, if the file was truncated or the disk has lied. That is rare,
+// whereas a power cut tears the records of several servers at once, so without further evidence it counts as a crash. A
+// Dir has such evidence: it notices a log that ends too early (length.go) and a directory that was copied (copy.go).
+// Open then sets a field of node.Recovery, and the node asks the other servers before it votes.
 package wal

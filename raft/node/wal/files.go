@@ -58,16 +58,9 @@ func withName(f File, err error) error {
 	return fmt.Errorf("%s: %w", f.Name(), err)
 }
 
-// Load implements Store. If a crash left a torn record at the end, Load truncates it with a warning. A file that has
-// lost its end looks the same, so Load also sets node.Recovery.Suspect. Other damage is ErrCorrupt, and the log of a
-// newer version is ErrVersion.
+// Load implements Store. If a crash left a torn record at the end, Load truncates it with a warning. Other damage is
+// ErrCorrupt, and the log of a newer version is ErrVersion.
 func (s *Files) Load(f func(record []byte) error) error {
-	return s.load(f, func() bool { return false })
-}
-
-// load implements Load. unacknowledged reports whether a torn record at s.size is known never to have been
-// acknowledged.
-func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) error {
 	if err := s.chooseLogFile(); err != nil {
 		return err
 	}
@@ -78,18 +71,15 @@ func (s *Files) load(f func(record []byte) error, unacknowledged func() bool) er
 			return err
 		}
 		s.size, err = replay(log, &s.header, size, f)
-		if s.intact = s.size; err != nil || s.size == size {
+		if s.intact = s.size; err != nil {
 			return err
 		}
-		torn := !s.endsWithPadding()
-		if torn {
-			s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(), "offset", s.size, "bytes", size-s.size)
+		if s.size == size {
+			return log.Sync() // the process may have been killed between the last write and its sync
 		}
-		// If no record is intact, nothing is left to recover, not even the server's id.
-		if s.size > headerSize && torn && !unacknowledged() {
-			if err := s.noteDamage(fieldSuspect, "the end of the log is damaged", f); err != nil {
-				return err
-			}
+		if !s.endsWithPadding() {
+			s.logger.Warn("cut off a write that a crash had torn", "file", log.Name(),
+				"offset", s.size, "bytes", size-s.size)
 		}
 		if err := log.Truncate(s.size); err != nil {
 			return err

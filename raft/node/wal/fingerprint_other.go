@@ -4,5 +4,7 @@ package wal
 
 import "os"
 
-// fingerprint notices only copies that do not preserve the modification time.
-func fingerprint(origin, _ os.FileInfo) uint64 { return uint64(origin.ModTime().UnixNano()) }
+// fingerprints notices only copies that do not preserve the modification time.
+func fingerprints(_ string, origin, _ os.FileInfo) []uint64 {
+	return []uint64{uint64(origin.ModTime().UnixNano())}
+}

@@ -145,5 +145,5 @@ func (d *Dir) promote(record []byte) error {
 		return err
 	}
 	d.reserved = 0
-	return d.writeLength(false)
+	return d.writeLength()
 }

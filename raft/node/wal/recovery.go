@@ -48,8 +48,7 @@ const (
 	fieldLost    = "lost"
 )
 
-// noteDamage appends a record that sets a field of the Recovery, and passes it to the callback of Load. It
-// overwrites a torn record instead of removing it first, so that no crash can erase the evidence.
+// noteDamage appends a record that sets a field of the Recovery, and passes it to the callback of Load.
 func (s *Files) noteDamage(field, reason string, f func(record []byte) error) error {
 	text := encodeJSON(map[string]string{field: reason})
 	record := append(appendItemHeader(make([]byte, RecordHeader), itemMeta, len(text)), text...)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 
@@ -36,7 +37,7 @@ func fillDir(t *testing.T, path string) (ends []int64) {
 	return ends
 }
 
-func TestTornTailStaysSuspect(t *testing.T) {
+func TestTornTailWithoutOtherEvidenceIsACrash(t *testing.T) {
 	log, offsets := makeLog(t, 3)
 	for steps := range 6 { // the power fails again while the log is opened
 		for _, share := range []float64{0, 0.5, 1} {
@@ -46,7 +47,7 @@ func TestTornTailStaysSuspect(t *testing.T) {
 				l.Close()
 			}
 			m.lose(share)
-			if r := open(t, m.store()).LoadRecovery(); r.Suspect == "" || r.Lost != "" {
+			if r := open(t, m.store()).LoadRecovery(); r != (node.Recovery{}) {
 				t.Errorf("after %d steps, with %v of the writes: %+v", steps, share, r)
 			}
 		}
@@ -106,10 +107,53 @@ func TestKillDuringAWriteIsNoDamage(t *testing.T) {
 	if r := recoveryOf(t, path); r != (node.Recovery{}) {
 		t.Errorf("a write that was cut short: %+v", r)
 	}
-	// The same bytes without that knowledge, as after a power cut.
-	must.Succeed(t, os.Truncate(filepath.Join(path, logNames[0]), ends[3]+500))
+	must.Succeed(t, os.Truncate(filepath.Join(path, logNames[0]), ends[3]-1))
+	if r := recoveryOf(t, path); r.Lost == "" {
+		t.Errorf("a damaged record that was acknowledged: %+v", r)
+	}
+}
+
+func TestNewOwnerOrModeIsNoDamage(t *testing.T) {
+	path := t.TempDir()
+	fillDir(t, path)
+	files, err := filepath.Glob(filepath.Join(path, "*"))
+	must.Succeed(t, err)
+	for _, name := range files {
+		_ = os.Chown(name, os.Getuid(), os.Getgid()) // Windows has no owners
+		must.Succeed(t, os.Chmod(name, 0o660))
+	}
+	if r := recoveryOf(t, path); r != (node.Recovery{}) {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestFingerprintOfAnOlderVersionIsNoDamage(t *testing.T) {
+	path := t.TempDir()
+	fillDir(t, path)
+	dir := openDir(t, path)
+	must.Succeed(t, dir.Load(func([]byte) error { return nil }))
+	slices.Reverse(dir.identity.fingerprints)
+	must.Succeed(t, errors.Join(dir.writeLength(), dir.Close(), os.Remove(dir.identity.markers[0])))
+	if r := recoveryOf(t, path); r != (node.Recovery{}) {
+		t.Errorf("%+v", r)
+	}
+}
+
+// As by cp -a backup/. dir, which keeps the inodes and their birth times.
+func TestDirNoticesACopyOverItsFiles(t *testing.T) {
+	path, backup := t.TempDir(), t.TempDir()
+	fillDir(t, path)
+	must.Succeed(t, os.CopyFS(backup, os.DirFS(path)))
+	recoveryOf(t, path)
+	files, err := os.ReadDir(backup)
+	must.Succeed(t, err)
+	for _, f := range files {
+		b, err := os.ReadFile(filepath.Join(backup, f.Name()))
+		must.Succeed(t, errors.Join(err, os.WriteFile(filepath.Join(path, f.Name()), b, 0o600)))
+	}
+	must.Succeed(t, openDir(t, path).Close()) // the evidence stays until it is in the log
 	if r := recoveryOf(t, path); r.Suspect == "" {
-		t.Errorf("a damaged record of unknown origin: %+v", r)
+		t.Errorf("%+v", r)
 	}
 }
 

@@ -1,0 +1,82 @@
+package wal
+
+import (
+	"crypto/rand"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// copy.go: a Dir notices that it was replaced by a copy, which may be old. It has two kinds of evidence:
+//
+//   - Its fingerprint, which copying to new files cannot preserve: the time at which the file "origin" was created, and
+//     the inode number of "length". The file "length" records the fingerprint.
+//   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
+//     over the existing files keeps the fingerprint, but brings back a marker with an earlier name.
+//
+// A snapshot of a whole file system or disk leaves neither.
+
+const (
+	originName   = "origin"
+	markerPrefix = "marker-"
+)
+
+// identity tells a directory from its copies.
+type identity struct {
+	path string
+	// fingerprints has the present fingerprint first, and then those that older versions would compute.
+	fingerprints []uint64
+	markers      []string
+}
+
+// identify creates the file "origin" in a directory if necessary, and returns the directory's identity.
+func identify(path string, length *os.File) (identity, error) {
+	id, name := identity{path: path}, filepath.Join(path, originName)
+	if err := touch(name); err != nil {
+		return id, err
+	}
+	origin, originErr := os.Stat(name)
+	info, lengthErr := length.Stat()
+	entries, err := os.ReadDir(path)
+	if err := errors.Join(originErr, lengthErr, err); err != nil {
+		return id, err
+	}
+	id.fingerprints = fingerprints(name, origin, info)
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), markerPrefix) {
+			id.markers = append(id.markers, filepath.Join(path, e.Name()))
+		}
+	}
+	return id, nil
+}
+
+// isCopy reports whether the files are not those for which a fingerprint was recorded.
+func (id *identity) isCopy(recorded uint64) bool {
+	return !slices.Contains(id.fingerprints, recorded) || len(id.markers) > 1
+}
+
+// renewMarker leaves one marker, with a new name. A rename is atomic, so a crash never adds a marker.
+func (id *identity) renewMarker() error {
+	name := filepath.Join(id.path, markerPrefix+strings.ToLower(rand.Text()[:12]))
+	old := id.markers
+	id.markers = []string{name}
+	if len(old) == 0 {
+		return touch(name)
+	}
+	err := os.Rename(old[0], name)
+	for _, other := range old[1:] {
+		err = errors.Join(err, os.Remove(other))
+	}
+	return err
+}
+
+// touch creates a file durably unless it exists.
+func touch(name string) error {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
