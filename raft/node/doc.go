@@ -21,7 +21,7 @@
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go     timeouts that follow the round-trip times; overload.go extends them on busy computers
 //	saving.go      saves in flight, and storage that hangs
-//	watermark.go   detection of storage that was rolled back; recovery.go brings such a server back safely
+//	recovery.go    evidence of lost data; report.go exchanges the storage reports, and internal/recovery reads them
 //	bootstrap.go   bootstrapping a cluster of several empty servers
 //	upgrade.go     switching to a newer version of commands
 //	worker.go      StartConcurrent: a goroutine for the state machine, exactly-once execution (dedup.go), and

@@ -22,6 +22,10 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 		n.reject(peer, fmt.Errorf("a frame from %s came over the connection with %s", f.From, peer))
 		return
 	}
+	if f.Kind == wire.KindReport {
+		n.handleReport(now, &f)
+		return
+	}
 	if n.diverged(peer) {
 		return
 	}
@@ -67,14 +71,14 @@ func (n *Node) handleMessages(now time.Duration, f wire.Frame) {
 		m := &f.Messages[i]
 		m.To = n.cfg.ID
 		n.emit(Event{Kind: EventReceived, Peer: m.From, Message: m})
-		var err error
-		if !n.wouldLose(m) {
-			err = n.step(now, m)
+		if m.Type == raft.RequestPreVote || m.Type == raft.RequestVote {
+			n.checkVoterIsNotEmpty(now)
 		}
+		err := n.step(now, m)
 		if err != nil {
 			n.reject(f.From, err)
 		} else {
-			n.noteStored(m)
+			n.recovery.watermarks.NoteReply(n.core, m)
 		}
 		switch m.Type {
 		case raft.AppendEntries, raft.InstallSnapshot:

@@ -20,7 +20,12 @@ type Storage interface {
 	Close() error
 }
 
-// Transport carries frames to other servers.
+// Transport carries frames to other servers. It should also exchange storage reports (Node.Traces), without which a
+// rollback that leaves no evidence on the disk goes unnoticed.
+//
+// A transport that does so may have the method Servers() []raft.ID, which lists all servers of the cluster, or nothing
+// if it does not know them. When a majority of the voters recovers at once, their logs may name too few voters, so the
+// node waits for all listed servers, or else for AcceptLoss. Without that method and Config.Repair, it trusts its log.
 type Transport interface {
 	// Send queues a frame (package wire) for a peer, and reports whether it did. It never blocks. A
 	// frame may be lost, as Raft allows. Frames to one peer arrive in order. The slice must not

@@ -269,6 +269,9 @@ func (n *Node) enterCluster(cluster uint64) {
 				return
 			}
 			n.cluster = cluster
+			for id := range n.recovery.heard {
+				n.informCore(n.now(), id)
+			}
 			if n.recovery.Phase != PhaseNormal {
 				n.emit(Event{Kind: EventRecovery}) // so that the others get a new storage report
 			}

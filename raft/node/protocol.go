@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"tabraft/raft"
+	"tabraft/raft/node/internal/recovery"
 )
 
 // protocol.go: tracks which servers understand sessions and external snapshots. Each server announces its protocol
@@ -17,7 +18,7 @@ var errNotConcurrent = errors.New("this cluster needs package server or node.Sta
 
 // noteProtocol records the protocol version that a peer has announced. It is kept after the peer has disconnected.
 func (n *Node) noteProtocol(peer raft.ID, protocol int) {
-	if n.protocols == nil || len(n.protocols) >= maxReported {
+	if n.protocols == nil || len(n.protocols) >= recovery.MaxServers {
 		n.protocols = map[raft.ID]int{}
 	}
 	n.protocols[peer] = protocol

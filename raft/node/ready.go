@@ -25,6 +25,9 @@ func (n *Node) processReady(now time.Duration) {
 		// The messages go first: the other servers work while this one stores and applies.
 		n.send(rd.Messages)
 		if rd.Save != nil {
+			if rd.Save.Snapshot != nil {
+				n.recovery.saveHistory()
+			}
 			n.noteSave(rd.Save)
 			n.save(now, rd.Save)
 		}

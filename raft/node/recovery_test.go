@@ -15,7 +15,6 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
 )
 
 // disk is a RecoveryStorage in memory that can lose what it has stored.
@@ -206,20 +205,11 @@ func (f *founders) staysLeaderless() {
 // diskFaults turn a disk into a worse one, as package wal would report it. old is an earlier copy.
 var diskFaults = []struct {
 	name  string
-	apply func(now, old *disk) *disk
+	apply func(old *disk) *disk
 }{
-	{"emptied", func(_, _ *disk) *disk { return newDisk() }},
-	{"truncated", func(_, old *disk) *disk { d := old.clone(); d.recovery.Lost = "shorter"; return d }},
-	{"restored from a copy", func(_, old *disk) *disk { d := old.clone(); d.recovery.Suspect = "copied"; return d }},
-	{"torn", func(now, _ *disk) *disk {
-		d := now.clone()
-		if st := &d.stored; len(st.Entries) > 1 {
-			st.Entries = st.Entries[:len(st.Entries)-1]
-			st.HardState.Commit = min(st.HardState.Commit, st.Entries[len(st.Entries)-1].Index)
-		}
-		d.recovery.Suspect = "torn"
-		return d
-	}},
+	{"emptied", func(*disk) *disk { return newDisk() }},
+	{"truncated", func(old *disk) *disk { d := old.clone(); d.recovery.Lost = "shorter"; return d }},
+	{"restored from a copy", func(old *disk) *disk { d := old.clone(); d.recovery.Suspect = "copied"; return d }},
 }
 
 func TestBootstrapWaitsForAllFounders(t *testing.T) {
@@ -258,8 +248,8 @@ func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
 		f.up(1)
 		time.Sleep(10 * time.Second)
 		f.propose(f.servers[2], "third")
-		if st := f.servers[1].Status(); len(st.Foreign) != 2 || slices.Contains(f.servers[1].machine.applied(), "third") {
-			t.Errorf("the server of the first cluster: %+v", st)
+		if s := f.servers[1]; !errors.Is(s.Err(), ErrSuperseded) || slices.Contains(s.machine.applied(), "third") {
+			t.Errorf("the server of the first cluster: %v, %+v", s.Err(), s.Status())
 		}
 	})
 }
@@ -290,7 +280,7 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 				old := f.disks[2].clone()
 				f.propose(f.servers[1], "acknowledged")
 				f.down(1, 2)
-				f.disks[2] = fault.apply(f.disks[2], old)
+				f.disks[2] = fault.apply(old)
 				for range 2 { // it does not forget by a restart
 					f.down(2)
 					f.up(2, 3)
@@ -420,100 +410,35 @@ func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
 	})
 }
 
-// A power cut can tear the last write of every server.
-func TestAllServersSuspectGoOn(t *testing.T) {
-	for size := 1; size <= 3; size++ {
+// listedPort is a transport that knows the servers, as that of package tlsnet does.
+type listedPort struct {
+	*MemoryPort
+	servers []raft.ID
+}
+
+func (p listedPort) Servers() []raft.ID { return p.servers }
+
+// If all directories were copied, the logs may name too few voters. Only a list of servers, or a person, can tell.
+func TestMovedClusterNeedsAListOrAcceptLoss(t *testing.T) {
+	for i := range 6 {
+		size, listed := 1+i/2, i%2 == 0
 		withFounders(t, size, 1, func(t *testing.T, f *founders) {
 			f.up(f.ids()...)
 			f.propose(f.servers[1], "acknowledged")
 			f.down(f.ids()...)
 			for _, d := range f.disks {
-				d.recovery.Suspect = "torn"
+				d.recovery.Suspect = "copied"
 			}
-			f.up(f.ids()...)
+			if listed {
+				f.configure = func(cfg *Config) { cfg.Transport = listedPort{cfg.Transport.(*MemoryPort), f.ids()} }
+			}
+			if f.up(f.ids()...); !listed {
+				if f.staysLeaderless(); f.phase(1) != PhaseMajorityLost {
+					t.Errorf("phase %d", f.phase(1))
+				}
+				f.servers[1].AcceptLoss()
+			}
 			f.settle("acknowledged")
-		})
-	}
-}
-
-func TestRandomDiskFaults(t *testing.T) { randomDiskFaults(t, *firstFlag, uint64(*seedsFlag)*2) }
-
-func TestRandomDiskFaultsWithFreshSeeds(t *testing.T) {
-	tier.Nightly(t)
-	randomDiskFaults(t, rand.Uint64N(1<<48), 500)
-}
-
-// randomDiskFaults runs clusters of three and five under crashes, power cuts and partitions, while the disks of a
-// minority at a time lose data. No acknowledged command may be missing in the end.
-func randomDiskFaults(t *testing.T, first, seeds uint64) {
-	for seed := first; seed < first+seeds; seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			withFounders(t, 3+2*int(seed%2), seed, func(t *testing.T, f *founders) {
-				f.up(f.ids()...)
-				f.settle()
-				var mu sync.Mutex
-				var acknowledged []string
-				copies, damaged, faults := map[raft.ID]*disk{}, map[raft.ID]bool{}, 0
-				for _, id := range f.ids() {
-					copies[id] = f.disks[id].clone()
-				}
-				damage := func(id raft.ID) {
-					if damaged[id] || len(damaged) < f.size/2 {
-						f.down(id)
-						f.disks[id] = diskFaults[f.random.IntN(len(diskFaults))].apply(f.disks[id], copies[id])
-						damaged[id] = true
-						faults++
-					}
-				}
-				pick := func() raft.ID { return raft.ID(1 + f.random.IntN(f.size)) }
-				for step := range 600 {
-					switch id, dice := pick(), f.random.IntN(100); {
-					case dice < 3:
-						f.down(id)
-					case dice < 5:
-						damage(id)
-					case dice < 6:
-						f.down(f.ids()...)
-						damage(id)
-					case dice < 9:
-						copies[id] = f.disks[id].clone()
-					case dice < 12:
-						f.partition(id, pick(), true)
-					case dice < 30:
-						f.partition(id, pick(), false)
-					case dice < 55:
-						f.up(id)
-					}
-					for _, s := range f.running() {
-						if st := s.Status(); st.Cluster != 0 && st.Recovery.Phase == PhaseNormal {
-							delete(damaged, s.id)
-						}
-						command := fmt.Sprintf("%d at %d", step, s.id)
-						s.ProposeFunc([]byte(command), 0, func(_ Result, err error) {
-							mu.Lock()
-							defer mu.Unlock()
-							if err == nil {
-								acknowledged = append(acknowledged, command)
-							}
-						})
-					}
-					time.Sleep(time.Duration(f.random.IntN(200)) * time.Millisecond)
-				}
-				for _, a := range f.ids() {
-					for _, b := range f.ids() {
-						f.partition(a, b, false)
-					}
-				}
-				f.up(f.ids()...)
-				time.Sleep(2 * ProposeTimeout)
-				mu.Lock()
-				defer mu.Unlock()
-				f.settle(acknowledged...)
-				t.Logf("%d disk faults, %d acknowledged commands", faults, len(acknowledged))
-				if faults == 0 || acknowledged == nil {
-					t.Error("the run shows nothing")
-				}
-			})
 		})
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"tabraft/raft"
@@ -37,10 +39,14 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	case cfg.addresses()[id] == "":
 		return fmt.Errorf("the list has %d addresses, and none for this server", len(cfg.Servers))
 	case cfg.Join && cfg.Restore != "":
-		return errors.New("a server that joins gets the state of the others: leave out Restore")
+		return errors.New("Join and Restore exclude each other: to restore a cluster leave out Join, and to join a " +
+			"running one leave out Restore")
 	case was.ID != raft.None && was.ID != id:
 		return fmt.Errorf("%s belongs to server %d", cfg.Dir, was.ID)
 	case log.IsNew():
+		if cfg.AssumeRollback || log.LoadRecovery().Suspect != "" {
+			dropProposal(cfg.Dir)
+		}
 	case cfg.Restore != "" && !wasRestored(was.Cluster):
 		return fmt.Errorf("%s has a server already: restore into an empty directory, or leave out Restore", cfg.Dir)
 	default:
@@ -54,6 +60,7 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 			log.SaveRecovery(r)
 		}
 		c.Cluster = was.Cluster
+		dropProposal(cfg.Dir)
 	}
 	c.ID, c.Repair = id, true
 	c.Admitted = func(cluster uint64) error {
@@ -63,7 +70,7 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
 	if !cfg.Join {
-		c.Bootstrap = cfg.bootstrap
+		c.Bootstrap, c.BootstrapWithMajority = cfg.bootstrap, cfg.BootstrapWithMajority
 	}
 	return nil
 }
@@ -71,7 +78,11 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 // bootstrap returns the node.Bootstrap with which this server would start a new cluster.
 func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	voters := slices.Sorted(maps.Keys(cfg.addresses()))
-	b = node.Bootstrap{First: raft.Found(voters...), Cluster: rand.Uint64()&^(idIsDigest|idRestored) | idNotZero}
+	proposal, err := loadProposal(cfg.Dir)
+	if err != nil {
+		return b, err
+	}
+	b = node.Bootstrap{First: raft.Found(voters...), Cluster: proposal&^(idIsDigest|idRestored) | idNotZero}
 	if cfg.Restore != "" {
 		if b.First, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
@@ -80,6 +91,32 @@ func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	}
 	b.Digest = digestOf(b.First)
 	return b, nil
+}
+
+// proposalName is the file that has a server's proposal for the cluster's id, while the server waits to bootstrap.
+const proposalName = "proposal"
+
+// loadProposal returns a random number that stays the same until dropProposal. So a server that crashes during the
+// bootstrap still recognizes the cluster that the others have created with it.
+func loadProposal(dir string) (uint64, error) {
+	f, err := os.OpenFile(filepath.Join(dir, proposalName), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	var proposal uint64
+	if binary.Read(f, binary.BigEndian, &proposal) == nil && proposal != 0 {
+		return proposal, nil
+	}
+	proposal = rand.Uint64()
+	_, err = f.WriteAt(binary.BigEndian.AppendUint64(nil, proposal), 0)
+	return proposal, errors.Join(err, f.Sync())
+}
+
+// dropProposal is called once a server has a cluster, or if its directory may be an old copy, so that it cannot pass
+// for a server that has never voted.
+func dropProposal(dir string) {
+	_ = os.Remove(filepath.Join(dir, proposalName)) // usually there is none
 }
 
 // wasRestored reports whether the cluster with an id began with a backup.

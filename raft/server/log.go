@@ -39,7 +39,9 @@ func (s *Server) logEvent(e node.Event) {
 		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
 			s.log.Info("recovered: this server has caught up with the leader")
 		}
-		s.phase = r.Phase
+		if s.phase = r.Phase; r.Phase != node.PhaseBootstrap {
+			dropProposal(s.dir)
+		}
 		s.logRecovery(r)
 	case node.EventStorage:
 		if e.Err != nil {
@@ -56,8 +58,14 @@ func (s *Server) logEvent(e node.Event) {
 		}
 	case node.EventStopped:
 		s.noteLeader(Leadership{Term: s.leadership.Term})
-		if errors.Is(e.Err, node.ErrRemoved) {
+		switch {
+		case errors.Is(e.Err, node.ErrRemoved):
 			s.log.Warn("this server is not a member of the cluster: to add one, start it with Join and an empty directory")
+		case errors.Is(e.Err, node.ErrSuperseded):
+			s.log.Warn("stopping, because other servers have another history: to follow them, move this directory away "+
+				"and start again with Join. To keep this history instead, restore a backup of this directory on "+
+				"all servers",
+				"directory", s.dir, "error", e.Err)
 		}
 	}
 }
@@ -83,15 +91,19 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses and the same backup",
 			"differing", decimalIDs(r.Mismatched))
 	case r.Phase == node.PhaseBootstrap:
-		s.log.Info("the directory is empty: waiting for all other servers to bootstrap a cluster, or for one that has it",
+		s.log.Info("the directory is empty: waiting for all other servers to bootstrap a cluster, or for one that "+
+			"has it. To start a new or restored cluster without them, set BootstrapWithMajority",
 			"waiting", decimalIDs(r.Waiting))
-	case r.Phase == node.PhaseSurvey:
-		s.log.Warn("this server may have lost data, and does not vote until it has heard all voters, or a leader that "+
-			"commits without it: start the missing servers, or call AcceptLoss if they are gone for good",
-			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
+	case r.Phase == node.PhaseSurvey && len(r.Waiting) == 0:
+		s.log.Info("this server may have lost data, and does not vote until a leader has committed without it",
+			"reason", r.Reason)
 	case r.Phase == node.PhaseMajorityLost:
 		s.log.Warn("a majority of the servers has lost data, so acknowledged commands may be gone: put their "+
 			"directories back, restore a backup, or call AcceptLoss to go on with the most complete log",
+			"reason", r.Reason)
+	case len(r.Waiting) > 0:
+		s.log.Warn("this server may have lost data, and waits for servers that may have it: start the missing servers. "+
+			"If they are gone for good, call AcceptLoss or, if no majority is left, restore a backup",
 			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseCatchUp:
 		s.log.Info("recovering: catching up with the leader", "reason", r.Reason)

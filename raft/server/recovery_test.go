@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -113,4 +114,82 @@ func TestMajorityRestartsWithoutTheRest(t *testing.T) {
 	stop(all...)
 	start(all[0], all[1])
 	all[1].want("green")
+}
+
+// grownFromOne returns a cluster of three servers with the state "red". The first one still lists only itself.
+func grownFromOne(t *testing.T) []*member {
+	all := newMembers(t, 3)
+	all[0].cfg.Servers = all[0].cfg.Servers[:1]
+	start(all[0])
+	for _, m := range all[1:] {
+		m.cfg.Join = true
+		start(m)
+	}
+	fixture.Eventually(t, "three vote", func() bool {
+		conf := all[2].Status().Configuration
+		return len(conf.Voters) == 3 && !conf.Joint()
+	})
+	all[0].write("red")
+	all[1].want("red")
+	all[2].want("red")
+	return all
+}
+
+func TestFirstServerThatBootstrapsAgainStopsAndSaysWhatToDo(t *testing.T) {
+	tier.Long(t)
+	all := grownFromOne(t)
+	all[0].wipe()
+	start(all[0])
+	all[0].awaitLog("move this directory away and start again with Join")
+	if <-all[0].Done(); !errors.Is(all[0].Err(), node.ErrSuperseded) {
+		t.Error(all[0].Err())
+	}
+	all[0].wipe()
+	all[0].cfg.Join = true
+	start(all[0])
+	all[0].awaitLog("recovered")
+	all[0].want("red")
+}
+
+func TestMajorityRestoresAfterAServerWasReplaced(t *testing.T) {
+	tier.Long(t)
+	backup, all := startMembers(t, 1)[0].backup(), newMembers(t, 4)
+	list := slices.Clone(all[0].cfg.Servers)
+	list[2] = ""
+	for _, m := range all {
+		m.cfg.Servers, m.cfg.Restore = list, backup
+	}
+	start(all[0])
+	all[0].awaitLog("set BootstrapWithMajority")
+	all[3].cfg.BootstrapWithMajority = true
+	start(all[3])
+	all[0].want("green")
+	start(all[1])
+	all[1].want("green")
+}
+
+func TestProposalSurvivesARestartUntilTheClusterExists(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 2)
+	proposal := func() string {
+		b, _ := os.ReadFile(filepath.Join(all[0].cfg.Dir, proposalName))
+		return string(b)
+	}
+	start(all[0])
+	before := proposal()
+	all[0].stop()
+	if start(all[0]); before == "" || proposal() != before {
+		t.Errorf("%x became %x", before, proposal())
+	}
+	all[0].stop()
+	copied := t.TempDir()
+	must.Succeed(t, os.CopyFS(copied, os.DirFS(all[0].cfg.Dir)))
+	all[0].cfg.Dir = copied
+	if start(all[0]); proposal() == before {
+		t.Error("a copy, which may be old, has kept the proposal")
+	}
+	start(all[1])
+	if all[0].write("green"); proposal() != "" {
+		t.Error("the server could pass for a new one after a loss")
+	}
 }

@@ -17,6 +17,7 @@ import (
 // Server is a running server. Use the methods of its Node to propose commands and to get its Status.
 type Server struct {
 	*node.Node
+	dir          string
 	machine      node.StateMachine
 	network      *tlsnet.Transport
 	certificates certificates
@@ -38,7 +39,7 @@ func Start(cfg Config) (_ *Server, err error) {
 		cfg.Logger = slog.Default()
 	}
 	s := &Server{
-		machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,
+		dir: cfg.Dir, machine: cfg.Machine, certificates: certificates{config: cfg.tlsConfig}, log: cfg.Logger,
 		changes: make(leaderChanges, maxLeaderChanges),
 	}
 	defer func() {

@@ -84,6 +84,8 @@
 //
 //	12 RemoveRefused  as Remove
 //
+//	13 Report       wants reply 1, text bytes
+//
 // # Save
 //
 // A save is one raft.Save, encoded for storage:

@@ -86,10 +86,12 @@ const (
 	KindBlock
 	// KindRemoveRefused answers a KindRemove that would leave no live quorum.
 	KindRemoveRefused
+	// KindReport carries a storage report, over a transport that does not exchange those itself.
+	KindReport
 )
 
 var kindNames = [...]string{"?", "Raft", "Propose", "ProposeReply", "Join", "JoinReply", "Remove", "Transfer", "Greet",
-	"ProposeSession", "Fetch", "Block", "RemoveRefused"}
+	"ProposeSession", "Fetch", "Block", "RemoveRefused", "Report"}
 
 func (k Kind) known() bool { return k > 0 && int(k) < len(kindNames) }
 
@@ -119,6 +121,7 @@ type Frame struct {
 	Remove    raft.ID         // KindRemove, KindRemoveRefused
 	Transfer  raft.ID         // KindTransfer
 	Block     Block           // KindFetch, KindBlock
+	Report    Report          // KindReport
 }
 
 func appendHeader(dst []byte, h Header, kind Kind) []byte {
@@ -163,6 +166,8 @@ func (d *Decoder) Decode(frame []byte) (Frame, error) {
 			f.JoinReply = r.joinReply()
 		case KindRemove, KindRemoveRefused:
 			f.Remove = raft.ID(r.uint64("server"))
+		case KindReport:
+			f.Report = r.report()
 		case KindTransfer:
 			f.Transfer = raft.ID(r.uint64("server"))
 		}

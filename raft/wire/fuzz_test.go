@@ -64,6 +64,8 @@ func FuzzDecode(f *testing.F) {
 			again = AppendTransfer(nil, frame.Header, frame.Transfer)
 		case KindProposeSession:
 			again = AppendProposeSession(nil, frame.Header, frame.Proposals)
+		case KindReport:
+			again = AppendReport(nil, frame.Header, frame.Report)
 		case KindFetch:
 			again = AppendFetch(nil, frame.Header, frame.Block)
 		case KindBlock:

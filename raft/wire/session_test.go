@@ -22,8 +22,10 @@ func TestFramesOfSessionsAndExternalSnapshots(t *testing.T) {
 		{Type: raft.InstallSnapshot, From: from, Term: 1,
 			Chunk: &raft.Chunk{Size: 1, Configuration: []byte{1}, Data: []byte{2}, External: true}},
 	}
+	report := Report{WantsReply: true, Text: "{}"}
 	for frame, want := range map[string]Frame{
 		string(AppendProposeSession(nil, header(0), proposals)): {Header: header(KindProposeSession), Proposals: proposals},
+		string(AppendReport(nil, header(0), report)):            {Header: header(KindReport), Report: report},
 		string(AppendFetch(nil, header(0), request)):            {Header: header(KindFetch), Block: request},
 		string(AppendBlock(nil, header(0), block)):              {Header: header(KindBlock), Block: block},
 		string(AppendRaft(nil, header(0).Cluster, messages)):    {Header: header(KindRaft), Messages: messages},

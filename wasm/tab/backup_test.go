@@ -160,7 +160,7 @@ func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
 				w.await("all say it", func() bool {
 					return !slices.ContainsFunc(tabs, func(s *testServer) bool { return s.State().Problem != "two-clusters" })
 				})
-				w.await("no majority is counted where there is none", func() bool { return tabs[0].State().Quorum.Alive == 1 })
+				w.await("the old side is out of service", func() bool { return tabs[0].State().Quorum.Alive == 0 })
 				state := tabs[0].State()
 				checkWords(t, state.Problem, state.Reason)
 				must.Succeed(t, tabs[keep].ForceNewCluster(raft.None))

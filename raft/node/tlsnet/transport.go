@@ -6,8 +6,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -128,6 +130,9 @@ func (t *Transport) SendTraces() {
 		}
 	}
 }
+
+// Servers returns the ids in Config.Servers, which a recovering node may need: see node.Transport.
+func (t *Transport) Servers() []raft.ID { return slices.Sorted(maps.Keys(t.cfg.Servers)) }
 
 // RoundTrip implements node.Distant.
 func (t *Transport) RoundTrip(to raft.ID) time.Duration {

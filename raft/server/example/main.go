@@ -40,6 +40,7 @@ func main() {
 	clients := flag.String("http", "localhost:8001", "the `address` for clients")
 	join := flag.Bool("join", false, "join the cluster of the others as a new server")
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
+	majority := flag.Bool("majority", false, "start or restore a cluster without waiting for all servers")
 	acceptLoss := flag.Bool("accept-loss", false, "recover with any majority, and lose what only others had")
 	backup := flag.Bool("backup", false, "write a backup of this stopped server to standard output, and exit")
 	flag.Parse()
@@ -53,7 +54,7 @@ func main() {
 		return
 	}
 	s, err := server.Start(server.Config{
-		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore,
+		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore, BootstrapWithMajority: *majority,
 		Dir: fmt.Sprintf("server-%d", *id), Certificate: "cert.pem", Key: "key.pem", Machine: state,
 	})
 	if err != nil {

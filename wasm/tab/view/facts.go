@@ -222,6 +222,8 @@ func (f *Facts) goneMembers(s *State) []raft.ID {
 	gone := []raft.ID{}
 	for _, m := range s.Members {
 		switch {
+		case f.Node.Recovery.Phase == node.PhaseMajorityLost && slices.Contains(f.Node.Silent, m.ID):
+			gone = append(gone, m.ID) // waiting does not bring its data back
 		case m.Reachable:
 		case m.Blocked || slices.ContainsFunc(r.Mesh.Links,
 			func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):

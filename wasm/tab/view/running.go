@@ -286,9 +286,9 @@ func refusal(refused error, code signaling.Code) string {
 func (f *Facts) explainRecovery(s *State) string {
 	r := f.Node.Recovery
 	text := "The storage of " + Names(f.Node.Silent) + " may have lost changes. " +
-		"Such a server does not vote until it has heard from all other voters."
+		"Such a server does not vote until the others have shown it what it may have lost."
 	if r.Phase == node.PhaseMajorityLost {
-		text = "A majority of the servers have lost data, so they do not vote."
+		text = "A majority of the servers may have lost data, so they do not vote."
 	}
 	if len(r.Waiting) > 0 {
 		text += " This server waits for " + Names(r.Waiting) + "."

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -50,14 +51,12 @@ func (j *Joiner) Leads() { j.leaderless = false }
 // knows that it was removed.
 //
 // A member that knows no leader also sends Joins, because its log can be wrong about its membership in two ways. First,
-// while a voter was away, the cluster may have replaced all members that the voter knows. So a voter asks the servers
-// outside its configuration; those inside reply when it campaigns. Second, a learner may have been admitted by a leader
-// that crashed before the change was committed. So a learner asks any server until it knows that the change is
+// it may have been removed while it was away, and cannot find that out by campaigning if it recovers or if all members
+// that it knows were replaced. Second, a learner may have been admitted by a leader that crashed before the change was
 // committed.
 func (j *Joiner) NextTarget(
 	now time.Duration, self raft.ID, v raft.View, conf raft.Configuration, connected map[raft.ID]bool,
 ) (to raft.ID, expelled bool, next time.Duration) {
-	fits := func(raft.ID) bool { return true }
 	expelled, next = v.LeftOut, now+RetryInterval
 	if conf.IsMember(self) {
 		switch {
@@ -70,9 +69,7 @@ func (j *Joiner) NextTarget(
 		if now-j.lost < StrandedAfter {
 			return raft.None, false, j.lost + StrandedAfter
 		}
-		voter := conf.IsVoter(self)
-		expelled = voter || v.ConfigurationIndex <= v.CommitIndex
-		fits = func(id raft.ID) bool { return !voter || !conf.IsVoter(id) }
+		expelled = conf.IsVoter(self) || v.ConfigurationIndex <= v.CommitIndex
 	} else {
 		j.leaderless = false
 	}
@@ -83,28 +80,21 @@ func (j *Joiner) NextTarget(
 	if leader == raft.None {
 		leader = j.leader
 	}
-	if to = j.pick(leader, connected, fits); to != raft.None && to == j.leader {
+	if to = j.pick(leader, connected); to != raft.None && to == j.leader {
 		j.unanswered++
 	}
 	return to, expelled, next
 }
 
-// pick returns the preferred server if it is connected. Otherwise it rotates through the connected servers for which
-// fits is true.
-func (j *Joiner) pick(preferred raft.ID, connected map[raft.ID]bool, fits func(raft.ID) bool) raft.ID {
-	if connected[preferred] && fits(preferred) {
+// pick returns the preferred server if it is connected. Otherwise it rotates through the connected servers.
+func (j *Joiner) pick(preferred raft.ID, connected map[raft.ID]bool) raft.ID {
+	if connected[preferred] {
 		return preferred
 	}
-	var all []raft.ID
-	for id := range connected {
-		if fits(id) {
-			all = append(all, id)
-		}
-	}
+	all := slices.Sorted(maps.Keys(connected))
 	if len(all) == 0 {
 		return raft.None
 	}
-	slices.Sort(all)
 	j.turn++
 	return all[j.turn%len(all)]
 }

@@ -1,0 +1,114 @@
+package recovery
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+)
+
+// bootstrap.go: a server with empty storage cannot tell by itself whether the cluster is new or its own disk was lost.
+// So it stores nothing until the reports of the other servers show one of these cases:
+//
+//   - All initial voters are empty. The one with the lowest id creates the cluster with its own proposal as the id, and
+//     lists the proposals of the others. Each of the others follows when it finds its proposal in the list.
+//   - A cluster was created, but no initial voter has seen an election. A crash has interrupted the bootstrap, and this
+//     server completes it.
+//   - A cluster is in use. This server may have been one of its voters, so it recovers.
+//
+// By default a majority of empty servers is not enough, because a server that has lost its disk and one that has never
+// started would begin a second history.
+
+// majorityDelay is how long a majority waits for the other initial voters. Servers that start together thus all hear
+// each other, and agree on which of them creates the cluster.
+const majorityDelay = 3 * time.Second
+
+// Bootstrap is the state of an empty server that is an initial voter.
+type Bootstrap struct {
+	Self raft.ID
+	// First is the report of a server that has stored the first save and nothing else. Its voters include Self.
+	First raft.Report
+	// Proposal is this server's proposal for the cluster's id, and Digest identifies the first save.
+	Proposal, Digest uint64
+	// Majority is set if a majority of the initial voters may create the cluster.
+	Majority bool
+
+	// due is when a majority stops waiting for the others. It is 0 unless a majority is present.
+	due time.Duration
+}
+
+// Decision says what an empty server does next. It keeps waiting while Cluster is 0.
+type Decision struct {
+	// Cluster is the cluster to enter. If InUse is set, the server recovers. Otherwise it stores the first save.
+	Cluster uint64
+	InUse   bool
+	// Proposals is for the History of the new cluster.
+	Proposals []uint64
+	// Waiting lists the servers that it waits for, and Mismatched those of them that have another first save.
+	Waiting, Mismatched []raft.ID
+}
+
+// unused reports whether the sender of a report has stored the first save and nothing else.
+func (b *Bootstrap) unused(r *Report) bool {
+	return r.Cluster != 0 && r.Log != nil && r.Log.Term == b.First.Term && r.Log.LastTerm == b.First.Last.Term &&
+		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
+}
+
+// Decide decides from the latest reports of the connected servers.
+func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decision {
+	var created, inUse uint64
+	for _, id := range slices.Sorted(maps.Keys(heard)) {
+		switch r := heard[id]; {
+		case slices.Contains(r.Proposals, b.Proposal):
+			return Decision{Cluster: r.Cluster, Proposals: r.Proposals}
+		case b.unused(r):
+			created = max(created, r.Cluster)
+		case r.Log == nil || r.Log.LastIndex > 0:
+			inUse = max(inUse, r.Cluster)
+		}
+	}
+	if inUse != 0 {
+		return Decision{Cluster: inUse, InUse: true}
+	}
+	d := Decision{Proposals: []uint64{b.Proposal}}
+	creator := b.Self // the lowest id among the servers that would go on with those present
+	for _, id := range b.First.Configuration.Voters {
+		switch r := heard[id]; {
+		case id == b.Self, r != nil && created != 0 && r.Cluster == created && b.unused(r):
+		case r == nil || r.Proposal == 0:
+			d.Waiting = append(d.Waiting, id)
+		case r.Digest != b.Digest:
+			d.Waiting, d.Mismatched = append(d.Waiting, id), append(d.Mismatched, id)
+		default:
+			d.Proposals = append(d.Proposals, r.Proposal)
+		}
+	}
+	for _, id := range b.First.Configuration.Voters {
+		if id < creator && !slices.Contains(d.Waiting, id) && (len(d.Waiting) == 0 || heard[id].Majority) {
+			creator = id
+		}
+	}
+	switch {
+	case len(d.Waiting) > 0 && !b.majorityIsDue(now, d.Waiting):
+	case created != 0:
+		d.Cluster = created
+	case creator == b.Self:
+		d.Cluster = b.Proposal
+	default:
+		d.Waiting = []raft.ID{creator}
+	}
+	return d
+}
+
+// majorityIsDue reports whether the servers that are not missing may go on, and have waited for long enough.
+func (b *Bootstrap) majorityIsDue(now time.Duration, missing []raft.ID) bool {
+	if !b.Majority || 2*len(missing) >= len(b.First.Configuration.Voters) {
+		b.due = 0
+		return false
+	}
+	if b.due == 0 {
+		b.due = now + majorityDelay
+	}
+	return now >= b.due
+}

@@ -1,0 +1,150 @@
+package recovery
+
+import (
+	"cmp"
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+
+	"tabraft/raft"
+)
+
+// history.go: detects a second history, which begins with a forced recovery or with a loss that nobody could detect.
+// Servers that have committed different entries ignore each other, and one side stops, so that clients are not served
+// from both. No data is deleted, because only a person can decide whose entries to keep.
+
+// maxCommits is the number of terms of which a History keeps a committed entry. The manual states it.
+const maxCommits = 8
+
+// History is what a server remembers of its cluster's past, also after compaction.
+type History struct {
+	// Commits has the earliest committed entry that this server knows in each of the latest terms, ordered by term.
+	Commits []commit `json:"commits,omitempty"`
+	// Removed has the servers that the cluster has removed, as far as this server's list of addresses still names them.
+	Removed []raft.ID `json:"removed,omitempty"`
+	// Proposals has the Bootstrap.Proposal of every server that took part in the bootstrap.
+	Proposals []uint64 `json:"proposals,omitempty"`
+}
+
+// commit describes a committed entry. Its JSON names are short, because leaders send it often.
+type commit struct {
+	Term  uint64 `json:"t"`
+	Index uint64 `json:"i"`
+	// Before is the term of the entry before it, or 0 if that is unknown.
+	Before uint64 `json:"b,omitempty"`
+	// Nonce is a random number that the leader of Term has drawn, or 0 if that is unknown. After a rollback, two leaders
+	// may have the same term, and only this number tells them apart.
+	Nonce uint32 `json:"n,omitempty"`
+}
+
+// contradicts reports whether two commits cannot belong to one history, in which terms never fall as indexes rise.
+func (c commit) contradicts(d commit) bool {
+	if c.Term > d.Term {
+		c, d = d, c
+	}
+	if c.Term == d.Term {
+		return c.Nonce != 0 && d.Nonce != 0 && c.Nonce != d.Nonce
+	}
+	return c.Index >= d.Index || d.Before != 0 && c.Term > d.Before
+}
+
+// DecodeHistory reads the output of Encode. Any other text is an empty History.
+func DecodeHistory(text string) (h History) {
+	if json.Unmarshal([]byte(text), &h) != nil {
+		return History{}
+	}
+	return h
+}
+
+// Encode returns the history as JSON.
+func (h *History) Encode() string { return encodeJSON(h) }
+
+// NoteCommit is called when the commitIndex of core has risen.
+func (h *History) NoteCommit(core *raft.Core, v *raft.View, random *rand.Rand) {
+	c := commit{Term: termAt(core, v.CommitIndex), Index: v.CommitIndex}
+	if n := len(h.Commits); n > 0 && h.Commits[n-1].Term >= c.Term {
+		return
+	}
+	for termAt(core, c.Index-1) == c.Term {
+		c.Index--
+	}
+	if c.Before = termAt(core, c.Index-1); v.TermCommitted {
+		c.Nonce = random.Uint32() | 1
+	}
+	h.add(c)
+}
+
+// Adopt adds the commits in the report of this server's leader, which a server that got a snapshot has never seen.
+func (h *History) Adopt(leader *Report) {
+	for _, c := range leader.Commits {
+		h.add(c)
+	}
+}
+
+func (h *History) add(c commit) {
+	i, known := slices.BinarySearchFunc(h.Commits, c, func(a, b commit) int { return cmp.Compare(a.Term, b.Term) })
+	if known {
+		old := &h.Commits[i]
+		if old.Nonce = cmp.Or(old.Nonce, c.Nonce); c.Index < old.Index {
+			old.Index, old.Before = c.Index, c.Before
+		}
+		return
+	}
+	h.Commits = slices.Insert(h.Commits, i, c)
+	h.Commits = h.Commits[max(0, len(h.Commits)-maxCommits):]
+}
+
+// Contradicts reports whether the sender of a report has committed different entries than the server of core.
+func (h *History) Contradicts(core *raft.Core, r *Report) bool {
+	own, theirs := core.Report(), r.committed()
+	if r.Apart || slices.Contains(r.Diverged, own.From) {
+		return true
+	}
+	if theirs.Index == 0 || own.Commit.Index == 0 {
+		return false
+	}
+	// These comparisons need no log, so they work after compaction.
+	ours := commit{Term: own.Commit.Term, Index: own.Commit.Index}
+	for _, c := range append(slices.Clip(r.Commits), commit{Term: theirs.Term, Index: theirs.Index}) {
+		if c.contradicts(ours) || slices.ContainsFunc(h.Commits, c.contradicts) {
+			return true
+		}
+	}
+	switch term, known := core.Term(theirs.Index); {
+	case !known:
+		return false
+	case term != theirs.Term:
+		return theirs.Index <= own.Commit.Index
+	}
+	sum := checksum(core, theirs.Index) // two leaders may have had the same term
+	return sum != 0 && r.Mine.CommitSum != 0 && sum != r.Mine.CommitSum
+}
+
+// Rival is a connected server with another history, in this cluster or in another one.
+type Rival struct {
+	ID     raft.ID
+	Report *Report
+	// Serves is set if it competes for this server's clients, and has had a leader for longer than a leader without a
+	// quorum stays in office.
+	Serves bool
+}
+
+// SupersededBy returns the rivals because of which the server self, with the configuration conf, must stop, or nil.
+//
+// Its history has no future if the rivals are a quorum of its voters, or if they leave it no quorum and serve clients
+// themselves. Two histories that both have a quorum cannot have the same voters, so at least one side meets a rival
+// that is not among its voters, and that side stops. A sole voter does not wait for such a rival to elect a leader,
+// because it has most likely lost the configuration that the rival knows.
+func SupersededBy(self raft.ID, conf *raft.Configuration, rivals []Rival) (ids []raft.ID) {
+	sole := conf.HasQuorum(func(id raft.ID) bool { return id == self })
+	serves, outside := false, false
+	for _, r := range rivals {
+		ids, serves = append(ids, r.ID), serves || r.Serves
+		outside = outside || !conf.IsVoter(r.ID) && (r.Serves || sole && r.Report.hasVoter(self))
+	}
+	isRival := func(id raft.ID) bool { return slices.Contains(ids, id) }
+	if outside || conf.HasQuorum(isRival) || serves && !conf.HasQuorum(func(id raft.ID) bool { return !isRival(id) }) {
+		return ids
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package recovery
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/must"
+)
+
+var three = raft.Configuration{Voters: []raft.ID{1, 2, 3}}
+
+func newCore(t *testing.T, st raft.Stored) *raft.Core {
+	core, err := raft.New(raft.Config{ID: 1, Rand: rand.New(rand.NewPCG(1, 1))}, st, 0)
+	must.Succeed(t, err)
+	return core
+}
+
+// compacted returns server 1 with nothing but a snapshot.
+func compacted(t *testing.T, term, index uint64) *raft.Core {
+	return newCore(t, raft.Stored{HardState: raft.HardState{Term: term},
+		Snapshot: &raft.Snapshot{Index: index, Term: term, Configuration: three, ConfigurationIndex: 1}})
+}
+
+func TestContradictionsShowAfterCompaction(t *testing.T) {
+	h := DecodeHistory((&History{Commits: []commit{{Term: 7, Index: 50, Before: 3, Nonce: 11}}}).Encode())
+	committed := func(term, index uint64) Report { return Report{Mine: Durable{CommitTerm: term, Commit: index}} }
+	leader := func(nonce uint32) Report {
+		r := committed(7, 60)
+		r.Commits = []commit{{Term: 7, Index: 50, Nonce: nonce}}
+		return r
+	}
+	for name, c := range map[string]struct {
+		Report
+		want bool
+	}{
+		"a server that lags":                     {committed(3, 49), false},
+		"a server that is ahead":                 {committed(8, 101), false},
+		"the same leader":                        {leader(11), false},
+		"a later term at an earlier index":       {committed(8, 100), true},
+		"an earlier term at a later index":       {committed(3, 50), true},
+		"a term that this history has skipped":   {committed(5, 20), true},
+		"another leader of the same term":        {leader(13), true},
+		"a server that has noticed it by itself": {Report{Diverged: []raft.ID{1}}, true},
+	} {
+		if got := h.Contradicts(compacted(t, 7, 100), &c.Report); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestHistoryKeepsTheLatestTerms(t *testing.T) {
+	var h History
+	for term := range uint64(3 * maxCommits) {
+		h.Adopt(&Report{Commits: []commit{{Term: term, Index: 10*term + 5}, {Term: term, Index: 10 * term, Nonce: 1}}})
+	}
+	if want := (commit{Term: 2 * maxCommits, Index: 20 * maxCommits, Nonce: 1}); len(h.Commits) != maxCommits ||
+		h.Commits[0] != want {
+		t.Errorf("%+v", h.Commits)
+	}
+}
+
+func TestWhichSideStops(t *testing.T) {
+	rival := func(id raft.ID, serves bool) Rival {
+		return Rival{ID: id, Serves: serves, Report: &Report{Log: &Log{Voters: three.Voters}}}
+	}
+	for name, c := range map[string]struct {
+		voters []raft.ID
+		rivals []Rival
+		stops  bool
+	}{
+		"a returning minority does not stop a quorum":   {three.Voters, []Rival{rival(3, true)}, false},
+		"nor does a removed server without a leader":    {three.Voters, []Rival{rival(4, false)}, false},
+		"a quorum of rivals":                            {three.Voters, []Rival{rival(2, false), rival(3, false)}, true},
+		"a serving rival outside the voters":            {three.Voters, []Rival{rival(4, true)}, true},
+		"a sole voter that a rival counts as its voter": {[]raft.ID{1}, []Rival{rival(2, false)}, true},
+		"half of the voters, while neither side serves": {[]raft.ID{1, 2}, []Rival{rival(2, false)}, false},
+		"half of the voters, while they serve":          {[]raft.ID{1, 2}, []Rival{rival(2, true)}, true},
+	} {
+		if by := SupersededBy(1, &raft.Configuration{Voters: c.voters}, c.rivals); (by != nil) != c.stops {
+			t.Errorf("%s: %d", name, by)
+		}
+	}
+}
+
+func TestWatermarkShowsARollbackUntilTheServerCatchesUp(t *testing.T) {
+	all := Watermarks{}
+	showsLoss := func(core *raft.Core) bool {
+		var r Report
+		DecodeWatermarks(all.Encode(&three)).Remind(1, &r)
+		return r.ShowsLoss(core, false) != ""
+	}
+	now, old := compacted(t, 7, 100), compacted(t, 7, 99)
+	all.NoteReport(1, NewReport(now, raft.HardState{Term: 7}))
+	report := NewReport(old, raft.HardState{Term: 7})
+	if all.NoteReport(1, report); showsLoss(now) || !showsLoss(old) {
+		t.Errorf("a loss of the present state: %t, of the old one: %t", showsLoss(now), showsLoss(old))
+	}
+	report.Phase, report.Lost = CatchingUp, true
+	if all.NoteReport(1, report); showsLoss(old) {
+		t.Error("the server would recover again")
+	}
+}
+
+func TestBootstrapDecision(t *testing.T) {
+	first := raft.Found(three.Voters...)
+	core := newCore(t, raft.Stored{HardState: first.HardState, Entries: first.Entries})
+	empty := &Report{Phase: Bootstrapping, Proposal: 9, Digest: 5, Log: &Log{}}
+	created := func(term uint64, proposals ...uint64) *Report {
+		r := NewReport(core, first.HardState)
+		r.Cluster, r.Log.Term, r.Proposals = 70, term, proposals
+		return r
+	}
+	for name, c := range map[string]struct {
+		self     raft.ID
+		majority bool
+		heard    map[raft.ID]*Report
+		want     string // the cluster, whether it is in use, and the servers waited for
+	}{
+		"the lowest id creates the cluster":  {1, false, map[raft.ID]*Report{2: empty, 3: empty}, "7 false []"},
+		"the others wait for it":             {2, false, map[raft.ID]*Report{1: empty, 3: empty}, "0 false [1]"},
+		"a majority is not enough":           {1, false, map[raft.ID]*Report{2: empty}, "0 false [3]"},
+		"unless that is wanted":              {2, true, map[raft.ID]*Report{3: empty}, "7 false [1]"},
+		"a server finds its proposal":        {2, false, map[raft.ID]*Report{1: created(2, 7)}, "70 false []"},
+		"without it, it may have lost votes": {2, false, map[raft.ID]*Report{1: created(1)}, "0 false [3]"},
+		"unless nobody has seen an election": {2, false, map[raft.ID]*Report{1: created(1), 3: empty}, "70 false []"},
+		"after an election it recovers":      {2, true, map[raft.ID]*Report{1: created(2), 3: empty}, "70 true []"},
+	} {
+		b := Bootstrap{Self: c.self, First: core.Report(), Proposal: 7, Digest: 5, Majority: c.majority}
+		if d := b.Decide(time.Second, c.heard); c.majority && d.Cluster == b.Proposal {
+			t.Errorf("%s: the majority has not waited", name)
+		}
+		d := b.Decide(time.Second+majorityDelay, c.heard)
+		if got := fmt.Sprintf("%d %t %d", d.Cluster, d.InUse, d.Waiting); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// The texts are what 027124a and 2fa023a send.
+func TestReportsOfOlderPrograms(t *testing.T) {
+	const mine = `"cluster":7,"mine":{"term":3,"vote":"","index":9,"commit":8,"commitTerm":3,"commitSum":1}`
+	r, err := DecodeReport("{" + mine + "}")
+	must.Succeed(t, err)
+	if got := r.ForCore(2, three); !got.Outdated || got.Term != 4 ||
+		!slices.Equal(got.Configuration.Voters, three.Voters) {
+		t.Errorf("%+v", got)
+	}
+	r, err = DecodeReport("{" + mine +
+		`,"log":{"term":3,"lastTerm":3,"lastIndex":9,"voters":["0000000000000002"]},"phase":4}`)
+	must.Succeed(t, err)
+	if got := r.ForCore(2, three); got.Outdated || !got.MayLead || got.Phase != raft.CatchingUp || got.Last.Index != 9 {
+		t.Errorf("%+v", got)
+	}
+	for _, text := range []string{"", "[]", `{"commits":[` + strings.Repeat("{},", maxCommits) + "{}]}"} {
+		if _, err := DecodeReport(text); err == nil {
+			t.Errorf("%q is accepted", text)
+		}
+	}
+}

@@ -1,0 +1,187 @@
+package recovery
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"tabraft/raft"
+)
+
+// Phase is the phase of a report's sender. The numbers are those of node.Phase.
+type Phase uint8
+
+const (
+	Normal Phase = iota
+	Bootstrapping
+	Surveying
+	MajorityLost
+	CatchingUp
+)
+
+// corePhases has the core's phase for each Phase.
+var corePhases = [...]raft.RecoveryPhase{
+	Normal: raft.Intact, Bootstrapping: raft.Surveying, Surveying: raft.Surveying, MajorityLost: raft.MajorityLost,
+	CatchingUp: raft.CatchingUp,
+}
+
+// PhaseOf returns the Phase of a server that is not bootstrapping.
+func PhaseOf(p raft.RecoveryPhase) Phase {
+	return [...]Phase{Normal, Surveying, MajorityLost, CatchingUp}[p]
+}
+
+// Silent reports whether a server in this phase counts toward no quorum.
+func (p Phase) Silent() bool { return p != Normal && p != CatchingUp }
+
+// Report is the storage report of a server. It is sent as JSON, and older programs ignore the fields that they lack.
+type Report struct {
+	Cluster uint64  `json:"cluster"`
+	Mine    Durable `json:"mine"`
+	// Log is nil in the reports of programs that cannot recover.
+	Log *Log `json:"log,omitempty"`
+	// Phase, Lost and Forced describe the sender's recovery, as in raft.Report.
+	Phase  Phase `json:"phase,omitempty"`
+	Lost   bool  `json:"lost,omitempty"`
+	Forced bool  `json:"forced,omitempty"`
+	// Proposal, Digest and Majority are those of the sender's Bootstrap, while it waits to bootstrap. Proposals is that
+	// of its History.
+	Proposal  uint64   `json:"proposal,omitempty"`
+	Digest    uint64   `json:"digest,omitempty"`
+	Majority  bool     `json:"majority,omitempty"`
+	Proposals []uint64 `json:"proposals,omitempty"`
+	// Commits and Removed are those of the sender's History. Only a leader sends Commits.
+	Commits []commit  `json:"commits,omitempty"`
+	Removed []raft.ID `json:"removed,omitempty"`
+	// Yours is the state that the receiver last reported to the sender, or nil. Loaded replaces it if that state was
+	// reported to an earlier incarnation of the sender.
+	Yours  *Durable `json:"yours,omitempty"`
+	Loaded *Durable `json:"loaded,omitempty"`
+	// Diverged lists servers that have committed different entries than the sender. Apart says so of the receiver, for
+	// older programs.
+	Diverged []raft.ID `json:"diverged,omitempty"`
+	Apart    bool      `json:"apart,omitempty"`
+	// Protocol is the version of the sender's protocol.
+	Protocol int `json:"protocol,omitempty"`
+}
+
+// Durable is a server's watermark and its last committed entry.
+type Durable struct {
+	Watermark
+	// Commit is the commitIndex, CommitTerm the term of that entry, and CommitSum its checksum, or 0 if only a snapshot
+	// has the entry.
+	Commit     uint64 `json:"commit"`
+	CommitTerm uint64 `json:"commitTerm"`
+	CommitSum  uint32 `json:"commitSum"`
+}
+
+// Log is a server's term, log and configuration in memory.
+type Log struct {
+	Term      uint64    `json:"term"`
+	LastTerm  uint64    `json:"lastTerm"`
+	LastIndex uint64    `json:"lastIndex"`
+	Voters    []raft.ID `json:"voters,omitempty"`
+	Outgoing  []raft.ID `json:"outgoing,omitempty"`
+	// Leads is set if the sender is the leader, and Follows if it knows another one.
+	Leads   bool `json:"leads,omitempty"`
+	Follows bool `json:"follows,omitempty"`
+	// MayLead is as in raft.Report. Older programs leave it out.
+	MayLead bool `json:"mayLead,omitempty"`
+}
+
+// NewReport returns the parts of a report that come from a core, whose storage has the term and vote in stored.
+func NewReport(core *raft.Core, stored raft.HardState) *Report {
+	own, durable := core.Report(), core.Status().DurableIndex
+	r := &Report{
+		Mine: Durable{Watermark{Term: stored.Term, Vote: stored.Vote}, own.Commit.Index, own.Commit.Term,
+			checksum(core, own.Commit.Index)},
+		Log: &Log{
+			Term: own.Term, LastTerm: own.Last.Term, LastIndex: own.Last.Index,
+			Voters: own.Configuration.Voters, Outgoing: own.Configuration.Outgoing, MayLead: own.MayLead,
+			Leads: own.Role == raft.Leader, Follows: own.Role == raft.Follower && core.View().Leader != raft.None,
+		},
+		Phase: PhaseOf(own.Phase), Lost: own.Lost, Forced: own.Forced,
+	}
+	if termAt(core, durable) == stored.Term {
+		r.Mine.Index = durable
+	}
+	return r
+}
+
+// DecodeReport reads the output of Encode.
+func DecodeReport(text string) (*Report, error) {
+	var r Report
+	err := json.Unmarshal([]byte(text), &r)
+	if err == nil && (len(r.Commits) > maxCommits ||
+		r.Log != nil && len(r.Log.Voters)+len(r.Log.Outgoing) > MaxServers) {
+		err = errors.New("a list is too long")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("malformed storage report: %w", err)
+	}
+	return &r, nil
+}
+
+// Encode returns the report as JSON.
+func (r *Report) Encode() string { return encodeJSON(r) }
+
+// ForCore returns the report as the receiver's core needs it. An older program reports neither its log nor its voters,
+// so the log is estimated from its watermark, and the voters are assumed.
+func (r *Report) ForCore(from raft.ID, assumed raft.Configuration) raft.Report {
+	out := raft.Report{From: from, Commit: r.committed(), Phase: raft.Surveying, Lost: r.Lost, Forced: r.Forced}
+	if int(r.Phase) < len(corePhases) {
+		out.Phase = corePhases[r.Phase]
+	}
+	if r.Cluster == 0 { // it is empty, and may not know yet that it was a voter
+		return raft.Report{From: from, Phase: raft.Surveying, Lost: true}
+	}
+	if r.Log == nil {
+		// As a leader it would never resend the entries that a follower has lost, so its term must end.
+		out.Term, out.Last = r.Mine.Term+1, raft.Position{Term: r.Mine.Term, Index: r.Mine.Index}
+		out.Configuration, out.MayLead, out.Outdated = assumed, true, true
+		return out
+	}
+	out.Term, out.Last = r.Log.Term, raft.Position{Term: r.Log.LastTerm, Index: r.Log.LastIndex}
+	out.Configuration = raft.Configuration{Voters: r.Log.Voters, Outgoing: r.Log.Outgoing}
+	out.MayLead = r.Log.MayLead || r.Log.Leads || r.hasVoter(from)
+	if r.Log.Leads {
+		out.Role = raft.Leader
+	}
+	return out
+}
+
+func (r *Report) committed() raft.Position {
+	return raft.Position{Term: r.Mine.CommitTerm, Index: r.Mine.Commit}
+}
+
+// hasVoter reports whether a server votes in the sender's configuration.
+func (r *Report) hasVoter(id raft.ID) bool {
+	return r.Log != nil && (slices.Contains(r.Log.Voters, id) || slices.Contains(r.Log.Outgoing, id))
+}
+
+// HasLeader reports whether the sender is a leader or follows one.
+func (r *Report) HasLeader() bool { return r.Log != nil && (r.Log.Leads || r.Log.Follows) }
+
+func encodeJSON(value any) string {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err) // our own types
+	}
+	return string(text)
+}
+
+// termAt returns the term of the entry at an index, or 0 if it is not known.
+func termAt(core *raft.Core, index uint64) uint64 {
+	term, _ := core.Term(index)
+	return term
+}
+
+// checksum returns the checksum of an entry, or 0 if only a snapshot has the entry.
+func checksum(core *raft.Core, index uint64) uint32 {
+	es := core.Entries(index, index)
+	if index == 0 || len(es) == 0 {
+		return 0
+	}
+	return crc32.Update(uint32(es[0].Kind), crc32.IEEETable, es[0].Data)
+}

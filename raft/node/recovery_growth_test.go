@@ -1,0 +1,185 @@
+//go:build !js
+
+package node
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/must"
+)
+
+// These tests lose the data of a minority after the membership has changed, or start a second history.
+
+// grow lets servers join until the cluster has size voters, and commits the command "acknowledged".
+func (f *founders) grow(size int, joining ...raft.ID) {
+	f.up(joining...)
+	f.until("they vote", time.Minute, func() bool {
+		leader := f.leader()
+		return leader != nil && len(leader.Status().Configuration.Voters) == size
+	})
+	time.Sleep(time.Second)
+	f.propose(f.servers[1], "acknowledged")
+}
+
+func TestOldCopyOfTheFirstServerWaitsForTheOthers(t *testing.T) {
+	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+		f.up(1)
+		f.propose(f.servers[1], "alone")
+		old := f.disks[1].clone()
+		f.grow(3, 2, 3)
+		f.down(1, 2, 3)
+		old.recovery.Suspect, f.disks[1] = "copied", old
+		f.up(1)
+		f.staysLeaderless()
+		f.up(2, 3)
+		f.settle("alone", "acknowledged")
+	})
+}
+
+func TestServerDoesNotLeadWhileItReplaysItsTimeAsSoleVoter(t *testing.T) {
+	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+		f.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft = 0, raft.Config{} }
+		f.up(1)
+		for i := range 300 {
+			f.propose(f.servers[1], fmt.Sprint(i, strings.Repeat(".", 1000)))
+		}
+		f.grow(3, 2, 3)
+		f.down(1)
+		delete(f.disks, 1)
+		f.up(1)
+		f.until("it has a part of the log", time.Minute, func() bool { return f.servers[1].Status().LastIndex > 0 })
+		f.down(2, 3)
+		f.staysLeaderless()
+		if st := f.servers[1].Status(); len(st.Configuration.Voters) != 1 || len(st.Recovery.Waiting) != 1 {
+			t.Errorf("with %v it waits for %v", st.Configuration, st.Recovery.Waiting)
+		}
+		f.up(2, 3)
+		f.settle("acknowledged")
+	})
+}
+
+func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3)
+		f.settle()
+		f.down(3)
+		f.propose(f.servers[1], "three")
+		one, two := f.disks[1].clone(), f.disks[2].clone()
+		f.grow(5, 4, 5)
+		f.down(1, 2, 4, 5)
+		one.recovery.Suspect, two.recovery.Suspect, f.disks[1], f.disks[2] = "copied", "copied", one, two
+		f.up(1, 2, 3)
+		f.staysLeaderless()
+		f.up(4, 5)
+		f.settle("acknowledged")
+	})
+}
+
+func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
+	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+		f.up(1)
+		f.grow(3, 2, 3)
+		f.down(1, 2, 3)
+		delete(f.disks, 1)
+		f.up(1)
+		f.propose(f.servers[1], "second history")
+		f.up(2, 3)
+		f.until("it stops", time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
+		f.down(1, 2, 3)
+		f.up(1)
+		f.staysLeaderless()
+		f.down(1)
+		f.up(2, 3)
+		f.settle("acknowledged")
+	})
+}
+
+func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
+	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		fill := func(at raft.ID, n int) {
+			for i := range n {
+				f.propose(f.servers[at], fmt.Sprint(at, i, strings.Repeat(".", 100)))
+			}
+		}
+		f.up(1, 2, 3)
+		f.settle()
+		f.down(3)
+		fill(1, 100)
+		f.down(1, 2)
+		delete(f.disks, 2)
+		f.up(2, 3)
+		f.servers[2].AcceptLoss()
+		f.settle()
+		fill(3, 300)
+		f.down(2, 3) // they must remember their history across a restart
+		f.up(1, 2, 3)
+		f.until("it stops", 5*time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
+		f.down(1)
+		f.settle()
+	})
+}
+
+func TestMajorityBootstrapsIfAskedTo(t *testing.T) {
+	for _, asked := range [][]raft.ID{{2, 3}, {3}} {
+		withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+			f.configure = func(cfg *Config) { cfg.BootstrapWithMajority = slices.Contains(asked, cfg.ID) }
+			f.up(3)
+			f.staysLeaderless()
+			f.up(2)
+			f.settle()
+			f.propose(f.servers[2], "without 1")
+			f.up(1)
+			f.settle("without 1")
+		})
+	}
+}
+
+// A transport that was written for 027124a exchanges no storage reports, so the nodes send them as frames.
+func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		f := &founders{cluster: c, disks: map[raft.ID]*disk{}}
+		start := func(ids ...raft.ID) {
+			for _, id := range ids {
+				s := &server{id: id, storage: f.disks[id].MemoryStorage, port: c.net.Port(id), machine: &list{}}
+				var err error
+				s.Node, err = Start(Config{ID: id, Cluster: testCluster, Storage: f.disks[id], Transport: s.port,
+					Machine: s.machine, Clock: c.clock, Rand: rand.New(rand.NewPCG(uint64(id), 0))})
+				must.Succeed(t, err)
+				c.servers[id] = s
+				s.port.Attach(s.Node)
+			}
+		}
+		for id := raft.ID(1); id <= 3; id++ {
+			f.disks[id] = newDisk()
+			f.disks[id].stored = storedAfter(raft.Found(1, 2, 3))
+		}
+		start(1, 2)
+		old := f.disks[2].clone()
+		f.propose(f.servers[1], "acknowledged")
+		f.down(1, 2)
+		old.recovery.Lost, f.disks[2] = "shorter", old
+		start(2, 3)
+		f.staysLeaderless()
+		start(1)
+		f.settle("acknowledged")
+
+		f.down(1, 2, 3)
+		for _, d := range f.disks {
+			d.recovery.Suspect = "copied"
+		}
+		start(1, 2, 3)
+		f.settle("acknowledged")
+		for _, s := range f.running() {
+			if silent := s.Status().Silent; silent != nil {
+				t.Errorf("server %d takes %v for recovering", s.id, silent)
+			}
+		}
+	})
+}

@@ -1,0 +1,247 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node/internal/recovery"
+	"tabraft/raft/wire"
+)
+
+// report.go: exchanges storage reports with the other servers, and acts on them as internal/recovery decides.
+
+var (
+	// ErrWentBack: the storage was rolled back. Its state is older than a state that this server reported to its peers.
+	ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a " +
+		"backup had been restored")
+	// ErrSuperseded: other servers have another history, which has replaced this server's or competes with it. The
+	// storage is kept, but the server does not serve from it again without AcceptLoss.
+	ErrSuperseded = errors.New("other servers have committed different commands")
+)
+
+const (
+	// askInterval is the shortest time between two requests for reports, over a transport that does not exchange them.
+	askInterval = 250 * time.Millisecond
+	// A rival serves clients if it has had a leader for servesAfter election timeouts. By then CheckQuorum has deposed
+	// a leader that merely resumed after a suspension.
+	servesAfter = 4
+	// maxDiverged limits Report.Diverged, because transports limit the size of a report.
+	maxDiverged = 16
+)
+
+// reports is the state of the exchange. Only the event loop uses it.
+type reports struct {
+	// heard has the latest report of each server, until it disconnects.
+	heard map[raft.ID]*recovery.Report
+	// ledSince has, for each server whose latest report shows a leader, the time of the first such report in a row.
+	ledSince map[raft.ID]time.Duration
+	// carried is set if the transport exchanges the reports. Otherwise a server sends them as frames: at askAt while it
+	// is not in PhaseNormal, and when announce is set because its status has changed.
+	carried, announce bool
+	askAt             time.Duration
+	// superseded is the error with which the server is about to stop.
+	superseded error
+}
+
+func (r *reports) init() {
+	r.heard, r.ledSince = map[raft.ID]*recovery.Report{}, map[raft.ID]time.Duration{}
+}
+
+func (r *reports) keep(now time.Duration, from raft.ID, report *recovery.Report) {
+	if r.heard[from] == nil && len(r.heard) >= recovery.MaxServers {
+		r.init()
+	}
+	r.heard[from] = report
+	if _, led := r.ledSince[from]; !report.HasLeader() {
+		delete(r.ledSince, from)
+	} else if !led {
+		r.ledSince[from] = now
+	}
+}
+
+func (r *reports) forget(id raft.ID) {
+	delete(r.heard, id)
+	delete(r.ledSince, id)
+}
+
+// Traces returns this server's storage report, with its watermarks, for another server's TakeTraces. Send it to each
+// server that connects, before any frame of this node. Otherwise a server whose storage was rolled back could vote, and
+// the higher term would hide its loss. With raft.None, Traces returns the report to send to all connected servers
+// periodically, and soon after an EventRecovery.
+func (n *Node) Traces(to raft.ID) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.report(to)
+}
+
+func (n *Node) report(to raft.ID) string {
+	r, report := &n.recovery, recovery.NewReport(n.core, n.saving.stored)
+	report.Cluster, report.Protocol, report.Apart = n.cluster, n.protocol, n.diverged(to)
+	for _, id := range slices.Sorted(maps.Keys(n.foreign)) {
+		if n.diverged(id) && len(report.Diverged) < maxDiverged {
+			report.Diverged = append(report.Diverged, id)
+		}
+	}
+	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
+	r.watermarks.Remind(to, report)
+	switch b := r.bootstrap; {
+	case b != nil:
+		report.Phase = recovery.Bootstrapping
+		report.Proposal, report.Digest, report.Majority = b.Proposal, b.Digest, b.Majority
+	case report.Log.Leads:
+		report.Commits = r.history.Commits
+	}
+	return report.Encode()
+}
+
+// TakeTraces handles the storage report (Traces) of a connected server. It returns an error if the report is malformed.
+func (n *Node) TakeTraces(from raft.ID, text string) error {
+	report, err := recovery.DecodeReport(text)
+	if err == nil {
+		n.call(func() {
+			n.recovery.carried = true
+			n.takeReport(n.now(), from, report)
+		}, func(error) {})
+	}
+	return err
+}
+
+// askForReports sends this server's report to all servers that it knows, and asks for theirs.
+func (n *Node) askForReports(now time.Duration) {
+	n.recovery.announce, n.recovery.askAt = false, now+askInterval
+	frame := wire.AppendReport(nil, n.header(), wire.Report{Text: n.report(raft.None), WantsReply: true})
+	all := slices.AppendSeq(n.core.Configuration().Members(), maps.Keys(n.peers))
+	slices.Sort(all)
+	for _, id := range slices.Compact(all) {
+		if id != n.cfg.ID {
+			n.cfg.Transport.Send(id, frame)
+		}
+	}
+}
+
+// handleReport handles a report that has arrived as a frame.
+func (n *Node) handleReport(now time.Duration, f *wire.Frame) {
+	report, err := recovery.DecodeReport(f.Report.Text)
+	if err != nil {
+		n.reject(f.From, err)
+		return
+	}
+	if f.Report.WantsReply {
+		n.cfg.Transport.Send(f.From, wire.AppendReport(nil, n.header(), wire.Report{Text: n.report(raft.None)}))
+	}
+	n.takeReport(now, f.From, report)
+}
+
+func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Report) {
+	r := &n.recovery
+	n.noteProtocol(from, report.Protocol)
+	r.keep(now, from, report)
+	if r.bootstrap != nil {
+		return
+	}
+	ours := n.cluster != 0 && report.Cluster == n.cluster
+	if ours && !n.diverged(from) && r.history.Contradicts(n.core, report) {
+		n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
+		n.core.PeerDown(now, from)
+	}
+	// With Repair, a server with another history is no witness, or its return would stop a cluster that has moved on.
+	if ours && !(n.cfg.Repair && n.diverged(from)) || n.cluster == 0 || report.Cluster == 0 {
+		n.checkForLoss(now, report)
+	}
+	switch {
+	case n.err != nil || n.cluster == 0:
+	case report.Cluster == 0:
+		n.informCore(now, from)
+	case !ours || n.diverged(from):
+		n.checkRivals(now)
+	default:
+		if n.core.View().Leader == from {
+			r.history.Adopt(report)
+		}
+		if phase, _ := n.core.Recovery(); r.noteRemoved(report.Removed) && recovery.PhaseOf(phase).Silent() {
+			n.core.Recover(now, r.stored.Lost != "", r.servers)
+		}
+		r.watermarks.NoteReport(from, report)
+		if now-r.savedAt >= watermarkPause {
+			r.saveWatermarks(n.core, now)
+		}
+		n.informCore(now, from)
+	}
+}
+
+// informCore passes a connected server's latest report to the core, if that server has this server's history. A
+// server without a cluster matters only to a survey, which may be waiting for it.
+func (n *Node) informCore(now time.Duration, from raft.ID) {
+	r := &n.recovery
+	report := r.heard[from]
+	if report.Cluster == 0 && r.reason() == "" || report.Cluster != 0 && report.Cluster != n.cluster ||
+		n.diverged(from) {
+		return
+	}
+	assumed := *n.core.Configuration()
+	if len(assumed.Voters) == 0 {
+		assumed.Voters = r.servers
+	}
+	n.core.TakeReport(now, report.ForCore(from, assumed))
+}
+
+// checkForLoss handles a report that may show that this server's storage has lost data. If the witness has restarted
+// since it learned the watermark, the whole cluster may have restarted, and might lack a quorum to admit a replacement.
+// In that case this server recovers even without Config.Repair.
+func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {
+	r := &n.recovery
+	switch reason := report.ShowsLoss(n.core, n.cfg.Cluster == 0); {
+	case reason == "":
+	case !n.cfg.Repair && (report.Loaded == nil || r.storage == nil):
+		n.end(ErrWentBack)
+	default:
+		if r.noteLoss(n.core, now, reason); report.Cluster != 0 {
+			n.enterCluster(report.Cluster) // there may be no leader that could answer a Join
+		}
+	}
+}
+
+// checkVoterIsNotEmpty is called when a candidate counts this server as a voter, which its last report may not have
+// shown yet.
+func (n *Node) checkVoterIsNotEmpty(now time.Duration) {
+	if n.cfg.Repair && n.cfg.Cluster == 0 && n.core.View().Term == 0 {
+		n.recovery.noteLoss(n.core, now, recovery.EmptyVoter)
+	}
+}
+
+// checkRivals takes this server out of service if another history has superseded its own. With Config.Repair it then
+// stops. Otherwise it keeps running, so that its user can choose between the histories.
+func (n *Node) checkRivals(now time.Duration) {
+	r := &n.recovery
+	var rivals []recovery.Rival
+	for _, id := range slices.Sorted(maps.Keys(r.heard)) {
+		if report := r.heard[id]; n.diverged(id) || report.Cluster != 0 && report.Cluster != n.cluster {
+			since, led := r.ledSince[id]
+			competes := n.diverged(id) || n.cfg.Repair // a room may have two clusters, which its pages show
+			rivals = append(rivals, recovery.Rival{ID: id, Report: report,
+				Serves: competes && led && now-since >= servesAfter*n.electionTimeout()})
+		}
+	}
+	if by := recovery.SupersededBy(n.cfg.ID, n.core.Configuration(), rivals); by != nil {
+		if r.noteLoss(n.core, now, ErrSuperseded.Error()); n.cfg.Repair && r.superseded == nil {
+			r.superseded = fmt.Errorf("%w: servers %d", ErrSuperseded, by)
+		}
+	}
+}
+
+// stopSuperseded stops the server once the reason is durable, so that a restart does not put it back into service.
+func (n *Node) stopSuperseded() {
+	if len(n.saving.inFlight) > 0 {
+		return
+	}
+	why, save := n.recovery.superseded, &raft.Save{HardState: n.saving.stored}
+	n.saving.begin(save, n.now())
+	n.cfg.Storage.Save(save, func(err error) { n.inbox.put(input{kind: inputStop, err: errors.Join(why, err)}) })
+}
+
+// diverged reports whether a server of this cluster has committed different entries than this server.
+func (n *Node) diverged(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] == n.cluster }
