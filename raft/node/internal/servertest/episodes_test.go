@@ -1,0 +1,457 @@
+//go:build !js
+
+package servertest
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/util/must"
+)
+
+// maxServers limits the size of a cluster.
+const maxServers = 6
+
+// pause lets a random time pass, which is often shorter than a round trip or an election.
+func (c *cluster) pause() {
+	c.run(c.between(0, pick(c, []time.Duration{20 * time.Millisecond, 300 * time.Millisecond, 2 * time.Second})))
+}
+
+// begin starts a cluster whose servers all have empty directories. Some of them may lose power meanwhile.
+func (c *cluster) begin() {
+	for _, s := range c.servers {
+		s.list = idsOf(c.servers)
+	}
+	crashes := len(c.servers) > 1 && c.chance(3)
+	c.note("%d start with empty directories", idsOf(c.servers))
+	for _, s := range c.shuffled() {
+		if c.start(s); crashes && !c.chance(3) {
+			s.disk.fuse.Store(int32(1 + c.random.IntN(3)))
+		}
+	}
+	if crashes {
+		c.run(c.between(time.Second, 2*time.Second))
+		c.resumeBootstrap()
+	}
+}
+
+// resumeBootstrap checks that a majority goes on after a crash during the bootstrap, if one of it has the first entry.
+func (c *cluster) resumeBootstrap() {
+	all := c.shuffled()
+	stored := func(s *server) bool { return s.incarnation != nil && s.Status().DurableIndex > 0 }
+	if len(all) < 3 || c.assumeRollback || !slices.ContainsFunc(all[1:], stored) {
+		return
+	}
+	c.note("all servers crash, and %d stays down", all[0].id)
+	for _, s := range all {
+		c.crash(s, false)
+	}
+	for _, s := range all[1:] {
+		c.start(s)
+	}
+	if !c.commits(progressLimit) {
+		c.fail("crash taken for a loss: a quorum is up after a crash during the bootstrap, but no write commits")
+	}
+}
+
+// grow lets servers join, perhaps while one is down. The directories are copied first, and may be restored afterwards.
+func (c *cluster) grow(size int) {
+	c.copyAll()
+	if len(c.servers) >= 3 && c.chance(2) {
+		c.crashOne()
+	}
+	for len(c.servers) < size {
+		c.join()
+		c.pause()
+	}
+	if c.run(2 * time.Second); c.chance(3) {
+		c.oldCopies()
+	}
+}
+
+// randomFaults injects faults of a random selection of kinds, so that some episodes concentrate on a few.
+func (c *cluster) randomFaults() {
+	all := []func(){
+		c.crashOne, c.powerCut, c.partition, c.isolateOne, c.copyAll, c.damageOne, c.damageOne, c.damageMinority,
+		c.join, c.remove, c.replaceOne, c.snapshot, c.transfer, c.takeBackup, c.checkWaiting,
+	}
+	steps := []func(){c.restartSome, c.heal}
+	for range 2 + c.random.IntN(5) {
+		steps = append(steps, pick(c, all))
+	}
+	for range 3 + c.random.IntN(8) {
+		pick(c, steps)()
+		c.pause()
+	}
+}
+
+// oldCopies restores a minority from its oldest copies, while the other servers may be out of reach.
+func (c *cluster) oldCopies() {
+	for _, s := range c.running() {
+		if len(s.copies) > 0 && c.mayDamage(s) {
+			c.crash(s, false)
+			c.restoreCopy(s, s.copies[0])
+		}
+	}
+	c.partition()
+	c.restartAll()
+	c.run(3 * time.Second)
+}
+
+// interruptedRecovery empties the oldest server's directory, and isolates that server after every few frames while it
+// replays the old configurations.
+func (c *cluster) interruptedRecovery() {
+	s := c.servers[0]
+	if c.room || !c.mayDamage(s) {
+		return
+	}
+	c.crash(s, false)
+	c.note("%d loses its directory, and is then isolated again and again", s.id)
+	c.empty(s)
+	for range 8 {
+		c.network.isolate(s.id, 1+c.random.IntN(3))
+		c.run(1500 * time.Millisecond)
+	}
+}
+
+// blackout cuts the power of all servers, each at another stage of storing a write.
+func (c *cluster) blackout() {
+	for range 3 {
+		c.cutPower(c.running())
+		c.restartAll()
+		c.commits(3 * time.Second)
+	}
+}
+
+// minorityDown checks that a crash is no loss of data: while a minority is down, the others continue after a restart.
+func (c *cluster) minorityDown() {
+	if c.assumeRollback {
+		return // its price is that they do not
+	}
+	for _, s := range c.shuffled() {
+		if c.hasQuorum(slices.DeleteFunc(c.running(), func(other *server) bool { return other == s })) {
+			c.note("%d crashes, and stays down", s.id)
+			c.crash(s, false)
+		}
+	}
+	rest, cause := c.running(), "a power cut"
+	if c.chance(3) {
+		cause = "a chown"
+		s := pick(c, rest)
+		c.note("%d crashes, and its files get the same owner again", s.id)
+		c.crash(s, false)
+		touch(c.t, s.dir)
+	} else {
+		c.powerCut()
+	}
+	c.pause()
+	c.note("%d are up", idsOf(rest))
+	for _, s := range rest {
+		c.start(s)
+	}
+	if !c.commits(progressLimit) {
+		c.checkWaiting()
+		c.fail("crash taken for a loss: a quorum is up after %s, but no write commits", cause)
+	}
+}
+
+// forcedRecovery loses more than the cluster can bear. Some servers miss the latest writes, and those that have them
+// lose their data or stay away until the operator has accepted the loss.
+func (c *cluster) forcedRecovery() {
+	voters := c.leader().Status().Configuration.Voters
+	if len(voters) < 3 {
+		return
+	}
+	all := c.shuffled()
+	survivor := all[slices.IndexFunc(all, func(s *server) bool { return slices.Contains(voters, s.id) })]
+	if !c.chance(4) {
+		c.note("%d is isolated", survivor.id)
+		c.network.isolate(survivor.id, c.random.IntN(2)*c.random.IntN(20))
+	}
+	c.run(c.between(time.Second, 6*time.Second))
+	if c.chance(2) {
+		c.snapshot()
+		c.run(time.Second)
+	}
+	if c.chance(2) {
+		c.note("%d reconnects, but too briefly to catch up", survivor.id)
+		c.disconnect(survivor.id)
+		c.network.isolate(survivor.id, 1+c.random.IntN(2))
+		c.run(time.Second)
+	}
+	for _, s := range all {
+		if s != survivor {
+			c.note("%d crashes", s.id)
+			c.crash(s, false)
+		}
+	}
+	present := []*server{survivor}
+	for _, s := range all {
+		if s == survivor || c.hasQuorum(present) && !c.chance(3) {
+			continue
+		}
+		if s.damaged = true; !c.minorityLost() {
+			c.excuse("a majority loses data")
+		}
+		present = append(present, s)
+		c.damage(s)
+	}
+	c.heal()
+	if !c.hasQuorum(c.running()) {
+		return // a peer has returned under a new id
+	}
+	for attempts := 0; !c.commits(noticeLimit); attempts++ {
+		if c.checkWaiting(); !c.hasQuorum(c.running()) {
+			return
+		}
+		if (attempts > 2*len(present) || !c.acceptLoss()) && !c.commits(progressLimit) && c.hasQuorum(c.running()) {
+			c.fail("no way out: no write commits, although a quorum is up and the operator has accepted the loss")
+		}
+	}
+}
+
+// restoreBackup starts a new cluster from a backup, with the present servers.
+func (c *cluster) restoreBackup() {
+	if c.room {
+		return
+	}
+	c.takeBackup()
+	c.run(time.Second)
+	for _, s := range c.servers {
+		c.crash(s, false)
+	}
+	b := c.backup // no read is in progress now
+	if b == nil {
+		return
+	}
+	c.note("all servers stop, to restore a backup with %d commands", len(b.history))
+	c.checker.resume(b.history)
+	c.configs.reset(0, raft.Configuration{Voters: idsOf(c.servers)})
+	for _, s := range c.servers {
+		s.dir, s.join, s.restore, s.copies = c.newDir(), false, b, nil
+	}
+	c.begin()
+}
+
+func (c *cluster) takeBackup() {
+	if running := c.running(); len(running) > 0 {
+		c.checker.read(pick(c, running).incarnation, func(at node.ReadResult, h history) { c.backup = &backup{at, h} })
+	}
+}
+
+func (c *cluster) crashOne() {
+	s := pick(c, c.servers)
+	c.note("%d crashes", s.id)
+	c.crash(s, c.chance(2))
+}
+
+func (c *cluster) powerCut() {
+	hit := c.running()
+	if c.chance(2) {
+		hit = slices.DeleteFunc(hit, func(*server) bool { return c.chance(2) })
+	}
+	c.cutPower(hit)
+}
+
+// cutPower cuts the power of some servers, during a write if they have one to do.
+func (c *cluster) cutPower(hit []*server) {
+	for _, s := range hit {
+		s.disk.fuse.Store(1)
+	}
+	if leader := c.leader(); leader != nil {
+		c.checker.write(leader.incarnation, 100)
+	}
+	time.Sleep(c.between(0, 3*(c.latency+c.diskLatency)))
+	c.note("%d lose power", idsOf(hit))
+	for _, s := range hit {
+		c.crash(s, true)
+	}
+}
+
+func (c *cluster) restartSome() {
+	for _, s := range c.shuffled() {
+		if s.incarnation == nil && !c.chance(3) {
+			c.note("%d starts", s.id)
+			c.start(s)
+		}
+	}
+}
+
+func (c *cluster) restartAll() {
+	c.note("all servers start")
+	for _, s := range c.shuffled() {
+		c.start(s)
+	}
+}
+
+// partition splits the servers into two groups. Sometimes only one direction is blocked.
+func (c *cluster) partition() {
+	all := idsOf(c.servers)
+	if c.chance(2) { // otherwise older servers are apart from newer ones
+		all = idsOf(c.shuffled())
+	}
+	at, oneWay, reset := 1+c.random.IntN(len(all)), c.chance(4), c.chance(2)
+	if oneWay {
+		c.note("%d cannot send to %d", all[:at], all[at:])
+	} else {
+		c.note("partition %d | %d", all[:at], all[at:])
+	}
+	for _, a := range all[:at] {
+		for _, b := range all[at:] {
+			if c.network.block(a, b); !oneWay {
+				c.network.block(b, a)
+			}
+			if reset {
+				c.network.disconnect(a, b)
+			}
+		}
+	}
+}
+
+func (c *cluster) isolateOne() { c.isolate(pick(c, c.servers)) }
+
+// isolate cuts a server off in the middle of whatever it does next.
+func (c *cluster) isolate(s *server) {
+	frames := c.random.IntN(12)
+	c.note("%d is isolated after %d more frames", s.id, frames)
+	c.network.isolate(s.id, frames)
+}
+
+func (c *cluster) heal() {
+	c.note("the network heals")
+	c.network.heal()
+}
+
+func (c *cluster) copyAll() {
+	c.run(0) // no write is half done
+	c.note("all directories are copied")
+	for _, s := range c.servers {
+		s.copies = append(s.copies, readImage(s.dir))
+	}
+}
+
+// mayDamage marks a server as damaged, unless a majority would then have lost data.
+func (c *cluster) mayDamage(s *server) bool {
+	was := s.damaged
+	if s.damaged = true; c.minorityLost() {
+		return true
+	}
+	s.damaged = was
+	return false
+}
+
+func (c *cluster) damageOne() {
+	s := pick(c, c.servers)
+	if c.chance(3) {
+		s = c.servers[0] // the oldest server's log has the oldest configurations
+	}
+	if !c.mayDamage(s) {
+		return
+	}
+	if c.crash(s, false); c.chance(2) {
+		c.isolate(s)
+	}
+	c.damage(s)
+}
+
+func (c *cluster) damageMinority() {
+	for _, s := range c.shuffled() {
+		if c.mayDamage(s) {
+			c.crash(s, false)
+			c.damage(s)
+		}
+	}
+}
+
+// damage makes a stopped server lose data, and starts it.
+func (c *cluster) damage(s *server) {
+	switch kind := c.random.IntN(6); {
+	case kind < 2 && len(s.copies) > 0:
+		c.restoreCopy(s, pick(c, s.copies))
+	case kind == 2 && len(s.copies) > 0:
+		number := c.random.IntN(len(s.copies))
+		c.note("the whole disk of %d is rolled back to its copy %d", s.id, number+1)
+		c.undetectable()
+		s.copies[number].replace(c.t, s.dir)
+	case kind == 3:
+		files := readImage(s.dir)
+		name := files.longestLog()
+		size := c.random.IntN(len(files[name]) + 1)
+		c.note("the log of %d is truncated from %d to %d bytes", s.id, len(files[name]), size)
+		if s.staleLength || c.staleLists && size < 200 { // or the directory may look new
+			c.undetectable()
+		}
+		if files[name] != nil {
+			must.Succeed(c.t, os.Truncate(filepath.Join(s.dir, name), int64(size)))
+		}
+	default:
+		c.note("%d loses its directory", s.id)
+		c.empty(s)
+		return
+	}
+	c.start(s)
+}
+
+func (c *cluster) undetectable() {
+	if !c.assumeRollback || c.staleLists {
+		c.excuse("the rollback leaves no evidence on the disk")
+	}
+}
+
+func (c *cluster) restoreCopy(s *server, files image) {
+	c.note("the directory of %d is restored from a copy with a log of %d bytes", s.id, len(files[files.longestLog()]))
+	if c.staleLists && !slices.Equal(s.list, idsOf(c.servers)) {
+		c.excuse("the list of addresses lacks members that the copy may lack, too")
+	}
+	s.dir = c.newDir()
+	files.writeTo(c.t, s.dir)
+}
+
+func (c *cluster) join() {
+	if len(c.servers) < maxServers {
+		s := c.add(true)
+		c.note("%d joins", s.id)
+		c.start(s)
+	}
+}
+
+// remove requests the removal of a server, unless the others would have no intact majority.
+func (c *cluster) remove() {
+	s, running := pick(c, c.servers), c.running()
+	if s.leaving || len(running) == 0 {
+		return
+	}
+	if s.leaving = true; !c.minorityLost() {
+		s.leaving = false
+		return
+	}
+	at := pick(c, running)
+	c.note("%d is asked to remove %d", at.id, s.id)
+	c.requestRemoval(at, s.id)
+}
+
+// replaceOne replaces a server by a new one. With AssumeRollback, a restarted server would wait for the old one.
+func (c *cluster) replaceOne() {
+	if s := pick(c, c.servers); !c.assumeRollback && c.mayDamage(s) {
+		c.replace(s)
+	}
+}
+
+func (c *cluster) snapshot() {
+	c.note("the running servers take snapshots")
+	for _, s := range c.running() {
+		go s.Snapshot(context.Background())
+	}
+}
+
+func (c *cluster) transfer() {
+	if leader, to := c.leader(), pick(c, c.servers); leader != nil {
+		c.note("%d transfers leadership to %d", leader.id, to.id)
+		go leader.Transfer(context.Background(), to.id)
+	}
+}

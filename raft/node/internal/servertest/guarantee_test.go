@@ -1,0 +1,101 @@
+//go:build !js
+
+package servertest
+
+import (
+	"slices"
+	"sync"
+
+	"tabraft/raft"
+)
+
+// configurations has the configurations that leaders have had since the last fault-free period.
+type configurations struct {
+	mu  sync.Mutex
+	all []indexedConfiguration
+	// Only the test's goroutine uses these fields. Configurations before the index committed are obsolete, and removed
+	// has the servers that have stopped because they were removed.
+	committed uint64
+	removed   []raft.ID
+}
+
+type indexedConfiguration struct {
+	index uint64
+	raft.Configuration
+}
+
+func (cs *configurations) add(index uint64, conf raft.Configuration) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.all = append(cs.all, indexedConfiguration{index, conf})
+}
+
+func (cs *configurations) reset(index uint64, conf raft.Configuration) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.all, cs.committed, cs.removed = []indexedConfiguration{{index, conf}}, index, nil
+}
+
+// voterSets returns the sets of voters of the configurations from an index on. A joint configuration has two.
+func (cs *configurations) voterSets(from uint64) (sets [][]raft.ID) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	for _, conf := range cs.all {
+		if conf.index >= from {
+			if sets = append(sets, conf.Voters); conf.Joint() {
+				sets = append(sets, conf.Outgoing)
+			}
+		}
+	}
+	return sets
+}
+
+// intactMargin returns the fewest intact voters that any configuration in force may have, and the most servers
+// without their data that it may have. A server that is leaving counts as absent, and a learner as promoted.
+func (c *cluster) intactMargin() (intact, lost int) {
+	for _, s := range c.running() {
+		if st := s.Status(); st.ConfigurationIndex <= st.CommitIndex {
+			c.configs.committed = max(c.configs.committed, st.ConfigurationIndex)
+		}
+	}
+	intact, lost = len(c.servers), len(c.gone)-len(c.configs.removed)
+	for _, s := range c.servers {
+		if s.damaged {
+			lost++
+		}
+	}
+	for _, voters := range c.configs.voterSets(c.configs.committed) {
+		count := 0
+		for _, s := range c.servers {
+			if !s.damaged && !s.leaving && slices.Contains(voters, s.id) {
+				count++
+			}
+		}
+		intact = min(intact, count)
+	}
+	return intact, lost
+}
+
+// minorityLost reports whether a majority of the voters is intact in every configuration that may be in force.
+func (c *cluster) minorityLost() bool {
+	intact, lost := c.intactMargin()
+	return intact > lost
+}
+
+// hasQuorum reports whether some servers are a quorum of every configuration since the last fault-free period.
+func (c *cluster) hasQuorum(servers []*server) bool {
+	ids := idsOf(servers)
+	return !slices.ContainsFunc(c.configs.voterSets(0), func(voters []raft.ID) bool {
+		conf := raft.Configuration{Voters: voters}
+		return !conf.HasQuorum(func(id raft.ID) bool { return slices.Contains(ids, id) })
+	})
+}
+
+// excuse notes that the faults have exceeded the guarantee. Until the next fault-free period has ended, writes may be
+// lost, and the cluster may need the operator.
+func (c *cluster) excuse(why string) {
+	if !c.excused() {
+		c.note("beyond the guarantee: %s", why)
+		c.checker.suspend(why)
+	}
+}

@@ -1,0 +1,113 @@
+//go:build !js
+
+package servertest
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft/node"
+	"tabraft/raft/util/tier"
+)
+
+// For a longer search, and to repeat one seed with its schedule:
+//
+//	go test ./raft/node/internal/servertest -seeds 5000
+//	go test ./raft/node/internal/servertest -first 1234 -seeds 1 -v
+var (
+	seedsFlag = flag.Uint64("seeds", 60, "how many seeds to run")
+	firstFlag = flag.Uint64("first", 1, "the first seed")
+)
+
+const nightlySeeds = 1000
+
+// profile is what stays the same during a run.
+type profile struct {
+	// room selects the configuration of `tabraft peer` instead of that of package server.
+	room bool
+	// The cluster begins with initial servers and then grows to size, of which at most voters vote.
+	initial, size, voters int
+	// staleLists is set if each server keeps the list of addresses that it first started with.
+	staleLists     bool
+	assumeRollback bool
+
+	snapshotBytes, appendBytes int
+	latency, diskLatency       time.Duration // the highest of a connection and of a disk
+}
+
+func (c *cluster) chooseProfile() {
+	c.profile = profile{
+		room: c.chance(4), initial: pick(c, []int{1, 1, 3, 3, 3, 5}), size: pick(c, []int{3, 3, 4, 5, 5}),
+		voters: pick(c, []int{3, 5, 5}), staleLists: c.chance(2), assumeRollback: c.chance(5),
+		snapshotBytes: pick(c, []int{-1, 2000}), appendBytes: pick(c, []int{100, 0}),
+		latency:     pick(c, []time.Duration{2, 20}) * time.Millisecond,
+		diskLatency: pick(c, []time.Duration{2, 30}) * time.Millisecond,
+	}
+	if c.room {
+		c.initial, c.staleLists, c.assumeRollback = 1, false, false
+	}
+	c.size, c.voters = max(c.size, c.initial), max(c.voters, c.initial)
+}
+
+func TestServersSurviveRandomFaults(t *testing.T) {
+	seeds := *seedsFlag
+	if _, inMemory := memoryDir(t); testing.Short() || !inMemory {
+		seeds = min(seeds, 3)
+	}
+	runSeeds(t, *firstFlag, seeds)
+}
+
+func TestServersSurviveManyRandomFaults(t *testing.T) {
+	tier.Nightly(t)
+	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds)
+}
+
+func runSeeds(t *testing.T, first, count uint64) {
+	for i := range count {
+		t.Run(fmt.Sprint("seed=", first+i), func(t *testing.T) {
+			root, _ := memoryDir(t)
+			synctest.Test(t, func(t *testing.T) {
+				c := &cluster{
+					t: t, root: root, random: rand.New(rand.NewPCG(first+i, 0)), clock: node.NewSystemClock(),
+					network: newNetwork(),
+				}
+				c.chooseProfile()
+				c.checker = &checker{exactlyOnce: !c.room}
+				defer c.close()
+				c.play()
+				if count == 1 {
+					for _, line := range c.schedule {
+						fmt.Fprintln(t.Output(), line)
+					}
+				}
+			})
+		})
+	}
+}
+
+// play starts the cluster, and runs a few episodes.
+func (c *cluster) play() {
+	for range c.initial {
+		c.add(false)
+	}
+	episodes := []func(){c.begin}
+	if c.size > c.initial {
+		episodes = append(episodes, func() { c.grow(c.size) })
+	}
+	for range 3 {
+		episodes = append(episodes, pick(c, []func(){
+			c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults,
+			c.oldCopies, c.interruptedRecovery, c.blackout, c.minorityDown, c.forcedRecovery, c.forcedRecovery,
+			c.restoreBackup,
+		}))
+	}
+	for _, episode := range episodes {
+		if episode(); !c.settle() {
+			return
+		}
+	}
+}
