@@ -20,7 +20,7 @@
 //	join.go        joining; remove.go is leaving, and internal/membership the policy for learners and voters
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go     timeouts that follow the round-trip times; overload.go extends them on busy computers
-//	saving.go      saves in flight, and storage that hangs
+//	saving.go      saves in flight, and storage that hangs; slow_apply.go handles a state machine that hangs
 //	recovery.go    evidence of lost data; report.go exchanges the storage reports, and internal/recovery reads them
 //	bootstrap.go   bootstrapping a cluster of several empty servers
 //	upgrade.go     switching to a newer version of commands

@@ -39,6 +39,9 @@ const (
 	EventSnapshotFailed
 	// EventRecovery: Status.Recovery changed.
 	EventRecovery
+	// EventSlowApply: with Err set, the state machine hangs in the Apply of entry Index. If Peer is set, too, this leader
+	// transfers leadership to Peer for that reason. With a nil Err, the call has returned. See StartConcurrent.
+	EventSlowApply
 )
 
 // Event is something that happened. Only the fields of its kind are set. Entries and Message are

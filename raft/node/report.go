@@ -80,7 +80,7 @@ func (n *Node) Traces(to raft.ID) string {
 
 func (n *Node) report(to raft.ID) string {
 	r, report := &n.recovery, recovery.NewReport(n.core, n.saving.stored)
-	report.Cluster, report.Protocol, report.Apart = n.cluster, n.protocol, n.diverged(to)
+	report.Cluster, report.Protocol, report.Apart, report.Applied = n.cluster, n.protocol, n.diverged(to), n.applied
 	for _, id := range slices.Sorted(maps.Keys(n.foreign)) {
 		if n.diverged(id) && len(report.Diverged) < maxDiverged {
 			report.Diverged = append(report.Diverged, id)
@@ -139,6 +139,7 @@ func (n *Node) handleReport(now time.Duration, f *wire.Frame) {
 func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Report) {
 	r := &n.recovery
 	n.noteProtocol(from, report.Protocol)
+	n.applyWatch.noteReport(from, report.Applied)
 	r.keep(now, from, report)
 	if r.bootstrap != nil {
 		return

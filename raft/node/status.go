@@ -18,6 +18,8 @@ type Status struct {
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
+	// ApplySilent is how long the present call of Apply has taken after StartConcurrent, or 0 if it does not hang.
+	ApplySilent time.Duration
 	// RemoveAfter is the present value of Config.RemoveAfter.
 	RemoveAfter time.Duration
 	// Removals has the time at which this leader will remove each disconnected member.
@@ -44,6 +46,9 @@ func (n *Node) Status() Status {
 	st.LastApplied, st.Outdated = n.applied, n.outdatedMembers()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.silentServers()
+	if n.applyWatch.slow {
+		st.ApplySilent = st.Now - n.applyWatch.since
+	}
 	if n.saving.slow {
 		st.StorageSilent = max(SlowSave, st.Now-n.saving.since)
 	}

@@ -44,7 +44,8 @@ type background interface {
 // StartConcurrent is like Start, for a server in its own process. It adds three things:
 //
 //   - Propose and ProposeFunc apply a command exactly once, with any state machine, and deliver results of any size.
-//   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time.
+//   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time. A leader whose
+//     Apply hangs transfers leadership to a server that has applied the command.
 //   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
 //     a Streamer are never in memory as a whole.
 //
@@ -79,8 +80,9 @@ type worker struct {
 	requests chan blockRequest
 	quit     chan struct{} // closed when the server stops
 	running  sync.WaitGroup
-	backlog  atomic.Int64 // bytes of entries that are queued
-	evicted  uint64       // the last entry that was left in storage at the start, or 0: see evict.go
+	backlog  atomic.Int64  // bytes of entries that are queued
+	applying atomic.Uint64 // the index of the entry that is being applied, or 0
+	evicted  uint64        // the last entry that was left in storage at the start, or 0: see evict.go
 
 	mu        sync.Mutex
 	wake      sync.Cond
@@ -192,7 +194,9 @@ func (w *worker) run() {
 		if o.restored != nil {
 			o.err = w.load(o.restored, w.quit)
 		} else if o.entry != nil {
+			w.applying.Store(o.entry.Index)
 			w.execute(&o)
+			w.applying.Store(0)
 		}
 		now := w.n.now()
 		w.mu.Lock()
@@ -248,6 +252,7 @@ func (w *worker) collect(now time.Duration) {
 	if f := w.fetch; f != nil && n.core.View().CommitIndex >= f.index {
 		w.endFetch()
 	}
+	w.checkSlowApply(now)
 	w.snapshotIfDue(now)
 	w.evict(now)
 	if w.pruned < n.snapshots.durable {

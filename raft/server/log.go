@@ -47,6 +47,8 @@ func (s *Server) logEvent(e node.Event) {
 		if e.Err != nil {
 			s.log.Warn("the disk is slow", "error", e.Err)
 		}
+	case node.EventSlowApply:
+		s.logSlowApply(e)
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
 	case node.EventForeign:
@@ -67,6 +69,18 @@ func (s *Server) logEvent(e node.Event) {
 				"all servers",
 				"directory", s.dir, "error", e.Err)
 		}
+	}
+}
+
+func (s *Server) logSlowApply(e node.Event) {
+	switch {
+	case e.Err == nil:
+		s.log.Info("the state machine's Apply has returned", "index", e.Index)
+	case e.Peer != raft.None:
+		s.log.Warn("handing leadership over, because the state machine's Apply hangs", "server", uint64(e.Peer))
+	default:
+		s.log.Warn("commands and reads at this server wait: find out what Apply waits for, or restart the server",
+			"index", e.Index, "error", e.Err)
 	}
 }
 

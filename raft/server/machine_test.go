@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/util/doctest"
@@ -124,6 +125,39 @@ func TestClosingTheLeaderRepeatsNoCommand(t *testing.T) {
 			m.wantOnce((round + 1) * count)
 		}
 	}
+}
+
+// hanging is a store whose Apply waits for a mutex.
+type hanging struct {
+	store
+	stall sync.Mutex
+}
+
+func (h *hanging) Apply(index uint64, command []byte) []byte {
+	h.stall.Lock()
+	defer h.stall.Unlock()
+	return h.store.Apply(index, command)
+}
+
+func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
+	tier.Long(t)
+	all := newMembers(t, 3)
+	for _, m := range all {
+		m.cfg.Machine = &hanging{}
+		start(m)
+	}
+	leader, others := leaderOf(t, all...)
+	machine := leader.cfg.Machine.(*hanging)
+	machine.stall.Lock()
+	defer machine.stall.Unlock()
+	others[0].write("anything")
+	leader.awaitLog("find out what Apply waits for")
+	if leader.metric("tabraft_apply_silent_seconds") == "0" {
+		t.Error("the metric is 0")
+	}
+	fixture.Eventually(t, "it hands over", func() bool {
+		return strings.Contains(leader.out.String(), "handing leadership over") || leader.Status().Role != raft.Leader
+	})
 }
 
 // The results are larger than a frame, too.

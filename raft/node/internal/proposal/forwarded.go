@@ -43,7 +43,11 @@ type load struct{ commands, bytes int }
 func (f *Forwarded) Handle(r *Round, from raft.ID, kind raft.EntryKind, commands []wire.Proposal) {
 	for _, q := range commands {
 		if l := f.loads[from]; l.commands >= MaxForwarded || l.commands > 0 && l.bytes+len(q.Command) > maxForwardedBytes {
-			f.reply(from, wire.ProposalReply{Request: q.Request, Code: wire.CodeOverloaded, Leader: r.self()})
+			code := wire.CodeOverloaded
+			if f.waiters.First() <= r.Log.View().CommitIndex {
+				code = wire.CodeUnavailable // only this server's state machine is behind, so the sender should retry
+			}
+			f.reply(from, wire.ProposalReply{Request: q.Request, Code: code, Leader: r.self()})
 			continue
 		}
 		index, term, err := r.append(kind, q.Command)

@@ -55,7 +55,7 @@ func newCluster(t *testing.T, leader raft.ID) *cluster {
 }
 
 func (s *server) View() raft.View {
-	v := raft.View{Term: s.term, Leader: s.leader}
+	v := raft.View{Term: s.term, Leader: s.leader, CommitIndex: uint64(s.commit)}
 	if s.leader == s.id {
 		v.Role = raft.Leader
 	}
@@ -312,7 +312,12 @@ func TestLeaderLimitsTheCommandsOfEachServer(t *testing.T) {
 	leader.forwarded.Handle(leader.round(), 3, raft.EntryCommand, command)
 	if replies := leader.forwarded.replies; len(c.log) != 65 || len(replies) != 1 || len(replies[1]) != 1 ||
 		replies[1][0].Code != wire.CodeOverloaded {
-		t.Errorf("%d entries, and the replies %v", len(c.log), replies)
+		t.Fatalf("%d entries, and the replies %v", len(c.log), replies)
+	}
+	c.commit = 1
+	leader.forwarded.Handle(leader.round(), 1, raft.EntryCommand, command)
+	if code := leader.forwarded.replies[1][1].Code; code != wire.CodeUnavailable {
+		t.Errorf("while committed commands wait for the state machine, the reply is %v", code)
 	}
 }
 

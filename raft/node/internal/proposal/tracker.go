@@ -186,8 +186,8 @@ func (t *Tracker[C]) Applied(e *raft.Entry, result []byte, executed bool) {
 	}
 }
 
-// FinishStamped gives the EntrySession with a Stamp its outcome, and reports whether it was pending. A server thus takes
-// the result from its own state machine, whichever server leads.
+// FinishStamped gives the EntrySession with a Stamp its outcome, and reports whether it was pending. A server thus
+// takes the result from its own state machine, whichever server leads.
 func (t *Tracker[C]) FinishStamped(s Stamp, o Outcome) bool {
 	request, found := t.stamped[s]
 	if found {

@@ -64,6 +64,8 @@ type Report struct {
 	Apart    bool      `json:"apart,omitempty"`
 	// Protocol is the version of the sender's protocol.
 	Protocol int `json:"protocol,omitempty"`
+	// Applied is the last index that the sender's state machine has applied.
+	Applied uint64 `json:"applied,omitempty"`
 }
 
 // Durable is a server's watermark and its last committed entry.

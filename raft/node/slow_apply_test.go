@@ -1,0 +1,122 @@
+package node
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/util/must"
+)
+
+// stalling is a state machine whose Apply waits while stalled is set.
+type stalling struct {
+	StateMachine
+	stalled *atomic.Bool
+}
+
+func (m stalling) Apply(index uint64, command []byte) []byte {
+	for m.stalled.Load() {
+		time.Sleep(100 * time.Millisecond)
+	}
+	return m.StateMachine.Apply(index, command)
+}
+
+// withStalls runs a test with a cluster whose servers exchange storage reports, and whose state machines can stall.
+func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atomic.Bool, func() []Event)) {
+	withWorkers(t, func(t *testing.T, c *workers) {
+		var stalled [6]atomic.Bool
+		var mu sync.Mutex
+		var events []Event
+		c.launch = func(cfg Config) (*Node, error) {
+			cfg.Machine, cfg.SnapshotBytes = stalling{cfg.Machine, &stalled[cfg.ID]}, -1
+			cfg.Observer = func(e Event) {
+				if e.Kind == EventSlowApply {
+					mu.Lock()
+					defer mu.Unlock()
+					events = append(events, e)
+				}
+			}
+			return StartConcurrent(cfg, &memorySnapshots{files: map[string][]byte{}})
+		}
+		c.form(size)
+		c.announce()
+		c.propose(c.leader(), "first")
+		c.agreed()
+		all := c.running()
+		for _, from := range all {
+			for _, to := range all {
+				if from != to {
+					go report(from.Node, to.Node)
+				}
+			}
+		}
+		defer func() {
+			for i := range stalled {
+				stalled[i].Store(false)
+			}
+		}()
+		test(t, c, &stalled, func() []Event {
+			mu.Lock()
+			defer mu.Unlock()
+			return slices.Clone(events)
+		})
+	})
+}
+
+// report passes a server's storage report to another one every second, until either stops.
+func report(from, to *Node) {
+	for ; from.Err() == nil && to.Err() == nil; time.Sleep(time.Second) {
+		_ = to.TakeTraces(from.cfg.ID, from.Traces(raft.None)) // it is well-formed
+	}
+}
+
+// The follower's commands exceed what may wait for the leader's Apply. The third server is down.
+func TestLeaderWhoseApplyHangsHandsOver(t *testing.T) {
+	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
+		leader := c.leader()
+		c.aFollower().crash()
+		follower := c.aFollower()
+		stalled[leader.id].Store(true)
+		c.mustProposeAll(follower, strings.Repeat("x", 150_000), 64)
+		if st := leader.Status(); c.leader() != follower || st.ApplySilent < slowApply || follower.Status().ApplySilent > 0 {
+			t.Fatalf("server %d leads, and the old leader's Apply has taken %v", c.leader().id, st.ApplySilent)
+		}
+		stalled[leader.id].Store(false)
+		if all := c.agreed(); len(all) != 65 || leader.Status().ApplySilent > 0 {
+			t.Errorf("%d commands are applied, and Apply has taken %v", len(all), leader.Status().ApplySilent)
+		}
+		if e := seen(); len(e) != 3 || e[0].Err == nil || e[1].Peer != follower.id || e[2].Err != nil {
+			t.Errorf("the events are %v", e)
+		}
+	})
+}
+
+func TestLeadershipLeavesAllServersWhoseApplyHangs(t *testing.T) {
+	withStalls(t, 5, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, _ func() []Event) {
+		for id := range 4 {
+			stalled[id+1].Store(true)
+		}
+		c.propose(c.servers[5], "second")
+		healthyLeads := func() bool { return c.leader() == c.servers[5] }
+		c.until("the healthy server leads", 2*slowApply, healthyLeads)
+		must.Succeed(t, c.servers[5].Transfer(t.Context(), 1))
+		c.until("the healthy server leads again", 2*slowApply, healthyLeads)
+	})
+}
+
+func TestApplyThatHangsEverywhereCausesNoElection(t *testing.T) {
+	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
+		defer c.sameTerm()()
+		for i := range stalled {
+			stalled[i].Store(true)
+		}
+		c.leader().ProposeFunc([]byte("second"), 0, func(Result, error) {})
+		if time.Sleep(4 * slowApply); len(seen()) != 3 {
+			t.Errorf("the events are %v", seen())
+		}
+	})
+}
