@@ -140,6 +140,9 @@ func (c *counter) Restore(data []byte) error { return c.RestoreStream(bytes.NewR
 
 func (c *counter) SnapshotStream() func(io.Writer) error {
 	data := c.Snapshot()
+	if applied := c.applied.Load(); applied < (longLogBytes-2*tailBytes)/tailEntrySize {
+		c.t.Errorf("a snapshot is taken after %d commands, where the core has no entry to compact at", applied)
+	}
 	return func(w io.Writer) error { _, err := w.Write(data); return err }
 }
 
@@ -149,14 +152,29 @@ func (c *counter) RestoreStream(r io.Reader) error {
 	return binary.Read(r, binary.BigEndian, &applied)
 }
 
+// slowLog is a Log that calls pause before it reads evicted entries.
+type slowLog struct {
+	*Log
+	pause func()
+}
+
+func (l slowLog) LoadTail() (raft.Stored, func() ([]raft.Entry, error), error) {
+	st, readEvicted, err := l.Log.LoadTail()
+	return st, func() ([]raft.Entry, error) {
+		l.pause()
+		return readEvicted()
+	}, err
+}
+
 // startCounter starts server 1 in a directory, with a state machine that takes 100 ms for a command.
 func startCounter(t *testing.T, path string, network *node.MemoryNetwork) (*node.Node, *counter) {
 	log, closeAll := openTestDir(t, path)
 	store, err := OpenSnapshots(path)
 	must.Succeed(t, err)
 	machine, port := &counter{t: t, delay: 100 * time.Millisecond}, network.Port(1)
+	storage := slowLog{log, func() { time.Sleep(2 * time.Second) }}
 	n, err := node.StartConcurrent(node.Config{
-		ID: 1, Cluster: 7, Storage: log, Transport: port, Machine: machine, Clock: node.NewSystemClock(),
+		ID: 1, Cluster: 7, Storage: storage, Transport: port, Machine: machine, Clock: node.NewSystemClock(),
 		Rand: rand.New(rand.NewPCG(1, 1)),
 	}, store)
 	must.Succeed(t, err)
@@ -211,7 +229,7 @@ func TestLeadersSnapshotReplacesEntriesThatAreBeingRead(t *testing.T) {
 		must.Succeed(t, err)
 		port.Attach(leader)
 		t.Cleanup(func() { port.Detach(true); leader.Stop() })
-		if time.Sleep(2 * time.Second); n.Err() != nil || machine.applied.Load() != 998 {
+		if time.Sleep(5 * time.Second); n.Err() != nil || machine.applied.Load() != 998 {
 			t.Errorf("it has applied %d commands: %v", machine.applied.Load(), n.Err())
 		}
 	})
