@@ -2,6 +2,7 @@ package suite
 
 import (
 	"runtime/pprof"
+	"slices"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -59,7 +60,9 @@ func (g External) Hangs(message string) *Failure {
 		f.Message += ": " + why
 		f.Stacks, f.Finding, f.Code = s.ofLockers().studentsText(), finding, at.code()
 	} else {
-		f.Stacks = s.ofServer("tester").studentsText()
+		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool { // a service's own loops also have that label
+			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
+		})
 	}
 	return f
 }
