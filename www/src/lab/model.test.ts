@@ -634,3 +634,12 @@ test("a finding in a run that passes the course's test is not called a failure",
   await model.runs.many([first]);
   assert.deepEqual([first.stateText, first.shown?.seed], ["failed", 2]);
 });
+
+test("a link whose run differs between releases still shows a failure", async () => {
+  const { model } = begin(({ seed }) => (Number(seed) % 100 === 50 ? failed("double-vote") : { verdict: "passed" }));
+  const first = model.runs.find("First")!;
+  await model.runs.reproduce(first, 1_000_001);
+  assert.deepEqual([first.shown?.verdict, first.shown?.seed], ["failed", 1_000_050]);
+  await model.runs.reproduce(first, 7);
+  assert.deepEqual([first.shown?.verdict, first.shown?.seed], ["passed", 7]);
+});

@@ -65,9 +65,9 @@ export class DebugMode {
   }
 
   /** Runs a test with a seed. The debugger is open meanwhile, and stays open if the test fails. */
-  async reproduce(test: TestRuns, seed: number): Promise<void> {
+  async reproduce(test: TestRuns, seed: number, ofLink = false): Promise<void> {
     this.runs.select(test);
-    await this.#while(() => this.runs.run(test, seed));
+    await this.#while(() => (ofLink ? this.runs.reproduce(test, seed) : this.runs.run(test, seed)));
   }
 
   async #while(run: () => Promise<unknown>): Promise<void> {

@@ -26,6 +26,11 @@ const maxBusyLoops = 2;
  * them fail. */
 const blameRuns = 4,
   blameThreshold = 2;
+/** With these seeds, the order of goroutines depends on the exact program, so it differs between releases. */
+const isUnrepeatable = (seed: number) => seed > 1_000_000 && seed <= 2_000_000;
+/** How many other seeds are tried for a link with such a seed, and how many of them at a time. */
+const maxSubstitutes = 200,
+  substituteBatch = 4;
 /** The storage key for the part that is shown. */
 const partKey = "tabraft.lab.part";
 
@@ -245,6 +250,18 @@ export class Runs {
     this.select(runs);
     const [outcome] = await this.#run([runs], 1, seed);
     return outcome;
+  }
+
+  /** Like run, for the seed of a link. If that run cannot be repeated exactly and passes, the following seeds are tried
+   * until one fails. */
+  async reproduce(runs: TestRuns, seed: number): Promise<void> {
+    let outcomes = [await this.run(runs, seed)];
+    const passed = (count: number) => outcomes.filter((outcome) => outcome?.verdict === "passed").length === count;
+    if (!isUnrepeatable(seed) || !passed(1)) return;
+    for (let first = seed + 1; first <= seed + maxSubstitutes; first += substituteBatch) {
+      outcomes = await this.#run([runs], substituteBatch, first);
+      if (!passed(substituteBatch)) return; // a run has failed, or the student has stopped the search
+    }
   }
 
   /** Repeats and shows the run with one seed. The other results are kept unless the files have changed. */
