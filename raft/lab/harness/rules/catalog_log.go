@@ -247,6 +247,7 @@ var StartUnwritten = define("start-not-written", ruleInfo{
 	hint1:     "Is Start still the stub from the skeleton? Part A works without it, but part B does not.",
 	hint2:     "What must Start do on the leader, and what on the other servers?",
 	certain:   true,
+	explains:  ranks{NoAgreement: 30},
 })
 
 // The rules about restarts and snapshots.

@@ -17,6 +17,24 @@ func causeOf(e Explanation) Rule {
 	return e.Finding.Rule
 }
 
+func TestStartThatRefusesEverythingExplainsNoAgreement(t *testing.T) {
+	for _, everAccepts := range []bool{false, true} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+			for range minRefusals {
+				p.StartReturned(0, 1, 0, 100, -1, -1, false, 0, 0)
+			}
+			if everAccepts {
+				p.start(0, 1, 1)
+			}
+			if cause := causeOf(p.Explain(NoAgreement)); (cause == StartUnwritten) == everAccepts {
+				t.Errorf("accepted: %v; the cause is %q", everAccepts, cause)
+			}
+		})
+	}
+}
+
 func TestUnsavedStateExplainsNothingWithoutARestart(t *testing.T) {
 	for _, rule := range []Rule{VoteNotSaved, TermNotSaved, LogNotSaved} {
 		inScenario(t, func(t *testing.T, p *scenario) {

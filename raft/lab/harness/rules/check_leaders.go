@@ -24,6 +24,10 @@ type leaderChecker struct {
 	firstVariant uint64
 	firstTerm    int
 	hadRivals    bool // two servers have acted as leaders of one term
+	// hasAccepted is set once any Start has accepted a command. Until then, refusedBy lists the servers whose Start
+	// refused a command in a term that they lead, once per call and up to minRefusals.
+	hasAccepted bool
+	refusedBy   []int
 }
 
 // A candidate is a leaderChecker's state for one server.
@@ -292,6 +296,17 @@ func (k *leaderChecker) onNotLeader(s *server) {
 	}
 }
 
+// minRefusals is the number of commands that leaders must refuse before Start counts as unwritten.
+const minRefusals = 20
+
+// onStart is called with each result of Start.
+func (k *leaderChecker) onStart(s *server, accepted bool) {
+	k.hasAccepted = k.hasAccepted || accepted
+	if !k.hasAccepted && s.electedTerm > 0 && s.electedTerm == s.heard.term && len(k.refusedBy) < minRefusals {
+		k.refusedBy = append(k.refusedBy, s.id)
+	}
+}
+
 // onTermOver is called when s can no longer become leader of its term.
 func (k *leaderChecker) onTermOver(s *server) {
 	if cand := &k.candidates[s.id]; cand.won.denied && cand.won.term > s.electedTerm {
@@ -299,8 +314,12 @@ func (k *leaderChecker) onTermOver(s *server) {
 	}
 }
 
-// onFailure finds candidates that had a majority but never became leader.
+// onFailure finds candidates that had a majority but never became leader, and a Start that refuses every command.
 func (k *leaderChecker) onFailure() {
+	if !k.hasAccepted && len(k.refusedBy) == minRefusals {
+		k.suspect(StartUnwritten, assumeNothing, k.refusedBy[minRefusals-1],
+			"was the leader, but its Start refused every command")
+	}
 	for _, s := range k.servers {
 		k.onTermOver(s)
 		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&assumeVotes == 0 {

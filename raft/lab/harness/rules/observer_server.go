@@ -120,6 +120,7 @@ func (o *Observer) StartReturned(
 			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
+		o.leaderChecker.onStart(s, isLeader)
 		if took > maxStartTime {
 			o.suspect(StartWaits, assumeNothing, id,
 				"took %v to return from Start; Start must not wait for the command to be committed",
