@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -21,11 +22,15 @@ import (
 // clean.go: checks that the teacher's course holds no solution. The files that a student does not submit are taken
 // from the course, so a solution there would earn points for everybody.
 
+// useBuiltIn is the advice for a course that cannot grade.
+const useBuiltIn = "Omit -course, and tabraft's built-in versions of its tests are used"
+
 // cleanLimit limits the real time of one test on the starter code, which may wait forever for an answer.
 const cleanLimit = time.Minute
 
 // CheckClean returns an error if the course's own files pass a test that is worth points. If they do not compile,
-// it sets BuildError. The teacher's files are trusted, so they run outside the sandbox, which is faster.
+// it sets BuildError, unless the error is in a package of the tester, which no submission could fix. The teacher's
+// files are trusted, so they run outside the sandbox, which is faster.
 func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	temp, err := os.MkdirTemp("", "tabraft-course-")
 	if err != nil {
@@ -39,6 +44,10 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	_, err = c.Build(ctx, "", program.Path)
 	if built := (*builder.BuildError)(nil); errors.As(err, &built) {
 		c.BuildError = FirstLine(built.Lines)
+		file, _, _ := strings.Cut(c.BuildError, ":")
+		if file = path.Join(c.Folder, filepath.ToSlash(file)); path.Dir(file) != c.Folder && slices.Contains(c.TesterFiles(), file) {
+			return fmt.Errorf("tabraft cannot build the tester of %s (%s). %s", c.Dir, c.BuildError, useBuiltIn)
+		}
 		return nil
 	}
 	if err != nil {

@@ -49,8 +49,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	}
 	p, err := checkout.Open(ctx, files, folder)
 	if errors.Is(err, checkout.ErrProcesses) {
-		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. "+
-			"Omit -course, and tabraft's built-in versions of its tests are used", at, err)
+		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. %s", at, err, useBuiltIn)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)
