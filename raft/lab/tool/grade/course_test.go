@@ -125,8 +125,8 @@ func init() {
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1], Parallel: 2}
 	all, err := Grade(t.Context(), found(t, dir), o)
 	must.Succeed(t, err)
-	if m := all[0]; m.Points != 1 || !strings.Contains(m.Tests[1].Rule(), "stable") || len(m.Lines) == 0 {
-		t.Errorf("%+v: %s", m, m.Tests[1].Rule())
+	if m := all[0]; m.Points != 1 || !strings.Contains(m.Tests[1].Rule(), "persists entries") || len(m.Lines) == 0 {
+		t.Errorf("%v points, lines %q: %s", m.Points, m.Lines, m.Tests[1].describe())
 	}
 	if m := all[1]; m.Points != 3 || m.Tests[0].Overturned != 1 {
 		t.Errorf("%+v", m)
