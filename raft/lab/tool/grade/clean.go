@@ -45,7 +45,8 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	if built := (*builder.BuildError)(nil); errors.As(err, &built) {
 		c.BuildError = FirstLine(built.Lines)
 		file, _, _ := strings.Cut(c.BuildError, ":")
-		if file = path.Join(c.Folder, filepath.ToSlash(file)); path.Dir(file) != c.Folder && slices.Contains(c.TesterFiles(), file) {
+		file = path.Join(c.Folder, filepath.ToSlash(file))
+		if path.Dir(file) != c.Folder && slices.Contains(c.TesterFiles(), file) {
 			return fmt.Errorf("tabraft cannot build the tester of %s (%s). %s", c.Dir, c.BuildError, useBuiltIn)
 		}
 		return nil

@@ -32,10 +32,11 @@ func TestCopiesGetANoteForTheTeacherOnly(t *testing.T) {
 	if common := Compare(all, ""); !slices.Equal(common, []string{"README.md"}) {
 		t.Errorf("most have %q", common)
 	}
-	const identical, starter = "apart from names and comments, the code is identical to that of ", "it is still the starter code"
+	const identical = "apart from names and comments, the code is identical to that of "
+	const starter = "it is still the starter code"
 	for i, want := range []string{
-		identical + "bo", identical + "ann; not used: notes.txt", "", "it contains 100% of the solution that ships with tabraft",
-		starter, starter,
+		identical + "bo", identical + "ann; not used: notes.txt", "",
+		"it contains 100% of the solution that ships with tabraft", starter, starter,
 	} {
 		got, _, _ := strings.Cut(all[i].Remark(), ": every RPC")
 		if shown, _ := (Options{}).forStudent(all[i]); got != want || shown.Copied != "" {

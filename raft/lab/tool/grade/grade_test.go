@@ -181,7 +181,7 @@ func writeSubmissions(t *testing.T, dir string) map[string]string {
 	// The course's own files are ours, whatever was handed in.
 	put("ugo", r.and("labrpc/labrpc.go", "package labrpc // nothing is ever lost").and("raft_test.go", "package raft\nfunc TestNothing() {}"), "ugo", all)
 	// The skeleton's util.go need not be submitted.
-	put("ulla", r.and("debug.go", "package raft\n\nfunc init() {\n\tif !Debug {\n\t\tDPrintf(\"on\")\n\t}\n}\n"), "ulla", all)
+	put("ulla", r.and("debug.go", "package raft\n\nfunc init() { DPrintf(\"%v\", Debug) }\n"), "ulla", all)
 	// Wrong ones.
 	put("vera", wrong, "vera", "0")
 	put("will", r.with(t, "func Make(", "func Make("+"broken "), "will", "does not compile")

@@ -55,7 +55,9 @@ func TestGradescopeTimeIsUp(t *testing.T) {
 func TestGradescopeTellsTheStudentHowToGetAGrade(t *testing.T) {
 	two := files{"a/raft.go": smallRaft(1), "b/raft.go": smallRaft(2)}
 	got := gradeOne(t.Context(), t, two, Options{Points: &Points{}})
-	for _, want := range []string{"no grade yet", "found: a, b", "keep only the version that should count, and submit again"} {
+	for _, want := range []string{
+		"no grade yet", "found: a, b", "keep only the version that should count, and submit again",
+	} {
 		if !strings.Contains(got.Output, want) {
 			t.Errorf("%s\nwant %s", got.Output, want)
 		}

@@ -151,8 +151,9 @@ func (t *textFile) grid(separator byte) *grid {
 	percent := map[int]bool{}
 	for _, row := range g.rows {
 		for column, cell := range row {
-			percent[column] = percent[column] || strings.HasSuffix(cell, "%") && strings.Trim(cell, digits+".,\u00a0 ") == "%" &&
-				strings.ContainsAny(cell, digits)
+			if strings.HasSuffix(cell, "%") && parseDecimal(normalize(strings.TrimSuffix(cell, "%"))) > 0 {
+				percent[column] = true
+			}
 		}
 	}
 	g.isPercent = func(_, column int) bool { return percent[column] }

@@ -33,7 +33,9 @@ func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {
 }
 
 func TestErrorInAFileOfTheCourseLeavesTheGradeEmpty(t *testing.T) {
-	for text, isEmpty := range map[string]bool{"./util.go:3:1: undefined: x": true, "./my_util.go:3:1: undefined: x": false} {
+	for text, isEmpty := range map[string]bool{
+		"./util.go:3:1: undefined: x": true, "./my_util.go:3:1: undefined: x": false,
+	} {
 		m := Scorecard{Selection: Selection{Borrowed: []string{"raft/util.go"}}}
 		if m.setBuildError(errors.New(text), &staged{}); (m.Remedy != "") != isEmpty {
 			t.Errorf("%s: %q, %q", text, m.Problem, m.Remedy)

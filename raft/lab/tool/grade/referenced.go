@@ -36,7 +36,8 @@ func (c *contents) referenced() map[string]*byteBudget {
 			}
 		}
 		for name := range t.skipped {
-			if whole := path.Join(t.prefix, name); quoted[path.Base(name)] && found[whole] == nil && !submission.IsArchive(name) {
+			whole := path.Join(t.prefix, name)
+			if quoted[path.Base(name)] && found[whole] == nil && !submission.IsArchive(name) {
 				found[whole] = data
 			}
 		}

@@ -25,7 +25,9 @@ var (
 // takeMaxRow removes a row such as "Max,50,50" from the students' rows, and returns it, or nil. Max is also a name, so
 // the row must have no other text, have the highest number in every column, and match no submission.
 func (t *table) takeMaxRow(submitted []string) []string {
-	i := slices.IndexFunc(t.people, func(row int) bool { return slices.ContainsFunc(t.values(row), shortMaxLabel.MatchString) })
+	i := slices.IndexFunc(t.people, func(row int) bool {
+		return slices.ContainsFunc(t.values(row), shortMaxLabel.MatchString)
+	})
 	if i < 0 || slices.ContainsFunc(submitted, shortMaxLabel.MatchString) {
 		return nil
 	}
@@ -60,7 +62,8 @@ func (t *table) findScale(maxRow []string) (float64, error) {
 		if most, err := parseMaximum(maxRow[t.target]); most > 0 || err != nil {
 			return most, err
 		}
-		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, or give its maximum with -max",
+		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, "+
+			"or give its maximum with -max",
 			title, maxRow[t.target])
 	}
 	for _, pattern := range []*regexp.Regexp{blackboardMax, ownListMax} {

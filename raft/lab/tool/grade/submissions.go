@@ -174,7 +174,7 @@ func (f *finder) list(dir string) (*Download, error) {
 		case e.IsDir():
 			s = &Submission{Identity: Identity{Name: e.Name(), platform: Folders}, parts: []part{{name: e.Name()}}}
 		case submission.Stem(e.Name()) != e.Name() || e.Type()&fs.ModeSymlink != 0:
-			s = &Submission{Identity: Identity{Name: submission.Stem(e.Name()), platform: Folders}, parts: []part{{name: e.Name()}}}
+			s = newSubmission(Folders, submission.Stem(e.Name()), "", part{name: e.Name()})
 		default:
 			loose = append(loose, e.Name())
 			continue

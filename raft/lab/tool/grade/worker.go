@@ -292,5 +292,6 @@ func (h *host) readLine(limit time.Duration) ([]byte, error) {
 		return nil, context.Cause(h.ctx)
 	}
 	err := h.process.Wait()
-	return nil, &noResultError{exited: true, why: fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())}
+	why := fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())
+	return nil, &noResultError{exited: true, why: why}
 }

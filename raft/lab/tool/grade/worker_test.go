@@ -40,7 +40,8 @@ func scriptedWorker(t *testing.T, points *Points, script string) *worker {
 func TestSandboxThatDiesFailsNobody(t *testing.T) {
 	points, test := &Points{Runs: 1}, &Test{}
 	w := scriptedWorker(t, points, "read request\nexit 137\n")
-	if err := w.runTest(t.Context(), test, points.needsRun(nil)); err != nil || test.Failure != nil || test.Untested == "" {
+	err := w.runTest(t.Context(), test, points.needsRun(nil))
+	if err != nil || test.Failure != nil || test.Untested == "" {
 		t.Errorf("%+v, %v", test, err)
 	}
 }

@@ -416,10 +416,10 @@ const Name = "message"
 
 func TestSkeletonsUtilIsSupplied(t *testing.T) {
 	for code, want := range map[string]string{
-		`DPrintf("x")`: "func DPrintf(", "if Debug {}": "Debug = false", "if Debug > 0 {}": "Debug = 0", "pause()": "func pause(",
-		"}\nfunc DPrintf() { DPrintf()": "",
+		`DPrintf("x")`: "func DPrintf(", "if Debug {}": "Debug = false", "if Debug > 0 {}": "Debug = 0",
+		"pause()": "func pause(", "}\nfunc DPrintf() { DPrintf()": "",
 	} {
-		w, err := Import(fstest.MapFS{"raft.go": {Data: []byte("package raft\n\nfunc Make() {\n" + code + "\n}\n")}}, ".", Module)
+		w, err := Import(unpack(t, "package raft\n\nfunc Make() {\n"+code+"\n}\n"), ".", Module)
 		must.Succeed(t, err)
 		if got := w.Files[UtilFile]; !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: %q", code, got)

@@ -211,7 +211,7 @@ func TestOpenFindsTheRaftOfACheckout(t *testing.T) {
 		"-- 6.824/src/raft/raft.go --\n" + raft + "-- 6.824/src/labrpc/a.go --\npackage labrpc\n":   "raft: labrpc raft",
 		"-- 6.5840-main/src/go.mod --\nmodule 6.5840\n-- 6.5840-main/src/raft1/raft.go --\n" + raft: "raft1: go.mod raft1",
 		"-- util.go --\npackage raft\n-- mine/raft.go --\n" + raft:                                  ".: raft.go",
-		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "var b int\n":                     "pack one of them alone",
+		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "//":                              "pack one of them alone",
 		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft:                                     ".: raft.go",
 		"-- a/raft.go --\n" + raft + "func (*Raft) Vote(a, b *int) {}\n-- b/mine.go --\n" + raft:    ".: mine.go",
 		"-- notes.txt --\n": ".: notes.txt",
