@@ -28,7 +28,7 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
     const rewrite = (label: string, change: (text: string) => string) =>
       button(label, () => files.write(problem.file, change(files.read(problem.file)!)));
     if (problem.lacks) return button("Add the import", () => builds.addImport(problem));
-    if (problem.correction) return rewrite("Correct it", (text) => applyCorrection(text, problem));
+    if (problem.correction && !files.readOnly) return rewrite("Correct it", (text) => applyCorrection(text, problem));
     return hasTypography(problem) ? rewrite("Replace with ASCII", fixCharacters) : undefined;
   };
   const hasTypography = ({ file, line }: Problem) => {
