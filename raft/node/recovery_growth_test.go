@@ -82,6 +82,40 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 	})
 }
 
+// A leader that removes itself is not among the new voters, but still counts the acknowledgment that was lost.
+func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
+	withFounders(t, 4, 1, func(t *testing.T, f *founders) {
+		f.up(1, 2, 3, 4)
+		f.settle()
+		leader := f.leader()
+		rest := f.others(leader)
+		late, deaf, victim := rest[0].id, rest[1].id, rest[2].id
+		f.partition(leader.id, late, true)
+		go leader.Remove(t.Context(), leader.id)
+		for !leader.Status().LeftOut {
+			time.Sleep(100 * time.Microsecond)
+		}
+		f.partition(leader.id, deaf, true)
+		answer := make(chan error, 1)
+		leader.ProposeFunc([]byte("acknowledged"), 0, func(_ Result, err error) { answer <- err })
+		time.Sleep(20 * time.Millisecond) // only the victim stores the command
+		f.partition(leader.id, victim, true)
+		f.down(victim)
+		delete(f.disks, victim)
+		f.up(victim)
+		time.Sleep(traceInterval)
+		f.partition(late, deaf, true)
+		f.partition(late, victim, true)
+		f.partition(leader.id, late, false)
+		must.Succeed(t, <-answer)
+		f.down(leader.id)
+		f.staysLeaderless()
+		f.partition(late, deaf, false)
+		f.partition(late, victim, false)
+		f.settle("acknowledged")
+	})
+}
+
 func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
 	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
 		f.up(1)

@@ -39,7 +39,7 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	case cfg.addresses()[id] == "":
 		return fmt.Errorf("the list has %d addresses, and none for this server", len(cfg.Servers))
 	case cfg.Join && cfg.Restore != "":
-		return errors.New("Join and Restore exclude each other: to restore a cluster leave out Join, and to join a " +
+		return errors.New("both Join and Restore are set: to restore a cluster leave out Join, and to join a " +
 			"running one leave out Restore")
 	case was.ID != raft.None && was.ID != id:
 		return fmt.Errorf("%s belongs to server %d", cfg.Dir, was.ID)
