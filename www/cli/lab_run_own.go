@@ -142,7 +142,7 @@ func (o *labRunOptions) runOwn(
 	}
 	report.Tests = builder.CheckoutTests
 	if !o.Real && (report.Found() && !own.service || own.service && report.Shortest() != nil) {
-		asked.investigate(ctx, report, at, temp, stderr)
+		asked.investigate(ctx, report, own.service, at, temp, stderr)
 	}
 	return report, nil
 }
@@ -150,7 +150,14 @@ func (o *labRunOptions) runOwn(
 // investigate runs the lab's built-in tests to add two findings to the report of a checkout's tests: whether a
 // suspected bug causes a real failure, and whether a service or its Raft is at fault. It changes no verdict, so it
 // ignores its own errors.
-func (o *labRunOptions) investigate(ctx context.Context, report *builder.Report, at, temp string, log io.Writer) {
+func (o *labRunOptions) investigate(
+	ctx context.Context, report *builder.Report, service bool, at, temp string, log io.Writer,
+) {
+	if failed := report.Shortest(); failed != nil && service {
+		if report.Blame = builder.BlameFromReport(*failed); report.Blame != nil {
+			return
+		}
+	}
 	p, err := builder.Open(ctx, at)
 	if err != nil {
 		return

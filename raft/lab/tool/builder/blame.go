@@ -99,9 +99,6 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 // the lab's version of the test instead. It returns nil unless that version fails in the same way. If the failure names
 // no violated rule yet, as happens with an rsm, the text begins with the report of the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
-	if b := BlameFromReport(failed); b != nil {
-		return b, nil
-	}
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, minFailures, nil
 	report, err := Run(ctx, program, o)
 	if err != nil {
