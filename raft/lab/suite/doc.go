@@ -33,7 +33,8 @@
 // same run, byte for byte.
 //
 // From seed 1,000,001 on, it also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
-// it also delays some goroutines when they start or take a lock (HasDelays). Both need the runtime of package toolchain.
+// it also delays some goroutines when they start or take a lock (HasDelays). Both need the runtime of package
+// toolchain.
 //
 // In a native program, Go's scheduler also affects the order of simultaneous events. On one core most runs repeat event
 // by event, and on all cores (OnAllCores) few do, although the result line is nearly always the same. Result.Digest

@@ -132,7 +132,10 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 			diagnose = older.Explain
 		}
 	}
-	why := diagnose(symptom)
+	var why *rules.Finding
+	if s.knowsOwners() || symptom.Kind == rules.Contradiction {
+		why = diagnose(symptom)
+	}
 	if len(symptom.Verdict.Ops) > 0 {
 		g = cmp.Or(s.groupOf[symptom.Verdict.Last], g)
 	} else if i := slices.IndexFunc(symptom.Ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 {
@@ -161,6 +164,9 @@ func (s *service) shardKV() *causes.ShardKV {
 	return o
 }
 
+// knowsOwners reports whether no configuration of a sharded service is missing. The caller holds Run.mu.
+func (s *service) knowsOwners() bool { return s.newestConfig < max(1, len(s.older.Owners)) }
+
 // checkHistory makes the checks of a service that need the whole run, after the course's test has passed.
 func (r *Run) checkHistory() {
 	r.mu.Lock()
@@ -174,7 +180,7 @@ func (r *Run) checkHistory() {
 	if symptom.Kind != rules.Contradiction {
 		var ownership *rules.Finding
 		r.mu.Lock()
-		if older := s.shardKV(); older != nil {
+		if older := s.shardKV(); older != nil && s.knowsOwners() {
 			ownership = older.CheckOwnership(symptom.Ops)
 		}
 		if r.mu.Unlock(); ownership != nil && g != nil {

@@ -25,6 +25,9 @@ type service struct {
 	groupOf map[int]*group  // by operation: the group that it was last sent to
 	// incomplete is set if an operation could not be recorded, in which case the history proves nothing.
 	incomplete bool
+	// newestConfig is the highest number of a configuration in any reply. older lacks it if nobody asked for an earlier
+	// one.
+	newestConfig int
 }
 
 func newService(servers int) *service {
@@ -54,7 +57,8 @@ func (c *cluster) addGroup(g *group) *service {
 	if !run.Service {
 		return nil
 	}
-	if c.service == nil || len(c.service.servers) == 0 || g.name == "" { // a group without a name is the only one of its test
+	// A group without a name is the only one of its test.
+	if c.service == nil || len(c.service.servers) == 0 || g.name == "" {
 		size := maxSharded
 		if g.name == "" {
 			size = len(g.servers)
@@ -222,6 +226,9 @@ func (s *service) readConfiguration(reply any) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	o := &s.older
+	if num.CanInt() {
+		s.newestConfig = max(s.newestConfig, int(num.Int()))
+	}
 	if !num.CanInt() || shards.Kind() != reflect.Array || shards.Type().Elem().Kind() != reflect.Int ||
 		int(num.Int()) != max(1, len(o.Owners)) {
 		return
