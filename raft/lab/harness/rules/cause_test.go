@@ -139,3 +139,22 @@ func TestWinnerThatIncreasesItsTermHasNotCountedOldVotes(t *testing.T) {
 		p.expect(t, StaysLeader)
 	})
 }
+
+func TestRejectionIsJustifiedIfTheFollowerMayHaveTruncatedItsLog(t *testing.T) {
+	for delayed, accused := range map[bool]bool{false: true, true: false} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.elect(0, 1)
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}, {1}}}, &appendReply{1, true})
+			if delayed {
+				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
+			}
+			for range maxRejections {
+				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: []entry{{1}}},
+					&appendReply{1, false})
+			}
+			if got := causeOf(p.Explain(NoAgreement)); (got == AppendRefused) != accused {
+				t.Errorf("after a delayed request: %v, the cause is %q", delayed, got)
+			}
+		})
+	}
+}
