@@ -158,6 +158,21 @@ var conditions = map[string]func(what string) condition{
 			}) > len(w.hosts)
 		}
 	},
+	// lags 3: the leader has discarded an entry that server 3 lacks.
+	"lags": func(id string) condition {
+		return func(w *World) bool {
+			leader := w.currentLeader()
+			return leader != nil && leader.seen.log.base > w.host(number(id)).seen.log.last()
+		}
+	},
+	// snapshot on 3: server 3 has a snapshot.
+	"snapshot on": func(id string) condition {
+		return func(w *World) bool { return w.host(number(id)).seen.log.base > 0 }
+	},
+	// command on 3: the log of server 3 ends with a command.
+	"command on": func(id string) condition {
+		return func(w *World) bool { return w.host(number(id)).lastIsCommand() }
+	},
 	// broken Election Safety: this property has been violated. Without a name, any property counts.
 	"broken": func(rule string) condition {
 		return func(w *World) bool { return w.broken != nil && (rule == "" || w.broken.Rule == rule) }

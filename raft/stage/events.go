@@ -126,6 +126,9 @@ func (w *World) showSent(f *flight) {
 	if reply {
 		o.bool("reply", true)
 		o.bool("yes", !f.Reject)
+	} else {
+		o.number("index", int(f.LogIndex))
+		o.number("indexTerm", int(f.LogTerm))
 	}
 	if entries := w.carriedEntries(&f.Message); len(entries) > 0 {
 		terms := make([]string, len(entries))
@@ -356,6 +359,10 @@ func (w *World) showLog(h *host, was, is *log) {
 		o.text("text", contentText(&e))
 		if e.Kind != raft.EntryCommand {
 			o.text("kind", e.Kind.String())
+		}
+		if e.Kind == raft.EntryConfiguration {
+			c, err := raft.DecodeConfiguration(e.Data)
+			o.bool("joint", err == nil && c.Joint())
 		}
 		entries = append(entries, o.end())
 	}

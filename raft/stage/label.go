@@ -36,6 +36,8 @@ func (a args) label() (what string, server raft.ID) {
 		return "S" + of + " cut off", server
 	case "reconfigure":
 		return "membership change requested", raft.None
+	case "compact":
+		return "snapshot requested", raft.None
 	case "impose":
 		return "members changed at once", raft.None
 	case "partition":

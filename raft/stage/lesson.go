@@ -18,6 +18,7 @@ import (
 //
 //	title:     of the lesson
 //	text:      a paragraph; the first is one short sentence, set large
+//	picture:   "logs" if the logs are the main picture, instead of the ring
 //	question:  a question to answer before trying
 //	wrong:     a wrong answer
 //	right:     the right answer
@@ -43,6 +44,7 @@ type lesson struct {
 	number    int
 	title     string
 	text      []string
+	picture   string
 	question  question
 	start     string
 	waitUntil *goal // time is paused until this holds; nil if the lesson never waits
@@ -109,7 +111,7 @@ func readLessons() []lesson {
 // keys are the keys of a lesson's items.
 var keys = []string{
 	"title", "text", "question", "wrong", "right", "why", "start", "still", "goal", "again", "hint", "stuck",
-	"pause", "do", "real", "steps",
+	"pause", "picture", "do", "real", "steps",
 }
 
 func parseLesson(text string) (lesson, error) {
@@ -144,6 +146,8 @@ func (l *lesson) add(key string, lines []string) error {
 		l.title = text
 	case "text":
 		l.text = append(l.text, text)
+	case "picture":
+		l.picture = text
 	case "question":
 		q.text = text
 	case "right", "wrong":

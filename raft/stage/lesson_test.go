@@ -45,7 +45,7 @@ func TestLessonsCanBeSolved(t *testing.T) {
 	for _, l := range lessons {
 		numbers = append(numbers, l.number)
 	}
-	if want := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12}; !slices.Equal(numbers, want) {
+	if want := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12, 130}; !slices.Equal(numbers, want) {
 		t.Errorf("the lessons are %v", numbers)
 	}
 	for place := 13; place <= len(numbers); place++ {
@@ -184,6 +184,9 @@ func TestLessonsPause(t *testing.T) {
 		107: {"The log has x=1 twice, but it took effect only once. The servers have x=2."},
 		11:  {"S3 refuses to vote for S2: it has already voted for S1 in term 2."},
 		12:  {"The new configuration is committed: the cluster has five voters."},
+		130: {"S1 has replaced its applied entries with a snapshot. The other servers decide for themselves when to do so.",
+			"S1 no longer has the entries that S3 lacks, so it sent InstallSnapshot. S3 now has x=3.",
+			"S3 gets new entries by AppendEntries again. They follow its snapshot."},
 	}
 	for _, l := range readLessons() {
 		s := try(t, l.number, nil)
@@ -233,6 +236,14 @@ func TestLeaderStoppedBeforeWrite(t *testing.T) {
 		if s := try(t, 3, steps[:n]); !slices.Equal(s.attempt.done, want) {
 			t.Errorf("after %q the goals are %v", steps[:n], s.attempt.done)
 		}
+	}
+}
+
+// A student who restarts the follower before the snapshot is told to start over.
+func TestFollowerRestartedBeforeSnapshot(t *testing.T) {
+	s := try(t, 130, []string{"restart 3", "play 200ms", "compact leader", "play 200ms"})
+	if advice := s.attempt.stuck(s.World); s.attempt.done[0] || !strings.Contains(advice, "Start over") {
+		t.Errorf("the goals are %v, and the advice is %q", s.attempt.done, advice)
 	}
 }
 

@@ -84,6 +84,9 @@ func (a *attempt) json() string {
 	o.number("number", l.number)
 	o.text("title", l.title)
 	o.raw("text", texts(l.text))
+	if l.picture != "" {
+		o.text("picture", l.picture)
+	}
 	q := object{'{'}
 	q.text("text", l.question.text)
 	q.raw("choices", texts(l.question.choices))

@@ -130,6 +130,7 @@ func TestPagesAreReadable(t *testing.T) {
 		{"learn/", ".goals"},
 		{"learn/#lesson=8", ".goals"},
 		{"learn/#lesson=12", ".goals"},
+		{"learn/#lesson=130", ".goals"},
 		{"lab/bugs/", ".trace, .panel h2"},
 		{"lab/exam/", ".choices button"},
 		{"docs/", "main h1"},

@@ -118,6 +118,37 @@ func TestLearnPage(t *testing.T) {
 		tb.eval(`void (location.hash = "lesson=3")`, nil)
 		waitText(t, tb, "stage-scene .said", "S0 leads", spreadTimeout)
 	})
+	t.Run("the trace has the lesson's own steps, and a click on one rewinds", func(t *testing.T) {
+		waitTrue(t, tb, "a trace without the last lesson", spreadTimeout, `(({ textContent: steps }) =>
+			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
+		tb.eval(`[...document.querySelectorAll(".trace [role=option]")]
+			.find((row) => row.textContent.includes("becomes leader")).click()`, nil)
+		stageHas(t, tb, "the election", `!stage.playing && s.servers[0].role === "leader" && s.servers[1].leader === null`)
+	})
+	t.Run("the logs show joint consensus, and its caption stays", func(t *testing.T) {
+		tb.eval(`void (location.hash = "14")`, nil)
+		waitText(t, tb, ".which", "Lesson 14", spreadTimeout)
+		tb.eval("stage.run(`impose 3 4 5 voters=(1 2 3 4 5)\npartition 1,2 3,4,5\nplay 1s`).catch(() => {})", nil)
+		waitText(t, tb, ".trace", "Violation", spreadTimeout)
+		tb.click("stage-scene .broken button")
+		stageHas(t, tb, "the lesson to start over", `stage.playing`)
+		tb.click(".tasks .actions button:nth-child(2)")
+		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
+		tb.click("stage-scene [data-caption] button")
+		for _, label := range []string{"old", "joint", "new"} {
+			waitText(t, tb, "stage-scene story-logs", label, spreadTimeout)
+		}
+		waitText(t, tb, "stage-scene .narration:not([data-caption])", "five voters", spreadTimeout)
+	})
+	t.Run("a server's menu opens from the logs", func(t *testing.T) {
+		tb.eval(`void (location.hash = "15")`, nil)
+		waitText(t, tb, ".which", "Lesson 15", spreadTimeout)
+		tb.click(".tasks .actions button")
+		waitText(t, tb, "stage-scene story-logs", "snapshot up to 5", spreadTimeout)
+		tb.click("story-logs [data-role=down] button")
+		tb.click("stage-scene .menu button")
+		waitText(t, tb, ".trace", "installs it", stageTimeout)
+	})
 	t.Run("a broken rule stops the world until one goes back", func(t *testing.T) {
 		tb.eval(`void (location.hash = "lesson=10")`, nil)
 		waitText(t, tb, ".which", "Lesson 10", spreadTimeout)

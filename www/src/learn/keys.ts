@@ -19,11 +19,12 @@ const legend = [
   ["pre-candidate", "a server that first checks whether it could win"],
   ["quorum", "a majority of the voting servers"],
   ["committed", "every future leader will have the entry"],
-  ["✓ x=1", "the server has learned that this entry is committed"],
   ["dashed box", "an entry not yet known to be committed"],
   ["solid box", "a committed entry"],
-  ["members", "a configuration entry, which lists the servers"],
+  ["config", "a configuration entry, which lists the servers"],
+  ["old, joint, new", "the configurations before, during and after a membership change"],
   ["no-op", "the empty entry with which a leader begins its term"],
+  ["line in the diagram", "a server: thick if it leads, dashed if it is cut off, absent if it is stopped"],
 ];
 
 /** Installs the shortcuts, which are inactive while a form field has the focus. help opens the dialog. */
@@ -67,7 +68,7 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
           {},
           h("h2", {}, "Keys"),
           table(keys.filter((key) => key.shown !== "").map((key) => [h("kbd", {}, key.shown), key.does])),
-          h("p", {}, "In the diagram, the arrow keys go from row to row, and with Shift they stay on one server."),
+          h("p", {}, "In the diagram, ↑ and ↓ go from step to step. It omits heartbeats that change nothing."),
         ),
       ),
       button("Done", () => shown.close(), { class: "primary" }),

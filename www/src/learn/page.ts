@@ -1,6 +1,5 @@
 // Setup shared by /learn/ and /embed/: the simulator, its pictures and its shortcuts.
 
-import { StoryDiagram } from "../pictures/diagram";
 import { StoryLogs } from "../pictures/logs";
 import { StoryRing } from "../pictures/ring";
 import { listenToKeys } from "./keys";
@@ -31,7 +30,6 @@ const element = <E extends Element>(name: string) => document.querySelector<E>(n
 /** Starts the simulator, then opens and plays the scenario or lesson in the URL. For `kept`, see Player.open. */
 export async function startPage(kept?: (lesson: number) => string | undefined): Promise<Page> {
   customElements.define("story-ring", StoryRing);
-  customElements.define("story-diagram", StoryDiagram);
   customElements.define("story-logs", StoryLogs);
   customElements.define("stage-scene", StageScene);
   customElements.define("stage-controls", StageControls);
@@ -46,9 +44,10 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   });
   const player = new Player(stage);
   const controls = element<StageControls>("stage-controls");
-  scene.start(player);
+  const history = element<StageHistory>("stage-history");
+  scene.start(player, history);
   controls.start(player);
-  element<StageHistory>("stage-history").start(player);
+  history.start(player);
   window.stage = stage;
   const { hash } = location,
     opened = await player.open(hash, kept);

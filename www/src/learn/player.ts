@@ -42,7 +42,8 @@ export class Player {
   #shown: Playhead = { at: -1, place: -1 };
   #playing = false;
   #step: { from: number; to: number; began: number } | undefined;
-  #begin = 0;
+  /** The virtual time at which the scenario was opened. */
+  begin = 0;
   #frame = 0;
   /** The last error, until it is shown. */
   trouble = "";
@@ -77,7 +78,7 @@ export class Player {
       this.trouble = error.message;
       return this.stage.open("");
     });
-    this.#begin = this.stage.now().at;
+    this.begin = this.stage.now().at;
     const earlier = left?.link ?? (!linkFields(hash).has("s") && opened.lesson && kept?.(opened.lesson.number));
     if (earlier) await this.stage.resume(earlier);
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
@@ -104,7 +105,7 @@ export class Player {
   /** Starts over from the time at which the scenario was opened. The current history is kept as a branch. */
   async back(): Promise<void> {
     this.stage.pause();
-    this.stage.seek(this.#begin);
+    this.stage.seek(this.begin);
     await this.run("play 0s");
     this.stage.play();
   }

@@ -2,12 +2,11 @@
 // and is gray where there was no leader.
 
 import { button, h, say, set } from "../ui/dom";
-import { clock } from "../pictures/diagram-paint";
 import type { Story } from "../pictures/story";
 import type { Player, Scene } from "./player";
 
 /** Virtual time divided by real time. */
-const speeds = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
+const speeds = [0.01, 0.05, 0.1, 0.2, 1];
 
 export class StageControls extends HTMLElement {
   #player!: Player;
@@ -62,7 +61,7 @@ export class StageControls extends HTMLElement {
   }
 
   faster(by: number): void {
-    const now = speeds.findIndex((speed) => speed >= this.#player.stage.speed - 1e-9);
+    const now = speeds.filter((speed) => speed < this.#player.stage.speed - 1e-9).length;
     this.#setSpeed(speeds[Math.max(0, Math.min(speeds.length - 1, now + by))]!);
   }
 
@@ -94,6 +93,10 @@ export class StageControls extends HTMLElement {
     if (from < Infinity) this.#timeline.add(story, from);
     this.#slider.style.setProperty("--timeline", this.#timeline.gradient(end));
   }
+}
+
+function clock(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(ms < 10_000 ? 2 : 1)} s`;
 }
 
 function speedText(speed: number): string {

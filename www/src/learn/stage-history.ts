@@ -1,69 +1,119 @@
-// <stage-history> shows the diagram, and below it the logs at the time of the playhead.
+// <stage-history> shows the scenario as a trace, whose selected step follows the playhead. Selecting a step rewinds to
+// it. <stage-scene> adds the picture that is not the lesson's main one.
 
-import { h } from "../ui/dom";
-import type { Seek } from "../pictures/diagram";
-import type { Moment, StoryEvent } from "../pictures/story";
-import type { Player } from "./player";
+import { stepAt, stepsOf, type Step } from "../pictures/steps";
+import type { Story, StoryEvent } from "../pictures/story";
+import { Trace } from "../pictures/trace";
+import type { Tag, Track } from "../pictures/trace-rows";
+import { Highlights } from "./highlights";
+import type { Player, Scene } from "./player";
 
-/**
- * The largest fraction of the height that the logs may take, and the number of log rows on a phone, where the logs are
- * laid out separately.
- */
-const logsShare = 0.62;
-const phoneRows = 12;
+/** The number of unfolded steps on each side of the playhead. It bounds the cost of drawing. */
+const stepsAround = 30;
+
+/** While the scenario plays, the trace is redrawn at most once in this many milliseconds. */
+const redrawInterval = 200;
+
+/** A lesson's start commands take less than this many virtual milliseconds to set the scene. Those steps are folded. */
+const setupTime = 1;
 
 /** The first lesson is about elections only. The log is introduced in the next one. */
-const electionLesson = 1;
+export const electionLesson = 1;
 
-/** Returns an event without its log entries. An event about the log alone becomes an empty change, so that all events
- * keep their positions. */
+export class StageHistory extends HTMLElement {
+  #player!: Player;
+  #trace = new Trace((step) => this.#seek(step));
+  #highlights = new Highlights();
+  #track: Track | undefined;
+  #selected: Step | undefined;
+  #variant = "";
+  #outdated = true;
+  #drawnAt = 0;
+
+  start(player: Player): void {
+    this.#player = player;
+    this.append(this.#trace.element);
+    player.watch((scene) => this.#draw(scene));
+  }
+
+  #seek(step: Step): void {
+    if (step === this.#selected) return;
+    this.#selected = step;
+    this.#player.stage.pause();
+    this.#player.stage.seek(step.at);
+  }
+
+  #draw({ story, at, playing, from }: Scene): void {
+    const { lessonNumber } = this.#player.stage;
+    const variant = `${lessonNumber} ${story.servers.map(({ name }) => name).join()}`;
+    if (variant !== this.#variant || from < this.#highlights.length) {
+      this.#variant = variant;
+      this.#highlights = new Highlights(lessonNumber === electionLesson ? (one) => withoutLog(ownRow(one)) : ownRow);
+      this.#outdated = true;
+    }
+    if (this.#highlights.add(story.events)) this.#outdated = true;
+    if (playing && performance.now() - this.#drawnAt < redrawInterval) return;
+    this.#drawnAt = performance.now();
+    if (this.#outdated) this.#track = trackOf(story, this.#highlights);
+    this.#follow(this.#track!, at);
+    this.#outdated = false;
+  }
+
+  /** Selects the last step up to a time, and unfolds the steps around it if necessary. */
+  #follow(track: Track, at: number): void {
+    const { stage, begin } = this.#player;
+    const isSetup = (step: Step) => stage.lessonNumber > 0 && step.at < setupTime && step.at < begin;
+    const index = Math.max(0, track.steps.filter((step) => step.at <= at).length - 1),
+      step = track.steps[index];
+    if (!this.#outdated && step?.at === this.#selected?.at) return;
+    this.#selected = step;
+    if (this.#outdated || !step || !track.visible.has(step)) {
+      const around = track.steps.slice(Math.max(0, index - stepsAround), index + stepsAround);
+      track.visible = new Set([...around.filter((one) => one === step || !isSetup(one)), ...track.tags.keys()]);
+      this.#trace.show([track], step);
+    } else this.#trace.select(step);
+  }
+}
+
+/** Returns a track of the selected events. A violation and its evidence are tagged. */
+function trackOf(whole: Story, highlights: Highlights): Track {
+  const places = highlights.places(),
+    events = places.map((place) => highlights.view(whole.events[place]!));
+  const story = { ...whole, events },
+    steps = stepsOf(story),
+    tags = new Map<Step, Tag>();
+  const broken = events.find((event) => event.kind === "broken");
+  if (broken && steps.length > 0) {
+    for (const proof of broken.proof ?? []) {
+      const step = stepAt(steps, places.indexOf(proof));
+      if (step) tags.set(step, { kind: "evidence", text: "Evidence" });
+    }
+    tags.set(steps.at(-1)!, { kind: "fault", text: "Violation", detail: broken.rule });
+  }
+  return { story, steps, tags, visible: new Set(), lanes: story.servers.map((_, i) => i) };
+}
+
+/** Gives the note about a user's action a row of its own, unless the step that follows says the same. */
+function ownRow(event: StoryEvent): StoryEvent {
+  if (event.kind !== "note" || event.by !== "person") return event;
+  if (event.server !== null && /^client |(cut off|reconnected|restarted)$/.test(event.text))
+    return noChange(event.at, event.server);
+  return { ...event, server: null, text: event.text.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()) };
+}
+
+/** Returns an event without what it says about the log. */
 function withoutLog(event: StoryEvent): StoryEvent {
-  if (event.kind === "log") return { kind: "server", at: event.at, server: event.server };
-  if (event.kind === "sent") return { ...event, entries: [] };
+  if (event.kind === "log") return noChange(event.at, event.server);
+  if (event.kind === "sent") {
+    const { index: _index, ...rest } = event;
+    return { ...rest, entries: [] };
+  }
   if (event.kind !== "server") return event;
-  const { commitIndex: _commitIndex, ...rest } = event;
+  const { commitIndex: _commitIndex, lastApplied: _lastApplied, ...rest } = event;
   return rest;
 }
 
-export class StageHistory extends HTMLElement {
-  #diagram = h("story-diagram");
-  #logs = h("story-logs");
-  #variant = "";
-
-  start(player: Player): void {
-    this.append(this.#diagram, this.#logs);
-    this.#diagram.addEventListener("seek", (event) => {
-      player.stage.pause();
-      player.stage.seek((event as CustomEvent<Seek>).detail.at);
-    });
-    new ResizeObserver(() => player.redraw()).observe(this); // the logs get as many rows as fit
-    let broken: Moment["broken"] = null;
-    let read = -1;
-    const events: StoryEvent[] = []; // as the diagram shows them
-    player.watch(({ story, moment, at, playing, from }) => {
-      const simplified = player.stage.lessonNumber === electionLesson;
-      const variant = `${simplified} ${story.servers[0]?.name}`;
-      if (variant !== this.#variant) {
-        this.#variant = variant;
-        from = 0;
-        this.#logs.replaceWith((this.#logs = h("story-logs", { hidden: simplified }))); // it caches the names
-      }
-      if (from < Infinity) {
-        events.length = Math.min(events.length, from);
-        for (const event of story.events.slice(events.length)) events.push(simplified ? withoutLog(event) : event);
-        this.#diagram.setStory({ ...story, events }, from);
-      }
-      this.#diagram.show(at, !playing);
-      const { clientHeight: height } = this;
-      this.#logs.maxRows =
-        height === 0
-          ? phoneRows
-          : Math.max(3, Math.floor((height * logsShare) / (1.62 * parseFloat(getComputedStyle(this).fontSize))) - 1);
-      this.#logs.draw(story.servers, moment);
-      if (!playing && read !== moment.place) this.#diagram.read();
-      read = moment.place;
-      if (broken !== moment.broken) this.#diagram.prove(moment.broken?.proof ?? []);
-      broken = moment.broken;
-    });
-  }
+/** Returns an empty change. It stands in for an omitted event, so that all events keep their positions. */
+function noChange(at: number, server: number): StoryEvent {
+  return { kind: "server", at, server };
 }

@@ -1,17 +1,22 @@
-// <stage-scene> shows the ring. A click on a server or a message opens a menu of actions.
+// <stage-scene> shows the main picture, which is the ring or the logs, and puts the other one beside the trace. A click
+// on a server or a message opens a menu of actions.
 
 import { button, byHand, h, onKey, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
-import { momentOf, type Moment, type StoryEvent } from "../pictures/story";
+import { momentOf, type Moment, type ServerNow, type StoryEvent } from "../pictures/story";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
 import { messageActions, serverActions, type Action } from "./actions";
 import type { Player, Scene } from "./player";
+import { electionLesson } from "./stage-history";
 
 /** How long an error is shown, in milliseconds. */
 const errorDuration = 6000;
 
 export class StageScene extends HTMLElement {
   #ring = h("story-ring");
+  #logs = h("story-logs");
+  /** The parent of the picture that is not the main one. */
+  #side!: HTMLElement;
   #said = h("p", { class: "said", role: "status" });
   #continue = button("Continue", () => this.#player.go(), { hidden: true });
   #narration = h("div", { class: "narration" }, this.#said, this.#continue);
@@ -26,10 +31,14 @@ export class StageScene extends HTMLElement {
   #player!: Player;
   #scene: Scene | undefined;
   #picked: Pick | undefined;
+  /** The button of the picked server, if it was picked in the logs. */
+  #opener: HTMLElement | undefined;
   #resume = false;
   /** True once the user has clicked a server or a message. */
   #tried = false;
   #last = 0;
+  /** The last caption and its place in the story. It stays until something important happens. */
+  #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
   #trouble = 0;
 
@@ -41,18 +50,15 @@ export class StageScene extends HTMLElement {
     this.#ring.draw(servers, momentOf({ servers, events, end: 0 }, events.length), 0);
   }
 
-  start(player: Player): void {
+  start(player: Player, side: HTMLElement): void {
     this.#player = player;
-    this.append(this.#ring, this.#menu, this.#broken, this.#narration);
-    this.#ring.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail));
+    this.#side = side;
+    this.append(this.#menu, this.#broken, this.#narration);
+    for (const picture of [this.#ring, this.#logs])
+      picture.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail, picture));
     onKey(this.#menu, (event) => this.#key(event));
-    document.addEventListener("pointerdown", (event) => {
-      if (
-        !this.#menu.hidden &&
-        !this.#menu.contains(event.target as Node) &&
-        !this.#ring.contains(event.target as Node)
-      )
-        this.#close();
+    document.addEventListener("pointerdown", ({ target }) => {
+      if (!(target as Element).closest("stage-scene .menu, story-ring, story-logs button")) this.#close();
     });
     addEventListener("hashchange", () => this.#close(false)); // another lesson
     this.#ring.addEventListener("click", (event) => {
@@ -63,7 +69,18 @@ export class StageScene extends HTMLElement {
 
   #draw(scene: Scene): void {
     this.#scene = scene;
-    this.#ring.draw(scene.story.servers, scene.moment, scene.moving, this.#picked);
+    const { picture, lessonNumber } = this.#player.stage;
+    if (this.dataset["picture"] !== picture) {
+      this.dataset["picture"] = picture;
+      this.prepend(picture === "logs" ? this.#logs : this.#ring);
+      this.#side.prepend(picture === "logs" ? this.#ring : this.#logs);
+    }
+    set(this.#logs, "hidden", lessonNumber === electionLesson);
+    // The logs name each server's role, so the smaller ring beside them needs no room for it.
+    const servers = scene.story.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
+    this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
+    if (!this.#logs.hidden && (scene.moment.place !== this.#last || scene.from < Infinity))
+      this.#logs.draw(scene.story.servers, scene.moment);
     this.#narrate(scene);
   }
 
@@ -90,6 +107,8 @@ export class StageScene extends HTMLElement {
     const caption = place === story.events.length ? stage.caption : "";
     const same = place === this.#last && from === Infinity && this.#continue.hidden === (caption === "");
     this.#last = place;
+    if (from < (this.#caption?.place ?? 0)) this.#caption = undefined;
+    if (caption !== "") this.#caption = { text: caption, place };
     set(this.#narration, "data-caption", caption !== "");
     set(this.#continue, "hidden", caption === "");
     this.#continue.classList.toggle(
@@ -104,14 +123,18 @@ export class StageScene extends HTMLElement {
         : sentences(story, Math.max(0, first), place, (event) => event.kind !== "note" || event.by !== "person").slice(
             -2,
           );
-    const words = lines.join(". ") || lastSentence(story, place, (event) => isImportant(event, moment));
+    const important = (event: StoryEvent) => isImportant(event, moment);
+    const kept = this.#caption && this.#caption.place <= place ? this.#caption : undefined;
+    if (kept && lines.length === 0 && !story.events.slice(kept.place, place).some(important))
+      return say(this.#said, kept.text);
+    const words = lines.join(". ") || lastSentence(story, place, important);
     const invite = !this.#tried && words.endsWith("leads") ? ` ${byHand("Click it.")}` : "";
     if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
     else say(this.#said, words === "" ? byHand("Click a server, or a message in flight.") : `${words}.${invite}`);
   }
 
   /** Opens the menu of a server or a message. The stage pauses until the menu is closed. */
-  pick(what: Pick): void {
+  pick(what: Pick, picture = this.firstElementChild): void {
     if (!this.#scene) return;
     this.#tried = true;
     const same = JSON.stringify(what) === JSON.stringify(this.#picked);
@@ -134,6 +157,7 @@ export class StageScene extends HTMLElement {
     this.#resume = this.#player.stage.playing;
     this.#player.stage.pause();
     this.#picked = what;
+    this.#opener = "server" in what && picture === this.#logs ? this.#logs.buttonOf(what.server) : undefined;
     this.#menu.replaceChildren(
       h("p", {}, h("strong", {}, title[0]), ` ${title[1]}`),
       ...actions.map((action) =>
@@ -161,14 +185,23 @@ export class StageScene extends HTMLElement {
     if (next) this.pick({ message: next.message });
   }
 
-  /** Positions the menu next to the clicked item, on the side facing the ring's center. */
+  /** Returns the center and the radius of a server or a message, relative to this element. */
+  #positionOf(what: Pick): { x: number; y: number; radius: number } {
+    const origin = this.getBoundingClientRect(),
+      opener = this.#opener;
+    const { left, top, width, height } = (opener ?? this.#ring).getBoundingClientRect();
+    const { x, y, radius } = opener ? { x: width / 2, y: height / 2, radius: width / 2 } : this.#ring.positionOf(what);
+    return { x: x + left - origin.left, y: y + top - origin.top, radius };
+  }
+
+  /** Positions the menu next to the picked item, on the side facing the center. */
   #putMenu(what: Pick): void {
-    const at = this.#ring.positionOf(what);
+    const at = this.#positionOf(what);
     const { offsetWidth: width, offsetHeight: height } = this.#menu;
-    const room = { width: this.clientWidth, height: this.clientHeight };
-    const left = at.x > room.width / 2 ? at.x - at.radius - width - 12 : at.x + at.radius + 12;
-    this.#menu.style.left = `${Math.max(4, Math.min(left, room.width - width - 4))}px`;
-    this.#menu.style.top = `${Math.max(4, Math.min(at.y - height / 2, room.height - height - 4))}px`;
+    const right = document.documentElement.clientWidth - this.getBoundingClientRect().left;
+    const left = at.x > this.clientWidth / 2 ? at.x - at.radius - width - 12 : at.x + at.radius + 12;
+    this.#menu.style.left = `${Math.max(4, Math.min(left, right - width - 4))}px`;
+    this.#menu.style.top = `${Math.max(4, Math.min(at.y - height / 2, this.clientHeight - height - 4))}px`;
   }
 
   async #run(action: Action): Promise<void> {
@@ -184,7 +217,8 @@ export class StageScene extends HTMLElement {
     this.#menu.hidden = true;
     const picked = this.#picked;
     this.#picked = undefined;
-    if (inside && picked) this.#ring.focusOn(picked);
+    if (inside && this.#opener) this.#opener.focus({ preventScroll: true });
+    else if (inside && picked) this.#ring.focusOn(picked);
     if (resume) this.#player.stage.play();
     this.#resume = false;
     this.#player.redraw();
@@ -206,6 +240,7 @@ export class StageScene extends HTMLElement {
 function isImportant(event: StoryEvent, { servers }: Moment): boolean {
   switch (event.kind) {
     case "server":
+      if (commitsConfiguration(event.commitIndex ?? 0, servers[event.server])) return true;
       return event.up !== undefined || event.cut !== undefined || event.role === "leader" || event.role === "candidate";
     case "sent":
       // A refused vote no longer matters once the term has a leader.
@@ -220,4 +255,9 @@ function isImportant(event: StoryEvent, { servers }: Moment): boolean {
     default:
       return false;
   }
+}
+
+/** Reports whether a server is a leader, and the entry at its commit index changes the membership. */
+function commitsConfiguration(index: number, server: ServerNow | undefined): boolean {
+  return index > 1 && server?.role === "leader" && server.log[index - server.firstIndex]?.kind === "configuration";
 }

@@ -60,6 +60,8 @@ export interface Lesson {
   title: string;
   /** Paragraphs. The first is one short sentence. */
   text: string[];
+  /** "logs" if the logs are the main picture, instead of the ring. */
+  picture?: string;
   /** The lesson's multiple-choice question. `seen` is the number of goals after which the answer is revealed. */
   question: { text: string; choices: string[]; right: number; why: string; seen: number };
   goals: Goal[];
@@ -364,6 +366,11 @@ export class Stage {
   /** The id of the open lesson, or 0. */
   get lessonNumber(): number {
     return this.#lesson?.number ?? 0;
+  }
+
+  /** The main picture of the open lesson or scenario. */
+  get picture(): string {
+    return this.#lesson?.picture ?? "ring";
   }
 
   goals(): readonly Goal[] {

@@ -1,17 +1,15 @@
-// <story-logs> shows the logs side by side, with a column for each server and a row for each index. An entry has the
-// color of its term. It is outlined when stored, tinted when committed, and filled when applied.
+// <story-logs> shows the logs as in Figure 7 of the paper, with a row for each server and a column for each index. An
+// entry has the color of its term. It is outlined when stored, tinted when committed, and filled when applied. A click
+// on a server dispatches a "pick" event, as on the ring.
 
-import { h, say, set } from "../ui/dom";
-import type { Moment, ServerNow, StoryServer } from "./story";
-import { briefEntries, entryText } from "./words";
+import { button, drawOnce, h, say, set } from "../ui/dom";
+import type { Pick } from "./ring";
+import { tintOf, type Entry, type Moment, type ServerNow, type StoryServer } from "./story";
+import { configurationLabels, entryText, standing } from "./words";
 
-/** The width of "members", in units of the text size. */
-const wordWidth = 4.4;
-
-interface Row {
-  index: HTMLElement;
-  cells: HTMLElement[];
-}
+/** The limits on the number of indexes. The newest entries are shown. */
+const minColumns = 5,
+  maxColumns = 12;
 
 declare global {
   interface HTMLElementTagNameMap {
@@ -20,96 +18,97 @@ declare global {
 }
 
 export class StoryLogs extends HTMLElement {
-  #names = h("div", { class: "names", role: "row" });
-  #body = h("div", { class: "rows", role: "rowgroup" });
-  #rows: Row[] = [];
-  /** The largest number of rows. The newest entries are shown. */
-  maxRows = 10;
-  /** True if the columns are too narrow for whole words. */
-  #narrow = false;
-  #last: (() => void) | undefined;
-  #sizes = new ResizeObserver(([one]) => {
-    const narrow = one!.contentRect.width < wordWidth * parseFloat(getComputedStyle(one!.target).fontSize);
-    if (narrow === this.#narrow) return;
-    this.#narrow = narrow;
-    this.#last?.();
-  });
+  #indexes = h("div", { class: "indexes", role: "row" });
+  #rows: LogRow[] = [];
 
   connectedCallback(): void {
-    if (this.childElementCount > 0) return;
     this.translate = false; // names, terms and entries
     set(this, "role", "table");
     set(this, "aria-label", "Logs");
-    this.append(this.#names, this.#body);
   }
 
-  /** Draws the newest entries of all logs. */
   draw(servers: readonly StoryServer[], moment: Moment): void {
-    this.#last = () => this.draw(servers, moment);
-    if (this.#names.childElementCount !== servers.length + 1) {
-      this.#names.replaceChildren(
-        h("span", { role: "columnheader" }, "log"),
-        ...servers.map((server) => h("span", { role: "columnheader" }, server.name)),
-      );
-      this.style.setProperty("--columns", String(servers.length));
-      this.#body.replaceChildren();
-      this.#rows = [];
+    if (this.#rows.length !== servers.length) {
+      const pick = (server: number) =>
+        this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: { server }, bubbles: true }));
+      this.#rows = servers.map((_, i) => new LogRow(() => pick(i)));
+      this.replaceChildren(this.#indexes, ...this.#rows.map(({ element }) => element));
     }
-    const last = Math.max(1, ...moment.servers.map(lastIndex));
-    const first = Math.max(1, last - this.maxRows + 1);
-    const shown = last - first + 1;
-    while (this.#rows.length < shown) this.#add(servers.length);
-    for (const { index } of this.#rows.splice(shown)) index.parentElement!.remove();
-    this.#rows.forEach(({ index, cells }, i) => {
-      say(index, String(first + i));
-      cells.forEach((cell, server) => draw(cell, moment.servers[server]!, first + i, this.#narrow));
+    const last = Math.max(minColumns, ...moment.servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
+    const columns = Math.min(last, maxColumns);
+    const indexes = Array.from({ length: columns }, (_, i) => last - columns + 1 + i);
+    this.style.setProperty("--columns", String(columns));
+    drawOnce(this.#indexes, indexes, () =>
+      ["log index", ...indexes].map((index) => h("span", { role: "columnheader" }, String(index))),
+    );
+    const labels = configurationLabels(moment.servers);
+    const name = (index: number) => servers[index]?.name ?? "?";
+    this.#rows.forEach((row, i) => {
+      const server = moment.servers[i]!;
+      row.drawServer(name(i), server, standing(server, i, name).at(-1)!.replace(/^for /, "voted "));
+      row.drawLog(server, indexes, (entry) => labels.get(entry.text) ?? entryText(entry));
     });
   }
 
-  #add(servers: number): void {
-    const row: Row = {
-      index: h("span", { class: "index", role: "rowheader" }),
-      cells: Array.from({ length: servers }, () => h("span", { role: "cell" })),
-    };
-    const [first] = row.cells;
-    if (this.#rows.length === 0 && first) {
-      this.#sizes.disconnect();
-      this.#sizes.observe(first);
-    }
-    this.#rows.push(row);
-    this.#body.append(h("div", { role: "row" }, row.index, ...row.cells));
+  /** Returns the button of a server. */
+  buttonOf(server: number): HTMLElement | undefined {
+    return this.#rows[server]?.button;
   }
 }
 
-function lastIndex(server: ServerNow): number {
-  return server.firstIndex + server.log.length - 1;
+class LogRow {
+  #term = h("i");
+  #name = h("b");
+  #standing = h("small");
+  #cells = h("div", { class: "cells" });
+  readonly button: HTMLElement;
+  readonly element: HTMLElement;
+
+  constructor(clicked: () => void) {
+    this.button = button("", clicked, { "aria-haspopup": "menu" });
+    this.button.append(h("span", { class: "offscreen" }, "term "), this.#term, " ", this.#name, " ", this.#standing);
+    this.element = h("div", { role: "row" }, h("span", { role: "rowheader" }, this.button), this.#cells);
+  }
+
+  drawServer(name: string, { term, role, up, cut }: ServerNow, status: string): void {
+    say(this.#term, term > 0 ? String(term) : "");
+    say(this.#name, name);
+    say(this.#standing, status);
+    set(this.#term, "data-tint", term > 0 && tintOf(term));
+    set(this.element, "data-role", up ? role : "down");
+    set(this.element, "data-cut", cut);
+  }
+
+  drawLog(server: ServerNow, indexes: readonly number[], label: (entry: Entry) => string): void {
+    const { firstIndex, log, lastApplied, commitIndex } = server;
+    const compacted = indexes.filter((index) => index < firstIndex).length;
+    const cells = indexes.slice(compacted).flatMap((index) => {
+      const entry = log[index - firstIndex];
+      const state = index <= lastApplied ? "applied" : index <= commitIndex ? "committed" : "stored";
+      return entry ? [{ entry, state, text: label(entry) }] : [];
+    });
+    drawOnce(this.#cells, [compacted, firstIndex, cells], () => [
+      ...(compacted > 0 ? [snapshotCell(compacted, firstIndex - 1)] : []),
+      ...cells.map(({ entry, state, text }) => entryCell(entry, state, text)),
+    ]);
+  }
 }
 
-function draw(cell: HTMLElement, server: ServerNow, index: number, narrow: boolean): void {
-  const entry = server.log[index - server.firstIndex];
-  const compacted = index < server.firstIndex;
-  set(
-    cell,
-    "data-state",
-    compacted
-      ? "snapshot"
-      : !entry
-        ? "none"
-        : index <= server.lastApplied
-          ? "applied"
-          : index <= server.commitIndex
-            ? "committed"
-            : "stored",
-  );
-  set(cell, "data-tint", entry ? entry.term % 6 : false);
-  set(cell, "data-down", !server.up);
-  const text = compacted ? "snapshot" : entry ? entryText(entry) : "";
-  say(cell, entry && narrow ? briefEntries([entry]) : text);
-  set(
-    cell,
-    "title",
-    entry
-      ? `${text}, term ${entry.term}${index <= server.commitIndex ? ", committed" : ", not known yet to be committed"}`
-      : text,
+function snapshotCell(columns: number, lastIndex: number): HTMLElement {
+  const text = `snapshot up to ${lastIndex}`;
+  const cell = h("span", { role: "cell", "aria-colspan": columns, "data-state": "snapshot", title: text }, text);
+  cell.style.gridColumn = `span ${columns}`;
+  return cell;
+}
+
+/** In a narrow cell, an entry that Raft adds itself is labeled with its term: "t4". */
+function entryCell({ term, kind = "command" }: Entry, state: string, text: string): HTMLElement {
+  const title = `${text}, term ${term}, ${state === "stored" ? "not yet known to be committed" : "committed"}`;
+  return h(
+    "span",
+    { role: "cell", "data-state": state, "data-tint": tintOf(term), title },
+    h("b", { class: "wide" }, text),
+    h("b", { class: "narrow" }, kind === "command" ? text : `t${term}`),
+    h("small", {}, `term ${term}`),
   );
 }

@@ -2,7 +2,7 @@
 
 import type { LaneState, Message, Step } from "./steps";
 import type { Entry, MessageSent, ServerNow, Story, StoryEvent } from "./story";
-import { isHeartbeat } from "./words";
+import { entryText, isHeartbeat } from "./words";
 
 /** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
 export function describeStep(
@@ -16,7 +16,8 @@ export function describeStep(
   if (first?.kind === "asked") return `calls ${first.text}`;
   if (first?.kind === "answered") {
     const call = story.events[step.call?.start ?? -1];
-    return call?.kind === "asked" ? `gets ${first.text} from ${call.text}` : "";
+    if (call?.kind !== "asked") return "";
+    return first.text === "written" ? `gets the confirmation of ${call.text}` : `gets ${first.text} from ${call.text}`;
   }
   const clauses =
     before && after
@@ -31,7 +32,10 @@ export function describeStep(
   const notes = events.flatMap((event) =>
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );
-  const subject = new RegExp(`^(S|[Ss]erver )${step.lane} `); // the trace names it already
+  // The trace names the subject already.
+  const subject = new RegExp(
+    `^(${serverName(story, step.lane ?? -1).replace(/\W/g, "\\$&")}|(S|[Ss]erver )${step.lane}) `,
+  );
   const predicate = (note: string) => note.replace(subject, "").replace(/^the test: /, "is targeted by the test: ");
   const all = [...clauses, ...notes.map(predicate)];
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
@@ -42,6 +46,10 @@ function receiving(story: Story, { sent }: Step, message: Message, before: LaneS
   const term = message.term < before.term ? ` (stale term ${message.term})` : "";
   if (message.type === "RequestVote" && message.reply)
     return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
+  if (message.type === "RequestPreVote") {
+    if (message.reply) return `learns that ${from} would ${message.yes ? "" : "not "}vote for it`;
+    return `would ${sent.some(({ yes }) => yes) ? "" : "not "}vote for ${from} (pre-vote)`;
+  }
   if (message.reply) {
     const request = message.sentIn.received;
     const ahead = message.term > before.term ? ` is in term ${message.term} and` : "";
@@ -76,6 +84,7 @@ function logChange(event: StoryEvent, { received }: Step, after: ServerNow): str
   if (event.kind === "log" && (!received || received.reply))
     return `appends ${commands(event.entries) || "an entry"} at index ${event.from}`;
   if (event.kind !== "server") return "";
+  if (event.firstIndex !== undefined && received?.type === "InstallSnapshot" && !received.reply) return "installs it";
   if (event.firstIndex !== undefined) return `takes a snapshot up to index ${event.firstIndex - 1}`;
   if (event.lastApplied !== after.lastApplied) return ""; // of several in a row, the last one is described
   const command = commands(after.log.slice(after.lastApplied - after.firstIndex).slice(0, 1));
@@ -87,6 +96,7 @@ function sending(story: Story, step: Step): string {
   const [first] = requests;
   if (!first) return "";
   const lost = requests.every((message) => message.lost) ? " (never delivered)" : "";
+  if (first.type === "RequestPreVote") return `asks who would vote for it in term ${first.term}${lost}`;
   if (first.type === "RequestVote") {
     const log = first.index ? `, log up to index ${first.index} of term ${first.indexTerm}` : "";
     return `requests votes for term ${first.term}${first.index === 0 ? ", with an empty log" : log}${lost}`;
@@ -108,7 +118,7 @@ function payload({ type, entries = [], index }: MessageSent): string {
 }
 
 function commands(entries: readonly Entry[]): string {
-  return entries.map(({ text }) => text).join(", ");
+  return entries.map(entryText).join(", ");
 }
 
 function serverName({ servers }: Story, server: number): string {

@@ -1,8 +1,8 @@
 // A story is the list of events in a cluster. Lessons, lab tests and real tabs all produce stories, and every picture
 // in this folder draws one. Events record changes, and momentOf replays them; nothing here implements Raft.
 //
-// Read this file first. trace.ts is the debugger's step list, diagram.ts the animated timeline of the lessons, ring.ts
-// the circle of servers, and logs.ts and state-table.ts show the servers' state.
+// Read this file first. trace.ts is the sequence diagram of the lessons and the debugger, ring.ts the circle of
+// servers, and logs.ts and state-table.ts show the servers' state.
 
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
@@ -17,6 +17,8 @@ export interface Entry {
   term: number;
   text: string;
   kind?: "command" | "noop" | "configuration";
+  /** True for a joint configuration, C_old,new in the paper. */
+  joint?: boolean;
 }
 
 /** A server's running timer. `from` and `to` are in milliseconds since the story began. */

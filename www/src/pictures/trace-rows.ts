@@ -21,6 +21,8 @@ export interface Track {
   /** The steps that are not folded. Opening a fold adds to it. */
   visible: Set<Step>;
   tags: Map<Step, Tag>;
+  /** Lanes that are shown even if no visible step needs them, so that they do not shift while the story grows. */
+  lanes?: readonly Lane[];
 }
 
 /** The steps of all tracks at one point of the time axis, indexed by track. */
@@ -93,8 +95,8 @@ function isRoutine(slot: Slot): boolean {
  * Returns the lanes that the visible steps need: the lanes of the acting servers and clients, and of the senders of the
  * messages that they receive.
  */
-export function lanesOf(rows: readonly Row[]): Lane[] {
+export function lanesOf(rows: readonly Row[], fixed: readonly Lane[] = []): Lane[] {
   const steps = rows.filter(({ folded }) => !folded).flatMap(({ slots }) => slots[0]!);
   const lanes = steps.flatMap((step) => [step?.lane ?? null, step?.received?.from ?? null]);
-  return [...new Set(lanes.filter((lane) => lane !== null))].sort((a, b) => a - b);
+  return [...new Set([...fixed, ...lanes.filter((lane) => lane !== null)])].sort((a, b) => a - b);
 }

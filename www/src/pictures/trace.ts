@@ -71,7 +71,7 @@ export class Trace {
 
   #render(): void {
     this.#rows = rowsOf(this.#tracks);
-    this.#lanes = lanesOf(this.#rows);
+    this.#lanes = lanesOf(this.#rows, this.#tracks[0]?.lanes);
     this.#cursor = -1;
     set(this.#list, "aria-activedescendant", false);
     this.element.style.setProperty("--lanes", String(Math.max(1, this.#lanes.length)));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Story } from "./story";
-import { lastSentence, sentences } from "./words";
+import { newServer, type Entry, type Story } from "./story";
+import { configurationLabels, lastSentence, sentences } from "./words";
 
 const story: Story = {
   servers: [
@@ -64,4 +64,17 @@ test("lastSentence finds the last chosen event before a place", () => {
     lastSentence(after, 7, (event) => event === beat || matters(event)),
     "S1 asks for votes in term 2",
   );
+});
+
+test("configuration entries are labeled old, joint and new once the membership changes", () => {
+  const log: Entry[] = ["3", "3+5", "5"].map((text) => ({
+    term: 2,
+    text,
+    kind: "configuration",
+    joint: text === "3+5",
+  }));
+  const labels = (length: number) => [
+    ...configurationLabels([{ ...newServer(), log: log.slice(0, length) }, newServer()]).values(),
+  ];
+  assert.deepEqual([1, 2, 3].map(labels), [["config"], ["old", "joint"], ["old", "joint", "new"]]);
 });

@@ -100,18 +100,27 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
   }
 }
 
-/** Returns the label of a log entry. */
+/** Names a log entry in a sentence. */
 export function entryText(entry: Entry): string {
   if (entry.kind === "noop") return "no-op";
-  if (entry.kind === "configuration") return "members";
+  if (entry.kind === "configuration") return entry.joint ? "the joint configuration" : "a configuration";
   return entry.text;
 }
 
-/** Returns a short label for entries. An entry that Raft adds itself is labeled with its term: "t4". */
-export function briefEntries(entries: readonly Entry[]): string {
-  const [first] = entries;
-  if (entries.length !== 1) return count(entries.length);
-  return entryText(first!) === first!.text ? first!.text : `t${first!.term}`;
+/**
+ * Returns the labels of the configuration entries in some logs, by their text. Once the membership changes, the entries
+ * are "old", "joint" and "new", as in the paper.
+ */
+export function configurationLabels(servers: readonly ServerNow[]): Map<string, string> {
+  const found = servers
+    .flatMap(({ log, firstIndex }) => log.map((entry, i) => ({ ...entry, index: firstIndex + i })))
+    .filter(({ kind }) => kind === "configuration")
+    .sort((a, b) => a.index - b.index);
+  const latest = found.at(-1)?.text;
+  const changed = found.some(({ text }) => text !== latest);
+  return new Map(
+    found.map(({ text, joint }) => [text, joint ? "joint" : !changed ? "config" : text === latest ? "new" : "old"]),
+  );
 }
 
 function change(is: ServerChange, who: string, name: (index: number) => string): string {

@@ -4,7 +4,7 @@
 import { remember, remembered, rememberedAs } from "../client/web-storage";
 
 /** The lessons' ids, in lesson order (raft/stage/lessons). */
-export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12];
+export const lessons: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 105, 107, 11, 12, 130];
 
 /** For each gap, from gap 1, the id of the lesson that explains its rule. */
 export const lessonOfGap: readonly number[] = [1, 6, 4, 2, 8, 7, 9, 11, 8, 3, 105, 107, 10, 6, 8];

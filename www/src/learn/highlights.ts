@@ -1,0 +1,73 @@
+// Selects the events of a growing story that are worth a row in the trace. Most events are heartbeats and timer resets
+// that change nothing, so leaving them out keeps the trace short, and lets it stay unchanged in most frames.
+
+import type { StoryEvent } from "../pictures/story";
+import { isHeartbeat } from "../pictures/words";
+
+/** The indexes of the events from start up to, but not including, end. They are one input to one server. */
+interface Instant {
+  start: number;
+  end: number;
+  /** The instant at which the message that it receives was sent. */
+  cause?: Instant;
+}
+
+export class Highlights {
+  /** The number of events that were read. */
+  length = 0;
+  #kept = new Set<Instant>();
+  #instants: Instant[] = [];
+  #flights = new Map<number, { sentIn: Instant; heartbeat: boolean }>();
+
+  /** `view` returns an event as the trace shows it. */
+  constructor(readonly view: (event: StoryEvent) => StoryEvent = (event) => event) {}
+
+  /** Reads the events that are new, and reports whether any of them was selected. */
+  add(events: readonly StoryEvent[]): boolean {
+    let changed = false;
+    for (; this.length < events.length; this.length++) {
+      const place = this.length,
+        event = this.view(events[place]!);
+      const now = events[place - 1]?.at === event.at ? this.#instants[place - 1]! : { start: place, end: place };
+      now.end = place + 1;
+      this.#instants.push(now);
+      if (this.#isNotable(event, now)) this.#keep(now);
+      if (event.kind === "broken") for (const proof of event.proof ?? []) this.#keep(this.#instants[proof]!);
+      changed ||= this.#kept.has(now);
+    }
+    return changed;
+  }
+
+  /** Returns the indexes of the selected events, in order. */
+  places(): number[] {
+    return [...this.#kept]
+      .sort((a, b) => a.start - b.start)
+      .flatMap(({ start, end }) => Array.from({ length: end - start }, (_, i) => start + i));
+  }
+
+  #keep(instant: Instant): void {
+    this.#kept.add(instant);
+    if (instant.cause && !this.#kept.has(instant.cause)) this.#keep(instant.cause);
+  }
+
+  /** Tracks an event's message, and reports whether the event matters by itself. */
+  #isNotable(event: StoryEvent, now: Instant): boolean {
+    switch (event.kind) {
+      case "sent":
+        this.#flights.set(event.message, { sentIn: now, heartbeat: isHeartbeat(event) });
+        return false; // it is selected when it arrives
+      case "received":
+      case "lost": {
+        const flight = this.#flights.get(event.message);
+        this.#flights.delete(event.message);
+        if (!flight || event.kind === "lost") return false;
+        now.cause = flight.sentIn;
+        return !flight.heartbeat;
+      }
+      case "server":
+        return Object.keys(event).some((key) => !["at", "kind", "server", "timer"].includes(key));
+      default:
+        return true;
+    }
+  }
+}
