@@ -12,9 +12,10 @@ import (
 // copy.go: a Dir notices that it was replaced by a copy, which may be old. It has two kinds of evidence:
 //
 //   - Its fingerprint, which copying to new files cannot preserve: the time at which the file "origin" was created, and
-//     the inode number of "length". The file "length" records the fingerprint.
+//     the inode number of "length". The file "length" records the fingerprint. On Linux, writing over "origin" changes it,
+//     too: see seal.
 //   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
-//     over the existing files keeps the fingerprint, but brings back a marker with an earlier name.
+//     over the existing files brings back a marker with an earlier name, unless the server has run ever since.
 //
 // A snapshot of a whole file system or disk leaves neither.
 
@@ -26,7 +27,7 @@ const (
 // identity tells a directory from its copies.
 type identity struct {
 	path string
-	// fingerprints has the present fingerprint first, and then those that older versions would compute.
+	// fingerprints has the present fingerprint first, and then those that it had before renew or in older versions.
 	fingerprints []uint64
 	markers      []string
 }
@@ -55,6 +56,20 @@ func identify(path string, length *os.File) (identity, error) {
 // isCopy reports whether the files are not those for which a fingerprint was recorded.
 func (id *identity) isCopy(recorded uint64) bool {
 	return !slices.Contains(id.fingerprints, recorded) || len(id.markers) > 1
+}
+
+// renew is called once any evidence of a copy is in the log. It makes the present files the original.
+func (id *identity) renew(length *os.File) error {
+	origin, err := os.OpenFile(filepath.Join(id.path, originName), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	seal(origin)
+	if err := errors.Join(origin.Sync(), origin.Close(), id.renewMarker()); err != nil {
+		return err
+	}
+	*id, err = identify(id.path, length)
+	return err
 }
 
 // renewMarker leaves one marker, with a new name. A rename is atomic, so a crash never adds a marker.

@@ -93,7 +93,10 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		err = d.noteDamage(fieldSuspect, reason, f)
 	}
 	if err == nil {
-		err = errors.Join(d.writeLength(), d.length.Sync(), d.identity.renewMarker())
+		err = d.identity.renew(d.length)
+	}
+	if err == nil {
+		err = errors.Join(d.writeLength(), d.length.Sync())
 	}
 	if err != nil {
 		return fmt.Errorf("noting the log's length: %w", err)

@@ -139,19 +139,48 @@ func TestFingerprintOfAnOlderVersionIsNoDamage(t *testing.T) {
 	}
 }
 
-// As by cp -a backup/. dir, which keeps the inodes and their birth times.
-func TestDirNoticesACopyOverItsFiles(t *testing.T) {
-	path, backup := t.TempDir(), t.TempDir()
-	fillDir(t, path)
-	must.Succeed(t, os.CopyFS(backup, os.DirFS(path)))
-	recoveryOf(t, path)
-	files, err := os.ReadDir(backup)
+// overwrite writes the files of an image over those of a directory as cp -a does, which keeps their inodes.
+func overwrite(t *testing.T, path string, image map[string][]byte) {
+	for name, content := range image {
+		must.Succeed(t, os.WriteFile(filepath.Join(path, name), content, 0o600))
+	}
+}
+
+func imageOf(t *testing.T, path string) map[string][]byte {
+	image := map[string][]byte{}
+	files, err := os.ReadDir(path)
 	must.Succeed(t, err)
 	for _, f := range files {
-		b, err := os.ReadFile(filepath.Join(backup, f.Name()))
-		must.Succeed(t, errors.Join(err, os.WriteFile(filepath.Join(path, f.Name()), b, 0o600)))
+		if f.Name() != lockName {
+			image[f.Name()], err = os.ReadFile(filepath.Join(path, f.Name()))
+			must.Succeed(t, err)
+		}
 	}
+	return image
+}
+
+func TestDirNoticesACopyOverItsFilesByTheMarker(t *testing.T) {
+	path := t.TempDir()
+	fillDir(t, path)
+	backup := imageOf(t, path)
+	delete(backup, originName)
+	recoveryOf(t, path)
+	overwrite(t, path, backup)
 	must.Succeed(t, openDir(t, path).Close()) // the evidence stays until it is in the log
+	if r := recoveryOf(t, path); r.Suspect == "" {
+		t.Errorf("%+v", r)
+	}
+}
+
+// The copy was taken while the server ran, and the server was killed later, so the marker is the same.
+func TestDirNoticesACopyOverItsFilesByTheSeal(t *testing.T) {
+	path := t.TempDir()
+	fillDir(t, path)
+	dir := openDir(t, path)
+	if must.Succeed(t, dir.Close()); len(dir.identity.fingerprints) < 3 {
+		t.Skip("this system or file system does not preallocate")
+	}
+	overwrite(t, path, imageOf(t, path))
 	if r := recoveryOf(t, path); r.Suspect == "" {
 		t.Errorf("%+v", r)
 	}
