@@ -116,6 +116,22 @@ func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
 	})
 }
 
+func TestRecoveryDoesNotWaitForARemovedServerThatIsStillListed(t *testing.T) {
+	withFounders(t, 4, 1, func(t *testing.T, f *founders) {
+		f.configure = func(cfg *Config) { cfg.Transport = listedPort{cfg.Transport.(*MemoryPort), f.ids()} }
+		f.up(1, 2, 3, 4)
+		f.settle()
+		f.down(4)
+		must.Succeed(t, f.servers[1].Remove(t.Context(), 4))
+		f.propose(f.servers[1], "acknowledged")
+		f.down(1, 2, 3)
+		delete(f.disks, 3) // it must learn of the removal from the others
+		f.disks[1].recovery.Suspect, f.disks[2].recovery.Suspect = "copied", "copied"
+		f.up(1, 2, 3)
+		f.settle("acknowledged")
+	})
+}
+
 func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
 	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
 		f.up(1)
