@@ -124,10 +124,25 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 	}
 }
 
+// logJoining explains why a server with Join and an empty directory does nothing yet.
+func (s *Server) logJoining() {
+	if st := s.Status(); st.LastIndex == 0 && st.Recovery.Phase == node.PhaseNormal {
+		others := slices.DeleteFunc(s.network.Servers(), func(id raft.ID) bool { return id == st.ID })
+		s.log.Info("the directory is empty and Join is set: waiting for a running cluster. If there is none, leave out "+
+			"Join to start or restore one", "waiting", decimalIDs(others))
+	}
+}
+
+// AcceptLoss is node.Node.AcceptLoss, and records the decision in the log.
+func (s *Server) AcceptLoss() {
+	s.log.Warn("AcceptLoss: if this server is recovering, it goes on with any majority, which can lose commands")
+	s.Node.AcceptLoss()
+}
+
 func (s *Server) logForeign(st node.Status) {
 	for _, id := range slices.Sorted(maps.Keys(st.Foreign)) {
 		if st.Foreign[id] == st.Cluster {
-			s.log.Warn("ignoring a server that has committed other commands, because a disk was rolled back: "+
+			s.log.Warn("ignoring a server that has committed other commands, after a forced recovery or a rollback: "+
 				"move away the directories of the side to give up, and start those servers again", "server", uint64(id))
 		} else {
 			s.log.Warn("ignoring a server of another cluster, such as the one before a restore: "+
@@ -141,6 +156,7 @@ func (s *Server) repeatWarnings() {
 	tick := time.NewTicker(remindInterval)
 	defer tick.Stop()
 	for {
+		s.logJoining()
 		select {
 		case now := <-tick.C:
 			s.certificates.check(now, s.log)

@@ -36,7 +36,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_apply_silent_seconds", "How long a call of Apply has been hanging.", st.ApplySilent.Seconds())
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
-		number(st.Recovery.Phase != node.PhaseNormal))
+		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))
 	own, ca, _ := s.certificates.read(time.Now()) // the error is logged elsewhere
 	if own != nil {
 		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.",

@@ -151,6 +151,17 @@ func TestFirstServerThatBootstrapsAgainStopsAndSaysWhatToDo(t *testing.T) {
 	all[0].want("red")
 }
 
+func TestEmptyServerWithJoinSaysWhatItWaitsFor(t *testing.T) {
+	tier.Long(t)
+	m := newMembers(t, 3)[0]
+	m.cfg.Join = true
+	start(m)
+	m.awaitLog(`leave out Join to start or restore one" waiting="[2 3]"`)
+	if m.metric("tabraft_recovering") != "1" {
+		t.Error("the metric shows a healthy server")
+	}
+}
+
 func TestMajorityRestoresAfterAServerWasReplaced(t *testing.T) {
 	tier.Long(t)
 	backup, all := startMembers(t, 1)[0].backup(), newMembers(t, 4)
