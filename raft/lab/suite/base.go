@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"runtime/debug"
 	"runtime/pprof"
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"testing/synctest"
 	"time"
 
 	"tabraft/raft/lab/harness/record"
@@ -107,8 +105,6 @@ type Subject interface {
 	ServerOf(end any) int
 	// Kills returns a shutdown function for each running server. It is called with the Base's lock held.
 	Kills() []func()
-	// Variables returns the variables of the servers, for the report. It is called with the Base's lock held.
-	Variables() []rules.Variables
 	// Commits returns the number of applied indexes. It is called with the Base's lock held.
 	Commits() int
 	// RaftFailureKind returns the kind that a Raft test would report for this failure. That kind determines which Raft
@@ -265,7 +261,6 @@ func (l *Base) fail(kind rules.Kind, message string) {
 	}
 	l.failure = &Failure{Kind: kind, Message: message, At: l.Now().Seconds()}
 	l.course = l.courseVerdict(kind)
-	l.captureVariables()
 	l.observer.Stop()
 	record.Stop()
 	close(l.failed)
@@ -341,28 +336,10 @@ func (l *Base) CountOperation() {
 	}
 }
 
-// captureVariables adds the variables of all running servers to the timeline. It does so only under GOOS=js, where a
-// single thread runs all goroutines; elsewhere reading them would be a data race. The caller holds the lock.
-func (l *Base) captureVariables() {
-	if runtime.GOOS == "js" {
-		l.observer.SetVariables(l.subject.Variables())
-	}
-}
-
-// recordTimeline stores the timeline of a passed run, with the servers' final variables. It reads the variables only
-// while all other goroutines are blocked.
+// recordTimeline stores the timeline of a passed run.
 func (l *Base) recordTimeline() {
-	canWait := runtime.GOOS != "js" && !l.real
-	if canWait {
-		synctest.Wait()
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if canWait {
-		l.observer.SetVariables(l.subject.Variables())
-	} else {
-		l.captureVariables()
-	}
 	l.timeline = l.observer.FullTimeline()
 }
 

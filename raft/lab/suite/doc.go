@@ -69,6 +69,7 @@
 //	base.go api.go  what every run needs, also in package kvsuite: randomness, failures, calls into student code
 //	run.go bubble.go watchdog.go loopcheck.go stacks.go panic.go
 //	                control of a run: virtual time, deadlocks, endless loops, panics
+//	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go
 //	                Run, Test, and their output
 package suite

@@ -166,7 +166,6 @@ func (l *Base) recordFinding(text string) {
 	}
 	r := resultOf(l.Case, l.seed)
 	r.Verdict, r.Failure = Failed, &Failure{Kind: rules.RuleBroken, Message: text, At: l.Now().Seconds()}
-	l.captureVariables()
 	go func() { // the caller may hold locks of the subject
 		l.explain(&r)
 		l.finding.Store(r.Failure)

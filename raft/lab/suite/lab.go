@@ -95,22 +95,6 @@ func (l *lab) Kills() []func() {
 	return kills
 }
 
-// Variables implements Subject.
-func (l *lab) Variables() []rules.Variables {
-	all := make([]rules.Variables, l.n)
-	for i, s := range l.servers {
-		if s.current == nil {
-			continue
-		}
-		select {
-		case <-s.current.made:
-			all[i] = VariablesOf(tester.Inner(s.current.rf))
-		default:
-		}
-	}
-	return all
-}
-
 // Commits implements Subject.
 func (l *lab) Commits() int { return len(l.chosen) - 1 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/textbook"
 )
 
 // solvers answer each kind of question about Raft's rules as a student does, from the text and the picture.
@@ -155,4 +156,29 @@ func numbersIn(text string) (all []int) {
 		all = append(all, n)
 	}
 	return all
+}
+
+// The page says "S0 learns that S2 is in term 5", so the picture must not go on to show S0 in an older term.
+func TestServerThatLearnsOfHigherTermIsDrawnAsFollower(t *testing.T) {
+	learned := 0
+	for _, story := range runScenes(t, textbook.Make, 1) {
+		r, replies := newRun(story), map[any]rules.TimelineEvent{}
+		for i, e := range story.Events {
+			if e["reply"] == true {
+				replies[e["message"]] = e
+			}
+			reply := replies[e["message"]]
+			to, term := number(reply, "to"), number(reply, "term")
+			if e["kind"] != "received" || term <= r.before[i][to].term {
+				continue
+			}
+			learned++
+			if s := r.before[min(i+2, len(story.Events))][to]; s.leads || s.term != term {
+				t.Errorf("after %v, the picture shows %+v", reply, s)
+			}
+		}
+	}
+	if learned == 0 {
+		t.Error("no server learns of a higher term from a reply")
+	}
 }

@@ -171,19 +171,6 @@ func (l *testRun) Kills() []func() {
 	return kills
 }
 
-// Variables implements suite.Subject. It covers only the first group.
-func (l *testRun) Variables() []rules.Variables {
-	all := make([]rules.Variables, l.Servers)
-	for _, g := range l.all() {
-		for _, s := range g.servers {
-			if r := s.current.Load(); r != nil && len(r.program.named) > 0 && s.number < len(all) {
-				all[s.number] = suite.VariablesOf(r.program.named[0])
-			}
-		}
-	}
-	return all
-}
-
 // Commits implements suite.Subject. A service does not show how many entries it has applied.
 func (l *testRun) Commits() int { return 0 }
 

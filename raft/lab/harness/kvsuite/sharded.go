@@ -106,6 +106,7 @@ func (s *shardRun) raftKind(symptom causes.Symptom) rules.Kind {
 // explain implements shardObserver.
 func (s *shardRun) explain(f *suite.Failure, symptom causes.Symptom) *rules.Finding {
 	if broken := s.broken.Load(); broken != nil && f.Kind == rules.RuleBroken {
+		s.requests.AddMoves(broken)
 		return broken
 	}
 	if _, group := s.requests.RaftKind(symptom, perGroup); group > 0 && f.Finding != nil {

@@ -112,6 +112,7 @@ func (r *Recording) stepOf(g *goroutine) *Step {
 		g.step, g.ended = s, false
 	}
 	s.Server, s.At, s.End = server, r.now, r.seq
+	s.OfService = s.OfService || server != nil && !g.top().owner.isRaft
 	return s
 }
 
@@ -127,7 +128,7 @@ func (r *Recording) ran(g *goroutine) {
 	}
 }
 
-// Enter is called at the beginning of a function. server is the receiver if it is a Raft or a service, and otherwise nil.
+// Enter is called at the beginning of a function. server is the receiver if that is a Raft or a service, or nil.
 func (f *File) Enter(site int, server any) {
 	hook(func(r *Recording, g *goroutine) {
 		outer := g.top()
@@ -158,16 +159,21 @@ func (f *File) At(site int) {
 		top := &g.frames[len(g.frames)-1]
 		top.Stack = stackOf(top.Caller, &f.sites[site])
 		r.ran(g)
-		if top.starts {
-			*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
-			g.step.list()
-		} else if (*c.local).origin != nil {
-			*c.local = &inheritance{g: g}
-		}
+		g.bequeath(c)
 		if top.Sends {
 			g.step.list()
 		}
 	})
+}
+
+// bequeath sets what a goroutine inherits if g starts one in its current statement.
+func (g *goroutine) bequeath(c caller) {
+	if top := g.top(); top.Stack != nil && top.starts {
+		*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
+		g.step.list()
+	} else if (*c.local).origin != nil {
+		*c.local = &inheritance{g: g}
+	}
 }
 
 // OnPanic, if not nil, receives the panics of the goroutines that the student's code has started, which would otherwise
@@ -177,14 +183,18 @@ var OnPanic func(server string, value any)
 // Exit is deferred at the beginning of a function.
 func (f *File) Exit() {
 	catches := true // after the recording has stopped, no panic may end the process
-	hook(func(r *Recording, g *goroutine) {
+	hookAs(func(r *Recording, g *goroutine, c caller) {
 		if catches = false; len(g.frames) == 0 {
 			return
 		}
 		for _, l := range g.holds {
 			l.leftAt = g.top().Stack
 		}
+		if o := g.top().owner; len(g.frames) == 1 && o != nil && !o.isRaft {
+			g.step.list() // a service replies to a client
+		}
 		g.frames = g.frames[:len(g.frames)-1]
+		g.bequeath(c) // the call may have been in the arguments of a go statement
 		catches = len(g.frames) == 0 && g.origin != nil
 	})
 	if catches && OnPanic != nil && active.Load() != nil {

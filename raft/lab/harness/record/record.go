@@ -2,9 +2,9 @@
 // of each server's variables, what it prints, and who holds its locks. Package instrument inserts the calls to it, and
 // package rules turns the recording into a report.
 //
-// A server's variables are the fields of its Raft and of its service, and of the structs that those contain or point to.
-// After each statement that may write, they are compared with their previous values. So a write through an alias or by a
-// library is found too, and the layout of the student's types does not matter.
+// A server's variables are the fields of its Raft and of its service, and of the structs that those contain or point
+// to. After each statement that may write, they are compared with their previous values. So a write through an alias or
+// by a library is found too, and the layout of the student's types does not matter.
 //
 // Recording does not change a run. Every hook leaves the test's synctest bubble, so that it neither moves virtual time
 // nor draws random numbers. That needs the runtime of package toolchain; with any other runtime nothing is recorded.
@@ -93,6 +93,8 @@ type Step struct {
 	Printed []string
 	// Origin is the go statement that started the goroutine, or nil.
 	Origin *Line
+	// OfService is set if some of its lines are a service's.
+	OfService bool
 
 	listed bool // it is in Server.Steps
 }

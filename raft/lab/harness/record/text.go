@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// maxElements is the maximum number of elements shown of a slice, which is cut at the start because the end of a log
-	// matters most. A map with more than maxKeys keys shows only their number.
+	// maxElements is the maximum number of elements shown of a slice, which is cut at the start because the end of a
+	// log matters most. A map with more than maxKeys keys shows only their number.
 	maxElements, maxKeys = 8, 24
 	// maxString is the number of bytes shown of the end of a string.
 	maxString = 40
@@ -34,8 +34,8 @@ func Constant(name string, value any) {
 	}
 }
 
-// Text formats a value much as package fmt does, but shorter and without calling the student's methods. It returns false
-// if the value is not data, such as a lock, a channel or a time.
+// Text formats a value much as package fmt does, but shorter and without calling the student's methods. It returns
+// false if the value is not data, such as a lock, a channel or a time.
 func Text(v reflect.Value) (string, bool) {
 	text, ok := new(printer).format(v)
 	return string(text), ok
@@ -196,9 +196,13 @@ func (p *printer) fields(v reflect.Value, depth int) bool {
 		return v.NumField() > 0 && p.value(v.Field(v.NumField()-1), depth)
 	}
 	start := len(p.buf)
+	named := start == 0 && !p.epoch.IsZero() // within a slice or a map, the names would take too much room
 	for i := range v.NumField() {
 		end := len(p.buf)
-		if p.add(" "); !p.value(v.Field(i), depth) {
+		if p.add(" "); named {
+			p.add(v.Type().Field(i).Name + ":")
+		}
+		if !p.value(v.Field(i), depth) {
 			p.buf = p.buf[:end]
 		}
 	}

@@ -1,7 +1,7 @@
 package record
 
 import (
-	"path"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,7 +15,7 @@ const maxNesting = 4
 type Variable struct {
 	// Name is the path from the server, such as "state.votedFor".
 	Name string
-	// Type is the name of the server's type, such as "KVServer". OfRaft is set if that type is a Raft.
+	// Type is the name of the server's type, such as "kvraft.KVServer". OfRaft is set if that type is a Raft.
 	Type   string
 	OfRaft bool
 	Last   *Write
@@ -48,6 +48,7 @@ func (v *Variable) Before(seq int) *Write {
 // A root is a Raft or a service in one incarnation of a server.
 type root struct {
 	value    reflect.Value
+	isRaft   bool
 	server   *Server // nil until a goroutine with a server's label has called it
 	replaced bool    // the server has restarted
 	tree     node
@@ -57,12 +58,17 @@ type root struct {
 type node struct {
 	name     string
 	variable *Variable
-	fieldsOf reflect.Type // the struct that children describes, or nil
+	fieldsOf reflect.Type // the struct or array that children describes, or nil
 	children []node
 }
 
 func isRaft(t reflect.Type) bool {
 	return t.Implements(reflect.TypeFor[interface{ GetState() (int, bool) }]())
+}
+
+// isLayer reports whether a type is a Raft, or the state machine between a Raft and its service.
+func isLayer(t reflect.Type) bool {
+	return isRaft(t) || t.Elem().Name() == "RSM"
 }
 
 // workOn notes that the goroutine's innermost function works on a Raft or a service. It ignores other values.
@@ -72,8 +78,11 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 		return
 	}
 	o := r.roots[pointer]
+	if outer := g.top().owner; o == nil && outer != nil && !outer.isRaft && !isLayer(v.Type()) {
+		return // a part of the service that calls it, such as the store of one shard
+	}
 	if o == nil {
-		o = &root{value: v}
+		o = &root{value: v, isRaft: isRaft(v.Type())}
 		r.roots[pointer] = o
 	}
 	g.frames[len(g.frames)-1].owner = o
@@ -110,9 +119,20 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	inner, text := v, ""
 	for (inner.Kind() == reflect.Pointer || inner.Kind() == reflect.Interface) && !inner.IsNil() {
 		if depth > 0 && inner.Kind() == reflect.Pointer && c.isServer(inner) {
+			c.set(n, nil, 0)
+			c.split(n, nil)
 			return
 		}
 		inner = inner.Elem()
+	}
+	if inner.Kind() == reflect.Array && inner.Len() <= maxKeys && c.values.typeOf(inner.Type()).isStudents {
+		c.split(n, inner.Type()) // such as one element for each shard
+		for i := range n.children {
+			if text, ok := c.values.format(inner.Index(i)); ok {
+				c.set(&n.children[i], text, 0)
+			}
+		}
+		return
 	}
 	if inner.Kind() != reflect.Struct || depth == maxNesting || !c.values.typeOf(inner.Type()).isStudents {
 		c.split(n, nil)
@@ -137,7 +157,7 @@ func (c *comparison) isServer(pointer reflect.Value) bool {
 		slices.ContainsFunc(c.root.server.roots, func(o *root) bool { return o.value.Type() == pointer.Type() })
 }
 
-// split gives a node one child for each field of a struct, or none if t is nil.
+// split gives a node one child for each field of a struct or element of an array, or none if t is nil.
 func (c *comparison) split(n *node, t reflect.Type) {
 	if n.fieldsOf == t {
 		return
@@ -147,6 +167,12 @@ func (c *comparison) split(n *node, t reflect.Type) {
 		c.split(&n.children[i], nil)
 	}
 	if n.fieldsOf, n.children = t, nil; t == nil {
+		return
+	}
+	if t.Kind() == reflect.Array {
+		for i := range t.Len() {
+			n.children = append(n.children, node{name: fmt.Sprintf("%s[%d]", n.name, i)})
+		}
 		return
 	}
 	for field := range t.Fields() {
@@ -175,10 +201,10 @@ func (c *comparison) set(n *node, text []byte, size int64) {
 // variableNamed returns a variable of the root. All incarnations of a server share their variables' histories.
 func (c *comparison) variableNamed(name string) *Variable {
 	t, all := c.root.value.Type(), &c.root.server.Variables
-	typeName := strings.TrimPrefix(path.Ext(t.Elem().String()), ".")
+	typeName := t.Elem().String()
 	i := slices.IndexFunc(*all, func(v *Variable) bool { return v.Name == name && v.Type == typeName })
 	if i < 0 {
-		i, *all = len(*all), append(*all, &Variable{Name: name, Type: typeName, OfRaft: isRaft(t)})
+		i, *all = len(*all), append(*all, &Variable{Name: name, Type: typeName, OfRaft: c.root.isRaft})
 	}
 	return (*all)[i]
 }

@@ -19,6 +19,8 @@ type Note struct {
 	At     time.Duration
 	Server int // -1 if unknown
 	Text   string
+	// Actor, if set, names a group of servers or the configuration store, which gets a column of its own.
+	Actor string
 }
 
 // event returns the note as evidence for a timeline. part is "evidence" or "fault".
@@ -41,11 +43,15 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	added := clientEvents(ops, verdict, start)
 	if cause != nil {
+		t.Recording.explainService(t.Events, cause)
 		for _, note := range cause.Notes {
+			if note.Actor != "" {
+				note.Server = t.columnOf(note.Actor)
+			}
 			added = append(added, note.event("evidence"))
 		}
 		at := cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))
-		added = append(added, Note{at, cause.Server, cause.Text}.event("fault"))
+		added = append(added, Note{At: at, Server: cause.Server, Text: cause.Text}.event("fault"))
 	}
 	proof := t.merge(added)
 	if !violated {
@@ -67,6 +73,15 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(last.Server - 1),
 		"rule": NotLinearizable, "text": strings.TrimSpace(verdict.Text + " " + explanation), "proof": proof})
 	return explanation
+}
+
+// columnOf returns the index of a Note's Actor among the timeline's servers, and adds it if necessary.
+func (t *Timeline) columnOf(actor string) int {
+	column := TimelineServer{ID: actor, Name: actor, NotRaft: true}
+	if !slices.Contains(t.Servers, column) {
+		t.Servers = append(t.Servers, column)
+	}
+	return slices.Index(t.Servers, column)
 }
 
 func (e TimelineEvent) at() float64 {
@@ -103,7 +118,7 @@ func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, sta
 			"at": max(milliseconds(op.Call), start), "client": op.Client}, isEvidence, -1})
 		if op.Return > 0 {
 			events = append(events, mergedEvent{TimelineEvent{"kind": "answered", "operation": i, "text": op.Answer(),
-				"at": max(milliseconds(op.Return), start)}, isEvidence && i == verdict.Last, -1})
+				"at": max(milliseconds(op.Return), start)}, isEvidence && op.Return <= ops[verdict.Last].Return, -1})
 		}
 	}
 	return events

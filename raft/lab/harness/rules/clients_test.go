@@ -44,7 +44,7 @@ func TestStoryOfClients(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
-	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{0, 3, 5, 6, 7}) {
+	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{0, 2, 3, 4, 5, 6, 7}) {
 		t.Errorf("the proof is %v", proof)
 	}
 }
@@ -101,7 +101,8 @@ func TestDuplicatedAppendIsEvidence(t *testing.T) {
 
 // The notes about a service's bug keep their times, even if the servers' events from then are no longer kept.
 func TestServiceNotesKeepTheirTimes(t *testing.T) {
-	why := &Finding{At: 3 * time.Millisecond, Text: "executed twice", Notes: []Note{{2 * time.Millisecond, 0, "logs it"}}}
+	why := &Finding{At: 3 * time.Millisecond, Text: "executed twice",
+		Notes: []Note{{At: 2 * time.Millisecond, Text: "logs it"}}}
 	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 8.0, "kind": "note"}}}
 	s.AddClientOps(nil, linearizability.Verdict{OK: true}, why)
 	var got []any

@@ -57,6 +57,8 @@
 //	recorded.go              the student's own variables and lines in a timeline, from package record
 //	recorded_chain.go        the chain of writes that led to a failure, and the holders of locks
 //	recorded_queries.go      which writes and lines matter for each rule
+//	recorded_service.go      the chain for a service's bug
+//	recorded_text.go         a recording as text
 //
 //	observer.go              locking and the clock
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers

@@ -42,7 +42,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		kind = TwoLeaders // the harm needs an explanation, whichever rule was violated first
 	}
 	main := o.cause(kind)
-	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown, o.variables)}
+	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown)}
 	if main != nil {
 		e.Code = o.codeOf(main)
 	}
@@ -61,7 +61,7 @@ func (o *Observer) Trace() string {
 func (o *Observer) Timeline(f *Finding) *Timeline {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.timeline(f, maxShown, o.variables)
+	return o.timeline(f, maxShown)
 }
 
 // TimelineUntil returns the timeline that ends at the given time. It has no steps if those events are no longer kept.
@@ -69,14 +69,14 @@ func (o *Observer) TimelineUntil(end time.Duration) *Timeline {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	events := slices.DeleteFunc(o.events.forDisplay(), func(e event) bool { return e.at > end })
-	return o.timelineOf(events, nil, maxShown, o.variables)
+	return o.timelineOf(events, nil, maxShown)
 }
 
 // FullTimeline returns all events that are still kept.
 func (o *Observer) FullTimeline() *Timeline {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.timeline(nil, maxEvents, o.variables)
+	return o.timeline(nil, maxEvents)
 }
 
 // Unresponsive returns the goroutine label of a running server that has been handling a request for more than

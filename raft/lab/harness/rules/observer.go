@@ -30,7 +30,6 @@ type Observer struct {
 	stopped     bool // the test has failed, so later events explain nothing
 	panicked    any  // if not nil, a checker has panicked, and the Observer is disabled
 	largestSave int
-	variables   []Variables // by server, when the test failed
 }
 
 // New returns an Observer for a test that is starting.

@@ -225,10 +225,3 @@ func (o *Observer) Note(server int, text string) {
 	}
 	o.observe(func() { o.record(server, 0, event{kind: noted, label: shorten(text, maxNoteLength)}) })
 }
-
-// SetVariables stores each server's variables at the time of the failure, for the timeline.
-func (o *Observer) SetVariables(variables []Variables) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.variables = variables
-}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,9 +32,11 @@ type Recording struct {
 	// Sites and Variables are the tables that writes and "ran" events refer to by index.
 	Sites     []RecordedSite     `json:"sites"`
 	Variables []RecordedVariable `json:"variables"`
-	// Writes has the writes that are in no event: the last ones before the timeline begins, and those of the services in
-	// other groups.
+	// Writes has the writes that are in no event: the last ones before the timeline begins, and those of the services
+	// in other groups.
 	Writes []RecordedWrite `json:"writes"`
+
+	serviceSteps []serviceStep
 }
 
 // A Remark is a statement about one server, in a Recording.
@@ -76,8 +77,8 @@ const (
 	maxPrinted = 12
 	// maxRan is the number of "ran" events in a timeline, counted from its end.
 	maxRan = 4 * maxShown
-	// maxOtherWrites is the number of writes that a Recording has of each variable in another group.
-	maxOtherWrites = 30
+	// maxServiceWrites is the number of writes that Recording.Writes has of each variable of a service.
+	maxServiceWrites = 30
 )
 
 // markOf returns the point of the recording at which an event is happening.
@@ -159,7 +160,7 @@ func (b *recordingBuilder) nameOf(s *record.Server) string {
 		return ""
 	}
 	if !strings.Contains(s.Name, " of ") {
-		return "S" + s.Name + " of the controller"
+		return "S" + s.Name + " of the configuration store"
 	}
 	return "S" + s.Name
 }
@@ -202,8 +203,8 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 			if !v.OfRaft && w.Previous != nil && !w.Initial && w.Value != "" && inGroup {
 				b.Values = append(b.Values, b.remark(w.Line, w.At, v.Name+" = "+w.Value))
 			}
-			if !inGroup {
-				limit = maxOtherWrites
+			if !v.OfRaft {
+				limit = maxServiceWrites
 			}
 			for ; w != nil && limit > 0; w = w.Previous {
 				if !inEvents[w.Step] {
@@ -273,6 +274,9 @@ func (b *recordingBuilder) ranEvent(s *record.Step, at time.Duration, message ui
 			remarks = append(remarks, i)
 		}
 	}
+	if s.OfService {
+		b.serviceSteps = append(b.serviceSteps, serviceStep{e, b.lastActions(s)})
+	}
 	if message != 0 {
 		e["message"] = message
 	}
@@ -316,47 +320,3 @@ func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 func (b *recordingBuilder) remark(line record.Line, at time.Duration, text string) Remark {
 	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.Step, line.Step.End}
 }
-
-// Text formats a recording for a test report. rule is the rule that the report names, or "".
-func (r *Recording) Text(rule Rule) string {
-	var b strings.Builder
-	section := func(title string, remarks []Remark) {
-		width := 0
-		for _, remark := range remarks {
-			width = max(width, len(remark.place()))
-		}
-		for _, remark := range remarks {
-			when := ""
-			if remark.Server != "" {
-				when = fmt.Sprintf("%.3f s  %s", remark.At/1000, remark.Server)
-			}
-			fmt.Fprintf(&b, "  %-9s %12s  %-*s%s\n", title, when, width, remark.place(), shorten(remark.Text, diagramWidth))
-			title = ""
-		}
-	}
-	if r.Explains(rule) {
-		section("Recorded:", r.Chain)
-	}
-	section("Locks:", r.Locks)
-	if rule == "" || rule.IsForService() {
-		section("Values:", r.Values)
-	}
-	section("Printed:", r.Printed)
-	return b.String()
-}
-
-// Explains reports whether Chain and Code are about a report that names the given rule, which may be "".
-func (r *Recording) Explains(rule Rule) bool {
-	return r.Code != nil && (r.Rule == rule || r.Rule == "")
-}
-
-// place returns a remark's line and function, followed by a gap.
-func (r Remark) place() string {
-	if r.Code == nil {
-		return ""
-	}
-	return fmt.Sprintf("%s:%d in %s  ", path.Base(r.Code.File), r.Code.Line, shortName(r.Code.Func))
-}
-
-// shortName returns the name of a function without its receiver.
-func shortName(function string) string { return function[strings.LastIndexByte(function, '.')+1:] }

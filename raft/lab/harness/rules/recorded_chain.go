@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/record"
@@ -37,9 +36,8 @@ func (b *recordingBuilder) explain(f *Finding) {
 	case b.recorded.Panic != nil && b.recorded.Panic.Step.End <= b.until:
 		q.explainPanic(*b.recorded.Panic)
 	case len(blocked) > 0 && (f == nil || !f.Certain && len(queriesOf(f.Rule)) == 0):
-		for _, r := range b.holderOf(blocked[0]) {
-			b.Chain, b.Code = append(b.Chain, r), r.Code
-		}
+		b.Chain = b.holderOf(blocked[0])
+		b.Code = b.Chain[1].Code
 		b.Summary, b.Locks = summaryOf(blocked[0], b.Code), b.waitersOf(blocked[0])
 		b.addLocks(blocked[1:])
 	case f != nil && f.Server >= 0:
@@ -62,6 +60,7 @@ func (q *inquiry) explainFinding(f *Finding) {
 	for _, query := range queriesOf(f.Rule) {
 		query(q)
 	}
+	ranInStep(q)
 }
 
 // explainPanic names the line that panicked, and the last writes of the variables that it mentions.
@@ -113,18 +112,22 @@ func (q *inquiry) addWrite(w *record.Write) bool {
 	if w == nil {
 		return false
 	}
-	text := fmt.Sprintf("set %s to %s", w.Variable.Name, brief(w.Value))
-	if w.Initial {
-		text = fmt.Sprintf("started with %s = %s", w.Variable.Name, brief(w.Value))
-	} else if w.Previous != nil && w.Previous.Value != "" {
-		text = fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, brief(w.Previous.Value), brief(w.Value))
-	}
 	n := len(q.Chain)
-	named := q.add(w.Line, w.At, text+q.occasion(w.Step))
+	named := q.add(w.Line, w.At, writeText(w)+q.occasion(w.Step))
 	if len(q.Chain) > n {
 		q.Chain[n].seq = w.Seq
 	}
 	return named
+}
+
+func writeText(w *record.Write) string {
+	switch {
+	case w.Initial:
+		return fmt.Sprintf("started with %s = %s", w.Variable.Name, brief(w.Value))
+	case w.Previous == nil || w.Previous.Value == "":
+		return fmt.Sprintf("set %s to %s", w.Variable.Name, brief(w.Value))
+	}
+	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, brief(w.Previous.Value), brief(w.Value))
 }
 
 // brief shortens a value at its start, because the end of a log matters most.
@@ -155,11 +158,10 @@ func (q *inquiry) addCallers(line record.Line, at time.Duration, n int) {
 	}
 }
 
-// addOrigin adds the go statement that started a step's goroutine, and the calls that led to it.
+// addOrigin adds the go statement that started a step's goroutine.
 func (q *inquiry) addOrigin(s *record.Step, goroutine string) {
 	if from := s.Origin; from != nil {
 		q.addPlace(*from, from.Step.At, "started "+goroutine)
-		q.addCallers(*from, from.Step.At, 1)
 	}
 }
 
@@ -178,7 +180,9 @@ func (q *inquiry) writes(name pattern) (all []*record.Write) {
 	const maxWrites = 500
 	for _, v := range variablesOf(q.at, name) {
 		for w, n := v.Before(q.before), 0; w != nil && n < maxWrites; w, n = w.Previous, n+1 {
-			all = append(all, w)
+			if w.Value != "" {
+				all = append(all, w)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *record.Write) int { return b.Seq - a.Seq })
@@ -207,7 +211,7 @@ func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
 	}
 }
 
-// holderOf says where a lock was taken, and what its holder has done since. The line to look at is last.
+// holderOf says where a lock was taken, and what its holder has done since. The line to look at is second.
 func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 	taken, now := lock.Taken, lock.Holder
 	if isWrapper := lockMethod.matches(shortName(taken.Func)); isWrapper && taken.Caller != nil {
@@ -227,7 +231,8 @@ func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 	for call := now.Stack; call.Caller != nil && now.Func != taken.Func; call = call.Caller {
 		if call.Caller.Func == taken.Func {
 			line := record.Line{Stack: call.Caller, Step: now.Step}
-			return []Remark{took, blocked, b.remark(line, now.Step.At, "holds the lock and calls "+shortName(call.Func))}
+			calls := b.remark(line, now.Step.At, "holds the lock and calls "+shortName(call.Func))
+			return []Remark{took, calls, blocked}
 		}
 	}
 	return []Remark{took, blocked}
@@ -259,7 +264,7 @@ func (b *recordingBuilder) waitersOf(lock record.Blockage) (all []Remark) {
 			continue
 		}
 		n := len(slices.DeleteFunc(slices.Clone(lock.Waiters), func(other *record.Stack) bool { return !same(other) }))
-		text := strings.Replace(plural(n, "goroutine")+" waits for the lock", "s waits", "s wait", 1)
+		text := fmt.Sprintf("has %s waiting for the lock", plural(n, "goroutine"))
 		all = append(all, Remark{At: milliseconds(b.recorded.Time()), Server: b.nameOf(lock.Server), Text: text,
 			Code: codeAt(line.Site)})
 	}

@@ -25,8 +25,8 @@ func (p pattern) matches(name string) bool {
 	return compiled[p].MatchString(name)
 }
 
-// These patterns recognize the variables of Figure 2 by the names that students give them. They only select what a chain
-// shows, so a wrong match makes it less useful, but never false.
+// These patterns recognize the variables of Figure 2 by the names that students give them. They only select what a
+// chain shows, so a wrong match makes it less useful, but never false.
 const (
 	termVar     pattern = `(?i)^(cur(r|rent)?_?|my)?(term|epoch)$`
 	voteVar     pattern = `(?i)^(vot\w*(for|to)\w*|vote|voted|ballot)$`
@@ -51,7 +51,8 @@ type query func(*inquiry)
 func queriesOf(rule Rule) []query {
 	switch rule {
 	case DoubleVote:
-		return []query{earlierWrite(voteVar, 1), lastWrite(voteVar), earlierWrite(voteVar, 2), lastWrite(termVar)}
+		return []query{missingWrite(voteVar), earlierWrite(voteVar, 1), lastWrite(voteVar), earlierWrite(voteVar, 2),
+			lastWrite(termVar)}
 	case OldTermVote, TermNotAdopted, OldAppendAccepted, CandidateStays:
 		return []query{handler, usedInStep(termVar), lastWrite(termVar)}
 	case StaleLogVote, VoteRefused:
@@ -125,7 +126,7 @@ func queriesOf(rule Rule) []query {
 	case SlowBackup, NoBackup:
 		return []query{handler, lastAppendSent, lastWrite(nextVar)}
 	case ResendsMatched:
-		return []query{handler, usedInStep(matchVar), sender, lastWrite(nextVar)}
+		return []query{handler, sender, usedInStep(matchVar), lastWrite(nextVar)}
 	}
 	return nil
 }
@@ -139,6 +140,19 @@ func earlierWrite(name pattern, n int) query {
 		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {
 			q.addWrite(writes[n])
 		}
+	}
+}
+
+// missingWrite adds the handler of the offending request, if it left a variable unchanged that it should have set.
+func missingWrite(name pattern) query {
+	return func(q *inquiry) {
+		e, variables := lastEvent(q.evidence, func(*event) bool { return true }), variablesOf(q.at, name)
+		if e == nil || e.kind != handled || len(variables) == 0 ||
+			slices.ContainsFunc(e.mark.Step.Writes, func(w *record.Write) bool { return w.Variable == variables[0] }) {
+			return
+		}
+		last := record.Line{Stack: lastOuterLine(e.mark.Step), Step: e.mark.Step}
+		q.add(last, last.Step.At, "did not change "+variables[0].Name+q.occasion(last.Step))
 	}
 }
 
@@ -283,7 +297,7 @@ func applier(q *inquiry) {
 	}
 }
 
-// lastEvent returns the last of the events that has a step and matches, or nil.
+// lastEvent returns the last of the events that have a step and match, or nil.
 func lastEvent(events []event, matches func(*event) bool) *event {
 	for i := len(events) - 1; i >= 0; i-- {
 		if e := &events[i]; e.mark.Step != nil && len(e.mark.Step.Lines) > 0 && matches(e) {
@@ -299,11 +313,16 @@ func (e *event) isDelivery() bool { return e.kind == handled || e.kind == replie
 func handler(q *inquiry) { q.addHandler(lastEvent(q.evidence, (*event).isDelivery)) }
 
 func (q *inquiry) addHandler(e *event) {
-	if e == nil {
-		return
+	if e != nil {
+		last := record.Line{Stack: lastOuterLine(e.mark.Step), Step: e.mark.Step}
+		q.addPlace(last, last.Step.At, "got as far as this line"+q.occasion(last.Step))
 	}
-	// After a reply, the first lines may be those of a wrapper around Call. The outermost function decides.
-	step, depth := e.mark.Step, func(s *record.Stack) (n int) {
+}
+
+// lastOuterLine returns a step's last line in its outermost function, other than an Unlock. After a reply, the first
+// lines may be those of a wrapper around Call.
+func lastOuterLine(step *record.Step) *record.Stack {
+	depth := func(s *record.Stack) (n int) {
 		for ; s != nil; s = s.Caller {
 			n++
 		}
@@ -311,14 +330,27 @@ func (q *inquiry) addHandler(e *event) {
 	}
 	last := step.Lines[0]
 	for _, line := range step.Lines {
-		if depth(line) <= depth(last) && !slices.ContainsFunc(line.Names, unlockCall.matches) {
+		if depth(line) <= depth(last) && mention(line.Site, unlockCall) == "" {
 			last = line
 		}
 	}
-	q.addPlace(record.Line{Stack: last, Step: step}, step.At, "got as far as this line"+q.occasion(step))
+	return last
 }
 
 const unlockCall pattern = `^R?Unlock$`
+
+// ranInStep adds the other functions that ran while the server handled the last message in the evidence. A statement
+// that is missing writes nothing, so it can only be found among them.
+func ranInStep(q *inquiry) {
+	if e := lastEvent(q.evidence, (*event).isDelivery); e != nil {
+		step := e.mark.Step
+		for _, line := range step.Lines {
+			if !line.InGetter {
+				q.addPlace(record.Line{Stack: line, Step: step}, step.At, "ran"+q.occasion(step))
+			}
+		}
+	}
+}
 
 // usedInStep adds the lines that mentioned a variable while the server handled the last message in the evidence.
 func usedInStep(name pattern) query {
@@ -333,7 +365,9 @@ func (q *inquiry) addUses(e *event, name pattern) {
 	for _, line := range step.Lines {
 		for _, v := range variablesOf(q.at, name) {
 			if slices.Contains(line.Names, shortName(v.Name)) {
-				q.addPlace(outsideGetters(record.Line{Stack: line, Step: step}), step.At, "used "+v.Name+q.occasion(step))
+				used := outsideGetters(record.Line{Stack: line, Step: step})
+				q.addPlace(used, step.At, "used "+v.Name+q.occasion(step))
+				q.addCallers(used, step.At, maxPlaces)
 			}
 		}
 	}
@@ -351,11 +385,12 @@ func sender(q *inquiry) {
 	q.addSender(lastEvent(q.evidence, func(e *event) bool { return e.kind == sent }))
 }
 
-// lastAppendSent adds the lines that led to the offending server's last AppendEntries.
+// lastAppendSent adds the lines that led to the offending server's last AppendEntries, back to the loop that sends it.
 func lastAppendSent(q *inquiry) {
-	q.addSender(lastEvent(q.history, func(e *event) bool {
-		return e.is(sent, appendEntries) && e.mark.Step.Server == q.at
-	}))
+	e := lastEvent(q.history, func(e *event) bool { return e.is(sent, appendEntries) && e.mark.Step.Server == q.at })
+	if q.addSender(e); e != nil && e.mark.Step.Origin != nil {
+		q.addCallers(*e.mark.Step.Origin, e.mark.Step.Origin.Step.At, maxPlaces)
+	}
 }
 
 func (q *inquiry) addSender(e *event) {

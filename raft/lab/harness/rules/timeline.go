@@ -35,6 +35,8 @@ type ShardChange struct {
 type TimelineServer struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
+	// NotRaft is set for a column that has only notes: see Note.Actor.
+	NotRaft bool `json:"notRaft,omitempty"`
 }
 
 // A TimelineEvent has the keys "at" and "kind", and further keys that depend on the kind. A note that only exists as
@@ -50,13 +52,13 @@ type TimelineEntry struct {
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It starts earlier if
-// the evidence does. variables, by server, are attached at the end.
-func (c *cluster) timeline(f *Finding, limit int, variables []Variables) *Timeline {
-	return c.timelineOf(c.events.forDisplay(), f, limit, variables)
+// the evidence does.
+func (c *cluster) timeline(f *Finding, limit int) *Timeline {
+	return c.timelineOf(c.events.forDisplay(), f, limit)
 }
 
 // timelineOf is like timeline, for a prefix of the kept events.
-func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []Variables) *Timeline {
+func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
 	first := c.events.first()
 	if f != nil && f.position > first && !c.cfg.KeepAfterViolation {
 		events = events[:f.position-first]
@@ -85,7 +87,7 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []
 			b.startRecording(e.at)
 		}
 		from := len(b.Events)
-		if b.convert(e); slices.Contains(evidence, i) {
+		if b.convert(e, events[i+1:]); slices.Contains(evidence, i) {
 			proof = append(proof, b.visibleEvent(from, e))
 		}
 		if b.recording {
@@ -94,9 +96,6 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int, variables []
 	}
 	b.End = milliseconds(end)
 	c.addRecording(b.Timeline, f, events, max(0, start), ends, proof)
-	for id, v := range variables {
-		b.add(end, "server", TimelineEvent{"server": id, "variables": v})
-	}
 	if f != nil {
 		e := TimelineEvent{"rule": string(f.Rule), "text": f.Text, "proof": proof, "server": serverOrNil(f.Server)}
 		involved := []int{f.Server}
@@ -164,6 +163,8 @@ type timelineBuilder struct {
 	states    []TimelineEvent
 	logs      [][]TimelineEntry
 	commands  map[entryID]string
+	// staleUntil is, by server, the time until which a request with an older term does not change its state.
+	staleUntil []time.Duration
 }
 
 func initialState() TimelineEvent {
@@ -173,7 +174,7 @@ func initialState() TimelineEvent {
 func newTimelineBuilder(servers int, withCalls bool) *timelineBuilder {
 	b := &timelineBuilder{
 		Timeline: &Timeline{Events: []TimelineEvent{}}, logs: make([][]TimelineEntry, servers),
-		commands: map[entryID]string{},
+		commands: map[entryID]string{}, staleUntil: make([]time.Duration, servers),
 	}
 	if withCalls {
 		b.Calls = map[uint64][]Code{}
@@ -270,14 +271,39 @@ func (b *timelineBuilder) addMessage(e *event, message TimelineEvent) {
 	b.add(e.at, "sent", message)
 }
 
-func (b *timelineBuilder) convert(e *event) {
+// staleSends is how long a server may still send the requests that it had prepared before it stepped down.
+const staleSends = 50 * time.Millisecond
+
+// stepsDown reports whether a server that receives a reply with a higher term becomes a follower in that term. It does,
+// unless its next action shows otherwise.
+func stepsDown(reply *event, later []event) bool {
+	for i := range later {
+		e := &later[i]
+		if e.server != reply.server || e.kind == sent && e.args.term < reply.reply.term && e.at < reply.at+staleSends {
+			continue
+		}
+		switch e.kind {
+		case sent, started, stateSeen:
+			return e.highestTerm() >= reply.reply.term && e.leaderTerm() != reply.reply.term
+		case handled:
+			return e.reply.term == 0 || e.reply.term >= reply.reply.term
+		case crashed:
+			return true
+		}
+	}
+	return true
+}
+
+// convert adds the timeline's events for e. later has the events that follow it.
+func (b *timelineBuilder) convert(e *event, later []event) {
 	id, a := int(e.server), e.args
 	update := func(values TimelineEvent) { b.update(e.at, id, values) }
 	switch e.kind {
 	case sent:
-		if a.kind == requestVote {
+		isStale := e.at < b.staleUntil[id] && a.term < b.states[id]["term"].(int)
+		if !isStale && a.kind == requestVote {
 			update(TimelineEvent{"role": "candidate", "term": a.term, "votedFor": id})
-		} else if a.kind.inPaper() {
+		} else if !isStale && a.kind.inPaper() {
 			update(TimelineEvent{"role": "leader", "term": a.term, "leader": id})
 		}
 		message := TimelineEvent{"term": a.term}
@@ -301,6 +327,10 @@ func (b *timelineBuilder) convert(e *event) {
 		b.addMessage(e, TimelineEvent{"term": max(a.term, e.reply.term), "reply": true, "yes": e.reply.yes})
 	case replied:
 		b.add(e.at, "received", TimelineEvent{"message": messageID(e.call, true)})
+		if e.reply.term > b.states[id]["term"].(int) && stepsDown(e, later) {
+			update(TimelineEvent{"role": "follower", "term": e.reply.term})
+			b.staleUntil[id] = e.at + staleSends
+		}
 	case lost:
 		b.add(e.at, "lost", TimelineEvent{"message": messageID(e.call, e.flag), "why": e.why.String()})
 	case started:

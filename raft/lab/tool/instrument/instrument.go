@@ -136,7 +136,8 @@ func (f *file) instrument(text string) string {
 		b.WriteString(text[done:f.Offset(in.at)] + in.text)
 		done = f.Offset(in.at)
 	}
-	fmt.Fprintf(&b, "%s\nvar %s = _record.NewFile(%q, %q)\n", text[done:], f.sites, f.Name(), strings.Join(f.table, "\n"))
+	b.WriteString(text[done:])
+	fmt.Fprintf(&b, "\nvar %s = _record.NewFile(%q, %q)\n", f.sites, f.Name(), strings.Join(f.table, "\n"))
 	for _, name := range typedConstants(f.tree) {
 		fmt.Fprintf(&b, "func init() { _record.Constant(%q, %[1]s) }\n", name)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // replays is the number of a mutant's failed runs that are replayed for table.md.
-const replays = 5
+const replays = 3
 
 // buildRecorded compiles some mutants with the calls to package record.
 func buildRecorded(t *testing.T, mutants []Mutant) map[string]string {
@@ -97,7 +97,7 @@ func (m Mutant) faultyFunctions(t *testing.T) (faulty []string) {
 				faulty = append(faulty, name[1])
 			}
 			for _, p := range m.Patches {
-				if constant := constantName.FindStringSubmatch(p.New); constant != nil && strings.Contains(f, constant[1]) {
+				if c := constantName.FindStringSubmatch(p.New); c != nil && strings.Contains(f, c[1]) {
 					users = append(users, name[1])
 				}
 			}

@@ -189,8 +189,8 @@ func pass(t *testing.T, name string, results []builder.Result) {
 func TestAll(t *testing.T) {
 	tier.Nightly(t)
 	programs, recorded := buildThese(t, All()), buildRecorded(t, All())
-	var rows []row
-	for _, m := range All() {
+	rows := make([]row, len(All()))
+	judge := func(t *testing.T, i int, m Mutant) {
 		seeds := DefaultSeeds
 		if m.Seeds > 0 {
 			seeds = m.Seeds
@@ -203,8 +203,16 @@ func TestAll(t *testing.T) {
 		if r.caught == 0 {
 			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
 		}
-		rows = append(rows, r)
+		rows[i] = r
 	}
+	t.Run("mutants", func(t *testing.T) {
+		for i, m := range All() {
+			t.Run(m.Name, func(t *testing.T) {
+				t.Parallel() // replays run one at a time, and some mutants wait in real time
+				judge(t, i, m)
+			})
+		}
+	})
 	got := table(rows)
 	named, open := got.count(row.isNamed), got.count(row.doesOpen)
 	t.Logf("%d mutants: the rule of %d is named, the page of %d opens where it was broken, and that of %d leads to "+

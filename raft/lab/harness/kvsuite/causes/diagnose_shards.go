@@ -25,6 +25,14 @@ func (r *Shards) RaftKind(s Symptom, servers int) (kind rules.Kind, group int) {
 
 // Explain returns the violation by the sharded service since 2025 that explains a symptom, or nil.
 func (r *Shards) Explain(s Symptom) *rules.Finding {
+	cause := r.cause(s)
+	if cause != nil {
+		r.AddMoves(cause)
+	}
+	return cause
+}
+
+func (r *Shards) cause(s Symptom) *rules.Finding {
 	if s.Kind == rules.Panicked {
 		return Panicked(s.Message)
 	}

@@ -4,7 +4,11 @@ package causes
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -17,7 +21,7 @@ import (
 func (r *Shards) Ownership() (all []rules.ShardChange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.moved {
+	if !r.moved && len(r.moves) == 0 {
 		return nil // the service may move shards with other RPCs
 	}
 	answered := slices.Clone(r.requests)
@@ -52,4 +56,53 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 		change(q.done, q.shard, now)
 	}
 	return all
+}
+
+// maxMoveNotes is the number of notes that AddMoves adds.
+const maxMoveNotes = 8
+
+var shardNamed = regexp.MustCompile(`\bshard (\d+)`)
+
+// AddMoves adds to a finding about one shard, as evidence, what the store and the groups last did with that shard.
+func (r *Shards) AddMoves(f *rules.Finding) {
+	named := shardNamed.FindStringSubmatch(f.Text)
+	if named == nil {
+		return
+	}
+	shard, _ := strconv.Atoi(named[1])
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var notes []rules.Note
+	for _, q := range r.requests {
+		note := rules.Note{At: q.done, Actor: fmt.Sprint("G", q.group), Text: r.describe(q, shard)}
+		if q.group == 0 {
+			note.Actor = "Store"
+		}
+		isSame := func(n rules.Note) bool { return n.Actor == note.Actor && n.Text == note.Text }
+		if note.Text != "" && !slices.ContainsFunc(notes, isSame) && q.done > 0 && (f.At == 0 || q.done <= f.At) {
+			notes = append(notes, note)
+		}
+	}
+	f.Notes = notes[max(0, len(notes)-maxMoveNotes):]
+}
+
+// describe says what a request did with a shard, or returns "" if it is not about the shard's owner.
+func (r *Shards) describe(q *request, shard int) string {
+	var config struct {
+		Num    int
+		Shards []int
+	}
+	switch {
+	case q.group == 0 && q.method == put && q.ok() && json.Unmarshal([]byte(q.value), &config) == nil &&
+		shard < len(config.Shards):
+		return fmt.Sprintf("saves configuration %d as %q for %s: shard %d belongs to G%d", config.Num, q.key,
+			r.names[q.clerk], shard, config.Shards[shard])
+	case q.group == 0 || q.shard != shard || q.err == "ErrWrongLeader":
+	case q.method != get && q.method != put:
+		return fmt.Sprintf("replies %s to %s of shard %d for configuration %d, from %s", q.err, q.method, shard, q.num,
+			r.names[q.clerk])
+	case q.err == "ErrWrongGroup":
+		return fmt.Sprintf("replies ErrWrongGroup to %s for shard %d", r.names[q.clerk], shard)
+	}
+	return ""
 }

@@ -29,3 +29,29 @@ func TestServedShowsTravelAndTwoGroups(t *testing.T) {
 		t.Errorf("shard 3 is served so: %s, want %s", of3, want)
 	}
 }
+
+func TestFindingAboutShardShowsItsMoves(t *testing.T) {
+	r := NewShards()
+	r.NameClerk(1, "controller 1")
+	r.NameClerk(2, "client 7")
+	r.requests = []*request{
+		{clerk: 1, method: put, key: "current", value: `{"Num":2,"Shards":[1,2]}`, err: "OK", done: 1},
+		{clerk: 1, group: 1, method: remove, shard: 0, num: 2, err: "OK", done: 2},
+		{clerk: 1, group: 1, method: remove, shard: 1, num: 2, err: "OK", done: 3},
+		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", done: 4},
+		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", done: 5},
+	}
+	f := newFinding(PublishedEarly, 5, -1, "", "client 7 waits for shard 1")
+	r.AddMoves(f)
+	text := ""
+	for _, note := range f.Notes {
+		text += note.Actor + " " + note.Text + "\n"
+	}
+	const want = `Store saves configuration 2 as "current" for controller 1: shard 1 belongs to G2
+G1 replies OK to DeleteShard of shard 1 for configuration 2, from controller 1
+G2 replies ErrWrongGroup to client 7 for shard 1
+`
+	if text != want {
+		t.Errorf("the notes are\n%s", text)
+	}
+}

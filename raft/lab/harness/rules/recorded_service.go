@@ -1,0 +1,45 @@
+package rules
+
+import (
+	"slices"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+// A serviceStep is a "ran" event in which a service's code ran, with the remarks that it would add to a chain.
+type serviceStep struct {
+	event   TimelineEvent
+	remarks []Remark
+}
+
+// lastActions returns the last write of a service's variable in a step, if there is one, and the step's last line.
+func (b *recordingBuilder) lastActions(s *record.Step) (remarks []Remark) {
+	for _, w := range slices.Backward(s.Writes) {
+		if !w.Variable.OfRaft && w.Value != "" {
+			remarks = append(remarks, b.remark(w.Line, w.At, writeText(w)))
+			break
+		}
+	}
+	return append(remarks, b.remark(record.Line{Stack: lastOuterLine(s), Step: s}, s.At, "got as far as this line"))
+}
+
+// explainService replaces the chain by what a service did at the moment of its bug. The cause is found only after the
+// timeline has been built.
+func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
+	const tolerance = 0.02                         // milliseconds
+	if r == nil || r.Rule == "" && r.Code != nil { // a deadlock or a panic explains more
+		return
+	}
+	for _, e := range events {
+		delete(e, "remarks")
+	}
+	r.Rule, r.Chain, r.Code = cause.Rule, nil, nil
+	for _, step := range slices.Backward(r.serviceSteps) {
+		if early := milliseconds(cause.At) - step.event.at(); step.event["server"] == cause.Server &&
+			-tolerance < early && early < tolerance {
+			r.Chain, r.Code = step.remarks, step.remarks[0].Code
+			step.event["remarks"] = []int{0, 1}[:len(r.Chain)]
+			return
+		}
+	}
+}

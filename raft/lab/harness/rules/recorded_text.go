@@ -1,0 +1,52 @@
+package rules
+
+import (
+	"fmt"
+	"path"
+	"strings"
+)
+
+// Text formats a recording for a test report. rule is the rule that the report names, or "".
+func (r *Recording) Text(rule Rule) string {
+	var b strings.Builder
+	section := func(title string, remarks []Remark) {
+		width := 0
+		for _, remark := range remarks {
+			width = max(width, len(remark.place()))
+		}
+		for _, remark := range remarks {
+			when := ""
+			if remark.Server != "" {
+				when = fmt.Sprintf("%.3f s  %s", remark.At/1000, remark.Server)
+			}
+			fmt.Fprintf(&b, "  %-9s %12s  %-*s%s\n", title, when, width, remark.place(),
+				shorten(remark.Text, diagramWidth))
+			title = ""
+		}
+	}
+	if r.Explains(rule) {
+		section("Recorded:", r.Chain)
+	}
+	section("Locks:", r.Locks)
+	if rule == "" || rule.IsForService() {
+		section("Values:", r.Values)
+	}
+	section("Printed:", r.Printed)
+	return b.String()
+}
+
+// Explains reports whether Chain and Code are about a report that names the given rule, which may be "".
+func (r *Recording) Explains(rule Rule) bool {
+	return r.Code != nil && (r.Rule == rule || r.Rule == "")
+}
+
+// place returns a remark's line and function, followed by a gap.
+func (r Remark) place() string {
+	if r.Code == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d in %s  ", path.Base(r.Code.File), r.Code.Line, shortName(r.Code.Func))
+}
+
+// shortName returns the name of a function without its receiver.
+func shortName(function string) string { return function[strings.LastIndexByte(function, '.')+1:] }
