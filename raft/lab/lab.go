@@ -89,6 +89,11 @@ var Services embed.FS
 //go:embed skeleton/raft.go skeleton/util.go skeleton/persister.go skeleton/raft_test.go
 var Skeleton embed.FS
 
+// Instrumenter has the files of package instrument, in the folder tool/instrument, for the compiler of the lab's page.
+//
+//go:embed tool/instrument/instrument.go tool/instrument/site.go
+var Instrumenter embed.FS
+
 // Text returns a file of Textbook or Skeleton, with imports of this module rewritten to begin with "tabraft/". A
 // student's module expects that path, whereas a release uses the path of its repository.
 func Text(files embed.FS, name string) (string, error) {

@@ -17,7 +17,7 @@ var (
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
 		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
-		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/harness/toolchain"},
+		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/tool/instrument", "raft/lab/harness/toolchain"},
 		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
 	}
 	labPackages = &artifact{

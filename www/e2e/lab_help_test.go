@@ -69,8 +69,7 @@ func TestLabPageHelps(t *testing.T) {
 	tb.labPress("#test-InitialElection2A .message", "Or never?")
 	waitText(t, tb, "#test-InitialElection2A h3", "Still passes if", labRunTimeout)
 	tb.press(kb.Escape)
-	tb.eval(`document.querySelector("#test-InitialElection2A .variables").open = true`, nil)
-	waitText(t, tb, "#test-InitialElection2A .variables", "votedFor", labRunTimeout)
+	waitText(t, tb, "#test-InitialElection2A .values", "votedFor", labRunTimeout)
 	tb.press(kb.Escape)
 	insertLines(t, tb)
 

@@ -75,6 +75,16 @@ func TestLabPage(t *testing.T) {
 		at = tb.waitBuilt(at)
 		debugFailure(t, b.open(url+"lab/#test=Figure8Unreliable2C&seed=3"))
 	})
+	t.Run("the recording", func(t *testing.T) {
+		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(v int) { fmt.Println(\"forgets\", v) }\n")
+		const follows = "\trf.role = Follower\n"
+		s.patch("follower.go", follows, follows+"\tsay(rf.votedFor)\n\trf.votedFor = nobody\n")
+		at = tb.waitBuilt(at)
+		followClearedVote(t, tb)
+		s.patch("raft.go", "if rf.role != Leader || rf.killed() {", "if _, leads := rf.GetState(); !leads {")
+		at = tb.waitBuilt(at)
+		seeDeadlock(t, tb)
+	})
 
 	for _, c := range []struct{ name, file, old, replacement, test, words string }{
 		{"state not saved", "persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", "_ = rf.snapshot", "Persist12C", "persist"},

@@ -78,11 +78,8 @@ func TestFirstGapInThePage(t *testing.T) {
 		!contains(r.Report, "votedFor is for the current term") {
 		t.Errorf("the test of the next gap %s: %s", r.State, r.Report)
 	}
-	// The result names the broken rule, shows the student's own variables, and links to the gap that is
-	// still open.
+	// The result names the broken rule, and links to the gap that is still open.
 	waitText(t, tb, "#test-ReElection2A:not([hidden]) .rest", "The rule: A server that has not voted", labRunTimeout)
-	tb.eval(`document.querySelector("#test-ReElection2A .variables").open = true`, nil)
-	waitText(t, tb, "#test-ReElection2A .variables", "votedFor", labRunTimeout)
 	waitText(t, tb, "#test-ReElection2A > .actions", "Go to gap 2: A new term", labRunTimeout)
 	wantReadable(t, tb, "lab, failed")
 	var broken string

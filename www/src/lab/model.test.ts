@@ -409,19 +409,27 @@ test("of many failures the shortest one is shown, and hints stay as long as the 
   assert.equal(first.hints, 0);
 });
 
-test("a failure leads to the method at first, and then to the line that broke the rule", async () => {
-  const { model } = begin(({ lines }) => {
-    const end = failed("vote-refused");
-    return {
-      ...end,
-      failure: { ...end.failure, code: { file: "election.go", line: lines ? 147 : 124, func: "RequestVote" } },
-    };
+test("a failure leads to the method at first, and after its replay to the recorded line", async () => {
+  const at = (line: number) => ({ file: "election.go", line, func: "RequestVote" });
+  const { model, compiled } = begin(({ record }) => {
+    const { failure } = failed("vote-refused");
+    const story = { ...failure.story, ...(record && { recording: { rule: "vote-refused", code: at(147) } }) };
+    return { verdict: "failed", failure: { ...failure, story, code: at(124) } };
   });
   const first = model.runs.find("First")!;
   await model.runs.runPart();
-  assert.equal(first.shown?.code?.line, 124);
-  await model.runs.search(first);
-  assert.equal(first.shown?.code?.line, 147);
+  assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // nothing is instrumented for a first result
+  await model.runs.investigation(first).record();
+  assert.deepEqual([first.shown?.code?.line, first.shown?.replay, first.runs], [147, undefined, 1]);
+});
+
+test("a replay that goes differently leaves the verdict as it is, and says so", async () => {
+  const { model } = begin(({ record }) => (record ? { verdict: "passed" } : failed("vote-refused")));
+  const first = model.runs.find("First")!;
+  await model.runs.runPart();
+  await model.runs.investigation(first).record();
+  assert.deepEqual([first.state, first.shown?.finding?.rule], ["failed", "vote-refused"]);
+  assert.match(first.shown!.replay!, /could not be recorded/);
 });
 
 test("one of many runs is repeated, and the others stay", async () => {

@@ -1,4 +1,5 @@
-// A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper.
+// A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper. A lab infers
+// these from messages. If the story has a recording, the student's own variables replace all but the log.
 
 import { h } from "../ui/dom";
 import { momentOf, tintOf, type ServerNow, type Story } from "./story";
@@ -14,7 +15,7 @@ interface Options {
 
 /** Returns the table for the moment after the first `place` events of a story. */
 export function stateTable(story: Story, place: number, { columns, index, server }: Options): HTMLElement {
-  const { servers } = momentOf(story, place);
+  const servers = momentOf(story, place).servers.filter((_, i) => !story.servers[i]!.notRaft); // those come last
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
   // A service calls Start directly, so the tester sees neither its commands nor its leader's log.
@@ -27,23 +28,41 @@ export function stateTable(story: Story, place: number, { columns, index, server
       "tr",
       { "aria-current": i === server && "true" },
       h("th", { scope: "row" }, story.servers[i]!.name),
-      h("td", { "data-role": now.role }, now.up ? now.role : "crashed", now.cut ? h("small", {}, "disconnected") : ""),
-      h("td", {}, String(now.term)),
-      h("td", {}, now.votedFor === null ? "–" : (story.servers[now.votedFor]?.name ?? "?")),
+      ...(story.recording ? [] : stateCells(story, now)),
       ...indexes.map((index) => h("td", { class: "log" }, entryCell(story, now, index))),
     ),
   );
-  const headings = [heading("role"), heading("term"), heading("vote"), ...indexes.map((i) => heading(`${i}`, "log"))];
+  const headings = [
+    ...(story.recording ? [] : [heading("role"), heading("term"), heading("vote")]),
+    ...indexes.map((i) => heading(`${i}`, "log")),
+  ];
+  // The story of a long run omits its beginning, and with it the start of each log.
+  const hasEntries = story.events.slice(0, place).some((event) => event.kind === "sent" && (event.index ?? 0) > 0);
+  const logs =
+    shown > 0
+      ? "Numbered columns: the log, with command and term. Filled: applied."
+      : unknown || hasEntries
+        ? "The logs are not known."
+        : "All logs are empty.";
   return h(
     "div",
     { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the servers" },
-    h("table", { translate: "no" }, h("thead", {}, h("tr", {}, h("td"), ...headings)), h("tbody", {}, ...rows)),
     h(
-      "p",
-      { hidden: unknown },
-      longest > 0 ? "Numbered columns: the log, with command and term. Filled: applied." : "All logs are empty.",
+      "table",
+      { translate: "no", hidden: headings.length === 0 },
+      h("thead", {}, h("tr", {}, h("td"), ...headings)),
+      h("tbody", {}, ...rows),
     ),
+    h("p", {}, `Inferred from messages. ${logs}`),
   );
+}
+
+function stateCells({ servers }: Story, { up, cut, role, term, votedFor }: ServerNow): HTMLElement[] {
+  return [
+    h("td", { "data-role": role }, up ? role : "crashed", cut ? h("small", {}, "disconnected") : ""),
+    h("td", {}, String(term)),
+    h("td", {}, votedFor === null ? "–" : (servers[votedFor]?.name ?? "?")),
+  ];
 }
 
 function entryCell({ commands }: Story, server: ServerNow, index: number): HTMLElement | string {

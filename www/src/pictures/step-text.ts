@@ -1,8 +1,12 @@
 // Describes a step of a trace in one sentence, in the terms of the Raft paper.
 
+import { functionName } from "./recording";
 import type { LaneState, Message, Step } from "./steps";
 import type { Entry, MessageSent, ServerNow, Story, StoryEvent } from "./story";
 import { entryText, isHeartbeat } from "./words";
+
+/** A sentence names at most this many variables. */
+const maxNames = 3;
 
 /** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
 export function describeStep(
@@ -38,7 +42,19 @@ export function describeStep(
   );
   const predicate = (note: string) => note.replace(subject, "").replace(/^the test: /, "is targeted by the test: ");
   const all = [...clauses, ...notes.map(predicate)];
+  if (all.length === 0) return running(story, step);
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
+}
+
+/** Describes a step in which only the student's code shows what happened, or returns "" if it did nothing notable. */
+function running({ recording }: Story, { ran }: Step): string {
+  const names = new Set(
+    ran.flatMap(({ writes = [] }) => writes.map(({ variable }) => recording?.variables?.[variable]?.name)),
+  );
+  const site = recording?.sites?.[ran[0]?.lines[0] ?? -1];
+  if (!site || (names.size === 0 && !ran.some(({ printed, remarks }) => printed ?? remarks))) return "";
+  const changes = names.size > maxNames ? `${names.size} variables` : [...names].join(", ");
+  return `runs ${functionName(site.func)}${changes && ` and changes ${changes}`}`;
 }
 
 function receiving(story: Story, { sent }: Step, message: Message, before: LaneState): string {

@@ -1,7 +1,8 @@
 // Groups the events of a story into steps, the rows of a trace. A step is everything that one server or client does
 // at one instant: it receives at most one message, changes its state, and sends messages.
 
-import { momentOf, type MessageSent, type ServerNow, type Story, type StoryEvent } from "./story";
+import { momentOf, type MessageSent, type Moment, type ServerNow, type Story, type StoryEvent } from "./story";
+import type { Ran } from "./recording";
 import { describeStep } from "./step-text";
 import { isHeartbeat } from "./words";
 
@@ -41,13 +42,15 @@ export interface Step {
   end: number;
   received?: Message;
   sent: Message[];
+  /** The student's code that ran in the step, if it was recorded. */
+  ran: Ran[];
   /** For a client's result: the step in which the client made the call. */
   call?: Step;
   /** The state of all servers after the step. */
   states: readonly LaneState[];
   /** A sentence without its subject: "grants its vote to S1 for term 3". */
   text: string;
-  /** True for heartbeats and undelivered retries that change nothing. */
+  /** True for heartbeats and undelivered retries that change no role, term or log, and for code that only ran. */
   routine: boolean;
   /** True if a server becomes leader, crashes, restarts, disconnects or reconnects. */
   landmark: boolean;
@@ -58,17 +61,17 @@ export function stepsOf(story: Story): Step[] {
   const initial = initialEvents(story);
   const steps = group(story, initial);
   let moment = momentOf(story, 0);
-  let states = moment.servers.map(laneState);
+  let states = laneStates(story, moment);
   for (const step of steps) {
     if (moment.place < initial.end && step.start >= initial.end) {
       moment = momentOf(story, initial.end, moment);
-      states = moment.servers.map(laneState);
+      states = laneStates(story, moment);
     }
     const events = story.events.slice(step.start, step.end).filter(({ kind }) => kind !== "lost");
     const before = step.lane === null ? undefined : states[step.lane];
     moment = momentOf(story, step.end, moment);
     const after = step.lane === null ? undefined : moment.servers[step.lane];
-    if (events.some(({ kind }) => kind === "server")) states = moment.servers.map(laneState);
+    if (events.some(({ kind }) => kind === "server")) states = laneStates(story, moment);
     step.states = states;
     step.routine = isRoutine(step, events);
     step.landmark =
@@ -80,13 +83,15 @@ export function stepsOf(story: Story): Step[] {
   return steps.filter(({ text }) => text !== "");
 }
 
-function laneState({ term, role, up, cut }: ServerNow): LaneState {
-  return { term, role, up, cut };
+function laneStates(story: Story, { servers }: Moment): LaneState[] {
+  return servers
+    .filter((_, i) => !story.servers[i]!.notRaft)
+    .map(({ term, role, up, cut }) => ({ term, role, up, cut }));
 }
 
 function isRoutine({ received, sent }: Step, events: readonly StoryEvent[]): boolean {
   return (
-    events.every(({ kind }) => kind === "sent" || kind === "received") &&
+    events.every(({ kind }) => kind === "sent" || kind === "received" || kind === "ran") &&
     (received ? isHeartbeat(received) && sent.every(isHeartbeat) : sent.every((m) => isHeartbeat(m) || !m.receivedIn))
   );
 }
@@ -107,7 +112,7 @@ function group(story: Story, initial: Span): Step[] {
     if (place >= initial.start && place < initial.end) continue;
     const event = story.events[place]!;
     if (event.kind === "lost" && messages.has(event.message)) messages.get(event.message)!.lost = true;
-    if (event.kind === "lost" || event.kind === "broken" || (event.kind === "server" && event.variables)) continue;
+    if (event.kind === "lost" || event.kind === "broken") continue;
     const lane = laneOf(event);
     let step = steps.at(-1);
     if (step?.at !== event.at || step.lane !== lane || lane === null || startsStep(event, step)) {
@@ -117,6 +122,7 @@ function group(story: Story, initial: Span): Step[] {
         start: place,
         end: place,
         sent: [],
+        ran: [],
         states: [],
         text: "",
         routine: false,
@@ -132,7 +138,8 @@ function group(story: Story, initial: Span): Step[] {
     } else if (event.kind === "received" && messages.has(event.message)) {
       step.received = messages.get(event.message)!;
       step.received.receivedIn = step;
-    } else if (event.kind === "asked") calls.set(event.operation, step);
+    } else if (event.kind === "ran") step.ran.push(event);
+    else if (event.kind === "asked") calls.set(event.operation, step);
     else if (event.kind === "answered" && calls.has(event.operation)) step.call = calls.get(event.operation)!;
   }
   return steps;
@@ -168,4 +175,9 @@ function initialEvents({ events }: Story): Span {
 /** Returns the step that contains the event with the given index, or else the last step before that event. */
 export function stepAt(steps: readonly Step[], place: number): Step | undefined {
   return steps.filter(({ start }) => start <= place).at(-1);
+}
+
+/** Reports whether a step is worth showing even if nothing went wrong in it. */
+export function isNotable({ routine, ran }: Step): boolean {
+  return !routine || ran.some(({ printed }) => printed);
 }

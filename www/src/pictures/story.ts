@@ -4,12 +4,16 @@
 // Read this file first. trace.ts is the sequence diagram of the lessons and the debugger, ring.ts the circle of
 // servers, and logs.ts and state-table.ts show the servers' state.
 
+import type { Ran, Recording } from "./recording";
+
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
 
 export interface StoryServer {
   id: string;
   name: string;
+  /** True for a column that stands for a group of servers or for the configuration store. It has no state. */
+  notRaft?: boolean;
 }
 
 /** An entry of a log. Without a kind it is a command. */
@@ -48,8 +52,6 @@ export interface ServerChange {
   /** Index of the oldest entry in the log. Earlier entries are in the snapshot. */
   firstIndex?: number;
   timer?: Timer | null;
-  /** Variables of a student's Raft, by name. */
-  variables?: Record<string, string>;
 }
 
 export interface MessageSent {
@@ -99,6 +101,7 @@ export type StoryEvent = { at: number } & (
       service?: "evidence" | "fault";
     }
   | ({ kind: "broken" } & Violation)
+  | ({ kind: "ran" } & Ran)
 );
 
 /** A broken rule. */
@@ -129,6 +132,8 @@ export interface Story {
   shards?: ShardChange[];
   /** The real values of the commands that the story calls a, b, c. */
   commands?: Record<string, string>;
+  /** Set if the story is the replay of an instrumented program, which has events of kind "ran". */
+  recording?: Recording;
 }
 
 /** Returns the index of a term's color. The six colors repeat. */
@@ -154,7 +159,6 @@ export interface ServerNow {
   lastApplied: number;
   firstIndex: number;
   timer: Timer | null;
-  variables: Record<string, string>;
   /** The entries from firstIndex on. */
   log: Entry[];
 }
@@ -210,7 +214,6 @@ export function newServer(): ServerNow {
     lastApplied: 0,
     firstIndex: 1,
     timer: null,
-    variables: {},
     log: [],
   };
 }

@@ -1,7 +1,7 @@
 // Decides which rows a trace has. A trace shows one run, or two runs side by side on one time axis. Steps that are
 // not of interest collapse into folds.
 
-import { stepsOf, type Lane, type Step } from "./steps";
+import { isNotable, stepsOf, type Lane, type Step } from "./steps";
 import type { Story } from "./story";
 
 /** A label on a step. */
@@ -43,7 +43,7 @@ const plainLimit = 200;
 /** Returns a track in which only routine steps are folded. */
 export function plainTrack(story: Story): Track {
   const steps = stepsOf(story);
-  const visible = new Set(steps.filter(({ routine }) => !routine).slice(0, plainLimit));
+  const visible = new Set(steps.filter(isNotable).slice(0, plainLimit));
   return { story, steps, visible, tags: new Map() };
 }
 
@@ -88,7 +88,7 @@ export function unfold(tracks: readonly Track[], { slots }: Row, isLast: boolean
 }
 
 function isRoutine(slot: Slot): boolean {
-  return slot.every((step) => !step || step.routine);
+  return slot.every((step) => !step || !isNotable(step));
 }
 
 /**

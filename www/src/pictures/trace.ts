@@ -6,7 +6,7 @@
 
 import { h, onKey, set, svg } from "../ui/dom";
 import { count } from "../ui/labels";
-import { actorName, laneName, type Lane, type Step } from "./steps";
+import { actorName, isNotable, laneName, type Lane, type Step } from "./steps";
 import { seconds } from "./story";
 import { drawTrack } from "./trace-graph";
 import { lanesOf, rowsOf, unfold, type Row, type Track } from "./trace-rows";
@@ -14,7 +14,8 @@ import { isHeartbeat } from "./words";
 
 /** Returns a line that explains the diagram. */
 export function legend(): HTMLElement {
-  const text = "The number is the server's term. Thick line: leader. Dashed line: disconnected. No line: crashed.";
+  const text =
+    "Terms (numbers) and leaders (thick lines) are inferred from messages. Dashed: disconnected. No line: crashed.";
   return h("p", { class: "trace-legend" }, text);
 }
 
@@ -91,7 +92,10 @@ export class Trace {
     const element = h("div", { role: "option", id: `${this.#id}-${index}`, "aria-selected": "false" });
     element.addEventListener("click", () => (folded ? this.#unfold(index) : this.#moveTo(index)));
     if (folded) {
-      const heartbeats = slots.flat().every((step) => !step || (step.routine && step.sent.every(isHeartbeat)));
+      const steps = slots.flat().filter((step) => step !== undefined);
+      const heartbeats =
+        steps.every((step) => !isNotable(step) && step.sent.every(isHeartbeat)) &&
+        steps.some(({ sent, received }) => received ?? sent[0]);
       element.className = "fold";
       set(
         element,
@@ -111,6 +115,7 @@ export class Trace {
       if (tag) text.append(h("mark", {}, tag.text), " ");
       if (step && step.lane !== null) text.append(h("b", {}, actorName(story, step.lane)), " ");
       text.append(step?.text ?? "", tag?.detail ? h("code", {}, tag.detail) : "");
+      text.append(...(step?.ran ?? []).flatMap(({ printed = [] }) => printed.map((line) => h("samp", {}, line))));
       element.append(h("span", { "data-tag": tag?.kind ?? false }), text);
     });
     return element;

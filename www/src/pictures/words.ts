@@ -97,6 +97,8 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
       return event.text;
     case "broken":
       return event.text;
+    case "ran":
+      return "";
   }
 }
 

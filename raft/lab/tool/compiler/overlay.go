@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/toolchain"
 )
 
@@ -28,7 +29,7 @@ func patchCompiler(source *toolchain.Source) error {
 	o := &overlay{source}
 	for _, step := range []func() error{
 		o.AddsPackages, o.checkModuleData, func() error { return o.Apply(patches, "patches") },
-		o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
+		o.addInstrumenter, o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
 	} {
 		if err := step(); err != nil {
 			return err
@@ -45,6 +46,20 @@ func (o *overlay) checkModuleData() error {
 		return o.Changed(file)
 	}
 	return err
+}
+
+// addInstrumenter copies package instrument into the program: see patches/6-instrument.patch.
+func (o *overlay) addInstrumenter() error {
+	for _, name := range []string{"instrument.go", "site.go"} {
+		text, err := lab.Instrumenter.ReadFile("tool/instrument/" + name)
+		if err == nil {
+			err = o.Write("cmd/internal/instrument/"+name, string(text))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // removeFiles deletes the files that match a pattern, except for the base names in keep.

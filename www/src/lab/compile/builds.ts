@@ -5,7 +5,7 @@ import { count } from "../../ui/labels";
 import type { Result } from "./compiler";
 import type { Files } from "../editor/files";
 import { placeOfImport } from "../editor/imports";
-import { type Outcome, Program } from "../run/program";
+import { type Change, notRecorded, type Outcome, Program } from "../run/program";
 import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
 
@@ -18,7 +18,7 @@ export interface CompilerApi {
   /** Restarts the compiler's Worker ahead of a likely compilation. */
   wake(): void;
   /** See Task in compiler.ts. */
-  compile(files: readonly SourceFile[], link: boolean, textbook?: boolean): Promise<Result>;
+  compile(files: readonly SourceFile[], link: boolean, textbook?: boolean, record?: boolean): Promise<Result>;
 }
 
 /** The precompiled program of the starter code, and the text of its files. */
@@ -36,6 +36,8 @@ interface Build {
   problems: Problem[];
   program?: Program;
   bytes?: ArrayBuffer;
+  /** The instrumented program, which is compiled when a run is first recorded. */
+  instrumented?: Promise<Result>;
 }
 
 export class Builds {
@@ -146,6 +148,26 @@ export class Builds {
     return Promise.all(
       await this.sandbox.withProgram(program, own, () => seeds.map((seed) => other.run(test, seed, signal))),
     );
+  }
+
+  /** Replays a run in the instrumented program, and returns the fields to add to its outcome. */
+  async record(
+    outcome: Outcome,
+    changes: readonly Change[] | undefined,
+    signal: AbortSignal,
+  ): Promise<Partial<Outcome>> {
+    await this.build();
+    const built = this.#built;
+    await this.#compiler.loaded;
+    signal.throwIfAborted();
+    const { list, text } = this.files.active;
+    if (!built?.bytes || built.text !== text) throw new Error("the files have changed");
+    const { program, problems } = await (built.instrumented ??= this.#compiler.compile(list, true, false, true));
+    if (built !== this.#built) throw new Error("the files have changed");
+    if (!program)
+      return notRecorded(`the code does not compile with the recorder's calls in it: ${problems[0]?.message}`);
+    const replay = new Program(this.sandbox, text);
+    return this.sandbox.withProgram(program, built.bytes, () => replay.record(outcome, changes, signal));
   }
 
   /** Adds the import that a file lacks. */

@@ -105,13 +105,15 @@ export interface Load {
 }
 
 /** Asks the Worker to compile files. Without link, it only type-checks them. With textbook, the service is linked with
- * the reference Raft in place of the student's. */
+ * the reference Raft in place of the student's. With record, the files are instrumented, so that the program can record
+ * a run: see raft/lab/harness/record. */
 export interface Task {
   kind: "task";
   number: number;
   files: SourceFile[];
   link: boolean;
   textbook: boolean;
+  record: boolean;
 }
 
 export type CompilerMessage =
@@ -209,12 +211,13 @@ export class Compiler {
   }
 
   /** Compiles the files; see Task. A type check takes a tenth of the time of a build. */
-  async compile(files: readonly SourceFile[], link: boolean, textbook = false): Promise<Result> {
+  async compile(files: readonly SourceFile[], link: boolean, textbook = false, record = false): Promise<Result> {
     this.wake();
     const result = await this.#request(await this.#worker!, {
       kind: "task",
       link,
       textbook,
+      record,
       files: files.filter(isUsed),
     });
     return { ...result, problems: joinImports(result.problems, files, this.#packages) };

@@ -149,10 +149,11 @@ async function build(task: Task): Promise<void> {
   for (const each of packages) {
     files.put(`${folder}/config`, map + config + own);
     if (!task.link && each === packages.at(-1)) return end(await checkTypes(each));
-    const out = `${archives}/${task.textbook ? "textbook/" : ""}${each.path}.a`;
+    const out = `${archives}/${task.textbook ? "textbook/" : task.record ? "recorded/" : ""}${each.path}.a`;
     before += JSON.stringify(each);
     if (built.get(out) !== before) {
       built.delete(out);
+      if (task.record) await instrument(each);
       const problems = await compilePackage(out, each);
       if (problems.length > 0) return end(problems);
       built.set(out, before);
@@ -180,6 +181,13 @@ async function compilePackage(out: string, each: Package): Promise<Problem[]> {
     if (!problems.some(({ file }) => file === registrationFile)) return problems;
   }
   return readProblems(await compile(out, each.path, names), lab.meanings);
+}
+
+/** Inserts the recorder's calls into a package's files in the Worker's folder. */
+async function instrument({ sources }: Package): Promise<void> {
+  files.put(taskFile, ["instrument", ...sources.map(({ name }) => name)].join("\0"));
+  const output = await run(compiler);
+  if (output) throw new Error(output);
 }
 
 /** Type-checks a package without generating code. */

@@ -154,13 +154,13 @@ export class CodeEditor extends HTMLElement {
     if (head > 0) this.#reveal(head);
   }
 
-  #show({ line, column = 1, length = 0 }: Position): void {
+  #show({ line, column = 1, length = 0, quiet }: Position): void {
     if (line < 1) return;
     const at = this.#view.state.doc.line(Math.min(line, this.#view.state.doc.lines));
     const anchor = Math.min(at.from + column - 1, at.to);
     this.#view.dispatch({ selection: { anchor, head: Math.min(anchor + length, at.to) } });
     this.#reveal(anchor);
-    this.#view.focus();
+    if (!quiet) this.#view.focus();
   }
 
   /** Scrolls to an offset. CodeMirror only estimates the height of lines that it has not rendered, so it scrolls again

@@ -16,6 +16,8 @@ export interface Position {
   line: number;
   column?: number;
   length?: number;
+  /** True if the editor must not take the focus. */
+  quiet?: boolean;
 }
 
 /** The files that make one program, as a list and as one text. */

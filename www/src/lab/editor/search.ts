@@ -9,7 +9,10 @@ import type { SourceFile } from "./source";
 const maxMatches = 200;
 
 /** Returns the first match in each line, ignoring case, with the text of its line. */
-export function findInFiles(files: readonly SourceFile[], query: string): (Required<Position> & { text: string })[] {
+export function findInFiles(
+  files: readonly SourceFile[],
+  query: string,
+): (Required<Omit<Position, "quiet">> & { text: string })[] {
   if (query === "") return [];
   const pattern = new RegExp(query.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"), "i");
   return files.flatMap(({ name, text: all }) =>

@@ -2,7 +2,7 @@
 //
 //   // GAP 3: Count the votes. Then run ManyElections.
 
-import type { Code } from "../run/program";
+import type { Code } from "../../pictures/recording";
 import type { BrokenRule } from "../run/runs";
 import type { SourceFile } from "../editor/source";
 

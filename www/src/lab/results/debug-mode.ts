@@ -60,7 +60,7 @@ export class DebugMode {
     const { shown } = test;
     this.runs.select(test);
     if (!shown || shown.story) this.open();
-    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.search(test));
+    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.findStory(test));
     else await this.#while(() => this.runs.repeat(test, shown.seed));
   }
 

@@ -3,20 +3,28 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
+import { placeText, type Code, type LastWrite, type Remark } from "../../pictures/recording";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";
-import type { Message, Step } from "../../pictures/steps";
-import { seconds } from "../../pictures/story";
+import { isNotable, stepAt, type Message, type Step } from "../../pictures/steps";
+import { seconds, type Story } from "../../pictures/story";
 import { legend, Trace } from "../../pictures/trace";
+import { sameStep } from "../../pictures/trace-rows";
+import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
-import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
+import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
+import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
+import { VariablesPane } from "./variables-pane";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;
 /** "All steps" unfolds at most this many steps, counted from the end. */
 const allStepsLimit = 1000;
+
+const ranTitle = "The lines that ran in this step (▸)";
+const nothingRan: Execution = { lines: [], writes: [] };
 
 export class Debugger {
   #trace = new Trace((step) => this.#inspect(step));
@@ -65,24 +73,47 @@ export class Debugger {
     h("div", { class: "actions" }, this.#later, this.#lost),
     this.#whatIfNote,
   );
-  #stateTitle = h("h4", { title: "As far as messages and the tester's calls reveal it" });
+  #stateTitle = h("h4");
+  #replayNote = h("p", { class: "note", role: "status" });
+  #variables = new VariablesPane((last) => this.#goToWrite(last));
   #state = h("div");
   #shards = new ShardBand();
+  #shardsNote = h("p", { class: "note" }, "The group that serves each shard, inferred from its replies.");
+  #chain = h("section", { class: "chain" });
+  #code: CodePane;
   readonly inspector = h(
     "div",
     { class: "step" },
     this.#messageSection,
-    h("section", {}, this.#stateTitle, this.#shards.element, this.#state),
+    h(
+      "section",
+      {},
+      this.#stateTitle,
+      this.#replayNote,
+      this.#shards.element,
+      this.#shardsNote,
+      this.#variables.element,
+      this.#state,
+    ),
+    this.#chain,
   );
 
   #drawn: (Outcome | undefined)[] = [];
+  /** The story on display. A recording replaces an outcome's story. */
+  #story: Story | undefined;
+  #selected: Step | undefined;
   /** The analysis of the current run, and the tracks on display: the run alone, or the run beside its "what if" run. */
   #analysis: Analysis | undefined;
   #tracks: Analysis[] = [];
   /** The message that a "what if" run would delay or drop. */
   #message: Message | undefined;
 
-  constructor(readonly investigation: Investigation) {
+  constructor(
+    readonly investigation: Investigation,
+    readonly model: Pick<Model, "files" | "debug">,
+  ) {
+    this.#code = new CodePane(model.files);
+    this.timeline.append(this.#code.element);
     this.#allSteps.addEventListener("change", () => this.#showRun());
   }
 
@@ -120,9 +151,15 @@ export class Debugger {
     this.#later.disabled = this.#lost.disabled = test.filesChanged;
     const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
     say(this.#whatIfNote, test.filesChanged ? "The code has changed. Run the test again first." : running);
-    if (!outcome || (outcome === this.#drawn[0] && other === this.#drawn[1])) return;
-    this.#drawn = [outcome, other];
+    say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
+    this.#code.element.hidden = test.filesChanged || other !== undefined; // the line numbers are those of the run
+    const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
+    if (!outcome || (isSameRun && outcome.story === this.#story)) return;
+    const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;
+    [this.#drawn, this.#story] = [[outcome, other], outcome.story];
     this.#showRun();
+    const same = moved && this.#analysis!.steps.find((step) => sameStep(step, moved));
+    if (same) this.#trace.select(same); // the recording has arrived after the student began to step
     if (hadFocus) this.focus();
   }
 
@@ -130,8 +167,8 @@ export class Debugger {
     const [outcome, other] = this.#drawn;
     const analysis = (this.#analysis = analyze(outcome!));
     if (this.#allSteps.checked)
-      for (const step of analysis.steps.filter(({ routine }) => !routine).slice(-allStepsLimit))
-        analysis.visible.add(step);
+      for (const step of analysis.steps.filter(isNotable).slice(-allStepsLimit)) analysis.visible.add(step);
+    this.#drawChain(analysis.story, outcome!);
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     this.#tracks = other && change ? compare(outcome!, other, change) : [analysis];
     this.#toFault.hidden = !this.#tracks.some(({ fault }) => fault);
@@ -164,6 +201,7 @@ export class Debugger {
   #inspect(step: Step): void {
     if (this.#tracks.length > 1) return;
     const { story, fault, decisive } = this.#analysis!;
+    this.#selected = step;
     const delivered = step.sent.find(({ receivedIn }) => receivedIn);
     const message = (step === fault ? decisive : undefined) ?? step.received ?? delivered;
     this.#message = isOpen("seed") ? message : undefined;
@@ -176,9 +214,70 @@ export class Debugger {
     const request = message?.reply ? message.sentIn.received : message;
     const named = request?.type === "AppendEntries" ? request.index : undefined;
     const index = appliedIndex(story.events, step) ?? named;
-    say(this.#stateTitle, `Servers at ${seconds(step.at)}`);
+    const { finding, kind, code } = this.#drawn[0]!;
+    say(this.#stateTitle, `${story.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}`);
     this.#shards.draw(story.shards, step.at);
+    this.#shardsNote.hidden = this.#shards.element.hidden;
+    this.#variables.draw(story, step, kind === undefined);
     this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, index, server: step.lane }));
+    if (!story.recording) return this.#showCode(code ? "The line that revealed the failure" : "", nothingRan, code);
+
+    const ran = ranIn(story, step);
+    const execution = executionOf(ran);
+    const remarks = ran.flatMap(({ remarks = [] }) =>
+      remarks.flatMap((i) => remarksOf(story, finding?.rule)[i]?.code ?? []),
+    );
+    const focus =
+      remarks.find(({ file, line }) => file === code?.file && line === code.line) ??
+      remarks[0] ??
+      story.recording.sites?.[execution.writes[0]?.stack[0] ?? execution.lines[0] ?? -1];
+    this.#showCode(ran.length > 0 ? ranTitle : "None of your code was recorded in this step", execution, focus);
+  }
+
+  #showCode(title: string, execution: Execution, focus: Code | undefined): void {
+    const { files, debug } = this.model;
+    this.#code.draw(title, this.#story?.recording, execution, focus);
+    const isEditing = this.investigation.test.filesChanged || document.activeElement?.closest("code-editor");
+    if (focus && debug.showsCode && !isEditing) files.show({ ...focus, quiet: true });
+  }
+
+  /** Selects the step with an event, and shows one of its lines. */
+  #goTo(place: number, code: Code | undefined): void {
+    const step = stepAt(this.#analysis!.steps, place)!;
+    this.#trace.select(step);
+    this.#showCode(ranTitle, executionOf(step.ran), code);
+    this.focus();
+  }
+
+  #goToWrite({ write, place }: LastWrite): void {
+    const code = this.#story!.recording!.sites?.[write.stack[0]!];
+    if (place !== undefined) return this.#goTo(place, code);
+    this.#showCode(
+      `Written at ${seconds(write.at)}, outside this trace`,
+      { lines: write.stack, writes: [write] },
+      code,
+    );
+  }
+
+  /** Lists the recorded chain of writes, and the goroutines that wait for a lock. */
+  #drawChain(story: Story, { finding }: Outcome): void {
+    const chain = remarksOf(story, finding?.rule);
+    const item = (remark: Remark) => {
+      const { at, server, text, code } = remark;
+      const place = story.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
+      const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
+      return h("li", {}, server && `${seconds(at)}, ${server}: `, code ? button(placeText(code), go) : "", ` ${text}`);
+    };
+    const list = (title: string, remarks: readonly Remark[] = []) =>
+      remarks.length > 0 ? [h("h4", {}, title), h("ol", {}, ...remarks.map(item))] : [];
+    const isDeadlock = story.recording?.summary !== undefined;
+    this.#chain.replaceChildren(
+      ...list(isDeadlock ? "Who holds the lock" : "What led to the failure", chain),
+      ...list(isDeadlock ? "Who waits" : "Locks", story.recording?.locks),
+    );
+    // In a deadlock, the locks say more than the variables.
+    if (isDeadlock) this.inspector.prepend(this.#chain);
+    else this.inspector.append(this.#chain);
   }
 }
 

@@ -1,5 +1,6 @@
 // Chooses the steps that the debugger shows of a run, and those that it folds away.
 
+import type { Remark } from "../../pictures/recording";
 import { messageFields } from "../../pictures/step-text";
 import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
 import type { Story, StoryEvent } from "../../pictures/story";
@@ -38,23 +39,41 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   // A service's fault precedes the wrong reply that reveals it.
   const isCause = (event?: StoryEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(story!.events[start]));
-  const fault = cause ?? proof.at(-1) ?? addEnding(story!, steps, "The run ends here.");
+  const chain = chainOf(story!, steps, finding?.rule);
+  const fault = cause ?? proof.at(-1) ?? [...chain.keys()].at(-1) ?? addEnding(story!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
   const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
   const causes = [...evidence, ...(decisive ? [decisive.receivedIn!] : [])].flatMap(causalChain);
+  const recorded = [...chain.keys()].flatMap(causalChain);
   const lanes = causes.flatMap(({ lane }) => lane ?? []);
   if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
   const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
   const notable = before.filter((step) => !step.routine && isInvolved(step));
   const relevant = cause ? notable.filter(({ landmark }) => landmark) : notable;
-  const context = proof.length > 0 ? contextOf(relevant, causes, fault) : notable.slice(-lastSteps);
+  const context = proof.length > 0 ? contextOf(relevant, [...causes, ...recorded], fault) : notable.slice(-lastSteps);
   const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
+  for (const step of chain.keys()) tags.set(step, { kind: "evidence", text: "Evidence", detail: chain.get(step)! });
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
-  tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
-  const visible = new Set([...causes, ...context, ...originOfApplied(story!, before, fault), fault]);
+  tags.set(fault, { kind: "fault", text, detail: chain.get(fault) ?? (request ? messageFields(request) : "") });
+  const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(story!, before, fault), fault]);
   return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
+}
+
+/** Returns the recorded chain of writes, if it explains the given rule. */
+export function remarksOf({ recording }: Story, rule: string | undefined): Remark[] {
+  return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
+}
+
+/** Returns the steps in the recorded chain, each with its remarks as lines of text. */
+function chainOf(story: Story, steps: readonly Step[], rule: string | undefined): Map<Step, string> {
+  const all = remarksOf(story, rule);
+  const text = ({ code, text }: Remark) => `${code?.file}:${code?.line} ${text.replace(/ while handling [^,]*/, "")}`;
+  const remarks = ({ ran }: Step) => ran.flatMap(({ remarks = [] }) => remarks.flatMap((i) => all[i] ?? []));
+  return new Map(
+    steps.flatMap((step) => (remarks(step).length > 0 ? [[step, remarks(step).map(text).join("\n")]] : [])),
+  );
 }
 
 /**
@@ -135,7 +154,7 @@ function deliveryOf(steps: readonly Step[], message: number | undefined): Step |
 function addEnding({ end, events }: Story, steps: Step[], text: string): Step {
   const place = { start: events.length, end: events.length };
   const states = steps.at(-1)?.states ?? [];
-  steps.push({ at: end, lane: null, ...place, sent: [], states, text, routine: false, landmark: false });
+  steps.push({ at: end, lane: null, ...place, sent: [], ran: [], states, text, routine: false, landmark: false });
   return steps.at(-1)!;
 }
 

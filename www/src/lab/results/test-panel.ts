@@ -3,6 +3,7 @@
 
 import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
+import { functionName } from "../../pictures/recording";
 import type { Gap } from "../gaps/gaps";
 import type { Model } from "../model";
 import type { Investigation } from "../run/investigation";
@@ -11,7 +12,7 @@ import type { TestRuns } from "../run/test-runs";
 import { writeVariant } from "../run/variant";
 import { Debugger, keyButton } from "./debugger";
 import { changedMessage } from "./evidence";
-import { functionName, RunDetails } from "./run-details";
+import { RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
 import { failureVerdict, twoResults, whatIfVerdict, type Verdict } from "./verdict";
 
@@ -57,7 +58,7 @@ export class TestPanel extends HTMLElement {
   init(model: Model, test: TestRuns): void {
     [this.#model, this.#test] = [model, test];
     this.#investigation = model.runs.investigation(test);
-    this.#details = new RunDetails(model.files);
+    this.#details = new RunDetails();
     this.#seeds = new SeedField(test, (seed) => void model.runs.repeat(test, seed));
     const { id, name, part, title } = test.test;
     this.id = `test-${id}`;
@@ -123,9 +124,9 @@ export class TestPanel extends HTMLElement {
     this.#drawHeader(debugging);
     this.#drawActions(debugging);
     this.#inspector.hidden = !outcome;
-    if (outcome) this.#details.draw(outcome, filesChanged || outcome.verdict !== "failed" ? undefined : shown!.code);
+    if (outcome) this.#details.draw(outcome);
     if (debugging && !this.#debugger) {
-      this.#debugger = new Debugger(this.#investigation);
+      this.#debugger = new Debugger(this.#investigation, this.#model);
       this.#inspector.before(this.#debugger.timeline);
       this.#hints.after(this.#debugger.inspector);
     }
@@ -144,9 +145,13 @@ export class TestPanel extends HTMLElement {
     const { runs } = this.#model;
     const test = this.#test;
     const free = runs.selected === test && runs.idle && !runs.compiling && !test.filesChanged;
-    if (free && test.shown?.finding && !this.#gap) void runs.search(test);
-    if (!free || !debugging) this.#investigation.stopSearch();
-    else if (!test.searching && isOpen("everything")) void this.#investigation.findShorter();
+    const investigation = this.#investigation;
+    // A stored result has neither a story nor a report. It is repeated when the student opens it.
+    const needsLine = test.shown?.verdict === "failed" && test.shown.report !== "" && !this.#gap;
+    if (!free) investigation.stopRecording();
+    else if (isOpen("everything") && (debugging ? test.shown?.story : needsLine)) void investigation.record();
+    if (!free || !debugging) investigation.stopSearch();
+    else if (!test.searching && !investigation.recording && isOpen("everything")) void investigation.findShorter();
   }
 
   #drawHeader(debugging: boolean): void {
@@ -206,11 +211,11 @@ export class TestPanel extends HTMLElement {
         ? ["This test passed before your last change.", ""]
         : [`Your ${service ? "service" : "Raft"} passes this test${seed}.`, outcome.line];
     }
-    // For a service, the gap at fault says more than an uncertain finding.
-    const { finding: found, ...withoutFinding } = outcome;
-    const finding = outcome.kind && !found?.certain && this.#gap ? undefined : found;
-    const [headline, reason] = failureVerdict(finding ? outcome : withoutFinding);
-    const rule = finding ? finding.sentence : this.#gap && this.#model.gaps.ruleOf(this.#gap);
+    const { finding } = outcome;
+    const [headline, reason] = failureVerdict(outcome);
+    // For a service, the rule of the gap at fault says more than that of an uncertain finding.
+    const gapRule = this.#gap && this.#model.gaps.ruleOf(this.#gap);
+    const rule = outcome.kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
     const isRaft = service && finding?.certain && !finding.service;
     const blame = isRaft ? "The bug is in your Raft, not in the service." : outcome.blame;
     return [headline, [blame, reason].filter((text) => text).join(" "), rule];
@@ -238,12 +243,7 @@ export class TestPanel extends HTMLElement {
     const undecided = shown?.kind && !shown.finding?.certain && shown.blame === undefined;
     const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
     this.#blame.hidden = !undecided || unfilled || searching || filesChanged || !isOpen("everything");
-    const activity = passed
-      ? "Recording the run…"
-      : shown?.kind
-        ? "Testing on the reference Raft…"
-        : "Locating the line…";
-    say(this.#note, searching ? activity : "");
+    say(this.#note, searching ? (passed ? "Repeating the run…" : "Testing on the reference Raft…") : "");
   }
 
   #runAgain(): void {

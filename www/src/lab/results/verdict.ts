@@ -22,7 +22,9 @@ export function splitSentence(text: string): Verdict {
 }
 
 /** Describes a failed run. */
-export function failureVerdict({ finding, line, course }: Outcome): Verdict {
+export function failureVerdict({ finding, line, course, story }: Outcome): Verdict {
+  const deadlock = story?.recording?.summary; // it replaces the guess in the message and in the finding
+  if (deadlock && !finding?.service) return [splitSentence(line)[0], splitSentence(deadlock).join(" ")];
   if (!finding) return splitSentence(line);
   if (finding.certain || course === "passed") return splitSentence(finding.text);
   return [splitSentence(line)[0], `Likely cause: ${splitSentence(finding.text).join(" ")}`.trim()];

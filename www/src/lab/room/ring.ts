@@ -66,7 +66,6 @@ export class RoomRing {
         lastApplied: 0,
         firstIndex: 1,
         timer: null,
-        variables: {},
         log: [],
       } satisfies ServerNow;
     });

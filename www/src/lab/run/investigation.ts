@@ -1,9 +1,10 @@
-// The extra runs that the debugger makes for one test: the search for a shorter failure, and the "what if" run in
-// which one message is late or lost. They never count as results of the test.
+// The extra runs that the debugger makes for one test: the replay that records the student's variables, the search for
+// a shorter failure, and the "what if" run in which one message is late or lost. They never count as results of the
+// test.
 
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
-import type { Outcome, Program, Variant } from "./program";
+import { notRecorded, type Outcome, type Program, type Variant } from "./program";
 import type { TestRuns } from "./test-runs";
 
 /** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
@@ -34,15 +35,17 @@ export class Investigation {
   #subject: Outcome | undefined;
   #search: AbortController | undefined;
   #replay = new AbortController();
+  #recording: AbortController | undefined;
 
   constructor(
     readonly test: TestRuns,
-    readonly builds: Pick<Builds, "program">,
+    readonly builds: Pick<Builds, "program" | "record">,
   ) {
     test.changed.on(() => {
       if (test.shown === this.#subject) return;
       this.#subject = test.shown;
       this.stopSearch();
+      this.stopRecording();
       [this.shorter, this.showsShorter, this.searched] = [undefined, false, false];
       this.closeWhatIf();
     });
@@ -62,6 +65,32 @@ export class Investigation {
   showShorter(show: boolean): void {
     this.showsShorter = show;
     this.closeWhatIf();
+  }
+
+  get recording(): boolean {
+    return this.#recording !== undefined;
+  }
+
+  /** Replays the current run once, to record the student's variables. A replay that was stopped begins again with the
+   * next call. */
+  async record(): Promise<void> {
+    const { outcome, variant } = this.current ?? {};
+    if (!outcome || outcome.located || outcome.loops || this.#recording || this.test.filesChanged) return;
+    const { signal } = (this.#recording = new AbortController());
+    this.changed.emit();
+    const changes = this.showsShorter ? variant!.changes : undefined;
+    const recorded = await this.builds
+      .record(outcome, changes, signal)
+      .catch((error: unknown) => notRecorded(error instanceof Error ? error.message : String(error)));
+    if (signal.aborted) return;
+    Object.assign(outcome, recorded, { located: true });
+    this.#recording = undefined;
+    this.test.changed.emit();
+  }
+
+  stopRecording(): void {
+    this.#recording?.abort();
+    this.#recording = undefined;
   }
 
   /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */

@@ -1,5 +1,6 @@
 // Runs the student's program in Workers, with time limits. A run is one test, or one server of a room.
 
+import type { Code } from "../../pictures/recording";
 import type { Story } from "../../pictures/story";
 import { isOpen, openStep, type Step } from "../../ui/disclosure";
 import type { Sandbox } from "./sandbox";
@@ -20,7 +21,7 @@ export interface RunRequest {
   /** An earlier result that needs follow-up runs. */
   judge?: object;
   replay?: string;
-  lines?: boolean;
+  record?: boolean;
   story?: boolean;
   /** The teacher's disclosure level. The program withholds anything beyond it. */
   tells?: Step;
@@ -103,15 +104,10 @@ export interface Outcome {
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
-  /** True if Program.locate cannot find a more precise line than `code`. */
+  /** True once the run has been replayed for a recording, or if it cannot be. */
   located?: boolean;
-}
-
-/** A line of the student's Raft, and its function. */
-export interface Code {
-  file: string;
-  line: number;
-  func: string;
+  /** How that replay went, unless it simply repeated the run. */
+  replay?: string;
 }
 
 /** The broken rule that explains a failure: the JSON of rules.Finding. */
@@ -136,8 +132,6 @@ export const silenceLimit = 10_000;
 const roomSilenceLimit = 40_000;
 /** A run is stopped after this many milliseconds in any case. */
 export const runLimit = 120_000;
-/** The number of seeds that are tried to find the line that broke a rule. */
-const locateRuns = 3;
 /** Reports are truncated to this many characters. */
 const maxReport = 200_000;
 
@@ -267,20 +261,34 @@ export class Program {
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
 
-  /** Repeats a passed run to record its story. */
-  async record({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
+  /** Repeats a passed run to get its story. */
+  async story({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
     return read<TestResult>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
   }
 
-  /** Finds the line that broke the rule. Recording call stacks perturbs the run, so several seeds are tried until one
-   * breaks the same rule. */
-  async locate({ test, seed, finding }: Outcome, signal: AbortSignal): Promise<Code | undefined> {
-    for (let i = 0; i < locateRuns; i++) {
-      const end = await this.#start({ test, seed: String(seed + i), lines: true }, signal);
-      const failure = read<TestResult>(end, "result")?.failure;
-      if (failure?.code && failure.finding?.rule === finding?.rule) return failure.code;
-    }
-    return undefined;
+  /** Replays a run in this program, which must be instrumented, and returns the fields to add to its outcome. changes
+   * are those of the run. */
+  async record(run: Outcome, changes: readonly Change[] | undefined, signal: AbortSignal): Promise<Partial<Outcome>> {
+    const how: RunRequest = changes ? { changes } : run.verdict === "failed" ? { mode: "complete" } : {};
+    const end = await this.#start(
+      { test: run.test, seed: String(run.seed), story: true, record: true, ...how },
+      signal,
+    );
+    const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
+    const { story, verdict, finding, line } = result ? describe(result, !changes) : ({} as Partial<Outcome>);
+    if (!story?.recording || verdict !== run.verdict || (run.story && finding?.rule !== run.finding?.rule))
+      return notRecorded("the replay of this seed went differently");
+    const { code, rule } = story.recording;
+    const recorded: Partial<Outcome> = { story };
+    if (code && (!rule || rule === finding?.rule)) recorded.code = code;
+    const lastMessage = ({ events }: Story) => JSON.stringify(events.filter(({ kind }) => kind === "sent").at(-1));
+    if (run.story && lastMessage(run.story) !== lastMessage(story))
+      Object.assign(
+        recorded,
+        { line, replay: "This is another run of the seed, which ends in the same way." },
+        finding && { finding },
+      );
+    return recorded;
   }
 
   /** Runs the program as a room's server until it exits, and returns the cause as one line and in full. If the signal
@@ -383,6 +391,11 @@ export class Program {
   }
 }
 
+/** Returns the fields of an Outcome whose run could not be recorded. */
+export function notRecorded(why: string): Partial<Outcome> {
+  return { replay: `Your variables could not be recorded, because ${why}. The verdict stands.` };
+}
+
 /** Returns the fields of an Outcome that a result determines. complete is false if the run stopped at a finding. */
 function describe(result: TestResult, complete: boolean): Partial<Outcome> {
   const failure = result.failure ?? result.beyond,
@@ -393,7 +406,6 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> {
     ...(result.verdict === "untested" && { untested: true }),
     digest: result.digest,
     loops: failure?.kind === "endless loop",
-    located: Boolean(failure?.stacks) || !isOpen("everything"), // the stacks name the line
     report: truncate(result.text),
     line: failure
       ? firstLine(failure.message || (result.beyond ? "the lab found a problem" : "it fails"))

@@ -16,9 +16,11 @@ export interface BrokenRule {
   rule: string;
 }
 
-/** The largest random seed, small enough to read aloud. Half of the seeds in this range also randomize goroutine
- * order. */
-const seedRange = 2_000_000;
+/** Random seeds are small enough to read aloud. Half of them are up to seedRange, and keep Go's order of goroutines.
+ * The others, from firstDelayed on, randomize that order and add delays. The seeds in between are those of old links,
+ * whose recorded replay can differ (see orderSeed in raft/lab/suite). */
+const seedRange = 1_000_000,
+  firstDelayed = 2_000_001;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
  * would probably end the same way. */
 const maxBusyLoops = 2;
@@ -34,7 +36,7 @@ const maxSubstitutes = 200,
 /** The storage key for the part that is shown. */
 const partKey = "tabraft.lab.part";
 
-const randomSeed = () => 1 + Math.floor(Math.random() * seedRange);
+const randomSeed = () => (Math.random() < 0.5 ? 1 : firstDelayed) + Math.floor(Math.random() * seedRange);
 
 export class Runs {
   /** The tests of the Raft. */
@@ -278,20 +280,12 @@ export class Runs {
     for (const runs of this.#everyTest) runs.cancelQueued();
   }
 
-  /** Repeats the displayed run to locate the line at fault or, for a passed run, to record its story. */
-  async search(runs: TestRuns): Promise<void> {
-    const { shown } = runs,
-      known = shown?.verdict === "passed" ? shown.story : !shown?.finding || shown.kind;
-    if (!shown || known) return;
-    await runs.search(shown, async () => {
-      const program = await this.#builds.program(),
-        { signal } = this.#queue;
-      if (shown.verdict === "passed") {
-        const story = await program?.record(shown, signal);
-        return story ? { story } : {};
-      }
-      const code = await program?.locate(shown, signal);
-      return code ? { code } : {};
+  /** Repeats the displayed run, which has passed, to get its story. */
+  async findStory(runs: TestRuns): Promise<void> {
+    const { shown } = runs;
+    await runs.extend(shown!, async () => {
+      const story = await (await this.#builds.program())?.story(shown!, this.#queue.signal);
+      return story ? { story } : {};
     });
   }
 

@@ -54,7 +54,7 @@ export class TestRuns {
   shown: Outcome | undefined;
   /** The number of hints that the student has revealed. */
   hints = 0;
-  /** True while the displayed run is being repeated to locate the fault or to record its story. */
+  /** True while the displayed run is being repeated to record it or to assign blame. */
   searching = false;
   /** The performance.now() at which the test started running. */
   startedAt = 0;
@@ -131,7 +131,7 @@ export class TestRuns {
   /** The results, to be stored; undefined if there are none. */
   get stored(): StoredResult | undefined {
     if (!this.shown) return undefined;
-    const { story: _, ...shown } = this.shown;
+    const { story: _, replay: _replay, ...shown } = this.shown;
     return {
       shown: { ...shown, report: "", output: { text: "", dropped: 0 } },
       runs: this.runs,
@@ -204,13 +204,6 @@ export class TestRuns {
   hint(): void {
     this.hints++;
     this.changed.emit();
-  }
-
-  /** Like extend, but runs at most once for each outcome, and only if the files have not changed since the run. */
-  async search(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
-    if (outcome.located || this.filesChanged) return;
-    outcome.located = true;
-    await this.extend(outcome, repeat);
   }
 
   /** Merges the result of further runs into an outcome. */

@@ -217,7 +217,6 @@ function toServerState(
     commitIndex: 0,
     lastApplied: 0,
     firstIndex: 1,
-    variables: {},
     log: [],
     timer: member.self && kind !== "none" ? { kind, from: at + remainingMs - totalMs, to: at + remainingMs } : null,
   };

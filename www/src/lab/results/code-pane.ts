@@ -1,0 +1,97 @@
+// The debugger's view of the student's code: the functions that ran in one step, with the lines that ran and what they
+// wrote.
+
+import { h, say } from "../../ui/dom";
+import { functionName, type Code, type Ran, type Recording, type Write } from "../../pictures/recording";
+import type { Step } from "../../pictures/steps";
+import type { Story } from "../../pictures/story";
+import type { Files } from "../editor/files";
+
+/** The number of characters shown of a value beside its line. */
+const maxValue = 40;
+
+/** Events that are at most this many milliseconds apart happen at the same time. */
+const sameTime = 0.02;
+
+/** The lines that ran, as indexes of sites, and their writes. */
+export interface Execution {
+  lines: readonly number[];
+  writes: readonly Write[];
+}
+
+export function executionOf(ran: readonly Ran[]): Execution {
+  return { lines: ran.flatMap(({ lines }) => lines), writes: ran.flatMap(({ writes = [] }) => writes) };
+}
+
+/** Returns the code that belongs to a step. If the step has none, that is the code of a goroutine that handles its
+ * message after waiting for a lock, or the code that a remark about a service describes. */
+export function ranIn({ events }: Story, { ran, received, lane, at }: Step): Ran[] {
+  if (ran.length > 0) return ran;
+  return events
+    .filter((event) => event.kind === "ran")
+    .filter((event) =>
+      received
+        ? event.message === received.message
+        : event.server === lane && event.remarks && Math.abs(event.at - at) < sameTime,
+    );
+}
+
+export class CodePane {
+  #title = h("h4");
+  #lines = h("pre", { tabindex: 0, role: "region", "aria-label": "Code of the selected step" });
+  readonly element = h("section", { class: "source" }, this.#title, this.#lines);
+
+  constructor(readonly files: Files) {}
+
+  /** Shows the functions of an execution, and scrolls to the line `focus`. Without a recording, it shows the function
+   * of that line. */
+  draw(title: string, recording: Recording | undefined, { lines, writes }: Execution, focus?: Code): void {
+    const sites = lines.flatMap((i) => recording?.sites?.[i] ?? []);
+    const functions = new Map([...sites, ...(focus ? [focus] : [])].map((code) => [`${code.file} ${code.func}`, code]));
+    const rows = [...functions.values()].flatMap(({ file, line, func }) => {
+      const name = this.files.resolve(file);
+      const source = name ? functionAround(this.files.read(name)!, line) : [];
+      const at = (number: number) => (site?: Code) => site?.file === file && site.line === number;
+      const row = ({ text, number }: SourceLine) => {
+        const ran = sites.some((site) => site.file === file && site.line <= number && number <= site.end);
+        const written = writes.filter(({ stack }) => at(number)(recording?.sites?.[stack[0]!]));
+        const values = new Map(written.map(({ variable, value }) => [recording?.variables?.[variable]?.name, value]));
+        return h(
+          at(number)(focus) ? "mark" : "span",
+          { "data-skipped": sites.length > 0 && !ran },
+          h("i", { title: ran && "This line ran" }, ran ? "▸" : " "),
+          `${String(number).padStart(3)}  ${text.replaceAll("\t", "  ")}`,
+          ...[...values].map(([variable, value]) => h("ins", {}, `${variable} = ${shorten(value)}`)),
+        );
+      };
+      return source.length > 0 ? [h("b", {}, `${functionName(func)} in ${name}`), ...source.map(row)] : [];
+    });
+    say(this.#title, title);
+    this.#lines.hidden = rows.length === 0;
+    this.#lines.replaceChildren(...rows);
+    const marked = this.#lines.querySelector("mark");
+    this.#lines.scrollTop = marked ? marked.offsetTop - this.#lines.clientHeight / 2 : 0;
+  }
+}
+
+interface SourceLine {
+  text: string;
+  number: number;
+}
+
+/** Returns the function that contains a line, without comments and empty lines. */
+function functionAround(source: string, line: number): SourceLine[] {
+  const all = source.split("\n");
+  const start = all.slice(0, line).reduce((found, text, i) => (text.startsWith("func ") ? i + 1 : found), 1);
+  const isOneLine = all[start - 1]?.trimEnd().endsWith("}");
+  const end = isOneLine ? start : all.findIndex((text, i) => i >= line - 1 && text.startsWith("}")) + 1 || all.length;
+  return all
+    .map((text, i) => ({ text, number: i + 1 }))
+    .slice(start - 1, end)
+    .filter(({ text, number }) => number === line || !/^\s*(\/\/|$)/.test(text));
+}
+
+/** Shortens a value at its start, because the end of a log matters most. */
+function shorten(value: string): string {
+  return value.length > maxValue ? `…${value.slice(-maxValue)}` : value || "(gone)";
+}

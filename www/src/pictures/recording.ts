@@ -1,0 +1,91 @@
+// A recording is the part of a story that was observed inside the student's program: its variables, and the lines that
+// ran. The rest of a lab's story is inferred from messages. These types are the JSON of rules.Recording in
+// raft/lab/harness/rules.
+
+import type { Story } from "./story";
+
+/** A line of the student's code, and its function. */
+export interface Code {
+  file: string;
+  line: number;
+  func: string;
+}
+
+/** A statement about one server. It has no server if it is about a line that never ran. */
+export interface Remark {
+  at: number;
+  server: string;
+  text: string;
+  code?: Code;
+}
+
+/** A variable of the struct `type` on the server with the given name. */
+export interface Variable {
+  server: string;
+  type: string;
+  name: string;
+  ofRaft?: boolean;
+}
+
+/** A change of a variable. `stack` has the site that made it, followed by its callers. */
+export interface Write {
+  at: number;
+  variable: number;
+  /** Empty if the variable no longer exists. */
+  value: string;
+  stack: number[];
+}
+
+export interface Recording {
+  /** The rule that `chain` explains, if any. */
+  rule?: string;
+  /** The writes and decisions that led to the failure. `code` is the line to look at first. */
+  chain?: Remark[];
+  code?: Code;
+  /** A deadlock in one sentence, and the goroutines that wait. */
+  summary?: string;
+  locks?: Remark[];
+  /** The tables that events and writes refer to by index. `end` is a statement's last line. */
+  sites: (Code & { end: number })[] | null;
+  variables: Variable[] | null;
+  /** The writes that are in no event: those before the story begins, and those of other groups. */
+  writes: Write[] | null;
+}
+
+/** What one goroutine did without pausing. */
+export interface Ran {
+  server: number;
+  /** The sites that ran, in order. */
+  lines: number[];
+  writes?: Write[];
+  printed?: string[];
+  /** The number of the message that it handled or sent. */
+  message?: number;
+  /** Its indexes in Recording.chain. */
+  remarks?: number[];
+}
+
+/** A variable's last write, and the index of the event that has it. */
+export interface LastWrite {
+  write: Write;
+  place?: number;
+}
+
+/** Returns each variable's last write after the first `place` events of a story, which end at the time `at`. */
+export function lastWrites({ events, recording }: Story, place: number, at: number): Map<number, LastWrite> {
+  const last = new Map<number, LastWrite>();
+  for (const write of recording?.writes ?? []) if (write.at <= at) last.set(write.variable, { write });
+  for (const [i, event] of events.slice(0, place).entries())
+    if (event.kind === "ran") for (const write of event.writes ?? []) last.set(write.variable, { write, place: i });
+  return last;
+}
+
+/** Strips the package, the receiver and the names of closures from a function's name. */
+export function functionName(func: string): string {
+  return func.replace(/(\.(func|gowrap)?\d+)+$/, "").replace(/^.*\./, "");
+}
+
+/** Formats a line: "follower.go:88 in acceptLeader". */
+export function placeText({ file, line, func }: Code): string {
+  return `${file}:${line} in ${functionName(func)}`;
+}
