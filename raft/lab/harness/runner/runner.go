@@ -38,9 +38,8 @@ const Misused = 10
 const (
 	// MaxMemory is the heap size, in bytes, at which a native program is stopped.
 	MaxMemory = 2 << 30
-	// gcPercent is so high that a test in WebAssembly, which needs less than 64 MB, ends before the first garbage
-	// collection. The collector shares its random numbers with select and map iteration, so a collection would make
-	// the run depend on the size of the program and of the request.
+	// gcPercent is so high that most tests, which need less than 64 MB, end before the first garbage collection. The
+	// collector reorders goroutines, so a replay would not repeat the run.
 	gcPercent = 1600
 	// softMemoryLimit makes the garbage collector run well before the 1 GiB at which a program in a page dies. With
 	// gcPercent alone, 64 MB of live data would be enough to exhaust that.
@@ -196,9 +195,10 @@ func labFor(makeRaft any, services []suite.Lab, pattern string) any {
 
 // limitProcess sets up memory limits and signals for running tests.
 func limitProcess() {
+	debug.SetGCPercent(gcPercent)
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
+
 	if runtime.GOARCH == "wasm" { // the host enforces a hard limit
-		debug.SetGCPercent(gcPercent)
-		debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
 		return
 	}
 	// Ctrl-C reaches all processes of a terminal. Ignore it, so that the host stops this process itself and does not

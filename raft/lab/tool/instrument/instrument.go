@@ -53,15 +53,19 @@ func Package(sources map[string]string) map[string]string {
 // declarations has what a file needs to know about the rest of its package.
 type declarations struct {
 	// servers has the types whose fields are recorded: the Raft if the package has one, and otherwise the services.
-	servers map[string]bool
-	methods map[string]bool // of any type
+	servers   map[string]bool
+	methods   map[string]bool // of any type
+	functions map[string]bool
 }
 
 func declarationsOf(files []*file) declarations {
-	rafts, services, methods := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	rafts, services, methods, functions := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, f := range files {
 		for _, d := range f.tree.Decls {
 			fn, ok := d.(*ast.FuncDecl)
+			if ok && fn.Recv == nil {
+				functions[fn.Name.Name] = true
+			}
 			if !ok || fn.Recv == nil {
 				continue
 			}
@@ -77,9 +81,9 @@ func declarationsOf(files []*file) declarations {
 		}
 	}
 	if len(rafts) > 0 {
-		return declarations{rafts, methods}
+		return declarations{rafts, methods, functions}
 	}
-	return declarations{services, methods}
+	return declarations{services, methods, functions}
 }
 
 // receiverType returns the name of a method's type, without a star.
@@ -199,7 +203,7 @@ func (f *file) declaration(fn *ast.FuncDecl) {
 				f.insert(next.End(), "}")
 			}
 		case *ast.ForStmt:
-			if n.Post != nil && summarize(n.Post).writes {
+			if n.Post != nil && f.summarize(n.Post).writes {
 				f.insert(n.Post.Pos(), "func() { $.At(%d); ", f.site(n.Post))
 				f.insert(n.Post.End(), " }()")
 			}

@@ -11,7 +11,7 @@ import (
 
 // site adds a statement to the table and returns its number. record.NewFile describes the table's format.
 func (f *file) site(n ast.Node) int {
-	s, flags := summarize(n), "-"
+	s, flags := f.summarize(n), "-"
 	for i, set := range []bool{s.writes, s.starts, s.sends, f.getter} {
 		if set {
 			flags += "wgsa"[i : i+1]
@@ -35,10 +35,11 @@ type summary struct {
 var (
 	// atomicWrite matches the functions and methods of sync/atomic that change a value.
 	atomicWrite = regexp.MustCompile(`^(Store|Add|Swap|CompareAndSwap)`)
-	lockMethod  = regexp.MustCompile(`^R?(Lock|Unlock)$`)
+	// synchronization matches the methods of locks and condition variables.
+	synchronization = regexp.MustCompile(`^(R?Lock|R?Unlock|Wait|Signal|Broadcast)$`)
 )
 
-func summarize(statement ast.Node) summary {
+func (f *file) summarize(statement ast.Node) summary {
 	s := summary{end: statement.End()}
 	isLocal := func(e ast.Expr) bool { _, ok := e.(*ast.Ident); return ok }
 	ast.Inspect(statement, func(n ast.Node) bool {
@@ -64,7 +65,7 @@ func summarize(statement ast.Node) summary {
 			_, isField := n.X.(*ast.SelectorExpr)
 			s.writes = s.writes || n.Op == token.AND && isField
 		case *ast.ExprStmt: // a call whose result is unused is made for its effect
-			s.writes = s.writes || !isLockCall(n.X)
+			s.writes = s.writes || !f.changesNothing(n.X)
 		case *ast.GoStmt:
 			s.starts = true
 		case *ast.SendStmt:
@@ -75,12 +76,20 @@ func summarize(statement ast.Node) summary {
 	return s
 }
 
-func isLockCall(e ast.Expr) bool {
-	if call, ok := e.(*ast.CallExpr); ok {
-		method, ok := call.Fun.(*ast.SelectorExpr)
-		return ok && lockMethod.MatchString(method.Sel.Name)
+// changesNothing reports whether a call leaves the server's variables alone, or reports its changes itself because it
+// is instrumented. Comparing the variables after such calls would take most of a replay's time.
+func (f *file) changesNothing(e ast.Expr) bool {
+	call, ok := e.(*ast.CallExpr)
+	if !ok {
+		return false
 	}
-	return false
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok {
+		return f.functions[nameOf(call.Fun)]
+	}
+	receiver := nameOf(method.X)
+	return synchronization.MatchString(method.Sel.Name) || receiver == f.server && f.methods[method.Sel.Name] ||
+		receiver == "time" || receiver == "fmt" || receiver == "log" && strings.HasPrefix(method.Sel.Name, "Print")
 }
 
 // isGetter reports whether a function only returns a value and compares nothing. A report names its caller instead.
