@@ -51,7 +51,7 @@ var quickParts = []struct {
 	everyNight bool
 }{
 	{"the fast tier", native("fast"), 60 * time.Millisecond, true},
-	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 8 * time.Second, true},
+	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 2 * time.Second, true},
 	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, true},
 	{"native nightly tests", native("nightly"), 15 * time.Second, true},
 	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, false},

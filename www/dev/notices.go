@@ -48,7 +48,8 @@ func (n notices) addModules(sh *shell, packages ...string) error {
 		return err
 	}
 	n["Go"] = string(goLicense)
-	const format = "{{with .Module}}{{if not (or .Main .Replace)}}{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}"
+	const format = "{{with .Module}}{{if not (or .Main .Replace)}}" +
+		"{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}"
 	listed, err := sh.output("go", append([]string{"list", "-deps", "-f", format}, packages...)...)
 	if err != nil {
 		return err

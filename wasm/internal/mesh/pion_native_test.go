@@ -56,5 +56,5 @@ func TestClosedWhileConnecting(t *testing.T) {
 			<-end.Close()
 		}
 	}
-	must.Eventually(t, "the end of all that the connections began", func() bool { return runtime.NumGoroutine() <= before })
+	must.Eventually(t, "the end of their goroutines", func() bool { return runtime.NumGoroutine() <= before })
 }

@@ -32,7 +32,7 @@ func connectionCarriesFrames(t *testing.T) {
 			frame := bytes.Repeat([]byte{byte('a' + i)}, size)
 			must.Eventually(t, "room for a frame", func() bool { return from.Send(to.self.ID, frame) })
 		}
-		must.Eventually(t, "all frames", func() bool { to.mu.Lock(); defer to.mu.Unlock(); return len(to.frames) == len(sizes) })
+		must.Eventually(t, "all frames", func() bool { return len(to.heard()) == len(sizes) })
 		if way == 0 && a.to(b).RTT == 0 {
 			t.Error("no round-trip time is known")
 		}
