@@ -40,7 +40,7 @@ func makeRelease(t *testing.T, repository string) string {
 }
 
 // linkedModule matches a dependency in the build information of a Go program, and its replacement if it has one.
-var linkedModule = regexp.MustCompile(`(?m)^dep\t(\S+)\t(\S+).*(\n=>)?`)
+var linkedModule = regexp.MustCompile(`\ndep\t(\S+)\t(\S+).*(\n=>)?`)
 
 // checkNotices checks that an archive has the licenses of Go and of each module that its programs link.
 func checkNotices(t *testing.T, archive string) {
