@@ -39,7 +39,7 @@ var slowTests = map[string]time.Duration{
 	"www/e2e TestLongIdle":                                                   6 * time.Minute,
 	"www/e2e TestMillionCommands":                                            2 * time.Minute,
 	"www/e2e TestPackageFromGit":                                             3 * time.Minute,
-	"www/e2e TestRelease":                                                    8 * time.Minute,
+	"www/e2e TestRelease":                                                    6 * time.Minute,
 	"www/e2e TestSteadyLoad":                                                 4 * time.Minute,
 }
 
