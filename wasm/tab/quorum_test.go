@@ -293,6 +293,28 @@ func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 	}
 }
 
+// A page without a quorum starts the servers of its browser's closed tabs, which does not help if they have no vote.
+func TestGuestWithAClosedTabSaysWhyItWaits(t *testing.T) {
+	t.Parallel()
+	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
+		withParty(t, quorum, 2, func(t *testing.T, p *party) {
+			p.gather(1)
+			host, guest := p.devices[0], p.devices[1]
+			page, closed := guest.servers()[0], guest.open()
+			p.settle(p.devices...)
+			guest.closeTabs(closed)
+			time.Sleep(departureGap)
+			host.close()
+			for waited := 2 * time.Second; waited < 2*view.GoneAfter; waited += 2 * time.Second {
+				time.Sleep(2 * time.Second)
+				if s := page.State(); s.Problem != view.NoQuorum {
+					t.Fatalf("%s: %v after the host closed, the problem is %q: %s", quorum, waited, s.Problem, s.Reason)
+				}
+			}
+		})
+	}
+}
+
 func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
 	t.Parallel()
 	withParty(t, "", 4, func(t *testing.T, p *party) {

@@ -198,8 +198,9 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 	if len(s.Teaching.Groups) > 0 {
 		return Partition, reason + " The network is partitioned."
 	}
-	if f.Run.StartsExtras {
-		return "", ""
+	isAway := func(id raft.ID) bool { return LinkTo(id, f.Run.Mesh.Links).Transport == "" }
+	if f.Run.StartsExtras && slices.ContainsFunc(f.Run.StoredHere, isAway) {
+		return "", "" // a server that is still starting may restore the quorum
 	}
 	switch elsewhere, listed := f.countMissingVoters(s.Members); {
 	case elsewhere > 0 && f.isOffline():

@@ -29,6 +29,7 @@ func TestProblems(t *testing.T) {
 			f.Run.Mesh.Links[i].Listed = false
 		}
 	}
+	startsExtras := func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second); f.Run.StartsExtras = true }
 	const closedTab = "1 of 3 servers connected, 2 needed: nothing can commit here. " +
 		"If a tab was closed, open the room again in its browser"
 	for name, c := range map[string]struct {
@@ -46,7 +47,8 @@ func TestProblems(t *testing.T) {
 		"slow storage":      {func(f *Facts) { f.Node.StorageSilent = time.Minute }, SlowStorage, "is not responding", ""},
 		"left just now":     {func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second) }, NoQuorum, closedTab, "link"},
 		"alone for long":    {func(f *Facts) { f.away(2, time.Minute); f.away(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
-		"extras start":      {change: func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second); f.Run.StartsExtras = true }},
+		"extras start":      {change: func(f *Facts) { startsExtras(f); f.Run.StoredHere = []raft.ID{2} }},
+		"extras all run":    {startsExtras, NoQuorum, closedTab, ""},
 		"no quorum of five": {func(f *Facts) { *f = *well(5); f.away(2, 1); f.away(3, 1); f.away(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
 		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
 			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
