@@ -145,8 +145,11 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	case refused != nil:
 		return Signaling, "The signaling server rejects this server, which keeps retrying: " + refused.Error()
 	case signals == mesh.SignalingOffline:
-		return Signaling, "The signaling server cannot be reached, so this server cannot find the others. " +
-			"It keeps trying. Check that the signaling server runs (make run). For an MQTT broker, check its address."
+		reason := "The signaling server cannot be reached, so this server cannot find the others. It keeps trying."
+		if !f.InApplication { // an application's users do not run the server
+			reason += " Check that the signaling server runs (make run). For an MQTT broker, check its address."
+		}
+		return Signaling, reason
 	case signals == mesh.SignalingConnecting:
 		return Joining, "Connecting to the signaling server, to find the other servers."
 	case n.near == 0 && signals == mesh.SignalingNone:

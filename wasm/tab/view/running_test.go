@@ -102,6 +102,7 @@ func TestProblems(t *testing.T) {
 		"joining and alone":   {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
 		"joining, connecting": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
 		"joining, offline":    {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
+		"an app, offline":     {func(f *Facts) { f.joins(); offline(f); f.InApplication = true }, Signaling, "cannot be reached", "make"},
 		"joining, refused":    {func(f *Facts) { f.joins(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
 		"joining another cluster": {func(f *Facts) {
 			f.joins()

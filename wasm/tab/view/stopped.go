@@ -37,6 +37,8 @@ func explainStop(why Stopped, kind signaling.Kind) string {
 	if kind == signaling.KindNative {
 		removed, again, left, share = "To join as a new one, start it with a new directory.",
 			"Start it again to try again.", "This server is shutting down.", ""
+	} else if why.Resumes {
+		removed = "Its data is kept for a week. This tab joins as a new server. If it does not, reload it."
 	}
 	switch why.Problem {
 	case Starting:

@@ -43,6 +43,17 @@ func TestStoppedWords(t *testing.T) {
 	}
 }
 
+func TestTabThatRejoinsByItselfSaysSo(t *testing.T) {
+	for _, problem := range []Problem{Removed, Replaced, Copied, Restored} {
+		f := Facts{Kind: signaling.KindTab, Stopped: Stopped{Problem: problem, Resumes: true}}
+		s := f.State()
+		if !strings.Contains(s.Reason, "This tab joins as a new server.") {
+			t.Errorf("%s: %q", problem, s.Reason)
+		}
+		checkWords(t, s.Problem, s.Reason)
+	}
+}
+
 // causeError is a failure of the storage, with its cause.
 type causeError string
 
