@@ -92,6 +92,50 @@ func TestRoomsGuide(t *testing.T) {
 	}
 }
 
+func TestRoomsGuideInReact(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	signaling, p := startServer(t), newProject(t, archive(t))
+	p.write("rooms.jsx", strings.Join(doctest.Blocks(t), "")+fmt.Sprintf(`
+		import { StrictMode } from "react"
+		import { createRoot } from "react-dom/client"
+		const signal = %q
+		function Notes() {
+			const [items, cluster, , { ready }] = useCluster("note")
+			window.tabraft = cluster
+			return <h1>{ready ? items.note ?? "empty" : "loading"}</h1>
+		}
+		createRoot(document.querySelector("main")).render(<StrictMode><Room><Notes /></Room></StrictMode>)`,
+		signaling.url))
+	p.page("./rooms.jsx")
+	page := p.develop("vite")
+	signaling.stop()
+	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/")}
+	signaling.start()
+
+	// The guest is in a room of its own, and opens the invitation in the same tab.
+	host, guest := startBrowser(t, browserOptions{}).open(page), startBrowser(t, browserOptions{}).open(page)
+	waitText(t, host, "h1", "empty", loadTimeout)
+	waitText(t, guest, "h1", "empty", loadTimeout)
+	host.eval(`tabraft.put("note", "hello")`, nil)
+	guest.eval(fmt.Sprintf("location.href = %q", host.state().Room.Link), nil)
+	waitText(t, guest, "h1", "hello", gatherTimeout)
+	waitQuorum(t, 1, host, guest)
+
+	// The only voter vanishes, and the guest reloads before it decides to continue.
+	host.close()
+	guest.reload()
+	waitText(t, guest, "[role=status]", "Continue", gatherTimeout)
+	guest.click("[role=status] button")
+	waitQuorum(t, 1, guest)
+	waitText(t, guest, "h1", "hello", gatherTimeout)
+
+	guest.click("main > button")
+	waitText(t, guest, "h1", "empty", gatherTimeout)
+	guest.eval("history.back()", nil)
+	waitText(t, guest, "h1", "hello", gatherTimeout)
+}
+
 // wantRejection checks that a promise rejects with an error code.
 func wantRejection(t *testing.T, tb *tab, promise, code string) {
 	t.Helper()
