@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path"
 	"strings"
 	"sync"
+	"time"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
@@ -19,6 +21,9 @@ import (
 
 // maxReplays is how often a failed seed is replayed. Go's scheduler does not always repeat a run.
 const maxReplays = 3
+
+// ReplayLimit is the longest real time of a replay. Recording makes a run up to 30 times slower.
+const ReplayLimit = time.Minute
 
 // A Replay runs a test with a seed in an instrumented program, which records the run.
 type Replay func(ctx context.Context, test string, seed uint64) (Result, error)
@@ -36,6 +41,9 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 		if built := (*BuildError)(nil); errors.As(err, &built) {
 			first, _, _ := strings.Cut(built.Lines, "\n")
 			err = errors.New("the code does not compile with the recorder's calls in it: " + first)
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("the replay took longer than %v", ReplayLimit)
 		}
 		if err != nil {
 			why = err.Error()
@@ -60,6 +68,8 @@ func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 		if err != nil {
 			return r, err
 		}
+		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
+		defer cancel()
 		request := runner.Request{Test: test, Seed: seed, Count: 1, Mode: mode, Record: true}
 		_, err = runRequest(ctx, path, request, suite.Case{Name: test}, func(result Result) { r = result })
 		return r, err

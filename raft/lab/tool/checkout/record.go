@@ -24,5 +24,7 @@ func (p *Package) instrument(copies map[string]string) {
 
 // Replay is a builder.Replay for a program that was built with Package.Recorded.
 func (p *Program) Replay(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, builder.ReplayLimit)
+	defer cancel()
 	return p.runOnce(ctx, runner.Request{Test: test, Seed: seed, Record: true})
 }
