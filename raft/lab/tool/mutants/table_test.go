@@ -179,7 +179,11 @@ func (t table) differences(want table) []string {
 		w, ok := old[r.name]
 		near := func(a, b int) bool {
 			a, b = a*w.runs, b*r.runs
-			return max(a-b, b-a)*DefaultSeeds <= tolerance*max(r.runs*w.runs, 1)
+			allowed := tolerance
+			if w.runs < r.runs { // a table from fewer runs is less precise
+				allowed *= 2
+			}
+			return max(a-b, b-a)*DefaultSeeds <= allowed*max(r.runs*w.runs, 1)
 		}
 		delete(old, r.name)
 		switch {
