@@ -2,7 +2,7 @@
 // wrote.
 
 import { h, say } from "../../ui/dom";
-import { functionName, type Code, type Ran, type Recording, type Write } from "../../pictures/recording";
+import { functionName, placeText, type Code, type Ran, type Recording, type Write } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
 import type { Story } from "../../pictures/story";
 import type { Files } from "../editor/files";
@@ -66,7 +66,7 @@ export class CodePane {
       };
       return source.length > 0 ? [h("b", {}, `${functionName(func)} in ${name}`), ...source.map(row)] : [];
     });
-    say(this.#title, title);
+    say(this.#title, title && focus ? `${title}: ${placeText(focus)}` : title);
     this.#lines.hidden = rows.length === 0;
     this.#lines.replaceChildren(...rows);
     const marked = this.#lines.querySelector("mark");
