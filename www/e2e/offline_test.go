@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/network"
+
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -133,6 +136,35 @@ func TestFirstPageOffline(t *testing.T) {
 		fault.Store(true)
 		tb.reload()
 		wantVersion(t, tb, true)
+	}
+}
+
+// Offline, the manual's visited pages, its search and the lab's quizzes work, and other pages say what they need.
+func TestManualOffline(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	s := startServer(t)
+	tb := startBrowser(t, browserOptions{}).open(s.url + "docs/")
+	visited := [][3]string{
+		{"lab/bugs/", ".panel", "Run 1"},
+		{"lab/exam/", ".run", "The servers now"},
+		{"docs/labs/failures/", "main", "Debug a failure"},
+	}
+	for _, page := range visited {
+		tb.navigate(s.url + page[0])
+		waitStored(t, tb, "")
+	}
+	s.kill()
+	mustCall(tb, network.ClearBrowserCache, cdp.Empty{})
+	for _, page := range append([][3]string{{"lab/room/", "h1", "needs the network"}}, visited...) {
+		tb.navigate(s.url + page[0])
+		waitText(t, tb, page[1], page[2], loadTimeout)
+	}
+	for _, word := range []string{"deadlock", "printf"} {
+		tb.eval(fmt.Sprintf(`((input) => { input.value = %q; input.focus(); input.dispatchEvent(new Event("input")) })(
+			document.querySelector("manual-search input"))`, word), nil)
+		waitTrue(t, tb, "a result for "+word, loadTimeout, fmt.Sprintf(`[...document.querySelectorAll(".results a")]
+			.some(({ textContent: text }) => text.startsWith("Debug a failure") && text.toLowerCase().includes(%q))`, word))
 	}
 }
 

@@ -1,5 +1,5 @@
-// The site's service worker, which lets /, /learn/ and /lab/ reload without a network. It is at the site's root because
-// its location determines its scope.
+// The site's service worker, which lets the first page, the lessons, the lab and the manual reload without a network.
+// It is at the site's root because its location determines its scope.
 //
 // It precaches nothing. Once a page has finished loading, it asks to be stored (ui/offline.ts).
 //
@@ -34,13 +34,18 @@ const sandboxFrame = "lab/frame/";
 /** How long a stored page waits for the server's version. Wi-Fi without an uplink drops packets and reports nothing. */
 const networkTimeoutMs = 1500;
 
-/** The pages that can be stored, each with the pages that it shows in frames. */
+const searchIndex = "docs/search.json";
+
+/** The pages that can be stored, besides the manual's, each with the pages that it shows in frames or as help. */
 const pages = new Map([
   ["", []],
   ["learn/", []],
-  ["lab/", [sandboxFrame, "embed/"]],
+  ["lab/", [sandboxFrame, "embed/", searchIndex, "docs/labs/start/"]],
+  ["lab/bugs/", []],
+  ["lab/exam/", []],
 ]);
-const allPages = [...pages].flat(2);
+/** The site's folders. Offline, a page in them that is not stored says why it is missing. */
+const folders = /^(class|docs|embed|join|lab|learn)\//;
 
 let storing: Promise<unknown> = Promise.resolve();
 
@@ -56,11 +61,31 @@ worker.addEventListener("fetch", (event) => {
     path = pathOf(request.url);
   if (request.method !== "GET" || path === undefined) return;
   if (path.startsWith("assets/")) event.respondWith(cacheFirst(request, path));
-  else if (request.mode === "navigate" && allPages.includes(path))
-    event.respondWith(
-      (path === sandboxFrame && request.url.endsWith("?offline") ? cacheFirst : networkFirst)(request, path),
-    );
+  else if (path === searchIndex) event.respondWith(networkFirst(request, path));
+  else if (request.mode === "navigate" && (path === "" || folders.test(path))) {
+    const load = path === sandboxFrame && request.url.endsWith("?offline") ? cacheFirst : networkFirst;
+    event.respondWith(load(request, path).catch(notStored));
+  }
 });
+
+/** Returns the documents that are stored with a page, or undefined if the page cannot be stored. */
+function companionsOf(path: string): string[] | undefined {
+  return /^docs\/(.*\/)?$/.test(path) ? [searchIndex] : pages.get(path);
+}
+
+/** Returns a page that explains that the network is needed, and lists the pages that work without it. */
+async function notStored(): Promise<Response> {
+  const names = { "": "Real tabs", "learn/": "Learn", "lab/": "Lab" };
+  let links = "";
+  for (const [path, name] of Object.entries(names))
+    if (await lookUp(path)) links += `<li><a href="${root + path}">${name}</a>`;
+  const html = `<!doctype html><html lang="en"><meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark"><title>No connection · tabraft</title>
+<style>body { max-width: 34rem; margin: 3rem auto; padding: 0 1rem; font: 1.1rem/1.7 system-ui, sans-serif }</style>
+<main><h1>This page needs the network</h1><p>It is not stored in this browser, and the server does not answer.
+Reload when you are connected again.${links && ` These pages work offline:<ul>${links}</ul>`}</main>`;
+  return new Response(html, { status: 503, headers: { "Content-Type": "text/html; charset=utf-8" } });
+}
 
 /** Returns a URL's path below the site's root, or undefined if this worker does not handle the URL: it is outside the
  * site, or it is the lab of `tabraft lab serve`, which is useless without its server. */
@@ -97,11 +122,11 @@ function assetsOf(html: string): string[] {
 /** Stores the server's current version of a page. */
 async function store({ page, head }: StoreRequest): Promise<void> {
   const path = pathOf(page) ?? "?",
-    frames = pages.get(path);
-  if (!frames) return;
+    companions = companionsOf(path);
+  if (!companions) return;
   const cache = await caches.open(cacheName);
-  const documents = await Promise.all([...frames, path].map(fetchPage));
-  for (const asset of new Set(documents.flatMap(({ html }) => assetsOf(html)))) {
+  const documents = await Promise.all([...companions, path].map(fetchPage));
+  for (const asset of new Set(documents.flatMap(({ path, html }) => (path === searchIndex ? [] : assetsOf(html))))) {
     if (await lookUp(asset)) continue;
     const response = await fetch(root + asset);
     // Hosts of single-page applications answer with HTML for a missing file.
@@ -109,7 +134,10 @@ async function store({ page, head }: StoreRequest): Promise<void> {
     await cache.put(root + asset, response);
   }
   for (const { path, html, headers } of documents)
-    await cache.put(root + path, new Response(html.replace("<html ", "<html data-offline "), { headers }));
+    await cache.put(
+      root + path,
+      new Response(html.replace(/(?<=^<!doctype html>\s*<html) /i, " data-offline "), { headers }),
+    );
   if (path === "learn/") await caches.delete("tabraft-learn"); // left by earlier versions
   await prune(cache, assetsOf(head));
 }
@@ -119,7 +147,8 @@ async function fetchPage(path: string): Promise<{ path: string; html: string; he
     html = await response.text(),
     headers = new Headers(response.headers);
   // The response may also be a login page, or the placeholder that `make run` serves while it builds.
-  const isOurs = html.includes(path === sandboxFrame ? "<script>" : '<meta name="tabraft-root"');
+  const marks: Record<string, string> = { [sandboxFrame]: "<script>", [searchIndex]: '[{"page":' };
+  const isOurs = html.includes(marks[path] ?? '<meta name="tabraft-root"');
   if (!response.ok || response.redirected || !isOurs || html.includes("assets/waiting-"))
     throw new Error(`${root}${path} is not available`);
   headers.delete("Content-Encoding");
@@ -132,9 +161,10 @@ async function fetchPage(path: string): Promise<{ path: string; html: string; he
 async function prune(cache: Cache, inUse: string[]): Promise<void> {
   const windows = await worker.clients.matchAll({ includeUncontrolled: true });
   if (windows.filter(({ frameType }) => frameType !== "nested").length > 1) return; // one may run an older version
-  const needed = new Set([...allPages, ...inUse]);
-  for (const path of allPages)
+  const paths = (await cache.keys()).map(({ url }) => url.slice(root.length));
+  const documents = paths.filter((path) => !path.startsWith("assets/"));
+  const needed = new Set([...documents, ...inUse]);
+  for (const path of documents)
     for (const asset of assetsOf((await (await lookUp(path))?.text()) ?? "")) needed.add(asset);
-  for (const request of await cache.keys())
-    if (!needed.has(pathOf(request.url)!)) await cache.delete(request, { ignoreVary: true });
+  for (const path of paths) if (!needed.has(path)) await cache.delete(root + path, { ignoreVary: true });
 }

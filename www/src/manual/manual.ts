@@ -2,12 +2,14 @@
 
 import { button, h } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
+import { storeForOffline } from "../ui/offline";
 import { applyTheme } from "../ui/theme";
 import { ManualSearch } from "./search";
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
 customElements.define("manual-search", ManualSearch);
+addEventListener("load", () => void storeForOffline());
 
 const contents = document.querySelector<HTMLDetailsElement>(".contents")!;
 const wide = matchMedia("(width > 60rem)");

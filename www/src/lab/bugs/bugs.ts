@@ -10,6 +10,7 @@ import { seconds, type Story, type Violation } from "../../pictures/story";
 import { legend, Trace } from "../../pictures/trace";
 import type { Track } from "../../pictures/trace-rows";
 import { remember, rememberedAs } from "../../client/web-storage";
+import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import { splitSentence } from "../results/verdict";
 import type { Finding } from "../run/program";
@@ -242,4 +243,4 @@ class PuzzleView {
   }
 }
 
-void main();
+void main().then(storeForOffline);

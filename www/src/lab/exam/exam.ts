@@ -9,6 +9,7 @@ import { legend, Trace } from "../../pictures/trace";
 import { plainTrack } from "../../pictures/trace-rows";
 import { noteWork } from "../../ui/progress";
 import { at } from "../../ui/site";
+import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
 import {
   classTest,
@@ -53,7 +54,7 @@ class Exam {
           { class: "run", "aria-label": "The run so far" },
           this.#trace.element,
           legend(),
-          h("h3", {}, "The servers now"),
+          h("h2", {}, "The servers now"),
           this.#state,
         ),
         h("div", { class: "side" }, this.#steps, this.#clock, this.#panel),
@@ -238,4 +239,4 @@ async function main(): Promise<void> {
   if (isOld) history.replaceState(null, "", location.pathname);
   new Exam(kept && !isOld ? kept : await referenceExam());
 }
-void main();
+void main().then(storeForOffline);
