@@ -62,14 +62,15 @@ export class StageHistory extends HTMLElement {
   /** Selects the last step up to a time, and unfolds the steps around it if necessary. */
   #follow(track: Track, at: number): void {
     const { stage, begin } = this.#player;
-    const isSetup = (step: Step) => stage.lessonNumber > 0 && step.at < setupTime && step.at < begin;
+    const isSetup = (step: Step) => stage.lessonNumber > 0 && step.at < setupTime && step.at <= begin;
     const index = Math.max(0, track.steps.filter((step) => step.at <= at).length - 1),
-      step = track.steps[index];
+      latest = track.steps[index];
+    const step = latest && !isSetup(latest) ? latest : undefined;
     if (!this.#outdated && step?.at === this.#selected?.at) return;
     this.#selected = step;
     if (this.#outdated || !step || !track.visible.has(step)) {
       const around = track.steps.slice(Math.max(0, index - stepsAround), index + stepsAround);
-      track.visible = new Set([...around.filter((one) => one === step || !isSetup(one)), ...track.tags.keys()]);
+      track.visible = new Set([...around.filter((one) => !isSetup(one)), ...track.tags.keys()]);
       this.#trace.show([track], step);
     } else this.#trace.select(step);
   }
