@@ -58,9 +58,7 @@ export class RingNode {
       this.#disc,
       this.#hatch,
       this.#arc,
-      this.#caption,
-      this.#term,
-      ...this.#texts,
+      ...[this.#caption, this.#term, ...this.#texts].flatMap((text) => [text, " "]),
       this.#squares,
     );
     this.element.addEventListener("click", clicked);
@@ -102,9 +100,12 @@ export class RingNode {
     set(this.element, "data-alarm", server.alarm === true);
     say(this.#term, server.vacant ? "+" : now.term > 0 ? String(now.term) : "");
     say(this.#caption, now.term > 0 ? "term" : "");
-    set(this.element, "aria-label", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
+    set(this.element, "aria-description", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
     this.#write([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
+    // The accessible name contains the visible text, so that voice control can select the server by it.
+    const visible = [this.#caption, this.#term, ...this.#texts].map(({ textContent }) => textContent).filter(Boolean);
+    set(this.element, "aria-label", [...visible, ...(this.#texts[0]!.textContent ? [] : [server.name])].join(" "));
     this.#colour(server.entries ?? []);
     this.wait(now, at);
   }

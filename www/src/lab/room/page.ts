@@ -40,12 +40,12 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
   const banner = bannerOf(model),
     variables = variablesOf(model),
     printed = outputOf(server);
-  const hint = h("p", {}, "Select a server to crash it, cut it off or move it to its own tab.");
+  const hint = h("p", {}, "Select a server to crash it or cut it off. All but this tab's own can move to a new tab.");
   document.body.append(
     h(
       "tabraft-header" as "div",
       { here: "lab", guide: "docs/labs/start/", apart: true },
-      h("header", {}, title, h("nav", { class: "actions" }, invite, newRoomMenu())),
+      h("header", { role: "none" }, title, h("nav", { class: "actions" }, invite, newRoomMenu())),
     ),
     banner.element,
     h(
