@@ -68,7 +68,10 @@ func TestLayout(t *testing.T) {
 	tb.front()
 	look := func(state string) { wantReadable(t, tb, state) }
 	look("three servers")
+	tb.click("story-ring .server") // its panel must not cover the tools
+	waitText(t, tb, "tabraft-details", "term", spreadTimeout)
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
+	waitTrue(t, tb, "the tools", spreadTimeout, `document.querySelector("tabraft-teaching").checkVisibility()`)
 	look("teach")
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
 	tb.eval(`[...document.querySelectorAll("tabraft-room button")].find((b) => b.textContent === "Invite").click()`, nil)

@@ -39,3 +39,9 @@ test("the summary stays the same when the old leader returns, is removed, or lea
     assert.deepEqual(narrator.follow(state(true, first), 0), narrator.follow(state(true, later), 60_000));
   }
 });
+
+test("there is no summary once a leader of a later term is shown", () => {
+  const bear = { reachable: false, blocked: true, role: "leader" };
+  assert.ok(new ElectionNarrator().follow(state(false, { ...bear, term: 4 }), 0));
+  assert.equal(new ElectionNarrator().follow(state(false, { ...bear, term: 6 }), 0), undefined);
+});

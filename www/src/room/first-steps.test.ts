@@ -17,3 +17,9 @@ test("the tour leads from one tab to the loss of a leader", () => {
   for (const step of ["begun", "sent"] as const)
     assert.equal(adviceAfter(cluster(3, 2, {} as Election), step).done, true);
 });
+
+test("after the first failover, the tour suggests a partition", () => {
+  Object.assign(globalThis, { matchMedia: () => ({ matches: false }) });
+  assert.match(adviceAfter(cluster(3, 2, {} as Election), "failover").text, /Reopen the tab.*partition/);
+  assert.match(adviceAfter(cluster(3), "failover").text, /click the leader, and choose “Cut off”/);
+});

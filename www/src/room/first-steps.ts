@@ -1,14 +1,16 @@
-// The guided tour for new visitors: open three tabs, write something, close the leader. The banner shows the next step
-// while the cluster is healthy.
+// The guided tour for new visitors: open three tabs, write something, close the leader, partition the network. The
+// banner shows the next step while the cluster is healthy.
 
 import type { State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
+import { byHand } from "../ui/dom";
 import { at } from "../ui/site";
 import { live } from "./live";
 
-/** Stores the last completed step: "begun" after the introduction, "sent" after a write, "seen" at the end. */
+/** Stores the last completed step: "begun" after the introduction, "sent" after a write, "seen" at the end.
+ * "failover" comes before the last step, a partition. */
 const key = "tabraft.welcome";
-const order = ["begun", "sent", "seen"] as const;
+const order = ["begun", "sent", "failover", "seen"] as const;
 type Step = (typeof order)[number];
 
 /** The smallest cluster that tolerates one failure. */
@@ -31,7 +33,7 @@ function lastCompleted(): number {
   return order.indexOf(remembered(key) as Step);
 }
 
-/** The text of a step, and optionally a button. done marks the closing text. */
+/** The text of a step, and optionally a button. done marks the advice after a failover. */
 interface Advice {
   text: string;
   done?: boolean;
@@ -47,10 +49,12 @@ export function adviceAfter(
     return { text: `Open ${voters === 1 ? "two more tabs" : "one more tab"}: three servers tolerate one failure.` };
   if (election && alive < voters)
     return {
-      text: "Nothing that was committed is lost. The lessons show why.",
+      text: "Nothing that was committed is lost. Reopen the tab, and try a partition next.",
       done: true,
       help: ["Learn", () => void window.open(at("learn/"), "_blank", "noopener")],
     };
+  if (completed === "failover" && alive === voters)
+    return { text: byHand("Now try a partition: click the leader, and choose “Cut off”.") };
   if (completed === "begun") return { text: "Now send a command, and watch it reach every log." };
   if (alive < voters)
     return { text: "A server is down, and the others still form a quorum. Open another tab to bring it back." };
@@ -60,17 +64,11 @@ export function adviceAfter(
   };
 }
 
-/**
- * True if the tour had ended before this page was opened. Every tab that was open during the tour shows the closing
- * text, not only the tab that recorded the end.
- */
-const endedEarlier = lastCompleted() === order.length - 1;
-
 /** Returns the tour's next step, or undefined if no tour is running. */
 export function nextStep(state: State): Advice | undefined {
   const completed = order[lastCompleted()];
-  if (!completed || endedEarlier || document.querySelector("tabraft-lesson:not([hidden])")) return undefined;
-  const advice = adviceAfter(state, completed === "seen" ? "sent" : completed);
-  if (advice.done && completed !== "seen") remember(key, "seen");
-  return completed === "seen" && !advice.done ? undefined : advice;
+  if (!completed || completed === "seen" || document.querySelector("tabraft-lesson:not([hidden])")) return undefined;
+  const advice = adviceAfter(state, completed);
+  if (advice.done && completed !== "failover") remember(key, "failover");
+  return advice;
 }

@@ -3,6 +3,7 @@
 
 import { boot } from "./boot";
 import { onKey } from "../ui/dom";
+import { completeStep } from "./first-steps";
 import { live } from "./live";
 import { BootProgress } from "./elements/boot-progress";
 import { CommandConsole } from "./elements/command-console";
@@ -45,6 +46,9 @@ void boot({
     window.tabraft = server;
     live.start(server);
     server.on("state", showInTabStrip); // also while the tab is hidden
+    server.on("state", ({ teaching }) => {
+      if (teaching.groups.length > 0) completeStep("seen");
+    });
     showInTabStrip(server.state());
     window.dispatchEvent(new Event("tabraft"));
     setTimeout(() => void storeForOffline(), offlineDelay);

@@ -21,6 +21,8 @@ export class RoomTools extends HTMLElement {
   #home = h("a", { href: at(""), target: "_blank", rel: "noopener", hidden: true }, "My own room");
 
   connectedCallback(): void {
+    this.setAttribute("role", "region");
+    this.setAttribute("aria-label", "Room");
     this.append(
       h("h1", {}, headline),
       this.#room,

@@ -175,16 +175,15 @@ export class ServerDetails extends HTMLElement {
 
 /** Returns the known facts about a server, except for its role and term. */
 function factsOf(member: Member, state: State): [string, string][] {
-  const facts: [string, string][] = [["id", member.id]]; // first, so that updates do not clear a selection of it
+  const facts: [string, string][] = [];
   if (member.self) {
     facts.push(
       ["log", logText(state)],
       ["snapshot", state.snapshotIndex === 0 ? "none yet" : `up to entry ${formatThousands(state.snapshotIndex)}`],
       ["members", state.configuration.text],
-      ["cluster", state.cluster.slice(0, 8) || "none yet"],
-      ["signaling", state.signaling === "none" ? "none: tabs of this browser only" : state.signaling],
-      ["storage", state.storage.kind],
     );
+    if (state.signaling !== "connected")
+      facts.push(["signaling", state.signaling === "none" ? "none: tabs of this browser only" : state.signaling]);
     if (state.votes) facts.push(["votes", voteText(member, state)]);
   } else {
     const host = hostText(member, state);

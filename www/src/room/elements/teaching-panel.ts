@@ -37,7 +37,7 @@ export class TeachingPanel extends HTMLElement {
         {},
         h("h2", { id: "teaching-title" }, "Teaching tools"),
         h("p", { class: "summary" }, "for all tabs"),
-        button("✕", () => this.toggle(), { class: "quiet", "aria-label": "Close" }),
+        button("✕", () => (this.hidden = true), { class: "quiet", "aria-label": "Close" }),
       ),
       h(
         "div",
@@ -57,10 +57,14 @@ export class TeachingPanel extends HTMLElement {
     live.watch((state) => this.#draw(state));
   }
 
-  /** Opens or closes the tools. */
+  /** Opens or closes the tools. If a server's panel has their place, that panel closes and they open. */
   toggle(): void {
-    this.hidden = !this.hidden;
+    const details = document.querySelector<HTMLElement>("tabraft-details")!;
+    this.hidden = !this.hidden && details.hidden;
+    if (this.hidden) return;
+    details.hidden = true;
     if (live.state) this.#draw(live.state);
+    this.scrollIntoView({ block: "nearest" });
   }
 
   #draw(state: State): void {
