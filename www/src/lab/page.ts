@@ -71,7 +71,6 @@ export function drawPage(
       h(
         "header",
         { role: "none" }, // tabraft-header is the banner
-        h("h1", { class: "offscreen" }, "Write your Raft"),
         h(
           "nav",
           { class: "actions" },
@@ -89,6 +88,7 @@ export function drawPage(
     h("safari-note" as "div", { for: "lab" }),
     main,
   );
+  main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which the debugger hides
   followDebugMode(main, editor, model);
   recordProgress(model);
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));

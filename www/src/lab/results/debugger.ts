@@ -37,7 +37,7 @@ export class Debugger {
   #search = h("span", { class: "search", role: "status" });
   #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
   #longer = keyButton("Even later", "W", () => this.askWhatIf(false));
-  #never = button("Never", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
+  #never = button("Never", () => this.askWhatIf(true), { title: "What if it had never come?" });
   readonly timeline = h(
     "section",
     { class: "timeline", "aria-label": "Trace" },

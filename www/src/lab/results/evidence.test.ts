@@ -115,6 +115,8 @@ test("a finding is called broken only if harm was observed", () => {
   const states = (run: Outcome) => twoResults(run).map(({ state }) => state);
   assert.deepEqual(states(found), ["passed", "suspected"]);
   assert.deepEqual(states({ ...found, harm: "two leaders" }), ["passed", "broken"]);
+  assert.deepEqual(states({ ...found, course: "failed" }), ["failed", "suspected"]);
+  assert.deepEqual(states({ ...found, course: "failed", harm: "x" }), [], "both repeat the headline");
 });
 
 test("a service's fault has its own row, also if it precedes the servers' first events", () => {

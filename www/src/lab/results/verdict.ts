@@ -37,7 +37,10 @@ export interface Result {
   detail: string;
 }
 
-/** Returns the verdict of the course's test and, separately, the findings of the lab's own checks. */
+/**
+ * Returns the verdict of the course's test and, separately, the findings of the lab's own checks. It returns neither if
+ * both only repeat that the test fails.
+ */
 export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
   if (!course) return []; // a result that an earlier version stored
   const message = splitSentence(line).join(" ").trim();
@@ -50,7 +53,7 @@ export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
     const repeats = harm === line || (finding && harm?.includes(finding.text));
     results.push({ source: "Lab check", state: harm ? "broken" : "suspected", detail: repeats ? "" : detail });
   }
-  return results;
+  return course === "failed" && results.every(({ detail }) => detail === "") ? [] : results;
 }
 
 /** Answers "What if it had come later?". message is the changed message, as the original story has it. */
