@@ -61,17 +61,18 @@ func runOnce(t *testing.T, program string, record bool) (r suite.Result) {
 	return r
 }
 
-// serversWithNewTerm returns the servers on which a variable for the term was set to 1.
+// serversWithNewTerm returns the servers on which a variable for the term has had two values.
 func serversWithNewTerm(story *rules.Timeline) map[string]bool {
-	servers := map[string]bool{}
+	servers, last := map[string]bool{}, map[rules.RecordedVariable]any{}
 	for _, e := range story.Events {
 		writes, _ := e["writes"].([]any)
 		for _, w := range writes {
 			w := w.(map[string]any)
 			v := story.Recording.Variables[int(w["variable"].(float64))]
-			if w["value"] == "1" && strings.Contains(strings.ToLower(v.Name), "term") {
+			if last[v] != nil && last[v] != w["value"] && strings.Contains(strings.ToLower(v.Name), "term") {
 				servers[v.Server] = true
 			}
+			last[v] = w["value"]
 		}
 	}
 	return servers

@@ -22,7 +22,7 @@ import (
 // maxReplays is how often a failed seed is replayed. Go's scheduler does not always repeat a run.
 const maxReplays = 3
 
-// ReplayLimit is the longest real time of a replay. Recording makes a run up to 30 times slower.
+// ReplayLimit is the longest real time of a replay. Recording about doubles the time of a run.
 const ReplayLimit = time.Minute
 
 // A Replay runs a test with a seed in an instrumented program, which records the run.
