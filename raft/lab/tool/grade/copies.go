@@ -30,22 +30,42 @@ const (
 )
 
 // A fingerprint has a hash of every sequence of gramTokens tokens within a declaration. It ignores comments, layout,
-// imports, the names of identifiers and files, and the order of declarations.
+// imports, the names of identifiers and files, and the order of declarations. It also ignores the starter code that a
+// student may leave out: package raftapi, DPrintf and Debug.
 type fingerprint map[uint64]bool
 
 func fingerprintOf(files map[string]string) fingerprint {
 	f := fingerprint{}
 	for name, text := range files {
+		if path.Ext(name) != ".go" || path.Base(path.Dir(name)) == "raftapi" {
+			continue
+		}
 		set := token.NewFileSet()
 		tree, _ := parser.ParseFile(set, "", text, parser.SkipObjectResolution) // partial after a syntax error
 		for _, d := range tree.Decls {
 			from, to := set.Position(d.Pos()).Offset, set.Position(d.End()).Offset
-			if g, ok := d.(*ast.GenDecl); path.Ext(name) == ".go" && from < to && (!ok || g.Tok != token.IMPORT) {
+			if from < to && !isBoilerplate(d) {
 				f.add(tokensOf(text[from:to]))
 			}
 		}
 	}
 	return f
+}
+
+// isBoilerplate reports whether a declaration is an import, or declares only the skeleton's DPrintf or Debug.
+func isBoilerplate(d ast.Decl) bool {
+	switch d := d.(type) {
+	case *ast.FuncDecl:
+		return d.Recv == nil && d.Name.Name == "DPrintf"
+	case *ast.GenDecl:
+		if len(d.Specs) == 1 {
+			if v, ok := d.Specs[0].(*ast.ValueSpec); ok {
+				return len(v.Names) == 1 && v.Names[0].Name == "Debug"
+			}
+		}
+		return d.Tok == token.IMPORT
+	}
+	return false
 }
 
 func (f fingerprint) add(tokens []string) {

@@ -45,6 +45,29 @@ func TestCopiesGetANoteForTheTeacherOnly(t *testing.T) {
 	}
 }
 
+// One student submits the whole checkout, and the other only the files that were changed.
+func TestCopiesAreNoticedWithoutTheUnchangedFiles(t *testing.T) {
+	raft := strings.Replace(smallRaft(1), "package raft\n", "package raft\nimport \"6.5840/raftapi\"\n", 1) +
+		"\nfunc show(m raftapi.ApplyMsg) { DPrintf(\"%v\", m) }\n"
+	dir := t.TempDir()
+	must.Succeed(t, toolchain.WriteFiles(dir, files{
+		"ann/src/go.mod":             "module 6.5840\n",
+		"ann/src/raftapi/raftapi.go": "package raftapi\ntype ApplyMsg struct{ CommandValid bool }\n",
+		"ann/src/raft1/util.go":      "package raft\nconst Debug = true\nfunc DPrintf(string, ...any) {}\n",
+		"ann/src/raft1/raft.go":      raft,
+		"bo/raft.go":                 raft,
+	}))
+	var all []*Scorecard
+	for _, h := range found(t, dir) {
+		selection, err := Select(h, &Points{})
+		must.Succeed(t, err)
+		all = append(all, &Scorecard{Identity: h.Identity, Selection: selection})
+	}
+	if Compare(all, ""); !strings.HasSuffix(all[1].Copied, "identical to that of ann") {
+		t.Errorf("the note is %q", all[1].Copied)
+	}
+}
+
 func TestEveryServiceHasASolutionToCompareWith(t *testing.T) {
 	for _, e := range examples {
 		if all := solutions(e.service); len(fingerprintOf(all[0])) < 100 {
