@@ -194,8 +194,9 @@ func (c *gradedClass) listRows(filled *grade.Filled) {
 	c.list("Already filled, and replaced", filled.Replaced)
 	c.list("Left unchanged, because the match with a submission is ambiguous "+
 		"(fill these cells yourself, or correct the names in the table)", filled.Doubts)
-	c.list("Left unchanged, because they have no submission", filled.Missing)
-	c.list("Submitted, but not in the table", filled.Unknown)
+	c.list("Left unchanged, because no submission matches them", filled.Missing)
+	c.list("Submitted, but not found in the table "+
+		"(fill these cells yourself, or rename the submission to a name or login in the table)", filled.Unknown)
 }
 
 func (c *gradedClass) list(title string, items []string) {

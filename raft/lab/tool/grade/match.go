@@ -84,7 +84,7 @@ type matchQuality int
 
 const (
 	noMatch  matchQuality = iota
-	doubtful              // either the name or the ID matches, but not both
+	doubtful              // only one of the name and the ID matches, or the ID lacks its leading zeros
 	byName                // the name is the same, and there is no number to compare
 	byLogin               // a login or a student number is the same
 	certain
@@ -120,6 +120,8 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 	isLogin := func(own string) bool {
 		return own != "" && slices.ContainsFunc(l.logins, func(login string) bool { return strings.EqualFold(login, own) })
 	}
+	// A spreadsheet drops the leading zeros of a student number.
+	isPadded := func(own string) bool { return isNumber(own) && isLogin(strings.TrimLeft(own, "0")) }
 	switch {
 	case slices.ContainsFunc(l.teams, is) && t.platform != Moodle && !isNumber(p.Name),
 		l.repository != "" && strings.EqualFold(l.repository, p.Name):
@@ -128,6 +130,8 @@ func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 		return byLogin
 	case slices.ContainsFunc(l.names, is):
 		return byName
+	case slices.ContainsFunc(p.logins, isPadded):
+		return doubtful
 	}
 	return noMatch
 }

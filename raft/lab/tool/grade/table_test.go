@@ -272,6 +272,21 @@ Participant 2,Rita Roe,,100.00
 	}
 }
 
+// A spreadsheet drops the leading zeros of a student number, but two numbers may also differ in nothing else.
+func TestNumberWithoutItsLeadingZerosIsDoubtful(t *testing.T) {
+	const list = "student number,grade\n12345,\n77,\n077,\n"
+	all := marks(t, "0012345, , 1\n077, , 2")
+	for _, m := range all {
+		m.platform = Folders
+	}
+	got, err := FillTable([]byte(list), TableOptions{}, all)
+	must.Succeed(t, err)
+	if string(got.Table) != strings.Replace(list, "077,", "077,2", 1) ||
+		got.says() != "doubts 12345 (perhaps 0012345); missing 77" {
+		t.Errorf("%s\nsays %q", got.Table, got.says())
+	}
+}
+
 func TestFilledCellsStayUnlessAsked(t *testing.T) {
 	const list = "name,grade\nJane,3\nRita,7.0\nMax,-\nTom\nSue,1\n"
 	all := marks(t, "Jane, , 7\nRita, , 7\nMax, , 7\nTom, , 7\nSue, , 0")
