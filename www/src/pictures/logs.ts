@@ -7,9 +7,14 @@ import type { Pick } from "./ring";
 import { tintOf, type Entry, type Moment, type ServerNow, type StoryServer } from "./story";
 import { configurationLabels, entryText, standing } from "./words";
 
-/** The limits on the number of indexes. The newest entries are shown. */
-const minColumns = 5,
-  maxColumns = 12;
+const minColumns = 5;
+
+/** Returns how many indexes are shown at most, so that the commands fit on a phone. They are the newest ones. */
+function maxColumns({ servers }: Moment): number {
+  const longerThan = (length: number) =>
+    servers.some(({ log }) => log.some(({ kind = "command", text }) => kind === "command" && text.length > length));
+  return longerThan(3) ? 6 : longerThan(2) ? 8 : 12;
+}
 
 declare global {
   interface HTMLElementTagNameMap {
@@ -35,7 +40,7 @@ export class StoryLogs extends HTMLElement {
       this.replaceChildren(this.#indexes, ...this.#rows.map(({ element }) => element));
     }
     const last = Math.max(minColumns, ...moment.servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
-    const columns = Math.min(last, maxColumns);
+    const columns = Math.min(last, maxColumns(moment));
     const indexes = Array.from({ length: columns }, (_, i) => last - columns + 1 + i);
     this.style.setProperty("--columns", String(columns));
     drawOnce(this.#indexes, indexes, () =>
@@ -96,7 +101,8 @@ class LogRow {
 
 function snapshotCell(columns: number, lastIndex: number): HTMLElement {
   const text = `snapshot up to ${lastIndex}`;
-  const cell = h("span", { role: "cell", "aria-colspan": columns, "data-state": "snapshot", title: text }, text);
+  const cell = h("span", { role: "cell", "aria-colspan": columns, "data-state": "snapshot", title: text });
+  cell.append(h("b", {}, text));
   cell.style.gridColumn = `span ${columns}`;
   return cell;
 }
