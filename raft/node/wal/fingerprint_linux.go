@@ -2,18 +2,17 @@ package wal
 
 import (
 	"os"
+	"runtime"
 	"syscall"
-
-	"golang.org/x/sys/unix"
+	"unsafe"
 )
 
 // fingerprints uses the birth time, if the file system records one. Unlike the ctime, which 2fa023a used, it survives
 // the chown that container runtimes run at every mount.
 func fingerprints(path string, origin, length os.FileInfo) []uint64 {
-	inode, born := length.Sys().(*syscall.Stat_t).Ino, origin.ModTime().UnixNano()
-	var x unix.Statx_t
-	if unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &x) == nil && x.Mask&unix.STATX_BTIME != 0 {
-		born = x.Btime.Sec*1e9 + int64(x.Btime.Nsec)
+	inode, born := uint64(length.Sys().(*syscall.Stat_t).Ino), origin.ModTime().UnixNano()
+	if t, known := birthTime(path); known {
+		born = t
 	}
 	st := origin.Sys().(*syscall.Stat_t)
 	all := []uint64{uint64(born) ^ inode, uint64(st.Ctim.Nano()) ^ inode}
@@ -28,4 +27,33 @@ const preallocated = 1 << 63
 
 // seal allocates a block beyond the end of the empty file "origin". Whoever overwrites the file truncates it first,
 // which frees the block, and no copy brings it back. File systems without preallocation just lack this evidence.
-func seal(origin *os.File) { _ = unix.Fallocate(int(origin.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, 4096) }
+func seal(origin *os.File) { _ = syscall.Fallocate(int(origin.Fd()), keepSize, 0, 4096) }
+
+// These constants and birthTime stand in for golang.org/x/sys, because a program that imports package server needs no
+// other module so far, and its go.sum would lack the new one.
+const (
+	keepSize   = 0x01  // FALLOC_FL_KEEP_SIZE
+	statxBtime = 0x800 // STATX_BTIME
+	workingDir = -100  // AT_FDCWD
+)
+
+var statxCalls = map[string]uintptr{"amd64": 332, "386": 383, "arm": 397, "arm64": 291, "riscv64": 291, "loong64": 291}
+
+// birthTime returns when a file was created, in nanoseconds, if statx(2) can tell.
+func birthTime(path string) (int64, bool) {
+	var x struct {
+		mask        uint32
+		_           [76]byte
+		seconds     int64
+		nanoseconds uint32
+		_           [164]byte
+	}
+	call, dir := statxCalls[runtime.GOARCH], workingDir
+	name, err := syscall.BytePtrFromString(path)
+	if call == 0 || err != nil {
+		return 0, false
+	}
+	_, _, errno := syscall.Syscall6(call, uintptr(dir), uintptr(unsafe.Pointer(name)), 0, statxBtime,
+		uintptr(unsafe.Pointer(&x)), 0)
+	return x.seconds*1e9 + int64(x.nanoseconds), errno == 0 && x.mask&statxBtime != 0
+}
