@@ -28,6 +28,6 @@ func TestPeerWithTruncatedLogWaits(t *testing.T) {
 	}
 	run(`leader, .*`)
 	must.Succeed(t, os.Truncate(log, before.Size()))
-	run(`follower, term 1, 0 of 1 servers alive: A majority of the servers have lost data.* -accept-loss\.`)
+	run(`follower, term 1, 0 of 1 servers alive: A majority of the servers may have lost data.* -accept-loss\.`)
 	run(`leader, .*`, "-accept-loss")
 }
