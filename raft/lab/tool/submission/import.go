@@ -123,6 +123,9 @@ func (t *importer) languageOf(found []*file) string {
 	}
 	inGOPATH := func(at string) bool { return labPackage(at) != "" && strings.Trim(path.Dir(at), "./") == "" }
 	if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inGOPATH) }) {
+		if slices.ContainsFunc(found, (*file).hasVariableFormat) {
+			return "go1.23" // in a module, go test would refuse it from 1.24 on
+		}
 		return modern
 	}
 	if year := YearOf(t.from, t.main); year != 0 {

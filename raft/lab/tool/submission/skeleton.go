@@ -97,6 +97,23 @@ func (t *importer) addUtil(folder string, own []*file) {
 	}
 }
 
+// hasVariableFormat reports whether the file has a call like log.Printf(text).
+func (f *file) hasVariableFormat() (found bool) {
+	ast.Inspect(f.tree, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok && len(call.Args) == 1 {
+			_, isLiteral := call.Args[0].(*ast.BasicLit)
+			name := call.Fun
+			if selector, ok := name.(*ast.SelectorExpr); ok {
+				name = selector.Sel
+			}
+			id, isName := name.(*ast.Ident)
+			found = found || !isLiteral && isName && strings.HasSuffix(id.Name, "f")
+		}
+		return !found
+	})
+	return found
+}
+
 // comparesDebug reports whether the file compares Debug with a number.
 func (f *file) comparesDebug() (found bool) {
 	ast.Inspect(f.tree, func(n ast.Node) bool {
