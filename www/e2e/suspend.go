@@ -3,7 +3,9 @@ package e2e
 import (
 	"errors"
 	"syscall"
+	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
 )
 
@@ -40,6 +42,17 @@ func (tb *tab) lifecycle(state page.SetWebLifecycleStateState) {
 	mustCall(tb, page.SetWebLifecycleState, page.SetWebLifecycleStateParams{State: state})
 }
 
+// crash is like kill, but needs no process id, which is ambiguous for a page whose frames have their own renderers.
+func (tb *tab) crash() {
+	tb.browser.t.Helper()
+	go call(tb, page.Crash, cdp.Empty{}) // a crashed page does not answer
+	select {
+	case <-tb.crashed:
+	case <-time.After(callTimeout):
+		tb.browser.t.Fatalf("%v has not crashed", tb)
+	}
+}
+
 // discard does to a tab what browsers do to hidden ones when memory is short: the page's process ends without a word, and
 // the page loads again when somebody returns. Browsers wait for minutes before that, and discard only until
 // the JavaScript kept is true. The result is the tab from then on.
@@ -55,7 +68,7 @@ func (tb *tab) discard(kept string) *tab {
 		}
 		return err
 	})
-	tb.kill()
+	tb.crash()
 	other.close()
 	mustCall(tb, page.Reload, page.ReloadParams{})
 	again := b.adopt(tb.id)
