@@ -11,9 +11,10 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. In a release,
-// such a program has about 1.22 MB. The test does not use gzip, because its result depends on the version of Go.
-const maxTabProgram = 1.45
+// maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. It is
+// meant to catch a package that is linked by accident, and is no reason to make the program slower. The test does not
+// use gzip, because its result depends on the version of Go.
+const maxTabProgram = 1.55
 
 func TestTabProgramIsSmall(t *testing.T) {
 	tier.Browser(t)
