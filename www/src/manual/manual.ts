@@ -11,12 +11,15 @@ customElements.define("tabraft-header", PageHeader);
 customElements.define("manual-search", ManualSearch);
 addEventListener("load", () => void storeForOffline());
 
-const contents = document.querySelector<HTMLDetailsElement>(".contents")!;
-const wide = matchMedia("(width > 60rem)");
-contents.open = wide.matches;
-wide.addEventListener("change", () => (contents.open = wide.matches));
-const pages = contents.querySelector("nav")!;
-pages.scrollTop = (pages.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - pages.clientHeight / 2;
+// The placeholder of a page that is still being built also runs this script, and has no table of contents.
+const contents = document.querySelector<HTMLDetailsElement>(".contents");
+if (contents) {
+  const wide = matchMedia("(width > 60rem)");
+  contents.open = wide.matches;
+  wide.addEventListener("change", () => (contents.open = wide.matches));
+  const pages = contents.querySelector("nav")!;
+  pages.scrollTop = (pages.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - pages.clientHeight / 2;
+}
 
 for (const code of document.querySelectorAll<HTMLElement>("pre > code:not(.language-text, .language-mermaid)")) {
   const text = code.textContent;
