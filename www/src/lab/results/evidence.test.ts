@@ -6,7 +6,7 @@ import type { Story, StoryEvent } from "../../pictures/story";
 import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
 import type { Outcome } from "../run/program";
 import { analyze, changedMessage, compare } from "./evidence";
-import { splitSentence, twoResults, whatIfVerdict } from "./verdict";
+import { failureVerdict, splitSentence, twoResults, whatIfVerdict } from "./verdict";
 
 /** Returns the events of an RPC that arrives after `delay` milliseconds and succeeds. */
 function rpc(at: number, call: number, from: number, to: number, type: string, delay = 1): StoryEvent[] {
@@ -100,6 +100,15 @@ test("a what-if run shows the new term that made the message stale", () => {
   const change = { call: 4, reply: true, lost: true };
   const tracks = compare(outcome("failed", [...stale, broken]), outcome("passed", stale.slice(0, -1)), change);
   for (const { visible } of tracks) assert.ok([...visible].some(({ at, lane }) => at === 70 && lane === 1));
+});
+
+test("the explanation of a deadlock spells the function as the code does", () => {
+  const summary = "ticker returned at election.go:96 without unlocking; server 2 has held that lock since 0.842 s";
+  const outcome = { line: "GetState of server 2 has not returned for 5s", story: { recording: { summary } } };
+  assert.deepEqual(failureVerdict(outcome as Outcome), [
+    "GetState of S2 has not returned for 5s.",
+    "ticker returned at election.go:96 without unlocking. S2 has held that lock since 0.842 s.",
+  ]);
 });
 
 test("a finding splits into a headline and a reason", () => {

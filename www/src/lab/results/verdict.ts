@@ -24,7 +24,10 @@ export function splitSentence(text: string): Verdict {
 /** Describes a failed run. */
 export function failureVerdict({ finding, line, course, story }: Outcome): Verdict {
   const deadlock = story?.recording?.summary; // it replaces the guess in the message and in the finding
-  if (deadlock && !finding?.service) return [splitSentence(line)[0], splitSentence(deadlock).join(" ")];
+  if (deadlock && !finding?.service) {
+    // The summary begins with the name of a function, which must not be capitalized.
+    return [splitSentence(line)[0], deadlock[0]! + splitSentence(deadlock).join(" ").slice(1)];
+  }
   if (!finding) return splitSentence(line);
   if (finding.certain || course === "passed") return splitSentence(finding.text);
   return [splitSentence(line)[0], `Likely cause: ${splitSentence(finding.text).join(" ")}`.trim()];
