@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -191,6 +192,9 @@ func (p *printer) fields(v reflect.Value, depth int) bool {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		p.time(v)
+		return true
+	case v.Type() == reflect.TypeFor[atomic.Bool](): // it stores an integer
+		p.buf = strconv.AppendBool(p.buf, !v.Field(v.NumField()-1).IsZero())
 		return true
 	case p.typeOf(v.Type()).isAtomic:
 		return v.NumField() > 0 && p.value(v.Field(v.NumField()-1), depth)
