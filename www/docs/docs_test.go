@@ -142,19 +142,3 @@ func testsOfDocumentation(t *testing.T) map[string]bool {
 	}
 	return tests
 }
-
-func TestREADMEQuotesTheBenchmarks(t *testing.T) {
-	_, table, _ := strings.Cut(doctest.Read(t, "README.md"), "## Performance")
-	table, _, _ = strings.Cut(table, "\n## ")
-	figure := regexp.MustCompile(`\d+(?:[.,]\d+)*`)
-	measured := figure.FindAllString(doctest.Read(t, "www/docs/reference/benchmarks.md"), -1)
-	quoted := figure.FindAllString(table, -1)
-	if len(quoted) == 0 {
-		t.Error("the README has no figures")
-	}
-	for _, number := range quoted {
-		if !slices.Contains(measured, number) {
-			t.Errorf("the README's %s is not in benchmarks.md", number)
-		}
-	}
-}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,4 +51,44 @@ func productSource(t *testing.T) string {
 	joined := strings.ReplaceAll(code.String(), `" +"`, "")
 	joined = regexp.MustCompile(`" \+ [\w.()]+ \+ "`).ReplaceAllString(joined, "…")
 	return regexp.MustCompile(`%[+.\d]*[dqsv]`).ReplaceAllString(joined, "…")
+}
+
+// Each figure under the README's limits and performance must be that of a certain row on the page that owns it.
+func TestREADMEQuotesTheManualsFigures(t *testing.T) {
+	const benchmarks, limits = "reference/benchmarks.md", "reference/limits.md"
+	_, rest, _ := strings.Cut(doctest.Read(t, "README.md"), "\n## Limits\n")
+	rest, _, _ = strings.Cut(rest, "\n## Documentation\n")
+	// In both texts, # stands for a figure to compare and * for the rest of a cell.
+	for _, c := range []struct{ readme, page, original string }{
+		{"# KiB per value", limits, "| Value | # KiB |"},
+		{"# MiB in total", limits, "| Whole store*| # MiB |"},
+		{"# servers", limits, "| Servers per cluster | # |"},
+		{"of which # vote", limits, "| Voters | # |"},
+		{"Edge #, Firefox #, Safari #", "operate/troubleshooting.md", "Edge #, Firefox #, Safari #"},
+		{"| Commit latency*| # ms | # ms", benchmarks, "| Commit latency on the leader*| # /*ms | # /*ms |"},
+		{"closing the leader | # ms", benchmarks, "| Tab closed | # ms |"},
+		{"timeout of # to # ms", benchmarks, "timeout of # to # ms"},
+		{"# in flight | #/s | #/s", benchmarks, "| 1 |*|*|*|*|\n| # |*|*| # | # |"},
+	} {
+		quoted := findFigures(t, "README.md", rest, c.readme)
+		original := findFigures(t, c.page, doctest.Read(t, "www/docs/"+c.page), c.original)
+		if !slices.Equal(quoted[1:], original[1:]) {
+			t.Errorf("the README has %q, but %s has %q", quoted[0], c.page, original[1:])
+		}
+		rest = strings.Replace(rest, quoted[0], "", 1)
+	}
+	if unchecked := regexp.MustCompile(`.*\d.*`).FindString(rest); unchecked != "" {
+		t.Errorf("the README has a figure that this test does not compare with the manual: %s", unchecked)
+	}
+}
+
+// findFigures returns the first match of a pattern in a file's text, followed by the figures in it.
+func findFigures(t *testing.T, file, text, pattern string) []string {
+	t.Helper()
+	wildcards := strings.NewReplacer("#", `(\d+(?:[.,]\d+)*)`, `\*`, `[^|\n]*`, " ", `\s`, "\n", `\s`)
+	match := regexp.MustCompile(wildcards.Replace(regexp.QuoteMeta(pattern))).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("%s has nothing like %q", file, pattern)
+	}
+	return match
 }
