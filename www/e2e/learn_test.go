@@ -129,7 +129,9 @@ func TestLearnPage(t *testing.T) {
 		tb.eval(`void (location.hash = "14")`, nil)
 		waitText(t, tb, ".which", "Lesson 14", spreadTimeout)
 		tb.eval("stage.run(`impose 3 4 5 voters=(1 2 3 4 5)\npartition 1,2 3,4,5\nplay 1s`).catch(() => {})", nil)
-		waitText(t, tb, ".trace", "Violation", spreadTimeout)
+		waitTrue(t, tb, "the second election to be tagged as the violation", spreadTimeout,
+			`[...document.querySelectorAll(".trace [role=option]")]
+				.some((row) => /Violation.*becomes leader/.test(row.textContent))`)
 		tb.click("stage-scene .broken button")
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
 		tb.click(".tasks .actions button:nth-child(2)")

@@ -89,7 +89,10 @@ function trackOf(whole: Story, highlights: Highlights): Track {
       const step = stepAt(steps, places.indexOf(proof));
       if (step) tags.set(step, { kind: "evidence", text: "Evidence" });
     }
-    tags.set(steps.at(-1)!, { kind: "fault", text: "Violation", detail: broken.rule });
+    // The evidence can be complete before the last step: a second leader breaks the rule before it appends its no-op.
+    const last = steps.at(-1)!;
+    const fault = steps.filter((step) => tags.has(step) && step.at === last.at).at(-1) ?? last;
+    tags.set(fault, { kind: "fault", text: "Violation", detail: broken.rule });
   }
   return { story, steps, tags, visible: new Set(), lanes: story.servers.map((_, i) => i) };
 }
