@@ -132,6 +132,8 @@ func TestLearnPage(t *testing.T) {
 		waitTrue(t, tb, "the second election to be tagged as the violation", spreadTimeout,
 			`[...document.querySelectorAll(".trace [role=option]")]
 				.some((row) => /Violation.*becomes leader/.test(row.textContent))`)
+		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
+			`!document.querySelector("stage-scene .broken").hidden`)
 		tb.click("stage-scene .broken button")
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
 		tb.click(".tasks .actions button:nth-child(2)")
