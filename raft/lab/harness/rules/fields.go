@@ -43,6 +43,8 @@ var (
 	snapTermName  = namePattern{[][]string{termWords, snapshotWords}, nil}
 	entryTermName = namePattern{[][]string{termWords}, snapshotWords}
 	preVoteName   = namePattern{[][]string{prevWords}, nil}
+	// refusalName matches a flag that is true in a negative reply.
+	refusalName = namePattern{[][]string{{"refus", "reject", "denied", "conflict", "mismatch", "fail"}}, []string{"no"}}
 	// harmlessName matches the names of extra fields, such as IDs and timestamps, that do not change the meaning of a
 	// request.
 	harmlessName = namePattern{[][]string{{"id", "index", "idx", "me", "from", "to", "commit", "len", "size", "time",
@@ -63,6 +65,7 @@ type layout struct {
 	unknown                 []int // scalar fields that may change the meaning of a RequestVote
 	success                 int   // VoteGranted, Success, or the only bool field
 	namedSuccess            bool  // success was found by its name, so the struct is a reply
+	negated                 bool  // success is the only bool field, and its name says that true means no
 }
 
 var layouts sync.Map // reflect.Type -> *layout
@@ -103,6 +106,7 @@ func layoutOf(t reflect.Type) *layout {
 			l.success, l.namedSuccess = i, true
 		}
 	}
+	l.negated = l.success >= 0 && !l.namedSuccess && refusalName.matches(normalize(t.Field(l.success).Name))
 	layouts.Store(t, l)
 	return l
 }

@@ -171,7 +171,7 @@ func readReply(result any, termShift int) (r reply) {
 		r.term = intField(v, l.term) + termShift
 	}
 	if r.opaque = l.success < 0; !r.opaque {
-		r.yes = v.Field(l.success).Bool()
+		r.yes = v.Field(l.success).Bool() != l.negated
 		r.no = !r.yes
 	}
 	return r
