@@ -108,7 +108,9 @@ func TestLabPage(t *testing.T) {
 	t.Run("does not compile", func(t *testing.T) {
 		s.patch("election.go", "rf.role = Candidate\n", "rf.rule = Candidate\n")
 		text := waitText(t, tb, ".problems", "election.go:", labBuildTimeout)
-		if !contains(text, "rf.rule undefined") || !contains(text, "*Raft has nothing called rule") {
+		// The language service's suggestion replaces the first explanation when it arrives.
+		explained := contains(text, "*Raft has nothing called rule") || contains(text, "Did you mean rf.role?")
+		if !contains(text, "rf.rule undefined") || !explained {
 			t.Errorf("the page says\n%s", text)
 		}
 	})
