@@ -349,7 +349,7 @@ func TestClassOfThirty(t *testing.T) {
 					time.Sleep(200 * time.Millisecond)
 					suspensions[1].wake(one.tab)
 				case 2:
-					one.eval(`setTimeout(() => location.assign("../tour/"))`, nil)
+					one.eval(`setTimeout(() => location.assign("../course/"))`, nil)
 				}
 			}
 			lesson(one, round+1)
