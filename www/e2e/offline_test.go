@@ -160,6 +160,7 @@ func TestManualOffline(t *testing.T) {
 		tb.navigate(s.url + page[0])
 		waitText(t, tb, page[1], page[2], loadTimeout)
 	}
+	waitTrue(t, tb, "the search field", loadTimeout, `document.querySelector("manual-search input") !== null`)
 	for _, word := range []string{"deadlock", "printf"} {
 		tb.eval(fmt.Sprintf(`((input) => { input.value = %q; input.focus(); input.dispatchEvent(new Event("input")) })(
 			document.querySelector("manual-search input"))`, word), nil)
