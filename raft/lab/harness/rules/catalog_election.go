@@ -12,7 +12,7 @@ var DoubleVote = define("double-vote", ruleInfo{
 	evidence:  []evidenceFunc{votedBefore},
 })
 
-var VoteNotSaved = define("vote-not-saved", ruleInfo{
+var VoteNotSaved = define("vote-not-persisted", ruleInfo{
 	statement: "A server persists its vote before it replies.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "Suppose the server crashes right after it replies. What does it know after the restart?",
@@ -22,7 +22,7 @@ var VoteNotSaved = define("vote-not-saved", ruleInfo{
 	evidence:  []evidenceFunc{votedBefore},
 })
 
-var OldTermVote = define("vote-in-old-term", ruleInfo{
+var OldTermVote = define("vote-in-stale-term", ruleInfo{
 	statement: "A server rejects RequestVote with a stale term.",
 	source:    "Figure 2, RequestVote 1 (5.1)",
 	hint1:     "What does the candidate learn from your reply, and which term is your server in?",
@@ -87,7 +87,7 @@ var ElectedWithoutMajority = define("elected-without-majority", ruleInfo{
 	evidence:    []evidenceFunc{atSameServer(func(e *event) bool { return e.is(replied, requestVote) })},
 })
 
-var NotElected = define("majority-does-not-lead", ruleInfo{
+var NotElected = define("not-elected-despite-majority", ruleInfo{
 	statement: "A candidate becomes leader as soon as a majority of all servers has voted for it, including itself.",
 	source:    "Figure 2, Candidates (5.2)",
 	hint1:     "How many votes did this candidate have, and how many servers are there?",
@@ -96,7 +96,7 @@ var NotElected = define("majority-does-not-lead", ruleInfo{
 	trigger:   func(e *event) bool { return e.is(replied, requestVote) && e.reply.yes },
 })
 
-var VotesOfOtherTerms = define("votes-of-other-terms", ruleInfo{
+var VotesOfOtherTerms = define("stale-votes-counted", ruleInfo{
 	statement:   "A vote counts only in its own term.",
 	source:      "Figure 2, Candidates (5.2); compare the term after each RPC",
 	hint1:       "The reply was delayed. What may have happened to your server since it sent the request?",
@@ -120,7 +120,7 @@ var VoteCountedTwice = define("vote-counted-twice", ruleInfo{
 	evidence:    []evidenceFunc{gotVote, gotVote},
 })
 
-var StaysLeader = define("leader-of-a-term-without-election", ruleInfo{
+var StaysLeader = define("leader-does-not-step-down", ruleInfo{
 	statement:   "A leader that sees a higher term steps down. It is leader only of the term in which it was elected.",
 	source:      "Figure 2, All servers (5.1)",
 	hint1:       "The server learned of a higher term. Which of its variables changed, and which did not?",
@@ -146,7 +146,7 @@ var TermNotAdopted = define("term-not-adopted", ruleInfo{
 	evidence: []evidenceFunc{votedBefore},
 })
 
-var TermWentBack = define("term-went-back", ruleInfo{
+var TermWentBack = define("term-decreased", ruleInfo{
 	statement: "A server's term never decreases.",
 	source:    "Figure 2, State: currentTerm increases monotonically",
 	hint1:     "Which line can make currentTerm smaller?",
@@ -161,7 +161,7 @@ var TermWentBack = define("term-went-back", ruleInfo{
 	}},
 })
 
-var TermNotSaved = define("term-not-saved", ruleInfo{
+var TermNotSaved = define("term-not-persisted", ruleInfo{
 	statement: "A server persists its current term before it sends that term to anyone.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "Suppose the server crashes right after it learns of a new term. In which term does it restart?",

@@ -2,7 +2,7 @@ package rules
 
 // The rules about a follower's log.
 
-var OldAppendAccepted = define("old-append-accepted", ruleInfo{
+var OldAppendAccepted = define("stale-append-accepted", ruleInfo{
 	statement: "A server rejects AppendEntries with a stale term.",
 	source:    "Figure 2, AppendEntries 1 (5.1)",
 	hint1:     "Who sent this request, and is that server still the leader?",
@@ -13,7 +13,7 @@ var OldAppendAccepted = define("old-append-accepted", ruleInfo{
 	evidence: []evidenceFunc{knewHigherTerm},
 })
 
-var LogNotChecked = define("log-not-checked", ruleInfo{
+var LogNotChecked = define("no-consistency-check", ruleInfo{
 	statement: "A server rejects AppendEntries if its log has no entry at prevLogIndex with term prevLogTerm.",
 	source:    "Figure 2, AppendEntries 2 (5.3)",
 	hint1:     "What does your log contain at prevLogIndex?",
@@ -23,7 +23,7 @@ var LogNotChecked = define("log-not-checked", ruleInfo{
 	causes:    []Rule{StateMachineSafety, ConflictKept},
 })
 
-var AppendRefused = define("append-refused", ruleInfo{
+var AppendRefused = define("valid-append-rejected", ruleInfo{
 	statement: "A server accepts AppendEntries from the current leader if its log matches at prevLogIndex, even if " +
 		"that is its last entry.",
 	source:   "Figure 2, AppendEntries 2 (5.3)",
@@ -33,7 +33,7 @@ var AppendRefused = define("append-refused", ruleInfo{
 	trigger:  func(e *event) bool { return e.is(handled, appendEntries) && e.reply.no },
 })
 
-var LogNotSaved = define("log-not-saved", ruleInfo{
+var LogNotSaved = define("log-not-persisted", ruleInfo{
 	statement: "A server persists entries before it acknowledges them.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "The leader counts this server's copy. Would that copy survive a crash right now?",
@@ -45,7 +45,7 @@ var LogNotSaved = define("log-not-saved", ruleInfo{
 	}},
 })
 
-var LogMisstated = define("log-misstated", ruleInfo{
+var LogMisstated = define("wrong-log-index-or-term", ruleInfo{
 	statement: "An RPC describes the sender's log correctly: prevLogTerm is the term at prevLogIndex, and " +
 		"lastLogTerm is the term at lastLogIndex.",
 	source:   "Figure 2, arguments of AppendEntries and RequestVote; section 7 for indexes after a snapshot",
@@ -64,7 +64,7 @@ var HeartbeatTruncates = define("heartbeat-truncates", ruleInfo{
 	evidence:  []evidenceFunc{acceptedShorter, acknowledgedMore},
 })
 
-var OldAppendTruncates = define("old-append-truncates", ruleInfo{
+var OldAppendTruncates = define("delayed-append-truncates", ruleInfo{
 	statement: "A follower deletes entries only if they conflict with new ones, so a delayed AppendEntries that " +
 		"matches deletes nothing.",
 	source:   "Figure 2, AppendEntries 3 and 4 (5.3)",
@@ -84,7 +84,7 @@ var AcknowledgedLost = define("acknowledged-entries-lost", ruleInfo{
 	evidence: []evidenceFunc{acknowledgedMore},
 })
 
-var LogWentBack = define("log-went-back", ruleInfo{
+var LogWentBack = define("log-rolled-back", ruleInfo{
 	statement: "A server keeps the entries it has acknowledged, unless a leader's entries conflict with them.",
 	source:    "Figure 2, AppendEntries 3 (5.3)",
 	hint1:     "The server acknowledged more entries than it has now. Which message shortened its log?",
@@ -97,7 +97,7 @@ var LogWentBack = define("log-went-back", ruleInfo{
 // not back up below matchIndex then makes no progress.
 var losesEntries = []Rule{LogNotSaved, HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack}
 
-var ConflictKept = define("conflict-kept", ruleInfo{
+var ConflictKept = define("conflict-not-truncated", ruleInfo{
 	statement: "A follower deletes an entry that conflicts with a new one, and all entries after it.",
 	source:    "Figure 2, AppendEntries 3 and 4 (5.3)",
 	hint1: "The follower kept its entry although the leader has a different one at that index. What does your " +
@@ -119,7 +119,7 @@ var AppliedUncommitted = define("applied-uncommitted", ruleInfo{
 	evidence:  []evidenceFunc{learnedCommit},
 })
 
-var CommitUnchecked = define("commit-not-limited", ruleInfo{
+var CommitUnchecked = define("commit-past-last-new-entry", ruleInfo{
 	statement: "A follower's commitIndex never passes the last entry that the leader's request has verified.",
 	source:    "Figure 2, AppendEntries 5: min(leaderCommit, index of last new entry)",
 	hint1:     "The leader has committed this index. Is your server's entry at that index the same as the leader's?",
@@ -156,7 +156,7 @@ var NotCommitted = define("majority-not-committed", ruleInfo{
 	trigger:  func(e *event) bool { return e.is(replied, appendEntries) && e.reply.yes },
 })
 
-var CommitNotSent = define("commit-not-told", ruleInfo{
+var CommitNotSent = define("commit-index-not-sent", ruleInfo{
 	statement: "A leader sends its commitIndex in every AppendEntries.",
 	source:    "Figure 2, AppendEntries: leaderCommit (5.3)",
 	hint1:     "How do followers learn which entries are committed?",
@@ -221,7 +221,7 @@ var EntryWithoutStart = define("entry-without-start", ruleInfo{
 		LostCommand: 1},
 })
 
-var StartIndex = define("start-index", ruleInfo{
+var StartIndex = define("wrong-start-index", ruleInfo{
 	statement: "Start returns the index at which the command will be applied.",
 	source:    "the lab's requirements",
 	hint1:     "At which index did the command end up?",
@@ -232,7 +232,7 @@ var StartIndex = define("start-index", ruleInfo{
 	}},
 })
 
-var StartWaits = define("start-waits", ruleInfo{
+var StartWaits = define("start-blocks", ruleInfo{
 	statement: "Start returns immediately.",
 	source:    "the lab's requirements",
 	hint1:     "What is Start waiting for?",
@@ -241,7 +241,7 @@ var StartWaits = define("start-waits", ruleInfo{
 	trigger:   func(e *event) bool { return e.kind == started },
 })
 
-var StartUnwritten = define("start-not-written", ruleInfo{
+var StartUnwritten = define("start-not-implemented", ruleInfo{
 	statement: "From part B on, Start must be implemented: only the leader accepts a command.",
 	source:    "the lab's requirements",
 	hint1:     "Is Start still the stub from the skeleton? Part A works without it, but part B does not.",
@@ -281,7 +281,7 @@ var SnapshotRollback = define("snapshot-rolls-back", ruleInfo{
 	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
 })
 
-var SnapshotContent = define("snapshot-content", ruleInfo{
+var SnapshotContent = define("wrong-snapshot-content", ruleInfo{
 	statement: "A server delivers a snapshot exactly as the service created it, with the matching index.",
 	source:    "Figure 13 (7)",
 	hint1:     "Which bytes and which index did the service pass to Snapshot?",
@@ -301,7 +301,7 @@ var SnapshotLost = define("snapshot-lost", ruleInfo{
 	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.kind == saved && !e.flag })},
 })
 
-var LogNotCompacted = define("log-not-cut", ruleInfo{
+var LogNotCompacted = define("log-not-compacted", ruleInfo{
 	statement: "A snapshot replaces the log up to its index, in the persisted state as well.",
 	source:    "section 7",
 	hint1:     "What is left in your log after Snapshot, and what is in the persisted state?",

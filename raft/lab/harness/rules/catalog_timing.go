@@ -24,7 +24,7 @@ var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
 	})},
 })
 
-var TimerResetByOld = define("timer-reset-by-old-append", ruleInfo{
+var TimerResetByOld = define("timer-reset-by-stale-append", ruleInfo{
 	statement: "AppendEntries resets the election timer only if it comes from the current leader.",
 	source:    "Figure 2, Followers: AppendEntries RPC from current leader (5.2)",
 	hint1:     "A deposed leader keeps this server from starting an election. Which line allows that?",
@@ -60,7 +60,7 @@ var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
 	evidence:  []evidenceFunc{atSameServer((*event).resetsTimer)},
 })
 
-var SameTimeouts = define("same-timeouts", ruleInfo{
+var SameTimeouts = define("timeouts-not-randomized", ruleInfo{
 	statement: "Each election timeout is chosen at random, so that split votes do not repeat.",
 	source:    "section 5.2",
 	hint1:     "Two servers keep starting elections at the same moment. What should make them differ?",
@@ -103,7 +103,7 @@ var TooManyHeartbeats = define("too-many-heartbeats", ruleInfo{
 	evidence:  []evidenceFunc{sentBefore},
 })
 
-var SlowBackup = define("backs-up-one-by-one", ruleInfo{
+var SlowBackup = define("slow-backtracking", ruleInfo{
 	statement: "A leader backs up nextIndex by more than one entry at a time.",
 	source:    "end of section 5.3; the lab requires this optimization",
 	hint1:     "How many requests does it take to find the index at which the logs match?",
@@ -112,7 +112,7 @@ var SlowBackup = define("backs-up-one-by-one", ruleInfo{
 	evidence:  []evidenceFunc{gotAppendReply},
 })
 
-var NoBackup = define("never-backs-up", ruleInfo{
+var NoBackup = define("no-backtracking", ruleInfo{
 	statement: "If AppendEntries fails because of log inconsistency, the leader decrements nextIndex and retries. " +
 		"If that entry has been compacted, it sends its snapshot.",
 	source:   "Figure 2, Leaders (5.3); section 7",
@@ -122,7 +122,7 @@ var NoBackup = define("never-backs-up", ruleInfo{
 	evidence: []evidenceFunc{gotAppendReply},
 })
 
-var ResendsMatched = define("resends-what-matched", ruleInfo{
+var ResendsMatched = define("resends-acknowledged-entries", ruleInfo{
 	statement: "After a successful AppendEntries, matchIndex is prevLogIndex plus the number of entries sent, and " +
 		"nextIndex is one more.",
 	source:   "Figure 2, Leaders (5.3)",

@@ -32,6 +32,7 @@
 //	event.go                 events, and the log of the most recent ones
 //
 //	rule.go                  what a rule consists of, and the kinds of test failures
+//	codes.go                 the permanent codes of renamed rules
 //	catalog_log.go           the rules about logs, commits and applying
 //	catalog_election.go      the rules about votes, leaders and terms
 //	catalog_timing.go        the rules about timers, backtracking and locks

@@ -36,8 +36,8 @@ const (
 	Stalled Kind = "the Raft below stands still"
 )
 
-// A Rule identifies a rule of Raft or of the lab by a short code, such as "double-vote". Codes appear in reports and
-// links, and must not change.
+// A Rule identifies a rule of Raft or of the lab by a short code, such as "double-vote". Codes appear in JSON results
+// and stored data, so they never change. Reports show the rule's name, which may; see codes.go.
 type Rule string
 
 // ruleInfo describes a rule. The code that detects a violation is in a checker.
@@ -71,14 +71,15 @@ type ranks map[Kind]int
 
 var catalog = map[Rule]ruleInfo{}
 
-func define(code Rule, info ruleInfo) Rule {
+func define(name string, info ruleInfo) Rule {
+	code := codeOf(name)
 	catalog[code] = info
 	return code
 }
 
 // Define adds a rule for a service on top of Raft. Package causes defines and checks these rules.
-func Define(code Rule, statement, source, hint1, hint2 string) Rule {
-	return define(code, ruleInfo{statement: statement, source: source, hint1: hint1, hint2: hint2, service: true})
+func Define(name, statement, source, hint1, hint2 string) Rule {
+	return define(name, ruleInfo{statement: statement, source: source, hint1: hint1, hint2: hint2, service: true})
 }
 
 // IsForService reports whether the rule is for a service on top of Raft.

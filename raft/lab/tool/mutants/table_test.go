@@ -87,7 +87,7 @@ const maxReport = 260
 func (r row) line() string {
 	rule := "none"
 	if r.rule != "" {
-		rule = string(r.rule)
+		rule = r.rule.String()
 	}
 	report, _, _ := strings.Cut(strings.TrimSpace(r.report), "\n")
 	if text := []rune(report); len(text) > maxReport {
@@ -148,9 +148,11 @@ func readTable(text string) (table, error) {
 		for i := range cells {
 			cells[i] = strings.TrimSpace(cells[i])
 		}
-		r := row{name: cells[1], test: cells[3], rule: rules.Rule(cells[5])}
-		if r.rule == "none" {
-			r.rule = ""
+		r := row{name: cells[1], test: cells[3]}
+		for _, rule := range rules.All() {
+			if rule.String() == cells[5] {
+				r.rule = rule
+			}
 		}
 		named, err := strconv.Atoi(cells[6])
 		if _, err2 := fmt.Sscanf(cells[4], "%d of %d", &r.caught, &r.runs); err != nil || err2 != nil {
@@ -206,7 +208,7 @@ func (t table) differences(want table) []string {
 
 func TestReadTableReadsItsOutput(t *testing.T) {
 	want := table{
-		{name: "a", belief: "x | y", test: "Backup2B", rule: rules.DoubleVote, outcome: outcome{runs: 50, caught: 40,
+		{name: "a", belief: "x | y", test: "Backup2B", rule: rules.SlowBackup, outcome: outcome{runs: 50, caught: 40,
 			named: 39, report: "one | two\nthree"}},
 		{name: "b", belief: "z", test: "Count2B", outcome: outcome{runs: 2, caught: 2, named: 2}},
 	}

@@ -14,37 +14,37 @@ import (
 
 const serialNumbers = "section 8 of the paper: clients assign unique serial numbers to every command"
 
-var RetryWithNewID = rules.Define("retry-with-new-number",
+var RetryWithNewID = rules.Define("retry-with-new-request-id",
 	"A retry has the same sequence number as the original request.",
 	serialNumbers,
 	"The client sends the same request a second time. How can a server recognize that?",
 	"Choose the sequence number once per call to Put or Append, before the retry loop.")
 
-var DuplicateClientIDs = rules.Define("clients-with-same-numbers",
+var DuplicateClientIDs = rules.Define("duplicate-client-ids",
 	"No two clients use the same request IDs.",
 	serialNumbers,
 	"Servers cannot see who is calling. What distinguishes the requests of two clients?",
 	"Each client needs its own ID, such as a large random number.")
 
-var DuplicateExecuted = rules.Define("repetition-carried-out",
+var DuplicateExecuted = rules.Define("duplicate-executed",
 	"A request that is in the log twice is executed only once.",
 	"section 8 of the paper: a command whose serial number has already been executed is not executed again",
 	"The client retried, so this request is in the log twice. Where do you detect the duplicate?",
 	"Compare with the client's last sequence number when you apply a command, not when it arrives.")
 
-var NewRequestSkipped = rules.Define("new-request-left-out",
+var NewRequestSkipped = rules.Define("new-request-skipped",
 	"Every new request is executed.",
 	"section 8 of the paper: only duplicates are skipped",
 	"This request is in the log, but its effect is missing. Which condition skipped it?",
 	"Sequence numbers of different clients are unrelated, and they may have gaps.")
 
-var DedupTableNotInSnapshot = rules.Define("numbers-not-in-snapshot",
+var DedupTableNotInSnapshot = rules.Define("dedup-table-not-in-snapshot",
 	"A snapshot contains all of the service's state, including the deduplication table.",
 	"section 8 of the paper: the state machine tracks the latest serial number for each client",
 	"A server starts from a snapshot. How does it know which requests the snapshot already includes?",
 	"Store each client's last sequence number in the snapshot, along with the data.")
 
-var AppendAtEnd = rules.Define("append-adds-at-end",
+var AppendAtEnd = rules.Define("wrong-append-result",
 	"Append adds its argument to the end of the existing value.",
 	"the lab's requirements",
 	"What was the value before, and what is it after the Append?",

@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-var OnceForEachEntry = rules.Define("operation-without-entry",
+var OnceForEachEntry = rules.Define("execution-differs-from-log",
 	"Each server executes every command in the log exactly once, and nothing else.",
 	"section 2 of the paper: replicated state machines",
 	"Does anything call DoOp besides the loop that reads applyCh?",

@@ -17,67 +17,67 @@ import (
 
 // This file explains failures of a sharded service that no single request revealed.
 
-var StoreDiffers = define("store-of-configurations",
+var StoreDiffers = define("config-store-inconsistent",
 	"The configuration store behaves like a single versioned map.",
 	"Controllers rely on the store. What did it return to them?",
 	"Run the tests of your kvsrv1 again: `tabraft lab run` with its folder.")
 
-var TwoConfigs = define("one-number-for-two-configurations",
+var TwoConfigs = define("duplicate-config-number",
 	"Only one controller decides what the next configuration is.",
 	"Two controllers have read the same configuration, and both want to change it. Which one may proceed?",
 	"Write the next configuration with the version that you read. After ErrMaybe, check whose write succeeded.")
 
-var FreezeAgain = define("second-freeze-returns-less",
+var FreezeAgain = define("freeze-not-idempotent",
 	"FreezeShard is idempotent: a retry for the same configuration returns the same state.",
 	"The first reply was lost, or its controller was partitioned. What does the next attempt install?",
 	"What does DoOp return for a shard that is already frozen, and for one that was deleted?")
 
-var WrongStateInstalled = define("installs-other-state",
+var WrongStateInstalled = define("wrong-state-installed",
 	"A controller installs exactly the state that FreezeShard returned, and nothing if the group rejected the request.",
 	"What does your controller do when FreezeShard returns ErrWrongGroup?",
 	"Follow the shard's bytes from FreezeShard to InstallShard.")
 
-var InstallAgain = define("second-install-carried-out",
+var InstallAgain = define("install-not-idempotent",
 	"InstallShard takes effect only once per configuration, because clients may have written since the first call.",
 	"Another controller finishes the change and installs the same shard again. What happens to the new values?",
 	"Compare args.Num with the number of the shard's last move.")
 
-var OldMove = define("old-configuration-carried-out",
+var OldMove = define("stale-config-accepted",
 	"A group rejects a move whose configuration is older than the newest one it has seen for that shard.",
 	"A controller was partitioned and comes back late. What is it still allowed to change?",
 	"Each group must remember the highest Num. Is it also in the snapshot?")
 
-var AsksDepartedGroup = define("asks-group-that-has-left",
+var AsksDepartedGroup = define("retries-departed-group",
 	"A client that gets no reply from a group reads the configuration again.",
 	"The group has left and has been shut down. When does your client notice?",
 	"Does the group client's retry loop ever end if no server replies?")
 
-var ConfigNotReread = define("configuration-not-read-again",
+var ConfigNotReread = define("config-not-refreshed",
 	"After ErrWrongGroup, a client reads the configuration again.",
 	"The shard has moved. How does the client find out where it is?",
 	"Does the group client pass ErrWrongGroup on to the client that calls it?")
 
-var ChangeUnfinished = define("change-not-finished",
+var ChangeUnfinished = define("config-change-incomplete",
 	"Every configuration change is completed, either by its own controller or by the next one.",
 	"A shard is frozen, and its controller has stopped. How does the next one know where the shard should go?",
 	"Store the next configuration before the first shard moves, and have InitController check for it.")
 
-var PublishedLate = define("configuration-published-too-late",
+var PublishedLate = define("config-published-late",
 	"A new configuration is published as soon as all of its shards are installed.",
 	"The new group has the shard. What is your controller still waiting for?",
 	"Does DeleteShard come before or after the new configuration is stored?")
 
-var PublishedEarly = define("configuration-published-too-early",
+var PublishedEarly = define("config-published-early",
 	"A new configuration is published only after all of its shards have been installed.",
 	"Clients already use the new configuration. Does the new group have the shard yet?",
 	"Move all shards first, and only then store the configuration as the current one.")
 
-var MoveRefused = define("move-refused",
+var MoveRefused = define("migration-rejected",
 	"A group executes FreezeShard, InstallShard and DeleteShard for the newest configuration, in that order.",
 	"All three requests of a move have the same Num. Which comparison rejects the last one?",
 	"A request is stale only if its Num is lower than the shard's.")
 
-var MaybeTreatedAsFailure = define("maybe-taken-for-no",
+var MaybeTreatedAsFailure = define("errmaybe-treated-as-failure",
 	"After ErrMaybe, a controller checks whose configuration is in the store.",
 	"Put returned ErrMaybe. Is your configuration in the store or not?",
 	"Look at every place where the controller writes to the store.")

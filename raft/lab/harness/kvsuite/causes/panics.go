@@ -13,13 +13,13 @@ var NotRegistered = rules.Define("type-not-registered",
 	"How can gob know which type to create when it decodes an any?",
 	"Call labgob.Register with a value of each type that you pass to Start.")
 
-var ServerIndexOutOfRange = rules.Define("server-beyond-the-last",
+var ServerIndexOutOfRange = rules.Define("server-index-out-of-range",
 	"After the last server, a client wraps around to the first.",
 	"section 8 of the paper: clients try again until they find the leader",
 	"How many servers are there, and what is the index of the last one?",
 	"Take the index modulo the number of servers.")
 
-var ClosedChannel = rules.Define("answer-on-closed-channel",
+var ClosedChannel = rules.Define("send-on-closed-channel",
 	"A handler that stops waiting leaves its channel open, because the result may still arrive.",
 	"the lab's advice: use a channel with a buffer of one, and never close it",
 	"The handler has timed out. Does the loop that reads applyCh still have its channel?",

@@ -8,19 +8,19 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-var RejectionTreatedAsResult = rules.Define("refusal-taken-for-answer",
+var RejectionTreatedAsResult = rules.Define("rejection-treated-as-result",
 	"A rejection is not a result: the client retries with another server.",
 	"section 8 of the paper: a server that is not leader rejects client requests",
 	"What does your client do when a server replies that it is not the leader?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var TimeoutTreatedAsResult = rules.Define("silence-taken-for-answer",
+var TimeoutTreatedAsResult = rules.Define("timeout-treated-as-result",
 	"A client retries a request that gets no reply.",
 	"section 8 of the paper: if a client's request times out, it tries again",
 	"Call returns false if no reply arrives. Has the request been executed in that case?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var NoRequestSent = rules.Define("answer-without-asking",
+var NoRequestSent = rules.Define("result-without-rpc",
 	"A client sends every operation to the servers, because only they have the current values.",
 	"section 8 of the paper: linearizable semantics",
 	"Is this method of your Clerk written yet? If so, where did it get this result?",

@@ -17,31 +17,31 @@ var ReadWithoutMajority = rules.Define("read-without-majority",
 	"How can this server know that no other server is leader by now?",
 	"The simplest solution is to pass each Get to Start, like a Put.")
 
-var RepliedBeforeCommit = rules.Define("answered-before-commit",
+var RepliedBeforeCommit = rules.Define("reply-before-commit",
 	"A server acknowledges a request only after it has been applied.",
 	"Figure 2, Leaders: respond after the entry was applied to the state machine (5.3)",
 	"Start returns before anything is committed. What can still happen to the command?",
 	"Reply when the command arrives on applyCh, or tell the client to try another server.")
 
-var WrongCommandResult = rules.Define("answer-of-another-command",
+var WrongCommandResult = rules.Define("result-of-wrong-command",
 	"A server replies to a client only if the client's own command was applied at that index.",
 	"section 5.3 of the paper: a leader's entries can replace others at the same index",
 	"A different command was first proposed at this index. Which handler was waiting for it?",
 	"Compare the applied command, or its term, with the one that you passed to Start.")
 
-var AppliedBySome = rules.Define("applied-by-some-servers",
+var AppliedBySome = rules.Define("not-applied-on-all-servers",
 	"Every server executes every command, followers included.",
 	"section 2 of the paper: replicated state machines",
 	"This server is leader now. What did it do with the commands while it was a follower?",
 	"Look at every path on which the loop that reads applyCh can skip a command.")
 
-var SnapshotNotRead = rules.Define("snapshot-not-read",
+var SnapshotNotRead = rules.Define("snapshot-not-restored",
 	"A server that restarts restores its state from its snapshot.",
 	"section 7 of the paper: the log contains only the entries after the snapshot",
 	"How does this server recover the commands that are no longer in the log?",
 	"Read persister.ReadSnapshot() before you call raft.Make.")
 
-var LeadersSnapshotIgnored = rules.Define("leaders-snapshot-ignored",
+var LeadersSnapshotIgnored = rules.Define("installed-snapshot-ignored",
 	"A snapshot that arrives on applyCh replaces the service's state.",
 	"Figure 13, InstallSnapshot 8 (7)",
 	"This server fell behind, and the leader sent it a snapshot. What happened to that snapshot?",

@@ -16,34 +16,34 @@ import (
 // This file covers the sharded service until 2024. Students design the shard migration themselves, so only the clients'
 // requests and the configurations can be analyzed.
 
-var WithoutData = define("shard-without-its-data",
+var WithoutData = define("shard-served-before-migration",
 	"A group serves a shard only after it has received the data from the previous owner.",
 	"Where does this group get the shard's data, and does it wait for it?",
 	"Move to the next configuration only when no shard of the current one is still in transit.")
 
-var DedupTableNotMoved = define("finished-requests-stay-behind",
+var DedupTableNotMoved = define("dedup-table-not-migrated",
 	"The deduplication table moves with the shard.",
 	"The old group's reply was lost, and the shard has moved. How can the new group recognize the retry?",
 	"Send each client's last sequence number along with the data.")
 
-var RejectedMarkedDone = define("refused-request-noted-as-finished",
+var RejectedMarkedDone = define("rejected-request-marked-executed",
 	"A rejected request is not recorded as executed.",
 	"The group rejected this request because it did not have the shard. What does it reply to the retry?",
 	"Record a request's sequence number where you change the data, not before.")
 
-var ShardOverwritten = define("older-data-comes-again",
+var ShardOverwritten = define("shard-overwritten",
 	"If a shard arrives a second time, the group keeps the data that it already has.",
 	"The group had this write, and lost it although the shard did not move. What replaced the data?",
 	"Replies get lost, and the log is replayed after a restart. Recognize a duplicate by its configuration number, "+
 		"and by whether the group is still waiting for the shard.")
 
-var MoveForgotten = define("move-forgotten",
+var MoveForgotten = define("migration-abandoned",
 	"Every shard migration is completed, if necessary by the next leader.",
 	"The group is waiting for a shard. Which server sends or fetches it, and what if that server has crashed?",
 	"Record in the replicated state which shards are in transit, and have every leader retry them periodically. A new "+
 		"leader must first commit an entry of its own term.")
 
-var ServersDiffer = define("servers-with-different-configurations",
+var ServersDiffer = define("nondeterministic-config",
 	"All servers compute the same configuration from the same requests.",
 	"Two servers have applied the same log. What else does the result depend on?",
 	"Go iterates over a map in random order. Sort the keys first.")

@@ -20,9 +20,10 @@ import (
 var shardRules = map[rules.Rule]bool{}
 
 // define adds a rule for sharded services.
-func define(name rules.Rule, sentence, hint1, hint2 string) rules.Rule {
-	shardRules[name] = true
-	return rules.Define(name, sentence, "the lab's requirements for shards", hint1, hint2)
+func define(name, sentence, hint1, hint2 string) rules.Rule {
+	rule := rules.Define(name, sentence, "the lab's requirements for shards", hint1, hint2)
+	shardRules[rule] = true
+	return rule
 }
 
 // IsShardRule reports whether a rule applies only to sharded services.
@@ -33,7 +34,7 @@ var TwoGroups = define("shard-in-two-groups",
 	"Two groups serve the same keys. From when on should the old group have rejected them?",
 	"The old group freezes a shard before the new group installs it, and keeps it frozen until the shard comes back.")
 
-var FrozenAnswers = define("shard-answers-although-frozen",
+var FrozenAnswers = define("frozen-shard-served",
 	"A group that has frozen a shard rejects all requests for it, including reads.",
 	"FreezeShard has already returned the shard's state. Can a client still get a result from this group?",
 	"Look at every case in DoOp that accesses the shard's data.")
@@ -44,7 +45,7 @@ var ShardStateNotInSnapshot = define("shard-state-not-in-snapshot",
 	"Compare your server's fields with what Snapshot encodes. Restore must decode into empty maps, because gob merges "+
 		"into existing ones.")
 
-var UnassignedShardServed = define("shard-that-nobody-gave",
+var UnassignedShardServed = define("unassigned-shard-served",
 	"A group rejects requests for shards that it never received. Only the first group starts with shards.",
 	"A client with a stale configuration contacts a new group. What should the reply be?",
 	"Which shards does a server serve right after it starts?")

@@ -14,13 +14,13 @@ var VersionNotCompared = rules.Define("version-not-compared",
 	"Two clients have read the same version. Which of them may write?",
 	"Compare args.Version with the version of the key before you change it.")
 
-var VersionNotRaised = rules.Define("version-not-raised",
+var VersionNotRaised = rules.Define("version-not-incremented",
 	"Each successful Put increments the key's version.",
 	"the lab's requirements for Put, since 2025",
 	"Which version does the key have after this Put?",
 	"Look at the line that writes the key.")
 
-var MaybeNotReturned = rules.Define("maybe-not-told",
+var MaybeNotReturned = rules.Define("errmaybe-not-returned",
 	"If a retry gets ErrVersion, Put returns ErrMaybe, because an earlier attempt may have changed the version.",
 	"the lab's requirements for Put, since 2025",
 	"The first reply was lost, or the first server lost its leadership. What may have happened to the Put?",
@@ -32,7 +32,7 @@ var NewKeyVersion = rules.Define("new-key-with-version",
 	"The key does not exist. Which version does it have?",
 	"Check whether the key exists before you compare versions.")
 
-var MaybeTreatedAsSuccess = rules.Define("maybe-taken-for-success",
+var MaybeTreatedAsSuccess = rules.Define("errmaybe-treated-as-success",
 	"After ErrMaybe, a client checks whether its Put was executed.",
 	"the lab's requirements for Put, since 2025",
 	"Put returned ErrMaybe. Who holds the lock?",

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-var ClientSticksToServer = rules.Define("client-stays-at-server",
+var ClientSticksToServer = rules.Define("client-does-not-fail-over",
 	"A client that gets no result tries the other servers.",
 	"section 8 of the paper: if the leader crashes, clients try again with randomly chosen servers",
 	"In which order does your client try the servers?",
@@ -21,19 +21,19 @@ var WaitsAfterDeposed = rules.Define("waits-after-losing-leadership",
 	"This server is no longer leader. What happens to the commands that it passed to Start?",
 	"While you wait, periodically check that this server is still leader of the same term.")
 
-var AnswerIgnored = rules.Define("answer-ignored",
+var AnswerIgnored = rules.Define("reply-ignored",
 	"A client returns once it has a result.",
 	"the lab's requirements",
 	"A server has returned a result. Why does your client keep retrying?",
 	"Look at the condition under which Get, Put or Append returns.")
 
-var SlowAnswer = rules.Define("answer-not-at-once",
+var SlowAnswer = rules.Define("slow-reply",
 	"A server replies as soon as the client's command has been applied.",
 	"the course's speed test",
 	"The command was committed long before the reply. What was the handler waiting for?",
 	"Have the loop that reads applyCh wake the handler through a channel or a condition variable.")
 
-var LeaderForgotten = rules.Define("leader-not-remembered",
+var LeaderForgotten = rules.Define("leader-not-cached",
 	"A client first tries the server that answered its last request.",
 	"the course's hint: remember which server turned out to be the leader",
 	"Which server does your client try first?",
