@@ -17,10 +17,10 @@ func ofOlder() []Service {
 	lost := kinds{kvsuite.Contradiction, rules.RuleBroken}
 	waits := kinds{kvsuite.NoAnswer, rules.Timeout, kvsuite.Contradiction}
 	return []Service{
-		bug("finished-requests-stay", "The next group has clients of its own.",
+		bug("dedup-table-not-migrated", "Each group has its own deduplication table.",
 			patch(server, "Last: maps.Clone(args.State.Last)}", "Last: map[int64]int{}}"),
 			"Unreliable2", lost, causes.DedupTableNotMoved),
-		bug("refused-request-counts", "Who has asked need not ask again.", []mutants.Patch{
+		bug("rejected-request-marked-executed", "Every request in the log counts as executed.", []mutants.Patch{
 			{File: server, Old: "	if s.Phase != Serving {\n		return Reply{Err: ErrWrongGroup} // and",
 				New: `	if s.Phase == Arriving {
 		if s.Last == nil {
@@ -38,25 +38,25 @@ func ofOlder() []Service {
 		*s = Shard{Phase: Serving, Data: maps.Clone(args.State.Data), Last: last}
 `},
 		}, "Concurrent1", lost, causes.RejectedMarkedDone),
-		bug("each-attempt-is-new", "Each request has a number of its own.",
+		bug("shard-client-new-id-per-retry", "Each RPC needs its own sequence number.",
 			patch(client, "			var reply Reply\n", `			var reply Reply
 			if w, ok := args.(*PutAppendArgs); ok {
 				ck.number++
 				w.Number = ck.number
 			}
 `), "Unreliable2", lost, causes.RetryWithNewID),
-		bug("next-configuration-at-once", "The newest configuration counts.", []mutants.Patch{
+		bug("reconfigures-during-migration", "The newest configuration applies immediately.", []mutants.Patch{
 			{File: server, Old: " || kv.travels()", New: ""},
 			{File: moves, Old: "		if !travels {\n", New: "		if travels || !travels {\n"},
 			{File: server, Old: "Data: maps.Clone(args.State.Data), Last: maps.Clone(args.State.Last)}",
 				New: "Data: map[string]string{}, Last: map[int64]int{}}\n" +
 					"		maps.Copy(s.Data, args.State.Data)\n		maps.Copy(s.Last, args.State.Last)"},
 		}, "MissChange", waits, causes.MoveForgotten),
-		bug("serves-before-the-data-comes", "The data follows later.",
+		bug("serves-before-migration", "The data can arrive later.",
 			patch(server, "			s.Phase = Arriving\n",
 				"			*s = Shard{Phase: Serving, Data: map[string]string{}, Last: map[int64]int{}}\n"),
 			"JoinLeave", lost, causes.WithoutData),
-		bug("balanced-in-any-order", "A map has its keys in some order.",
+		bug("rebalances-in-map-order", "Map iteration order is the same on all servers.",
 			patch("shardctrler/common.go", "slices.Sorted(maps.Keys(c.Groups))", "slices.Collect(maps.Keys(c.Groups))"), "Multi",
 			kinds{rules.RuleBroken}, causes.ServersDiffer),
 	}
@@ -65,11 +65,12 @@ func ofOlder() []Service {
 // olderVariants returns correct services in other styles.
 func olderVariants() []Service {
 	return []Service{
-		{Name: "finished-requests-first", Belief: "Who asks again has the answer, wherever the shard is now.", Of: older,
+		{Name: "dedup-before-ownership-check", Belief: "A duplicate can be answered even if the shard has moved.",
+			Of: older,
 			Patches: patch(server, "	if s.Phase != Serving {\n		return Reply{Err: ErrWrongGroup} // and",
 				"	if args.Number <= s.Last[args.Client] {\n		return Reply{Err: OK}\n	}\n"+
 					"	if s.Phase != Serving {\n		return Reply{Err: ErrWrongGroup} // and")},
-		{Name: "shards-leave-together", Belief: "One shard need not wait for another.", Of: older, Patches: patch(moves,
+		{Name: "parallel-shard-handoff", Belief: "Shards can migrate in parallel.", Of: older, Patches: patch(moves,
 			"			if s.Phase == Leaving && kv.send(config, i, s) {\n				kv.submit(Moved{config.Num, i})\n			}\n",
 			`			if s.Phase == Leaving {
 				go func() {
@@ -79,11 +80,11 @@ func olderVariants() []Service {
 				}()
 			}
 `)},
-		{Name: "refuses-a-shard-in-other-words", Belief: "My own errors say more.", Of: older,
+		{Name: "renamed-wrong-group-error", Belief: "Custom errors are more descriptive.", Of: older,
 			Patches: patch("common.go", `"ErrWrongGroup"`, `"ErrNotHere"`)},
-		{Name: "configuration-before-each-call", Belief: "What I knew a moment ago may be old.", Of: older,
+		{Name: "queries-config-per-call", Belief: "A cached configuration may be stale.", Of: older,
 			Patches: patch(client, "	for {\n		for _, server", "	for {\n		ck.config = ck.ctrler.Query(-1)\n		for _, server")},
-		{Name: "configuration-after-refusals-only", Belief: "Silence says nothing about the configuration.", Of: older,
+		{Name: "queries-config-after-rejection-only", Belief: "A timeout says nothing about the configuration.", Of: older,
 			Patches: []mutants.Patch{
 				{File: client, Old: "	for {\n		for _, server",
 					New: "	for {\n		outdated := len(ck.config.Groups) == 0\n		for _, server"},

@@ -27,9 +27,9 @@ const variantTests = "^Test(OnePartition(3A)?|Unreliable(3A)?|SnapshotUnreliable
 	"JoinBasic5A|DeleteBasic5A|AcquireLockConcurrentUnreliable5C|PartitionRecoveryUnreliableClerks5C|" +
 	"Multi|MissChange|Concurrent1|Challenge2Unaffected)$"
 
-// sample has the services of the short run: one for each way to be wrong.
-var sample = []string{"leader-reads-at-once", "every-request-counts", "refused-write-is-done", "append-replaces",
-	"version-stays", "service-on-a-raft-that-stands-still", "deleted-shard-opens-again",
+// sample lists the mutants of the short run, one for each kind of bug.
+var sample = []string{"leader-reads-locally", "no-deduplication", "rejected-put-treated-as-success", "append-replaces",
+	"version-not-incremented", "service-on-stalled-raft", "deleted-shard-served",
 	"clients-wait-for-an-early-configuration"}
 
 // The courses' tests catch the broken services, and accuse no correct one.
@@ -71,7 +71,7 @@ func TestServices(t *testing.T) {
 			if !slices.Contains(s.Kinds, f.Kind) {
 				t.Errorf("%s, seed %d: %s: %s", s.Name, r.Seed, f.Kind, f.Message)
 			}
-			if s.Name == "deleted-shard-opens-again" && !strings.Contains(f.Trace, "What happened in group ") {
+			if s.Name == "deleted-shard-served" && !strings.Contains(f.Trace, "What happened in group ") {
 				t.Errorf("%s, seed %d: the diagram is not that of a group:\n%s", s.Name, r.Seed, f.Trace)
 			}
 			said := "no rule"

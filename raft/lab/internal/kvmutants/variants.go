@@ -34,35 +34,35 @@ const (
 // Variants returns correct services in other styles.
 func Variants() []Service {
 	return append([]Service{
-		{Name: "asks-anybody-next", Belief: "Any other server is as good.", Of: "kvraft",
+		{Name: "retries-random-server", Belief: "The next server can be chosen at random.", Of: "kvraft",
 			Patches: patch(client, "(ck.leader + 1) % len(ck.servers)", "rand.Intn(len(ck.servers))")},
-		{Name: "numbers-with-gaps", Belief: "Numbers only have to rise.", Of: "kvraft",
+		{Name: "sequence-numbers-with-gaps", Belief: "Sequence numbers only have to increase.", Of: "kvraft",
 			Patches: patch("", "ck.request.Number++", "ck.request.Number += 10")},
-		{Name: "reads-have-numbers", Belief: "A read counts as a request, too.", Of: "kvraft",
+		{Name: "deduplicates-reads", Belief: "Reads have sequence numbers, too.", Of: "kvraft",
 			Patches: patch(server, `	if op.Kind != "Get" && op.Number > kv.last[op.Client] {
 `, `	if op.Kind == "Get" {
 		kv.last[op.Client] = max(kv.last[op.Client], op.Number)
 	} else if op.Number > kv.last[op.Client] {
 `)},
-		{Name: "looks-every-five-ms", Belief: "Who has lost its office should say so soon.", Of: "kvraft",
+		{Name: "polls-every-five-ms", Belief: "A deposed leader should reply quickly.", Of: "kvraft",
 			Patches: patch(server, "50 * time.Millisecond", "5 * time.Millisecond")},
 		{Name: "small-snapshots", Belief: "Half of the limit is safe.", Of: "kvraft",
 			Patches: patch(server, ">= kv.maxraftstate", ">= kv.maxraftstate/2")},
-		{Name: "asks-raft-first", Belief: "Only a leader needs to try.", Of: "kvraft",
+		{Name: "checks-leadership-first", Belief: "Only a leader needs to call Start.", Of: "kvraft",
 			Patches: patch(server, "	op.Id = rand.Int63()\n", "	if _, leads := kv.rf.GetState(); "+
 				"!leads {\n		return \"\", ErrWrongLeader\n	}\n	op.Id = rand.Int63()\n")},
-		{Name: "impatient-client", Belief: "A pause of 1 ms is enough.", Of: "kvraft",
+		{Name: "short-retry-pause", Belief: "A pause of 1 ms is enough.", Of: "kvraft",
 			Patches: patch(client, "10 * time.Millisecond", "time.Millisecond")},
-		{Name: "snapshot-once-more", Belief: "The state is saved before it is needed.", Of: "kvraft",
+		{Name: "extra-snapshot", Belief: "An early snapshot does no harm.", Of: "kvraft",
 			Patches: patch(server, "	for msg := range kv.applyCh {\n", "	for msg := range kv.applyCh {\n		_ = kv.snapshot()\n")},
-		{Name: "gives-up-after-half-a-second", Belief: "Who waits that long should ask again.", Of: "kvraft",
+		{Name: "gives-up-after-half-a-second", Belief: "A client should retry after 500 ms.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: "50 * time.Millisecond", New: "500 * time.Millisecond"},
 				{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
 			}},
-		{Name: "room-for-many-messages", Belief: "Raft should not wait for me.", Of: "kvraft",
+		{Name: "buffered-applych", Belief: "Raft should not block on the service.", Of: "kvraft",
 			Patches: patch(server, "make(chan raft.ApplyMsg)", "make(chan raft.ApplyMsg, 1000)")},
-		{Name: "knows-what-is-done", Belief: "What was done need not go through the log again.", Of: "kvraft",
+		{Name: "dedup-before-start", Belief: "A duplicate need not go through the log again.", Of: "kvraft",
 			Patches: patch(server, "	_, reply.Err = kv.execute(", `	kv.mu.Lock()
 	done := kv.last[args.Client] >= args.Number
 	kv.mu.Unlock()
@@ -71,44 +71,47 @@ func Variants() []Service {
 		return
 	}
 	_, reply.Err = kv.execute(`)},
-		{Name: "refuses-in-other-words", Belief: "An error needs no long name.", Of: "kvraft",
+		{Name: "custom-wrong-leader-error", Belief: "An error needs no long name.", Of: "kvraft",
 			Patches: patch("", "ErrWrongLeader", "Elsewhere")},
-		{Name: "each-request-has-a-random-name", Belief: "A request is a client of its own.", Of: "kvraft",
+		{Name: "random-request-ids", Belief: "Each request can have its own client ID.", Of: "kvraft",
 			Patches: patch("", "ck.request.Number++", "ck.request = Request{rand.Int63(), 1}")},
-		{Name: "errors-are-numbers", Belief: "A number is shorter than a text.", Of: "kvraft", Patches: []mutants.Patch{
+		{Name: "numeric-errors", Belief: "An integer is shorter than a string.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "common.go", Old: "type Err string", New: "type Err uint8"},
 			{File: "common.go", Old: `             Err = "OK"`, New: "             Err = iota"},
 			{File: "common.go", Old: `       Err = "ErrNoKey"`, New: "       Err = iota"},
 			{File: "common.go", Old: ` Err = "ErrWrongLeader"`, New: " Err = iota"},
 		}},
-		{Name: "commands-behind-pointers", Belief: "A pointer is copied faster.", Of: "kvraft", Patches: []mutants.Patch{
+		{Name: "pointer-commands", Belief: "A pointer is cheaper to copy.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	labgob.Register(Op{})\n", New: "	labgob.Register(Command{})\n"},
 			{File: server, Old: "kv.rf.Start(op)", New: "kv.rf.Start(Command{&op})"},
 			{File: server, Old: "kv.apply(msg.Command.(Op))", New: "kv.apply(*msg.Command.(Command).Op)"},
 			{File: server, Old: "// KVServer is one of the servers.\n",
 				New: "type Command struct{ *Op }\n\n// KVServer is one of the servers.\n"},
 		}},
-		{Name: "never-ends", Belief: "The process will be killed, and its goroutines with it.", Of: "kvraft",
+		{Name: "goroutines-never-exit", Belief: "Goroutines end when the process is killed.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: "func (kv *KVServer) Kill() { kv.rf.Kill() }", New: "func (kv *KVServer) Kill() {}"},
 				{File: server, Old: "	go kv.applier()\n", New: "	go kv.applier()\n	go func() {\n		for {\n			time.Sleep(10 * " +
 					"time.Millisecond)\n			_ = kv.snapshot()\n		}\n	}()\n"},
 			}},
-		{Name: "conditions", Belief: "One method, one condition variable, and JSON for all.", Of: "kvraft",
+		{Name: "conditions", Belief: "One RPC method, one condition variable, and JSON encoding.", Of: "kvraft",
 			Package: others + "conditions"},
-		{Name: "batches", Belief: "What arrives together is one command; all servers are asked at once.", Of: "kvraft",
+		{Name: "batches",
+			Belief:  "Concurrent requests are batched into one command, and clients try all servers in parallel.",
+			Of:      "kvraft",
 			Package: others + "batches"},
-		{Name: "owner", Belief: "One goroutine owns the data, and an index has somebody who waits.", Of: "kvraft",
+		{Name: "owner", Belief: "One goroutine owns the data, and each index has a waiter.", Of: "kvraft",
 			Package: others + "owner"},
-		{Name: "barrier", Belief: "A leader proves that it leads, once for many reads.", Of: "kvraft",
+		{Name: "barrier", Belief: "A leader confirms its leadership once for a batch of reads.", Of: "kvraft",
 			Package: others + "barrier"},
-		{Name: "rsm-looks-every-ms", Belief: "Who has lost its office should say so at once.", Of: "kvraft1",
+		{Name: "rsm-polls-every-ms", Belief: "A deposed leader should reply immediately.", Of: "kvraft1",
 			Patches: patch(ofRSM, "50 * time.Millisecond", "time.Millisecond")},
-		{Name: "clerk-asks-anybody", Belief: "Any other server is as good.", Of: "kvraft1", Patches: []mutants.Patch{
-			{File: client, Old: "(ck.leader + 1) % len(ck.servers)", New: "rand.Intn(len(ck.servers))"},
-			{File: client, Old: "import (\n", New: "import (\n	\"math/rand\"\n"},
-		}},
-		{Name: "rsm-starts-under-its-lock", Belief: "Start returns at once, so the lock may stay.", Of: "kvraft1",
+		{Name: "clerk-picks-random-server", Belief: "The next server can be chosen at random.",
+			Of: "kvraft1", Patches: []mutants.Patch{
+				{File: client, Old: "(ck.leader + 1) % len(ck.servers)", New: "rand.Intn(len(ck.servers))"},
+				{File: client, Old: "import (\n", New: "import (\n	\"math/rand\"\n"},
+			}},
+		{Name: "rsm-starts-under-its-lock", Belief: "Start does not block, so the lock can be held.", Of: "kvraft1",
 			Patches: []mutants.Patch{
 				{File: ofRSM, Old: "	rsm.wait(op.Id, result)\n", New: "	rsm.mu.Lock()\n	rsm.waiting[op.Id] = result\n"},
 				{File: ofRSM, Old: "	_, term, leads := rsm.rf.Start(op)\n",
@@ -118,7 +121,7 @@ func Variants() []Service {
 			Patches: patch(ofRSM, "rsm.rf.PersistBytes() >= rsm.maxraftstate", "msg.CommandIndex%10 == 0")},
 
 		// How handlers wait.
-		{Name: "waits-by-term-and-index", Belief: "In one term an index has one command.", Of: "kvraft",
+		{Name: "waits-by-term-and-index", Belief: "A term and an index identify one command.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: register, New: `	result := make(chan string, 1)
 	kv.mu.Lock() // so that the op is not applied before somebody waits for it
@@ -135,7 +138,7 @@ func Variants() []Service {
 `},
 				{File: server, Old: "	\"math/rand\"\n", New: ""},
 			}},
-		{Name: "polls-what-was-applied", Belief: "Who looks every millisecond needs no channel.", Of: "kvraft",
+		{Name: "polls-last-applied", Belief: "Polling every millisecond needs no channel.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: fields, New: fields + "	applied int\n	at      map[int]int64 // by index: the Op.Id\n"},
 				{File: server, Old: "		waiting:      map[int64]chan string{},\n",
@@ -158,7 +161,7 @@ func Variants() []Service {
 		kv.mu.Unlock()
 `},
 			}},
-		{Name: "asks-without-a-pause", Belief: "A computer is fast enough to look all the time.", Of: "kvraft",
+		{Name: "polls-without-sleep", Belief: "A computer is fast enough for busy waiting.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: await, New: `		select {
 		case value := <-result:
@@ -167,8 +170,9 @@ func Variants() []Service {
 		}
 `},
 			}},
-		{Name: "receives-without-waiting", Belief: "The loop must see Kill at once.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: receive, New: `	for {
+		{Name: "nonblocking-receive", Belief: "The loop must notice Kill immediately.",
+			Of: "kvraft", Patches: []mutants.Patch{
+				{File: server, Old: receive, New: `	for {
 		var msg raft.ApplyMsg
 		select {
 		case msg = <-kv.applyCh:
@@ -176,12 +180,13 @@ func Variants() []Service {
 			continue
 		}
 `},
-		}},
-		{Name: "gives-up-after-a-tenth", Belief: "The network is faster than that.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "50 * time.Millisecond", New: "100 * time.Millisecond"},
-			{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
-		}},
-		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when nobody needs it.", Of: "kvraft",
+			}},
+		{Name: "hundred-ms-timeout", Belief: "The network's delays are below 100 ms.",
+			Of: "kvraft", Patches: []mutants.Patch{
+				{File: server, Old: "50 * time.Millisecond", New: "100 * time.Millisecond"},
+				{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
+			}},
+		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when it is no longer needed.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: "	defer kv.wait(op.Id, nil)\n", New: "	defer close(result)\n"},
 				{File: server, Old: answer, New: `	if result := kv.waiting[op.Id]; result != nil {
@@ -193,7 +198,7 @@ func Variants() []Service {
 	}
 `},
 			}},
-		{Name: "waits-in-a-sync-map", Belief: "A map of package sync needs no lock.", Of: "kvraft", Patches: []mutants.Patch{
+		{Name: "waiters-in-sync-map", Belief: "A sync.Map needs no lock.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n",
 				New: "	waiting sync.Map // by Op.Id: the requests that wait for a result\n"},
 			{File: server, Old: "		waiting:      map[int64]chan string{},\n", New: ""},
@@ -215,7 +220,7 @@ func Variants() []Service {
 	}
 `},
 		}},
-		{Name: "applies-in-a-second-goroutine", Belief: "The first one only takes what Raft has.", Of: "kvraft",
+		{Name: "applies-in-a-second-goroutine", Belief: "The first goroutine only drains applyCh.", Of: "kvraft",
 			Patches: patch(server, receive, `	later := make(chan raft.ApplyMsg, 100)
 	go func() {
 		for msg := range kv.applyCh {
@@ -226,11 +231,11 @@ func Variants() []Service {
 `)},
 
 		// Requests and sessions.
-		{Name: "field-without-a-capital", Belief: "Only this server needs the time.", Of: "kvraft", Patches: []mutants.Patch{
+		{Name: "unexported-field", Belief: "Only this server needs the timestamp.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: server, Old: "	Key, Value string\n}\n", New: "	Key, Value string\n	arrived    time.Time\n}\n"},
 			{File: server, Old: "	op.Id = rand.Int63()\n", New: "	op.Id = rand.Int63()\n	op.arrived = time.Now()\n"},
 		}},
-		{Name: "forgets-answered-requests", Belief: "A client that asks something new has got the answer before.",
+		{Name: "forgets-answered-requests", Belief: "A client's new request acknowledges its previous reply.",
 			Of: "kvraft", Patches: []mutants.Patch{
 				{File: "common.go", Old: "	Client int64\n	Number int // 1, 2, ... for each client\n",
 					New: "	Name, Before [16]byte\n"},
@@ -244,7 +249,7 @@ func Variants() []Service {
 		kv.last[op.Name] = true
 `},
 			}},
-		{Name: "client-stops-waiting", Belief: "A call that takes long will fail.", Of: "kvraft", Patches: []mutants.Patch{
+		{Name: "client-stops-waiting", Belief: "A slow call will probably fail.", Of: "kvraft", Patches: []mutants.Patch{
 			{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
 			// try stops waiting after 200 ms. The call goes on with a reply of its own.
 			{File: client, Old: "func (ck *Clerk) next() {\n", New: `
@@ -267,7 +272,7 @@ func (ck *Clerk) next() {
 		}},
 
 		// Snapshots.
-		{Name: "snapshots-by-a-ticker", Belief: "The loop over applyCh has enough to do.", Of: "kvraft",
+		{Name: "snapshots-by-a-ticker", Belief: "The applier should not also take snapshots.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: fields,
 					New: fields + "	image   sync.Mutex // held while the data and applied differ\n	applied int\n"},
@@ -289,11 +294,11 @@ func (ck *Clerk) next() {
 	}()
 `},
 			}},
-		{Name: "snapshots-in-the-background", Belief: "Raft can save it when it has time.", Of: "kvraft",
+		{Name: "snapshots-in-the-background", Belief: "Raft can save the snapshot asynchronously.", Of: "kvraft",
 			Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
 
 		// Since 2025.
-		{Name: "rsm-waits-by-index", Belief: "Who waits for an index learns what came there.", Of: "kvraft1",
+		{Name: "rsm-waits-by-index", Belief: "A waiter receives whichever command is applied at its index.", Of: "kvraft1",
 			Patches: []mutants.Patch{
 				{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n",
 					New: "	waiting map[int]*waiter[any] // by index\n"},
@@ -356,7 +361,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 		}
 `},
 			}},
-		{Name: "lock-asks-after-maybe", Belief: "After ErrMaybe the lock may be mine.", Of: "kvsrv1",
+		{Name: "lock-reads-after-errmaybe", Belief: "After ErrMaybe, the client may hold the lock.", Of: "kvsrv1",
 			Patches: patch("lock/lock.go", `		if holder == lk.me {
 			return // a Put that answered ErrMaybe was carried out
 		}
@@ -377,7 +382,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 `)},
 
 		// COS-418.
-		{Name: "tells-who-waits-for-an-index", Belief: "Another command at my index means that I lead no more.",
+		{Name: "notifies-waiter-by-index", Belief: "Another command at the index means that leadership was lost.",
 			Of: "raftkv", Patches: []mutants.Patch{
 				{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n",
 					New: "	waiting map[int]chan Op // by index\n"},

@@ -40,9 +40,9 @@ var deadline = []Patch{
 
 // clockVariants use timers and locks differently. They all work in real time, so they must work in virtual time.
 var clockVariants = []Variant{
-	{Name: "looks-as-often-as-it-can", Belief: "A ticker without a pause misses nothing.",
+	{Name: "busy-ticker", Belief: "A ticker that never sleeps misses nothing.",
 		Patches: []Patch{patch("election.go", "		time.Sleep(tick)\n", "")}},
-	{Name: "sleeps-until-its-deadline", Belief: "A Sleep ends a little late, so the deadline has passed then.",
+	{Name: "sleeps-until-its-deadline", Belief: "Sleep returns slightly late, so the deadline has passed by then.",
 		Patches: []Patch{patch("election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
 			rf.startElection()
 		}
@@ -58,7 +58,7 @@ var clockVariants = []Variant{
 		rf.mu.Unlock()
 		time.Sleep(wait)`)}},
 	{Name: "compares-milliseconds",
-		Belief: "A deadline is a number of milliseconds, and has passed when the clock shows more.",
+		Belief: "A deadline is a number of milliseconds, and has passed when the clock exceeds it.",
 		Patches: []Patch{patch("election.go", `if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
 			rf.startElection()
 		}
@@ -73,8 +73,8 @@ var clockVariants = []Variant{
 		}
 		rf.mu.Unlock()
 		time.Sleep(time.Duration(deadline-now) * time.Millisecond)`)}},
-	{Name: "heard-nothing-since-the-sleep-began",
-		Belief: "If the last message of a leader is older than my sleep, there is no leader.",
+	{Name: "no-heartbeat-during-sleep",
+		Belief: "An election starts if no heartbeat arrived during the ticker's sleep.",
 		Patches: []Patch{
 			patch("election.go", `rf.mu.Lock()
 		if rf.role != Leader && !time.Now().Before(rf.electionDeadline) {
@@ -93,7 +93,7 @@ var clockVariants = []Variant{
 				"rf.electionDeadline = time.Now()"),
 		}},
 	{Name: "one-timer-that-is-reset",
-		Belief: "One timer stands for the election timeout. It is reset where the paper says so.",
+		Belief: "One time.Timer implements the election timeout.",
 		Patches: []Patch{
 			patch("election.go", tickerLoop, `	for {
 		select {
@@ -153,7 +153,7 @@ var clockVariants = []Variant{
 			patch("raft.go", "electionDeadline time.Time ", `timer *time.Timer
 	electionDeadline time.Time `),
 		}},
-	{Name: "a-ticker-that-is-read-late", Belief: "A time.Ticker beats, whether anybody listens or not.",
+	{Name: "a-ticker-that-is-read-late", Belief: "A time.Ticker keeps ticking while no goroutine reads it.",
 		Patches: []Patch{
 			patch("election.go", "for !rf.killed() {", `beat := time.NewTicker(tick / 2)
 	defer beat.Stop()
@@ -164,7 +164,7 @@ var clockVariants = []Variant{
 			<-time.After(0)
 		}`),
 		}},
-	{Name: "rpcs-with-a-deadline", Belief: "An RPC without a reply is given up after 100 ms.", Patches: deadline},
+	{Name: "rpcs-with-a-deadline", Belief: "An RPC times out after 100 ms.", Patches: deadline},
 	{
 		Name:   "one-rpc-at-a-time-for-each-peer",
 		Test:   "Figure8Unreliable2C", // replies take up to 2.4 s there, so heartbeats come too late
@@ -176,15 +176,15 @@ var clockVariants = []Variant{
 	sending [7]sync.Mutex
 `)),
 	},
-	{Name: "saving-takes-a-millisecond", Belief: "A disk needs time, and nobody may look at the state meanwhile.",
+	{Name: "saving-takes-a-millisecond", Belief: "A disk write takes time, and the lock is held during it.",
 		Patches: []Patch{
 			patch("persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", `time.Sleep(time.Millisecond)
 	rf.persister.Save(buf.Bytes(), rf.snapshot)`),
 			patch("persist.go", `"fmt"`, `"fmt"
 	"time"`),
 		}},
-	{Name: "numbers-from-the-clock",
-		Belief: "The time is a number that nobody has used yet, if one waits until it has changed.",
+	{Name: "ids-from-the-clock",
+		Belief: "A timestamp is a unique ID if the caller waits until the clock has advanced.",
 		Patches: []Patch{patch("election.go", "rf.role = Candidate", `for now := time.Now(); time.Now() == now; {
 	}
 	rf.role = Candidate`)}},

@@ -3,7 +3,7 @@ package variants
 // globalVariants keep state in package variables, which survive from one test to the next.
 var globalVariants = []Variant{
 	{Name: "counts-from-the-start-of-the-program",
-		Belief: "A time is a number of milliseconds since the program began. At first the timeout has elapsed.",
+		Belief: "Times are milliseconds since the program started, so the first timeout has already elapsed.",
 		Patches: []Patch{
 			patch("election.go", `rf.electionDeadline = time.Now().Add(timeout)
 }`, `rf.deadline = now() + timeout
@@ -16,7 +16,7 @@ func now() time.Duration { return time.Since(began) }`),
 			patch("raft.go", "electionDeadline time.Time ", "deadline time.Duration "),
 			patch("raft.go", "	rf.resetElectionTimer()\n", ""),
 		}},
-	{Name: "prints-by-a-goroutine", Belief: "Nobody should wait for the terminal.",
+	{Name: "asynchronous-logging", Belief: "Logging should not block.",
 		Patches: []Patch{
 			patch("election.go", "rf.role = Candidate", `note("server", rf.me, "asks for votes")
 	rf.role = Candidate`),

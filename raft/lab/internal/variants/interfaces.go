@@ -28,8 +28,7 @@ var interfaceVariants = []Variant{
 		Belief:  "Until 2020 students designed the message with a snapshot. Part D cannot read it.",
 		Patches: ownMessage},
 	{Name: "saves-lastapplied",
-		Belief: "The service of the tests until 2020 goes on after a crash with what it had. Their Persister returns " +
-			"nil if nothing was saved.",
+		Belief: "Until 2020, the tests' service kept its state across a crash, and Persister returned nil if empty.",
 		Patches: slices.Concat(ownMessage, []Patch{
 			patch("apply.go", "defer rf.mu.Unlock()", `defer rf.mu.Unlock()
 	rf.persist() // the service has everything up to lastApplied now`),
@@ -52,11 +51,11 @@ type State []byte
 			patch("snapshot.go", "Snapshot(index int, snapshot []byte)",
 				"Snapshot(index int, snapshot State)"),
 		}},
-	{Name: "saves-the-snapshot-apart",
+	{Name: "saves-snapshot-separately",
 		Belief: "The Persister has a method for the snapshot, as in 2016, 2017 and COS-418.",
 		Patches: []Patch{patch("persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)",
 			`rf.persister.SaveRaftState(buf.Bytes())
 	rf.persister.SaveSnapshot(rf.snapshot)`)}},
-	{Name: "make-with-an-option", Belief: "My service gives Make one argument more.",
+	{Name: "make-with-an-option", Belief: "The service passes an extra argument to Make.",
 		Patches: []Patch{patch("raft.go", "applyCh chan ApplyMsg) *Raft {", "applyCh chan ApplyMsg, gid ...int) *Raft {")}},
 }

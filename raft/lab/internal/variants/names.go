@@ -2,7 +2,7 @@ package variants
 
 // nameVariants use other names or types in their messages.
 var nameVariants = []Variant{
-	{Name: "misspelt-answers", Belief: "Sucess, and VoteGrented.",
+	{Name: "misspelled-reply-fields", Belief: "The fields are named Sucess and VoteGrented.",
 		Patches: []Patch{
 			patch("", "Success", "Sucess"),
 			patch("", "VoteGranted", "VoteGrented"),
@@ -19,7 +19,7 @@ var nameVariants = []Variant{
 			patch("leader.go", "if reply.Success {",
 				"if len(args.Entries) == 0 && reply.XIndex == 0 {\n\t\treturn\n\t}\n\tif reply.Success {"),
 		}},
-	{Name: "names-with-underscores", Belief: "Candidate_Curr_Term is what it is.",
+	{Name: "names-with-underscores", Belief: "Fields have names like Candidate_Curr_Term.",
 		Patches: []Patch{
 			patch("", "LastLogIndex", "Last_Log_Idx"),
 			patch("", "LastLogTerm", "Last_Log_Term"),
@@ -34,12 +34,12 @@ var nameVariants = []Variant{
 			patch("snapshot.go", "Term              int", "Sender_Curr_Term int"),
 			patch("snapshot.go", "Term:              rf.currentTerm", "Sender_Curr_Term: rf.currentTerm"),
 		}},
-	{Name: "answers-are-called-ok", Belief: "OK says it all.",
+	{Name: "reply-field-named-ok", Belief: "Every reply has a field named OK.",
 		Patches: []Patch{
 			patch("", "Success", "OK"),
 			patch("", "VoteGranted", "OK"),
 		}},
-	{Name: "answers-are-numbers", Belief: "A reply has a state: 1 is yes, 2 is no.",
+	{Name: "numeric-reply-status", Belief: "A reply has a status: 1 for success, 2 for failure.",
 		Patches: []Patch{
 			patch("follower.go", "Success bool", "State   int"),
 			patch("follower.go", "reply.Success = true", "reply.State = 1"),
@@ -48,7 +48,7 @@ var nameVariants = []Variant{
 			patch("election.go", "reply.VoteGranted = true", "reply.State = 1"),
 			patch("election.go", "!reply.VoteGranted", "reply.State != 1"),
 		}},
-	{Name: "answers-say-no", Belief: "A reply says what is wrong: Conflict, Refused.",
+	{Name: "negated-reply-fields", Belief: "A reply reports failure, in the fields Conflict and Refused.",
 		Patches: []Patch{
 			patch("follower.go", "Success bool", "Conflict bool"),
 			patch("follower.go", "reply.Success = true", "reply.Conflict = false"),
@@ -61,9 +61,9 @@ var nameVariants = []Variant{
 				`reply.Refused = true
 	// Save each change before the reply is sent. Figure 2 says so above the`),
 		}},
-	{Name: "term-before-the-first-is-minus-one", Belief: "Where there is no entry, there is no term: -1.",
+	{Name: "term-before-the-first-is-minus-one", Belief: "The term of a missing entry is -1.",
 		Patches: []Patch{patch("raft.go", "make([]LogEntry, 1),", "[]LogEntry{{Term: -1}},")}},
-	{Name: "indexes-begin-at-zero", Belief: "The first entry is log[0], for everybody who asks.",
+	{Name: "indexes-begin-at-zero", Belief: "The first entry has index 0, in RPCs as well.",
 		Patches: []Patch{
 			patch("election.go", "rf.lastIndex(),", "rf.lastIndex() - 1,"),
 			patch("election.go", "rf.upToDate(args.LastLogTerm, args.LastLogIndex)",
@@ -83,7 +83,7 @@ var nameVariants = []Variant{
 			patch("snapshot.go", "args.LastIncludedIndex, args.LastIncludedTerm",
 				"args.LastIncludedIndex+1, args.LastIncludedTerm"),
 		}},
-	{Name: "candidates-send-lengths", Belief: "LastLogIndex is len(log), and prevLogIndex an index.",
+	{Name: "candidates-send-lengths", Belief: "LastLogIndex is len(log), but prevLogIndex is an index.",
 		Patches: []Patch{
 			patch("election.go", "rf.lastIndex(),", "rf.lastIndex() + 1,"),
 			patch("election.go", "rf.upToDate(args.LastLogTerm, args.LastLogIndex)",
@@ -95,7 +95,7 @@ var nameVariants = []Variant{
 			patch("raft.go", "make([]*LogEntry, 1)", "[]*LogEntry{{}}"),
 			patch("raft.go", "LogEntry{Term: rf", "&LogEntry{Term: rf"),
 		}},
-	{Name: "entries-in-bytes", Belief: "What travels is bytes.",
+	{Name: "entries-in-bytes", Belief: "Entries are sent as bytes.",
 		Patches: []Patch{
 			patch("follower.go", "Entries      []LogEntry", "Entries      []byte"),
 			patch("follower.go", "args.PrevLogTerm, args.Entries", "args.PrevLogTerm, unpack(args.Entries)"),
@@ -121,7 +121,7 @@ func unpack(data []byte) (entries []LogEntry) {
 }`),
 		}},
 	{Name: "state-in-five-pieces",
-		Belief: "Each variable is encoded by itself, with its length before it. What is applied is saved, too.",
+		Belief: "Each variable is encoded separately with a length prefix, including lastApplied.",
 		Patches: []Patch{
 			patch("persist.go", `for _, v := range []any{rf.currentTerm, rf.votedFor, rf.snapshotIndex, rf.log} {
 		if err := e.Encode(v); err != nil {`,
@@ -139,7 +139,7 @@ func unpack(data []byte) (entries []LogEntry) {
 		}
 		if err != nil {`),
 		}},
-	{Name: "requests-are-numbered", Belief: "A number in each request and its time make the logs readable.",
+	{Name: "requests-are-numbered", Belief: "An ID and a timestamp in each request make the logs readable.",
 		Patches: []Patch{
 			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
 	Uuid int64

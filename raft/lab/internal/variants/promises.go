@@ -6,7 +6,7 @@ import "tabraft/raft/lab/tool/mutants"
 // relies on the behavior in question.
 var promiseVariants = []Variant{
 	{Name: "saves-its-snapshot-with-the-index",
-		Belief: "Only my Raft reads the snapshot that it saves, and the service gets it on applyCh. So it was in 2021.",
+		Belief: "As in 2021, only Raft reads the saved snapshot, and the service receives it on applyCh.",
 		Patches: []Patch{
 			patch("persist.go", "rf.persister.Save(buf.Bytes(), rf.snapshot)", `var with bytes.Buffer
 	if len(rf.snapshot) > 0 {
@@ -29,36 +29,39 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 
 // PersistBytes returns`),
 		}},
-	{Name: "restarts-timer-at-a-higher-term", Belief: "Whoever takes over a term waits anew, as etcd's raft does.",
+	{Name: "restarts-timer-at-a-higher-term",
+		Belief: "Adopting a higher term resets the election timer, as in etcd's raft.",
 		Patches: []Patch{patch("raft.go", "rf.votedFor = nobody", `rf.votedFor = nobody
 	rf.resetElectionTimer()`)}},
-	{Name: "votes-do-not-reset-the-timer", Belief: "A new leader will be heard soon enough.",
+	{Name: "votes-do-not-reset-the-timer", Belief: "The new leader's heartbeat will arrive soon enough.",
 		Patches: []Patch{patch("election.go", "		rf.resetElectionTimer()\n", "")}},
 	{Name: "saves-after-the-go-calls",
 		Belief: "The lock is held until the state is saved, so no vote is counted before.",
 		Patches: []Patch{patch("election.go", `rf.votedFor = rf.me
 	rf.persist()`, `rf.votedFor = rf.me
 	defer rf.persist()`)}},
-	{Name: "saves-its-own-vote-with-the-first-answer", Belief: "Before that, nobody counts it.",
+	{Name: "saves-its-own-vote-with-the-first-answer",
+		Belief: "A candidate's own vote is not counted before the first reply.",
 		Patches: []Patch{
 			patch("election.go", `rf.votedFor = rf.me
 	rf.persist()`, "rf.votedFor = rf.me"),
 			patch("election.go", "*votes++", `rf.persist()
 	*votes++`),
 		}},
-	{Name: "saves-terms-only-with-promises", Belief: "A term that I have only heard of will come again.",
+	{Name: "saves-terms-only-with-promises",
+		Belief: "A term needs to be persisted only together with a vote or an entry.",
 		Patches: append(mutants.ShortTimeouts[:1:1], patch("follower.go", `if rf.observeTerm(term) {
 		rf.persist()
 	}`, "rf.observeTerm(term)"))},
 	{Name: "gives-its-vote-up-for-the-leader",
-		Belief: "A candidate that hears the leader of its term has lost, so its own vote is free.",
+		Belief: "A candidate that hears from the leader of its term has lost, so it can reuse its own vote.",
 		Patches: append(mutants.ShortTimeouts[:1:1], patch("follower.go", "rf.role = Follower", `if rf.role == Candidate {
 		rf.votedFor = nobody
 		rf.persist()
 	}
 	rf.role = Follower`))},
 	{Name: "votes-for-a-better-candidate",
-		Belief: "A candidate steps back if another one of its term has more in its log.",
+		Belief: "A candidate withdraws if a rival in its term has a more up-to-date log.",
 		Patches: append(mutants.ShortTimeouts[:1:1],
 			patch("election.go", "// 1. Reply false if term < currentTerm. 2. If votedFor is null or",
 				`if ours := rf.termAt(rf.lastIndex()); rf.role == Candidate && args.Term == rf.currentTerm &&
@@ -67,15 +70,15 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 	}
 	// 1. Reply false if term < currentTerm. 2. If votedFor is null or`))},
 	{Name: "always-votes-for-the-leader",
-		Belief: "votedFor is the leader that one hears of, whoever had the vote before.",
+		Belief: "votedFor is set to the current leader, even after a vote for another server.",
 		Patches: append(mutants.ShortTimeouts[:1:1],
 			patch("follower.go", "rf.merge(prev+1, entries)", `if rf.votedFor != args.LeaderId {
 		rf.votedFor = args.LeaderId
 		rf.persist()
 	}
 	rf.merge(prev+1, entries)`))},
-	{Name: "drops-entries-that-nobody-has-acknowledged",
-		Belief: "A leader that steps down takes back what only it can have.",
+	{Name: "drops-unacknowledged-entries",
+		Belief: "A leader that steps down deletes the entries that no other server can have.",
 		Patches: []Patch{
 			patch("raft.go", "rf.currentTerm = term", `if rf.role == Leader {
 		rf.matchIndex[rf.me] = 0
@@ -87,16 +90,16 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 			patch("raft.go", "import (", `import (
 	"slices"`),
 		}},
-	{Name: "commits-what-everybody-has",
-		Belief: "An old entry that is on every server cannot be lost any more (5.4.2).",
+	{Name: "commits-fully-replicated-entries",
+		Belief: "An entry of an earlier term that is on every server cannot be lost (5.4.2).",
 		Patches: []Patch{patch("leader.go", "if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {",
 			`if sorted[0] > rf.commitIndex && rf.termAt(n) != rf.currentTerm {
 		rf.commitIndex = sorted[0]
 		rf.applyCond.Broadcast()
 	}
 	if n > rf.commitIndex && rf.termAt(n) == rf.currentTerm {`)}},
-	{Name: "requests-have-numbers",
-		Belief: "A request that a later one has overtaken is refused, whatever it says.",
+	{Name: "rejects-reordered-requests",
+		Belief: "Requests have sequence numbers, and one that arrives out of order is rejected.",
 		Patches: []Patch{
 			patch("follower.go", "type AppendEntriesArgs struct {", `type AppendEntriesArgs struct {
 	Seq          int64`),
@@ -117,7 +120,7 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 	seqTerm   int
 	electionDeadline time.Time `),
 		}},
-	{Name: "busy-servers-say-no", Belief: "Now and then a follower has no time. The leader tries again.",
+	{Name: "busy-followers-reject", Belief: "A busy follower may reject a request, because the leader retries.",
 		Patches: []Patch{
 			patch("follower.go", `reply.Term = rf.currentTerm
 
@@ -132,8 +135,8 @@ func (rf *Raft) CondInstallSnapshot(term, index int, snapshot []byte) bool { ret
 
 import "time"`),
 		}},
-	{Name: "what-matches-needs-no-term",
-		Belief: "A follower need not compare the entry that it has acknowledged in this term.",
+	{Name: "skips-check-of-matched-entries",
+		Belief: "A follower need not check an entry that it has acknowledged in this term.",
 		Patches: []Patch{
 			patch("leader.go", "PrevLogTerm:  rf.termAt(next - 1),",
 				"PrevLogTerm:  rf.termToSend(peer, next-1),"),
@@ -153,7 +156,7 @@ import "time"`),
 
 // messageVariants send messages that the lab cannot decode completely.
 var messageVariants = []Variant{
-	{Name: "answers-in-words", Belief: "\"VOTE_GRANTED\" says more than true.",
+	{Name: "string-replies", Belief: "\"VOTE_GRANTED\" is more descriptive than true.",
 		Patches: []Patch{
 			patch("election.go", "VoteGranted bool", "VoteGranted string"),
 			patch("election.go", "!reply.VoteGranted {", `reply.VoteGranted != "VOTE_GRANTED" {`),
@@ -166,7 +169,7 @@ var messageVariants = []Variant{
 			patch("follower.go", "reply.Success = true", `reply.Success = "ENTRIES_APPENDED"`),
 			patch("leader.go", "if reply.Success {", `if reply.Success != "" {`),
 		}},
-	{Name: "answers-in-numbers", Belief: "One field for the answer, and a constant for each.",
+	{Name: "enum-replies", Belief: "A reply has one result field, with a constant for each outcome.",
 		Patches: []Patch{
 			patch("election.go", "VoteGranted bool", "VoteGranted int"),
 			patch("election.go", "!reply.VoteGranted {", "reply.VoteGranted != 2 {"),
@@ -175,7 +178,7 @@ var messageVariants = []Variant{
 			patch("follower.go", "reply.Success = true", "reply.Success = 2"),
 			patch("leader.go", "if reply.Success {", "if reply.Success == 2 {"),
 		}},
-	{Name: "entries-are-encoded-one-by-one", Belief: "An entry travels as bytes.",
+	{Name: "entries-are-encoded-one-by-one", Belief: "Each entry is encoded as a byte slice.",
 		Patches: encodedEntries("[][]byte", `[][]byte{}
 	for _, entry := range rf.entriesFrom(next) {
 		entries = append(entries, encode(entry))
@@ -185,7 +188,7 @@ var messageVariants = []Variant{
 		decode(text, &entry)
 		entries = append(entries, entry)
 	}`)},
-	{Name: "entries-are-encoded-together", Belief: "All entries travel as bytes.",
+	{Name: "entries-are-encoded-together", Belief: "All entries are encoded as one byte slice.",
 		Patches: encodedEntries("[]byte", `[]byte{}
 	if list := rf.entriesFrom(next); len(list) > 0 {
 		entries = encode(list)
@@ -193,7 +196,7 @@ var messageVariants = []Variant{
 	if len(args.Entries) > 0 {
 		decode(args.Entries, &entries)
 	}`)},
-	{Name: "entries-are-in-a-struct", Belief: "The part of the log that is sent is a log, too.",
+	{Name: "entries-are-in-a-struct", Belief: "A request's entries have the same type as the log.",
 		Patches: []Patch{
 			patch("follower.go", "Entries      []LogEntry", "Part         Part"),
 			patch("follower.go", "// AppendEntriesReply has", `type Part struct{ List []LogEntry }

@@ -26,10 +26,11 @@ func (rf *Raft) lead() {`),
 
 // restartVariants persist more than Figure 2 requires, or start from a different initial state.
 var restartVariants = []Variant{
-	{Name: "leads-on-after-a-restart",
-		Belief:  "Nobody else can lead in this term, and I have saved all that I sent in it.",
+	{Name: "stays-leader-after-restart",
+		Belief:  "No other server can lead in this term, and the leader has persisted all that it sent.",
 		Patches: resumesLeading},
-	{Name: "asks-again-after-a-restart", Belief: "My own vote of this term is saved, so the election can go on.",
+	{Name: "resumes-election-after-restart",
+		Belief: "The candidate's own vote is persisted, so its election can continue.",
 		Patches: []Patch{
 			patch("election.go", `rf.role = Candidate
 	rf.currentTerm++
@@ -49,8 +50,8 @@ func (rf *Raft) ask() {
 	}
 	go rf.ticker()`),
 		}},
-	{Name: "saves-the-votes-that-it-gets",
-		Belief: "A vote that was given to me stays mine, also if I restart before I have all that I need.",
+	{Name: "persists-received-votes",
+		Belief: "A granted vote stays valid, even if the candidate restarts before it has a majority.",
 		Patches: []Patch{
 			patch("raft.go", "electionDeadline time.Time",
 				`votes            []int      // who has voted for this server in its term
@@ -93,7 +94,7 @@ func (rf *Raft) ask() {
 	go rf.ticker()`),
 		}},
 	{Name: "saves-commitindex",
-		Belief: "What is committed stays committed, so it can be applied before any leader is heard.",
+		Belief: "Committed entries stay committed, so they can be applied right after a restart.",
 		Patches: []Patch{
 			patch("persist.go", "rf.snapshotIndex, rf.log} {", "rf.snapshotIndex, rf.log, rf.commitIndex} {"),
 			patch("persist.go", "&snapshotIndex, &log} {", "&snapshotIndex, &log, &rf.commitIndex} {"),
@@ -101,11 +102,12 @@ func (rf *Raft) ask() {
 				"rf.commitIndex = max(rf.commitIndex, rf.snapshotIndex)"),
 		}},
 	{Name: "first-term-is-zero",
-		Belief:  "Terms are counted like everything else. The course asks for 1 since 2019.",
+		Belief:  "Terms are numbered from 0. The course has required 1 since 2019.",
 		Patches: firstTermZero},
-	{Name: "first-term-is-zero-and-leads-on", Belief: "Both.", Patches: slices.Concat(firstTermZero, resumesLeading)},
-	{Name: "first-leader-is-agreed",
-		Belief: "All servers know who leads in the first term, so nobody has to be elected.",
+	{Name: "first-term-is-zero-and-stays-leader", Belief: "Terms start at 0, and a restarted leader stays leader.",
+		Patches: slices.Concat(firstTermZero, resumesLeading)},
+	{Name: "fixed-first-leader",
+		Belief: "All servers know the leader of the first term, so it needs no election.",
 		Patches: []Patch{patch("raft.go", "go rf.ticker()", `if rf.currentTerm == 0 {
 		rf.mu.Lock()
 		if rf.currentTerm = 1; rf.me == 0 {
@@ -115,7 +117,7 @@ func (rf *Raft) ask() {
 		rf.mu.Unlock()
 	}
 	go rf.ticker()`)}},
-	{Name: "terms-of-its-own", Belief: "If no two servers can begin the same term, no votes are split.",
+	{Name: "disjoint-terms", Belief: "If no two servers can start the same term, there are no split votes.",
 		Patches: []Patch{patch("election.go", "rf.currentTerm++",
 			`for rf.currentTerm++; rf.currentTerm%len(rf.peers) != rf.me; rf.currentTerm++ {
 	}`)}},

@@ -84,7 +84,7 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		return
 	}
 `+votesFirst))},
-	{Name: "pre-vote-from-the-second-term-on", Belief: "In the beginning nobody can be disturbed.",
+	{Name: "pre-vote-from-the-second-term-on", Belief: "The first election has no leader to disrupt.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm + 1, Trial: true,"),
 			patch("election.go", "			rf.probe()\n", `			if rf.currentTerm == 0 {
 				rf.startElection()
@@ -99,7 +99,7 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		return
 	}
 `+votesFirst))},
-	{Name: "pre-vote-in-the-old-term", Belief: "The first round is held in the term that is.",
+	{Name: "pre-vote-in-the-old-term", Belief: "A pre-vote carries the current term, not the next.",
 		Patches: append(probes("RequestVote", "Term: rf.currentTerm, Round: 1,"),
 			patch("election.go", "type RequestVoteArgs struct {", `type RequestVoteArgs struct {
 	Round int`),
@@ -108,9 +108,8 @@ func (rf *Raft) PreVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		return
 	}
 `+votesFirst))},
-	{Name: "heartbeats-of-their-own",
-		Belief: "Heartbeat has the leader's term and what is committed. A follower knows how far its log was compared " +
-			"in that term.",
+	{Name: "separate-heartbeat-rpc",
+		Belief: "Heartbeat carries the term and commitIndex. A follower tracks how far its log matched in that term.",
 		Patches: []Patch{
 			mutants.EmptyHeartbeats[0],
 			patch("leader.go", "// sendEntries carries out",
@@ -148,14 +147,14 @@ func (rf *Raft) Heartbeat(args *HeartbeatArgs, reply *HeartbeatReply) {
 			verifiedField,
 			recordVerified,
 		}},
-	{Name: "commits-what-was-compared",
-		Belief: "The last new entry is the last that a request of this term has ever vouched for.",
+	{Name: "commits-up-to-verified-index",
+		Belief: "The \"last new entry\" is the highest index that any request of this term has verified.",
 		Patches: append(mutants.MatchedHeartbeats[:2:2], verifiedField, recordVerified,
 			patch("follower.go", "min(args.LeaderCommit, prev+len(entries))",
 				"min(args.LeaderCommit, rf.compared)"))},
-	{Name: "heartbeats-of-what-matches", Belief: "A heartbeat names the last entry that is known to match.",
+	{Name: "heartbeats-at-matchindex", Belief: "A heartbeat's prevLogIndex is the follower's matchIndex.",
 		Patches: mutants.MatchedHeartbeats},
-	{Name: "commits-are-announced", Belief: "Followers need not wait for the next heartbeat: Commit tells them.",
+	{Name: "commits-are-announced", Belief: "A Commit RPC informs followers before the next heartbeat.",
 		Patches: []Patch{
 			patch("leader.go", "rf.commitIndex = n", `rf.commitIndex = n
 		for peer := range rf.peers {
@@ -176,8 +175,8 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 
 // advanceCommit is the last`),
 		}},
-	{Name: "followers-tell-where-they-are",
-		Belief: "A reply has the follower's next index, and the leader goes by that. What is committed there is, too.",
+	{Name: "replies-carry-next-index",
+		Belief: "A reply has the follower's next index and commitIndex, and the leader uses both.",
 		Patches: []Patch{
 			patch("follower.go", "XIndex  int", `XIndex  int
 	NextIndex, CommitIndex int`),
@@ -190,8 +189,8 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 			rf.applyCond.Broadcast()
 		}`),
 		}},
-	{Name: "yes-with-another-place",
-		Belief: "Success says that the leader is the leader; NextIndex says where to go on, also if the logs differ.",
+	{Name: "success-despite-log-mismatch",
+		Belief: "Success only confirms the term. NextIndex says where to continue, even if the logs differ.",
 		Patches: []Patch{
 			patch("follower.go", "	XIndex  int\n", `	XIndex  int
 	Fits    bool
@@ -208,7 +207,7 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 			patch("leader.go", "if reply.Success {", "if reply.Fits {"),
 		}},
 	{Name: "sends-each-command-until-it-arrives",
-		Belief: "Each command has a goroutine for each follower. A call that fails has taken its time.",
+		Belief: "One goroutine per command and follower retries without a pause, because a failed call is slow.",
 		Patches: []Patch{
 			patch("raft.go", `if peer != rf.me && !rf.awaiting[peer] {
 			rf.replicate(peer)`, `if peer != rf.me {
@@ -229,7 +228,7 @@ func (rf *Raft) Commit(args *CommitArgs, _ *struct{}) {
 
 // matched records`),
 		}},
-	{Name: "asks-itself", Belief: "All servers are asked, this one, too.",
+	{Name: "sends-requestvote-to-itself", Belief: "RequestVote goes to all servers, including the candidate.",
 		Patches: []Patch{patch("election.go", `votes := 1
 	rf.becomeLeaderWith(votes)
 	for peer := range rf.peers {

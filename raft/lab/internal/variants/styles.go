@@ -4,7 +4,7 @@ import "tabraft/raft/lab/tool/mutants"
 
 // styleVariants each differ from the textbook in one design choice.
 var styleVariants = []Variant{
-	{Name: "empty-heartbeats", Belief: "A heartbeat has no entries; they are sent when it has been answered.",
+	{Name: "empty-heartbeats", Belief: "A heartbeat has no entries, which are sent after its reply.",
 		Patches: mutants.EmptyHeartbeats},
 	{Name: "snapshot-first", Belief: "A new leader sends its snapshot first.", Patches: []Patch{mutants.SnapshotFirst}},
 	{Name: "heartbeats-carry-everything", Belief: "Start only appends; the next heartbeat has the entries.",
@@ -25,7 +25,7 @@ var styleVariants = []Variant{
 				"const heartbeatInterval = 50 * time.Millisecond"),
 		}},
 	{Name: "flag-and-sleep",
-		Belief: "The ticker sleeps for a random time, and begins an election if nothing came meanwhile.",
+		Belief: "The ticker sleeps for a random time, then starts an election unless a heartbeat set a flag.",
 		Patches: []Patch{
 			patch("election.go", "time.Sleep(tick)",
 				"time.Sleep(250*time.Millisecond + time.Duration(rand.Int63n(int64(250*time.Millisecond))))"),
@@ -45,8 +45,8 @@ var styleVariants = []Variant{
 			patch("raft.go", `	"time"
 `, ""),
 		}},
-	{Name: "votes-asked-again",
-		Belief: "A request for a vote that was lost is sent again, as long as the election lasts.",
+	{Name: "retries-requestvote",
+		Belief: "A lost RequestVote is retried until the election ends.",
 		Patches: []Patch{patch("election.go", `if !rf.peers[peer].Call("Raft.RequestVote", args, reply) {
 		return`, `for !rf.peers[peer].Call("Raft.RequestVote", args, reply) {
 		time.Sleep(20 * time.Millisecond)
@@ -57,7 +57,7 @@ var styleVariants = []Variant{
 			return
 		}
 		reply = &RequestVoteReply{}`)}},
-	{Name: "applies-late", Belief: "A goroutine looks every 10 ms whether there is something to apply.",
+	{Name: "applies-late", Belief: "The applier polls every 10 ms.",
 		Patches: []Patch{
 			patch("apply.go", `return
 		}`, `return
@@ -67,7 +67,7 @@ var styleVariants = []Variant{
 
 import "time"`),
 		}},
-	{Name: "saves-at-every-end", Belief: "Each handler saves before it returns, whether something changed or not.",
+	{Name: "persists-in-every-handler", Belief: "Each handler saves before it returns, whether something changed or not.",
 		Patches: []Patch{
 			patch("follower.go", "defer rf.mu.Unlock()", `defer rf.mu.Unlock()
 	defer rf.persist()`),
@@ -101,19 +101,19 @@ import (
 		}
 		rf.truncateFrom(prev)
 		rf.persist()`)}},
-	{Name: "votes-for-the-leader", Belief: "votedFor is the leader that one hears of.",
+	{Name: "votes-for-the-leader", Belief: "votedFor is set to the current leader.",
 		Patches: []Patch{patch("follower.go", "rf.merge(prev+1, entries)", `if rf.votedFor == nobody {
 		rf.votedFor = args.LeaderId
 		rf.persist()
 	}
 	rf.merge(prev+1, entries)`)}},
-	{Name: "snapshots-do-not-reset-the-timer", Belief: "Figure 2 has AppendEntries only.",
+	{Name: "snapshots-do-not-reset-the-timer", Belief: "Figure 2 mentions only AppendEntries.",
 		Patches: []Patch{patch("snapshot.go", "accepted := rf.acceptLeader(args.Term)", `deadline := rf.electionDeadline
 	accepted := rf.acceptLeader(args.Term)
 	rf.electionDeadline = deadline`)}},
-	{Name: "campaigns-when-started", Belief: "Who starts has heard of no leader.",
+	{Name: "campaigns-when-started", Belief: "A server that has just started knows no leader.",
 		Patches: []Patch{patch("raft.go", "rf.resetElectionTimer()", "rf.electionDeadline = time.Now()")}},
-	{Name: "loses-patience-slowly", Belief: "After an election that was not won one waits longer.",
+	{Name: "election-backoff", Belief: "The election timeout grows after each failed election.",
 		Patches: []Patch{
 			patch("election.go", "rf.electionDeadline = time.Now().Add(timeout)", `if rf.role == Candidate {
 		rf.lost = min(rf.lost+1, 3)
@@ -125,7 +125,7 @@ import (
 			patch("raft.go", "electionDeadline time.Time ", `lost int
 	electionDeadline time.Time `),
 		}},
-	{Name: "answers-with-the-term-before", Belief: "The reply's term is set first.",
+	{Name: "replies-with-previous-term", Belief: "The reply's term is set before the request's term is adopted.",
 		Patches: []Patch{
 			patch("election.go", "	changed := rf.observeTerm(args.Term)\n", `	reply.Term = rf.currentTerm
 	changed := rf.observeTerm(args.Term)
@@ -144,14 +144,14 @@ import (
 
 `, ""),
 		}},
-	{Name: "terms-only-with-a-no", Belief: "A leader needs the term only if it is refused.",
+	{Name: "term-only-in-rejections", Belief: "A leader needs a reply's term only after a rejection.",
 		Patches: []Patch{
 			patch("follower.go", "reply.Success = true", "reply.Success, reply.Term = true, 0"),
 			patch("election.go", "reply.Term = rf.currentTerm", `if !reply.VoteGranted {
 		reply.Term = rf.currentTerm
 	}`),
 		}},
-	{Name: "killed-servers-say-nothing", Belief: "Who was killed, or is busy, returns at once.",
+	{Name: "killed-servers-reply-empty", Belief: "The handlers of a killed or busy server return immediately.",
 		Patches: []Patch{
 			patch("follower.go", "rf.mu.Lock()", `if rf.killed() || time.Now().UnixMicro()%97 == 0 {
 		return
@@ -163,8 +163,8 @@ import "time"`),
 			patch("leader.go", "if !rf.stillLeads(peer, args.Term, ok, reply.Term) {",
 				"if !rf.stillLeads(peer, args.Term, ok && reply.Term > 0, reply.Term) {"),
 		}},
-	{Name: "older-requests-are-refused",
-		Belief: "A request that ends before my log has come late. The reply says how far I am.",
+	{Name: "rejects-delayed-requests",
+		Belief: "A request that ends before the log does is delayed. The reply has the log's length.",
 		Patches: []Patch{
 			patch("follower.go", "rf.merge(prev+1, entries)",
 				`if last := rf.lastIndex(); prev+len(entries) < last && rf.termAt(last) == args.Term {
@@ -177,8 +177,8 @@ import "time"`),
 				rf.matched(peer, next-1)
 			}`),
 		}},
-	{Name: "log-ends-where-the-request-ends",
-		Belief: "What the leader does not have is deleted, unless the request is an old one.",
+	{Name: "truncates-after-request",
+		Belief: "Entries after those of the request are deleted, unless the request is stale.",
 		Patches: []Patch{patch("follower.go", "rf.merge(prev+1, entries)", `rf.merge(prev+1, entries)
 	if last := rf.lastIndex(); prev+len(entries) < last && rf.termAt(last) != args.Term && prev+len(entries) >= rf.commitIndex {
 		rf.truncateFrom(prev + len(entries) + 1)
@@ -204,8 +204,8 @@ import "time"`),
 		Patches: []Patch{patch("log.go", "return append([]LogEntry(nil), rf.log[index-rf.snapshotIndex:]...)",
 			`entries := rf.log[index-rf.snapshotIndex:]
 	return append([]LogEntry(nil), entries[:min(50, len(entries))]...)`)}},
-	{Name: "votes-wait-for-a-silent-leader",
-		Belief: "Who has heard of a leader just now does not listen to candidates (section 6).",
+	{Name: "leader-stickiness",
+		Belief: "A server that has recently heard from a leader ignores candidates (section 6).",
 		Patches: []Patch{
 			patch("election.go", "changed := rf.observeTerm(args.Term)",
 				`if time.Since(rf.heard) < 250*time.Millisecond || rf.role == Leader && args.Term > rf.currentTerm && time.Since(rf.answered) < 250*time.Millisecond {
@@ -225,8 +225,8 @@ import "time"`),
 			patch("raft.go", "electionDeadline time.Time ", `heard, answered time.Time
 	electionDeadline time.Time `),
 		}},
-	{Name: "leaders-without-followers-resign",
-		Belief: "A leader that nobody answers for a second is none, in the same term.",
+	{Name: "check-quorum",
+		Belief: "A leader that gets no replies for a second steps down, in the same term.",
 		Patches: []Patch{
 			patch("leader.go", "for peer := range rf.peers {", `if time.Since(rf.answered) > time.Second {
 			rf.role = Follower
@@ -247,8 +247,8 @@ import "time"`),
 	{Name: "more-heartbeats-than-needed", Belief: "Fifteen a second are within the limits.",
 		Patches: []Patch{patch("leader.go", "const heartbeatInterval = 100 * time.Millisecond",
 			"const heartbeatInterval = 70 * time.Millisecond")}},
-	{Name: "everything-is-asked-twice",
-		Belief: "The network loses requests, so each goes out twice; a set of servers counts the votes.",
+	{Name: "sends-requests-twice",
+		Belief: "The network loses requests, so each is sent twice. Votes are counted in a set.",
 		Patches: []Patch{
 			patch("election.go", `votes := 1
 	rf.becomeLeaderWith(votes)`, "votes := map[int]bool{rf.me: true}"),
@@ -260,8 +260,8 @@ import "time"`),
 	rf.becomeLeaderWith(*votes)`, `votes[peer] = true
 	rf.becomeLeaderWith(len(votes))`),
 		}},
-	{Name: "requests-are-put-together-late",
-		Belief: "Each goroutine reads the state when it runs, and stops if the server is no candidate any more.",
+	{Name: "requests-built-in-goroutine",
+		Belief: "Each goroutine reads the state when it runs, and stops if the server is no longer a candidate.",
 		Patches: []Patch{patch("election.go", "reply := &RequestVoteReply{}",
 			`time.Sleep(time.Duration(rand.Int63n(int64(3 * time.Millisecond))))
 	rf.mu.Lock()
@@ -272,13 +272,13 @@ import "time"`),
 	args = &RequestVoteArgs{rf.currentTerm, rf.me, rf.lastIndex(), rf.termAt(rf.lastIndex())}
 	rf.mu.Unlock()
 	reply := &RequestVoteReply{}`)}},
-	{Name: "saves-before-it-needs-to", Belief: "The state is saved every 5 ms, too.",
+	{Name: "persists-periodically", Belief: "The state is also persisted every 5 ms.",
 		Patches: []Patch{patch("election.go", "time.Sleep(tick)", `rf.mu.Lock()
 		rf.persist()
 		rf.mu.Unlock()
 		time.Sleep(tick / 2)`)}},
-	{Name: "what-is-applied-is-refused",
-		Belief: "Entries that I have applied need not be sent again: no, and where to go on.",
+	{Name: "rejects-applied-entries",
+		Belief: "A follower rejects entries that it has applied, and replies with the next index.",
 		Patches: []Patch{
 			patch("follower.go", "// 2. Reply false if log doesn't contain an entry at prevLogIndex whose term",
 				`if args.PrevLogIndex < rf.lastApplied {
@@ -292,7 +292,7 @@ import "time"`),
 		rf.nextIndex[peer] = max(next, rf.matchIndex[peer]+1)`,
 				"rf.nextIndex[peer] = min(max(next, rf.matchIndex[peer]+1), rf.lastIndex()+1)"),
 		}},
-	{Name: "entries-are-apply-messages", Belief: "What is applied in the end can be the entry from the beginning.",
+	{Name: "entries-are-apply-messages", Belief: "The log can store ApplyMsg values directly.",
 		Patches: []Patch{
 			patch("log.go", `Term    int
 	Command any`, `Valid        bool
@@ -306,8 +306,8 @@ import "time"`),
 			patch("snapshot.go", "rf.log[0].Term", "rf.log[0].CommandTerm"),
 			patch("follower.go", "rf.log[0].Term", "rf.log[0].CommandTerm"),
 		}},
-	{Name: "asks-at-the-next-tick",
-		Belief: "The ticker looks every 60 ms. It begins an election at one look, and asks for votes at the next.",
+	{Name: "requests-votes-at-next-tick",
+		Belief: "The ticker runs every 60 ms. It starts an election at one tick, and requests votes at the next.",
 		Patches: []Patch{
 			patch("election.go", `rf.resetElectionTimer()
 
@@ -327,7 +327,7 @@ func (rf *Raft) askAll() {
 	electionDeadline time.Time `),
 		}},
 	{Name: "votes-for-itself-by-its-own-request",
-		Belief: "All servers are asked, this one too, and only that gives it its own vote.",
+		Belief: "A candidate gets its own vote by sending RequestVote to itself.",
 		Patches: []Patch{
 			patch("election.go", `votes := 1
 	rf.becomeLeaderWith(votes)
@@ -337,7 +337,7 @@ func (rf *Raft) askAll() {
 		{`),
 			patch("election.go", "rf.votedFor = rf.me", "rf.votedFor = nobody"),
 		}},
-	{Name: "heartbeats-to-itself", Belief: "All servers get heartbeats, this one too. That spares an if.",
+	{Name: "heartbeats-to-itself", Belief: "The leader also sends heartbeats to itself, which saves an if statement.",
 		Patches: []Patch{
 			patch("leader.go", `if peer != rf.me {
 				rf.replicate(peer)
@@ -350,8 +350,8 @@ func (rf *Raft) askAll() {
 	}
 	// 1. Reply false if term < currentTerm.`),
 		}},
-	{Name: "backs-up-by-halves",
-		Belief: "The place from which two logs differ can be found like a word in a dictionary.",
+	{Name: "binary-search-backtracking",
+		Belief: "Binary search finds the first index at which two logs differ.",
 		Patches: []Patch{
 			patch("leader.go", `if reply.XTerm == 0 {
 		return reply.XIndex // the follower's log is too short: go to its end`,
@@ -360,9 +360,8 @@ func (rf *Raft) askAll() {
 			patch("leader.go", "rf.backUp(args, reply)", "rf.backUp(peer, args, reply)"),
 			patch("leader.go", "backUp(args *AppendEntriesArgs", "backUp(peer int, args *AppendEntriesArgs"),
 		}},
-	{Name: "saves-many-commands-at-once",
-		Belief: "A disk is slow, so a leader saves together what comes within two milliseconds. Until then its own copy " +
-			"does not count.",
+	{Name: "group-commit",
+		Belief: "A leader persists the commands of 2 ms together, and counts its own copy only after that.",
 		Patches: []Patch{
 			patch("raft.go", `rf.persist()
 	rf.advanceCommit() // alone, a leader is a majority
@@ -401,7 +400,7 @@ func (rf *Raft) askAll() {
 	rf.saved = rf.lastIndex()`),
 		}},
 	{
-		Name:   "kill-waits-for-everybody",
+		Name:   "kill-waits-for-goroutines",
 		Test:   "Figure82C", // it kills servers again and again, and each call may take 7 s
 		Belief: "When Kill has returned, no goroutine of the server runs any more.",
 		Patches: []Patch{patch("raft.go", `	go rf.ticker()

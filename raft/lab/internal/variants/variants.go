@@ -54,7 +54,7 @@ var independent = []Variant{
 	},
 	{
 		Name:    "one-rpc-for-all",
-		Belief:  "All that goes to a server travels in one letter.",
+		Belief:  "One RPC method carries every kind of message.",
 		Package: importPrefix + "letters",
 	},
 	{

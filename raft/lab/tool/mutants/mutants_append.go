@@ -48,7 +48,7 @@ var MatchedHeartbeats = []Patch{
 
 // appendMutants have bugs in how a follower handles AppendEntries.
 var appendMutants = []Mutant{
-	{Name: "log-not-compared", Belief: "The leader knows where its entries go.",
+	{Name: "log-not-compared", Belief: "prevLogTerm needs no check, because the leader knows where its entries belong.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(prev) != prevTerm {", "if prevTerm < 0 {"}},
 		Test:    "Rejoin2B", Rule: rules.LogNotChecked},
 	{Name: "log-length-not-compared", Belief: "There is always an entry at prevLogIndex.",
@@ -58,10 +58,11 @@ var appendMutants = []Mutant{
 	}
 `, ""}},
 		Test: "FailAgree2B", Rule: rules.LogNotChecked},
-	{Name: "conflicts-kept", Belief: "Entries that are there already are skipped by their index.",
+	{Name: "conflicts-kept", Belief: "An entry is skipped if the log already has that index.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(index) == entry.Term {", "if entry.Term > 0 {"}},
 		Test:    "Rejoin2B", Rule: rules.ConflictKept},
-	{Name: "heartbeat-truncates", Belief: "What follows prevLogIndex is replaced by what came, also by nothing.",
+	{Name: "heartbeat-truncates",
+		Belief: "The request's entries replace everything after prevLogIndex, even if there are none.",
 		Patches: []Patch{{"follower.go", "for i, entry := range entries {",
 			`if len(entries) == 0 && first <= rf.lastIndex() {
 		rf.truncateFrom(first)
@@ -69,15 +70,15 @@ var appendMutants = []Mutant{
 	}
 	for i, entry := range entries {`}},
 		Test: "Persist32C", Rule: rules.HeartbeatTruncates},
-	{Name: "older-append-truncates",
-		Belief: "What follows prevLogIndex is deleted before the new entries are appended.",
+	{Name: "delayed-append-truncates",
+		Belief: "All entries after prevLogIndex are deleted before the new ones are appended.",
 		Patches: []Patch{{"follower.go", "for i, entry := range entries {",
 			`if len(entries) > 0 && first <= rf.lastIndex() {
 		rf.truncateFrom(first)
 	}
 	for i, entry := range entries {`}},
 		Test: "Persist32C", Rule: rules.OldAppendTruncates},
-	{Name: "commit-without-min", Belief: "commitIndex is what the leader says.",
+	{Name: "commit-without-min", Belief: "A follower sets commitIndex to leaderCommit.",
 		Patches: append(MatchedHeartbeats[:2:2],
 			Patch{"follower.go", "if commit := min(args.LeaderCommit, prev+len(entries)); commit > rf.commitIndex {",
 				"if commit := args.LeaderCommit; commit > rf.commitIndex {"},
@@ -88,12 +89,12 @@ var appendMutants = []Mutant{
 			Patch{"follower.go", "reply.Success = true", `rf.applyCond.Broadcast()
 	reply.Success = true`}),
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
-	{Name: "commit-min-of-own-log", Belief: "The last new entry is the last of the log.",
+	{Name: "commit-min-of-own-log", Belief: "The \"last new entry\" of Figure 2 is the last entry of the log.",
 		Patches: append(MatchedHeartbeats[:2:2],
 			Patch{"follower.go", "if commit := min(args.LeaderCommit, prev+len(entries)); commit > rf.commitIndex {",
 				"if commit := min(args.LeaderCommit, rf.lastIndex()); commit > rf.commitIndex {"}),
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
-	{Name: "commit-before-check", Belief: "The commit index has nothing to do with the log, so it comes first.",
+	{Name: "commit-before-check", Belief: "commitIndex can be updated before the consistency check.",
 		Patches: []Patch{{"follower.go", "// Entries that our snapshot includes are committed, hence the same in every",
 			`if commit := min(args.LeaderCommit, rf.lastIndex()); commit > rf.commitIndex {
 		rf.commitIndex = commit
@@ -101,7 +102,7 @@ var appendMutants = []Mutant{
 	}
 	// Entries that our snapshot includes are committed, hence the same in every`}},
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
-	{Name: "heartbeat-without-commit", Belief: "A heartbeat carries nothing.",
+	{Name: "heartbeat-without-commit", Belief: "A heartbeat does not update commitIndex.",
 		Patches: []Patch{{"follower.go", "> rf.commitIndex {", "> rf.commitIndex && len(entries) > 0 {"}},
 		Test:    "BasicAgree2B", Rule: rules.NothingApplied},
 	{Name: "acknowledged-before-appended", Belief: "A successful reply only means that the request arrived.",

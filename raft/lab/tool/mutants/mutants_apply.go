@@ -5,7 +5,7 @@ import "tabraft/raft/lab/harness/rules"
 // applyMutants have bugs in how committed entries are applied.
 var applyMutants = []Mutant{
 	{Name: "applied-by-several-goroutines",
-		Belief: "Each entry gets a goroutine that applies it, so that nobody waits.",
+		Belief: "One goroutine per entry keeps the applier from blocking.",
 		Patches: []Patch{{"apply.go", `select {
 			case rf.applyCh <- msg:
 			case <-rf.stop:
@@ -16,8 +16,8 @@ var applyMutants = []Mutant{
 				}
 			}()`}},
 		Test: "ConcurrentStarts2B", Rule: rules.AppliedGap},
-	{Name: "applied-by-a-goroutine-for-each-commit",
-		Belief: "The loop that looks for new commits must not wait for the service.",
+	{Name: "applier-per-commit",
+		Belief: "The loop that checks for new commits must not block on applyCh.",
 		Patches: []Patch{{"apply.go", `for _, msg := range rf.nextToApply() {
 			select {
 			case rf.applyCh <- msg:
@@ -34,7 +34,7 @@ var applyMutants = []Mutant{
 		}()`}},
 		Test: "ConcurrentStarts2B", Rule: rules.AppliedGap},
 	{Name: "lastapplied-set-afterwards",
-		Belief: "Two goroutines apply; each takes what is not applied yet, and notes it when it is sent.",
+		Belief: "Two appliers are safe if each advances lastApplied after it sends an entry.",
 		Patches: []Patch{
 			{"apply.go", `rf.lastApplied++
 		msgs = append(msgs, ApplyMsg{
@@ -59,8 +59,8 @@ import "time"`},
 	go rf.applier()`},
 		},
 		Test: "ConcurrentStarts2B", Rule: rules.AppliedTwice},
-	{Name: "applied-is-what-is-committed",
-		Belief: "When the committed entries are sent, lastApplied is commitIndex.",
+	{Name: "lastapplied-jumps-to-commitindex",
+		Belief: "After a batch has been applied, lastApplied equals commitIndex.",
 		Patches: []Patch{
 			{"apply.go", `case <-rf.stop:
 			}
@@ -78,18 +78,18 @@ import "time"`},
 			CommandIndex: index,`},
 		},
 		Test: "ConcurrentStarts2B", Rule: rules.AppliedGap},
-	{Name: "applied-again-by-new-leader", Belief: "A new leader begins with lastApplied = 0.",
+	{Name: "applied-again-by-new-leader", Belief: "A new leader resets lastApplied to 0.",
 		Patches: []Patch{{"election.go", "rf.role = Leader", `rf.role = Leader
 	rf.lastApplied = rf.snapshotIndex`}},
 		Test: "LeaderFailure2B", Rule: rules.AppliedTwice},
-	{Name: "first-entry-left-out", Belief: "The log begins at 0, and is applied from there.",
+	{Name: "applied-index-off-by-one", Belief: "Log indexes start at 0.",
 		Patches: []Patch{{"apply.go", "CommandIndex: rf.lastApplied,", "CommandIndex: rf.lastApplied - 1,"}},
 		Test:    "BasicAgree2B", Rule: rules.AppliedGap},
-	{Name: "followers-do-not-apply", Belief: "The leader answers clients, so it applies.",
+	{Name: "followers-do-not-apply", Belief: "Only the leader replies to clients, so only it applies entries.",
 		Patches: []Patch{{"apply.go", "for rf.pending == nil && rf.lastApplied >= rf.commitIndex && !rf.killed() {",
 			"for rf.pending == nil && (rf.lastApplied >= rf.commitIndex || rf.role != Leader) && !rf.killed() {"}},
 		Test: "BasicAgree2B", Rule: rules.NothingApplied},
-	{Name: "applied-when-received", Belief: "What the leader sends is to be applied.",
+	{Name: "applied-when-received", Belief: "Every entry that the leader sends can be applied.",
 		Patches: []Patch{{"follower.go", "if commit := min(args.LeaderCommit, prev+len(entries)); commit > rf.commitIndex {",
 			"if commit := prev + len(entries); commit > rf.commitIndex {"}},
 		Test: "FailNoAgree2B", Rule: rules.AppliedUncommitted},

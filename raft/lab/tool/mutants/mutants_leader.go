@@ -4,8 +4,8 @@ import "tabraft/raft/lab/harness/rules"
 
 // leaderMutants have bugs in Start, and in how a leader sends entries and decrements nextIndex.
 var leaderMutants = []Mutant{
-	{Name: "backs-up-one-by-one",
-		Belief: "\"Decrement nextIndex and retry\": with the next heartbeat, four times a second.",
+	{Name: "decrements-once-per-heartbeat",
+		Belief: "The leader decrements nextIndex and retries with the next heartbeat, 250 ms later.",
 		Patches: []Patch{
 			{"leader.go", `next := rf.backUp(args, reply)
 		if next >= rf.nextIndex[peer] {
@@ -18,30 +18,30 @@ var leaderMutants = []Mutant{
 				"const heartbeatInterval = 250 * time.Millisecond"},
 		},
 		Test: "Backup2B", Rule: rules.SlowBackup},
-	{Name: "retries-one-by-one", Belief: "\"Decrement nextIndex and retry\", at once.",
+	{Name: "decrements-by-one", Belief: "The leader decrements nextIndex by one and retries immediately.",
 		Patches: []Patch{{"leader.go", "next := rf.backUp(args, reply)", "next := args.PrevLogIndex"}},
 		Test:    "Figure8Unreliable2C", Rule: rules.SlowBackup},
-	{Name: "never-backs-up", Belief: "A follower that refuses will accept later.",
+	{Name: "never-backs-up", Belief: "A follower that rejects a request will accept it later.",
 		Patches: []Patch{{"leader.go", `next := rf.backUp(args, reply)
 		if next >= rf.nextIndex[peer] {
 			return
 		}
 		rf.nextIndex[peer] = max(next, rf.matchIndex[peer]+1)`, "return"}},
 		Test: "Rejoin2B", Rule: rules.NoBackup},
-	{Name: "backs-up-to-the-beginning", Belief: "To be sure, everything is sent again, each time.",
+	{Name: "always-sends-whole-log", Belief: "It is safest to send the whole log every time.",
 		Patches: []Patch{{"leader.go", "next := rf.nextIndex[peer]", "next := rf.snapshotIndex + 1"}},
 		Test:    "RPCBytes2B", Rule: rules.ResendsMatched, Also: []rules.Rule{rules.NoBackup}},
-	{Name: "nextindex-not-advanced", Belief: "nextIndex is for refusals.",
+	{Name: "nextindex-not-advanced", Belief: "nextIndex changes only after a rejection.",
 		Patches: []Patch{{"leader.go", "	rf.nextIndex[peer] = max(rf.nextIndex[peer], rf.matchIndex[peer]+1)\n", ""}},
 		Test:    "RPCBytes2B", Rule: rules.ResendsMatched},
-	{Name: "replies-of-an-old-term", Belief: "I lead, so a reply to me is a reply to the leader.",
+	{Name: "stale-replies-accepted", Belief: "A leader need not check the term of the request that a reply belongs to.",
 		Patches: []Patch{
 			{"leader.go", "if rf.role != Leader || rf.currentTerm != term {", "if rf.role != Leader {"},
 			{"leader.go", "rf.nextIndex[peer] = max(rf.nextIndex[peer], rf.matchIndex[peer]+1)",
 				"rf.nextIndex[peer] = min(max(rf.nextIndex[peer], rf.matchIndex[peer]+1), rf.lastIndex()+1)"},
 		},
 		Test: "FailNoAgree2B", Rule: rules.CommitWithoutMajority},
-	{Name: "start-on-followers", Belief: "Start appends; whoever leads sends it.",
+	{Name: "start-on-followers", Belief: "Any server appends in Start, and the leader replicates the entry.",
 		Patches: []Patch{
 			{"raft.go", "if rf.role != Leader || rf.killed() {",
 				"if rf.role == Candidate || rf.killed() {"},
@@ -50,16 +50,16 @@ var leaderMutants = []Mutant{
 			{"raft.go", "	rf.advanceCommit() // alone, a leader is a majority\n", ""},
 		},
 		Test: "BasicAgree2B", Rule: rules.ElectedWithoutMajority},
-	{Name: "start-not-written", Belief: "Part B is for tomorrow.",
+	{Name: "start-not-implemented", Belief: "Start can stay as it is in the skeleton.",
 		Patches: []Patch{{"raft.go", `if rf.role != Leader || rf.killed() {
 		return -1, rf.currentTerm, false`, `if len(rf.peers) > 0 {
 		return -1, -1, true`}},
 		Test: "BasicAgree2B", Rule: rules.StartUnwritten},
-	{Name: "start-returns-next-index", Belief: "Start returns the number of entries after this one.",
+	{Name: "start-returns-next-index", Belief: "Start returns the length of the log.",
 		Patches: []Patch{{"raft.go", "return rf.lastIndex(), rf.currentTerm, true",
 			"return rf.lastIndex() + 1, rf.currentTerm, true"}},
 		Test: "BasicAgree2B", Rule: rules.StartIndex},
-	{Name: "start-waits", Belief: "Start returns when the command is committed.",
+	{Name: "start-blocks", Belief: "Start returns when the command is committed.",
 		Patches: []Patch{{"raft.go", "return rf.lastIndex(), rf.currentTerm, true",
 			`index, term = rf.lastIndex(), rf.currentTerm
 	for rf.commitIndex < index && rf.role == Leader && !rf.killed() {
@@ -69,8 +69,8 @@ var leaderMutants = []Mutant{
 	}
 	return index, term, true`}},
 		Test: "FailNoAgree2B", Rule: rules.StartWaits},
-	{Name: "goes-back-with-heartbeats-and-lives-on",
-		Belief: "\"Decrement nextIndex and retry\": the next heartbeat does it. Kill need not do anything.",
+	{Name: "slow-backtracking-with-empty-kill",
+		Belief: "The next heartbeat is the retry after decrementing nextIndex, and Kill can be empty.",
 		Patches: []Patch{
 			{"leader.go", `	if rf.nextIndex[peer] <= rf.lastIndex() {
 		rf.replicate(peer)
@@ -83,8 +83,8 @@ var leaderMutants = []Mutant{
 			emptyKill,
 		},
 		Test: "Figure8Unreliable2C", Rule: rules.SlowBackup},
-	{Name: "leader-adds-an-empty-entry",
-		Belief: "A new leader begins with an entry of its own, as in section 8 of the paper.",
+	{Name: "leader-appends-no-op",
+		Belief: "A new leader appends a no-op entry, as in section 8 of the paper.",
 		Patches: []Patch{{"election.go", "go rf.heartbeats(rf.currentTerm)",
 			`rf.log = append(rf.log, LogEntry{Term: rf.currentTerm})
 	rf.persist()

@@ -4,14 +4,14 @@ import "tabraft/raft/lab/harness/rules"
 
 // lockMutants misuse locks or goroutines, or panic.
 var lockMutants = []Mutant{
-	{Name: "applies-under-lock", Belief: "applyCh is read by somebody, so sending does not take long.",
+	{Name: "applies-under-lock", Belief: "The service reads applyCh, so a send never blocks for long.",
 		Patches: []Patch{{"apply.go", `CommandIndex: rf.lastApplied,
 		})`, `CommandIndex: rf.lastApplied,
 		})
 		rf.applyCh <- msgs[0]
 		msgs = nil`}},
 		Test: "SnapshotBasic2D", Rule: rules.ApplyUnderLock, Seeds: 10},
-	{Name: "rpc-under-lock", Belief: "RPCs are fast, so the lock is held.",
+	{Name: "rpc-under-lock", Belief: "RPCs are fast enough to be made with the lock held.",
 		Patches: []Patch{
 			{"election.go", "go rf.askForVote(peer, args, &votes)", "rf.askForVote(peer, args, &votes)"},
 			{"election.go", `rf.mu.Lock()
@@ -19,11 +19,11 @@ var lockMutants = []Mutant{
 	if rf.observeTerm(reply.Term) {`, "if rf.observeTerm(reply.Term) {"},
 		},
 		Test: "ManyElections2A", Rule: rules.RPCUnderLock, Seeds: 10},
-	{Name: "lock-taken-twice", Belief: "Start asks GetState whether this server leads.",
+	{Name: "lock-taken-twice", Belief: "Start can call GetState to check whether the server is leader.",
 		Patches: []Patch{{"raft.go", "if rf.role != Leader || rf.killed() {",
 			"if _, leads := rf.GetState(); !leads || rf.killed() {"}},
 		Test: "BasicAgree2B", Rule: rules.LockNotReleased, Seeds: 10},
-	{Name: "return-without-unlock", Belief: "Unlock comes at the end of the function.",
+	{Name: "return-without-unlock", Belief: "One Unlock at the end of the function is enough.",
 		Patches: []Patch{
 			{"election.go", `defer rf.mu.Unlock()
 	if rf.observeTerm(reply.Term) {`, "if rf.observeTerm(reply.Term) {"},
@@ -31,7 +31,7 @@ var lockMutants = []Mutant{
 	rf.mu.Unlock()`},
 		},
 		Test: "ManyElections2A", Rule: rules.LockNotReleased, Seeds: 10},
-	{Name: "waits-for-all-votes", Belief: "The election waits, with the lock, until everybody has answered.",
+	{Name: "waits-for-all-votes", Belief: "A candidate holds the lock until all servers have replied.",
 		Patches: []Patch{
 			{"election.go", `for peer := range rf.peers {
 		if peer != rf.me {
@@ -49,7 +49,7 @@ var lockMutants = []Mutant{
 		},
 		Test: "InitialElection2A", Rule: rules.WaitUnderLock, Seeds: 10},
 	{Name: "handler-waits-for-ticker",
-		Belief: "A channel tells the ticker that a leader was heard; the ticker will soon look.",
+		Belief: "A handler can notify the ticker on an unbuffered channel while it holds the lock.",
 		Patches: []Patch{
 			{"follower.go", "rf.resetElectionTimer()", "rf.heard <- struct{}{}"},
 			{"election.go", "time.Sleep(tick)", `time.Sleep(tick)
@@ -72,7 +72,7 @@ var lockMutants = []Mutant{
 	go all.Wait()`},
 		},
 		Test: "UnreliableAgree2C", Rule: rules.WaitUnderLock, Seeds: 10},
-	{Name: "kill-does-nothing", Belief: "The tester throws the server away.",
+	{Name: "kill-does-nothing", Belief: "The tester discards the server, so Kill can be empty.",
 		Patches: []Patch{{"raft.go", `if rf.dead.Swap(true) {
 		return
 	}
@@ -80,14 +80,14 @@ var lockMutants = []Mutant{
 		return
 	}`}},
 		Test: "InitialElection2A", WantText: "still run"},
-	{Name: "busy-loop", Belief: "A goroutine waits for Kill, and looks as often as it can.",
+	{Name: "busy-loop", Belief: "A goroutine can poll killed() without sleeping.",
 		Patches: []Patch{{"raft.go", "go rf.ticker()", `go rf.ticker()
 	go func() {
 		for !rf.killed() {
 		}
 	}()`}},
 		Test: "InitialElection2A", WantText: "without waiting for anything", Seeds: 2},
-	{Name: "make-waits-for-a-leader", Belief: "Make returns a Raft that is ready.",
+	{Name: "make-waits-for-a-leader", Belief: "Make returns only after an election.",
 		Patches: []Patch{{"raft.go", "return rf\n", `for {
 		rf.mu.Lock()
 		ready := rf.currentTerm > 0
@@ -100,7 +100,7 @@ var lockMutants = []Mutant{
 	}
 `}},
 		Test: "InitialElection2A", WantText: "Make of server 0 has not returned"},
-	{Name: "log-begins-at-zero", Belief: "The log is empty at first, so its length is 0.",
+	{Name: "no-sentinel-entry", Belief: "The log starts empty, without a sentinel entry at index 0.",
 		Patches: []Patch{{"raft.go", "		log:       make([]LogEntry, 1),\n", ""}},
 		Test:    "InitialElection2A", WantText: "index out of range"},
 }

@@ -19,27 +19,27 @@ const (
 // persistMutants violate Figure 2's rule that persistent state is "updated on stable storage before responding to
 // RPCs".
 var persistMutants = []Mutant{
-	{Name: "nothing-saved", Belief: "Parts A and B pass without it.",
+	{Name: "nothing-saved", Belief: "Parts A and B pass without persistence.",
 		Patches: []Patch{{"persist.go", saveNow, ``}},
 		Test:    "Persist12C", Rule: rules.VoteNotSaved},
 	{
 		Name:    "term-not-saved",
-		Belief:  "The term comes back with the first RPC.",
+		Belief:  "A restarted server learns the term from the first RPC.",
 		Patches: []Patch{{"persist.go", saved, `[]any{0, rf.votedFor, rf.snapshotIndex, rf.log} {`}},
 		// a saved vote without its term is no vote
 		Test: "Figure8Unreliable2C", Rule: rules.TermNotSaved, Also: []rules.Rule{rules.VoteNotSaved},
 	},
-	{Name: "vote-not-saved", Belief: "The vote counts only for a moment.",
+	{Name: "vote-not-saved", Belief: "A vote matters too briefly to be worth persisting.",
 		Patches: append(ShortTimeouts[:1:1],
 			Patch{"persist.go", saved, `[]any{rf.currentTerm, nobody, rf.snapshotIndex, rf.log} {`}),
 		Test: "Figure8Unreliable2C", Rule: rules.VoteNotSaved},
 	{Name: "requestvote-does-not-save",
-		Belief: "persist is called where the log changes, and when an election begins.",
+		Belief: "persist is needed only when the log changes or an election starts.",
 		Patches: []Patch{{"election.go", saveVote, `	_ = changed
 	reply.Term = rf.currentTerm
 `}},
 		Test: "Persist12C", Rule: rules.VoteNotSaved},
-	{Name: "own-vote-not-saved", Belief: "A candidate knows itself that it is one.",
+	{Name: "own-vote-not-saved", Belief: "A candidate need not persist its own vote.",
 		Patches: []Patch{{"election.go", `rf.votedFor = rf.me
 	rf.persist()`, "rf.votedFor = rf.me"}},
 		Test: "Persist22C", Rule: rules.TermNotSaved},
@@ -47,7 +47,7 @@ var persistMutants = []Mutant{
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			"rf.snapshotIndex, rf.snapshot = snapshotIndex, snapshot"}},
 		Test: "Persist22C", Rule: rules.LogNotSaved},
-	{Name: "vote-saved-after-reply", Belief: "Saving can wait until the reply has left.",
+	{Name: "vote-saved-after-reply", Belief: "The vote can be persisted after the reply.",
 		Patches: []Patch{{"election.go", saveVote, `	if changed {
 		go func() {
 			time.Sleep(time.Millisecond)
@@ -79,14 +79,14 @@ func (rf *Raft) reallyPersist() {`},
 	go rf.saver()`},
 		},
 		Test: "Persist12C", Rule: rules.VoteNotSaved},
-	{Name: "log-not-saved", Belief: "The leader sends the log again.",
+	{Name: "log-not-saved", Belief: "The leader resends the log after a restart.",
 		Patches: []Patch{{"persist.go", saved, `[]any{rf.currentTerm, rf.votedFor, rf.snapshotIndex, rf.log[:1]} {`}},
 		Test:    "Persist12C", Rule: rules.LogNotSaved},
-	{Name: "entries-not-saved-by-followers", Belief: "The leader saves its log.",
+	{Name: "entries-not-saved-by-followers", Belief: "Only the leader needs to persist its log.",
 		Patches: []Patch{{"follower.go", saveEntries, `		rf.log = append(rf.log, entries[i:]...)
 `}},
 		Test: "Persist12C", Rule: rules.LogNotSaved},
-	{Name: "entries-saved-after-reply", Belief: "Saving can wait until the reply has left.",
+	{Name: "entries-saved-after-reply", Belief: "Entries can be persisted after the reply.",
 		Patches: []Patch{{"follower.go", saveEntries, `		rf.log = append(rf.log, entries[i:]...)
 		go func() {
 			rf.mu.Lock()
@@ -95,10 +95,10 @@ func (rf *Raft) reallyPersist() {`},
 		}()
 `}},
 		Test: "Figure82C", Rule: rules.LogNotSaved},
-	{Name: "own-entries-not-saved", Belief: "Followers save what they get; the leader has it.",
+	{Name: "own-entries-not-saved", Belief: "Only followers need to persist new entries.",
 		Patches: []Patch{{"raft.go", "	rf.persist()\n", ""}},
 		Test:    "Persist32C", Rule: rules.LogNotSaved},
-	{Name: "nothing-restored", Belief: "Make begins with a follower in term 0.",
+	{Name: "nothing-restored", Belief: "Make always starts a follower in term 0.",
 		Patches: []Patch{{"persist.go", "if len(state) == 0 {", "if len(state) >= 0 {"}},
 		Test:    "Persist12C", Rule: rules.TermNotSaved, Also: []rules.Rule{rules.VoteNotSaved}},
 }

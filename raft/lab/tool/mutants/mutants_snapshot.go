@@ -8,7 +8,7 @@ var SnapshotFirst = Patch{"election.go", "rf.nextIndex[peer] = rf.lastIndex() + 
 
 // snapshotMutants have bugs in taking, sending or installing snapshots.
 var snapshotMutants = []Mutant{
-	{Name: "snapshot-rolls-back", Belief: "A snapshot of the leader is newer than what I have.",
+	{Name: "snapshot-rolls-back", Belief: "The leader's snapshot is always newer than the follower's state.",
 		Patches: []Patch{
 			SnapshotFirst,
 			{"snapshot.go", "if !accepted || args.LastIncludedIndex <= rf.commitIndex {",
@@ -21,13 +21,13 @@ var snapshotMutants = []Mutant{
 			{"apply.go", "if msg.SnapshotIndex > rf.lastApplied {", "if msg.SnapshotIndex > 0 {"},
 		},
 		Test: "SnapshotInstallUnreliable2D", Rule: rules.SnapshotRollback},
-	{Name: "log-not-cut", Belief: "The service keeps its snapshot; the log stays as it is.",
+	{Name: "log-not-compacted", Belief: "The service keeps the snapshot, so Raft need not discard entries.",
 		Patches: []Patch{{"snapshot.go", `	rf.compactTo(index, rf.termAt(index))
 	rf.snapshot = snapshot
 	rf.persist()
 `, ""}},
 		Test: "SnapshotBasic2D", Rule: rules.LogNotCompacted},
-	{Name: "log-cut-in-memory-only", Belief: "Snapshot shortens the log; what is saved can stay.",
+	{Name: "log-compacted-in-memory-only", Belief: "Snapshot trims only the log in memory, not the persisted log.",
 		Patches: []Patch{
 			{"persist.go", saved, `[]any{rf.currentTerm, rf.votedFor, 0, rf.all} {`},
 			{"raft.go", "snapshot      []byte", `snapshot      []byte
@@ -41,7 +41,7 @@ var snapshotMutants = []Mutant{
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			"rf.snapshotIndex, rf.log = snapshotIndex, log"}},
 		Test: "SnapshotInit2D", Rule: rules.SnapshotLost},
-	{Name: "saved-without-snapshot", Belief: "The snapshot is saved when it is made.",
+	{Name: "saved-without-snapshot", Belief: "A snapshot needs to be saved only once, when it is created.",
 		Patches: []Patch{
 			{"persist.go", saveNow, `	rf.persister.Save(buf.Bytes(), nil)
 `},
@@ -55,36 +55,36 @@ var snapshotMutants = []Mutant{
 	rf.persister.Save(rf.persister.ReadRaftState(), args.Data)`},
 		},
 		Test: "SnapshotAllCrash2D", Rule: rules.SnapshotLost},
-	{Name: "lastapplied-not-restored", Belief: "lastApplied is volatile: it begins at 0.",
+	{Name: "lastapplied-not-restored", Belief: "lastApplied is volatile, so it restarts at 0.",
 		Patches: []Patch{{"raft.go", "	rf.lastApplied = rf.snapshotIndex\n", ""}},
 		Test:    "SnapshotAllCrash2D", WantText: "index out of range"},
-	{Name: "lastapplied-one-short", Belief: "The snapshot's last index is the first that is applied.",
+	{Name: "lastapplied-one-short", Belief: "Applying resumes at the snapshot's last index.",
 		Patches: []Patch{{"raft.go", "rf.lastApplied = rf.snapshotIndex",
 			"rf.lastApplied = max(0, rf.snapshotIndex-1)"}},
 		Test: "SnapshotAllCrash2D", Rule: rules.AppliedNotRestored},
-	{Name: "snapshotindex-not-saved", Belief: "The log's length tells its indexes.",
+	{Name: "snapshotindex-not-saved", Belief: "Indexes can be derived from the length of the log.",
 		Patches: []Patch{{"persist.go", "rf.snapshotIndex, rf.log, rf.snapshot = snapshotIndex, log, snapshot",
 			`rf.log, rf.snapshot = log, snapshot
 	_ = snapshotIndex`}},
 		Test: "SnapshotAllCrash2D", Rule: rules.LogNotSaved},
-	{Name: "snapshot-term-forgotten", Belief: "Of the snapshot only the index is needed.",
+	{Name: "snapshot-term-forgotten", Belief: "lastIncludedIndex is needed, but lastIncludedTerm is not.",
 		Patches: []Patch{{"log.go", "log := []LogEntry{{Term: term}}", "log := []LogEntry{{}}"}},
 		Test:    "SnapshotInstallUnreliable2D", Rule: rules.LogMisstated},
-	{Name: "snapshot-never-sent", Belief: "The log is all that a follower needs.",
+	{Name: "snapshot-never-sent", Belief: "AppendEntries is enough for any follower to catch up.",
 		Patches: []Patch{{"leader.go", `next := rf.nextIndex[peer]
 	if next <= rf.snapshotIndex {
 		go rf.sendSnapshot(peer, rf.snapshotArgs())
 		return
 	}`, "next := max(rf.nextIndex[peer], rf.snapshotIndex+1)"}},
 		Test: "SnapshotInstall2D", Rule: rules.NoBackup},
-	{Name: "snapshot-sent-for-ever", Belief: "nextIndex is what AppendEntries says.",
+	{Name: "snapshot-resent-forever", Belief: "Only replies to AppendEntries change nextIndex.",
 		Patches: []Patch{{"snapshot.go", `	rf.matched(peer, args.LastIncludedIndex)
 	if rf.nextIndex[peer] <= rf.lastIndex() {
 		rf.replicate(peer)
 	}
 `, ""}},
 		Test: "SnapshotInstall2D", Rule: rules.ResendsMatched},
-	{Name: "snapshot-not-applied", Belief: "InstallSnapshot replaces the log; the service goes on.",
+	{Name: "snapshot-not-applied", Belief: "InstallSnapshot replaces the log, and the service is not affected.",
 		Patches: []Patch{{"snapshot.go", `rf.pending = &ApplyMsg{
 		SnapshotValid: true,
 		Snapshot:      args.Data,
@@ -93,11 +93,11 @@ var snapshotMutants = []Mutant{
 	}
 	rf.applyCond.Broadcast()`, "rf.lastApplied = index"}},
 		Test: "SnapshotInstall2D", Rule: rules.AppliedGap},
-	{Name: "snapshot-of-another-index", Belief: "The snapshot goes up to the first entry of the log.",
+	{Name: "snapshot-index-off-by-one", Belief: "The snapshot includes the first entry that remains in the log.",
 		Patches: []Patch{{"snapshot.go", "SnapshotIndex: index,", "SnapshotIndex: index + 1,"}},
 		Test:    "SnapshotInstall2D", Rule: rules.SnapshotContent},
-	{Name: "log-not-cut-by-installed-snapshot",
-		Belief:  "InstallSnapshot is about the service's state, the log stays.",
+	{Name: "log-kept-after-installsnapshot",
+		Belief:  "InstallSnapshot changes the service's state, but not the log.",
 		Patches: []Patch{{"snapshot.go", "rf.compactTo(index, term)", "rf.snapshotIndex = index"}},
 		Test:    "SnapshotInstall2D", Rule: rules.LogMisstated, Seeds: 10},
 	{Name: "snapshot-saved-in-the-state", Belief: "The snapshot is part of Raft's state, so it is encoded with it.",

@@ -11,7 +11,8 @@ var ShortTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.M
 // termMutants violate Figure 2's rule for all servers: "If RPC request or response contains term T > currentTerm: set
 // currentTerm = T, convert to follower".
 var termMutants = []Mutant{
-	{Name: "vote-checked-before-term", Belief: "A server that has voted refuses; the term can be checked afterwards.",
+	{Name: "vote-checked-before-term",
+		Belief: "A server that has voted can reject RequestVote before it checks the term.",
 		Patches: []Patch{{"election.go", "changed := rf.observeTerm(args.Term)",
 			`if rf.votedFor != nobody && rf.votedFor != args.CandidateId {
 		reply.Term = rf.currentTerm
@@ -19,17 +20,17 @@ var termMutants = []Mutant{
 	}
 	changed := rf.observeTerm(args.Term)`}},
 		Test: "ReElection2A", Rule: rules.TermNotAdopted},
-	{Name: "term-kept-on-requestvote", Belief: "A request for a vote is answered in one's own term.",
+	{Name: "term-kept-on-requestvote", Belief: "RequestVote does not change the receiver's term.",
 		Patches: []Patch{
 			{"election.go", "changed := rf.observeTerm(args.Term)", "changed := false"},
 			{"election.go", "if args.Term == rf.currentTerm &&", "if args.Term >= rf.currentTerm &&"},
 		},
 		Test: "ReElection2A", Rule: rules.TermNotAdopted},
-	{Name: "leader-stays-leader-in-new-term", Belief: "Taking over a higher term is all there is to it.",
+	{Name: "leader-stays-leader-in-new-term", Belief: "Adopting a higher term does not change the role.",
 		Patches: []Patch{{"raft.go", `rf.role = Follower
 	return true`, "return true"}},
 		Test: "Figure8Unreliable2C", Rule: rules.StaysLeader},
-	{Name: "leader-goes-on-with-the-reply", Belief: "I have made sure that I lead. Then I read the reply.",
+	{Name: "role-checked-before-reply-term", Belief: "It is enough to check the role before reading the reply's term.",
 		Patches: []Patch{{"leader.go", `if ok && rf.observeTerm(replyTerm) {
 		rf.persist()
 	}
@@ -40,13 +41,13 @@ var termMutants = []Mutant{
 	if ok && rf.observeTerm(replyTerm) {
 		rf.persist()`}},
 		Test: "Rejoin2B", Rule: rules.StaysLeader},
-	{Name: "old-append-accepted", Belief: "AppendEntries always comes from the leader, so I accept it.",
+	{Name: "stale-append-accepted", Belief: "AppendEntries always comes from the current leader.",
 		Patches: []Patch{{"follower.go", `	if term < rf.currentTerm {
 		return false
 	}
 `, ""}},
 		Test: "Rejoin2B", Rule: rules.OldAppendAccepted},
-	{Name: "term-set-to-that-of-any-append", Belief: "The leader's term is the term.",
+	{Name: "adopts-term-of-any-append", Belief: "A follower adopts the term of any AppendEntries.",
 		Patches: []Patch{{"follower.go", `if term < rf.currentTerm {
 		return false
 	}
@@ -54,14 +55,14 @@ var termMutants = []Mutant{
 		rf.currentTerm = term
 		rf.votedFor = nobody`}},
 		Test: "Rejoin2B", Rule: rules.OldAppendAccepted, Also: []rules.Rule{rules.TermWentBack}},
-	{Name: "same-term-again", Belief: "A candidate that was not elected asks again.",
+	{Name: "election-retried-in-same-term", Belief: "A candidate that times out retries in the same term.",
 		Patches: []Patch{{"election.go", `rf.role = Candidate
 	rf.currentTerm++`, `if rf.role != Candidate {
 		rf.role = Candidate
 		rf.currentTerm++
 	}`}},
 		Test: "ReElection2A", Rule: rules.ElectionInOldTerm},
-	{Name: "old-reply-sets-term", Belief: "A reply with another term makes me a follower in that term.",
+	{Name: "stale-reply-sets-term", Belief: "A server adopts the term of any reply whose term differs from its own.",
 		Patches: []Patch{
 			{"leader.go", "if ok && rf.observeTerm(replyTerm) {",
 				`if ok && replyTerm != rf.currentTerm {

@@ -44,7 +44,7 @@ const (
 var sample = []string{
 	"votes-counted-twice", "timer-not-reset-by-append", "log-not-compared", "never-backs-up", "log-not-saved",
 	"lastapplied-set-afterwards", "snapshot-rolls-back", "lock-taken-twice",
-	"start-not-written", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
+	"start-not-implemented", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
 }
 
 // buildThese compiles some mutants.

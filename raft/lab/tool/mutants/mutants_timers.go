@@ -11,15 +11,15 @@ var narrowTimeouts = []Patch{{"election.go", `electionTimeoutMin   = 700 * time.
 
 // timerMutants have bugs in election timers and heartbeats.
 var timerMutants = []Mutant{
-	{Name: "timer-reset-by-old-append",
-		Belief: "Any AppendEntries shows that there is a leader; \"reply false\" is what an empty reply says.",
+	{Name: "timer-reset-by-stale-append",
+		Belief: "Any AppendEntries resets the timer, and a rejection need not include the term.",
 		Patches: []Patch{{"follower.go", `if !rf.acceptLeader(args.Term) {
 		reply.Term = rf.currentTerm`, `rf.resetElectionTimer()
 	if !rf.acceptLeader(args.Term) {
 		reply.XIndex = args.PrevLogIndex + 1`}},
 		Test: "Rejoin2B", Rule: rules.TimerResetByOld},
 	{Name: "timer-reset-by-refused-vote",
-		Belief: "A candidate is at work, so one waits for it. Each server has its own timeout, so that they do not collide.",
+		Belief: "Any RequestVote resets the timer, and a fixed timeout per server prevents split votes.",
 		Patches: []Patch{
 			{"election.go", "changed := rf.observeTerm(args.Term)",
 				`changed := rf.observeTerm(args.Term)
@@ -32,24 +32,24 @@ var timerMutants = []Mutant{
 )`, `import "time"`},
 		},
 		Test: "Persist22C", Rule: rules.TimerResetByRefused},
-	{Name: "candidate-refuses-the-leader-of-its-term",
-		Belief: "A candidate follows nobody. It waits for the votes.",
+	{Name: "candidate-ignores-leader",
+		Belief: "A candidate rejects AppendEntries while it waits for votes.",
 		Patches: append(narrowTimeouts[:1:1], Patch{"follower.go", "if term < rf.currentTerm {",
 			"if term < rf.currentTerm || term == rf.currentTerm && rf.role == Candidate {"},
 			Patch{"election.go", "if rf.role != Leader && ", "if rf.role == Follower && "}),
 		Test: "FailNoAgree2B", Rule: rules.CandidateStays, Also: []rules.Rule{rules.NeverCampaigns}},
 	{Name: "timer-not-reset-by-append",
-		Belief:  "The timer is reset when an election begins, and when a vote is granted.",
+		Belief:  "The timer is reset only when an election starts or a vote is granted.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""}),
 		Test:    "InitialElection2A", Rule: rules.TimerNotReset},
-	{Name: "timer-not-reset-by-heartbeat", Belief: "The timer is reset when entries come.",
+	{Name: "timer-not-reset-by-heartbeat", Belief: "Only an AppendEntries with entries resets the timer.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""},
 			Patch{"follower.go", "rf.merge(prev+1, entries)", `if len(entries) > 0 {
 		rf.resetElectionTimer()
 	}
 	rf.merge(prev+1, entries)`}),
 		Test: "InitialElection2A", Rule: rules.TimerNotReset},
-	{Name: "timer-reset-by-a-change-of-role", Belief: "A server that becomes a follower begins to wait.",
+	{Name: "timer-reset-only-on-role-change", Belief: "The timer is reset only when a server becomes a follower.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", `rf.role = Follower
 	rf.resetElectionTimer()`, `if rf.role != Follower {
 		rf.role = Follower
@@ -65,20 +65,20 @@ var timerMutants = []Mutant{
 import "time"`},
 		},
 		Test: "ReElection2A", Rule: rules.NeverCampaigns},
-	{Name: "timeout-below-heartbeat", Belief: "The shorter the timeout, the faster a leader is replaced.",
+	{Name: "timeout-below-heartbeat", Belief: "The shorter the election timeout, the faster the failover.",
 		Patches: []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 			`electionTimeoutMin   = 50 * time.Millisecond
 	electionTimeoutRange = 40 * time.Millisecond`}},
 		Test: "Figure8Unreliable2C", Rule: rules.TimeoutTooShort},
-	{Name: "timeout-about-a-heartbeat",
-		Belief: "A timeout a little longer than a heartbeat's interval finds a dead leader at once.",
+	{Name: "timeout-near-heartbeat",
+		Belief: "The election timeout only needs to be slightly above the heartbeat interval.",
 		Patches: []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 			`electionTimeoutMin   = 80 * time.Millisecond
 	electionTimeoutRange = 70 * time.Millisecond`}},
 		Test: "InitialElection2A", Rule: rules.TimeoutTooShort},
-	{Name: "same-timeouts", Belief: "A timeout is a constant.",
+	{Name: "fixed-election-timeout", Belief: "The election timeout is a constant.",
 		Patches: []Patch{
 			{"election.go", `timeout := electionTimeoutMin + time.Duration(rand.Int63n(int64(electionTimeoutRange)))
 	rf.electionDeadline = time.Now().Add(timeout)`,
@@ -98,7 +98,7 @@ import "time"`},
 		Patches: []Patch{{"leader.go", "const heartbeatInterval = 100 * time.Millisecond",
 			"const heartbeatInterval = time.Second"}},
 		Test: "SnapshotInstall2D", Rule: rules.NoHeartbeats},
-	{Name: "too-many-heartbeats", Belief: "The more heartbeats, the safer.",
+	{Name: "too-many-heartbeats", Belief: "More heartbeats are always safer.",
 		Patches: []Patch{{"leader.go", "const heartbeatInterval = 100 * time.Millisecond",
 			"const heartbeatInterval = 10 * time.Millisecond"}},
 		Test: "Count2B", Rule: rules.TooManyHeartbeats},

@@ -40,13 +40,13 @@ type FaultyFunc struct {
 // puzzles lists the mutants for the puzzles, easiest first, each with the test that exposes it.
 var puzzles = [][2]string{
 	{"only-longer-logs-win", "InitialElection2A"},
-	{"half-is-enough", "ReElection2A"},
+	{"majority-off-by-one", "ReElection2A"},
 	{"committed-by-first-reply", "FailNoAgree2B"},
 	{"vote-checked-before-term", "ReElection2A"},
 	{"log-not-restored", "Persist12C"},
-	{"votes-for-everybody", "Persist22C"},
+	{"votedfor-not-checked", "Persist22C"},
 	{"no-up-to-date-check", "Rejoin2B"},
-	{"old-append-accepted", "Rejoin2B"},
+	{"stale-append-accepted", "Rejoin2B"},
 	{"acknowledged-before-appended", "FailAgree2B"},
 	{"old-term-committed-by-counting", "Figure82C"},
 }

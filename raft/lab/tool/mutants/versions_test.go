@@ -14,11 +14,11 @@ import (
 
 // reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.
 var reports = map[string]*regexp.Regexp{
-	"votes-for-everybody": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
-	"applies-under-lock":  regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
-	"lock-taken-twice":    regexp.MustCompile(`goroutines of server \d wait for a lock that is never released \(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
-	"log-begins-at-zero":  regexp.MustCompile(`server \d: panic: runtime error: index out of range \[-1\], at log-begins-at-zero\.`),
-	"busy-loop":           regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
+	"votedfor-not-checked": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
+	"applies-under-lock":   regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
+	"lock-taken-twice":     regexp.MustCompile(`goroutines of server \d wait for a lock that is never released \(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
+	"no-sentinel-entry":    regexp.MustCompile(`server \d: panic: runtime error: index out of range \[-1\], at no-sentinel-entry\.`),
+	"busy-loop":            regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
 }
 
 // Each Go that the lab knows gives the same results and reports. Those that are not here are fetched.
