@@ -9,7 +9,7 @@ import (
 	"tabraft/raft"
 )
 
-// events.go: records the scenario as events, from which the page draws all pictures (www/src/pictures/story.ts). Each
+// events.go: records the scenario as events, from which the page draws all pictures (www/src/pictures/timeline.ts). Each
 // event is a JSON object, encoded without encoding/json because that would make stage.wasm a tenth larger.
 
 // recorder holds the scenario's events.

@@ -39,7 +39,7 @@ const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.serve
 func stopFirstLeader(t *testing.T, tb hands) {
 	t.Helper()
 	stageHas(t, tb, "a first leader", stageLeads)
-	tb.click(`story-ring [data-role=leader]`)
+	tb.click(`cluster-ring [data-role=leader]`)
 	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
 	tb.click(`stage-scene .menu button`)
 	tb.press("++")
@@ -76,7 +76,7 @@ func TestLearnPage(t *testing.T) {
 	tb.click(".choices button")
 	stopFirstLeader(t, tb)
 	waitText(t, tb, ".why", "Not quite", spreadTimeout)
-	waitInSight(t, tb, "story-ring .name, story-ring .standing, .said, stage-controls button, .why, .goals [data-next]")
+	waitInSight(t, tb, "cluster-ring .name, cluster-ring .standing, .said, stage-controls button, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")
 
 	t.Run("back and on again is the same", func(t *testing.T) {
@@ -140,7 +140,7 @@ func TestLearnPage(t *testing.T) {
 		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
 		tb.click("stage-scene [data-caption] button")
 		for _, label := range []string{"old", "joint", "new"} {
-			waitText(t, tb, "stage-scene story-logs", label, spreadTimeout)
+			waitText(t, tb, "stage-scene cluster-logs", label, spreadTimeout)
 		}
 		waitText(t, tb, "stage-scene .narration:not([data-caption])", "five voters", spreadTimeout)
 	})
@@ -148,8 +148,8 @@ func TestLearnPage(t *testing.T) {
 		tb.eval(`void (location.hash = "15")`, nil)
 		waitText(t, tb, ".which", "Lesson 15", spreadTimeout)
 		tb.click(".tasks .actions button")
-		waitText(t, tb, "stage-scene story-logs", "snapshot up to 5", spreadTimeout)
-		tb.click("story-logs [data-role=down] button")
+		waitText(t, tb, "stage-scene cluster-logs", "snapshot up to 5", spreadTimeout)
+		tb.click("cluster-logs [data-role=down] button")
 		tb.click("stage-scene .menu button")
 		waitText(t, tb, ".trace", "installs it", stageTimeout)
 	})

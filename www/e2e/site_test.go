@@ -99,8 +99,8 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	}
 	tabs[0].front()
 	waitTrue(t, tabs[0], "three servers on the ring", spreadTimeout,
-		`document.querySelectorAll("story-ring .server[aria-label*=term]").length === 3`)
-	tabs[0].click(`story-ring [aria-description*="this tab"]`)
+		`document.querySelectorAll("cluster-ring .server[aria-label*=term]").length === 3`)
+	tabs[0].click(`cluster-ring [aria-description*="this tab"]`)
 	waitText(t, tabs[0], "tabraft-details", "tabs of this browser only", spreadTimeout)
 	leader.close()
 	c.waitLeader(gatherTimeout, 3, except(tabs, leader)...)

@@ -4,7 +4,7 @@
 import { Emitter } from "../ui/emitter";
 import { readTest, type ClassTest } from "../lab/exam/paper";
 import type { Stage } from "../learn/stage";
-import type { Story } from "../pictures/story";
+import type { Timeline } from "../pictures/timeline";
 import { readPlan, type Plan } from "../ui/disclosure";
 import {
   countVotes,
@@ -128,11 +128,11 @@ export class Activities {
   }
 
   /** Fetches a run that violated a rule, for the projector. */
-  findRun(rule: string, show: (run: { title: string; story: Story }) => void): void {
+  findRun(rule: string, show: (run: { title: string; story: Timeline }) => void): void {
     this.outcome.emit("Looking for a run with this mistake…");
-    this.room.requestRun(rule, (story) => {
-      this.outcome.emit(story ? "" : "No student has such a run open. Ask someone to run the failing test again.");
-      if (story) show({ title: this.mistakes.find((one) => one.rule === rule)?.text ?? "", story });
+    this.room.requestRun(rule, (timeline) => {
+      this.outcome.emit(timeline ? "" : "No student has such a run open. Ask someone to run the failing test again.");
+      if (timeline) show({ title: this.mistakes.find((one) => one.rule === rule)?.text ?? "", story: timeline });
     });
   }
 

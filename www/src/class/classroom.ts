@@ -2,7 +2,7 @@
 
 import { Emitter } from "../ui/emitter";
 import { unpack } from "../learn/link";
-import type { Story } from "../pictures/story";
+import type { Timeline } from "../pictures/timeline";
 import { signalAddress } from "../ui/site";
 import { nameOnBoard, studentsOf, type Student } from "./board";
 import { getValue } from "./facts";
@@ -40,7 +40,7 @@ export class Classroom {
   #opened = Date.now();
   #saveTimer = 0;
   #ended = false;
-  #runRequest: { rule: string; show(story: Story | undefined): void } | undefined;
+  #runRequest: { rule: string; show(timeline: Timeline | undefined): void } | undefined;
 
   constructor(kept: StoredClass) {
     this.#roster = new Roster(kept);
@@ -135,7 +135,7 @@ export class Classroom {
    * Requests a test run that violated a rule from the students whose Raft violates it. `show` is called with the run,
    * or with undefined if no student replies.
    */
-  requestRun(rule: string, show: (story: Story | undefined) => void): void {
+  requestRun(rule: string, show: (timeline: Timeline | undefined) => void): void {
     const wanted = (this.#runRequest = { rule, show });
     const present = this.people
       .filter((one) => one.broken.includes(rule) && this.#roster.present.has(one.id))
@@ -177,19 +177,19 @@ export class Classroom {
   async #showRun(rule: unknown, packed: unknown): Promise<void> {
     const wanted = this.#runRequest;
     if (!wanted || wanted.rule !== rule || typeof packed !== "string") return;
-    const story = await unpack(packed, maxRunLength)
-      .then((text) => JSON.parse(text) as Story)
+    const timeline = await unpack(packed, maxRunLength)
+      .then((text) => JSON.parse(text) as Timeline)
       .catch(() => undefined);
     if (
       this.#runRequest !== wanted ||
-      !Array.isArray(story?.events) ||
-      !Array.isArray(story.servers) ||
-      story.events.length > maxRunEvents ||
-      story.servers.length > 9
+      !Array.isArray(timeline?.events) ||
+      !Array.isArray(timeline.servers) ||
+      timeline.events.length > maxRunEvents ||
+      timeline.servers.length > 9
     )
       return;
     this.#runRequest = undefined;
-    wanted.show(story);
+    wanted.show(timeline);
   }
 
   #send(id: string, message: object, about = ""): void {

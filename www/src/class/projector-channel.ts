@@ -1,12 +1,12 @@
 // The messages between the teacher's page and the projector window, over a BroadcastChannel.
 
-import type { Story } from "../pictures/story";
+import type { Timeline } from "../pictures/timeline";
 import type { ProjectorState } from "./board";
 
 export const projectorChannel = "tabraft.projector";
 
 /** A message to the projector: its new state, or a test run to show until the teacher closes it. */
-export type ToProjector = { picture: ProjectorState } | { run: { title: string; story: Story } };
+export type ToProjector = { picture: ProjectorState } | { run: { title: string; story: Timeline } };
 
 /** A message from the projector: it has just opened, or it requests a test run that violated a rule. */
 export type ToTeacher = { opened: true } | { show: string };

@@ -4,7 +4,7 @@
 import { addressParts, button, h, say, set } from "../ui/dom";
 import { analyze } from "../lab/results/evidence";
 import { Trace } from "../pictures/trace";
-import type { Story } from "../pictures/story";
+import type { Timeline } from "../pictures/timeline";
 import { qrCode } from "../ui/qr";
 import { applyTheme } from "../ui/theme";
 import { mistakeText, type Poll, type ProjectorState, type StepTotal } from "./board";
@@ -120,13 +120,13 @@ function bars({ about, text, choices, right, why }: Poll): HTMLElement[] {
 }
 
 /** Shows the diagram of a run, centered on the violation. */
-function openRun(title: string, story: Story): void {
+function openRun(title: string, timeline: Timeline): void {
   const trace = new Trace();
   run.replaceChildren(h("h1", {}, title), trace.element, button("Close", closeRun));
   run.hidden = false;
   content.hidden = true;
   try {
-    const track = analyze({ story, verdict: "failed" });
+    const track = analyze({ story: timeline, verdict: "failed" });
     trace.show([track], track.fault);
   } catch {
     closeRun(); // the timeline comes from a student's browser, and may be malformed

@@ -181,9 +181,9 @@ function start(): void {
 
   /** Sends the teacher a run that violated this rule, for the projector. */
   async function showRun(rule: string): Promise<void> {
-    const run = window.lab?.failures().find(({ finding, story }) => finding?.rule === rule && story);
-    const story = run && (await pack(JSON.stringify(run.story)));
-    if (story && story.length <= maxRunLength) send({ run: { rule, story } }, "run");
+    const run = window.lab?.failures().find((run) => run.finding?.rule === rule && run.story);
+    const timeline = run && (await pack(JSON.stringify(run.story)));
+    if (timeline && timeline.length <= maxRunLength) send({ run: { rule, story: timeline } }, "run");
   }
 
   status.begin({

@@ -26,7 +26,7 @@ export interface LabApi {
   /** Runs all tests, each with this many seeds. */
   runAll(count?: number): Promise<RunResult[]>;
   /** Returns the displayed run of each test with a failure or a finding. Runs from before the page was loaded have
-   * no story. */
+   * no timeline. */
   failures(): RunResult[];
   /** Returns the rules of the paper's Figure 2, and whether the runs so far obey them. */
   figure2(): { text: string; state: RuleState }[];

@@ -413,8 +413,8 @@ test("a failure leads to the method at first, and after its replay to the record
   const at = (line: number) => ({ file: "election.go", line, func: "RequestVote" });
   const { model, compiled } = begin(({ record }) => {
     const { failure } = failed("vote-refused");
-    const story = { ...failure.story, ...(record && { recording: { rule: "vote-refused", code: at(147) } }) };
-    return { verdict: "failed", failure: { ...failure, story, code: at(124) } };
+    const timeline = { ...failure.story, ...(record && { recording: { rule: "vote-refused", code: at(147) } }) };
+    return { verdict: "failed", failure: { ...failure, story: timeline, code: at(124) } };
   });
   const first = model.runs.find("First")!;
   await model.runs.runPart();

@@ -1,6 +1,6 @@
 // The menu actions for a server or a message, as simulator commands.
 
-import type { Flight, Moment, ServerNow } from "../pictures/story";
+import type { Flight, Moment, ServerNow } from "../pictures/timeline";
 
 export interface Action {
   label: string;

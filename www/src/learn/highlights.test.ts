@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryEvent } from "../pictures/story";
+import type { TimelineEvent } from "../pictures/timeline";
 import { Highlights } from "./highlights";
 
 /** Returns a heartbeat, its arrival, and the change that it causes. */
-function heartbeat(message: number, change: object): StoryEvent[] {
+function heartbeat(message: number, change: object): TimelineEvent[] {
   const at = 50 * message;
   return [
     { at, kind: "sent", message, from: 0, to: 1, type: "AppendEntries", term: 2, text: "" },

@@ -1,7 +1,7 @@
-// Selects the events of a growing story that are worth a row in the trace. Most events are heartbeats and timer resets
+// Selects the events of a growing timeline that are worth a row in the trace. Most events are heartbeats and timer resets
 // that change nothing, so leaving them out keeps the trace short, and lets it stay unchanged in most frames.
 
-import type { StoryEvent } from "../pictures/story";
+import type { TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat } from "../pictures/words";
 
 /** The indexes of the events from start up to, but not including, end. They are one input to one server. */
@@ -20,10 +20,10 @@ export class Highlights {
   #flights = new Map<number, { sentIn: Instant; heartbeat: boolean }>();
 
   /** `view` returns an event as the trace shows it. */
-  constructor(readonly view: (event: StoryEvent) => StoryEvent = (event) => event) {}
+  constructor(readonly view: (event: TimelineEvent) => TimelineEvent = (event) => event) {}
 
   /** Reads the events that are new, and reports whether any of them was selected. */
-  add(events: readonly StoryEvent[]): boolean {
+  add(events: readonly TimelineEvent[]): boolean {
     let changed = false;
     for (; this.length < events.length; this.length++) {
       const place = this.length,
@@ -51,7 +51,7 @@ export class Highlights {
   }
 
   /** Tracks an event's message, and reports whether the event matters by itself. */
-  #isNotable(event: StoryEvent, now: Instant): boolean {
+  #isNotable(event: TimelineEvent, now: Instant): boolean {
     switch (event.kind) {
       case "sent":
         this.#flights.set(event.message, { sentIn: now, heartbeat: isHeartbeat(event) });

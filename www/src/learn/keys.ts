@@ -44,7 +44,7 @@ export function listenToKeys(scene: StageScene, controls: StageControls): { help
       run: () => scene.pickByName(`S${i}`),
     })),
     { keys: ["m"], shown: "M", does: "actions for the next message", run: () => scene.pickMessage() },
-    { keys: ["o"], shown: "O", does: "back to the earlier attempt", run: () => controls.otherStory() },
+    { keys: ["o"], shown: "O", does: "back to the earlier attempt", run: () => controls.otherBranch() },
     { keys: ["?"], shown: "?", does: "this list", run: () => help() },
     // <tabraft-header> handles this key.
     ...(document.querySelector("tabraft-header")

@@ -98,8 +98,8 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   });
   /** Saves the session, so that its goals are still reached when the lesson is reopened. */
   const keep = async (lesson: number) => {
-    const story = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
-    if (lesson === number) note({ story });
+    const scenario = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
+    if (lesson === number) note({ story: scenario });
   };
   show(opened);
   void storeForOffline().then(ahead);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pack, unpack } from "./link";
 
-test("unpack returns the story that was packed", async () => {
+test("unpack returns the scenario that was packed", async () => {
   const text = "new 1 2 3 4 5 timeout=150ms\nplay 512.345ms\ncrash 2\npropose 1 größer\n";
   const packed = await pack(text);
   assert.match(packed, /^[\w-]+$/);

@@ -1,7 +1,7 @@
 // Setup shared by /learn/ and /embed/: the simulator, its pictures and its shortcuts.
 
-import { StoryLogs } from "../pictures/logs";
-import { StoryRing } from "../pictures/ring";
+import { ClusterLogs } from "../pictures/logs";
+import { ClusterRing } from "../pictures/ring";
 import { listenToKeys } from "./keys";
 import { Player } from "./player";
 import { openStage, type Opened, type Stage } from "./stage";
@@ -29,8 +29,8 @@ const element = <E extends Element>(name: string) => document.querySelector<E>(n
 
 /** Starts the simulator, then opens and plays the scenario or lesson in the URL. For `kept`, see Player.open. */
 export async function startPage(kept?: (lesson: number) => string | undefined): Promise<Page> {
-  customElements.define("story-ring", StoryRing);
-  customElements.define("story-logs", StoryLogs);
+  customElements.define("cluster-ring", ClusterRing);
+  customElements.define("cluster-logs", ClusterLogs);
   customElements.define("stage-scene", StageScene);
   customElements.define("stage-controls", StageControls);
   customElements.define("stage-history", StageHistory);

@@ -4,11 +4,11 @@
 
 import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
-import { momentOf, placeAt, type Moment, type Story } from "../pictures/story";
+import { momentOf, placeAt, type Moment, type Timeline } from "../pictures/timeline";
 import type { Opened, Playhead, Stage } from "./stage";
 
 export interface Scene {
-  story: Story;
+  timeline: Timeline;
   moment: Moment;
   /** The time to show. */
   at: number;
@@ -143,7 +143,7 @@ export class Player {
   }
 
   #draw(): void {
-    const { story, playing } = this.stage;
+    const { timeline, playing } = this.stage;
     const now = this.#interpolate(this.stage.now());
     if (
       now.at === this.#shown.at &&
@@ -154,9 +154,9 @@ export class Player {
       return;
     this.#shown = now;
     this.#playing = playing;
-    this.#moment = momentOf(story, now.place, this.#moment);
+    this.#moment = momentOf(timeline, now.place, this.#moment);
     const scene = {
-      story,
+      timeline,
       moment: this.#moment,
       at: now.at,
       moving: this.#reducedMotion.matches ? null : now.at,
@@ -185,6 +185,6 @@ export class Player {
       return target;
     }
     const at = this.#step.from + (this.#step.to - this.#step.from) * share;
-    return { at, place: Math.min(placeAt(this.stage.story, at), this.stage.story.events.length) };
+    return { at, place: Math.min(placeAt(this.stage.timeline, at), this.stage.timeline.events.length) };
   }
 }

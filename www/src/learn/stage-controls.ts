@@ -2,7 +2,7 @@
 // and is gray where there was no leader.
 
 import { button, h, say, set } from "../ui/dom";
-import type { Story } from "../pictures/story";
+import type { Timeline } from "../pictures/timeline";
 import type { Player, Scene } from "./player";
 
 /** Virtual time divided by real time. */
@@ -57,7 +57,7 @@ export class StageControls extends HTMLElement {
   /** Moves the playhead to the beginning or the end of the scenario. */
   jump(to: "begin" | "end"): void {
     this.#player.stage.pause();
-    this.#player.stage.seek(to === "begin" ? 0 : this.#player.stage.story.end);
+    this.#player.stage.seek(to === "begin" ? 0 : this.#player.stage.timeline.end);
   }
 
   faster(by: number): void {
@@ -65,7 +65,7 @@ export class StageControls extends HTMLElement {
     this.#setSpeed(speeds[Math.max(0, Math.min(speeds.length - 1, now + by))]!);
   }
 
-  otherStory(): void {
+  otherBranch(): void {
     if (!this.#other.hidden) this.#other.click();
   }
 
@@ -77,8 +77,8 @@ export class StageControls extends HTMLElement {
     this.#player.redraw();
   }
 
-  #draw({ story, at, playing, from }: Scene): void {
-    const end = Math.max(story.end, at, 1);
+  #draw({ timeline, at, playing, from }: Scene): void {
+    const end = Math.max(timeline.end, at, 1);
     set(this.#play, "data-playing", playing);
     set(this.#play, "aria-label", playing ? "Pause" : "Play");
     set(this.#play, "title", playing ? "Pause (space)" : "Play (space)");
@@ -90,7 +90,7 @@ export class StageControls extends HTMLElement {
     const left = this.#player.stage.branches[0];
     this.#other.hidden = left === undefined;
     if (left) set(this.#other, "title", `Return to the earlier attempt: ${left.label}`);
-    if (from < Infinity) this.#timeline.add(story, from);
+    if (from < Infinity) this.#timeline.add(timeline, from);
     this.#slider.style.setProperty("--timeline", this.#timeline.gradient(end));
   }
 }
@@ -110,15 +110,15 @@ class LeaderTimeline {
   #terms: number[] = [];
   #place = 0;
 
-  add(story: Story, from: number): void {
+  add(timeline: Timeline, from: number): void {
     if (from < this.#place) {
       this.#list = [];
       this.#leaders.clear();
       this.#terms = [];
       this.#place = 0;
     }
-    for (; this.#place < story.events.length; this.#place++) {
-      const event = story.events[this.#place]!;
+    for (; this.#place < timeline.events.length; this.#place++) {
+      const event = timeline.events[this.#place]!;
       if (event.kind !== "server") continue;
       if (event.term !== undefined) this.#terms[event.server] = event.term;
       if (event.role === undefined && event.up === undefined) continue;

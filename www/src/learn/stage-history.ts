@@ -2,7 +2,7 @@
 // it. <stage-scene> adds the picture that is not the lesson's main one.
 
 import { stepAt, stepsOf, type Step } from "../pictures/steps";
-import type { Story, StoryEvent } from "../pictures/story";
+import type { Timeline, TimelineEvent } from "../pictures/timeline";
 import { Trace } from "../pictures/trace";
 import type { Tag, Track } from "../pictures/trace-rows";
 import { Highlights } from "./highlights";
@@ -43,18 +43,18 @@ export class StageHistory extends HTMLElement {
     this.#player.stage.seek(step.at);
   }
 
-  #draw({ story, at, playing, from }: Scene): void {
+  #draw({ timeline, at, playing, from }: Scene): void {
     const { lessonNumber } = this.#player.stage;
-    const variant = `${lessonNumber} ${story.servers.map(({ name }) => name).join()}`;
+    const variant = `${lessonNumber} ${timeline.servers.map(({ name }) => name).join()}`;
     if (variant !== this.#variant || from < this.#highlights.length) {
       this.#variant = variant;
       this.#highlights = new Highlights(lessonNumber === electionLesson ? (one) => withoutLog(ownRow(one)) : ownRow);
       this.#outdated = true;
     }
-    if (this.#highlights.add(story.events)) this.#outdated = true;
+    if (this.#highlights.add(timeline.events)) this.#outdated = true;
     if (playing && performance.now() - this.#drawnAt < redrawInterval) return;
     this.#drawnAt = performance.now();
-    if (this.#outdated) this.#track = trackOf(story, this.#highlights);
+    if (this.#outdated) this.#track = trackOf(timeline, this.#highlights);
     this.#follow(this.#track!, at);
     this.#outdated = false;
   }
@@ -77,11 +77,11 @@ export class StageHistory extends HTMLElement {
 }
 
 /** Returns a track of the selected events. A violation and its evidence are tagged. */
-function trackOf(whole: Story, highlights: Highlights): Track {
+function trackOf(whole: Timeline, highlights: Highlights): Track {
   const places = highlights.places(),
     events = places.map((place) => highlights.view(whole.events[place]!));
-  const story = { ...whole, events },
-    steps = stepsOf(story),
+  const timeline = { ...whole, events },
+    steps = stepsOf(timeline),
     tags = new Map<Step, Tag>();
   const broken = events.find((event) => event.kind === "broken");
   if (broken && steps.length > 0) {
@@ -94,11 +94,11 @@ function trackOf(whole: Story, highlights: Highlights): Track {
     const fault = steps.filter((step) => tags.has(step) && step.at === last.at).at(-1) ?? last;
     tags.set(fault, { kind: "fault", text: "Violation", detail: broken.rule });
   }
-  return { story, steps, tags, visible: new Set(), lanes: story.servers.map((_, i) => i) };
+  return { timeline, steps, tags, visible: new Set(), lanes: timeline.servers.map((_, i) => i) };
 }
 
 /** Gives the note about a user's action a row of its own, unless the step that follows says the same. */
-function ownRow(event: StoryEvent): StoryEvent {
+function ownRow(event: TimelineEvent): TimelineEvent {
   if (event.kind !== "note" || event.by !== "person") return event;
   if (event.server !== null && /^client |(cut off|reconnected|restarted)$/.test(event.text))
     return noChange(event.at, event.server);
@@ -106,7 +106,7 @@ function ownRow(event: StoryEvent): StoryEvent {
 }
 
 /** Returns an event without what it says about the log. */
-function withoutLog(event: StoryEvent): StoryEvent {
+function withoutLog(event: TimelineEvent): TimelineEvent {
   if (event.kind === "log") return noChange(event.at, event.server);
   if (event.kind === "sent") {
     const { index: _index, ...rest } = event;
@@ -118,6 +118,6 @@ function withoutLog(event: StoryEvent): StoryEvent {
 }
 
 /** Returns an empty change. It stands in for an omitted event, so that all events keep their positions. */
-function noChange(at: number, server: number): StoryEvent {
+function noChange(at: number, server: number): TimelineEvent {
   return { kind: "server", at, server };
 }

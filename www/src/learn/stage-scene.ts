@@ -3,7 +3,7 @@
 
 import { button, byHand, h, onKey, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
-import { momentOf, type Moment, type ServerNow, type StoryEvent } from "../pictures/story";
+import { momentOf, type Moment, type ServerNow, type TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
 import { messageActions, serverActions, type Action } from "./actions";
 import type { Player, Scene } from "./player";
@@ -13,8 +13,8 @@ import { electionLesson } from "./stage-history";
 const errorDuration = 6000;
 
 export class StageScene extends HTMLElement {
-  #ring = h("story-ring");
-  #logs = h("story-logs");
+  #ring = h("cluster-ring");
+  #logs = h("cluster-logs");
   /** The parent of the picture that is not the main one. */
   #side!: HTMLElement;
   #said = h("p", { class: "said", role: "status" });
@@ -37,7 +37,7 @@ export class StageScene extends HTMLElement {
   /** True once the user has clicked a server or a message. */
   #tried = false;
   #last = 0;
-  /** The last caption and its place in the story. It stays until something important happens. */
+  /** The last caption and its place in the timeline. It stays until something important happens. */
   #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
   #trouble = 0;
@@ -58,7 +58,7 @@ export class StageScene extends HTMLElement {
       picture.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail, picture));
     onKey(this.#menu, (event) => this.#key(event));
     document.addEventListener("pointerdown", ({ target }) => {
-      if (!(target as Element).closest("stage-scene .menu, story-ring, story-logs button")) this.#close();
+      if (!(target as Element).closest("stage-scene .menu, cluster-ring, cluster-logs button")) this.#close();
     });
     addEventListener("hashchange", () => this.#close(false)); // another lesson
     this.#ring.addEventListener("click", (event) => {
@@ -77,15 +77,15 @@ export class StageScene extends HTMLElement {
     }
     set(this.#logs, "hidden", lessonNumber === electionLesson);
     // The logs name each server's role, so the smaller ring beside them needs no room for it.
-    const servers = scene.story.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
+    const servers = scene.timeline.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
     if (!this.#logs.hidden && (scene.moment.place !== this.#last || scene.from < Infinity))
-      this.#logs.draw(scene.story.servers, scene.moment);
+      this.#logs.draw(scene.timeline.servers, scene.moment);
     this.#narrate(scene);
   }
 
   /** Describes the latest events: all of them while paused, and only the important ones while playing. */
-  #narrate({ story, moment, playing, from }: Scene): void {
+  #narrate({ timeline, moment, playing, from }: Scene): void {
     const { place, broken } = moment;
     const news = broken !== null && this.#broken.hidden;
     this.#broken.hidden = broken === null;
@@ -104,7 +104,7 @@ export class StageScene extends HTMLElement {
     const first = place > this.#last ? Math.max(this.#last, place - 40) : place - 1;
     const { stage } = this.#player,
       { stands } = stage;
-    const caption = place === story.events.length ? stage.caption : "";
+    const caption = place === timeline.events.length ? stage.caption : "";
     const same = place === this.#last && from === Infinity && this.#continue.hidden === (caption === "");
     this.#last = place;
     if (from < (this.#caption?.place ?? 0)) this.#caption = undefined;
@@ -120,14 +120,17 @@ export class StageScene extends HTMLElement {
     const lines =
       playing || stands
         ? []
-        : sentences(story, Math.max(0, first), place, (event) => event.kind !== "note" || event.by !== "person").slice(
-            -2,
-          );
-    const important = (event: StoryEvent) => isImportant(event, moment);
+        : sentences(
+            timeline,
+            Math.max(0, first),
+            place,
+            (event) => event.kind !== "note" || event.by !== "person",
+          ).slice(-2);
+    const important = (event: TimelineEvent) => isImportant(event, moment);
     const kept = this.#caption && this.#caption.place <= place ? this.#caption : undefined;
-    if (kept && lines.length === 0 && !story.events.slice(kept.place, place).some(important))
+    if (kept && lines.length === 0 && !timeline.events.slice(kept.place, place).some(important))
       return say(this.#said, kept.text);
-    const words = lines.join(". ") || lastSentence(story, place, important);
+    const words = lines.join(". ") || lastSentence(timeline, place, important);
     const invite = !this.#tried && words.endsWith("leads") ? ` ${byHand("Click it.")}` : "";
     if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
     else say(this.#said, words === "" ? byHand("Click a server, or a message in flight.") : `${words}.${invite}`);
@@ -140,14 +143,14 @@ export class StageScene extends HTMLElement {
     const same = JSON.stringify(what) === JSON.stringify(this.#picked);
     this.#close();
     if (same) return;
-    const { moment, story } = this.#scene;
+    const { moment, timeline } = this.#scene;
     let actions: Action[];
     let title: [string, string];
     if ("server" in what) {
       const server = moment.servers[what.server];
       if (!server) return;
       actions = serverActions(server, what.server, moment);
-      title = [story.servers[what.server]!.name, ""];
+      title = [timeline.servers[what.server]!.name, ""];
     } else {
       const flight = moment.flights.get(what.message);
       if (!flight) return;
@@ -175,7 +178,7 @@ export class StageScene extends HTMLElement {
 
   /** Opens the menu of the server with this name, if there is one. */
   pickByName(name: string): void {
-    this.pick({ server: this.#scene?.story.servers.findIndex((server) => server.name === name) ?? -1 });
+    this.pick({ server: this.#scene?.timeline.servers.findIndex((server) => server.name === name) ?? -1 });
   }
 
   /** Opens the menu of the message that will arrive next. */
@@ -237,7 +240,7 @@ export class StageScene extends HTMLElement {
 }
 
 /** Reports whether an event is worth a sentence while the scenario plays. */
-function isImportant(event: StoryEvent, { servers }: Moment): boolean {
+function isImportant(event: TimelineEvent, { servers }: Moment): boolean {
   switch (event.kind) {
     case "server":
       if (commitsConfiguration(event.commitIndex ?? 0, servers[event.server])) return true;

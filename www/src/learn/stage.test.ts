@@ -89,7 +89,7 @@ test("a lesson that waits for an act does not play before it, and then plays by 
 
 test("lessons count servers from S0, and other scenarios only if their link says so", async () => {
   const stage = new Stage(new FakeWorker() as unknown as Worker),
-    names = () => stage.story.servers.map(({ name }) => name).join(" ");
+    names = () => stage.timeline.servers.map(({ name }) => name).join(" ");
   const link = await pack("new 1 2");
   await stage.open(`#s=${link}&first=0&at=5`);
   assert.equal(names(), "S0 S1");
@@ -123,7 +123,7 @@ test("a lesson pauses at a caption", async () => {
   stage.pause();
 });
 
-test("a command while the stage plays runs at the end of the story, and makes no branch", async () => {
+test("a command while the stage plays runs at the end of the timeline, and makes no branch", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);
   stage.play(1);
@@ -132,7 +132,7 @@ test("a command while the stage plays runs at the end of the story, and makes no
   stage.pause();
   await stage.run("crash 2");
   assert.equal(worker.branches, 0);
-  assert.equal(stage.now().at, stage.story.end);
+  assert.equal(stage.now().at, stage.timeline.end);
 });
 
 test("a command after going back runs at the playhead, and makes a branch", async () => {
@@ -140,7 +140,7 @@ test("a command after going back runs at the playhead, and makes a branch", asyn
   const stage = new Stage(worker as unknown as Worker);
   await stage.run("crash 1\n\nrestart 1");
   stage.seek(1);
-  assert.equal(stage.story.end, 2);
+  assert.equal(stage.timeline.end, 2);
   await stage.run("crash 2");
   assert.deepEqual([worker.branches, stage.now().at], [1, 2]);
 });
@@ -168,9 +168,9 @@ test("the pictures follow the playhead, and ask for no frame while it stands", a
   globalThis.requestAnimationFrame = ask;
 });
 
-test("a link opens its story, however it was copied", async () => {
-  const story = "new 1 2 3 timeout=150ms\nplay 512.345ms\ncrash 2\n";
-  const fields = `at=1&s=${await pack(story)}`;
+test("a link opens its scenario, however it was copied", async () => {
+  const scenario = "new 1 2 3 timeout=150ms\nplay 512.345ms\ncrash 2\n";
+  const fields = `at=1&s=${await pack(scenario)}`;
   for (const form of [...forms, "{page}#{first}{rest} and a word"].filter((some) => some.startsWith("{page}#"))) {
     const link = form
       .replaceAll("{page}", "http://localhost:8080/learn/")
@@ -179,7 +179,7 @@ test("a link opens its story, however it was copied", async () => {
     const worker = new FakeWorker(),
       stage = new Stage(worker as unknown as Worker);
     await stage.open(new URL(link).hash);
-    assert.equal(worker.opened, story, link);
+    assert.equal(worker.opened, scenario, link);
   }
 });
 

@@ -5,7 +5,14 @@
 // the Worker replays the scenario up to that time and continues from there. The previous continuation is kept as a
 // branch.
 
-import { momentOf, placeAt, type Moment, type Story, type StoryEvent, type StoryServer } from "../pictures/story";
+import {
+  momentOf,
+  placeAt,
+  type Moment,
+  type Timeline,
+  type TimelineEvent,
+  type TimelineServer,
+} from "../pictures/timeline";
 import { Requests } from "../client/requests";
 import { linkFields } from "../ui/link";
 import { loadScript } from "../client/program";
@@ -115,9 +122,9 @@ export interface StageState {
 interface Reply {
   error?: string;
   from: number;
-  events: StoryEvent[];
+  events: TimelineEvent[];
   end: number;
-  servers: StoryServer[];
+  servers: TimelineServer[];
   out: string;
   text: string;
   lights: Property[];
@@ -170,7 +177,7 @@ export async function openStage(files: StageFiles): Promise<Stage> {
 
 export class Stage {
   /** All events of the current history, including those after the playhead. */
-  readonly story: Story = { servers: [], events: [], end: 0 };
+  readonly timeline: Timeline = { servers: [], events: [], end: 0 };
   lights: readonly Property[] = [];
   flaws: readonly Flaw[] = [];
   /** The abandoned branches, newest first. */
@@ -238,14 +245,14 @@ export class Stage {
       if (this.playing) this.#frame = requestAnimationFrame(frame);
     };
     this.#frame = requestAnimationFrame(frame);
-    this.#changed(this.story.events.length);
+    this.#changed(this.timeline.events.length);
   }
 
   pause(): void {
     if (this.#frame === undefined) return;
     cancelAnimationFrame(this.#frame);
     this.#frame = undefined;
-    this.#changed(this.story.events.length);
+    this.#changed(this.timeline.events.length);
   }
 
   /** Steps forward, or backward if steps is negative. A step is one input to a server, with its effects. After the
@@ -253,14 +260,14 @@ export class Stage {
   step(steps = 1): Promise<void> {
     this.pause();
     return this.#enqueue(async () => {
-      const { events } = this.story;
+      const { events } = this.timeline;
       for (; steps < 0 && this.#place > 0; steps++) {
         const place = this.#before(events[this.#place - 1]!.at);
         this.#put(events[place - 1]?.at ?? 0, place);
       }
       for (; steps > 0; steps--) {
         if (this.#waits) return;
-        if (this.#place === events.length) await this.#act("next", this.story.end, "");
+        if (this.#place === events.length) await this.#act("next", this.timeline.end, "");
         else this.seek(events[this.#place]!.at);
       }
     });
@@ -268,13 +275,13 @@ export class Stage {
 
   /** True if the playhead is at the end and the lesson is waiting for an action. */
   get #waits(): boolean {
-    return this.stands !== "" && this.#place === this.story.events.length;
+    return this.stands !== "" && this.#place === this.timeline.events.length;
   }
 
   /** Moves the playhead to a time, at most to the end of the scenario. */
   seek(at: number): void {
-    const time = Math.min(Math.max(0, at), this.story.end);
-    this.#put(time, placeAt(this.story, time));
+    const time = Math.min(Math.max(0, at), this.timeline.end);
+    this.#put(time, placeAt(this.timeline, time));
   }
 
   #put(at: number, place: number): void {
@@ -325,7 +332,7 @@ export class Stage {
       if (named) await this.#call("story", 0, named);
       else await this.#call("lesson", lesson, "");
       if (text) await this.#call("open", 0, text);
-      this.seek(at ? Number.parseFloat(at) : named ? 0 : this.story.end);
+      this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
       return this.#opened(named);
     });
   }
@@ -354,7 +361,7 @@ export class Stage {
     const parts = [`s=${await pack(this.#text)}`];
     if (this.#lesson) parts.unshift(`lesson=${this.#lesson.number}`);
     if (this.#first !== defaultFirst(this.#lesson !== undefined)) parts.push(`first=${this.#first}`);
-    if (this.#at < this.story.end) parts.push(`at=${Math.ceil(this.#at * 1000) / 1000}`);
+    if (this.#at < this.timeline.end) parts.push(`at=${Math.ceil(this.#at * 1000) / 1000}`);
     return `#${parts.join("&")}`;
   }
 
@@ -379,8 +386,8 @@ export class Stage {
 
   /** Returns the state at the playhead. */
   state(): StageState {
-    const { servers } = this.story;
-    this.#moment = momentOf(this.story, this.#place, this.#moment);
+    const { servers } = this.timeline;
+    this.#moment = momentOf(this.timeline, this.#place, this.#moment);
     const name = (index: number | null) => (index === null ? null : Number(servers[index]!.id));
     return {
       at: this.#at,
@@ -418,24 +425,24 @@ export class Stage {
   #opened(named: string | null): Opened {
     const lesson = this.#lesson ?? null;
     if (lesson) return { lesson, title: lesson.title, text: lesson.text };
-    const note = this.story.events.find((event) => event.kind === "note" && event.by === "test");
+    const note = this.timeline.events.find((event) => event.kind === "note" && event.by === "test");
     return { lesson, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
   }
 
   /** Returns the number of events before `at`, which must be the time of the last event before the playhead. */
   #before(at: number): number {
     let place = this.#place;
-    while (place > 0 && this.story.events[place - 1]!.at === at) place--;
+    while (place > 0 && this.timeline.events[place - 1]!.at === at) place--;
     return place;
   }
 
   /** Advances the playhead. Beyond the last event, the Worker simulates further. */
   async #move(by: number): Promise<void> {
     if (!this.playing) return;
-    const more = this.#at + by - this.story.end;
+    const more = this.#at + by - this.timeline.end;
     if (more <= 0) this.seek(this.#at + by);
     else if (this.stands !== "") this.pause();
-    else await this.#act("play", this.story.end, `${more.toFixed(3)}ms`);
+    else await this.#act("play", this.timeline.end, `${more.toFixed(3)}ms`);
   }
 
   /** Serializes operations, because each starts at the playhead, which the previous one may move. */
@@ -452,7 +459,7 @@ export class Stage {
     try {
       return await this.#call(verb, at, text);
     } finally {
-      if (this.#at === from) this.seek(this.story.end);
+      if (this.#at === from) this.seek(this.timeline.end);
     }
   }
 
@@ -466,14 +473,14 @@ export class Stage {
   }
 
   #take(reply: Reply): void {
-    const { events } = this.story;
+    const { events } = this.timeline;
     if (reply.from < events.length) {
       events.length = reply.from;
       this.#moment = undefined;
     }
     for (const event of reply.events) events.push(event);
-    this.story.end = reply.end;
-    this.story.servers = reply.servers;
+    this.timeline.end = reply.end;
+    this.timeline.servers = reply.servers;
     this.#text = reply.text;
     this.lessons = reply.lessons ?? this.lessons;
     this.numbers = reply.numbers ?? this.numbers;

@@ -1,10 +1,10 @@
-// <story-logs> shows the logs as in Figure 7 of the paper, with a row for each server and a column for each index. An
+// <cluster-logs> shows the logs as in Figure 7 of the paper, with a row for each server and a column for each index. An
 // entry has the color of its term. It is outlined when stored, tinted when committed, and filled when applied. A click
 // on a server dispatches a "pick" event, as on the ring.
 
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import type { Pick } from "./ring";
-import { tintOf, type Entry, type Moment, type ServerNow, type StoryServer } from "./story";
+import { tintOf, type Entry, type Moment, type ServerNow, type TimelineServer } from "./timeline";
 import { configurationLabels, entryText, standing } from "./words";
 
 const minColumns = 5;
@@ -18,11 +18,11 @@ function maxColumns({ servers }: Moment): number {
 
 declare global {
   interface HTMLElementTagNameMap {
-    "story-logs": StoryLogs;
+    "cluster-logs": ClusterLogs;
   }
 }
 
-export class StoryLogs extends HTMLElement {
+export class ClusterLogs extends HTMLElement {
   #indexes = h("div", { class: "indexes", role: "row" });
   #rows: LogRow[] = [];
 
@@ -32,7 +32,7 @@ export class StoryLogs extends HTMLElement {
     set(this, "aria-label", "Logs");
   }
 
-  draw(servers: readonly StoryServer[], moment: Moment): void {
+  draw(servers: readonly TimelineServer[], moment: Moment): void {
     if (this.#rows.length !== servers.length) {
       const pick = (server: number) =>
         this.dispatchEvent(new CustomEvent<Pick>("pick", { detail: { server }, bubbles: true }));

@@ -1,8 +1,8 @@
-// A recording is the part of a story that was observed inside the student's program: its variables, and the lines that
-// ran. The rest of a lab's story is inferred from messages. These types are the JSON of rules.Recording in
+// A recording is the part of a timeline that was observed inside the student's program: its variables, and the lines that
+// ran. The rest of a lab's timeline is inferred from messages. These types are the JSON of rules.Recording in
 // raft/lab/harness/rules.
 
-import type { Story } from "./story";
+import type { Timeline } from "./timeline";
 
 /** A line of the student's code, and its function. */
 export interface Code {
@@ -48,7 +48,7 @@ export interface Recording {
   /** The tables that events and writes refer to by index. `end` is a statement's last line. */
   sites: (Code & { end: number })[] | null;
   variables: Variable[] | null;
-  /** The writes that are in no event: those before the story begins, and those of other groups. */
+  /** The writes that are in no event: those before the timeline begins, and those of other groups. */
   writes: Write[] | null;
 }
 
@@ -71,8 +71,8 @@ export interface LastWrite {
   place?: number;
 }
 
-/** Returns each variable's last write after the first `place` events of a story, which end at the time `at`. */
-export function lastWrites({ events, recording }: Story, place: number, at: number): Map<number, LastWrite> {
+/** Returns each variable's last write after the first `place` events of a timeline, which end at the time `at`. */
+export function lastWrites({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite> {
   const last = new Map<number, LastWrite>();
   for (const write of recording?.writes ?? []) if (write.at <= at) last.set(write.variable, { write });
   for (const [i, event] of events.slice(0, place).entries())

@@ -4,7 +4,7 @@
 import { h, set, svg } from "../ui/dom";
 import { messageSize, messageShapes } from "./ring-messages";
 import { way, type Geometry, type Point } from "./ring-geometry";
-import type { Flight, Moment } from "./story";
+import type { Flight, Moment } from "./timeline";
 import { isHeartbeat } from "./words";
 
 /** The interval between animation steps, in milliseconds. All messages step in sync. */

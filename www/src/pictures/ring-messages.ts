@@ -4,7 +4,7 @@
 
 import { onKey, say, set, svg } from "../ui/dom";
 import { clamp, way, type Geometry, type Point } from "./ring-geometry";
-import type { Flight, Moment } from "./story";
+import type { Flight, Moment } from "./timeline";
 import { isHeartbeat, kindOf } from "./words";
 
 /** The largest number of messages that are drawn at a time. */

@@ -3,12 +3,12 @@
 
 import { onKey, say, set, svg } from "../ui/dom";
 import { labelGap, lineHeight, type Spot } from "./ring-geometry";
-import type { ServerNow, StoryServer } from "./story";
+import type { ServerNow, TimelineServer } from "./timeline";
 import { fit, smallest } from "./text";
 import { standing } from "./words";
 
 /** A server as the ring shows it. The optional fields are for real tabs, which know more than a scenario does. */
-export interface RingServer extends StoryServer {
+export interface RingServer extends TimelineServer {
   /** Overrides the role label: the preferred text, followed by shorter alternatives. An empty list hides the label. */
   standing?: string[];
   /** A third line of the label, below the name and the role. */

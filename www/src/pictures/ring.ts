@@ -1,4 +1,4 @@
-// <story-ring> shows the servers in a ring: the leader, the terms, the links, and the time until
+// <cluster-ring> shows the servers in a ring: the leader, the terms, the links, and the time until
 // each election timeout. Messages travel across the ring.
 //
 // A server's disc has the color of its term, and the leader's is solid. A line connects each server to its leader, or
@@ -10,7 +10,7 @@ import { RingFlights } from "./ring-flights";
 import { RingMessages } from "./ring-messages";
 import { RingNode, type RingServer } from "./ring-node";
 import { layOut, way, type Geometry, type Point } from "./ring-geometry";
-import type { Moment, ServerNow } from "./story";
+import type { Moment, ServerNow } from "./timeline";
 
 export type { RingServer } from "./ring-node";
 
@@ -24,11 +24,11 @@ const minLabelWidth = 13;
 
 declare global {
   interface HTMLElementTagNameMap {
-    "story-ring": StoryRing;
+    "cluster-ring": ClusterRing;
   }
 }
 
-export class StoryRing extends HTMLElement {
+export class ClusterRing extends HTMLElement {
   #picture = svg("svg", { role: "group", "aria-label": "Servers" });
   #ring = svg("ellipse", { class: "ring" });
   #lines = svg("g", { class: "lines" });

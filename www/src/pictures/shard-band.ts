@@ -2,7 +2,7 @@
 // shard in transit is gray. Two groups in one square indicate a bug.
 
 import { h, renew, set } from "../ui/dom";
-import type { ShardChange } from "./story";
+import type { ShardChange } from "./timeline";
 
 /** Returns the groups that serve each shard at a time. */
 export function servedAt(changes: readonly ShardChange[], at: number): readonly (readonly number[])[] {

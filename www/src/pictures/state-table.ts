@@ -1,8 +1,8 @@
 // A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper. A lab infers
-// these from messages. If the story has a recording, the student's own variables replace all but the log.
+// these from messages. If the timeline has a recording, the student's own variables replace all but the log.
 
 import { h } from "../ui/dom";
-import { momentOf, tintOf, type ServerNow, type Story } from "./story";
+import { momentOf, tintOf, type ServerNow, type Timeline } from "./timeline";
 
 interface Options {
   /** The number of log indexes to show. */
@@ -13,9 +13,9 @@ interface Options {
   server?: number | null;
 }
 
-/** Returns the table for the moment after the first `place` events of a story. */
-export function stateTable(story: Story, place: number, { columns, index, server }: Options): HTMLElement {
-  const servers = momentOf(story, place).servers.filter((_, i) => !story.servers[i]!.notRaft); // those come last
+/** Returns the table for the moment after the first `place` events of a timeline. */
+export function stateTable(timeline: Timeline, place: number, { columns, index, server }: Options): HTMLElement {
+  const servers = momentOf(timeline, place).servers.filter((_, i) => !timeline.servers[i]!.notRaft); // those come last
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
   // A service calls Start directly, so the tester sees neither its commands nor its leader's log.
@@ -27,17 +27,17 @@ export function stateTable(story: Story, place: number, { columns, index, server
     h(
       "tr",
       { "aria-current": i === server && "true" },
-      h("th", { scope: "row" }, story.servers[i]!.name),
-      ...(story.recording ? [] : stateCells(story, now)),
-      ...indexes.map((index) => h("td", { class: "log" }, entryCell(story, now, index))),
+      h("th", { scope: "row" }, timeline.servers[i]!.name),
+      ...(timeline.recording ? [] : stateCells(timeline, now)),
+      ...indexes.map((index) => h("td", { class: "log" }, entryCell(timeline, now, index))),
     ),
   );
   const headings = [
-    ...(story.recording ? [] : [heading("role"), heading("term"), heading("vote")]),
+    ...(timeline.recording ? [] : [heading("role"), heading("term"), heading("vote")]),
     ...indexes.map((i) => heading(`${i}`, "log")),
   ];
-  // The story of a long run omits its beginning, and with it the start of each log.
-  const hasEntries = story.events.slice(0, place).some((event) => event.kind === "sent" && (event.index ?? 0) > 0);
+  // The timeline of a long run omits its beginning, and with it the start of each log.
+  const hasEntries = timeline.events.slice(0, place).some((event) => event.kind === "sent" && (event.index ?? 0) > 0);
   const logs =
     shown > 0
       ? "Numbered columns: the log, with command and term. Filled: applied."
@@ -57,7 +57,7 @@ export function stateTable(story: Story, place: number, { columns, index, server
   );
 }
 
-function stateCells({ servers }: Story, { up, cut, role, term, votedFor }: ServerNow): HTMLElement[] {
+function stateCells({ servers }: Timeline, { up, cut, role, term, votedFor }: ServerNow): HTMLElement[] {
   return [
     h("td", { "data-role": role }, up ? role : "crashed", cut ? h("small", {}, "disconnected") : ""),
     h("td", {}, String(term)),
@@ -65,7 +65,7 @@ function stateCells({ servers }: Story, { up, cut, role, term, votedFor }: Serve
   ];
 }
 
-function entryCell({ commands }: Story, server: ServerNow, index: number): HTMLElement | string {
+function entryCell({ commands }: Timeline, server: ServerNow, index: number): HTMLElement | string {
   if (index < server.firstIndex) return h("span", { class: "entry", title: "In the snapshot" }, "snap");
   const entry = server.log[index - server.firstIndex];
   if (!entry) return "";

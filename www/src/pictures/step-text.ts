@@ -2,7 +2,7 @@
 
 import { functionName } from "./recording";
 import type { LaneState, Message, Step } from "./steps";
-import type { Entry, MessageSent, ServerNow, Story, StoryEvent } from "./story";
+import type { Entry, MessageSent, ServerNow, Timeline, TimelineEvent } from "./timeline";
 import { entryText, isHeartbeat } from "./words";
 
 /** A sentence names at most this many variables. */
@@ -10,26 +10,26 @@ const maxNames = 3;
 
 /** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
 export function describeStep(
-  story: Story,
+  timeline: Timeline,
   step: Step,
-  events: readonly StoryEvent[],
+  events: readonly TimelineEvent[],
   before: LaneState | undefined,
   after: ServerNow | undefined,
 ): string {
   const [first] = events;
   if (first?.kind === "asked") return `calls ${first.text}`;
   if (first?.kind === "answered") {
-    const call = story.events[step.call?.start ?? -1];
+    const call = timeline.events[step.call?.start ?? -1];
     if (call?.kind !== "asked") return "";
     return first.text === "written" ? `gets the confirmation of ${call.text}` : `gets ${first.text} from ${call.text}`;
   }
   const clauses =
     before && after
       ? [
-          step.received ? receiving(story, step, step.received, before) : "",
+          step.received ? receiving(timeline, step, step.received, before) : "",
           ...stateChanges(step, before, after),
           ...events.map((event) => logChange(event, step, after)),
-          step.landmark && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(story, step),
+          step.landmark && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(timeline, step),
         ].filter((clause) => clause !== "")
       : [];
   // The test's notes repeat the other events in shorthand, so they are used only if a step has no other event.
@@ -38,16 +38,16 @@ export function describeStep(
   );
   // The trace names the subject already.
   const subject = new RegExp(
-    `^(${serverName(story, step.lane ?? -1).replace(/\W/g, "\\$&")}|(S|[Ss]erver )${step.lane}) `,
+    `^(${serverName(timeline, step.lane ?? -1).replace(/\W/g, "\\$&")}|(S|[Ss]erver )${step.lane}) `,
   );
   const predicate = (note: string) => note.replace(subject, "").replace(/^the test: /, "is targeted by the test: ");
   const all = [...clauses, ...notes.map(predicate)];
-  if (all.length === 0) return running(story, step);
+  if (all.length === 0) return running(timeline, step);
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
 }
 
 /** Describes a step in which only the student's code shows what happened, or returns "" if it did nothing notable. */
-function running({ recording }: Story, { ran }: Step): string {
+function running({ recording }: Timeline, { ran }: Step): string {
   const names = new Set(
     ran.flatMap(({ writes = [] }) => writes.map(({ variable }) => recording?.variables?.[variable]?.name)),
   );
@@ -57,8 +57,8 @@ function running({ recording }: Story, { ran }: Step): string {
   return `runs ${functionName(site.func)}${changes && ` and changes ${changes}`}`;
 }
 
-function receiving(story: Story, { sent }: Step, message: Message, before: LaneState): string {
-  const from = serverName(story, message.from);
+function receiving(timeline: Timeline, { sent }: Step, message: Message, before: LaneState): string {
+  const from = serverName(timeline, message.from);
   const term = message.term < before.term ? ` (stale term ${message.term})` : "";
   if (message.type === "RequestVote" && message.reply)
     return `receives ${from}'s ${message.yes ? "vote" : "refusal"}${term || ` for term ${message.term}`}`;
@@ -96,7 +96,7 @@ function stateChanges({ received, sent }: Step, before: LaneState, after: LaneSt
   return [link, newTerm && !termIsNamed ? `moves to term ${after.term}` : ""];
 }
 
-function logChange(event: StoryEvent, { received }: Step, after: ServerNow): string {
+function logChange(event: TimelineEvent, { received }: Step, after: ServerNow): string {
   if (event.kind === "log" && (!received || received.reply))
     return `appends ${commands(event.entries) || "an entry"} at index ${event.from}`;
   if (event.kind !== "server") return "";
@@ -107,7 +107,7 @@ function logChange(event: StoryEvent, { received }: Step, after: ServerNow): str
   return `applies index ${after.lastApplied}${command && after.lastApplied >= after.firstIndex ? ` (${command})` : ""}`;
 }
 
-function sending(story: Story, step: Step): string {
+function sending(timeline: Timeline, step: Step): string {
   const requests = step.sent.filter(({ reply }) => !reply);
   const [first] = requests;
   if (!first) return "";
@@ -119,8 +119,8 @@ function sending(story: Story, step: Step): string {
   }
   const payloads = new Set(requests.map(payload));
   const receivers = [...new Set(requests.map(({ to }) => to))].sort((a, b) => a - b);
-  const everyone = receivers.length > 1 && receivers.length === story.servers.length - 1;
-  const to = everyone ? "all" : receivers.map((server) => serverName(story, server)).join(", ");
+  const everyone = receivers.length > 1 && receivers.length === timeline.servers.length - 1;
+  const to = everyone ? "all" : receivers.map((server) => serverName(timeline, server)).join(", ");
   return `sends ${payloads.size > 1 ? "entries" : payload(first)} to ${to}${lost}`;
 }
 
@@ -137,13 +137,13 @@ function commands(entries: readonly Entry[]): string {
   return entries.map(entryText).join(", ");
 }
 
-function serverName({ servers }: Story, server: number): string {
+function serverName({ servers }: Timeline, server: number): string {
   return servers[server]?.name ?? "?";
 }
 
 /** Names a message as the subject of a sentence: "S1's vote for S0 in term 2". */
-export function describeMessage(story: Story, message: MessageSent): string {
-  const [from, to] = [serverName(story, message.from), serverName(story, message.to)];
+export function describeMessage(timeline: Timeline, message: MessageSent): string {
+  const [from, to] = [serverName(timeline, message.from), serverName(timeline, message.to)];
   if (message.type === "RequestVote") {
     const kind = !message.reply ? "vote request to" : message.yes ? "vote for" : "refusal to";
     return `${from}'s ${kind} ${to} in term ${message.term}`;

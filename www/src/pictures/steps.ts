@@ -1,7 +1,7 @@
-// Groups the events of a story into steps, the rows of a trace. A step is everything that one server or client does
+// Groups the events of a timeline into steps, the rows of a trace. A step is everything that one server or client does
 // at one instant: it receives at most one message, changes its state, and sends messages.
 
-import { momentOf, type MessageSent, type Moment, type ServerNow, type Story, type StoryEvent } from "./story";
+import { momentOf, type MessageSent, type Moment, type ServerNow, type Timeline, type TimelineEvent } from "./timeline";
 import type { Ran } from "./recording";
 import { describeStep } from "./step-text";
 import { isHeartbeat } from "./words";
@@ -13,13 +13,13 @@ const firstClientLane = 1000;
 export const clientLane = (client: number): Lane => firstClientLane + client;
 export const isClient = (lane: Lane): boolean => lane >= firstClientLane;
 
-export function laneName({ servers }: Story, lane: Lane): string {
+export function laneName({ servers }: Timeline, lane: Lane): string {
   return isClient(lane) ? `C${lane - firstClientLane}` : (servers[lane]?.name ?? "?");
 }
 
 /** Returns the subject of a step's sentence. */
-export function actorName(story: Story, lane: Lane): string {
-  return isClient(lane) ? `Client ${lane - firstClientLane}` : laneName(story, lane);
+export function actorName(timeline: Timeline, lane: Lane): string {
+  return isClient(lane) ? `Client ${lane - firstClientLane}` : laneName(timeline, lane);
 }
 
 /** The part of a server's state that its lifeline shows. */
@@ -28,7 +28,7 @@ export type LaneState = Pick<ServerNow, "term" | "role" | "up" | "cut">;
 export interface Message extends MessageSent {
   at: number;
   sentIn: Step;
-  /** Undefined if the message is lost, or still in flight when the story ends. */
+  /** Undefined if the message is lost, or still in flight when the timeline ends. */
   receivedIn?: Step;
   lost?: boolean;
 }
@@ -37,7 +37,7 @@ export interface Step {
   at: number;
   /** The server or client that acts; null for a remark of the test. */
   lane: Lane | null;
-  /** The step consists of the story's events from start up to, but not including, end. */
+  /** The step consists of the timeline's events from start up to, but not including, end. */
   start: number;
   end: number;
   received?: Message;
@@ -56,40 +56,40 @@ export interface Step {
   landmark: boolean;
 }
 
-/** Returns the steps of a story, in order. */
-export function stepsOf(story: Story): Step[] {
-  const initial = initialEvents(story);
-  const steps = group(story, initial);
-  let moment = momentOf(story, 0);
-  let states = laneStates(story, moment);
+/** Returns the steps of a timeline, in order. */
+export function stepsOf(timeline: Timeline): Step[] {
+  const initial = initialEvents(timeline);
+  const steps = group(timeline, initial);
+  let moment = momentOf(timeline, 0);
+  let states = laneStates(timeline, moment);
   for (const step of steps) {
     if (moment.place < initial.end && step.start >= initial.end) {
-      moment = momentOf(story, initial.end, moment);
-      states = laneStates(story, moment);
+      moment = momentOf(timeline, initial.end, moment);
+      states = laneStates(timeline, moment);
     }
-    const events = story.events.slice(step.start, step.end).filter(({ kind }) => kind !== "lost");
+    const events = timeline.events.slice(step.start, step.end).filter(({ kind }) => kind !== "lost");
     const before = step.lane === null ? undefined : states[step.lane];
-    moment = momentOf(story, step.end, moment);
+    moment = momentOf(timeline, step.end, moment);
     const after = step.lane === null ? undefined : moment.servers[step.lane];
-    if (events.some(({ kind }) => kind === "server")) states = laneStates(story, moment);
+    if (events.some(({ kind }) => kind === "server")) states = laneStates(timeline, moment);
     step.states = states;
     step.routine = isRoutine(step, events);
     step.landmark =
       !!before &&
       !!after &&
       (before.up !== after.up || before.cut !== after.cut || (after.role === "leader" && before.role !== "leader"));
-    step.text = describeStep(story, step, events, before, after);
+    step.text = describeStep(timeline, step, events, before, after);
   }
   return steps.filter(({ text }) => text !== "");
 }
 
-function laneStates(story: Story, { servers }: Moment): LaneState[] {
+function laneStates(timeline: Timeline, { servers }: Moment): LaneState[] {
   return servers
-    .filter((_, i) => !story.servers[i]!.notRaft)
+    .filter((_, i) => !timeline.servers[i]!.notRaft)
     .map(({ term, role, up, cut }) => ({ term, role, up, cut }));
 }
 
-function isRoutine({ received, sent }: Step, events: readonly StoryEvent[]): boolean {
+function isRoutine({ received, sent }: Step, events: readonly TimelineEvent[]): boolean {
   return (
     events.every(({ kind }) => kind === "sent" || kind === "received" || kind === "ran") &&
     (received ? isHeartbeat(received) && sent.every(isHeartbeat) : sent.every((m) => isHeartbeat(m) || !m.receivedIn))
@@ -97,20 +97,20 @@ function isRoutine({ received, sent }: Step, events: readonly StoryEvent[]): boo
 }
 
 /** Splits the events into steps, and links each message to the steps that send and receive it. */
-function group(story: Story, initial: Span): Step[] {
+function group(timeline: Timeline, initial: Span): Step[] {
   const steps: Step[] = [];
   const messages = new Map<number, Message>();
   const calls = new Map<number, Step>();
-  const laneOf = (event: StoryEvent): Lane | null => {
+  const laneOf = (event: TimelineEvent): Lane | null => {
     if (event.kind === "sent") return event.from;
     if (event.kind === "received" || event.kind === "lost") return messages.get(event.message)?.to ?? null;
     if (event.kind === "asked") return clientLane(event.client);
     if (event.kind === "answered") return calls.get(event.operation)?.lane ?? null;
     return event.server;
   };
-  for (let place = 0; place < story.events.length; place++) {
+  for (let place = 0; place < timeline.events.length; place++) {
     if (place >= initial.start && place < initial.end) continue;
-    const event = story.events[place]!;
+    const event = timeline.events[place]!;
     if (event.kind === "lost" && messages.has(event.message)) messages.get(event.message)!.lost = true;
     if (event.kind === "lost" || event.kind === "broken") continue;
     const lane = laneOf(event);
@@ -146,7 +146,7 @@ function group(story: Story, initial: Span): Step[] {
 }
 
 /** Reports whether an event starts a new step, even though the same server has just acted at the same instant. */
-function startsStep(event: StoryEvent, last: Step): boolean {
+function startsStep(event: TimelineEvent, last: Step): boolean {
   if (event.kind === "note") return event.service !== undefined;
   if (event.kind === "server") return event.up !== undefined || event.cut !== undefined;
   if (event.kind === "log") return !last.received || last.received.reply === true; // a call of Start
@@ -156,11 +156,11 @@ function startsStep(event: StoryEvent, last: Step): boolean {
 type Span = Pick<Step, "start" | "end">;
 
 /**
- * Returns the events that only give the servers' initial state. The story of a long run omits its beginning, and opens
+ * Returns the events that only give the servers' initial state. The timeline of a long run omits its beginning, and opens
  * with several servers' states at one instant. Only evidence about a service can precede them.
  */
-function initialEvents({ events }: Story): Span {
-  const isEvidence = (event: StoryEvent) =>
+function initialEvents({ events }: Timeline): Span {
+  const isEvidence = (event: TimelineEvent) =>
     event.kind === "asked" || event.kind === "answered" || (event.kind === "note" && event.service !== undefined);
   const start = Math.max(
     0,

@@ -3,7 +3,7 @@
 
 import { svg } from "../ui/dom";
 import { isClient, type Lane, type LaneState, type Step } from "./steps";
-import { tintOf } from "./story";
+import { tintOf } from "./timeline";
 import type { Row, Track } from "./trace-rows";
 
 export interface Geometry {

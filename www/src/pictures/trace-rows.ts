@@ -2,7 +2,7 @@
 // not of interest collapse into folds.
 
 import { isNotable, stepsOf, type Lane, type Step } from "./steps";
-import type { Story } from "./story";
+import type { Timeline } from "./timeline";
 
 /** A label on a step. */
 export interface Tag {
@@ -16,12 +16,12 @@ export interface Tag {
 export interface Track {
   /** The column heading, if there are two tracks. */
   title?: string;
-  story: Story;
+  timeline: Timeline;
   steps: readonly Step[];
   /** The steps that are not folded. Opening a fold adds to it. */
   visible: Set<Step>;
   tags: Map<Step, Tag>;
-  /** Lanes that are shown even if no visible step needs them, so that they do not shift while the story grows. */
+  /** Lanes that are shown even if no visible step needs them, so that they do not shift while the timeline grows. */
   lanes?: readonly Lane[];
 }
 
@@ -41,10 +41,10 @@ const revealLimit = 25;
 const plainLimit = 200;
 
 /** Returns a track in which only routine steps are folded. */
-export function plainTrack(story: Story): Track {
-  const steps = stepsOf(story);
+export function plainTrack(timeline: Timeline): Track {
+  const steps = stepsOf(timeline);
   const visible = new Set(steps.filter(isNotable).slice(0, plainLimit));
-  return { story, steps, visible, tags: new Map() };
+  return { timeline, steps, visible, tags: new Map() };
 }
 
 /** Merges the steps of one or two tracks by time. Identical steps share a slot. */

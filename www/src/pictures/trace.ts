@@ -2,12 +2,12 @@
 // runs can share the rows, and so the time axis. The rows form a listbox: the arrow keys select a step, and Enter
 // opens a fold.
 //
-// steps.ts groups a story's events into steps, trace-rows.ts folds them, and trace-graph.ts draws the diagram.
+// steps.ts groups a timeline's events into steps, trace-rows.ts folds them, and trace-graph.ts draws the diagram.
 
 import { h, onKey, set, svg } from "../ui/dom";
 import { count } from "../ui/labels";
 import { actorName, isNotable, laneName, type Lane, type Step } from "./steps";
-import { seconds } from "./story";
+import { seconds } from "./timeline";
 import { drawTrack } from "./trace-graph";
 import { lanesOf, rowsOf, unfold, type Row, type Track } from "./trace-rows";
 import { isHeartbeat } from "./words";
@@ -79,8 +79,8 @@ export class Trace {
     set(this.element, "data-tracks", this.#tracks.length);
     this.#head.replaceChildren(
       h("span", { class: "at" }, "time"),
-      ...this.#tracks.flatMap(({ story, title = "" }) => [
-        h("span", { class: "lanes" }, ...this.#lanes.map((lane) => h("b", {}, laneName(story, lane)))),
+      ...this.#tracks.flatMap(({ timeline, title = "" }) => [
+        h("span", { class: "lanes" }, ...this.#lanes.map((lane) => h("b", {}, laneName(timeline, lane)))),
         h("span", { class: "title" }, title),
       ]),
     );
@@ -108,12 +108,12 @@ export class Trace {
     const slot = slots[0]!;
     element.append(h("span", { class: "at" }, seconds(slot.find((step) => step)!.at)));
     slot.forEach((step, i) => {
-      const { story, tags, title } = this.#tracks[i]!;
+      const { timeline, tags, title } = this.#tracks[i]!;
       const tag = step && tags.get(step);
       const text = h("span", { class: "text", "data-tag": tag?.kind ?? false });
       if (step && title) text.append(h("span", { class: "offscreen" }, `${title}: `));
       if (tag) text.append(h("mark", {}, tag.text), " ");
-      if (step && step.lane !== null) text.append(h("b", {}, actorName(story, step.lane)), " ");
+      if (step && step.lane !== null) text.append(h("b", {}, actorName(timeline, step.lane)), " ");
       text.append(step?.text ?? "", tag?.detail ? h("code", {}, tag.detail) : "");
       text.append(...(step?.ran ?? []).flatMap(({ printed = [] }) => printed.map((line) => h("samp", {}, line))));
       element.append(h("span", { "data-tag": tag?.kind ?? false }), text);

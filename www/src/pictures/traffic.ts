@@ -1,7 +1,7 @@
 // Decides which messages between real tabs appear on the ring. The browser animates them (ring-flights.ts), so the ring
 // is redrawn only when an animation starts or ends.
 
-import type { Flight, Moment, Timer } from "./story";
+import type { Flight, Moment, Timer } from "./timeline";
 import { isHeartbeat } from "./words";
 
 /** The duration of a message's animation in milliseconds, and the maximum number of messages shown. */

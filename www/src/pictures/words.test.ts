@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newServer, type Entry, type Story } from "./story";
+import { newServer, type Entry, type Timeline } from "./timeline";
 import { configurationLabels, lastSentence, sentences } from "./words";
 
-const story: Story = {
+const timeline: Timeline = {
   servers: [
     { id: "1", name: "S1" },
     { id: "2", name: "S2" },
@@ -32,7 +32,7 @@ const story: Story = {
 
 test("events become sentences, but heartbeats do not", () => {
   assert.deepEqual(
-    sentences(story, 0, 6, () => true),
+    sentences(timeline, 0, 6, () => true),
     [
       "S1 asks for votes in term 2",
       "S1 asks S2 for its vote in term 2",
@@ -45,21 +45,21 @@ test("events become sentences, but heartbeats do not", () => {
 
 test("a sentence names the sender of a message that was sent much earlier", () => {
   assert.deepEqual(
-    sentences(story, 5, 6, () => true),
+    sentences(timeline, 5, 6, () => true),
     ["S2's answer to S1 is lost: S1 is down"],
   );
 });
 
 test("lastSentence finds the last chosen event before a place", () => {
-  const matters = (event: Story["events"][number]) => event.kind === "server";
-  assert.equal(lastSentence(story, 6, matters), "S1 asks for votes in term 2");
-  assert.equal(lastSentence(story, 0, matters), "");
+  const matters = (event: Timeline["events"][number]) => event.kind === "server";
+  assert.equal(lastSentence(timeline, 6, matters), "S1 asks for votes in term 2");
+  assert.equal(lastSentence(timeline, 0, matters), "");
   assert.equal(
-    lastSentence(story, 6, () => false),
+    lastSentence(timeline, 6, () => false),
     "",
   );
   const beat = { at: 9, kind: "sent", message: 99, from: 0, to: 1, type: "AppendEntries", term: 2, text: "" } as const;
-  const after = { ...story, events: [...story.events.slice(0, 6), beat] };
+  const after = { ...timeline, events: [...timeline.events.slice(0, 6), beat] };
   assert.equal(
     lastSentence(after, 7, (event) => event === beat || matters(event)),
     "S1 asks for votes in term 2",

@@ -1,6 +1,6 @@
-// Describes a story's events in sentences, for captions and screen readers.
+// Describes a timeline's events in sentences, for captions and screen readers.
 
-import type { Entry, MessageSent, ServerChange, ServerNow, Story, StoryEvent } from "./story";
+import type { Entry, MessageSent, ServerChange, ServerNow, Timeline, TimelineEvent } from "./timeline";
 
 const roles = {
   follower: "follower",
@@ -34,16 +34,21 @@ export function isHeartbeat(message: MessageSent): boolean {
 }
 
 /** Returns a sentence, without a period, for each event in a range that the predicate `include` selects. */
-export function sentences(story: Story, from: number, to: number, include: (event: StoryEvent) => boolean): string[] {
+export function sentences(
+  timeline: Timeline,
+  from: number,
+  to: number,
+  include: (event: TimelineEvent) => boolean,
+): string[] {
   const flights = new Map(
-    story.events
+    timeline.events
       .slice(Math.max(0, from - 400), to)
       .flatMap((event) => (event.kind === "sent" ? [[event.message, event] as const] : [])),
   );
-  return story.events
+  return timeline.events
     .slice(from, to)
     .filter((event) => event.at > 0 && include(event))
-    .map((event) => sentence(story, event, flights))
+    .map((event) => sentence(timeline, event, flights))
     .filter((line) => line !== "")
     .map((line) => line.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()));
 }
@@ -52,18 +57,18 @@ export function sentences(story: Story, from: number, to: number, include: (even
  * Returns the last sentence before an event index, or "". It skips heartbeats, and events that the predicate `include`
  * rejects.
  */
-export function lastSentence(story: Story, place: number, include: (event: StoryEvent) => boolean): string {
+export function lastSentence(timeline: Timeline, place: number, include: (event: TimelineEvent) => boolean): string {
   for (; place > 0; place--) {
-    const event = story.events[place - 1]!;
-    const [said] = event.at > 0 && include(event) ? sentences(story, place - 1, place, include) : [];
+    const event = timeline.events[place - 1]!;
+    const [said] = event.at > 0 && include(event) ? sentences(timeline, place - 1, place, include) : [];
     if (said) return said;
   }
   return "";
 }
 
 /** Returns the sentence about an event, without a period, or "" if it has none. */
-function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, MessageSent>): string {
-  const name = (index: number) => story.servers[index]?.name ?? "?";
+function sentence(timeline: Timeline, event: TimelineEvent, flights: ReadonlyMap<number, MessageSent>): string {
+  const name = (index: number) => timeline.servers[index]?.name ?? "?";
   switch (event.kind) {
     case "server":
       return change(event, name(event.server), name);
@@ -90,7 +95,7 @@ function sentence(story: Story, event: StoryEvent, flights: ReadonlyMap<number, 
     case "asked":
       return `client ${event.client} asks: ${event.text}`;
     case "answered": {
-      const asked = story.events.find((other) => other.kind === "asked" && other.operation === event.operation);
+      const asked = timeline.events.find((other) => other.kind === "asked" && other.operation === event.operation);
       return asked?.kind === "asked" ? `client ${asked.client} gets the reply to ${asked.text}: ${event.text}` : "";
     }
     case "note":

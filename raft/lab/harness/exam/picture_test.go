@@ -112,7 +112,7 @@ type drawnServer struct {
 
 func (s drawnServer) term() int { return number(s.fields, "term") }
 
-// drawn replays a question's story as momentOf in www/src/pictures/story.ts does.
+// drawn replays a question's story as momentOf in www/src/pictures/timeline.ts does.
 func drawn(q Question) []drawnServer {
 	servers := make([]drawnServer, len(q.Story.Servers))
 	for i := range servers {

@@ -6,7 +6,7 @@ import { PageHeader } from "../../room/elements/page-header";
 import { stateTable } from "../../pictures/state-table";
 import { messageFields } from "../../pictures/step-text";
 import { laneName, stepAt, stepsOf, type Step } from "../../pictures/steps";
-import { seconds, type Story, type Violation } from "../../pictures/story";
+import { seconds, type Timeline, type Violation } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import type { Track } from "../../pictures/trace-rows";
 import { remember, rememberedAs } from "../../client/web-storage";
@@ -15,10 +15,10 @@ import { applyTheme } from "../../ui/theme";
 import { splitSentence } from "../results/verdict";
 import type { Finding } from "../run/program";
 
-/** The JSON of mutants.Puzzle. The last event of the story is the violation. */
+/** The JSON of mutants.Puzzle. The last event of the timeline is the violation. */
 interface Puzzle {
   test: string;
-  story: Story;
+  story: Timeline;
   finding: Finding;
   belief: string;
   code: BuggyFunction;
@@ -108,13 +108,13 @@ class PuzzleView {
     readonly index: number,
     readonly onSolved: () => void,
   ) {
-    const { story, test } = (this.#puzzle = puzzles[index]!);
-    const steps = stepsOf(story);
-    this.#proof = (story.events.at(-1) as Violation).proof!.map((place) => stepAt(steps, place)!);
+    const { story: timeline, test } = (this.#puzzle = puzzles[index]!);
+    const steps = stepsOf(timeline);
+    this.#proof = (timeline.events.at(-1) as Violation).proof!.map((place) => stepAt(steps, place)!);
     const notable = steps.filter((step) => !step.routine || this.#proof.includes(step));
     const first = Math.max(0, notable.indexOf(this.#fault) - 4 - ((3 * index) % (suspectSteps - 4))); // varies by run
     const suspects = notable.slice(first, first + suspectSteps);
-    this.#track = { story, steps, visible: new Set([...this.#proof, ...suspects]), tags: new Map() };
+    this.#track = { timeline, steps, visible: new Set([...this.#proof, ...suspects]), tags: new Map() };
     const run = h("section", { class: "run", "aria-label": "The run" }, this.#trace.element, legend());
     page.replaceChildren(run, this.#panel);
     this.#panel.append(
@@ -163,12 +163,12 @@ class PuzzleView {
   }
 
   #select(step: Step): void {
-    const { story } = this.#puzzle;
+    const { story: timeline } = this.#puzzle;
     const message = step.received ?? step.sent[0];
     this.#selected = step;
-    say(this.#stepText, `${seconds(step.at)}: ${step.lane === null ? "" : laneName(story, step.lane)} ${step.text}`);
+    say(this.#stepText, `${seconds(step.at)}: ${step.lane === null ? "" : laneName(timeline, step.lane)} ${step.text}`);
     say(this.#stepFields, message ? messageFields(message) : "");
-    this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, server: step.lane }));
+    this.#state.replaceChildren(stateTable(timeline, step.end, { columns: logColumns, server: step.lane }));
   }
 
   #checkStep(step: Step): void {

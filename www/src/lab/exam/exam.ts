@@ -72,9 +72,9 @@ class Exam {
    * entries.
    */
   #drawRun(): void {
-    const { story } = this.exam.questions[this.#index]!;
-    const track = plainTrack(story);
-    this.#state.replaceChildren(stateTable(story, story.events.length, { columns: Infinity }));
+    const { story: timeline } = this.exam.questions[this.#index]!;
+    const track = plainTrack(timeline);
+    this.#state.replaceChildren(stateTable(timeline, timeline.events.length, { columns: Infinity }));
     this.#trace.show([track], track.steps.at(-1));
   }
 

@@ -11,10 +11,10 @@ import {
   type Question,
 } from "./paper";
 
-const story = { servers: [], events: [], end: 0 };
+const timeline = { servers: [], events: [], end: 0 };
 const question = (kind: string, text: string): Question => ({
   kind,
-  story,
+  story: timeline,
   text,
   choices: ["a", "b"],
   right: 1,
@@ -24,7 +24,7 @@ const question = (kind: string, text: string): Question => ({
 test("questions about the same run get the same number", () => {
   const about = (...times: number[]): Question => ({
     ...question("votes", ""),
-    story: { ...story, events: times.map((at) => ({ at, kind: "received", message: 1 })) },
+    story: { ...timeline, events: times.map((at) => ({ at, kind: "received", message: 1 })) },
   });
   assert.deepEqual(runNumbers([about(1, 2, 3), about(7, 8, 9), about(1, 2, 3, 4), about(1, 2, 5, 6)]), [1, 2, 1, 3]);
 });

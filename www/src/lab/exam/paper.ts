@@ -3,12 +3,12 @@
 import { membership } from "../../class/entry";
 import { remember, remembered } from "../../client/web-storage";
 import { noteExam } from "../../ui/progress";
-import type { Story } from "../../pictures/story";
+import type { Timeline } from "../../pictures/timeline";
 
 /** exam.Question of raft/lab/harness/exam. */
 export interface Question {
   kind: string;
-  story: Story;
+  story: Timeline;
   text: string;
   choices: string[];
   right: number;
@@ -51,14 +51,14 @@ export const maxPool = 500;
 export function readQuestions(given: unknown, most = maxQuestions): Question[] {
   if (!Array.isArray(given)) return [];
   return (given as Question[]).slice(0, most).flatMap((q) => {
-    const { kind, story, text, choices, right, why, own } = q ?? {};
+    const { kind, story: timeline, text, choices, right, why, own } = q ?? {};
     const isValid =
       Array.isArray(choices) && choices.length <= maxChoices && Number.isInteger(right) && choices[right] !== undefined;
-    if (!isValid || !Array.isArray(story?.events) || !Array.isArray(story.servers)) return [];
+    if (!isValid || !Array.isArray(timeline?.events) || !Array.isArray(timeline.servers)) return [];
     return [
       {
         kind: String(kind),
-        story,
+        story: timeline,
         text: String(text),
         choices: choices.map(String),
         right,
@@ -91,10 +91,10 @@ export function chooseForSeat(pool: readonly Question[], seat: number, test: Cla
   });
 }
 
-/** Numbers the runs that the questions are about, from 1. Two questions share a run if one story begins with the
- * other, apart from its last event (the message in question, which a longer story may omit). */
+/** Numbers the runs that the questions are about, from 1. Two questions share a run if one timeline begins with the
+ * other, apart from its last event (the message in question, which a longer timeline may omit). */
 export function runNumbers(questions: readonly Question[]): number[] {
-  const texts = questions.map(({ story }) => JSON.stringify(story.events.slice(0, -1)).slice(0, -1));
+  const texts = questions.map(({ story: timeline }) => JSON.stringify(timeline.events.slice(0, -1)).slice(0, -1));
   const runs: string[] = []; // the longest story of each run so far
   return texts.map((text) => {
     const known = runs.findIndex((run) => run.startsWith(text) || text.startsWith(run));

@@ -1,7 +1,7 @@
 // Printable exams: a sheet for each student, followed by the answer key.
 
 import { h } from "../../ui/dom";
-import { momentOf, type Story } from "../../pictures/story";
+import { momentOf, type Timeline } from "../../pictures/timeline";
 import { sentences } from "../../pictures/words";
 import type { Question } from "./paper";
 
@@ -47,18 +47,18 @@ function sheet({ name, questions }: Sheet): HTMLElement {
     h(
       "ol",
       {},
-      ...questions.map(({ story, text, choices }) =>
+      ...questions.map(({ story: timeline, text, choices }) =>
         h(
           "li",
           {},
           h(
             "ul",
             { class: "before" },
-            ...sentences(story, 0, story.events.length, () => true)
+            ...sentences(timeline, 0, timeline.events.length, () => true)
               .slice(-maxEvents)
               .map((line) => h("li", {}, line)),
           ),
-          logs(story),
+          logs(timeline),
           h("p", {}, text),
           h("ol", { class: "boxes", type: "a" }, ...choices.map((choice) => h("li", {}, choice))),
         ),
@@ -67,9 +67,9 @@ function sheet({ name, questions }: Sheet): HTMLElement {
   );
 }
 
-/** Returns a table of each server's state at the end of a story. */
-function logs(story: Story): HTMLElement {
-  const { servers } = momentOf(story, story.events.length);
+/** Returns a table of each server's state at the end of a timeline. */
+function logs(timeline: Timeline): HTMLElement {
+  const { servers } = momentOf(timeline, timeline.events.length);
   const most = Math.max(...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const shown = Math.min(most, maxEntries),
     indexes = Array.from({ length: shown }, (_, i) => most - shown + i + 1);
@@ -93,11 +93,11 @@ function logs(story: Story): HTMLElement {
         h(
           "tr",
           {},
-          h("th", { scope: "row" }, story.servers[i]!.name),
+          h("th", { scope: "row" }, timeline.servers[i]!.name),
           ...[
             up ? role : "stopped",
             term,
-            votedFor === null ? "–" : (story.servers[votedFor]?.name ?? "?"),
+            votedFor === null ? "–" : (timeline.servers[votedFor]?.name ?? "?"),
             commitIndex,
           ].map((value) => h("td", {}, String(value))),
           ...indexes.map((index) => {

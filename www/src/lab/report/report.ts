@@ -2,7 +2,7 @@
 // failure. The command embeds the data in the page, so it needs no server.
 
 import { h } from "../../ui/dom";
-import type { Story } from "../../pictures/story";
+import type { Timeline } from "../../pictures/timeline";
 import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
 import { analyze } from "../results/evidence";
@@ -54,7 +54,7 @@ interface Failure {
   message: string;
   harm?: string;
   finding?: Finding;
-  story?: Story;
+  story?: Timeline;
   stacks?: string;
   code?: { file: string; line: number; func: string };
 }
@@ -306,10 +306,10 @@ function explanation({ lines }: Scorecard, { message, harm, finding, code }: Fai
 }
 
 /** Returns the trace of a failed run. It is drawn when its report first opens, because a page can have dozens. */
-function traceIn(report: HTMLDetailsElement, story: Story, finding?: Finding): HTMLElement {
+function traceIn(report: HTMLDetailsElement, timeline: Timeline, finding?: Finding): HTMLElement {
   const trace = new Trace();
   const draw = () => {
-    const track = analyze({ story, verdict: "failed", ...(finding && { finding }) });
+    const track = analyze({ story: timeline, verdict: "failed", ...(finding && { finding }) });
     trace.show([track], track.fault);
   };
   report.addEventListener("toggle", draw, { once: true });

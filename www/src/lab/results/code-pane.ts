@@ -4,7 +4,7 @@
 import { h, say } from "../../ui/dom";
 import { functionName, placeText, type Code, type Ran, type Recording, type Write } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
-import type { Story } from "../../pictures/story";
+import type { Timeline } from "../../pictures/timeline";
 import type { Files } from "../editor/files";
 
 /** The number of characters shown of a value beside its line. */
@@ -25,7 +25,7 @@ export function executionOf(ran: readonly Ran[]): Execution {
 
 /** Returns the code that belongs to a step. If the step has none, that is the code of a goroutine that handles its
  * message after waiting for a lock, or the code that a remark about a service describes. */
-export function ranIn({ events }: Story, { ran, received, lane, at }: Step): Ran[] {
+export function ranIn({ events }: Timeline, { ran, received, lane, at }: Step): Ran[] {
   if (ran.length > 0) return ran;
   return events
     .filter((event) => event.kind === "ran")

@@ -55,12 +55,12 @@ export class DebugMode {
     this.#emit();
   }
 
-  /** Opens the debugger on a test's displayed run. Passed runs and stored results have no story, so they run again. */
+  /** Opens the debugger on a test's displayed run. Passed runs and stored results have no timeline, so they run again. */
   async inspect(test: TestRuns): Promise<void> {
     const { shown } = test;
     this.runs.select(test);
     if (!shown || shown.story) this.open();
-    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.findStory(test));
+    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.findTimeline(test));
     else await this.#while(() => this.runs.repeat(test, shown.seed));
   }
 

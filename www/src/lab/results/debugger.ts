@@ -8,7 +8,7 @@ import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";
 import { isNotable, stepAt, type Message, type Step } from "../../pictures/steps";
-import { seconds, type Story } from "../../pictures/story";
+import { seconds, type Timeline } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import { sameStep } from "../../pictures/trace-rows";
 import type { Model } from "../model";
@@ -99,8 +99,8 @@ export class Debugger {
   );
 
   #drawn: (Outcome | undefined)[] = [];
-  /** The story on display. A recording replaces an outcome's story. */
-  #story: Story | undefined;
+  /** The timeline on display. A recording replaces an outcome's timeline. */
+  #timeline: Timeline | undefined;
   #selected: Step | undefined;
   /** The analysis of the current run, and the tracks on display: the run alone, or the run beside its "what if" run. */
   #analysis: Analysis | undefined;
@@ -154,9 +154,9 @@ export class Debugger {
     say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
     this.#code.element.hidden = test.filesChanged || other !== undefined; // the line numbers are those of the run
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
-    if (!outcome || (isSameRun && outcome.story === this.#story)) return;
+    if (!outcome || (isSameRun && outcome.story === this.#timeline)) return;
     const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;
-    [this.#drawn, this.#story] = [[outcome, other], outcome.story];
+    [this.#drawn, this.#timeline] = [[outcome, other], outcome.story];
     this.#showRun();
     const same = moved && this.#analysis!.steps.find((step) => sameStep(step, moved));
     if (same) this.#trace.select(same); // the recording has arrived after the student began to step
@@ -168,7 +168,7 @@ export class Debugger {
     const analysis = (this.#analysis = analyze(outcome!));
     if (this.#allSteps.checked)
       for (const step of analysis.steps.filter(isNotable).slice(-allStepsLimit)) analysis.visible.add(step);
-    this.#drawChain(analysis.story, outcome!);
+    this.#drawChain(analysis.timeline, outcome!);
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     this.#tracks = other && change ? compare(outcome!, other, change) : [analysis];
     this.#toFault.hidden = !this.#tracks.some(({ fault }) => fault);
@@ -200,7 +200,7 @@ export class Debugger {
 
   #inspect(step: Step): void {
     if (this.#tracks.length > 1) return;
-    const { story, fault, decisive } = this.#analysis!;
+    const { timeline, fault, decisive } = this.#analysis!;
     this.#selected = step;
     const delivered = step.sent.find(({ receivedIn }) => receivedIn);
     const message = (step === fault ? decisive : undefined) ?? step.received ?? delivered;
@@ -208,35 +208,35 @@ export class Debugger {
     this.#messageSection.hidden = !this.#message;
     if (message) {
       say(this.#messageTitle, message === decisive ? "The decisive message" : "Message");
-      say(this.#messageText, describeMessage(story, message));
+      say(this.#messageText, describeMessage(timeline, message));
       say(this.#messageFields, messageFields(message));
     }
     const request = message?.reply ? message.sentIn.received : message;
     const named = request?.type === "AppendEntries" ? request.index : undefined;
-    const index = appliedIndex(story.events, step) ?? named;
+    const index = appliedIndex(timeline.events, step) ?? named;
     const { finding, kind, code } = this.#drawn[0]!;
-    say(this.#stateTitle, `${story.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}`);
-    this.#shards.draw(story.shards, step.at);
+    say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}`);
+    this.#shards.draw(timeline.shards, step.at);
     this.#shardsNote.hidden = this.#shards.element.hidden;
-    this.#variables.draw(story, step, kind === undefined);
-    this.#state.replaceChildren(stateTable(story, step.end, { columns: logColumns, index, server: step.lane }));
-    if (!story.recording) return this.#showCode(code ? "The line that revealed the failure" : "", nothingRan, code);
+    this.#variables.draw(timeline, step, kind === undefined);
+    this.#state.replaceChildren(stateTable(timeline, step.end, { columns: logColumns, index, server: step.lane }));
+    if (!timeline.recording) return this.#showCode(code ? "The line that revealed the failure" : "", nothingRan, code);
 
-    const ran = ranIn(story, step);
+    const ran = ranIn(timeline, step);
     const execution = executionOf(ran);
     const remarks = ran.flatMap(({ remarks = [] }) =>
-      remarks.flatMap((i) => remarksOf(story, finding?.rule)[i]?.code ?? []),
+      remarks.flatMap((i) => remarksOf(timeline, finding?.rule)[i]?.code ?? []),
     );
     const focus =
       remarks.find(({ file, line }) => file === code?.file && line === code.line) ??
       remarks[0] ??
-      story.recording.sites?.[execution.writes[0]?.stack[0] ?? execution.lines[0] ?? -1];
+      timeline.recording.sites?.[execution.writes[0]?.stack[0] ?? execution.lines[0] ?? -1];
     this.#showCode(ran.length > 0 ? ranTitle : "None of your code was recorded in this step", execution, focus);
   }
 
   #showCode(title: string, execution: Execution, focus: Code | undefined): void {
     const { files, debug } = this.model;
-    this.#code.draw(title, this.#story?.recording, execution, focus);
+    this.#code.draw(title, this.#timeline?.recording, execution, focus);
     const isEditing = this.investigation.test.filesChanged || document.activeElement?.closest("code-editor");
     if (focus && debug.showsCode && !isEditing) files.show({ ...focus, quiet: true });
   }
@@ -250,7 +250,7 @@ export class Debugger {
   }
 
   #goToWrite({ write, place }: LastWrite): void {
-    const code = this.#story!.recording!.sites?.[write.stack[0]!];
+    const code = this.#timeline!.recording!.sites?.[write.stack[0]!];
     if (place !== undefined) return this.#goTo(place, code);
     this.#showCode(
       `Written at ${seconds(write.at)}, outside this trace`,
@@ -260,20 +260,20 @@ export class Debugger {
   }
 
   /** Lists the recorded chain of writes, and the goroutines that wait for a lock. */
-  #drawChain(story: Story, { finding }: Outcome): void {
-    const chain = remarksOf(story, finding?.rule);
+  #drawChain(timeline: Timeline, { finding }: Outcome): void {
+    const chain = remarksOf(timeline, finding?.rule);
     const item = (remark: Remark) => {
       const { at, server, text, code } = remark;
-      const place = story.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
+      const place = timeline.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
       const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
       return h("li", {}, server && `${seconds(at)}, ${server}: `, code ? button(placeText(code), go) : "", ` ${text}`);
     };
     const list = (title: string, remarks: readonly Remark[] = []) =>
       remarks.length > 0 ? [h("h4", {}, title), h("ol", {}, ...remarks.map(item))] : [];
-    const isDeadlock = story.recording?.summary !== undefined;
+    const isDeadlock = timeline.recording?.summary !== undefined;
     this.#chain.replaceChildren(
       ...list(isDeadlock ? "Who holds the lock" : "What led to the failure", chain),
-      ...list(isDeadlock ? "Who waits" : "Locks", story.recording?.locks),
+      ...list(isDeadlock ? "Who waits" : "Locks", timeline.recording?.locks),
     );
     // In a deadlock, the locks say more than the variables.
     if (isDeadlock) this.inspector.prepend(this.#chain);
@@ -288,6 +288,6 @@ export function keyButton(label: string, key: string, action: () => void): HTMLB
   return element;
 }
 
-function duration({ story }: Outcome): string {
-  return `${(story!.end / 1000).toFixed(1)} s`;
+function duration({ story: timeline }: Outcome): string {
+  return `${(timeline!.end / 1000).toFixed(1)} s`;
 }

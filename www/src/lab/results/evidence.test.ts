@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { laneName } from "../../pictures/steps";
-import type { Story, StoryEvent } from "../../pictures/story";
+import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
 import type { Outcome } from "../run/program";
 import { analyze, changedMessage, compare } from "./evidence";
 import { failureVerdict, splitSentence, twoResults, whatIfVerdict } from "./verdict";
 
 /** Returns the events of an RPC that arrives after `delay` milliseconds and succeeds. */
-function rpc(at: number, call: number, from: number, to: number, type: string, delay = 1): StoryEvent[] {
+function rpc(at: number, call: number, from: number, to: number, type: string, delay = 1): TimelineEvent[] {
   const common = { kind: "sent", type, term: 1, text: "" } as const;
   return [
     { ...common, at, message: 2 * call, from, to },
@@ -19,14 +19,15 @@ function rpc(at: number, call: number, from: number, to: number, type: string, d
   ];
 }
 
-const story = (events: StoryEvent[]): Story => ({
+const timeline = (events: TimelineEvent[]): Timeline => ({
   servers: ["S0", "S1", "S2", "S3", "S4"].map((name) => ({ id: name, name })),
   events,
   end: events.at(-1)!.at,
 });
-const outcome = (verdict: string, events: StoryEvent[]) => ({ verdict, line: "", story: story(events) }) as Outcome;
+const outcome = (verdict: string, events: TimelineEvent[]) =>
+  ({ verdict, line: "", story: timeline(events) }) as Outcome;
 
-const beginning: StoryEvent[] = [
+const beginning: TimelineEvent[] = [
   ...rpc(10, 1, 0, 2, "RequestVote"),
   ...rpc(20, 2, 0, 1, "AppendEntries"),
   ...rpc(30, 3, 3, 4, "RequestVote"),
@@ -42,8 +43,8 @@ const doubleVote = outcome("failed", [
 function lines(tracks: Track[]): string[] {
   return rowsOf(tracks).map(({ folded, slots }) => {
     const cells = slots[0]!.map((step, i) => {
-      const { tags, story } = tracks[i]!;
-      const parts = step && [tags.get(step)?.text, step.lane !== null && laneName(story, step.lane), step.text];
+      const { tags, timeline } = tracks[i]!;
+      const parts = step && [tags.get(step)?.text, step.lane !== null && laneName(timeline, step.lane), step.text];
       return parts?.filter((part) => part).join(" ") ?? "";
     });
     return folded ? `(${slots.length})` : cells.join(" | ");
@@ -91,12 +92,12 @@ test("a what-if run shares the time axis with the original, and its answer comes
 
 test("a what-if run shows the new term that made the message stale", () => {
   const vote = rpc(60, 4, 1, 2, "RequestVote");
-  const stale: StoryEvent[] = [
+  const stale: TimelineEvent[] = [
     ...vote.slice(0, 3),
     { at: 70, kind: "server", server: 1, role: "candidate", term: 2 },
     { at: 80, kind: "received", message: 9 },
   ];
-  const broken: StoryEvent = { at: 80, kind: "broken", server: 1, rule: "stale", text: "", proof: [4] };
+  const broken: TimelineEvent = { at: 80, kind: "broken", server: 1, rule: "stale", text: "", proof: [4] };
   const change = { call: 4, reply: true, lost: true };
   const tracks = compare(outcome("failed", [...stale, broken]), outcome("passed", stale.slice(0, -1)), change);
   for (const { visible } of tracks) assert.ok([...visible].some(({ at, lane }) => at === 70 && lane === 1));

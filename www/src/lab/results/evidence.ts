@@ -3,7 +3,7 @@
 import type { Remark } from "../../pictures/recording";
 import { messageFields } from "../../pictures/step-text";
 import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
-import type { Story, StoryEvent } from "../../pictures/story";
+import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
 import type { Change, Outcome } from "../run/program";
 
@@ -29,18 +29,22 @@ export interface Analysis extends Track {
   decisive?: Message;
 }
 
-/** Returns the track of a run that has a story. For a failure, it shows only the fault and the steps that led to it. */
-export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "verdict" | "finding">): Analysis {
-  if (verdict !== "failed") return plainTrack(story!);
-  const steps = stepsOf(story!);
-  const last = story!.events.at(-1);
+/** Returns the track of a run that has a timeline. For a failure, it shows only the fault and the steps that led to it. */
+export function analyze({
+  story: timeline,
+  verdict,
+  finding,
+}: Pick<Outcome, "story" | "verdict" | "finding">): Analysis {
+  if (verdict !== "failed") return plainTrack(timeline!);
+  const steps = stepsOf(timeline!);
+  const last = timeline!.events.at(-1);
   const broken = last?.kind === "broken" ? last : undefined;
   const proof = [...(broken?.proof ?? [])].sort((a, b) => a - b).flatMap((place) => stepAt(steps, place) ?? []);
   // A service's fault precedes the wrong reply that reveals it.
-  const isCause = (event?: StoryEvent) => event?.kind === "note" && event.service === "fault";
-  const cause = proof.find(({ start }) => isCause(story!.events[start]));
-  const chain = chainOf(story!, steps, finding?.rule);
-  const fault = cause ?? proof.at(-1) ?? [...chain.keys()].at(-1) ?? addEnding(story!, steps, "The run ends here.");
+  const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
+  const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
+  const chain = chainOf(timeline!, steps, finding?.rule);
+  const fault = cause ?? proof.at(-1) ?? [...chain.keys()].at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
   const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
@@ -57,18 +61,18 @@ export function analyze({ story, verdict, finding }: Pick<Outcome, "story" | "ve
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
   tags.set(fault, { kind: "fault", text, detail: chain.get(fault) ?? (request ? messageFields(request) : "") });
-  const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(story!, before, fault), fault]);
-  return { story: story!, steps, visible, tags, fault, ...(decisive && { decisive }) };
+  const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(timeline!, before, fault), fault]);
+  return { timeline: timeline!, steps, visible, tags, fault, ...(decisive && { decisive }) };
 }
 
 /** Returns the recorded chain of writes, if it explains the given rule. */
-export function remarksOf({ recording }: Story, rule: string | undefined): Remark[] {
+export function remarksOf({ recording }: Timeline, rule: string | undefined): Remark[] {
   return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
 }
 
 /** Returns the steps in the recorded chain, each with its remarks as lines of text. */
-function chainOf(story: Story, steps: readonly Step[], rule: string | undefined): Map<Step, string> {
-  const all = remarksOf(story, rule);
+function chainOf(timeline: Timeline, steps: readonly Step[], rule: string | undefined): Map<Step, string> {
+  const all = remarksOf(timeline, rule);
   const text = ({ code, text }: Remark) => `${code?.file}:${code?.line} ${text.replace(/ while handling [^,]*/, "")}`;
   const remarks = ({ ran }: Step) => ran.flatMap(({ remarks = [] }) => remarks.flatMap((i) => all[i] ?? []));
   return new Map(
@@ -102,14 +106,14 @@ function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Ste
 }
 
 /** If the fault applies an entry, returns the step in which a leader last appended an entry at that index. */
-function originOfApplied({ events }: Story, before: readonly Step[], fault: Step): Step[] {
+function originOfApplied({ events }: Timeline, before: readonly Step[], fault: Step): Step[] {
   const index = appliedIndex(events, fault);
-  const appends = (event?: StoryEvent) => event?.kind === "log" && event.from === index;
+  const appends = (event?: TimelineEvent) => event?.kind === "log" && event.from === index;
   return before.filter(({ start }) => appends(events[start])).slice(-1);
 }
 
 /** Returns the first index that a step applies, if any. */
-export function appliedIndex(events: readonly StoryEvent[], { start, end }: Step): number | undefined {
+export function appliedIndex(events: readonly TimelineEvent[], { start, end }: Step): number | undefined {
   return events.slice(start, end).flatMap((event) => (event.kind === "server" ? (event.lastApplied ?? []) : []))[0];
 }
 
@@ -151,7 +155,7 @@ function deliveryOf(steps: readonly Step[], message: number | undefined): Step |
 }
 
 /** Appends a step that marks the end of the run, and returns it. */
-function addEnding({ end, events }: Story, steps: Step[], text: string): Step {
+function addEnding({ end, events }: Timeline, steps: Step[], text: string): Step {
   const place = { start: events.length, end: events.length };
   const states = steps.at(-1)?.states ?? [];
   steps.push({ at: end, lane: null, ...place, sent: [], ran: [], states, text, routine: false, landmark: false });
@@ -171,7 +175,7 @@ function termChangeBefore(steps: readonly Step[], message: Message | undefined):
   return inFlight.filter(({ states }, i) => i > 0 && states[to]?.term !== inFlight[i - 1]!.states[to]?.term).at(-1);
 }
 
-/** Returns the tracks of a run and of its "what if" run, which both have a story. They show the changed message, its
+/** Returns the tracks of a run and of its "what if" run, which both have a timeline. They show the changed message, its
  * first consequences, and how each run ends. */
 export function compare(original: Outcome, whatIf: Outcome, change: Change): [Analysis, Analysis] {
   const [left, right] = [analyze(original), analyze(whatIf)];
@@ -181,7 +185,7 @@ export function compare(original: Outcome, whatIf: Outcome, change: Change): [An
   const termChange = termChangeBefore(left.steps, onTime);
   for (const track of [left, right]) {
     const message = changedMessage(track, change);
-    const ending = track.fault ?? addEnding(track.story, track.steps as Step[], "The run ends.");
+    const ending = track.fault ?? addEnding(track.timeline, track.steps as Step[], "The run ends.");
     if (!track.fault) track.tags.set(ending, { kind: "passed", text: "Passes" });
     track.visible = new Set([...causalChain(ending), ...track.tags.keys()]);
     if (!message) continue;

@@ -146,7 +146,7 @@ export class TestPanel extends HTMLElement {
     const test = this.#test;
     const free = runs.selected === test && runs.idle && !runs.compiling && !test.filesChanged;
     const investigation = this.#investigation;
-    // A stored result has neither a story nor a report. It is repeated when the student opens it.
+    // A stored result has neither a timeline nor a report. It is repeated when the student opens it.
     const needsLine = test.shown?.verdict === "failed" && test.shown.report !== "" && !this.#gap;
     if (!free) investigation.stopRecording();
     else if (isOpen("everything") && (debugging ? test.shown?.story : needsLine)) void investigation.record();

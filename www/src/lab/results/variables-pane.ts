@@ -3,7 +3,7 @@
 import { button, h } from "../../ui/dom";
 import { lastWrites, placeText, type LastWrite, type Variable } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
-import { seconds, type Story } from "../../pictures/story";
+import { seconds, type Timeline } from "../../pictures/timeline";
 
 /** The characters that fit into one row of the table. A variable with longer values gets a row for each value. */
 const rowWidth = 40;
@@ -20,9 +20,9 @@ export class VariablesPane {
   constructor(readonly onSelect: (last: LastWrite) => void) {}
 
   /** Draws one table for each recorded type. Below a service, the Raft's is folded unless the Raft is at fault. */
-  draw(story: Story, step: Step, raftAtFault: boolean): void {
-    const last = lastWrites(story, step.end, step.at);
-    const values = (story.recording?.variables ?? []).flatMap((variable, i): Value[] => {
+  draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
+    const last = lastWrites(timeline, step.end, step.at);
+    const values = (timeline.recording?.variables ?? []).flatMap((variable, i): Value[] => {
       const found = last.get(i);
       return found?.write.value ? [{ ...found, variable }] : [];
     });
@@ -32,7 +32,7 @@ export class VariablesPane {
     this.element.replaceChildren(
       ...types.map((entry) => {
         const [type, all] = entry;
-        const table = this.#table(story, step, all);
+        const table = this.#table(timeline, step, all);
         if (types.length === 1) return table;
         const open = this.#open.get(type) ?? (!isRaft(entry) || raftAtFault);
         const summary = h("summary", {}, type);
@@ -43,12 +43,12 @@ export class VariablesPane {
     );
   }
 
-  #table(story: Story, step: Step, values: readonly Value[]): HTMLElement {
-    const own = story.servers.filter(({ notRaft }) => !notRaft).map(({ name }) => name);
+  #table(timeline: Timeline, step: Step, values: readonly Value[]): HTMLElement {
+    const own = timeline.servers.filter(({ notRaft }) => !notRaft).map(({ name }) => name);
     const servers = [...new Set(values.map(({ variable }) => variable.server))];
     const columns = servers.every((name) => own.includes(name)) ? own : [];
     const acting = step.lane === null ? undefined : own[step.lane];
-    const cell = (same: readonly Value[], label = "") => this.#value(story, step, same, label);
+    const cell = (same: readonly Value[], label = "") => this.#value(timeline, step, same, label);
     const rows = [...groupBy(values, ({ variable }) => variable.name)].map(([name, all]) => {
       const fits = columns.length > 0 && all.every(({ write }) => write.value.length * columns.length <= rowWidth);
       const cells = fits
@@ -77,7 +77,7 @@ export class VariablesPane {
   }
 
   /** Returns the button for a value that one or more servers have. It leads to the most recent of their writes. */
-  #value({ recording }: Story, { start }: Step, same: readonly Value[], label: string): HTMLElement {
+  #value({ recording }: Timeline, { start }: Step, same: readonly Value[], label: string): HTMLElement {
     const latest = same.reduce((a, b) => (b.write.at >= a.write.at ? b : a));
     const changed = same.some(({ place }) => place !== undefined && place >= start);
     const site = recording?.sites?.[latest.write.stack[0]!];

@@ -1,7 +1,7 @@
 // The sentences at the top of a test's result.
 
 import { describeMessage } from "../../pictures/step-text";
-import type { MessageSent } from "../../pictures/story";
+import type { MessageSent } from "../../pictures/timeline";
 import type { Change, Outcome } from "../run/program";
 
 /** A headline, the explanation below it, and the rule that was broken. */
@@ -22,8 +22,8 @@ export function splitSentence(text: string): Verdict {
 }
 
 /** Describes a failed run. */
-export function failureVerdict({ finding, line, course, story }: Outcome): Verdict {
-  const deadlock = story?.recording?.summary; // it replaces the guess in the message and in the finding
+export function failureVerdict({ finding, line, course, story: timeline }: Outcome): Verdict {
+  const deadlock = timeline?.recording?.summary; // it replaces the guess in the message and in the finding
   if (deadlock && !finding?.service) {
     // The summary begins with the name of a function, which must not be capitalized.
     return [splitSentence(line)[0], deadlock[0]! + splitSentence(deadlock).join(" ").slice(1)];
@@ -59,7 +59,7 @@ export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
   return course === "failed" && results.every(({ detail }) => detail === "") ? [] : results;
 }
 
-/** Answers "What if it had come later?". message is the changed message, as the original story has it. */
+/** Answers "What if it had come later?". message is the changed message, as the original timeline has it. */
 export function whatIfVerdict(
   original: Outcome,
   whatIf: Outcome,

@@ -60,11 +60,11 @@ export class RoomGroups extends HTMLElement {
     this.#squares = [];
     if (!groups) {
       this.#views = [];
-      this.#rings = [new RoomRing(h("story-ring"), picked)];
+      this.#rings = [new RoomRing(h("cluster-ring"), picked)];
       this.replaceChildren(this.#rings[0]!.ring);
       return;
     }
-    this.#rings = groups.map((seats) => new RoomRing(h("story-ring"), picked, seats));
+    this.#rings = groups.map((seats) => new RoomRing(h("cluster-ring"), picked, seats));
     this.#views = this.#rings.map((ring, i) => new GroupView(i + 1, ring));
     this.replaceChildren(...this.#views.map(({ element }) => element));
   }

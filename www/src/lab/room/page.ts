@@ -1,6 +1,6 @@
 // Builds the page of a lab room's tab, and redraws it when the model changes.
 
-import { StoryRing } from "../../pictures/ring";
+import { ClusterRing } from "../../pictures/ring";
 import { InviteDialog } from "../../room/elements/invite-dialog";
 import { PageHeader } from "../../room/elements/page-header";
 import { button, drawOnce, h, popover, say, set } from "../../ui/dom";
@@ -16,7 +16,7 @@ import { RoomSeat } from "./seat";
 import type { RoomServer } from "./server";
 
 customElements.define("tabraft-header", PageHeader);
-customElements.define("story-ring", StoryRing);
+customElements.define("cluster-ring", ClusterRing);
 customElements.define("lab-groups", RoomGroups);
 customElements.define("lab-seat", RoomSeat);
 customElements.define("lab-operations", RoomOperations);

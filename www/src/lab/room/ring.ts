@@ -1,8 +1,8 @@
 // Draws the servers of a room, or of one group, on the ring that the lessons use. It shows only the messages that this
 // tab's servers send and receive.
 
-import type { Pick, RingServer, StoryRing } from "../../pictures/ring";
-import type { ServerNow } from "../../pictures/story";
+import type { Pick, RingServer, ClusterRing } from "../../pictures/ring";
+import type { ServerNow } from "../../pictures/timeline";
 import { Traffic } from "../../pictures/traffic";
 import type { RoomState } from "./api";
 import { latestChange, roleOf, status } from "./labels";
@@ -15,7 +15,7 @@ export class RoomRing {
 
   /** picked is called with the seat of a clicked server. group lists the seats to show, by default all. */
   constructor(
-    readonly ring: StoryRing,
+    readonly ring: ClusterRing,
     picked: (seat: number) => void,
     readonly group?: readonly number[],
   ) {

@@ -1,7 +1,7 @@
 // Runs the student's program in Workers, with time limits. A run is one test, or one server of a room.
 
 import type { Code } from "../../pictures/recording";
-import type { Story } from "../../pictures/story";
+import type { Timeline } from "../../pictures/timeline";
 import { isOpen, openStep, type Step } from "../../ui/disclosure";
 import type { Sandbox } from "./sandbox";
 
@@ -87,7 +87,7 @@ export interface Outcome {
   loops: boolean;
   /** The events before the failure. If the last event is "broken", it names the rule and the events
    * that prove it. */
-  story?: Story;
+  story?: Timeline;
   finding?: Finding;
   /** The course's verdict on a failed run. If it is "passed", the other fields describe a finding beyond the course's
    * test. It is missing in runs with changed messages, which stop at the first finding. */
@@ -146,7 +146,7 @@ interface TestResult {
   line: string;
   text: string;
   digest: string;
-  story?: Story;
+  story?: Timeline;
   trials?: string[];
   course?: "passed" | "failed";
   needsJudge?: boolean;
@@ -159,7 +159,7 @@ interface Failure {
   message: string;
   harm?: string;
   finding?: Finding;
-  story?: Story;
+  story?: Timeline;
   code?: Code;
   stacks?: string;
 }
@@ -194,7 +194,7 @@ export class Program {
     readonly raft = text,
   ) {}
 
-  /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a story. */
+  /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a timeline. */
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
     const begun = performance.now(),
       replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
@@ -261,8 +261,8 @@ export class Program {
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
 
-  /** Repeats a passed run to get its story. */
-  async story({ test, seed }: Outcome, signal: AbortSignal): Promise<Story | undefined> {
+  /** Repeats a passed run to get its timeline. */
+  async timeline({ test, seed }: Outcome, signal: AbortSignal): Promise<Timeline | undefined> {
     return read<TestResult>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
   }
 
@@ -275,14 +275,14 @@ export class Program {
       signal,
     );
     const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
-    const { story, verdict, finding, line } = result ? describe(result, !changes) : ({} as Partial<Outcome>);
-    if (!story?.recording || verdict !== run.verdict || (run.story && finding?.rule !== run.finding?.rule))
+    const { story: timeline, verdict, finding, line } = result ? describe(result, !changes) : ({} as Partial<Outcome>);
+    if (!timeline?.recording || verdict !== run.verdict || (run.story && finding?.rule !== run.finding?.rule))
       return notRecorded("the replay of this seed went differently");
-    const { code, rule } = story.recording;
-    const recorded: Partial<Outcome> = { story };
+    const { code, rule } = timeline.recording;
+    const recorded: Partial<Outcome> = { story: timeline };
     if (code && (!rule || rule === finding?.rule)) recorded.code = code;
-    const lastMessage = ({ events }: Story) => JSON.stringify(events.filter(({ kind }) => kind === "sent").at(-1));
-    if (run.story && lastMessage(run.story) !== lastMessage(story))
+    const lastMessage = ({ events }: Timeline) => JSON.stringify(events.filter(({ kind }) => kind === "sent").at(-1));
+    if (run.story && lastMessage(run.story) !== lastMessage(timeline))
       Object.assign(
         recorded,
         { line, replay: "This is another run of the seed, which ends in the same way." },
@@ -399,7 +399,7 @@ export function notRecorded(why: string): Partial<Outcome> {
 /** Returns the fields of an Outcome that a result determines. complete is false if the run stopped at a finding. */
 function describe(result: TestResult, complete: boolean): Partial<Outcome> {
   const failure = result.failure ?? result.beyond,
-    story = failure?.story ?? result.story,
+    timeline = failure?.story ?? result.story,
     course = result.beyond ? "passed" : complete && failure ? "failed" : result.course;
   return {
     verdict: failure ? "failed" : result.verdict === "untested" ? "skipped" : result.verdict,
@@ -411,7 +411,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> {
       ? firstLine(failure.message || (result.beyond ? "the lab found a problem" : "it fails"))
       : (result.line || result.text).trim(),
     ...(course && { course }),
-    ...(story && { story }),
+    ...(timeline && { story: timeline }),
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
     ...(failure?.finding && { finding: failure.finding }),

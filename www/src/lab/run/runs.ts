@@ -280,12 +280,12 @@ export class Runs {
     for (const runs of this.#everyTest) runs.cancelQueued();
   }
 
-  /** Repeats the displayed run, which has passed, to get its story. */
-  async findStory(runs: TestRuns): Promise<void> {
+  /** Repeats the displayed run, which has passed, to get its timeline. */
+  async findTimeline(runs: TestRuns): Promise<void> {
     const { shown } = runs;
     await runs.extend(shown!, async () => {
-      const story = await (await this.#builds.program())?.story(shown!, this.#queue.signal);
-      return story ? { story } : {};
+      const timeline = await (await this.#builds.program())?.timeline(shown!, this.#queue.signal);
+      return timeline ? { story: timeline } : {};
     });
   }
 

@@ -5,7 +5,7 @@ import type { Test } from "../compile/compiler";
 import type { Files } from "../editor/files";
 import type { Outcome, Program } from "./program";
 
-/** A test's stored results, without stories, reports and output. Earlier versions did not store the seeds of passed
+/** A test's stored results, without timelines, reports and output. Earlier versions did not store the seeds of passed
  * runs. */
 export interface StoredResult {
   shown: Outcome;

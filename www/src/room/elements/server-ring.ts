@@ -9,7 +9,7 @@ import { TextDebouncer } from "../debounce";
 import { live } from "../live";
 import { cutLinks } from "../network";
 import type { Pick, RingServer } from "../../pictures/ring";
-import { newServer, type Role, type ServerNow } from "../../pictures/story";
+import { newServer, type Role, type ServerNow } from "../../pictures/timeline";
 import type { Square } from "../../pictures/ring-node";
 import { Traffic } from "../../pictures/traffic";
 import {
@@ -43,7 +43,7 @@ const vacant: RingServer = {
 const emptySlot = newServer();
 
 export class ServerRing extends HTMLElement {
-  #ring = h("story-ring");
+  #ring = h("cluster-ring");
   #name = h("strong");
   #summary = h("p", { class: "summary" });
   /** The terms of the newest entries in this tab's log, by index. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { momentOf, placeAt, type Story } from "./story";
+import { momentOf, placeAt, type Timeline } from "./timeline";
 
-const story: Story = {
+const timeline: Timeline = {
   servers: [
     { id: "1", name: "S1" },
     { id: "2", name: "S2" },
@@ -28,25 +28,25 @@ const story: Story = {
 };
 
 test("a moment has the changes of all events before it", () => {
-  const before = momentOf(story, 2);
+  const before = momentOf(timeline, 2);
   assert.deepEqual([...before.flights.keys()], [7]);
   assert.equal(before.servers[0]!.role, "follower");
-  const after = momentOf(story, 6);
+  const after = momentOf(timeline, 6);
   assert.equal(after.flights.size, 0);
   assert.equal(after.servers[0]!.role, "leader");
   assert.deepEqual(after.servers[0]!.log, [{ term: 2, text: "x=3" }]);
 });
 
 test("momentOf returns the same with and without an earlier moment", () => {
-  for (let place = 0; place <= story.events.length; place++) {
-    assert.deepEqual(momentOf(story, 6, momentOf(story, place)), momentOf(story, 6));
-    assert.deepEqual(momentOf(story, place, momentOf(story, 6)), momentOf(story, place));
+  for (let place = 0; place <= timeline.events.length; place++) {
+    assert.deepEqual(momentOf(timeline, 6, momentOf(timeline, place)), momentOf(timeline, 6));
+    assert.deepEqual(momentOf(timeline, place, momentOf(timeline, 6)), momentOf(timeline, place));
   }
 });
 
 test("placeAt counts all events of the same time", () => {
   assert.deepEqual(
-    [-1, 0, 19, 20, 99].map((at) => placeAt(story, at)),
+    [-1, 0, 19, 20, 99].map((at) => placeAt(timeline, at)),
     [0, 1, 2, 4, 6],
   );
 });

@@ -1,5 +1,6 @@
-// A story is the list of events in a cluster. Lessons, lab tests and real tabs all produce stories, and every picture
-// in this folder draws one. Events record changes, and momentOf replays them; nothing here implements Raft.
+// A timeline is the list of events in a cluster. Lessons, lab tests and real tabs all produce timelines, and every
+// picture in this folder draws one. Events record changes, and momentOf replays them; nothing here implements Raft.
+// In JSON a timeline is the field `story`, because saved files and scripts depend on that name.
 //
 // Read this file first. trace.ts is the sequence diagram of the lessons and the debugger, ring.ts the circle of
 // servers, and logs.ts and state-table.ts show the servers' state.
@@ -9,7 +10,7 @@ import type { Ran, Recording } from "./recording";
 /** Role of a server. A stopped server keeps the role that it had. */
 export type Role = "follower" | "precandidate" | "candidate" | "leader" | "learner";
 
-export interface StoryServer {
+export interface TimelineServer {
   id: string;
   name: string;
   /** True for a column that stands for a group of servers or for the configuration store. It has no state. */
@@ -25,7 +26,7 @@ export interface Entry {
   joint?: boolean;
 }
 
-/** A server's running timer. `from` and `to` are in milliseconds since the story began. */
+/** A server's running timer. `from` and `to` are in milliseconds since the timeline began. */
 export interface Timer {
   kind: "election" | "heartbeat";
   from: number;
@@ -79,10 +80,10 @@ export interface MessageSent {
 }
 
 /**
- * An event in a cluster. Servers are identified by their index in Story.servers, and times are in milliseconds since
- * the story began.
+ * An event in a cluster. Servers are identified by their index in Timeline.servers, and times are in milliseconds since
+ * the timeline began.
  */
-export type StoryEvent = { at: number } & (
+export type TimelineEvent = { at: number } & (
   | ({ kind: "server"; server: number } & ServerChange)
   /** These entries replace the server's log from this index on. */
   | { kind: "log"; server: number; from: number; entries: Entry[] }
@@ -125,14 +126,14 @@ export interface ShardChange {
 }
 
 /** The servers and the events of one run of a cluster. `shards` is set only for a sharded service. */
-export interface Story {
-  servers: StoryServer[];
-  events: StoryEvent[];
+export interface Timeline {
+  servers: TimelineServer[];
+  events: TimelineEvent[];
   end: number;
   shards?: ShardChange[];
-  /** The real values of the commands that the story calls a, b, c. */
+  /** The real values of the commands that the timeline calls a, b, c. */
   commands?: Record<string, string>;
-  /** Set if the story is the replay of an instrumented program, which has events of kind "ran". */
+  /** Set if the timeline is the replay of an instrumented program, which has events of kind "ran". */
   recording?: Recording;
 }
 
@@ -141,7 +142,7 @@ export function tintOf(term: number): number {
   return term % 6;
 }
 
-/** Formats a time of a story: "1.581 s". */
+/** Formats a time of a timeline: "1.581 s". */
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
@@ -168,7 +169,7 @@ export interface Flight extends MessageSent {
   at: number;
 }
 
-/** The cluster after the first `place` events of a story. The ring and the logs draw it. */
+/** The cluster after the first `place` events of a timeline. The ring and the logs draw it. */
 export interface Moment {
   place: number;
   servers: ServerNow[];
@@ -176,7 +177,7 @@ export interface Moment {
   /** The latest lost messages, and the times when they were lost. */
   lost: { flight: Flight; at: number }[];
   /** The last rule that was broken. */
-  broken: (StoryEvent & { kind: "broken" }) | null;
+  broken: (TimelineEvent & { kind: "broken" }) | null;
   /** Single links that are cut, if known. A link is given by the indexes of its two servers. */
   cuts?: readonly (readonly [number, number])[];
   /** True for real servers. Times then come from performance.now(), and every message has an arrival time. */
@@ -187,16 +188,22 @@ export interface Moment {
 const maxLost = 12;
 
 /**
- * Returns the cluster's state after the first `place` events. If `earlier` is an earlier Moment of the same story, it
- * is advanced in place and returned, so that playing a story processes each event only once.
+ * Returns the cluster's state after the first `place` events. If `earlier` is an earlier Moment of the same timeline, it
+ * is advanced in place and returned, so that playing a timeline processes each event only once.
  */
-export function momentOf(story: Story, place: number, earlier?: Moment): Moment {
+export function momentOf(timeline: Timeline, place: number, earlier?: Moment): Moment {
   const moment =
-    earlier && earlier.place <= place && earlier.servers.length === story.servers.length
+    earlier && earlier.place <= place && earlier.servers.length === timeline.servers.length
       ? earlier
-      : { place: 0, servers: story.servers.map(newServer), flights: new Map<number, Flight>(), lost: [], broken: null };
-  const last = Math.min(place, story.events.length);
-  for (; moment.place < last; moment.place++) applyEvent(moment, story.events[moment.place]!);
+      : {
+          place: 0,
+          servers: timeline.servers.map(newServer),
+          flights: new Map<number, Flight>(),
+          lost: [],
+          broken: null,
+        };
+  const last = Math.min(place, timeline.events.length);
+  for (; moment.place < last; moment.place++) applyEvent(moment, timeline.events[moment.place]!);
   return moment;
 }
 
@@ -218,7 +225,7 @@ export function newServer(): ServerNow {
   };
 }
 
-function applyEvent(moment: Moment, event: StoryEvent): void {
+function applyEvent(moment: Moment, event: TimelineEvent): void {
   switch (event.kind) {
     case "server": {
       const { at: _at, kind: _kind, server, ...change } = event;
@@ -254,12 +261,12 @@ function applyEvent(moment: Moment, event: StoryEvent): void {
 }
 
 /** Returns the number of events up to a time. */
-export function placeAt(story: Story, at: number): number {
+export function placeAt(timeline: Timeline, at: number): number {
   let low = 0;
-  let high = story.events.length;
+  let high = timeline.events.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (story.events[middle]!.at <= at) low = middle + 1;
+    if (timeline.events[middle]!.at <= at) low = middle + 1;
     else high = middle;
   }
   return low;
