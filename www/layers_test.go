@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -34,14 +35,14 @@ func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 			return err
 		}
 		for _, spec := range file.Imports {
-			path, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "tabraft/")
-			above, _, _ := strings.Cut(path, "/")
+			imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "tabraft/")
+			above, _, _ := strings.Cut(imported, "/")
 			if !ours {
 				continue
 			}
 			imports++
 			if slices.Index(layers, above) > level {
-				t.Errorf("%s imports %s, which is in a higher layer", name, path)
+				t.Errorf("%s imports %s, which is in a higher layer", name, imported)
 			}
 		}
 		return nil
@@ -51,14 +52,48 @@ func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 	}
 }
 
+// Imports of types count too, because a reader cannot understand either file of a cycle without the other.
+func TestPagesHaveNoImportCycles(t *testing.T) {
+	relativeImport := regexp.MustCompile(`(?:from |import |import\()"(\.[^"]+)"`)
+	imports := map[string][]string{}
+	err := fs.WalkDir(os.DirFS("."), "src", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".ts" {
+			return err
+		}
+		text, err := os.ReadFile(name)
+		for _, match := range relativeImport.FindAllSubmatch(text, -1) {
+			imports[name] = append(imports[name], path.Join(path.Dir(name), string(match[1]))+".ts")
+		}
+		return err
+	})
+	if err != nil || len(imports) < 100 {
+		t.Fatalf("%d files with imports, %v", len(imports), err)
+	}
+	visited := map[string]bool{}
+	var visit func(name string, importers []string)
+	visit = func(name string, importers []string) {
+		if i := slices.Index(importers, name); i >= 0 {
+			t.Errorf("import cycle: %s -> %s", strings.Join(importers[i:], " -> "), name)
+		} else if !visited[name] {
+			visited[name] = true
+			for _, imported := range imports[name] {
+				visit(imported, append(importers, name))
+			}
+		}
+	}
+	for name := range imports {
+		visit(name, nil)
+	}
+}
+
 func TestArchitectureNamesPathsThatExist(t *testing.T) {
 	text, err := os.ReadFile("../ARCHITECTURE.md")
 	paths := regexp.MustCompile("[`(]((?:raft|signaling|wasm|www)/[\\w./-]+)[`)]").FindAllStringSubmatch(string(text), -1)
 	if err != nil || len(paths) < 20 {
 		t.Fatalf("%d paths, %v", len(paths), err)
 	}
-	for _, path := range paths {
-		if _, err := os.Stat("../" + path[1]); err != nil {
+	for _, match := range paths {
+		if _, err := os.Stat("../" + match[1]); err != nil {
 			t.Error(err)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft"
 )
 
-// events.go: records the scenario as events, from which the page draws all pictures (www/src/pictures/timeline.ts). Each
-// event is a JSON object, encoded without encoding/json because that would make stage.wasm a tenth larger.
+// events.go: records the scenario as events, from which the page draws all pictures (www/src/pictures/timeline.ts).
+// Each event is a JSON object, encoded without encoding/json because that would make stage.wasm a tenth larger.
 
 // recorder holds the scenario's events.
 type recorder struct {

@@ -76,7 +76,8 @@ func TestLearnPage(t *testing.T) {
 	tb.click(".choices button")
 	stopFirstLeader(t, tb)
 	waitText(t, tb, ".why", "Not quite", spreadTimeout)
-	waitInSight(t, tb, "cluster-ring .name, cluster-ring .standing, .said, stage-controls button, .why, .goals [data-next]")
+	waitInSight(t, tb,
+		"cluster-ring .name, cluster-ring .standing, .said, stage-controls button, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")
 
 	t.Run("back and on again is the same", func(t *testing.T) {

@@ -1,5 +1,5 @@
-// Selects the events of a growing timeline that are worth a row in the trace. Most events are heartbeats and timer resets
-// that change nothing, so leaving them out keeps the trace short, and lets it stay unchanged in most frames.
+// Selects the events of a growing timeline that are worth a row in the trace. Most events are heartbeats and timer
+// resets that change nothing, so leaving them out keeps the trace short, and lets it stay unchanged in most frames.
 
 import type { TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat } from "../pictures/words";

@@ -1,7 +1,8 @@
 // <stage-history> shows the scenario as a trace, whose selected step follows the playhead. Selecting a step rewinds to
 // it. <stage-scene> adds the picture that is not the lesson's main one.
 
-import { stepAt, stepsOf, type Step } from "../pictures/steps";
+import { stepsOf } from "../pictures/step-grouping";
+import { stepAt, type Step } from "../pictures/steps";
 import type { Timeline, TimelineEvent } from "../pictures/timeline";
 import { Trace } from "../pictures/trace";
 import type { Tag, Track } from "../pictures/trace-rows";

@@ -1,8 +1,6 @@
-// A recording is the part of a timeline that was observed inside the student's program: its variables, and the lines that
-// ran. The rest of a lab's timeline is inferred from messages. These types are the JSON of rules.Recording in
+// A recording is the part of a timeline that was observed inside the student's program: its variables, and the lines
+// that ran. The rest of a lab's timeline is inferred from messages. These types are the JSON of rules.Recording in
 // raft/lab/harness/rules.
-
-import type { Timeline } from "./timeline";
 
 /** A line of the student's code, and its function. */
 export interface Code {
@@ -63,21 +61,6 @@ export interface Ran {
   message?: number;
   /** Its indexes in Recording.chain. */
   remarks?: number[];
-}
-
-/** A variable's last write, and the index of the event that has it. */
-export interface LastWrite {
-  write: Write;
-  place?: number;
-}
-
-/** Returns each variable's last write after the first `place` events of a timeline, which end at the time `at`. */
-export function lastWrites({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite> {
-  const last = new Map<number, LastWrite>();
-  for (const write of recording?.writes ?? []) if (write.at <= at) last.set(write.variable, { write });
-  for (const [i, event] of events.slice(0, place).entries())
-    if (event.kind === "ran") for (const write of event.writes ?? []) last.set(write.variable, { write, place: i });
-  return last;
 }
 
 /** Strips the package, the receiver and the names of closures from a function's name. */

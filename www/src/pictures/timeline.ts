@@ -188,8 +188,8 @@ export interface Moment {
 const maxLost = 12;
 
 /**
- * Returns the cluster's state after the first `place` events. If `earlier` is an earlier Moment of the same timeline, it
- * is advanced in place and returned, so that playing a timeline processes each event only once.
+ * Returns the cluster's state after the first `place` events. If `earlier` is an earlier Moment of the same timeline,
+ * it is advanced in place and returned, so that playing a timeline processes each event only once.
  */
 export function momentOf(timeline: Timeline, place: number, earlier?: Moment): Moment {
   const moment =

@@ -1,7 +1,8 @@
 // Decides which rows a trace has. A trace shows one run, or two runs side by side on one time axis. Steps that are
 // not of interest collapse into folds.
 
-import { isNotable, stepsOf, type Lane, type Step } from "./steps";
+import { stepsOf } from "./step-grouping";
+import { isNotable, type Lane, type Step } from "./steps";
 import type { Timeline } from "./timeline";
 
 /** A label on a step. */

@@ -2,7 +2,8 @@
 // runs can share the rows, and so the time axis. The rows form a listbox: the arrow keys select a step, and Enter
 // opens a fold.
 //
-// steps.ts groups a timeline's events into steps, trace-rows.ts folds them, and trace-graph.ts draws the diagram.
+// step-grouping.ts groups a timeline's events into steps, trace-rows.ts folds them, and trace-graph.ts draws the
+// diagram.
 
 import { h, onKey, set, svg } from "../ui/dom";
 import { count } from "../ui/labels";

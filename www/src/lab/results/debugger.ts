@@ -3,7 +3,7 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import { placeText, type Code, type LastWrite, type Remark } from "../../pictures/recording";
+import { placeText, type Code, type Remark } from "../../pictures/recording";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";
@@ -16,7 +16,7 @@ import { delays, type Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
 import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
 import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
-import { VariablesPane } from "./variables-pane";
+import { VariablesPane, type LastWrite } from "./variables-pane";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;

@@ -2,7 +2,8 @@
 
 import type { Remark } from "../../pictures/recording";
 import { messageFields } from "../../pictures/step-text";
-import { isClient, stepAt, stepsOf, type Lane, type Message, type Step } from "../../pictures/steps";
+import { stepsOf } from "../../pictures/step-grouping";
+import { isClient, stepAt, type Lane, type Message, type Step } from "../../pictures/steps";
 import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
 import type { Change, Outcome } from "../run/program";
@@ -29,7 +30,8 @@ export interface Analysis extends Track {
   decisive?: Message;
 }
 
-/** Returns the track of a run that has a timeline. For a failure, it shows only the fault and the steps that led to it. */
+/** Returns the track of a run that has a timeline. For a failure, it shows only the fault and the steps that led to
+ * it. */
 export function analyze({
   story: timeline,
   verdict,

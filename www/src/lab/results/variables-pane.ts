@@ -1,12 +1,27 @@
 // The debugger's view of the student's own variables after one step. Each value leads to its last write.
 
 import { button, h } from "../../ui/dom";
-import { lastWrites, placeText, type LastWrite, type Variable } from "../../pictures/recording";
+import { placeText, type Variable, type Write } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
 import { seconds, type Timeline } from "../../pictures/timeline";
 
 /** The characters that fit into one row of the table. A variable with longer values gets a row for each value. */
 const rowWidth = 40;
+
+/** A variable's last write, and the index of the event that has it. */
+export interface LastWrite {
+  write: Write;
+  place?: number;
+}
+
+/** Returns each variable's last write after the first `place` events of a timeline, which end at the time `at`. */
+function lastWrites({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite> {
+  const last = new Map<number, LastWrite>();
+  for (const write of recording?.writes ?? []) if (write.at <= at) last.set(write.variable, { write });
+  for (const [i, event] of events.slice(0, place).entries())
+    if (event.kind === "ran") for (const write of event.writes ?? []) last.set(write.variable, { write, place: i });
+  return last;
+}
 
 interface Value extends LastWrite {
   variable: Variable;

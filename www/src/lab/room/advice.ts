@@ -4,19 +4,18 @@
 import { count } from "../../ui/labels";
 import type { RoomState } from "./api";
 import { crashedByUser } from "./labels";
-import type { RoomModel } from "./model";
+import type { RoomModel, Status } from "./model";
 import { type Group, raftOf } from "./quorum";
 import type { Sharding } from "./sharding";
 
-export interface Advice {
-  text: string;
-  details?: string;
-  tone?: "warning" | "failed";
+export interface Advice extends Status {
   /** The page's primary action. */
   action?: { label: string; run: () => void };
 }
 
-export function advise(model: RoomModel, state: RoomState): Advice {
+export function advise(model: RoomModel): Advice {
+  const { state } = model;
+  if (!state) return model.status;
   const details = (model.own?.raft?.complaints ?? []).join("\n");
   return { details, ...(startupAdvice(model, state) ?? faultAdvice(model, state) ?? withoutFault(model, state)) };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
+import { advise } from "./advice";
 import type { ClientRequest, Configuration, Operation, RoomState, Seat, ToProgram } from "./api";
 import { RoomModel, type RoomDependencies } from "./model";
 
@@ -64,7 +65,7 @@ function begin(
 
 test("the advice follows a leader that is cut off, until the network is healed", () => {
   const { model, told, learn } = begin([seat(2, true), seat(3, false), seat(3, true)]);
-  model.advice.action!.run();
+  advise(model).action!.run();
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, true],
     ["cut", 2, 1, true],
@@ -72,12 +73,12 @@ test("the advice follows a leader that is cut off, until the network is healed",
   const cuts = model.state!.cuts;
   learn({ cuts, seats: [seat(3, false), seat(3, false), seat(3, true)] });
   assert.equal(
-    model.advice.text,
+    advise(model).text,
     "S2 is cut off. The majority has no leader yet. S2 can still act as leader, but cannot commit.",
   );
   learn({ cuts, seats: [seat(4, true), seat(4, false), seat(3, true)] });
-  assert.match(model.advice.text, /^S2 is cut off. S0 leads the majority in term 4\./);
-  model.advice.action!.run();
+  assert.match(advise(model).text, /^S2 is cut off. S0 leads the majority in term 4\./);
+  advise(model).action!.run();
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, false],
     ["cut", 2, 1, false],
@@ -96,7 +97,8 @@ test("the advice asks for exactly as many servers as a majority needs", () => {
     [3, 2, 0],
     [5, 3, 0],
   ] as const) {
-    const { advice } = begin(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant))).model;
+    const { model } = begin(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant)));
+    const advice = advise(model);
     assert.match(advice.text, missing > 0 ? new RegExp(`needs ${missing} more for a majority`) : /which is enough/);
     assert.equal(advice.action?.label, `Open a tab for S${running}`);
   }
@@ -105,11 +107,11 @@ test("the advice asks for exactly as many servers as a majority needs", () => {
 test("rising terms are explained, with and without a fault", () => {
   const candidate = seat(9, false);
   candidate.digest!.raft!.candidate = true;
-  assert.match(begin([candidate, vacant, vacant]).model.advice.text, /term rises because S0 cannot win an election/);
+  assert.match(advise(begin([candidate, vacant, vacant]).model).text, /term rises because S0 cannot win an election/);
   const { model, learn } = begin([seat(1, true), seat(1, false), seat(1, false)]);
   const unstable = [2, 3, 4, 5].map((term) => {
     learn({ seats: [seat(term, true), seat(term, false), seat(term, false)] });
-    return model.advice.text.includes("Terms keep rising");
+    return advise(model).text.includes("Terms keep rising");
   });
   assert.deepEqual(unstable, [false, false, false, true]);
 });
@@ -144,7 +146,7 @@ test("only the shards of a group without a majority are unavailable", () => {
     ["of 4", "of 1"],
   );
   assert.match(
-    model.advice.text,
+    advise(model).text,
     /^Group 2 has 1 of 3 servers running and needs 1 more for a majority. Shards 0, 1, 2 and 7 are unavailable\..* Restart S3 in/,
   );
   learn({
@@ -155,7 +157,7 @@ test("only the shards of a group without a majority are unavailable", () => {
       [4, 5],
     ],
   });
-  assert.match(model.advice.text, /^Group 2 is partitioned, and no side has a majority. Shard 5 is unavailable/);
+  assert.match(advise(model).text, /^Group 2 is partitioned, and no side has a majority. Shard 5 is unavailable/);
   const next = { number: 2, shards: Array.from({ length: 12 }, (_, n) => (n === 3 ? 2 : 1)), joined: [1, 2] };
   learn({ seats: sharded([0, 1, 2, 3, 4], [], next) });
   assert.deepEqual([blocked(), model.sharding!.shards[3]!.to], [[], 2]);
@@ -165,13 +167,13 @@ test("only the shards of a group without a majority are unavailable", () => {
 
 test("the shards stay on the page while S0, which stores the configuration, is down", () => {
   const { model, learn, server } = begin(sharded(everyone, []));
-  assert.equal(model.advice.action?.label, "Add group 2");
+  assert.equal(advise(model).action?.label, "Add group 2");
   learn({ seats: sharded(everyone, [1]) });
-  assert.equal(model.advice.action?.label, "Start writing");
+  assert.equal(advise(model).action?.label, "Start writing");
   Object.assign(server, { runs: false, why: { line: "you crashed it", text: "" } });
   learn({ seats: sharded([1, 2, 3, 4, 5], [1]) });
-  assert.match(model.advice.text, /which is enough.* S0 also stores the configuration/);
-  assert.deepEqual([model.sharding!.shards.length, model.advice.action?.label], [12, "Restart S0"]);
+  assert.match(advise(model).text, /which is enough.* S0 also stores the configuration/);
+  assert.deepEqual([model.sharding!.shards.length, advise(model).action?.label], [12, "Restart S0"]);
 });
 
 test("the console sends a command to the leader if this tab runs it", async () => {
@@ -297,24 +299,24 @@ test("the continuous writer says if one of its writes is lost or there twice", a
     await new Promise((resolve) => setImmediate(resolve));
     mock.timers.tick(1000);
     await writes;
-    assert.match(model.advice.text, said);
+    assert.match(advise(model).text, said);
   }
   mock.timers.reset();
 });
 
 test("errors take precedence over advice", () => {
   const { model, learn, server } = begin([seat(1, true), vacant], { signaling: false });
-  assert.match(model.advice.text, /needs 1 more .* no signaling server/);
+  assert.match(advise(model).text, /needs 1 more .* no signaling server/);
   learn({ problem: "S0 and S1 are both leader in term 1" });
-  assert.deepEqual([model.advice.text, model.advice.tone], ["S0 and S1 are both leader in term 1", "failed"]);
+  assert.deepEqual([advise(model).text, advise(model).tone], ["S0 and S1 are both leader in term 1", "failed"]);
   Object.assign(server, { runs: false, why: { line: "panic: index out of range", text: "" } });
   assert.deepEqual(
-    [model.advice.text, model.advice.action?.label],
+    [advise(model).text, advise(model).action?.label],
     ["S0 has stopped: panic: index out of range.", "Restart S0"],
   );
   learn({ ended: "it is full" });
-  assert.match(model.advice.text, /could not join the room: it is full/);
+  assert.match(advise(model).text, /could not join the room: it is full/);
   model.update({ text: "Reload the tab.", tone: "failed" });
-  assert.equal(model.advice.text, "Reload the tab.");
+  assert.equal(advise(model).text, "Reload the tab.");
   assert.equal(model.sharding, undefined);
 });

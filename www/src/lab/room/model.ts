@@ -2,7 +2,6 @@
 // does not touch the DOM.
 
 import { Emitter } from "../../ui/emitter";
-import { type Advice, advise } from "./advice";
 import type { Operation, RoomState, Seat, ToProgram } from "./api";
 import { checkAppends, formatReply, helpText, parseRequest, refusal } from "./labels";
 import { type Group, groupOf, isCut, raftOf } from "./quorum";
@@ -12,6 +11,13 @@ import { type Sharding, shardingOf } from "./sharding";
 /** An operation, with the seat of the client that issued it. */
 export interface ClientOperation extends Operation {
   client: number;
+}
+
+/** A message for the room's banner. */
+export interface Status {
+  text: string;
+  details?: string;
+  tone?: "warning" | "failed";
 }
 
 export type LocalServer = Pick<RoomServer, "runs" | "canRun" | "why" | "ask" | "crash" | "start">;
@@ -59,7 +65,7 @@ export class RoomModel {
   /** Emitted with a line that the console should run as if the user had typed it. */
   readonly entered = new Emitter<string>();
   /** Shown while there is no state. */
-  #status: Advice = { text: "Joining the room…" };
+  status: Status = { text: "Joining the room…" };
   /** Identifies the current run of the continuous writer. */
   #writer: object | undefined;
   /** For each group, its highest term and the times at which the term rose while there was no fault. */
@@ -87,9 +93,6 @@ export class RoomModel {
   get unstable(): boolean {
     return this.#terms.some(({ rose }) => rose.length >= churn.terms);
   }
-  get advice(): Advice {
-    return this.state ? advise(this, this.state) : this.#status;
-  }
 
   /** Returns the server on a seat, if it belongs to this tab. */
   local(seat: number): LocalServer | undefined {
@@ -100,8 +103,8 @@ export class RoomModel {
   }
 
   /** Takes the latest state of the room, or an error that replaces it. */
-  update(news: RoomState | Advice): void {
-    if ("text" in news) [this.#status, this.state] = [news, undefined];
+  update(news: RoomState | Status): void {
+    if ("text" in news) [this.status, this.state] = [news, undefined];
     else this.state = news;
     const { state } = this;
     this.sharding = shardingOf(state, this.sharding?.configuration);

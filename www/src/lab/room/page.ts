@@ -7,6 +7,7 @@ import { button, drawOnce, h, popover, say, set } from "../../ui/dom";
 import { at } from "../../ui/site";
 import { showInTabStrip } from "../../ui/tab-strip";
 import { variablesTable } from "../results/variables";
+import { advise } from "./advice";
 import { RoomConsole } from "./console";
 import { type Layout, RoomGroups } from "./groups";
 import { roleOf, withRoleName } from "./labels";
@@ -85,7 +86,7 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
     say(title, sharding || expected ? "Shards" : hasDatabase ? "Your database" : raft ? "Your Raft" : "Lab room");
     invite.hidden = model.parts.startExtra !== undefined; // other browsers cannot reach extras
     say(write, model.writing ? "Stop writing" : "Start writing");
-    write.hidden = !hasDatabase || model.advice.action?.label === write.textContent;
+    write.hidden = !hasDatabase || advise(model).action?.label === write.textContent;
     snapshot.hidden = !raft?.snapshots;
     while (seats.length < model.seats.length) {
       const seat = servers.appendChild(document.createElement("lab-seat") as RoomSeat);
@@ -123,7 +124,7 @@ function bannerOf(model: RoomModel): Panel {
   return {
     element,
     draw: () => {
-      const { text, details = "", tone = "good", action } = model.advice;
+      const { text, details = "", tone = "good", action } = advise(model);
       say(line, text);
       say(detail, details);
       detail.hidden = details === "";
