@@ -32,7 +32,7 @@ func (c *Core) CheckInvariants() {
 	case c.uncommittedBytes < 0:
 		c.violated("%d uncommitted bytes", c.uncommittedBytes)
 	}
-	if r := &c.recovery; c.role != Follower && (r.phase.silent() || c.position(last).Before(r.floor)) {
+	if r := &c.recovery; c.role != Follower && (r.phase.silent() || c.position(last).before(r.floor)) {
 		c.violated("a %s that may have lost entries", c.role)
 	}
 	if c.role == Candidate && c.votedFor != c.cfg.ID {

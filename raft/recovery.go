@@ -92,8 +92,8 @@ func (p RecoveryPhase) silent() bool { return p == Surveying || p == MajorityLos
 // because otherwise no majority would vote for a log without them.
 func (c *Core) mayElect(last Position) bool {
 	r := &c.recovery
-	return !r.phase.silent() && !last.Before(r.floor) && !slices.ContainsFunc(r.reports, func(other Report) bool {
-		return last.Before(other.Commit) && c.Configuration().IsVoter(other.From)
+	return !r.phase.silent() && !last.before(r.floor) && !slices.ContainsFunc(r.reports, func(other Report) bool {
+		return last.before(other.Commit) && c.Configuration().IsVoter(other.From)
 	})
 }
 
@@ -135,12 +135,12 @@ func (c *Core) advanceCatchUp() {
 	r := &c.recovery
 	r.waiting = nil
 	if c.leader != None {
-		if c.saves.hardIsDurable(c.hardState()) && !c.position(c.saves.durableIndex).Before(r.floor) {
+		if c.saves.hardIsDurable(c.hardState()) && !c.position(c.saves.durableIndex).before(r.floor) {
 			*r = recovery{reports: r.reports}
 		}
 		return
 	}
-	reachesFloor := func(other Report) bool { return other.MayLead && !other.Last.Before(r.floor) }
+	reachesFloor := func(other Report) bool { return other.MayLead && !other.Last.before(r.floor) }
 	if reachesFloor(c.Report()) || slices.ContainsFunc(r.reports, reachesFloor) {
 		return
 	}

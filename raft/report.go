@@ -15,8 +15,8 @@ const maxReports = 2 * MaxMembers
 // Position is the term and index of a log entry.
 type Position struct{ Term, Index uint64 }
 
-// Before reports whether a log that ends at p is less up-to-date than one that ends at q (section 5.4.1).
-func (p Position) Before(q Position) bool {
+// before reports whether a log that ends at p is less up-to-date than one that ends at q (section 5.4.1).
+func (p Position) before(q Position) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 

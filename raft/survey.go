@@ -58,12 +58,12 @@ func (s *survey) conclude() surveyResult {
 func (s *survey) concludeFromEverybody() surveyResult {
 	var committed Position
 	for i := range s.reports {
-		if committed.Before(s.reports[i].Commit) {
+		if committed.before(s.reports[i].Commit) {
 			committed = s.reports[i].Commit
 		}
 	}
 	// A log without the committed entries cannot win an election, and may name servers that were removed long ago.
-	current := func(r *Report) bool { return !r.Last.Before(committed) }
+	current := func(r *Report) bool { return !r.Last.before(committed) }
 	everybody := union(s.servers, nil)
 	for i := range s.reports {
 		if r := &s.reports[i]; current(r) {
@@ -108,7 +108,7 @@ func (s *survey) catchUpWith(holder *Report, gap uint64) surveyResult {
 func (s *survey) canWin(candidate *Report, takesPart func(*Report) bool) bool {
 	return candidate.MayLead && takesPart(candidate) && candidate.Configuration.HasQuorum(func(id ID) bool {
 		voter := s.reportOf(id)
-		return voter != nil && takesPart(voter) && !candidate.Last.Before(voter.Last)
+		return voter != nil && takesPart(voter) && !candidate.Last.before(voter.Last)
 	})
 }
 
@@ -121,7 +121,7 @@ func (s *survey) majorityOf(conf *Configuration, is func(*Report) bool) bool {
 // best returns the report with the most up-to-date log among those that satisfy is, or nil.
 func (s *survey) best(is func(*Report) bool) (best *Report) {
 	for i := range s.reports {
-		if r := &s.reports[i]; (best == nil || best.Last.Before(r.Last)) && is(r) {
+		if r := &s.reports[i]; (best == nil || best.Last.before(r.Last)) && is(r) {
 			best = r
 		}
 	}

@@ -4,7 +4,7 @@ var recoveryMutants = []mutant{
 	{name: "a surveying server campaigns", rule: "recovery.go: survey",
 		old: "return !r.phase.silent() && !last", new: "return !last"},
 	{name: "elections ignore the floor", rule: "recovery.go: catch-up",
-		old: " && !last.Before(r.floor) && !slices", new: " && !slices"},
+		old: " && !last.before(r.floor) && !slices", new: " && !slices"},
 	{name: "it does not abstain after the survey", rule: "recovery.go: catch-up",
 		old: "c.Abstain(c.now, result.term)", new: ""},
 	{name: "recovery ends before the floor is durable", rule: "recovery.go: catch-up",
