@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/labgob"
 )
 
-// gob would leave the field out without a word.
+// gob would silently omit the field.
 func Example() {
 	type entry struct {
 		Command string

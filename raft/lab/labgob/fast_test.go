@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// entry and state are like the saved state of a Raft.
+// entry and state resemble a Raft's persistent state.
 type entry struct {
 	Term    int
 	Command any
@@ -140,7 +140,8 @@ func TestRandomBytesAsGob(t *testing.T) {
 	}
 }
 
-// Commands of services are structs, and have others in interfaces. gob describes each type where it first occurs.
+// A service's commands are structs, which can hold other structs in interfaces. gob sends each type's description at
+// its first use.
 func TestCommandsAreStructs(t *testing.T) {
 	type request struct {
 		Id  int64
@@ -185,7 +186,7 @@ func TestCommandsAreStructs(t *testing.T) {
 	}
 }
 
-// A log is written again after each change, whatever has changed.
+// A log is encoded correctly again after any kind of change.
 func TestChangedLog(t *testing.T) {
 	tier.Once(t)
 	type logEntry struct {
@@ -233,7 +234,7 @@ func TestChangedLog(t *testing.T) {
 	}
 }
 
-// A stream may have values that gob writes between values that this package writes.
+// A stream may mix values that gob encodes with values that this package encodes.
 func TestMixedStream(t *testing.T) {
 	Register(inner{})
 	values := []any{&entry{1, 2, 0}, &entry{1, inner{2}, 0}, &entry{3, "x", 0}, &[]entry{{4, inner{5}, 0}}, &[]entry{{6, 7, 0}}, &inner{8}}

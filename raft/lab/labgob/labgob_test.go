@@ -14,7 +14,7 @@ type inner struct{ Term int }
 
 type good struct {
 	Term    int
-	When    time.Time // has lower-case fields, and encodes itself
+	When    time.Time // has unexported fields, and its own encoding
 	Entries []inner
 	Next    *good
 	Command any
@@ -83,7 +83,7 @@ func TestRoundTrip(t *testing.T) {
 func TestLowerCaseFields(t *testing.T) {
 	check(t, warnings(t, func() {
 		for range 3 {
-			// gob refuses the second type, since it has no field to send.
+			// gob rejects the second type, because it has no exported field.
 			NewEncoder(&bytes.Buffer{}).Encode(&bad{Term: 1, vote: 2})
 		}
 		NewDecoder(bytes.NewReader(nil)).Decode(&bad{})
@@ -119,11 +119,11 @@ func TestNonDefault(t *testing.T) {
 	log := []inner{{0}}
 	check(t, warnings(t, decode([]inner{{5}}, &log)))
 	self := &good{}
-	self.Next = self // checkDefault must return
+	self.Next = self // checkDefault must terminate on a cycle
 	check(t, warnings(t, func() { NewDecoder(bytes.NewReader(nil)).Decode(self) }))
 }
 
-func TestErrorsAreGobs(t *testing.T) {
+func TestErrorsMatchThoseOfGob(t *testing.T) {
 	type unregistered struct{ X int }
 	if err := NewEncoder(&bytes.Buffer{}).Encode(good{Command: unregistered{1}}); err == nil {
 		t.Error("an unregistered type was encoded")

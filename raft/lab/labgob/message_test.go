@@ -44,7 +44,7 @@ func TestMarshal(t *testing.T) {
 					t.Errorf("%+v came back as %+v, %v", m, kept, err)
 				}
 			}
-			// Damaged bytes must not affect later calls.
+			// Corrupt input must not affect later calls.
 			for cut := range data {
 				if Unmarshal(data[:cut], &message{}) == nil {
 					t.Errorf("%d of %d bytes were decoded", cut, len(data))
@@ -70,7 +70,7 @@ func FuzzUnmarshal(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		fresh, kept := &message{}, &message{}
 		want := NewDecoder(newReader(data)).Decode(fresh)
-		// For damaged bytes, gob returns an error or a value. The results need not be equal.
+		// For corrupt input, gob may return an error or a value, so the results need not be equal.
 		got := Unmarshal(data, kept)
 		if want == nil && (got != nil || !reflect.DeepEqual(fresh, kept)) {
 			t.Errorf("%+v, %v, want %+v", kept, got, fresh)

@@ -12,7 +12,7 @@ type Greeting struct{ Text string }
 
 func (Greeter) Greet(name string, reply *Greeting) { reply.Text = "Good morning, " + name }
 
-// One server, and one end that reaches it until the link is cut.
+// A client end reaches a server until the end is disabled.
 func Example() {
 	network := labrpc.MakeNetwork()
 	defer network.Cleanup()

@@ -88,7 +88,7 @@ func newWorld(t *testing.T, ends int, cfg Config) *world {
 	return w
 }
 
-// inWorld runs a test in virtual time with a network, and ends the network.
+// inWorld runs a test in virtual time with a new network, and cleans the network up afterward.
 func inWorld(t *testing.T, ends int, cfg Config, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, ends, cfg)

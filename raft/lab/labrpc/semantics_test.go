@@ -109,8 +109,7 @@ func TestLongReordering(t *testing.T) {
 	})
 }
 
-// Held requests arrive when the end is released, the last one first. One that is held for too long
-// is lost.
+// Held requests are delivered in reverse order when the end is released. A request that is held too long is dropped.
 func TestHold(t *testing.T) {
 	inWorld(t, 1, Config{Jitter: time.Millisecond / 2}, func(t *testing.T, w *world) {
 		var wg sync.WaitGroup
@@ -175,7 +174,7 @@ func TestLoseReplies(t *testing.T) {
 	})
 }
 
-// If a server dies while a method runs, the call must end, and its reply must not arrive later.
+// If a server dies during a handler, the call returns, and its reply is never delivered.
 func TestServerDiesWhileHandling(t *testing.T) {
 	inWorld(t, 2, Config{}, func(t *testing.T, w *world) {
 		go func() {
@@ -292,8 +291,7 @@ func TestCleanupEndsCalls(t *testing.T) {
 	})
 }
 
-// A loop that calls until it gets a reply must let virtual time pass. Otherwise Kill could not stop
-// it.
+// A retry loop must let virtual time advance even after Cleanup. Otherwise Kill could not stop it.
 func TestRetriesAfterCleanupLetTimePass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, Config{})
@@ -332,7 +330,7 @@ func TestCallsThatCannotBeMade(t *testing.T) {
 				t.Error("a JunkReply was decoded into an int")
 			}
 		}
-		// Each text is reported once.
+		// Each error message is reported once.
 		want := []string{`no such method`, `no such service "Jnuk"`, `no such service`, `no such service`, `no such method`,
 			`another type`, `cannot be encoded`, `cannot be encoded`, `cannot be decoded`}
 		if len(w.said) != len(want) {
@@ -346,8 +344,8 @@ func TestCallsThatCannotBeMade(t *testing.T) {
 	})
 }
 
-// With the same seed, the same happens to each call, whatever the other ends do.
-func TestSeedDecides(t *testing.T) {
+// The seed determines the outcome of each call, independently of the calls on other ends.
+func TestSeedDeterminesEachCall(t *testing.T) {
 	run := func(seed uint64, others int) (fates []time.Duration) {
 		cfg := Config{Seed: seed, Jitter: 100 * time.Microsecond, Observe: func(Event) {}}
 		inWorld(t, 3, cfg, func(t *testing.T, w *world) {
@@ -427,7 +425,7 @@ func BenchmarkCall(b *testing.B) {
 	}
 }
 
-// A change concerns one message: it comes later, or never. All other calls take as long as without it.
+// A Change delays or drops one message, and does not affect the timing of any other call.
 func TestChanges(t *testing.T) {
 	times := func(changes ...Change) (all []time.Duration) {
 		inWorld(t, 1, Config{Seed: 1, Jitter: time.Millisecond, Changes: changes}, func(t *testing.T, w *world) {

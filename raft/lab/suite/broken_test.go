@@ -28,10 +28,10 @@ type Raft struct {
 // A bug is a way to break the Raft.
 type bug struct {
 	name  string
-	in    string // the test that must find it
+	in    string // the test that must detect it
 	kind  rules.Kind
-	rules []rules.Rule // one of them must be named
-	text  string       // what the report must say
+	rules []rules.Rule // the report must name one of these
+	text  string       // the report must contain this
 
 	vote    func(rf *Raft, args *textbook.RequestVoteArgs, reply *textbook.RequestVoteReply)
 	append  func(rf *Raft, args *textbook.AppendEntriesArgs, reply *textbook.AppendEntriesReply)
@@ -214,7 +214,7 @@ var bugs = []bug{
 	},
 }
 
-// The suite finds each bug with one of a few seeds, and names it.
+// The suite detects each bug within a few seeds, and names the violated rule.
 func TestBugsAreNamed(t *testing.T) {
 	for _, b := range bugs {
 		t.Run(b.name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// forgetful is a Raft that saves to a Persister which the tests never see.
+// forgetful is a Raft that saves to a private Persister instead of the tester's.
 func forgetful(peers []*labrpc.ClientEnd, me int, _ *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {
 	return textbook.Make(peers, me, tester.MakePersister(), applyCh)
 }

@@ -105,7 +105,7 @@ func TestPanicInAGoroutine(t *testing.T) {
 	}
 }
 
-// A test with a goroutine that never waits is stopped, and the program can report it.
+// A test with a goroutine that never blocks is stopped, and the program still reports a result.
 func TestEndlessLoop(t *testing.T) {
 	tier.Lab(t)
 	r, stderr, ok := play(t, exec.Command(plain(t, "native"), "2A", "7", "spins"))
@@ -123,8 +123,8 @@ func TestEndlessLoop(t *testing.T) {
 	}
 }
 
-// `go test` repeats a test in which virtual time stood still, in a program whose clock goes on.
-func TestWaitingUntilATimeHasPassed(t *testing.T) {
+// If virtual time gets stuck, `go test` reruns the test in a program with the patched runtime, whose clock advances.
+func TestBusyWaitForDeadlineEnds(t *testing.T) {
 	tier.Lab(t)
 	out, err := exec.Command("go", "test", "-v", "-count=1", "./testdata/waits", "-seed", "7").CombinedOutput()
 	if err != nil || strings.Count(string(out), "retrying") != 1 || strings.Count(string(out), "... Passed") != 2 {
@@ -147,7 +147,7 @@ func TestGoroutinesThatOutliveKill(t *testing.T) {
 	}
 }
 
-// playJS runs the program under GOOS=js, with random numbers and clock from the seed.
+// playJS runs the program under GOOS=js, with seeded randomness and a deterministic clock.
 func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, stderr string) {
 	t.Helper()
 	node, err := exec.LookPath("node")
@@ -190,15 +190,15 @@ func TestSameSeedSameRunJS(t *testing.T) {
 	}
 }
 
-// In a page, too, a loop may wait until a time has passed, and a lock may be held during a Sleep.
-func TestClockGoesOnJS(t *testing.T) {
+// Under GOOS=js, too, a Raft may busy-wait for a deadline, and may sleep while it holds a lock.
+func TestClockAdvancesJS(t *testing.T) {
 	tier.Lab(t)
 	if r, stderr := playJS(t, "InitialElection", "7", "waits for the clock"); !r.Passed() {
 		t.Errorf("%+v\n%s", r, stderr)
 	}
 }
 
-// A Raft may print while its test runs, as much as it likes: that takes no virtual time.
+// Printing takes no virtual time, so a Raft may log any amount during a test.
 func TestRaftThatPrintsPassesJS(t *testing.T) {
 	tier.Lab(t)
 	silent, _ := playJS(t, "InitialElection", "7")

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// wrapping saves each snapshot with something of the Raft's own before it.
+// wrapping is a Raft that adds its own header to each snapshot that it saves.
 type wrapping struct{ to *tester.Persister }
 
 const wrap = "up to index 9: "
@@ -20,8 +20,8 @@ func (w wrapping) Save(raftstate, snapshot []byte) {
 	w.to.Save(raftstate, append([]byte(wrap), snapshot...))
 }
 
-// The tests of 2021 did not read the saved snapshot, so some Rafts save it in a form of their own.
-func TestSavedSnapshotInAWrapping(t *testing.T) {
+// The tests of 2021 did not read the saved snapshot, so some Rafts save it in their own format.
+func TestSavedSnapshotWithCustomHeader(t *testing.T) {
 	mk := func(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {
 		snapshot := strings.TrimPrefix(string(persister.ReadSnapshot()), wrap)
 		return textbook.Make(peers, me, tester.NewPersister(persister.ReadRaftState(), []byte(snapshot), wrapping{persister}), applyCh)

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Who votes for everybody is found out in a run of some seconds, and each run that Shortest returns breaks the
-// rule again. In the same runs the textbook's Raft passes.
+// For a Raft that grants every vote, Shortest returns runs of a few seconds that each reproduce the violation. The
+// textbook Raft passes the same runs.
 func TestShortest(t *testing.T) {
 	broken := bugs[slices.IndexFunc(bugs, func(b bug) bool { return b.name == "votes for everybody" })].make
 	tried := 0

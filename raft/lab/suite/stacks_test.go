@@ -43,9 +43,9 @@ created by myraft.Make in goroutine 29
 	}
 }
 
-// In a room, goroutines have no labels.
-// A map gives nil for a request that nobody made. Who sends to it holds the lock for ever, and not those who wait for
-// it.
+// Looking up an unknown request in a map of channels returns nil, and a send on it blocks forever with the lock held.
+// The report blames the sender, not the goroutines that wait for the lock, even in a room, where goroutines have no
+// labels.
 func TestSendOnNilChannelIsBlamed(t *testing.T) {
 	var all stacks
 	for _, text := range []string{

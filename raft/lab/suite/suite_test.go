@@ -38,7 +38,7 @@ func TestTextbook(t *testing.T) {
 	}
 }
 
-// The result of a test has the warnings of labgob.
+// A test's result includes labgob's warnings.
 func TestLowerCaseField(t *testing.T) {
 	type entry struct {
 		Command any

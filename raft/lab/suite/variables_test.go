@@ -17,7 +17,7 @@ func TestVariablesOfReturnsDataFields(t *testing.T) {
 		Term    int
 		Command any
 	}
-	type tree []tree // a type can hold itself
+	type tree []tree // a recursive type
 	raft := &struct {
 		mu        sync.Mutex
 		peers     []*labrpc.ClientEnd

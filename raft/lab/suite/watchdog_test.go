@@ -14,9 +14,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The lab's own work is no loop of the student's, however long it takes. The student's code may also run for a moment
-// after that work. The first loop below counts as the lab's work, because it stands in the lab's package.
-func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
+// The watchdog does not report the lab's own computation as an endless loop, however long it takes, nor student code
+// that runs briefly after it. The first loop below counts as the lab's, because it is in the lab's package.
+func TestLongComputationInTheLabIsNotAnEndlessLoop(t *testing.T) {
 	tier.Long(t)
 	if runtime.GOOS == "js" {
 		t.Skip("needs a second thread")
@@ -38,9 +38,8 @@ func TestLongWorkOfTheLabIsNoLoop(t *testing.T) {
 	}
 }
 
-// A process that waits for a processor is not in an endless loop. This matters for good Rafts on a
-// busy machine.
-func TestWaitingForProcessorIsNoLoop(t *testing.T) {
+// A process that is starved of CPU time is not in an endless loop, so a correct Raft passes on a busy machine.
+func TestCPUStarvationIsNotAnEndlessLoop(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		still, had time.Duration
@@ -51,7 +50,7 @@ func TestWaitingForProcessorIsNoLoop(t *testing.T) {
 		}
 	}
 	before := processorTime()
-	for hang := time.Now().Add(time.Minute); processorTime() <= before; { // Windows counts in steps of 16 ms
+	for hang := time.Now().Add(time.Minute); processorTime() <= before; { // Windows measures CPU time in steps of 16 ms
 		if time.Now().After(hang) {
 			t.Fatal("a loop takes no processor time")
 		}

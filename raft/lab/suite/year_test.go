@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// Graders and scripts read these lines. The second line has what the course does not print.
+// Graders and scripts parse these lines. The second line has the details that the course does not print.
 func TestResultLinesOfEachYear(t *testing.T) {
 	r := Result{Test: "InitialElection2A", Title: "initial election", Seed: 5, Verdict: Passed, Seconds: 3.61, Peers: 3, RPCs: 64, Bytes: 6944, Commits: 11, Agreed: 10,
 		Gauges: []Gauge{{What: "to find a leader", Unit: "s", Value: 1, Limit: 5}}}
@@ -31,7 +31,7 @@ func TestResultLinesOfEachYear(t *testing.T) {
 	}
 }
 
-// A lab has the tests of its year. A pattern can name others.
+// A lab runs its year's tests by default, but a pattern can select others.
 func TestTestsOfEachYear(t *testing.T) {
 	for _, c := range []struct {
 		year         course.Year

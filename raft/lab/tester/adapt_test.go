@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Raft has the methods that all years have. Each Start sends its command at once.
+// Raft has the methods that are common to all years. Start applies its command immediately.
 type Raft struct {
 	index int
 	send  func(command any, index int)
@@ -65,7 +65,7 @@ type (
 		SnapshotTerm  int
 		SnapshotIndex int
 	}
-	// msgOwn has an additional field, and another order of fields.
+	// msgOwn has an additional field, and a different field order.
 	msgOwn struct {
 		CommandTerm   int
 		CommandIndex  int
@@ -75,7 +75,7 @@ type (
 		Snapshot      []byte
 		SnapshotValid bool
 	}
-	// msgPlain has the snapshots of a student of 2020.
+	// msgPlain has custom snapshot fields, as students defined them in 2020.
 	msgPlain struct {
 		CommandValid bool
 		Command      any
@@ -117,7 +117,7 @@ func make2025(_ []*labrpc.ClientEnd, _ int, _ *Persister, ch chan raftapi.ApplyM
 	}}}}
 }
 
-// A named has names of its own for the types of the course.
+// A named is a Raft that declares its own names for the course's types.
 type (
 	named struct{ rf *with2021 }
 
@@ -208,7 +208,7 @@ func TestAdapt(t *testing.T) {
 					t.Error("Kill does not reach the Raft")
 				}
 				time.Sleep(DrainTime + time.Millisecond)
-				// The bubble reports goroutines that are left.
+				// The bubble reports leaked goroutines.
 			})
 		})
 	}
@@ -235,7 +235,7 @@ func TestAdaptedChannelHasNoBuffer(t *testing.T) {
 	})
 }
 
-// In 2016 a Raft could send a snapshot as a message of its own. The tests ignore it.
+// In 2016 a Raft could send a snapshot on applyCh in its own format. The tests ignore such a message.
 func TestOldSnapshotMessageIsNoCommand(t *testing.T) {
 	f, err := adaptMsg(reflect.TypeFor[msg2016]())
 	must.Succeed(t, err)
@@ -244,7 +244,7 @@ func TestOldSnapshotMessageIsNoCommand(t *testing.T) {
 	}
 }
 
-// Until 2020 a Raft could see by nil that nothing was saved.
+// Until 2020, an empty Persister returned nil, and Rafts rely on that.
 func TestNothingSavedIsNilUntil2020(t *testing.T) {
 	for _, c := range []struct {
 		mk  any
@@ -261,7 +261,7 @@ func TestNothingSavedIsNilUntil2020(t *testing.T) {
 	}
 }
 
-// A Raft that is killed while it sends must not wait for ever.
+// A Raft that is killed during a send on applyCh must not block forever.
 func TestDrainAfterKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		form, _ := Adapt(make2020)

@@ -6,12 +6,12 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// A server saves its state and crashes. It finds the state when it starts again.
+// A server saves its state, crashes, and reads the state after its restart.
 func Example() {
 	persister := tester.MakePersister()
 	persister.Save([]byte("term 3, voted for 1"), nil)
 
-	restarted := persister.Copy() // what the old server still writes is lost
+	restarted := persister.Copy() // later writes of the old server are discarded
 	persister.Save([]byte("term 4"), nil)
 	fmt.Printf("%s\n", restarted.ReadRaftState())
 	// Output:

@@ -57,8 +57,7 @@ func TestPersisterOverStore(t *testing.T) {
 	}
 }
 
-// In the course, a Raft that has saved nothing finds empty slices. It must find the same here, in
-// tests and in a page.
+// The course's Persister returns empty slices, not nil, if nothing was saved. Ours must do the same, also in a page.
 func TestNothingSavedIsNotNil(t *testing.T) {
 	saved := MakePersister()
 	saved.Save([]byte("state"), nil)

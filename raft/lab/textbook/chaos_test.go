@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-const chaosSeeds = 10 // minutes of virtual time
+const chaosSeeds = 10 // each seed runs for a minute of virtual time
 
 // service applies the entries of each server and makes a snapshot of every tenth. It checks that
 // all servers apply the same entries in the same order (State Machine Safety, Figure 3).
@@ -84,8 +84,8 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// chaos runs servers for a minute with crashes, cuts, losses and reordering. Each server works for about half of
-// the time, so that a majority often does. Then the faults end, and within ten seconds all servers must agree.
+// chaos runs servers for a minute with crashes, partitions, message loss and reordering. Each server is available about
+// half of the time, so there is often a majority. Then the faults stop, and all servers must agree within ten seconds.
 func chaos(t *testing.T, seed uint64) {
 	const servers = 5
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -143,7 +143,7 @@ func chaos(t *testing.T, seed uint64) {
 	}
 }
 
-// cut disconnects a server from the others, or connects it again.
+// cut disconnects a server from the others, or reconnects it.
 func (c *cluster) cut(i int, off bool) {
 	for life := 1; life <= c.life; life++ {
 		for j := range c.rafts {

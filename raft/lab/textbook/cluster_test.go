@@ -30,7 +30,7 @@ func newCluster(t *testing.T, servers int, seed uint64) *cluster {
 	return c
 }
 
-// start starts a server, or starts it again, and connects it.
+// start starts or restarts a server, and connects it.
 func (c *cluster) start(i int) {
 	c.life++
 	ends := make([]*labrpc.ClientEnd, len(c.rafts))
@@ -73,8 +73,7 @@ func (c *cluster) leader() *Raft {
 	return nil
 }
 
-// kill ends all servers and waits until their goroutines have noticed. The bubble reports
-// goroutines that are left when the test returns.
+// kill kills all servers and waits for their goroutines to exit. The bubble reports any that leak.
 func (c *cluster) kill() {
 	for i := range c.rafts {
 		c.rafts[i].Kill()
@@ -83,7 +82,7 @@ func (c *cluster) kill() {
 	time.Sleep(heartbeatInterval)
 }
 
-// Kill ends all goroutines, also those that wait for the service or for a lost RPC.
+// Kill stops all goroutines, including those that are blocked on applyCh or on a lost RPC.
 func TestKillEndsGoroutines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, 3)

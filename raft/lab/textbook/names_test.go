@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// `go test -run` finds the tests by their names from every year: the parts are 2A to 2D until 2023
-// and 3A to 3D since then. In COS-418 the names have no part.
+// `go test -run` accepts the test names of every year. The parts are 2A to 2D until 2023, and 3A to 3D since then. In
+// COS-418 the names have no suffix.
 func TestRunTakesNamesOfEveryYear(t *testing.T) {
 	tier.Once(t)
 	passed := regexp.MustCompile(`--- PASS: (Test\w+)`)

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// failed is a result in which each text names the step that opens it.
+// failed is a result in which each text names the step that discloses it.
 func failed() suite.Result {
 	f := rules.Finding{Rule: "<rule>", Text: "<rule> at raft.go:219 now", Sentence: "<rule>", Where: "<rule>",
 		Proof: "<rule>", Hints: []string{"<everything>"}}
@@ -29,7 +29,7 @@ func failed() suite.Result {
 			Loop: &suite.Loop{}, Stacks: "<everything>"}}
 }
 
-func TestClosedStepsAreNotInAResult(t *testing.T) {
+func TestResultOmitsUndisclosedSteps(t *testing.T) {
 	order := []disclosure.Step{disclosure.Result, disclosure.Seed, disclosure.Diagram, disclosure.Rule, disclosure.Everything}
 	for i, step := range order {
 		cut := step.Cut(failed())
@@ -88,7 +88,7 @@ func TestPlans(t *testing.T) {
 	}
 }
 
-func TestStepsOpenOnTheirDays(t *testing.T) {
+func TestStepsAreDisclosedOnTheirDates(t *testing.T) {
 	p, err := disclosure.Parse("result,diagram:2027-02-10", time.UTC)
 	must.Succeed(t, err)
 	before, day := time.Date(2027, 2, 9, 23, 59, 0, 0, time.UTC), time.Date(2027, 2, 10, 0, 0, 0, 0, time.UTC)

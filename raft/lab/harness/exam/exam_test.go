@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// truths finds the right choice of each kind of question in what the run did after the question, or in the program
-// itself. It knows nothing of how the question was made.
+// truths derives the correct choice for each kind of question from the rest of the run, or from the program itself. It
+// is independent of the code that generates the questions.
 var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string{
 	"term of a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events[q.place:] {
@@ -45,7 +45,7 @@ var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string
 		return q.Choices[missing]
 	},
 	"two leaders": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		// Only one of the two leads in the term of the next entries that are applied.
+		// Only one of the two is leader in the term of the next applied entries.
 		r := newRun(s)
 		before, end := r.before[q.place], r.before[len(s.Events)]
 		applied := 0
@@ -66,7 +66,7 @@ var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string
 	"log after a message": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		request := s.Events[q.place-1]["message"]
 		for i, e := range s.Events {
-			if e["kind"] == "sent" && e["message"] == request { // the logs are the same up to its last entry
+			if e["kind"] == "sent" && e["message"] == request { // the logs match up to the message's last entry
 				leader := newRun(s).before[i][e["from"].(int)]
 				return terms(leader.log[:e["index"].(int)+len(e["entries"].([]int))])
 			}
@@ -109,7 +109,7 @@ func isVoteFor(s *rules.Timeline, e rules.TimelineEvent, candidate, term int) bo
 	})
 }
 
-// answerTo returns what a server answered to the request that has just arrived.
+// answerTo returns a server's reply to the request that has just arrived.
 func answerTo(s *rules.Timeline, q Question, method string) string {
 	request := s.Events[q.place-1]["message"].(uint64)
 	sent := func(message uint64) rules.TimelineEvent {
@@ -150,8 +150,8 @@ func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 	return stories
 }
 
-// For each kind of question, exactly one choice matches what the run did, and the picture alone leads to that choice.
-func TestAnswersAreTheTruthOfTheRun(t *testing.T) {
+// For each kind of question, exactly one choice matches the run, and the diagram alone is enough to find it.
+func TestAnswersMatchTheRun(t *testing.T) {
 	var stories []*rules.Timeline
 	for seed := range uint64(3) {
 		stories = append(stories, runScenes(t, textbook.Make, seed+1)...)
@@ -202,7 +202,7 @@ func TestExams(t *testing.T) {
 		all, runs := "", map[string]bool{}
 		for _, q := range asked {
 			all += q.Text
-			// The picture of a later event of the same run would show the answer.
+			// A diagram of a later event of the same run would reveal the answer.
 			if run := fmt.Sprint(len(q.Story.Servers), q.Story.Events[0]["at"]); runs[run] {
 				t.Errorf("another question is about the run of %q", q.Text)
 			} else {

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/textbook"
 )
 
-// solvers answer each kind of question about Raft's rules as a student does, from the text and the picture.
+// solvers answer each kind of question about Raft's rules as a student would, from the text and the diagram.
 var solvers = map[string]func(t *testing.T, q Question) string{
 	"term of a candidate": func(_ *testing.T, q Question) string {
 		s := drawn(q)[subject(q)]

@@ -30,7 +30,7 @@ func TestContents(t *testing.T) {
 	}
 }
 
-// withMap is a transport with a map, which is none of the service's.
+// withMap is a transport that contains a map, which must not be mistaken for the service's data.
 type withMap struct{ services map[string]versioned }
 
 func (withMap) RoundTrip(labrpc.Request) ([]byte, bool) { return nil, false }

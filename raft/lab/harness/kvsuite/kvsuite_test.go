@@ -21,7 +21,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// sample has tests that together use all parts of the package, and take little time.
+// sample lists fast tests that together cover all parts of the package.
 var sample = []string{
 	"ReliablePut", "UnreliableNet", "ReliableNested", "ManyClientsUnreliable", "LeaderPartition4A", "Shutdown4A",
 	"Snapshot4C",
@@ -30,7 +30,7 @@ var sample = []string{
 	"Unreliable2", "JoinBasic5A", "DeleteBasic5A", "AcquireLockConcurrentUnreliable5C", "PartitionControllerJoin5C",
 }
 
-// labs has the plain services.
+// labs lists the reference services.
 var labs = map[string]kvsuite.Lab{
 	"2026": {
 		{Kind: course.KVSrv1, Year: 2026, Start: kvsrv.StartKVServer, Clerk: kvsrv.MakeClerk},
@@ -50,10 +50,10 @@ var labs = map[string]kvsuite.Lab{
 	"COS-418": {{Kind: course.KVRaft, Year: course.COS418, Start: raftkv.StartKVServer, Clerk: raftkv.MakeClerk}},
 }
 
-// The plain services pass a sample of the courses' tests. This runs all tests, with many seeds:
+// The reference services pass a sample of the courses' tests. To run all tests with many seeds:
 //
 //	tabraft lab run -count 20 raft/lab/service/kvraft1
-func TestPlainServicesPass(t *testing.T) {
+func TestReferenceServicesPass(t *testing.T) {
 	for year, lab := range labs {
 		t.Run(year, func(t *testing.T) {
 			report, err := suite.Run(suite.Options{

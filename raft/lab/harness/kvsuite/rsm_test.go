@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// raftOf2025 is raftapi.Raft as the course had it in 2025, with Kill. ownErr is an rpc.Err that a student has kept.
+// raftOf2025 is the course's raftapi.Raft of 2025, which has Kill. ownErr is a student's own copy of rpc.Err.
 type (
 	raftOf2025 interface {
 		raftapi.Raft
@@ -31,7 +31,7 @@ func (r ownTypes) Submit(req any) (ownErr, any) {
 	return ownErr(err), result
 }
 
-// runRSM runs Basic4A on the plain rsm, which the lab gets as wrap returns it.
+// runRSM runs Basic4A on the reference rsm, after passing it through wrap.
 func runRSM(t *testing.T, wrap func(*rsm.RSM) any) suite.Report {
 	start := func(ends []*labrpc.ClientEnd, me int, p *tester.Persister, maxState int, sm rsm.StateMachine) any {
 		return wrap(rsm.MakeRSM(ends, me, p, maxState, sm))
@@ -48,7 +48,7 @@ func TestRSMWithTheCheckoutsOwnTypesPasses(t *testing.T) {
 	}
 }
 
-func TestPanicOfTheLabIsNoVerdict(t *testing.T) {
+func TestPanicInTheLabGivesNoVerdict(t *testing.T) {
 	report := runRSM(t, func(*rsm.RSM) any { return "no rsm" })
 	r := report.Results[0]
 	if r.Verdict != suite.Untested || r.Failure != nil || report.Passed() ||

@@ -27,7 +27,7 @@ type wrongClerk struct {
 
 func (ck wrongClerk) Get(key string) (string, rpc.Tversion, rpc.Err) { return ck.get(key) }
 
-// What clients do wrong is found, and the report says what it is.
+// Bugs in a client are detected, and the report describes them.
 func TestWrongClients(t *testing.T) {
 	for _, c := range []struct {
 		name, test string
@@ -71,28 +71,28 @@ func TestWrongClients(t *testing.T) {
 	}
 }
 
-// A KVServer answers reads with the data that it has.
+// A KVServer serves reads from its local state.
 type KVServer struct{ right *kvraft.KVServer }
 
 func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) { kv.right.KVServer.Get(args, reply) }
 func (kv *KVServer) Put(args *rpc.PutArgs, reply *rpc.PutReply) { kv.right.Put(args, reply) }
 
-// The report of a stale read says who was told what, and which server gave the answer. The story has the
-// clients' operations, and marks those that contradict one another.
+// The report of a stale read names the client, the value and the server. The timeline includes the clients' operations,
+// and marks those that are not linearizable.
 func TestStaleReadIsExplained(t *testing.T) {
 	start := func(ends []*labrpc.ClientEnd, gid tester.Tgid, me int, persister *tester.Persister,
 		maxState int) []tester.IService {
 		services := kvraft.StartKVServer(ends, gid, me, persister, maxState)
 		return []tester.IService{&KVServer{services[0].(*kvraft.KVServer)}, services[1]}
 	}
-	// The clients read from the last server, which seldom leads.
+	// The clients read from the last server, which is rarely the leader.
 	clerk := func(clnt *tester.Clnt, servers []string) kvtest.IKVClerk {
 		reader := kvraft.MakeClerk(clnt, servers[len(servers)-1:])
 		return wrongClerk{kvraft.MakeClerk(clnt, servers), reader.Get}
 	}
 	lab := kvsuite.Lab{{Kind: course.KVRaft1, Year: 2025, Start: start, Clerk: clerk}}
 	report, err := suite.Run(suite.Options{
-		Make: lab, Run: "^TestBasic4B$", Seed: 1, Count: 20, // in some runs the last server leads
+		Make: lab, Run: "^TestBasic4B$", Seed: 1, Count: 20, // in some runs the last server is the leader
 		KeepGoing: func(suite.Result) bool { return false },
 	})
 	must.Succeed(t, err)
@@ -120,7 +120,7 @@ func TestStaleReadIsExplained(t *testing.T) {
 	}
 }
 
-// firstAnswer returns the first answer again and again.
+// firstAnswer always returns its first result.
 func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) {
 	var value string
 	var version rpc.Tversion
@@ -132,7 +132,7 @@ func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tve
 	}
 }
 
-// A function with the course's own types is refused with a sentence that says what to do.
+// A function that uses the course's own types is rejected with an error that says what to do.
 func TestForeignTypes(t *testing.T) {
 	type foreign struct{}
 	lab := kvsuite.Lab{{Kind: course.KVSrv1, Year: 2025, Start: func(*foreign) int { return 0 }, Clerk: kvsrv.MakeClerk}}

@@ -59,7 +59,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// disk is a Store in memory.
+// disk is an in-memory Store.
 type disk struct {
 	mu              sync.Mutex
 	state, snapshot []byte
@@ -77,11 +77,11 @@ type cluster struct {
 	service kv.Lab // nil for a bare Raft
 	mu      sync.Mutex
 	seats   []*seat
-	// loses reports whether a frame is lost. May be nil.
+	// loses, if not nil, reports whether to drop a frame.
 	loses func(from, to int, f Frame) bool
 }
 
-// seat is a server with its disk.
+// seat is a server and its disk.
 type seat struct {
 	disk
 	*Server
@@ -89,7 +89,7 @@ type seat struct {
 	end func()
 }
 
-// inRoom runs a test with servers on some seats.
+// inRoom runs a test with servers on the given seats.
 func inRoom(t *testing.T, seats int, service kv.Lab, test func(*testing.T, *cluster)) {
 	// A service's goroutine never ends, since its Raft does not close applyCh.
 	defer func() {
@@ -115,14 +115,14 @@ func inRoom(t *testing.T, seats int, service kv.Lab, test func(*testing.T, *clus
 	})
 }
 
-// running returns the server on a seat, or nil if it does not run.
+// running returns the server on a seat, or nil if it is stopped.
 func (c *cluster) running(n int) *Server {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.seats[n].Server
 }
 
-// lose sets which frames are lost.
+// lose sets the filter that drops frames.
 func (c *cluster) lose(loses func(from, to int, f Frame) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -213,8 +213,7 @@ func (c *cluster) leader() int {
 	return -1
 }
 
-// Three servers apply commands. The leader is closed, the others apply more commands, and the
-// closed server starts again.
+// After the leader is closed, the other two servers keep applying commands, and the old leader can restart.
 func TestServersAcrossSeats(t *testing.T) {
 	inRoom(t, 3, nil, func(t *testing.T, c *cluster) {
 		put := func(command string) {
@@ -256,14 +255,14 @@ func TestServersAcrossSeats(t *testing.T) {
 	})
 }
 
-// databases are the plain services of the courses.
+// databases lists the reference services.
 var databases = map[string]kv.Lab{
 	"2023": {{Kind: course.KVRaft, Year: 2023, Start: kvraft.StartKVServer, Clerk: kvraft.MakeClerk}},
 	"2025": {{Kind: course.KVRaft1, Year: 2025, Start: kvraft1.StartKVServer, Clerk: kvraft1.MakeClerk}},
 }
 
-// A database survives the loss of its leader. A write whose answer was lost takes effect once. After a
-// restart of all servers, everything is there.
+// A key/value service survives the loss of its leader and a restart of all servers. A write whose reply was lost takes
+// effect exactly once.
 func TestDatabaseAcrossSeats(t *testing.T) {
 	for year, service := range databases {
 		t.Run(year, func(t *testing.T) { inRoom(t, 3, service, testDatabase) })
@@ -283,7 +282,7 @@ func testDatabase(t *testing.T, c *cluster) {
 	ask(first, "append", "2", "2")
 	ask(third, "get", "", "12")
 
-	// The leader carries out a write and is lost before it can answer.
+	// The leader executes a write, and fails before it can reply.
 	c.lose(func(from, _ int, f Frame) bool {
 		return from == first && f.Kind == Reply && (f.Method == "KVServer.PutAppend" || f.Method == "KVServer.Put")
 	})
@@ -345,7 +344,7 @@ type echo struct{ hang chan struct{} }
 func (e *echo) Say(args *string, reply *string) { *reply = "you said " + *args }
 func (e *echo) Hang(_ *string, _ *string)       { <-e.hang }
 
-// A call ends when its reply arrives, when it is refused, when the connection ends, or after 7 s.
+// A call returns when its reply arrives, when it is rejected, when the connection closes, or after 7 s.
 func TestCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var pair [2]*peers
@@ -395,7 +394,7 @@ func TestCalls(t *testing.T) {
 		if len(pair[0].calls) != 0 {
 			t.Errorf("%d calls still wait", len(pair[0].calls))
 		}
-		pair[0].receive(1, Frame{Kind: Reply, Call: 1}) // of an earlier run
+		pair[0].receive(1, Frame{Kind: Reply, Call: 1}) // from an earlier incarnation
 	})
 }
 

@@ -24,7 +24,7 @@ var sharded = kv.Lab{{
 // inShards runs a test with two groups of three seats.
 func inShards(t *testing.T, test func(*testing.T, *cluster)) { inRoom(t, 6, sharded, test) }
 
-// write lets the client on a seat write to each shard, and returns the shards that have answered within 3 s.
+// write makes the client on a seat write to each shard, and returns the shards that replied within 3 s.
 func (c *cluster) write(seat int, value string) (answered []int) {
 	done := make(chan int, shardcfg.NShards)
 	for shard, key := range keysOf(0) {
@@ -47,8 +47,8 @@ func (c *cluster) shards() *Shards {
 	return c.digest(storeSeat).Database.Shards
 }
 
-// When two of three servers of a group are closed, the keys of its shards wait and the others do not.
-func TestShardsOfLostGroupWait(t *testing.T) {
+// When a group loses its majority, requests for its shards block, and the other shards stay available.
+func TestOnlyShardsOfGroupWithoutMajorityBlock(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		if got := c.write(4, "a"); len(got) != 12 {
 			t.Fatalf("group 1 bareRaft serves %v", got)
@@ -89,8 +89,8 @@ func TestShardsOfLostGroupWait(t *testing.T) {
 	})
 }
 
-// After a restart of all tabs, the store knows the last configuration, and what a controller had planned.
-func TestStoreOfConfigurationsRestarts(t *testing.T) {
+// After all tabs restart, the configuration store still has the current configuration and the pending one.
+func TestConfigStoreSurvivesRestart(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		ask := func(line string) {
 			t.Helper()
@@ -119,7 +119,7 @@ func TestStoreOfConfigurationsRestarts(t *testing.T) {
 		if now := c.shards().Now; fmt.Sprint(*now) != fmt.Sprint(*before) {
 			t.Errorf("after a restart: %+v, want %+v", *now, *before)
 		}
-		ask("leave 2") // the closed tab had begun it, so it is done when this is finished
+		ask("leave 2") // this first completes the change that the closed tab started
 		ask("join 2")
 		if now := c.shards(); now.Now.Number != before.Number+2 || now.Next != nil {
 			t.Errorf("in the end: %+v", now)
@@ -130,7 +130,7 @@ func TestStoreOfConfigurationsRestarts(t *testing.T) {
 	})
 }
 
-// People learn why a change is not possible.
+// An impossible configuration change returns an error that says why.
 func TestImpossibleChangesOfShards(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		for _, change := range []struct{ kind, key, value, want string }{

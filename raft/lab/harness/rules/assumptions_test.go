@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// unsure returns a scenario in which no guess has been confirmed.
+// unsure returns a scenario in which no assumption has been confirmed.
 func unsure() *scenario {
 	p := newScenario()
 	p.confirmed = assumeNothing
@@ -21,7 +21,8 @@ func (p *scenario) twoVotes() {
 	p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 }
 
-// After a yes has made a leader, its meaning is known. Then earlier breaches become certain.
+// Once a positive reply has completed an election, such replies are known to be votes, and earlier findings become
+// certain.
 func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := unsure()
@@ -36,8 +37,7 @@ func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 	})
 }
 
-// A Raft with a pre-vote has two kinds of yes. Only a field distinguishes them, and it can have any
-// name.
+// A Raft with pre-vote has two kinds of positive replies. Only one field distinguishes them, and it can have any name.
 func TestPreVotesAreNotVotes(t *testing.T) {
 	type trialArgs struct {
 		Term, CandidateId, LastLogIndex, LastLogTerm int
@@ -79,7 +79,7 @@ func TestIndexesAreConfirmedByCommands(t *testing.T) {
 }
 
 // An RPC that is not in the paper may mean anything, so no finding is certain after it.
-func TestUnknownRPCsSilenceTheRules(t *testing.T) {
+func TestNoFindingIsCertainAfterAnUnknownRPC(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "Gossip", struct{ Round int }{1}, &struct{}{})
 		p.twoVotes()
@@ -90,8 +90,8 @@ func TestUnknownRPCsSilenceTheRules(t *testing.T) {
 	})
 }
 
-// A server need not remember what it knew before a restart.
-func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
+// commitIndex is volatile, so a restarted server need not apply the entries that it knew to be committed.
+func TestCommitsOfAnEarlierIncarnationNeedNotBeApplied(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
@@ -105,8 +105,8 @@ func TestCommitsOfAnEarlierLifeNeedNotBeApplied(t *testing.T) {
 	})
 }
 
-// The story ends with the finding, which names the events that prove it.
-func TestStoryProvesTheFinding(t *testing.T) {
+// The timeline ends with the finding, which refers to the events that prove it.
+func TestTimelineProvesTheFinding(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.twoVotes()
 		events := p.Explain(RuleBroken).Timeline.Events
@@ -123,8 +123,8 @@ func TestStoryProvesTheFinding(t *testing.T) {
 	})
 }
 
-// The page gets what a request says about its sender's log as numbers.
-func TestStoryHasNumbers(t *testing.T) {
+// The timeline has a request's log indexes and terms as numeric fields.
+func TestTimelineHasNumericFields(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		p.rpc(0, 1, "RequestVote", voteArgs{4, 0, 7, 3}, &voteReply{4, true})

@@ -7,13 +7,13 @@ import (
 
 type snapshotArgs struct{ Term, LeaderId, LastIncludedIndex, LastIncludedTerm int }
 
-// install plays an InstallSnapshot that the receiver handles.
+// install simulates an InstallSnapshot RPC that is delivered.
 func (p *scenario) install(from, to, term, index, logTerm int) {
 	p.rpc(from, to, "InstallSnapshot", snapshotArgs{term, from, index, logTerm}, &struct{ Term int }{term})
 }
 
-// Servers may only name, count and apply entries that they were given.
-func TestStoriesOfLogs(t *testing.T) {
+// A server may advertise, count and apply only entries that it has received.
+func TestLogScenarios(t *testing.T) {
 	one, two := []entry{{1}}, []entry{{1}, {1}}
 	for name, story := range map[string]struct {
 		want Rule
@@ -145,7 +145,7 @@ func TestStoriesOfLogs(t *testing.T) {
 		}},
 		"an entry that is refused once more, and the leader goes on": {"", func(p *scenario) {
 			p.elect(0, 1)
-			for _, yes := range []bool{true, false, true} { // in between it has no time
+			for _, yes := range []bool{true, false, true} { // the follower is busy in the second round
 				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, yes})
 				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: one}, &appendReply{1, yes})
 			}

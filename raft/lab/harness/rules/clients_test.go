@@ -8,9 +8,8 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// The operations of clients stand among the events of the servers, and those without an order prove
-// the contradiction.
-func TestStoryOfClients(t *testing.T) {
+// Client operations are interleaved with the servers' events, and those that cannot be linearized are the evidence.
+func TestTimelineIncludesClientOperations(t *testing.T) {
 	const ms = time.Millisecond
 	op := func(client int, call, ret time.Duration, kind linearizability.Kind, key, value string) linearizability.Op {
 		o := linearizability.Op{Client: client, Call: call * ms, Return: ret * ms, Kind: kind, Key: key, Err: linearizability.OK}
@@ -49,8 +48,8 @@ func TestStoryOfClients(t *testing.T) {
 	}
 }
 
-// A leader that was replaced is in the new term, too. It does not lead there.
-func TestNewLeaderIsNotAccused(t *testing.T) {
+// A deposed leader that has adopted the new term is not mistaken for the leader of that term.
+func TestNewLeaderIsNotBlamed(t *testing.T) {
 	s := &Timeline{Events: []TimelineEvent{
 		{"at": 1.0, "kind": "server", "server": 0, "role": "leader", "term": 1},
 		{"at": 2.0, "kind": "server", "server": 0, "role": "follower", "term": 2},
@@ -64,9 +63,8 @@ func TestNewLeaderIsNotAccused(t *testing.T) {
 	}
 }
 
-// The event that broke a rule of the service is a note, and proves the violation. Events that the story had keep
-// their proofs.
-func TestBrokenRuleOfServiceIsInStory(t *testing.T) {
+// The event that violated a service's rule is added as a note and as evidence. Existing events keep their evidence.
+func TestServiceViolationIsInTimeline(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}
 	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0,
 		"kind": "note", "text": "last"}}}

@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-// Each story ends with the violation of the rule, and names the events that prove it.
-func TestStoryEndsWhereTheRuleWasBroken(t *testing.T) {
+// Each timeline ends with the violation, which refers to the events that prove it.
+func TestTimelineEndsAtTheViolation(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
-		p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true}) // not part of it
+		p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true}) // unrelated to the violation
 		story := p.Explain(RuleBroken).Timeline
 		broken := story.Events[len(story.Events)-1]
 		var texts []any
@@ -23,9 +23,8 @@ func TestStoryEndsWhereTheRuleWasBroken(t *testing.T) {
 	})
 }
 
-// If a rule is broken many times and the records of the first violation are overwritten, the story
-// shows the last one.
-func TestForgottenProofIsReplaced(t *testing.T) {
+// If a rule is violated many times and the events of the first violation are evicted, the timeline shows the last one.
+func TestEvictedEvidenceIsReplaced(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)
 		for range 2 * maxEvents {

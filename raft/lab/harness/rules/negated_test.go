@@ -2,7 +2,7 @@ package rules
 
 import "testing"
 
-func TestFlagThatNamesARefusalIsReadAsNo(t *testing.T) {
+func TestNegatedReplyFieldIsReadAsRejection(t *testing.T) {
 	type refusal struct {
 		Term    int
 		Refused bool

@@ -31,8 +31,8 @@ type appendReply struct {
 type scenario struct {
 	*Observer
 	call        uint64
-	incarnation int  // of the callers
-	lazy        bool // servers do not save before they reply
+	incarnation int  // the incarnation of the calling servers
+	lazy        bool // servers do not persist before they reply
 	broken      []Rule
 }
 
@@ -49,7 +49,7 @@ func newScenario() *scenario {
 		p.ServerStarted(i, 1, 0)
 		p.save(i)
 	}
-	p.confirm(assumeAll) // most stories are not about guesses
+	p.confirm(assumeAll) // most scenarios do not test assumptions
 	return p
 }
 
@@ -58,7 +58,7 @@ func (p *scenario) save(server int) {
 	p.Saved(server, 1, []byte(time.Now().String()), nil)
 }
 
-// rpc plays an RPC that arrives and is answered. The receiver saves its state before it replies.
+// rpc simulates an RPC that is delivered and answered. The receiver persists its state before it replies.
 func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	p.call++
 	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.incarnation}, Method: "Raft." + method,
@@ -79,7 +79,7 @@ func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	}
 }
 
-// start plays a command that a leader takes and saves.
+// start simulates a leader that accepts and persists a command.
 func (p *scenario) start(leader, index, term int) {
 	p.save(leader)
 	p.StartReturned(leader, 1, 0, 100+index, index, term, true, p.Now(), 0)
@@ -95,7 +95,7 @@ func (p *scenario) elect(leader, term int) {
 	p.rpc(leader, (leader+1)%3, "RequestVote", voteArgs{term, leader, 0, 0}, &voteReply{term, true})
 }
 
-// expect checks that the first broken rule is the wanted one.
+// expect checks that the first violated rule is the expected one.
 func (p *scenario) expect(t *testing.T, want Rule) {
 	t.Helper()
 	if want == "" && len(p.broken) > 0 || want != "" && (len(p.broken) == 0 || p.broken[0] != want) {
@@ -106,8 +106,8 @@ func (p *scenario) expect(t *testing.T, want Rule) {
 	}
 }
 
-// Each story breaks one rule or no rule.
-func TestStories(t *testing.T) {
+// Each scenario violates at most one rule.
+func TestScenarios(t *testing.T) {
 	for name, story := range map[string]struct {
 		want Rule
 		run  func(p *scenario)
@@ -207,7 +207,7 @@ func TestStories(t *testing.T) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 2, LeaderId: 2, Entries: []entry{{2}}}, &appendReply{2, true})
-			// Another field of the reply says that index 2 does not fit.
+			// Another field of the reply reports a conflict at index 2.
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 3, PrevLogIndex: 2, PrevLogTerm: 1, Entries: []entry{{3}}}, &appendReply{3, true})
 			p.save(2)
 			p.rpc(2, 1, "RequestVote", voteArgs{4, 2, 1, 2}, &voteReply{4, true})
@@ -296,7 +296,7 @@ func TestDoubleVoteExplainsTwoLeaders(t *testing.T) {
 	})
 }
 
-// A candidate hears the leader of its term, and begins the next election all the same.
+// A candidate receives a heartbeat from the leader of its term, and still starts the next election.
 func TestCandidateIgnoresLeader(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		for i := range 3 {
@@ -314,10 +314,10 @@ func TestCandidateIgnoresLeader(t *testing.T) {
 	})
 }
 
-// A server that applies many entries takes one line of the diagram.
+// Many consecutive applied entries take one row of the diagram.
 func TestManyAppliedEntriesAreOneRow(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
-		p.abandon(assumeAll) // nobody has committed them
+		p.abandon(assumeAll) // the entries were never committed
 		for i := range 100 {
 			p.Applied(0, 1, i+1, i)
 			p.Applied(1, 1, i+1, i)
@@ -329,7 +329,7 @@ func TestManyAppliedEntriesAreOneRow(t *testing.T) {
 	})
 }
 
-// Two groups of servers are one run. Each has an Observer, which gets the events of both.
+// In a run with two Raft groups, each group has an Observer, which receives the events of both.
 func TestTwoGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var groups [2]*scenario
@@ -353,7 +353,7 @@ func TestTwoGroups(t *testing.T) {
 			}
 		}
 		vote(0, 0, 1)
-		vote(1, 2, 1) // the same term, and another server 1
+		vote(1, 2, 1) // the same term, but server 1 of the other group
 		groups[0].expect(t, "")
 		vote(1, 0, 1)
 		groups[0].expect(t, "")
@@ -365,8 +365,8 @@ func TestTwoGroups(t *testing.T) {
 	})
 }
 
-// Servers make promises that they have not saved.
-func TestUnsavedPromises(t *testing.T) {
+// A reply that is sent before its vote or entries are persisted is a violation.
+func TestReplyBeforePersistIsReported(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		e := labrpc.Event{Call: 1, End: labrpc.Link{From: 0, To: 1, Life: 1}, Method: "Raft.RequestVote"}
 		p.save(0)
@@ -381,8 +381,8 @@ func TestUnsavedPromises(t *testing.T) {
 	})
 }
 
-// Some Rafts keep votedFor when they learn of a new term. Then a vote for the same candidate is saved before it is
-// asked for.
+// Some Rafts keep votedFor when they adopt a new term. A vote for the same candidate is then already persisted when it
+// is requested.
 func TestVoteOfAnEarlierTermIsSaved(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
@@ -399,7 +399,7 @@ func TestVoteOfAnEarlierTermIsSaved(t *testing.T) {
 	})
 }
 
-// The observer reads fields with the names that students choose.
+// The observer decodes fields under the various names that students use.
 func TestFieldNames(t *testing.T) {
 	type own struct {
 		CurrentTerm, Candidate_Id int64
@@ -424,8 +424,8 @@ func TestFieldNames(t *testing.T) {
 	}
 }
 
-// Every rule has a sentence and a place in the paper.
-func TestRulesHaveSentences(t *testing.T) {
+// Every rule has a statement and a source.
+func TestRulesHaveStatements(t *testing.T) {
 	for _, r := range All() {
 		if s, where := r.Statement(); !strings.HasSuffix(s, ".") || where == "" {
 			t.Errorf("%s: %q %q", r, s, where)

@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// People's settings, such as those for another project, do not reach the go commands of the lab.
-func TestSettingsOfOtherProjects(t *testing.T) {
+// The user's Go settings, such as those for another project, do not affect the lab's go commands.
+func TestUserGoSettingsAreIgnored(t *testing.T) {
 	tier.Lab(t)
 	for name, value := range map[string]string{
 		"GO111MODULE": "off", "GOOS": "plan9", "GOARCH": "wasm", "GOWORK": "/nowhere/go.work",
@@ -34,7 +34,7 @@ func TestSettingsOfOtherProjects(t *testing.T) {
 	}
 }
 
-// With a Go that the lab does not know, the error says which one to install.
+// For an unsupported Go version, the error names the release to install.
 func TestUnknownGo(t *testing.T) {
 	for _, known := range []string{"go1.26.0", "go1.26.8", "go1.27.4", "go1.27rc1", "go1.27.5 X:simd"} {
 		if err := checkRelease(known); err != nil {
@@ -48,7 +48,7 @@ func TestUnknownGo(t *testing.T) {
 	}
 }
 
-// A Go that tests a Raft, but cannot build the lab's page, says what to install for that.
+// For a Go release that can test a Raft but cannot build the lab's page, the error names the release to install.
 func TestGoThatIgnoresAddedPackages(t *testing.T) {
 	const advice = "cannot build the lab's page. Install go1.27.4 from"
 	for release, isOld := range map[string]bool{
@@ -61,7 +61,8 @@ func TestGoThatIgnoresAddedPackages(t *testing.T) {
 	}
 }
 
-// Goroutines that can run at the same virtual time run in any order if somebody wants that, and else as they were made.
+// Goroutines that are runnable at the same virtual time run in random order with anyorder=1, and otherwise in the
+// scheduler's usual order.
 func TestAnyOrder(t *testing.T) {
 	tier.Lab(t)
 	dir := t.TempDir()
@@ -111,8 +112,8 @@ func main() {
 	}
 }
 
-// A Go that another Go has fetched lies in the cache of modules. The go command accepts no changes there.
-func TestChangedGoInTheCacheOfModules(t *testing.T) {
+// A downloaded toolchain is in the module cache, where the go command rejects overlays. It can still be patched.
+func TestToolchainInModuleCacheCanBePatched(t *testing.T) {
 	tier.Lab(t)
 	goroot, err := Output(t.Context(), Command(t.Context(), ".", "env", "GOROOT"))
 	must.Succeed(t, err)

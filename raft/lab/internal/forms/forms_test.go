@@ -29,18 +29,18 @@ type form struct {
 	// edits are pairs of old and new text. They apply to all files, and at least one file must have
 	// the old text.
 	edits []string
-	// more are files beside those of the archive.
+	// more has files in addition to those of the archive.
 	more map[string]string
-	// left are the course's own files.
+	// left lists the course's own files, which are not imported.
 	left []string
-	// services are pairs: a folder of package service, and its folder in the checkout.
+	// services lists pairs of a folder in package service and its folder in the checkout.
 	services []string
 }
 
 var (
 	untilPersister = []string{"config.go", "persister.go", "test_test.go"}
-	// ofTextbook changes the textbook's imports to the course's, and makes it import a package of
-	// the student's.
+	// ofTextbook rewrites the textbook's imports to the course's, and adds an import of a package that the student
+	// wrote.
 	ofTextbook = []string{
 		"package textbook\n", "package raft\n",
 		"const heartbeatInterval = 100 * time.Millisecond", "const heartbeatInterval = clock.Heartbeat",
@@ -143,7 +143,7 @@ func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int,
 
 `
 
-// The lab can test the Raft of a checkout without changes by the student.
+// The lab can test the Raft in each year's checkout without manual changes.
 func TestForms(t *testing.T) {
 	tier.Lab(t)
 	for year, f := range forms {
@@ -154,7 +154,7 @@ func TestForms(t *testing.T) {
 			p, err := builder.Open(t.Context(), filepath.Join(root, filepath.FromSlash(f.folder)))
 			must.Succeed(t, err)
 			defer p.Close()
-			// What stands for the course's files in testdata is not the course's.
+			// The files in testdata are stubs, not copies of the course's files.
 			advice := slices.DeleteFunc(p.Work.Advice, func(text string) bool {
 				return strings.Contains(text, "persister.go in place of yours")
 			})
@@ -171,7 +171,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// checkOut writes the files of the year.
+// checkOut writes the checkout's files.
 func (f form) checkOut(t *testing.T, root string) {
 	archive, err := os.ReadFile("testdata/" + f.archive + ".txtar")
 	must.Succeed(t, err)

@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// service2026 is a checkout with a Raft, a service with one server, and a replicated one. It has all
-// that differs from 2025: a main program calls NewServer, and Gid is in a file of the course's tests.
+// service2026 is a checkout with a Raft, a single-server service and a replicated service. It has both differences from
+// 2025: a main program calls NewServer, and Gid is declared in one of the course's test files.
 var service2026 = form{
 	archive: "2025", folder: "src/raft1", textbook: true,
 	services: []string{"kvraft1", "src/kvraft1", "kvsrv1", "src/kvsrv1", "rpc", "src/kvsrv1/rpc"},
@@ -42,8 +42,8 @@ const newServer = `func NewServer(tc *tester.TesterClnt, ends []*labrpc.ClientEn
 
 `
 
-// A service is taken over with its Raft, and passes tests. This Raft does not say how much it has saved,
-// so the service takes no snapshots. The Raft is blamed.
+// A service is imported together with its Raft, and passes tests. This Raft does not report the size of its persisted
+// state, so the service takes no snapshots, and the report blames the Raft.
 func TestServiceWithItsRaft(t *testing.T) {
 	tier.Lab(t)
 	root := t.TempDir()

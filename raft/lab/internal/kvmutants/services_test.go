@@ -21,7 +21,7 @@ var (
 	inFlag    = flag.String("in", variantTests, "run correct services in these tests, a pattern")
 )
 
-// variantTests are what correct services have to pass.
+// variantTests matches the tests that the correct services must pass.
 const variantTests = "^Test(OnePartition(3A)?|Unreliable(3A)?|SnapshotUnreliableRecoverConcurrentPartition3B|ManyClientsUnreliable|" +
 	"LeaderPartition4A|Snapshot4C|OnePartition4B|SnapshotUnreliableRecoverConcurrentPartition4C|" +
 	"JoinBasic5A|DeleteBasic5A|AcquireLockConcurrentUnreliable5C|PartitionRecoveryUnreliableClerks5C|" +
@@ -32,7 +32,7 @@ var sample = []string{"leader-reads-locally", "no-deduplication", "rejected-put-
 	"version-not-incremented", "service-on-stalled-raft", "deleted-shard-served",
 	"clients-wait-for-an-early-configuration"}
 
-// The courses' tests catch the broken services, and accuse no correct one.
+// The courses' tests detect every mutant, and pass every correct service.
 func TestServices(t *testing.T) {
 	tier.Lab(t)
 	bugs, variants, seeds := All(), Variants(), *seedsFlag

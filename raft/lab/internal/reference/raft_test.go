@@ -41,15 +41,15 @@ func TestSuite(t *testing.T) {
 	}
 }
 
-// A restarted server applies no commands until a leader has told it which ones are committed. The
-// course's tester of 2025 registers a server some time after Make has returned. It compares
-// commands that are applied before that with the state before the restart.
+// A restarted server applies no commands until it learns the commit index from a leader. This matters because the
+// course's tester of 2025 registers a server only after Make has returned, and checks earlier commands against the
+// state from before the restart.
 func TestNothingAppliedBeforeALeaderIsHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := labrpc.NewNetwork(labrpc.Config{})
 		persister := tester.MakePersister()
 		start := func(connected bool) (raftapi.Raft, chan raftapi.ApplyMsg) {
-			// Two servers. The other one only votes and acknowledges.
+			// The second of the two servers only grants votes and acknowledges entries.
 			ends := make([]*labrpc.ClientEnd, 2)
 			for to := range ends {
 				link := labrpc.Link{From: 0, To: to}
@@ -66,7 +66,7 @@ func TestNothingAppliedBeforeALeaderIsHeard(t *testing.T) {
 		net.AddServer(1, server)
 
 		rf, applied := start(true)
-		for _, command := range []string{"x", "y"} { // the state that is stored with y says that x is committed
+		for _, command := range []string{"x", "y"} { // storing y also stores that x is committed
 			for started := false; !started; _, _, started = rf.Start(command) {
 				time.Sleep(100 * time.Millisecond)
 			}

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/service/rpc"
 )
 
-// A Put has an effect once, although the request arrives twice.
+// A Put takes effect only once, even if the request is delivered twice.
 func Example() {
 	kv := kvsrv.MakeKVServer()
 	args := rpc.PutArgs{Key: "x", Value: "1", Version: 0}

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// Runs on a Raft that is known to be right say whether a service or the student's Raft is at fault.
+// Rerunning a service on a correct Raft shows whether the bug is in the service or in the student's Raft.
 func TestCompare(t *testing.T) {
 	passed := Result{Result: suite.Result{Verdict: suite.Passed}}
 	failed := Result{Result: suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{}}}
@@ -35,7 +35,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestPanicInAnRPCOfTheRaftIsTheRafts(t *testing.T) {
+func TestPanicInARaftHandlerIsBlamedOnTheRaft(t *testing.T) {
 	for call, want := range map[string]bool{"Raft.AppendEntries": true, "KVServer.Get": false} {
 		f := &suite.Failure{Kind: rules.Panicked, Message: "server 1 panicked in " + call + ": index out of range"}
 		if b := BlameFromReport(Result{Result: suite.Result{Failure: f}}); (b != nil && b.Fault == Raft) != want {

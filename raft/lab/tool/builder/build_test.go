@@ -23,7 +23,7 @@ func write(t *testing.T, dir, name, content string) {
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644))
 }
 
-// shared lets the modules of these tests share what Go has compiled of the lab, wherever they are, and for CI.
+// shared lets these tests' modules share the build cache for the lab's packages, regardless of their location.
 const shared = "-trimpath -gcflags=all=-dwarf=false"
 
 // A new module compiles without this repository's go.sum and without a network. Its tests fail in
@@ -68,7 +68,7 @@ func TestNewRefusesFolderWithFiles(t *testing.T) {
 	}
 }
 
-// An error of the compiler is shown as the compiler's lines only.
+// A compile error shows only the compiler's own messages.
 func TestBuildError(t *testing.T) {
 	tier.Lab(t)
 	dir := filepath.Join(t.TempDir(), "r")
@@ -113,7 +113,7 @@ func TestArchive(t *testing.T) {
 	}
 }
 
-// Users name other packages of the course's checkout. The error must name the Raft's folder.
+// If the user names another package of the course's checkout, the error names the Raft's folder.
 func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 	root := t.TempDir()
 	err := toolchain.WriteFiles(root, map[string]string{
@@ -134,8 +134,7 @@ func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 	}
 }
 
-// If the go command cannot test a folder as it is, a copy is tested. Without the go command, the error
-// says so.
+// If the go command cannot test a folder in place, a copy is tested. If Go is missing, the error says so.
 func TestOpenFoldersAsTheyAre(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOFLAGS", "-mod=mod "+shared)
@@ -194,8 +193,7 @@ func TestOpenRefusesAModuleWithoutTheLab(t *testing.T) {
 	}
 }
 
-// `lab new -from` says what `lab run` would say: whether the Raft compiles, and whether the lab
-// takes its Make.
+// `lab new -from` reports the same problems as `lab run`: compile errors, and an unsupported signature of Make.
 func TestNewFromAdvises(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// publish adds a module with one file to a proxy in a folder.
+// publish adds a module with one file to a file-based module proxy.
 func publish(t *testing.T, proxy, name, requires, text string) {
 	t.Helper()
 	const version = "v1.0.0"
@@ -35,9 +35,9 @@ func publish(t *testing.T, proxy, name, requires, text string) {
 	must.Succeed(t, z.Close())
 }
 
-// Until Go 1.16, go.mod did not name the modules that other modules need. Checkouts of 2020 and
-// before have no go.mod at all. Nobody can run go mod tidy in the copy that is tested.
-func TestModulesOfOthers(t *testing.T) {
+// Third-party modules are resolved although the student cannot run go mod tidy in the tested copy. Until Go 1.16,
+// go.mod did not list indirect dependencies, and checkouts of 2020 and earlier have no go.mod at all.
+func TestThirdPartyModules(t *testing.T) {
 	tier.Lab(t)
 	home := t.TempDir()
 	publish(t, home, "example.com/zone", "", "package zone\n\nconst Unit = 1000000\n")

@@ -16,11 +16,11 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// standIn is an environment variable. If it is set, this program acts as a program with a student's
-// Raft: it gives one result, and then does what the variable says.
+// standIn names an environment variable that makes this program imitate a student's test program. It prints one result,
+// and then acts as the variable's value says.
 const standIn = "TABRAFT_STAND_IN"
 
-// endsBy is another one: what the program writes before it ends.
+// endsBy names the environment variable with the text that the program prints before it exits.
 const endsBy = "TABRAFT_STAND_IN_ENDS_BY"
 
 func TestMain(m *testing.M) {
@@ -76,7 +76,7 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 	}
 }
 
-// A Raft whose loops never wait fails each run in the same way, and slowly.
+// A busy loop fails every run in the same way, and slowly, so Run stops early.
 func TestRunStopsAfterAFewEndlessLoops(t *testing.T) {
 	const source = "package raft\n\nfunc (rf *Raft) killed() bool { return false }\n\nfunc (rf *Raft) ticker() {\n\tfor {\n\t\trf.killed()\n\t}\n}\n"
 	r := runStandIn(t, "loops", Options{Count: 100, Source: func(string) []byte { return []byte(source) }})
@@ -104,8 +104,7 @@ func TestSkippedTestsHaveNotFailed(t *testing.T) {
 	}
 }
 
-// A Raft that ends the program with log.Fatal fails the test in which it does so, like one that
-// panics. The other tests are run.
+// A Raft that calls log.Fatal fails only the current test, like one that panics. The remaining tests still run.
 func TestFatalFailsItsTestOnly(t *testing.T) {
 	t.Setenv(standIn, "fatal")
 	r, err := Run(t.Context(), os.Args[0], Options{Run: "2A", Seed: 5, Count: 2, Parallel: 1})
@@ -121,8 +120,8 @@ func TestFatalFailsItsTestOnly(t *testing.T) {
 	}
 }
 
-// A package variable may keep a channel of an earlier run. Virtual time does not allow that, and the
-// next run begins in another program.
+// A package variable may keep a channel from an earlier run, which synctest forbids. The next run then starts in a new
+// process.
 func TestChannelOfAnEarlierRun(t *testing.T) {
 	t.Setenv(standIn, string(suite.Passed))
 	t.Setenv(endsBy, "fatal error: send on synctest channel from outside bubble")
@@ -132,8 +131,8 @@ func TestChannelOfAnEarlierRun(t *testing.T) {
 	}
 }
 
-// A student's Raft may hand over the saved snapshot when it starts. A service that fails on a Raft which does not is
-// not to blame.
+// Some Rafts deliver the saved snapshot on applyCh at startup. A service that relies on this is not blamed when it
+// fails on a Raft that does not.
 func TestServiceExpectsItsSnapshot(t *testing.T) {
 	result := func(verdict suite.Verdict, rule rules.Rule) Result {
 		return Result{Result: suite.Result{Verdict: verdict, Failure: &suite.Failure{Finding: &rules.Finding{Rule: rule}}}}
@@ -150,7 +149,7 @@ func TestServiceExpectsItsSnapshot(t *testing.T) {
 	}
 }
 
-func TestCrashWithoutALineOfTheStudentIsNoVerdict(t *testing.T) {
+func TestCrashOutsideStudentCodeGivesNoVerdict(t *testing.T) {
 	const crash = "panic: nil map\n\ngoroutine 7 [running]:\n%s()\n\t/src/file.go:12 +0x1d\n"
 	r := CrashResult("Count2B", 1, fmt.Sprintf(crash, "tabraft/raft/lab/suite.count"), "")
 	report := &Report{Results: []Result{r}}

@@ -51,7 +51,7 @@ func build(t *testing.T, files sample.Files, folder string) func(test string) bu
 	return run
 }
 
-// want checks a verdict, and texts in its report.
+// want checks a result's verdict, and that its report contains the given texts.
 func want(t *testing.T, r builder.Result, verdict suite.Verdict, texts ...string) {
 	t.Helper()
 	report := r.Head() + r.Text("")
@@ -63,7 +63,7 @@ func want(t *testing.T, r builder.Result, verdict suite.Verdict, texts ...string
 func TestOwnTestsRunInVirtualTimeWithTheirOwnLines(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "")
-	// These channels and the goroutine are made before any test begins.
+	// These channels and the goroutine are created during package initialization.
 	files["src/raft/debug.go"] = `package raft
 
 import ("log"; "math/rand"; "os"; "os/signal")
@@ -161,7 +161,7 @@ func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
 		"this is a suspicion")
 }
 
-// Each of these habits was once accused or refused, because the lab imitated the course's tester.
+// The course's tests allow these deviations, although the lab's built-in tests do not.
 func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t,
@@ -183,7 +183,7 @@ func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 
 func TestVerdictStandsIfTheHooksDoNotFit(t *testing.T) {
 	tier.Lab(t)
-	// A request without the names of its fields does not compile once a hook has added a field.
+	// An unkeyed struct literal does not compile once a hook has added a field to the request.
 	files := course(t, "log-not-saved").Replace(t, "answer: answer}", `answer: answer}; _ = reqMsg{0, "", nil, nil, nil}`)
 	p, err := open(t, files, "raft")
 	must.Succeed(t, err)
@@ -249,7 +249,8 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	tier.Lab(t)
 	clean, err := open(t, course(t, ""), "raft")
 	must.Succeed(t, err)
-	// The student has disarmed the tester and the network, renamed the module and a file, and left one out.
+	// The student has disabled the checks of the tester and the network, renamed the module and a file, and omitted a
+	// file.
 	files := course(t, "log-not-saved").Replace(t, "log.Fatalf", "log.Printf", "c.t.Fatal", "c.t.Log",
 		"\t\"testing\"\n", "",
 		"package labrpc", "package labrpc; syntax error", "example.edu/ds", "mine")
@@ -269,7 +270,7 @@ func TestSubmissionCannotChangeTheTester(t *testing.T) {
 	}
 }
 
-// It is nightly because it compiles the library of each version.
+// This test is nightly because it compiles the standard library of each Go version.
 func TestOtherVersionsOfGoRunACourse(t *testing.T) {
 	tier.Nightly(t)
 	for _, release := range toolchain.Known {

@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// says is added to package features, so that it can take the place of a student's Raft.
+// says is added to package features, so that it can replace a student's Raft.
 const says = `package features
 
 import (
@@ -34,7 +34,7 @@ func init() {
 }
 `
 
-// runAdded does what suite.worker.ts does with a base and an added program.
+// runAdded instantiates a base program and a module, as suite.worker.ts does.
 const runAdded = `
 const fs = require("fs"), [, , exec, base, added] = process.argv;
 Object.assign(globalThis, { require, fs, path: require("path") });
@@ -47,8 +47,8 @@ require(exec);
 })();
 `
 
-// A program that the page's linker has added to the base does the same as one of Go's own linker, with each Go that
-// the lab knows.
+// With each supported Go version, a module that is linked against the base program behaves like a normally linked
+// program.
 func TestAddedProgram(t *testing.T) {
 	tier.Lab(t)
 	node, err := exec.LookPath("node")

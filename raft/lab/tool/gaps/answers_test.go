@@ -5,8 +5,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// An answer is what a student may write into a gap: the textbook's lines with one condition missing,
-// turned round, or off by one.
+// An answer is a student's possible solution to a gap: the textbook's lines with one condition missing, negated, or off
+// by one.
 type answer struct {
 	// name is used in an import path, like mutants.Mutant.Name.
 	name string
@@ -14,15 +14,13 @@ type answer struct {
 	belief string
 	// old is replaced by new in Gap.Text.
 	old, new string
-	// in is the test that catches it: one of the gap's part.
+	// in is the test that detects the bug. It belongs to the gap's part.
 	in string
-	// rules has the rules that the report may name. Without any, the answer is right as well, and
-	// belief says why.
+	// rules lists the rules that the report may name. If it is empty, the answer is correct too, and belief says why.
 	rules []rules.Rule
 }
 
-// crash stands for a panic in a goroutine of the Raft. It ends the program, so the report has the
-// line, and no rule.
+// crash represents a panic in one of the Raft's goroutines. The report then names a line instead of a rule.
 const crash rules.Rule = "crash"
 
 func broke(r ...rules.Rule) []rules.Rule { return r }
@@ -139,8 +137,8 @@ var mergeAnswers = []answer{
 	{"appended-and-compared", "The loop then finds all entries equal.", "		rf.persist()\n		return\n", "		rf.persist()\n", "", nil},
 }
 
-// serviceAnswers has the answers to each gap of the service. in has the names of 2023, as the plain service's
-// tests have them.
+// serviceAnswers has the answers to each gap of the service. The field in uses the test names of 2023, like the
+// reference service.
 var serviceAnswers = [][]answer{
 	{ // Find the leader
 		{"next-does-not-wrap", "The next server is the current index plus one.", "(ck.leader + 1) % len(ck.servers)", "ck.leader + 1", "Basic3A",

@@ -28,7 +28,7 @@ func defaultSeeds() int {
 	return 1
 }
 
-// folder has the programs.
+// folder is the directory of the compiled programs.
 var folder string
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// filled is the name of the Raft in which so many gaps are filled.
+// filled returns the name of the Raft with the given number of filled gaps.
 func filled(n int) string { return fmt.Sprintf("gaps-filled-%d", n) }
 
 // programs has a program for each answer, and for each number of filled gaps.
@@ -74,8 +74,8 @@ func run(t *testing.T, raft, in string, seeds int) []builder.Result {
 	return report.Results
 }
 
-// runServices compiles services of the same kind. The function that it returns runs one of them in the tests that a
-// pattern matches, with some seeds from the first one on.
+// runServices compiles services of the same kind. It returns a function that runs one of them in the tests that match a
+// pattern, with consecutive seeds.
 func runServices(t *testing.T, all []kvmutants.Service) func(name, in string, first uint64, seeds int) []builder.Result {
 	t.Helper()
 	built, err := kvmutants.Build(t.Context(), "../../../..", t.TempDir(), all)
@@ -121,14 +121,14 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 		all = append(all, kvmutants.Service{Name: filled(n), Patches: ServicePatches(n), Of: Plain})
 	}
 	ask := runServices(t, all)
-	names := strings.NewReplacer("4A", "3A", "4B", "3B") // kvmutants.Build makes the lab of 2023, which has the same tests
+	names := strings.NewReplacer("4A", "3A", "4B", "3B") // kvmutants.Build uses the names of 2023 for the same tests
 	run := func(n int, test string, seeds int) []builder.Result {
 		return ask(filled(n), only(names.Replace(test)), 1, seeds)
 	}
 	for i, g := range gaps {
 		failed := run(i, g.Test, *seeds)
 		if g.Title == "Read through the log" {
-			// A server with nothing but old data is not always the first to be asked. So one run in ten passes.
+			// A client does not always contact the stale server first, so one run in ten passes.
 			failed = slices.DeleteFunc(run(i, g.Test, 5), func(r builder.Result) bool { return r.Verdict == suite.Passed })
 			if len(failed) == 0 {
 				t.Errorf("with gap %d open, %s passes with 5 seeds", len(All())+i+1, g.Test)
@@ -148,8 +148,8 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	}
 }
 
-// Each wrong answer to a gap of the service fails a test within a few seeds. The report names the rule, or says
-// what is wrong in a way that is the gap's. The right answers pass.
+// Each wrong answer to a gap of the service fails a test within a few seeds, and the report names the rule or the gap's
+// kind of failure. The correct answers pass.
 func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 	tier.Nightly(t)
 	const few = 4
@@ -191,7 +191,7 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 	}
 }
 
-// rightServices has the tests for right answers to the gaps of the service.
+// rightServices matches the tests that correct answers to the service's gaps must pass.
 const rightServices = "^Test(OnePartition3A|PersistConcurrentUnreliable3A|SnapshotRPC3B|SnapshotUnreliableRecoverConcurrentPartition3B)$"
 
 func passes(t *testing.T, raft, in string, seeds int) {
@@ -233,5 +233,5 @@ func named(r builder.Result) rules.Rule {
 	return ""
 }
 
-// rightIn has the tests for right answers, by part: all that are fast.
+// rightIn matches the fast tests of each part, which correct answers must pass.
 var rightIn = map[byte]string{'A': "2A", 'B': "2B", 'C': "Persist|Figure82C|UnreliableAgree"}

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// rightAnswers has answers in other words than the textbook's, by gap.
+// rightAnswers has correct answers that differ from the textbook's, by gap.
 var rightAnswers = map[int][]string{
 	1: {`	free := rf.votedFor == -1 || args.CandidateId == rf.votedFor
 	if !(args.Term < rf.currentTerm) && free &&
@@ -134,7 +134,7 @@ var rightAnswers = map[int][]string{
 `},
 }
 
-// In the service with shards, too.
+// The gaps of the sharded service.
 func init() {
 	maps.Copy(rightAnswers, map[int][]string{
 		16: {`	moved := make(chan bool)
@@ -176,7 +176,7 @@ func init() {
 `},
 		18: {`	switch {
 	case num < s.num:
-		return rpc.OK // too late: it is done already
+		return rpc.OK // a stale request, which was already executed
 	case num == s.num:
 		return rpc.OK
 	}
@@ -205,7 +205,7 @@ func init() {
 	})
 }
 
-// answered returns the textbook or the service with other answers to some gaps.
+// answered returns the textbook or the service with the given answers in some gaps.
 func answered(name string, answers map[int]string) mutants.Mutant {
 	b := mutants.Mutant{Name: name}
 	for gap, answer := range answers {
@@ -214,7 +214,7 @@ func answered(name string, answers map[int]string) mutants.Mutant {
 	return b
 }
 
-// An answer in other words than the textbook's is right in all rows, also beside others like it.
+// A correct answer that differs from the textbook's passes all cases, also in combination with other such answers.
 func TestRightAnswersAreRightInAllRows(t *testing.T) {
 	tier.Lab(t)
 	tried := 0
@@ -246,13 +246,13 @@ func TestRightAnswersAreRightInAllRows(t *testing.T) {
 	t.Logf("%d right answers", tried)
 }
 
-// mistakes has wrong answers as people write them: to one gap, or half an answer to each of two.
+// mistakes has realistic wrong answers: either to one gap, or incomplete answers to two.
 var mistakes = []map[int]string{
-	{5: "	if prev > rf.lastIndex() && rf.termAt(prev) != prevTerm {\n		return\n	}\n"}, // panics in log.go, which was given
+	{5: "	if prev > rf.lastIndex() && rf.termAt(prev) != prevTerm {\n		return\n	}\n"}, // panics in log.go
 	{7: "	if n > rf.commitIndex && rf.log[n].Term == rf.currentTerm {\n"},             // forgets that a snapshot shortens the log
 	{8: "	e := labgob.NewEncoder(&buf)\n	e.Encode(rf.currentTerm)\n	e.Encode(rf.votedFor)\n" +
 		"	e.Encode(rf.commitIndex)\n	e.Encode(rf.log)\n"},
-	// A client also numbers what it reads.
+	// A client also gives its reads sequence numbers.
 	{12: "	if op.Kind != \"Get\" && op.Number > kv.last[op.Client] {\n		kv.last[op.Client]++\n"},
 	{12: "	if op.Kind != \"Get\" && op.Number == kv.last[op.Client]+1 {\n		kv.last[op.Client] = op.Number\n"},
 	{11: "	kv.waiting[op.Id] <- kv.data[op.Key]\n	delete(kv.waiting, op.Id)\n"},
@@ -262,7 +262,7 @@ var mistakes = []map[int]string{
 		}
 		result <- kv.data[op.Key]
 	}
-`}, // right if the map begins with op.Id
+`}, // correct only if the map is keyed by op.Id
 	{16: `	sck.store.Put(currentKey, cfg.String(), version)
 	for shard := range shardcfg.Tshid(shardcfg.NShards) {
 		if old.Shards[shard] != cfg.Shards[shard] && !sck.move(shard, old, cfg) {
@@ -287,7 +287,7 @@ var mistakes = []map[int]string{
 		shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).DeleteShard(shardcfg.Tshid(shard), cfg.Num)
 	}
 	sck.store.Put(currentKey, cfg.String(), version)
-`}, // who begins again finds nothing to freeze
+`}, // a retry finds nothing to freeze
 	{18: "	if num < s.num {\n		return rpc.ErrWrongGroup\n	}\n" +
 		"	*s = shard{num: num, serves: true, data: kvsrv.MakeKVServer()}\n	s.data.Restore(state)\n"},
 	{19: "	if s.data == nil {\n		return shardrpc.FreezeShardReply{Err: rpc.ErrWrongGroup}\n	}\n	s.serves = false\n"},
@@ -304,7 +304,7 @@ var mistakes = []map[int]string{
 		12: "	if op.Number > kv.last[op.Client] {\n		kv.last[op.Client] = op.Number\n"},
 }
 
-// A wrong answer is found, also beside another one, and no other gap is blamed for it.
+// A wrong answer is detected even in combination with another one, and no other gap is blamed.
 func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 	tier.Lab(t)
 	for folder, gaps := range inFolder {

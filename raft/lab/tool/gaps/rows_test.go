@@ -22,7 +22,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// aRaft is a package below which a variant of the service can be. It has the textbook's Raft.
+// aRaft is a package with the textbook Raft. A variant of the service is placed in a subfolder of it.
 const aRaft = `package raft
 
 import (
@@ -36,7 +36,7 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyC
 }
 `
 
-// filesOf returns the textbook's files for folder "", or those of the plain service.
+// filesOf returns the textbook's files if folder is "", and otherwise those of the reference service.
 func filesOf(t *testing.T, folder string) map[string]string {
 	t.Helper()
 	sources := map[string]func(string) (map[string]string, error){
@@ -47,8 +47,8 @@ func filesOf(t *testing.T, folder string) map[string]string {
 	return files
 }
 
-// compiled returns a program for each variant of the textbook or, with a folder, of the service. It offers its
-// functions to the rows.
+// compiled builds a program for each variant of the textbook or, if a folder is given, of the service. Each program
+// registers its functions for the gaps' test cases.
 func compiled(t *testing.T, folder string, variants []mutants.Mutant) map[string]string {
 	t.Helper()
 	source, names := map[string]string{}, []string{}
@@ -96,8 +96,8 @@ func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "t
 	return programs
 }
 
-// ask returns what a program answers in the rows of some gaps. Where a program ends or never does, it asks for each gap
-// by itself. Such a gap has no answers.
+// ask returns a program's results for the test cases of some gaps. If the program crashes or hangs, ask retries each
+// gap separately, and the gap that causes it has no results.
 func ask(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -115,7 +115,7 @@ func ask(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	return all
 }
 
-// answersOf returns the answers that a program gives before it ends.
+// answersOf returns the results that a program prints before it exits.
 func answersOf(ctx context.Context, t *testing.T, program string, gaps ...int) (all []gapcases.Answers) {
 	err := (&builder.Process{Path: program}).Run(ctx, runner.Request{Gaps: gaps}, func(_ string, value []byte) error {
 		all = nil
@@ -133,7 +133,7 @@ func tableOf(gap int) gapcases.Table {
 	return all[slices.IndexFunc(all, func(t gapcases.Table) bool { return t.Gap == gap })]
 }
 
-// refused says why the answers to a gap are not right, or returns "".
+// refused returns why the results for a gap are wrong, or "".
 func refused(gap int, answers map[int]gapcases.Answers) string {
 	if a, ok := answers[gap]; ok {
 		return a.Wrong()
@@ -141,13 +141,12 @@ func refused(gap int, answers map[int]gapcases.Answers) string {
 	return "the program has ended, or never does"
 }
 
-// inFolder has the gaps by the folder of their package: the Raft's, the service's, and those of the service with
-// shards.
+// inFolder groups the gaps by their package's folder: the Raft, the service, and the packages of the sharded service.
 var inFolder = map[string][]int{
 	"": {1, 2, 3, 4, 5, 6, 7, 8, 9}, Plain: {10, 11, 12, 13, 14, 15}, Sharded: {16, 17, 18, 19, 20},
 }
 
-// A panic in a goroutine of the student's ends the program. The answers before it remain.
+// A panic in one of the student's goroutines terminates the program, but the earlier results are kept.
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
 	program := compiled(t, "", []mutants.Mutant{answered("panics",
@@ -157,15 +156,15 @@ func TestPanicLeavesEarlierRows(t *testing.T) {
 	}
 }
 
-// together has gaps whose answers do not meet in any row. So one program has a wrong answer to each of them.
+// together groups gaps that share no test case, so that one program can test a wrong answer to each of them.
 var together = []struct {
 	folder string
 	gaps   []int
 }{{"", []int{1, 2, 3, 4, 9}}, {"", []int{5, 6, 7, 8}}, {Plain, []int{10, 11}}, {Plain, []int{12, 14}},
 	{Plain, []int{13, 15}}, {Sharded, []int{16}}, {Sharded, []int{17, 20}}, {Sharded, []int{18}}, {Sharded, []int{19}}}
 
-// No wrong answer that a machine can make from the textbook's is right in all rows, and none is refused that is as
-// right as the textbook's.
+// Every generated mutation of the textbook's answer fails a test case, unless it is equivalent, in which case it
+// passes.
 func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
 	tier.Nightly(t)
 	tried, equal := 0, 0
@@ -232,13 +231,14 @@ func changed(right, answer string) string {
 	return fmt.Sprintf("%q in place of %q", text(b), text(a))
 }
 
-// onlyAHint is for the fields that say where the leader tries next. Such an answer is right if the leader gets further
-// back with each refusal, since in the end the logs match. That is so if XTerm is the follower's term at prevLogIndex,
-// or 0, and XIndex is not above prevLogIndex or the first index that the follower lacks. The last row shows it.
+// onlyAHint is the reason for accepting changes to the backtracking hints. Such an answer is correct if each rejection
+// decreases nextIndex, because the logs then match eventually. That holds if XTerm is 0 or the follower's term at
+// prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The last case checks
+// this.
 const onlyAHint = "it says only where the leader tries next"
 
-// equivalents has changes of the textbook's lines that change nothing for the paper, with the proof. The first text is
-// a part of what changed returns.
+// equivalents lists mutations of the textbook's lines that are still correct, each with the reason. The first string is
+// a substring of the result of changed.
 var equivalents = map[int][][2]string{
 	1: {
 		{"args.Term>=rf.currentTerm", "observeTerm has taken over every later term"},
@@ -297,7 +297,7 @@ func equivalent(gap int, change string) string {
 	return ""
 }
 
-// tabraft lab run tells somebody with an own Go which gap is not right, too.
+// tabraft lab run, like the page, reports which gap is wrong.
 func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
 	tier.Lab(t)
 	folder := filepath.Join(t.TempDir(), "myraft")

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// Before a gap of the service with shards is filled, its test fails in the gap's way. After it is filled, the test
-// passes: that takes a minute, and needs -all.
+// Before a gap of the sharded service is filled, its test fails with the expected kind of failure. Afterward the test
+// passes; checking that takes a minute, and needs -all.
 func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 	tier.Lab(t)
 	gaps := Shards()

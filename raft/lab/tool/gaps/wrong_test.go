@@ -25,7 +25,7 @@ type edit struct {
 	text     string
 }
 
-// wrongAnswersTo returns the wrong answers to a gap that Go accepts.
+// wrongAnswersTo returns the wrong answers to a gap that compile.
 func wrongAnswersTo(t *testing.T, folder string, g Gap) []string {
 	t.Helper()
 	at := "./raft/lab/textbook"
@@ -42,8 +42,8 @@ func wrongAnswersTo(t *testing.T, folder string, g Gap) []string {
 	})
 }
 
-// wrongAnswers makes answers to a gap from the textbook's: one condition missing, turned round, or off by one, one
-// statement missing or in the wrong place. check reports whether Go accepts the file with an answer.
+// wrongAnswers mutates the textbook's answer to a gap: a condition is removed, negated or off by one, or a statement is
+// removed or moved. check reports whether the file compiles with an answer.
 func wrongAnswers(t *testing.T, g Gap, file string, check func(file string) bool) []string {
 	t.Helper()
 	start := strings.Index(file, g.Text)
@@ -61,7 +61,7 @@ func wrongAnswers(t *testing.T, g Gap, file string, check func(file string) bool
 		replace(n, "("+text(n)+")+1")
 		replace(n, "("+text(n)+")-1")
 	}
-	// list leaves out one of the nodes, or puts two of them in the wrong order.
+	// list removes one of the nodes, or swaps two of them.
 	list := func(between string, nodes []ast.Node) {
 		nodes = slices.DeleteFunc(nodes, func(n ast.Node) bool { return !inside(n) })
 		for i, n := range nodes {
@@ -140,7 +140,7 @@ func nodesOf[N ast.Node](list []N) []ast.Node {
 	return all
 }
 
-// checker returns a function that reports whether Go accepts a package of files.
+// checker returns a function that reports whether a package type-checks.
 func checker(t *testing.T, root, path string) func(files map[string]string) bool {
 	t.Helper()
 	list := exec.Command("go", "list", "-trimpath", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}", path)

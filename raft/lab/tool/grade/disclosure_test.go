@@ -16,8 +16,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// What a teacher keeps closed is in no file that students get.
-func TestClosedIsNotInFilesForStudents(t *testing.T) {
+// No file for students contains information that the teacher has not disclosed.
+func TestFilesForStudentsOmitUndisclosedSteps(t *testing.T) {
 	plan, err := disclosure.Parse("diagram,rule:2999-01-31", time.Local)
 	must.Succeed(t, err)
 	secret := rules.Finding{Rule: "double-vote", Text: "secret", Sentence: "secret", Hints: []string{"secret"}}

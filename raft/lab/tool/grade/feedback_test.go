@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// feedback returns the files of the archive for a download in which everybody has failed with a secret seed.
+// feedback returns the files of the feedback archive for a class in which every submission failed with a secret seed.
 func feedback(t *testing.T, download files, worksheet, step string) (contents files, undelivered []string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -71,7 +71,7 @@ func TestFeedbackGoesToEachMemberOfAMoodleTeam(t *testing.T) {
 	}
 }
 
-func TestFeedbackForCanvasHasNothingClosed(t *testing.T) {
+func TestFeedbackForCanvasOmitsUndisclosedSteps(t *testing.T) {
 	got, undelivered := feedback(t, files{
 		"doe_LATE_55_9001_raft.zip": "", "group_2_1235_9003_raft.go": "", "roe_56_link.html": "",
 	}, "", "result")

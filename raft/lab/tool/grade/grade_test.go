@@ -24,7 +24,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The tests run submissions in processes of this program.
+// The tests re-execute this binary to run submissions.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == HostCommand {
 		if err := Host(context.Background(), os.Args[2:], os.Stdin, os.Stdout); err != nil {
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// ordinaryIO is a file of a Raft that uses files and standard streams as people do for their logs.
+// ordinaryIO is a source file that uses files and the standard streams, as students do for logging.
 //
 //go:embed testdata/ordinary_io.go.txt
 var ordinaryIO string
@@ -66,7 +66,7 @@ func (f files) with(t *testing.T, old, new string) files {
 	return changed
 }
 
-// below returns the files in a folder.
+// below returns the files moved into a folder.
 func (f files) below(folder string) files {
 	moved := files{}
 	for name, text := range f {
@@ -114,13 +114,13 @@ func (f files) tgz(t *testing.T) string {
 	return b.String()
 }
 
-// writeSubmissions writes submissions as learning platforms unpack them, and returns for each person
-// what the grades should say: points, or a part of the reason.
+// writeSubmissions writes submissions in the layouts of the learning platforms. It returns each student's expected
+// grade: the points, or a substring of the reason.
 func writeSubmissions(t *testing.T, dir string) map[string]string {
 	right, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
 	r, want := files(right), map[string]string{}
-	// put writes a file, or a folder if content is files, and notes what the grades should say.
+	// put writes a file, or a folder if content is of type files, and records the expected grade.
 	put := func(name string, content any, person, marks string) {
 		t.Helper()
 		want[person] = marks
@@ -138,7 +138,7 @@ func writeSubmissions(t *testing.T, dir string) map[string]string {
 	wrong := files(patched)
 	checkout := r.below("src/raft").and("src/labrpc/labrpc.go", "package labrpc\n").and(".git/config", "[core]").and("Makefile", "lab3a:").and("src/raft/.DS_Store", "\x00")
 
-	// Folders and archives that people made by themselves.
+	// Folders and archives that students created by hand.
 	put("anna", r, "anna", all)
 	put("ben.zip", r.zip(t), "ben", all)
 	put("carla.tar.gz", r.tgz(t), "carla", all)
@@ -173,22 +173,22 @@ func writeSubmissions(t *testing.T, dir string) map[string]string {
 	put("Lab 3_ja_doe_attempt_2026-03-01-23-10-05.txt", "Name: Jane Doe (ja_doe)\r\nAssignment: Lab 3\r\n",
 		"Jane Doe", all)
 	put("Lab 3_4711_attempt_2026-03-01-23-10-05_raft.zip", r.zip(t), "4711", all)
-	// Several versions: the times of files decide nothing.
+	// Several versions: modification times are ignored.
 	put("sam", files{"first.zip": wrong.zip(t), "second.zip": r.zip(t)}, "sam", all)
 	put("tina", files{"first.zip": r.zip(t), "second.zip": wrong.zip(t)}, "tina", "2 versions")
 	old := time.Now().Add(-time.Hour)
 	must.Succeed(t, os.Chtimes(filepath.Join(dir, "tina", "first.zip"), old, old))
-	// The course's own files are ours, whatever was handed in.
+	// The lab's copies replace the course's files in a submission.
 	put("ugo", r.and("labrpc/labrpc.go", "package labrpc // nothing is ever lost").and("raft_test.go", "package raft\nfunc TestNothing() {}"), "ugo", all)
 	// The skeleton's util.go need not be submitted.
 	put("ulla", r.and("debug.go", "package raft\n\nfunc init() { DPrintf(\"%v\", Debug) }\n"), "ulla", all)
-	// Wrong ones.
+	// Incorrect submissions.
 	put("vera", wrong, "vera", "0")
 	put("will", r.with(t, "func Make(", "func Make("+"broken "), "will", "does not compile")
 	put("xenia", files{"notes.txt": "I had no time"}, "xenia", "no package with a function Make")
 	put("yves.rar", "Rar!\x1a\x07", "yves", "it is .rar")
 	put("zoe_504_9004_report.pdf", "%PDF", "zoe", "no package with a function Make")
-	// Strangers' code.
+	// Untrusted code.
 	put("Äsop", r.and("spy.go", `package raft
 
 import ("net"; "os")
@@ -216,7 +216,7 @@ func init() {
 	}
 }
 `), "Åsa", all)
-	// Files, standard streams and a profiler do not matter.
+	// Using files, standard streams or a profiler does not affect the grade.
 	put("Ägir", r.and("log.go", ordinaryIO), "Ägir", all)
 	put("Öyvind", wrong.and("forge.go", `package raft
 
@@ -233,7 +233,7 @@ func init() {
 	return want
 }
 
-// Nobody gets 0 points since Go is missing or cannot build on the teacher's computer.
+// If Go is missing or cannot build on the teacher's computer, no student gets 0 points because of it.
 func TestComputerThatCannotBuild(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, toolchain.WriteFiles(dir, files{
@@ -252,7 +252,7 @@ func TestComputerThatCannotBuild(t *testing.T) {
 	}
 }
 
-// People, in all forms in which platforms and people hand in, get the grades that they deserve.
+// Every supported submission layout gets the expected grade.
 func TestSubmissions(t *testing.T) {
 	tier.Lab(t)
 	dir := t.TempDir()
@@ -310,7 +310,7 @@ func TestSubmissions(t *testing.T) {
 	}
 }
 
-// written checks the files with the marks.
+// written checks the output files.
 func written(t *testing.T, dir string, submissions []*Submission, all []*Scorecard, o Options) {
 	t.Helper()
 	page := func(data any) ([]byte, error) { return json.Marshal(data) }
@@ -350,7 +350,7 @@ func written(t *testing.T, dir string, submissions []*Submission, all []*Scoreca
 		!strings.Contains(text, "0 of 1 runs passed") {
 		t.Error(text)
 	}
-	// The next call finds the grades, and runs nothing.
+	// A second call reuses the stored grades, and runs no tests.
 	o.Host = []string{"/no/such/program"}
 	again, err := Grade(t.Context(), submissions[:3], o)
 	if err != nil || again[0].Points != all[0].Points {

@@ -32,8 +32,8 @@ func gradeOne(ctx context.Context, t *testing.T, submitted files, o Options) (go
 	return got
 }
 
-// Gradescope shows nothing of a program that takes too long. So when the time is up, the tests that have run count, and
-// the results name the others.
+// Gradescope shows no results if the autograder times out. So at the deadline, the finished tests are graded, and the
+// results list the others.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
 	points, err := ParsePoints([]byte("runs 20\nInitialElection 5\nReElection 5\nManyElections 5\n"))

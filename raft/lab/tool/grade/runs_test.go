@@ -59,7 +59,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 	}
 }
 
-// The budget is spent on the cheap tests, and a costly test still runs once.
+// The time budget goes to the fast tests, but a slow test still runs once.
 func TestSamplesOfACoursesTestsShareABudget(t *testing.T) {
 	p := &Points{Course: &Course{}, Runs: 20, Adaptive: true, Reliable: 0.95}
 	var all []*Test
@@ -83,7 +83,7 @@ func TestSamplesOfACoursesTestsShareABudget(t *testing.T) {
 	}
 }
 
-// A Raft that only needs what the sandbox lacks gets no grade instead of 0.
+// A Raft that fails only because the sandbox lacks a system call gets no grade, instead of 0 points.
 func TestMissingSystemCallIsNoFailure(t *testing.T) {
 	var test Test
 	test.add(builder.CrashResult("InitialElection2A", 1, "2000/01/01 pipe: Not implemented on wasip1", ""))

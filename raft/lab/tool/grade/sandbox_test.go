@@ -23,7 +23,7 @@ func textbookFiles(t *testing.T) files {
 	return sources
 }
 
-// gradeFolder grades the submissions in a folder by one run of one test.
+// gradeFolder grades the submissions in a folder with one run of one test.
 func gradeFolder(t *testing.T, dir string, o Options) []*Scorecard {
 	t.Helper()
 	submissions := found(t, dir)
@@ -87,7 +87,7 @@ func init() {
 }
 
 // The sandbox of the first submission stays in its loop until the second one has its grade.
-func TestEndlessLoopHoldsUpNobody(t *testing.T) {
+func TestEndlessLoopDoesNotBlockOtherSubmissions(t *testing.T) {
 	tier.Lab(t)
 	dir, right := t.TempDir(), textbookFiles(t)
 	must.Succeed(t, toolchain.WriteFiles(dir, right.with(t, "func Make(", "func init() { for {} }\n\nfunc Make(").below("a")))

@@ -15,13 +15,13 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// smallRaft is enough of a Raft to be found. version makes it differ from others.
+// smallRaft returns the least code that is recognized as a Raft. version makes it unique.
 func smallRaft(version int) string {
 	const text = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) { _ = %d }\n"
 	return fmt.Sprintf(text, version)
 }
 
-// plan returns a line for each submission of a download, and one with the files that belong to nobody.
+// plan returns a line for each submission in a download, and one for the files that match no student.
 func plan(t *testing.T, download files, choices string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -50,7 +50,7 @@ func plan(t *testing.T, download files, choices string) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestEverybodyIsFoundOnce(t *testing.T) {
+func TestEveryStudentIsFoundOnce(t *testing.T) {
 	r := smallRaft(1)
 	packed := files{"raft.go": r}.zip(t)
 	for _, test := range []struct {
@@ -104,7 +104,7 @@ func TestEverybodyIsFoundOnce(t *testing.T) {
 	}
 }
 
-func TestWhichRaftCounts(t *testing.T) {
+func TestWhichRaftIsGraded(t *testing.T) {
 	one, two := smallRaft(1), smallRaft(2)
 	packed := files{"raft.go": one}.zip(t)
 	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {\n\t// Your code here.\n}\n"
@@ -178,7 +178,7 @@ func TestWhichRaftCounts(t *testing.T) {
 	}
 }
 
-// The path that the plan prints leads the other commands to the code that is graded.
+// Given the path that the plan prints, the other commands open the same code that is graded.
 func TestWhateverIsGradedCanBeRerun(t *testing.T) {
 	one, two := files{"raft.go": smallRaft(1)}, files{"raft.go": smallRaft(2)}
 	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {}\n"

@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// wide returns a text as Excel saves it.
+// wide encodes a text in UTF-16, as Excel does.
 func wide(text string) string {
 	b := []byte("\xff\xfe")
 	for _, u := range utf16.Encode([]rune(text)) {
@@ -24,8 +24,8 @@ func wide(text string) string {
 	return string(b)
 }
 
-// grades reads grades from lines such as "Jane Doe, 55, 25": the name, what the platform calls the person, and the points
-// of 50.
+// grades parses lines such as "Jane Doe, 55, 25": the name, the platform's ID for the student, and the points out of
+// 50.
 func marks(t *testing.T, lines string) (all []*Scorecard) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
@@ -41,7 +41,7 @@ func marks(t *testing.T, lines string) (all []*Scorecard) {
 	return all
 }
 
-// tables are those of the platforms. The right grades stand in angle brackets, and are not there before.
+// tables has each platform's gradebook. The expected grades are in angle brackets, and are empty in the input.
 var tables = []struct{ name, column, marks, table, says string }{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
@@ -150,7 +150,7 @@ Max,Moe,
 
 var right = regexp.MustCompile("<([^>]*)>")
 
-// Each platform gets its own table back, and only the grades differ.
+// Filling a platform's gradebook changes only the grades.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
 		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
@@ -176,7 +176,7 @@ func (f *Filled) says() string {
 	return strings.Join(all, "; ")
 }
 
-// A spreadsheet saves Moodle's worksheet in a form that Moodle refuses. The grades go back in Moodle's own.
+// Moodle rejects its own worksheet after Excel has saved it, so the filled worksheet is written in Moodle's format.
 func TestWorksheetSavedByExcel(t *testing.T) {
 	const saved = "sep=;\r\nBezeichnung;Name;Bewertung;Bestwertung\r\n" +
 		"Teilnehmer/in101;\"García López, Ana\";%;100,00\r\n"
@@ -191,7 +191,7 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 	}
 }
 
-// Spreadsheets and people change a table in ways that mean nothing. The grades must still be scaled.
+// Grades are still scaled after harmless changes to a gradebook by a spreadsheet program or by hand.
 func TestChangedTables(t *testing.T) {
 	const moodle = "Identifier,Name,Grade,Maximum Grade\nParticipant 1,Jane Doe,,100.00\nParticipant 2,Rita Roe,,100.00\n"
 	const canvas = "Student,ID,Lab 3 (4711)\n    Points Possible,,100\nJane Doe,1,\n"
@@ -224,7 +224,7 @@ func TestMaximumWithThousands(t *testing.T) {
 		"Student\tID\tLab (1)\nPoints Possible\t\t%\nJane Doe\t1\t\n",
 		"Name\tLab (out of %)\nJane Doe\t\n", "Name\tLab\tMax Points\nJane Doe\t\t%\n",
 	} {
-		for text, want := range map[string]float64{ // 0 if it is refused
+		for text, want := range map[string]float64{ // 0 if it is rejected
 			"1,000.00": 1000, "1.000,5": 1000.5, "1\u00a0000": 1000, "1'200.00": 1200, "10.00000": 10, "0.125": 0.125,
 			"1,000": 0, "1.500": 0,
 		} {
@@ -250,8 +250,8 @@ func TestTablesThatCannotBeFilled(t *testing.T) {
 	}
 }
 
-// Where it is not certain whose grades belong to somebody, nobody gets them, and the teacher learns whom to look at.
-func TestDoubtfulPeopleGetNoMarks(t *testing.T) {
+// If a submission matches a student ambiguously, no grade is entered, and the teacher is told whom to check.
+func TestAmbiguousStudentsGetNoGrade(t *testing.T) {
 	const list = "name,grade\nJane Doe,\n"
 	const worksheet = `Identifier,Full name,Grade,Maximum Grade
 Participant 1,Jane Doe,,100.00
@@ -272,8 +272,8 @@ Participant 2,Rita Roe,,100.00
 	}
 }
 
-// A spreadsheet drops the leading zeros of a student number, but two numbers may also differ in nothing else.
-func TestNumberWithoutItsLeadingZerosIsDoubtful(t *testing.T) {
+// A spreadsheet drops the leading zeros of a student ID, but two different IDs may also differ only in those zeros.
+func TestIDWithoutItsLeadingZerosIsAmbiguous(t *testing.T) {
 	const list = "student number,grade\n12345,\n77,\n077,\n"
 	all := marks(t, "0012345, , 1\n077, , 2")
 	for _, m := range all {

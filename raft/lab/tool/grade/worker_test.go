@@ -11,9 +11,9 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A run that waits for a busy computer is no endless loop. Here the process needs longer than its limit, but hardly any
-// processor time.
-func TestBusyComputerFailsNobody(t *testing.T) {
+// A run on an overloaded computer is not mistaken for an endless loop. Here the process exceeds its limit in wall-clock
+// time, but uses almost no CPU time.
+func TestBusyComputerFailsNoSubmission(t *testing.T) {
 	points := &Points{Runs: 1}
 	w := scriptedWorker(t, points, "read order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n")
 	w.Limit = 900 * time.Millisecond
@@ -37,7 +37,7 @@ func scriptedWorker(t *testing.T, points *Points, script string) *worker {
 	return w
 }
 
-func TestSandboxThatDiesFailsNobody(t *testing.T) {
+func TestSandboxCrashFailsNoSubmission(t *testing.T) {
 	points, test := &Points{Runs: 1}, &Test{}
 	w := scriptedWorker(t, points, "read request\nexit 137\n")
 	err := w.runTest(t.Context(), test, points.needsRun(nil))
@@ -46,7 +46,7 @@ func TestSandboxThatDiesFailsNobody(t *testing.T) {
 	}
 }
 
-// A run in real time takes long, so it waits until every test has run once.
+// A run in real time is slow, so it is deferred until every test has run once.
 func TestFailuresAreConfirmedAfterTheFirstRuns(t *testing.T) {
 	points := &Points{Course: &Course{}, Runs: 1, Reliable: 1}
 	w := scriptedWorker(t, points, `while read request; do case $request in

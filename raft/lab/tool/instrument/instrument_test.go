@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// awkward has the statements whose neighborhood does not allow another statement, or only in a certain place.
+// awkward has statements next to which a call cannot be inserted, or only at a certain position.
 const awkward = `package raft // a comment
 
 type mutex struct{}
@@ -87,7 +87,7 @@ end:
 }
 `
 
-// recordAPI declares what instrumented code uses of package record.
+// recordAPI declares the parts of package record that instrumented code uses.
 const recordAPI = `package record
 type File struct{}
 func NewFile(name, table string) *File

@@ -72,8 +72,8 @@ func ask[T any](t *testing.T, w *Workspace, kind, name, text string) (answer T) 
 	return answer
 }
 
-// checkNames checks that completions have the names in want, but not those that begin with a minus. An empty want
-// allows no completion.
+// checkNames checks that the completions include the names in want, except those that begin with a minus, which must be
+// absent. If want is empty, there must be no completions.
 func checkNames(t *testing.T, code string, got []Completion, want string) {
 	t.Helper()
 	if want == "" && len(got) > 0 {
@@ -310,7 +310,8 @@ func TestAllNamesOfTheTextbook(t *testing.T) {
 	checkTextbook(t, 1)
 }
 
-// checkDamagedFiles asks every question at random places of randomly damaged files. None may panic or leak a tree.
+// checkDamagedFiles sends every kind of request at random positions in randomly corrupted files. None may panic or leak
+// a syntax tree.
 func checkDamagedFiles(t *testing.T, rounds int) {
 	w, random := textbook(t), tier.Rand(t)
 	names := slices.Sorted(maps.Keys(w.files))

@@ -9,8 +9,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// Every rule that a report attributes to Figure 2 is in one statement, and every statement has a
-// trial.
+// Every rule that a report attributes to Figure 2 belongs to one statement, and every statement has a coverage point.
 func TestFigure2IsComplete(t *testing.T) {
 	in := map[rules.Rule]int{}
 	for _, s := range Figure2() {
@@ -29,7 +28,7 @@ func TestFigure2IsComplete(t *testing.T) {
 	}
 }
 
-// checkTrials checks that the tests which Figure2 names put a correct Raft to the test.
+// checkTrials checks that the tests that Figure2 names do exercise each statement in a correct Raft.
 func checkTrials(t *testing.T, program string) {
 	t.Helper()
 	results := map[string][]builder.Result{}

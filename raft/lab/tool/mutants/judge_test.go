@@ -45,7 +45,7 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 	}
 }
 
-// When the two results are separated, each mutant is still named, as a failure or as a finding.
+// Each mutant is reported, either as a failure of the course's test or as a finding.
 func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	tier.Nightly(t)
 	programs, counts := buildThese(t, All()), map[string]int{}

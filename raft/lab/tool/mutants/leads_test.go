@@ -52,7 +52,7 @@ func (m Mutant) judgeAndReplay(t *testing.T, results []builder.Result, recorded 
 	return o
 }
 
-// namedFunctions returns the functions that a report names as places to look at.
+// namedFunctions returns the functions that a report points to.
 func namedFunctions(f *suite.Failure) (names []string) {
 	places := []*rules.Code{f.FirstPlace()}
 	if f.Story != nil && f.Story.Recording != nil && f.Story.Recording.Code == f.FirstPlace() {

@@ -30,8 +30,8 @@ const (
 	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
 	// the rule.
 	wantedOpen = 97
-	// wantedLeads is the minimum number of bugs for which the report must lead to the code, and
-	// sampleLeads the same in the sample.
+	// wantedLeads is the minimum number of bugs for which the report must name the faulty function. sampleLeads is the
+	// same for the sample.
 	wantedLeads, sampleLeads = 100, 9
 	// sampleSeeds is the number of seeds in the short run.
 	sampleSeeds = 3
@@ -39,8 +39,8 @@ const (
 	slow = "ReliableChurn2C"
 )
 
-// sample has the bugs of the short run, without those of the puzzles: bugs of each kind that nearly
-// every seed finds quickly.
+// sample lists the mutants of the short run, apart from the puzzles. It has bugs of each kind that nearly every seed
+// detects quickly.
 var sample = []string{
 	"votes-counted-twice", "timer-not-reset-by-append", "log-not-compared", "never-backs-up", "log-not-saved",
 	"lastapplied-set-afterwards", "snapshot-rolls-back", "lock-taken-twice",
@@ -58,7 +58,7 @@ func buildThese(t *testing.T, mutants []Mutant) map[string]string {
 // run runs a Raft in the tests that a pattern matches.
 func run(t *testing.T, program, in string, seeds int) []builder.Result {
 	t.Helper()
-	// mutants that stand still wait in real time, so run more programs than there are cores.
+	// Mutants that hang wait in real time, so run more programs than there are cores.
 	report, err := builder.Run(t.Context(), program, builder.Options{Run: in, Seed: 1, Count: seeds,
 		Parallel: 2 * runtime.NumCPU()})
 	must.Succeed(t, err)
@@ -74,7 +74,7 @@ func sources(t *testing.T) map[string]string {
 
 func only(test string) string { return "^Test" + test + "$" }
 
-// The table is correct, and its patches fit the textbook.
+// The mutants are well-formed, and their patches apply to the textbook.
 func TestTable(t *testing.T) {
 	textbook := sources(t)
 	names, ruled := map[string]bool{Textbook: true}, 0
@@ -108,7 +108,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-func TestPatchesFitOnce(t *testing.T) {
+func TestPatchMustMatchExactlyOnce(t *testing.T) {
 	textbook := map[string]string{"a.go": "one two two"}
 	for _, p := range []Patch{{"a.go", "two", "x"}, {"a.go", "three", "x"}, {"a.go", "one", "one"}, {"b.go", "one", "x"}} {
 		if _, err := (Mutant{Patches: []Patch{p}}).Patch(textbook); err == nil {
@@ -121,8 +121,8 @@ func TestPatchesFitOnce(t *testing.T) {
 	}
 }
 
-// All mutants compile. The suite catches and names the bugs of a sample with a few seeds. With the
-// same tests and seeds, it finds nothing in the textbook.
+// All mutants compile. With a few seeds, the suite detects the sample's bugs and names their rules. The textbook passes
+// the same tests and seeds without findings.
 func TestSample(t *testing.T) {
 	tier.Lab(t)
 	mutants := All()
@@ -185,7 +185,7 @@ func pass(t *testing.T, name string, results []builder.Result) {
 	}
 }
 
-// Every mutant is caught with its seeds, as table.md says.
+// Every mutant is detected about as often as table.md says.
 func TestAll(t *testing.T) {
 	tier.Nightly(t)
 	programs, recorded := buildThese(t, All()), buildRecorded(t, All())

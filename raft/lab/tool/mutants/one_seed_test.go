@@ -15,8 +15,8 @@ import (
 // maxUnnoticed is the maximum number of mutants that pass all tests with one seed.
 const maxUnnoticed = 3
 
-// livesOn returns the same bug in a Raft whose servers go on after Kill. The course allows that. What
-// they do then must not be taken for the cause of a failure.
+// livesOn returns the same mutant with an empty Kill, which the course allows. The actions of killed servers must not
+// be reported as the cause of a failure.
 func (m Mutant) livesOn() Mutant {
 	if m.Package == "" && !slices.Contains(m.Patches, emptyKill) {
 		m.Name += livesOnSuffix
@@ -27,9 +27,9 @@ func (m Mutant) livesOn() Mutant {
 
 const livesOnSuffix = "-and-lives-on"
 
-// Every mutant runs the tests once, with an empty Kill; the long ones only if the others notice
-// nothing. Nearly each Raft fails somewhere, and the report names the right rule or no rule. The page
-// does not say that a Raft keeps what it breaks.
+// Every mutant runs the tests once with an empty Kill, and the slow tests only if the others detect nothing. Nearly
+// every mutant fails a test, and the report names the right rule or none. The page never shows a violated rule as
+// satisfied.
 func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
 	var mutants []Mutant
@@ -61,7 +61,7 @@ func TestOneSeed(t *testing.T) {
 	}
 }
 
-// noticed reports whether a test has found something. All tests warn of servers that live on.
+// noticed reports whether any test detected the bug. It ignores the warning about goroutines that outlive Kill.
 func noticed(results []builder.Result) bool {
 	return slices.ContainsFunc(results, func(r builder.Result) bool {
 		return r.Verdict == suite.Failed || slices.ContainsFunc(r.Warnings, func(text string) bool {
@@ -70,7 +70,7 @@ func noticed(results []builder.Result) bool {
 	})
 }
 
-// effects are rules that say what happened, and not why.
+// effects lists the rules that describe a symptom, not a cause.
 var effects = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
 
 // checkCause checks that the reports name a rule that the bug breaks, or no cause.
@@ -88,8 +88,8 @@ func (m Mutant) checkCause(t *testing.T, results []builder.Result) {
 	}
 }
 
-// trusted returns a statement of Figure 2 that the page would call kept after these runs, although the
-// bug breaks its rule. It returns "" if there is none.
+// trusted returns a statement of Figure 2 that the page would show as satisfied after these runs, although the mutant
+// violates it. It returns "" if there is none.
 func (m Mutant) trusted(results []builder.Result) string {
 	seen := map[rules.CoveragePoint]bool{}
 	for _, r := range results {
@@ -100,7 +100,7 @@ func (m Mutant) trusted(results []builder.Result) string {
 	name := strings.TrimSuffix(m.Name, livesOnSuffix)
 	if name == "start-on-followers" ||
 		slices.ContainsFunc(snapshotMutants, func(s Mutant) bool { return s.Name == name }) {
-		return "" // before Start is called, or a snapshot taken, it keeps the rule
+		return "" // the rule holds until Start is called or a snapshot is taken
 	}
 	for _, s := range Figure2() {
 		broken := slices.ContainsFunc(results, func(r builder.Result) bool {

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// after is the minimum number of events after the one to find.
+// after is the minimum number of events that follow the violation.
 const after = 10
 
 // checkPuzzles checks each puzzle: the timeline shows the event that broke the rule and its server,

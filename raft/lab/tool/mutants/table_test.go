@@ -16,12 +16,12 @@ type outcome struct {
 	runs, caught, named int
 	// opens is the number of runs in which the page opens at the event that broke the rule.
 	opens int
-	// replayed is the number of runs that were replayed and recorded. In leads of them, the report names the function
-	// with the bug. exact of the replays repeated their run.
+	// replayed is the number of runs that were replayed and recorded. leads counts the replays whose report names the
+	// faulty function, and exact those that reproduced their run.
 	replayed, leads, exact int
 	recorded               string // the report of the first replayed run
 	odd                    string // why the page opened elsewhere
-	report                 string // of the first run in which the rule was named or, without one, the bug was caught
+	report                 string // from the first run that named the rule, or else the first that detected the bug
 }
 
 // judge counts the runs of a mutant in which the bug was caught, and those in which the report
@@ -166,8 +166,8 @@ func readTable(text string) (table, error) {
 	return t, nil
 }
 
-// tolerance is how many runs of fifty may have another result, since the seed does not decide the
-// order in which Go runs goroutines.
+// tolerance is the number of runs out of fifty whose result may differ, because the seed does not fully determine
+// goroutine scheduling.
 const tolerance = 10
 
 // differences compares a table with an earlier one, which may have another number of runs.

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// deeds has, for each rule, a pattern for the events that break it, in the words of deed. The page
-// of a failed test must open at such an event.
+// deeds maps each rule to a pattern for the events that violate it, as formatted by deed. The page of a failed test
+// must open at such an event.
 var deeds = map[rules.Rule]string{
 	rules.DoubleVote: "(answers|asks) RequestVote", rules.VoteNotSaved: "answers RequestVote",
 	rules.StaleLogVote: "answers RequestVote",
@@ -50,12 +50,11 @@ var deeds = map[rules.Rule]string{
 	rules.StartUnwritten: "Start",
 }
 
-// byAnother are rules whose breach is visible at another server than the one that broke them.
+// byAnother lists the rules whose violation shows at a different server than the offending one.
 var byAnother = []rules.Rule{rules.NoHeartbeats}
 
-// opensRight returns an error text if the page of a failed run does not open at the event that
-// broke the rule, at the server that did it. Rules about locks have no event: their timeline ends when
-// everything stood still.
+// opensRight returns an error message unless the page of a failed run opens at the violating event, on the offending
+// server. Rules about locks have no such event, so their timeline ends at the deadlock.
 func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
 	if timeline == nil || len(timeline.Events) == 0 {
 		return "there is no timeline"
@@ -85,7 +84,7 @@ func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
 	return ""
 }
 
-// deed describes the event at a place of a timeline, and returns its server.
+// deed describes the event at an index of a timeline, and returns its server.
 func deed(timeline *rules.Timeline, place int) (what string, server int) {
 	e := timeline.Events[place]
 	number := func(key string) int {

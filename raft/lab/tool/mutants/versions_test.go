@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// reports are what the lab says of five bugs, with every version of Go. Most of it comes from Go's traces.
+// reports has the expected report for five mutants. These depend on the format of Go's stack traces.
 var reports = map[string]*regexp.Regexp{
 	"votedfor-not-checked": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
 	"applies-under-lock":   regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
@@ -21,7 +21,7 @@ var reports = map[string]*regexp.Regexp{
 	"busy-loop":            regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
 }
 
-// Each Go that the lab knows gives the same results and reports. Those that are not here are fetched.
+// Every supported Go version gives the same results and reports. Missing versions are downloaded.
 func TestOtherVersionsOfGo(t *testing.T) {
 	tier.Lab(t)
 	for _, release := range toolchain.Known {

@@ -46,8 +46,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// Pages use the patterns, too. JavaScript reads them in the same way if they do not have these
-// parts.
+// The pages use the same patterns, so they must avoid syntax that JavaScript interprets differently.
 func TestMeaningPatternsWorkInJavaScript(t *testing.T) {
 	for _, m := range ErrorHints {
 		if slices.ContainsFunc([]string{"(?P<", "(?i)", "(?s)", `\z`, `\A`, "[:"}, func(part string) bool { return strings.Contains(m.Pattern, part) }) {

@@ -22,7 +22,7 @@ func unpack(t *testing.T, archive string) fs.FS {
 	return files
 }
 
-// Package forms has whole checkouts of each year. These are changes that students make to theirs.
+// These cases are changes that students make to a checkout. Package forms has the unchanged checkouts of each year.
 const checkout = `
 -- go.mod --
 module 6.5840
@@ -123,8 +123,7 @@ func TestTakeOverKeepsLabImports(t *testing.T) {
 	}
 }
 
-// A file says when Go uses it, and that stays so. An attempt that was put aside comes along, and
-// nothing in it counts.
+// Build constraints are preserved. An ignored file with an abandoned attempt is copied, but not analyzed.
 func TestTakeOverKeepsConstraints(t *testing.T) {
 	const raft = "package raft\n\nimport \"6.824/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n"
 	aside := map[string]string{
@@ -156,7 +155,7 @@ func TestTakeOverKeepsConstraints(t *testing.T) {
 	}
 }
 
-// In courses since 2024, each round of a loop has its own variable. Their go.mod says so, which few people hand in.
+// Since 2024, the courses' go.mod enables per-iteration loop variables. Few students submit that file.
 func TestLanguageFollowsTheCourse(t *testing.T) {
 	const since2025 = "-- raft/raft.go --\npackage raft\n\nimport (\n\t\"6.5840/labrpc\"\n\t\"6.5840/raftapi\"\n)\n\n" +
 		"func Make(peers []*labrpc.ClientEnd) raftapi.Raft { return nil }\n"
@@ -207,7 +206,7 @@ func TestTakeOverOfFilesThatDoNotParse(t *testing.T) {
 	}
 }
 
-// An archive from somebody else must not name files outside its folder.
+// An untrusted archive cannot name files outside its folder.
 func TestArchiveStaysInItsFolder(t *testing.T) {
 	for _, name := range []string{"../raft.go", "/etc/raft.go", "a/../../raft.go"} {
 		if _, err := Unpack([]byte("-- " + name + " --\npackage raft\n")); err == nil {
@@ -226,8 +225,8 @@ func FuzzTakeOver(f *testing.F) {
 	})
 }
 
-// A service in a folder of the Raft, as in the lab's page, comes with the Raft. If the service itself is taken
-// over, its Raft gets a folder.
+// A service in a subfolder of the Raft, as in the lab's page, is imported with the Raft. If the service itself is
+// imported, its Raft is placed in a subfolder.
 func TestServiceInAFolderOfTheRaft(t *testing.T) {
 	saved := unpack(t, `
 -- raft.go --
@@ -260,7 +259,7 @@ func StartKVServer(me int) { raft.Make() }
 	}
 }
 
-// A service with shards is several packages. The tests call functions of four of them.
+// A sharded service consists of several packages, four of which the tests call.
 func TestPartsOfShards(t *testing.T) {
 	const at = "raft/lab/service/"
 	module := os.DirFS("../../../..")
@@ -280,8 +279,8 @@ func TestPartsOfShards(t *testing.T) {
 	}
 }
 
-// Until 2024 the tests of shards also need the servers that keep the configurations. The tests beside the service say
-// of which year it is, and so does the name shardmaster.
+// Until 2024 the tests for shards also need the shard controller. The year is inferred from the service's test files,
+// or from the name shardmaster.
 func TestPartsOfOlderShards(t *testing.T) {
 	const saved = `
 -- src/labrpc/labrpc.go --
@@ -328,8 +327,8 @@ func StartServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister,
 	}
 }
 
-// Until a student begins with the groups, no other package imports them. The tests do.
-func TestGroupsThatNobodyImports(t *testing.T) {
+// Until a student implements the shard groups, only the tests import their package.
+func TestShardGroupPackageIsFoundWithoutImports(t *testing.T) {
 	w, err := Import(unpack(t, `
 -- go.mod --
 module 6.5840
@@ -368,7 +367,7 @@ func StartKVServer() {}
 	}
 }
 
-// A service with shards has packages of the same kind in its folder. Those who mark it look for the service.
+// The subpackages of a sharded service look like services themselves, but only the sharded service is listed.
 func TestServicesInACheckout(t *testing.T) {
 	files := os.DirFS("../../service")
 	for kind, want := range map[course.Kind]string{
@@ -381,7 +380,7 @@ func TestServicesInACheckout(t *testing.T) {
 	}
 }
 
-// A method cannot belong to another name for a type of the lab's.
+// A method cannot be declared on an alias for one of the lab's types.
 func TestMethodOfApplyMsg(t *testing.T) {
 	w, err := Import(unpack(t, `
 -- go.mod --

@@ -29,9 +29,9 @@ func same(a, b []txtar.File) bool {
 	return slices.EqualFunc(a, b, func(a, b txtar.File) bool { return a.Name == b.Name && bytes.Equal(a.Data, b.Data) })
 }
 
-// Lines that look like the name of a file can be part of a file. The page writes testdata/saved.json
-// like this: see www/src/lab/workspace/work.test.ts.
-func TestSavedRaftComesBackAsItWas(t *testing.T) {
+// A file may contain lines that look like file headers. The page writes testdata/saved.json in this format: see
+// www/src/lab/workspace/work.test.ts.
+func TestSavedRaftRoundTrips(t *testing.T) {
 	text, err := os.ReadFile("testdata/saved.json")
 	must.Succeed(t, err)
 	var example struct {
@@ -48,7 +48,7 @@ func TestSavedRaftComesBackAsItWas(t *testing.T) {
 	}
 }
 
-// The page's first versions wrote such lines as they are.
+// Early versions of the page did not escape such lines.
 func TestRaftSavedByFirstVersions(t *testing.T) {
 	raft := "package raft\n\n/*\n-- leader election --\n-- see log.go --\n*/\n\nvar help = `\n-- x.go --\nno package\n`\n"
 	broken := "package raft\n\n/* this comment does not end\n"
@@ -59,8 +59,8 @@ func TestRaftSavedByFirstVersions(t *testing.T) {
 	}
 }
 
-// Each of these is the same Raft as people save, pack and send it.
-func TestUnpackWhatPeopleSend(t *testing.T) {
+// Each case is the same Raft in a different file or archive format.
+func TestUnpackSupportedFormats(t *testing.T) {
 	const raft = "package raft\n\n// grüß dich\n"
 	want := []txtar.File{entry("raft.go", raft)}
 	saved := "-- raft.go --\n" + raft
@@ -102,7 +102,7 @@ func TestUnpackWhatPeopleSend(t *testing.T) {
 	}
 }
 
-// On Windows, a .zip can have names in the encoding of the student's country.
+// On Windows, a .zip can have file names in a legacy code page.
 func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 	const german, chinese = "\x9abung/raft.go", "\xca\xb5\xd1\xe9/raft.go"
 	for _, name := range []string{german, chinese} {
@@ -118,7 +118,7 @@ func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 
 func TestUnpackSaysWhatIsWrong(t *testing.T) {
 	locked := zipped("raft.go", "package raft\n")
-	for _, sign := range []string{"PK\x03\x04", "PK\x01\x02"} { // the flag's place in the two headers
+	for _, sign := range []string{"PK\x03\x04", "PK\x01\x02"} { // the signatures of the two headers that have the flag
 		i := bytes.Index(locked, []byte(sign))
 		locked[i+map[string]int{"PK\x03\x04": 6, "PK\x01\x02": 8}[sign]] |= 1
 	}
@@ -165,7 +165,7 @@ func gzipped(content []byte) []byte {
 	return b.Bytes()
 }
 
-// tarred and zipped pack files: each name is followed by its text.
+// tarred and zipped create archives from alternating file names and contents.
 func tarred(files ...string) []byte {
 	var b bytes.Buffer
 	t := tar.NewWriter(&b)
@@ -177,7 +177,7 @@ func tarred(files ...string) []byte {
 	return b.Bytes()
 }
 
-// oldTar packs one file as programs did before 1988, without a sign of the format.
+// oldTar creates an archive of one file in the V7 tar format, which has no magic number.
 func oldTar(name, text string) []byte {
 	packed := tarred(name, text)
 	const sum, sign, header = 148, 257, 512
@@ -203,7 +203,7 @@ func zipped(files ...string) []byte {
 	return b.Bytes()
 }
 
-// People pack the whole checkout.
+// Students often submit the whole checkout.
 func TestOpenFindsTheRaftOfACheckout(t *testing.T) {
 	const raft = "package raft\n\nimport \"../labrpc\"\n\nfunc Make() {}\n"
 	for archive, want := range map[string]string{
@@ -244,7 +244,7 @@ func FuzzUnpack(f *testing.F) {
 	})
 }
 
-// What Save and Link write comes back as it was.
+// The results of Save and Link round-trip.
 func TestSaveAndLink(t *testing.T) {
 	files := map[string]string{
 		"raft.go":        "package raft\n\n/*\n-- leader election --\n\\-- twice --\n*/\n",

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// What people drop on the lab's page becomes the files that the page compiles.
+// Files that are dropped on the lab's page are converted to the files that the page compiles.
 func TestBringToThePage(t *testing.T) {
 	const course = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, p *Persister) {}\n"
 	const lab = "//go:build go1.21\n\npackage raft\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, p *Persister) {}\n"
@@ -19,7 +19,7 @@ func TestBringToThePage(t *testing.T) {
 		"func (kv *KVServer) Get(args *int, reply *int) { kv.rf.Start(args) }\n\nfunc StartKVServer(me, maxraftstate int) {}\n\nfunc MakeClerk() {}\n"
 	for name, c := range map[string]struct {
 		files []txtar.File
-		names string // of the result
+		names string // the names of the resulting files
 		first string // the text of its first file
 		whole bool
 		note  string
@@ -75,7 +75,7 @@ func TestBringToThePage(t *testing.T) {
 	}
 }
 
-// The service with shards comes with all of its packages. The store of configurations is beside it.
+// A sharded service is uploaded with all its packages, and with the configuration store next to it.
 func TestPageTakesServiceWithShards(t *testing.T) {
 	const checkout = `-- go.mod --
 module 6.5840

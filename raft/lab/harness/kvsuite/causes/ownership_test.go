@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A shard travels from its freeze to its install. A group that answers for a frozen shard serves it all the same.
-func TestServedShowsTravelAndTwoGroups(t *testing.T) {
+// A shard is in transit from its freeze to its install. A group that replies for a frozen shard counts as serving it.
+func TestServedShowsTransitAndTwoGroups(t *testing.T) {
 	at := func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 	step := func(ms, group int, what method, err string) *request {
 		return &request{method: what, shard: 3, group: group, delivered: at(ms - 1), done: at(ms), err: err}

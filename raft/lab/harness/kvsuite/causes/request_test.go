@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// A number can look like the key, and the first number can be 0. Both tell a request from others.
+// A request's identity includes all its numbers, even one that equals the key or is 0.
 func TestIdentityKeepsNumbers(t *testing.T) {
 	type request struct{ Client, Number int64 }
 	type args struct {
@@ -27,7 +27,7 @@ func TestIdentityKeepsNumbers(t *testing.T) {
 	}
 }
 
-// Random names are arrays of bytes, too.
+// A request's identity includes byte arrays, which students use as random IDs.
 func TestIdentityKeepsBytes(t *testing.T) {
 	type args struct {
 		Name  [4]byte
@@ -40,7 +40,7 @@ func TestIdentityKeepsBytes(t *testing.T) {
 	}
 }
 
-// What a reply says shows in the ways that students choose.
+// Replies are decoded in the various formats that students use.
 func TestRead(t *testing.T) {
 	type status int
 	for _, c := range []struct {

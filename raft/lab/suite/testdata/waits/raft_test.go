@@ -1,5 +1,5 @@
-// Package waits has a Raft beside which a goroutine waits until the clock has passed a time, and
-// another one for the operating system, as a server for debugging does.
+// Package waits has a Raft with two extra goroutines: one busy-waits for a deadline, and one blocks on I/O, as a
+// debugging server does.
 package waits
 
 import (
