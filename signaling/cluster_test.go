@@ -28,13 +28,13 @@ type network struct {
 	hear   map[string]chan []byte
 }
 
-// plug is one machine's end of the network.
-type plug struct {
+// busPort is one machine's end of the network.
+type busPort struct {
 	*network
 	name string
 }
 
-func (p *plug) Listen(name string, hear func([]byte)) error {
+func (p *busPort) Listen(name string, hear func([]byte)) error {
 	p.name = name
 	messages := make(chan []byte, 1<<16)
 	p.mu.Lock()
@@ -49,7 +49,7 @@ func (p *plug) Listen(name string, hear func([]byte)) error {
 	return nil
 }
 
-func (p *plug) Send(to string, b []byte) error {
+func (p *busPort) Send(to string, b []byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for name, messages := range p.hear {
@@ -60,7 +60,7 @@ func (p *plug) Send(to string, b []byte) error {
 	return nil
 }
 
-func (p *plug) Close() {
+func (p *busPort) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if messages := p.hear[p.name]; messages != nil {
@@ -84,11 +84,11 @@ type world struct {
 	random *rand.Rand
 	*network
 	machines []*Server
-	people   []*human
+	people   []*participant
 }
 
-// A human is a client without a socket. The test reads the messages that the server queued for it.
-type human struct {
+// A participant is a client without a socket. The test reads the messages that the server queued for it.
+type participant struct {
 	*world
 	person  connInfo
 	conn    *conn         // nil while the human is away
@@ -109,7 +109,7 @@ func newWorld(t *testing.T, random *rand.Rand, machines int) *world {
 }
 
 func (w *world) start(i int) {
-	s, err := New(Config{Bus: &plug{network: w.network}})
+	s, err := New(Config{Bus: &busPort{network: w.network}})
 	must.Succeed(w.t, err)
 	w.machines[i] = s
 }
@@ -129,14 +129,14 @@ func (w *world) kill(i int) {
 	s.ending.Do(s.stop)
 }
 
-func (w *world) human(room, id int) *human {
-	h := &human{world: w, person: connInfo{Room: fmt.Sprintf("%032x", room+1), Peer: peer(id+1, 1)}}
+func (w *world) participant(room, id int) *participant {
+	h := &participant{world: w, person: connInfo{Room: fmt.Sprintf("%032x", room+1), Peer: peer(id+1, 1)}}
 	w.people = append(w.people, h)
 	return h
 }
 
 // join sends a hello to a machine, with a new socket.
-func (h *human) join(machine int) {
+func (h *participant) join(machine int) {
 	s := h.machines[machine]
 	h.person.Socket = newSocket()
 	c := &conn{srv: s, writing: true} // so that no writer empties the queue
@@ -151,7 +151,7 @@ func (h *human) join(machine int) {
 }
 
 // hangUp closes the socket. If noticed is false, the server notices it later.
-func (h *human) hangUp(noticed bool) {
+func (h *participant) hangUp(noticed bool) {
 	if h.conn != nil {
 		h.hung = append(h.hung, h.conn)
 		h.conn = nil
@@ -162,7 +162,7 @@ func (h *human) hangUp(noticed bool) {
 }
 
 // notice makes the servers notice the closed sockets.
-func (h *human) notice() {
+func (h *participant) notice() {
 	for _, c := range h.hung {
 		c.fail(gone)
 		c.srv.leave(c)
@@ -171,7 +171,7 @@ func (h *human) notice() {
 }
 
 // read takes the queued messages, and checks that they are consistent with earlier ones.
-func (h *human) read() {
+func (h *participant) read() {
 	c := h.conn
 	if c == nil {
 		return
@@ -212,11 +212,11 @@ func (h *human) read() {
 
 // settle lets the world come to rest. The servers notice the closed sockets, and everybody who is
 // away joins a running machine again.
-func (w *world) settle(patience time.Duration) {
+func (w *world) settle(waitTimeout time.Duration) {
 	for _, h := range w.people {
 		h.notice()
 	}
-	for range int(patience / (50 * time.Millisecond)) {
+	for range int(waitTimeout / (50 * time.Millisecond)) {
 		for _, h := range w.people {
 			h.read()
 			if h.conn == nil {
@@ -266,7 +266,7 @@ func TestClusterAmongFaults(t *testing.T) {
 			w.loss = 0.3 * random.Float64()
 			w.mu.Unlock()
 			for i := range 12 {
-				w.human(i%2, i)
+				w.participant(i%2, i)
 			}
 			for range 300 {
 				h := w.people[random.IntN(len(w.people))]
@@ -311,7 +311,7 @@ func TestClusterAmongFaults(t *testing.T) {
 func TestMoveWhileMachineIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 3)
-		watcher, moves := w.human(0, 0), w.human(0, 1)
+		watcher, moves := w.participant(0, 0), w.participant(0, 1)
 		watcher.join(2)
 		moves.join(0)
 		time.Sleep(10 * time.Millisecond)
@@ -347,7 +347,7 @@ func TestMoveWhileMachineIsCutOff(t *testing.T) {
 func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)
-		first, second := w.human(0, 0), w.human(0, 0)
+		first, second := w.participant(0, 0), w.participant(0, 0)
 		second.person.Peer.Incarnation = peer(1, 2).Incarnation
 		first.join(0)
 		time.Sleep(10 * time.Millisecond)
@@ -365,7 +365,7 @@ func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)
-		watcher, moves, goes := w.human(0, 0), w.human(0, 1), w.human(0, 2)
+		watcher, moves, goes := w.participant(0, 0), w.participant(0, 1), w.participant(0, 2)
 		watcher.join(1)
 		moves.join(0)
 		goes.join(0)
@@ -377,7 +377,7 @@ func TestDrain(t *testing.T) {
 		began, done := time.Now(), make(chan error)
 		go func() { done <- s.Shutdown(t.Context()) }()
 		time.Sleep(100 * time.Millisecond)
-		for _, h := range []*human{moves, goes} {
+		for _, h := range []*participant{moves, goes} {
 			if reason := h.conn.failure(); reason == nil || reason.Code != CodeGoingAway {
 				t.Fatalf("told %v, want %s", reason, CodeGoingAway)
 			}
@@ -405,7 +405,7 @@ func TestDrain(t *testing.T) {
 func TestMachineDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 3)
-		stays, moves, goes := w.human(0, 0), w.human(0, 1), w.human(0, 2)
+		stays, moves, goes := w.participant(0, 0), w.participant(0, 1), w.participant(0, 2)
 		stays.join(0)
 		moves.join(1)
 		goes.join(1)

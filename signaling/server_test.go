@@ -25,8 +25,8 @@ import (
 const (
 	tokenA = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	tokenB = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
-	// patience bounds every wait for an event that comes at once in a successful test.
-	patience = 20 * time.Second
+	// waitTimeout bounds every wait for an event that comes at once in a successful test.
+	waitTimeout = 20 * time.Second
 )
 
 // start runs a server until the test ends. Then it shuts the server down and checks that no
@@ -34,13 +34,13 @@ const (
 func start(t *testing.T, cfg Config) (*Server, *httptest.Server) {
 	t.Helper()
 	if cfg.Limits.CloseGrace == 0 {
-		cfg.Limits.CloseGrace = patience // a busy computer may read the last messages late
+		cfg.Limits.CloseGrace = waitTimeout // a busy computer may read the last messages late
 	}
 	s, err := New(cfg)
 	must.Succeed(t, err)
 	web := httptest.NewServer(s)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := s.Shutdown(ctx); err != nil {
 			t.Errorf("shutdown: %v", err)
@@ -74,7 +74,7 @@ func connect(t *testing.T, web *httptest.Server, hello string) *client {
 	ws, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(web.URL, "http")+Path, http.Header{"Sec-Websocket-Protocol": {hello}})
 	must.Succeed(t, err)
 	t.Cleanup(func() { ws.Close() })
-	ws.SetReadDeadline(time.Now().Add(patience))
+	ws.SetReadDeadline(time.Now().Add(waitTimeout))
 	return &client{t: t, ws: ws}
 }
 
@@ -429,7 +429,7 @@ func TestSlowReceiver(t *testing.T) {
 	for receiver.failure() == nil {
 		sender.raw(big)
 	}
-	slow.ws.SetReadDeadline(time.Now().Add(patience))
+	slow.ws.SetReadDeadline(time.Now().Add(waitTimeout))
 	for { // now the slow receiver reads
 		_, b, err := slow.ws.ReadMessage()
 		if err != nil {
@@ -481,7 +481,7 @@ func TestOrigin(t *testing.T) {
 		ws, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(web.URL, "http")+Path, header)
 		must.Succeed(t, err)
 		c := &client{t: t, ws: ws}
-		ws.SetReadDeadline(time.Now().Add(patience))
+		ws.SetReadDeadline(time.Now().Add(waitTimeout))
 		if refusal == "" {
 			c.expect(TypeWelcome)
 		} else if m := c.expect(TypeError); m.Code != CodeOrigin || !strings.Contains(m.Text, refusal) {
@@ -596,15 +596,15 @@ func TestClassIsAStar(t *testing.T) {
 	ann, bob, teacher := classPeer(1, 1, KindStudent), classPeer(2, 1, KindStudent), classPeer(9, 1, KindTeacher)
 	a := join(t, web, tokenA, ann)
 	b := join(t, web, tokenA, bob)
-	stranger := join(t, web, tokenA, peer(3, 1))
+	outsider := join(t, web, tokenA, peer(3, 1))
 	home := join(t, web, tokenA, teacher, ann, bob)
 	a.expectPeer(TypeJoined, teacher)
 	b.expectPeer(TypeJoined, teacher)
 
 	a.write(Message{Type: TypeSignal, To: bob.ID, Payload: []byte("to a classmate")})
 	a.expectError(CodeNoSuchPeer)
-	stranger.write(Message{Type: TypeSignal, To: bob.ID, Payload: []byte("from a room")})
-	stranger.expectError(CodeNoSuchPeer)
+	outsider.write(Message{Type: TypeSignal, To: bob.ID, Payload: []byte("from a room")})
+	outsider.expectError(CodeNoSuchPeer)
 	a.write(Message{Type: TypeSignal, To: teacher.ID, Payload: []byte("done")})
 	if m := home.expect(TypeSignal); *m.Peer != ann || string(m.Payload) != "done" {
 		t.Errorf("the teacher got %q from %v", m.Payload, m.Peer)

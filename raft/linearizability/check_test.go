@@ -295,7 +295,7 @@ func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 
 // busy returns the history of a correct service with many clients. flaw makes one answer near the end
 // wrong.
-func busy(r *rand.Rand, clients, n int, kinds []Kind, flaw bool) []Op {
+func busy(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 	var ops []Op
 	value, version := "", uint64(0)
 	now := time.Duration(0)
@@ -331,8 +331,8 @@ func busy(r *rand.Rand, clients, n int, kinds []Kind, flaw bool) []Op {
 				if kinds[len(kinds)-1] == PutVersion {
 					o.GotVersion = version
 				}
-				if flaw && len(ops) > n*9/10 {
-					o.Got, flaw = old[len(old)-2*clients], false
+				if injectBug && len(ops) > n*9/10 {
+					o.Got, injectBug = old[len(old)-2*clients], false
 				}
 			case o.Kind == PutVersion && o.Version != version:
 				o.Err = WrongVersion
@@ -370,17 +370,17 @@ var manyKinds = [][]Kind{
 // Thousands of operations of 20 clients on one key are checked, right or wrong.
 func TestCheckManyClients(t *testing.T) {
 	for _, kinds := range manyKinds {
-		for _, flaw := range []bool{false, true} {
-			t.Run(fmt.Sprint(kinds, flaw), func(t *testing.T) {
+		for _, injectBug := range []bool{false, true} {
+			t.Run(fmt.Sprint(kinds, injectBug), func(t *testing.T) {
 				n := 1500
-				if flaw {
+				if injectBug {
 					n = 400 // to find the fewest operations takes longer
 				}
-				ops := busy(rand.New(rand.NewPCG(1, 1)), 20, n, kinds, flaw)
+				ops := busy(rand.New(rand.NewPCG(1, 1)), 20, n, kinds, injectBug)
 				began := time.Now()
 				v := Check(ops)
-				t.Logf("%v, flaw %v: %v, %d operations: %s", kinds, flaw, time.Since(began), len(v.Ops), v.Text)
-				if v.Undecided || v.OK == flaw || len(v.Ops) > 4 {
+				t.Logf("%v, flaw %v: %v, %d operations: %s", kinds, injectBug, time.Since(began), len(v.Ops), v.Text)
+				if v.Undecided || v.OK == injectBug || len(v.Ops) > 4 {
 					t.Errorf("%d operations: %s", len(v.Ops), v.Text)
 				}
 			})

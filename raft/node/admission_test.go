@@ -147,10 +147,10 @@ func TestClusterEndsWhileServerJoins(t *testing.T) {
 		late := c.start(4)
 		time.Sleep(time.Second / 2)
 		c.servers[1].crash()
-		c.startStranger()
+		c.startNonMember()
 		c.until("it knows of the other cluster", 5*time.Second, func() bool {
 			s := late.Status()
-			return s.Cluster == testCluster && s.Foreign[stranger] == testCluster+1
+			return s.Cluster == testCluster && s.Foreign[nonMember] == testCluster+1
 		})
 	})
 }
@@ -171,7 +171,7 @@ func TestJoinBetweenTwoClusters(t *testing.T) {
 		}
 		late := c.start(4)
 		<-entering
-		c.startStranger()
+		c.startNonMember()
 		c.net.Cut(1, 4, true) // so it asks the other one
 		time.Sleep(4 * time.Second)
 		c.net.Cut(1, 4, false)

@@ -47,8 +47,8 @@ func (c *cluster) term() (latest uint64) {
 	return latest
 }
 
-// endLeader ends a leader in one of three ways, and returns how to bring it back.
-func (c *cluster) endLeader(how string, leader *server) (back func()) {
+// stopLeader ends a leader in one of three ways, and returns how to bring it back.
+func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	switch how {
 	case "cut off":
 		c.part(leader, true)
@@ -104,7 +104,7 @@ func (d distant) test(t *testing.T, seed uint64) {
 	}
 	for _, how := range []string{"closed", "crashed", "cut off"} {
 		leader, before := c.leader(), c.term()
-		back := c.endLeader(how, leader)
+		back := c.stopLeader(how, leader)
 		took := c.until("another leads", time.Minute, func() bool {
 			l := c.leader()
 			return l != nil && l != leader && l.Status().Term > before

@@ -11,9 +11,9 @@ import (
 	"tabraft/raft/wire"
 )
 
-// narrow lets each line of a cluster's network carry a number of bytes in a round trip, as the window of a mesh
+// lowBandwidthPort lets each line of a cluster's network carry a number of bytes in a round trip, as the window of a mesh
 // does. Large frames are in parts, and both ends hear of each. With loose set, short messages of Raft overtake them.
-func (d distant) narrow(c *cluster, window int, loose bool) {
+func (d distant) lowBandwidthPort(c *cluster, window int, loose bool) {
 	if loose {
 		c.net.unordered = wire.MayOvertake
 	}
@@ -66,7 +66,7 @@ func TestLargeValuesFarApart(t *testing.T) {
 				withCluster(t, func(t *testing.T, c *cluster) {
 					d := distant{line.roundTrip, 0}
 					d.between(c, 1)
-					d.narrow(c, line.window, loose)
+					d.lowBandwidthPort(c, line.window, loose)
 					c.formWithin(3, 10*time.Second)
 					time.Sleep(2 * time.Second)
 					term, last, began := c.term(), c.leader().Status().LastIndex, c.clock.Now()
@@ -97,7 +97,7 @@ func TestLargeSnapshotFarApart(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distant{200 * time.Millisecond, 0}
 		d.between(c, 1)
-		d.narrow(c, 512<<10, true)
+		d.lowBandwidthPort(c, 512<<10, true)
 		c.formWithin(3, 10*time.Second)
 		for range 80 {
 			c.propose(c.leader(), strings.Repeat("x", 128<<10))
@@ -127,7 +127,7 @@ func TestFarMemberGetsAllOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distant{200 * time.Millisecond, 0}
 		d.between(c, 1)
-		d.narrow(c, 192<<10, true)
+		d.lowBandwidthPort(c, 192<<10, true)
 		line, sent := c.net.extra, 0
 		c.net.extra = func(from, to raft.ID, frame []byte) time.Duration {
 			if to == 2 {

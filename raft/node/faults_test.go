@@ -12,29 +12,31 @@ import (
 	"tabraft/raft"
 )
 
-// wires is a link with Faults. It notes the frames that pass.
-type wires struct {
+// faultyLinks is a link with Faults. It notes the frames that pass.
+type faultyLinks struct {
 	*Faults
 	mu             sync.Mutex
 	sent, received []string
 }
 
-func newWires() *wires {
-	return &wires{Faults: NewFaults(NewSystemClock(), rand.New(rand.NewPCG(1, 2)))}
+func newFaultyLinks() *faultyLinks {
+	return &faultyLinks{Faults: NewFaults(NewSystemClock(), rand.New(rand.NewPCG(1, 2)))}
 }
 
-func (w *wires) Send(to raft.ID, f string) { w.Pass(WayOut, to, 0, func() { w.note(&w.sent, to, f) }) }
-func (w *wires) Receive(from raft.ID, f string) {
+func (w *faultyLinks) Send(to raft.ID, f string) {
+	w.Pass(WayOut, to, 0, func() { w.note(&w.sent, to, f) })
+}
+func (w *faultyLinks) Receive(from raft.ID, f string) {
 	w.Pass(WayIn, from, 0, func() { w.note(&w.received, from, f) })
 }
 
-func (w *wires) note(list *[]string, id raft.ID, f string) {
+func (w *faultyLinks) note(list *[]string, id raft.ID, f string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	*list = append(*list, fmt.Sprintf("%d%s", id, f))
 }
 
-func (w *wires) noted(list *[]string) []string {
+func (w *faultyLinks) noted(list *[]string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(*list)
@@ -57,7 +59,7 @@ func TestLinkFaultsByDirection(t *testing.T) {
 			"isolated":       {isolated: true},
 			"isolated again": {fault: Fault{Block: true, Way: WayIn}, isolated: true},
 		} {
-			w := newWires()
+			w := newFaultyLinks()
 			w.Set(1, c.fault)
 			w.Isolate(c.isolated)
 			w.Send(1, "x")
@@ -81,7 +83,7 @@ func TestLinkFaultsByDirection(t *testing.T) {
 
 func TestDelayKeepsOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWires()
+		w := newFaultyLinks()
 		w.Set(1, Fault{Delay: time.Second, Way: WayOut})
 		w.Send(1, "a")
 		w.Receive(1, "in")
@@ -104,7 +106,7 @@ func TestDelayKeepsOrder(t *testing.T) {
 // The news that a connection has ended comes after its delayed frames.
 func TestPeerDownComesAfterDelayedFrames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWires()
+		w := newFaultyLinks()
 		news := func(text string) func() { return func() { w.note(&w.received, 1, text) } }
 		w.After(1, news("up"))
 		w.Set(1, Fault{Delay: time.Second})

@@ -27,7 +27,7 @@ const (
 // Reasons to refuse a message.
 var (
 	errNotMember = errors.New("it forwards commands, but is not in the cluster")
-	errStranger  = errors.New("it answers in a higher term, but is not in the cluster")
+	errNonMember = errors.New("it answers in a higher term, but is not in the cluster")
 	errFarTerm   = errors.New("its term is too far ahead to be true")
 )
 
@@ -47,5 +47,5 @@ func (n *Node) checkTerm(m *raft.Message) error {
 	case raft.RequestPreVote, raft.RequestVote, raft.AppendEntries, raft.InstallSnapshot, raft.TimeoutNow:
 		return nil
 	}
-	return errStranger
+	return errNonMember
 }

@@ -453,7 +453,7 @@ func TestBadFramesChangeNothing(t *testing.T) {
 
 func TestServerOfAnotherClusterStaysOutside(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
-		odd := c.startStranger()
+		odd := c.startNonMember()
 		time.Sleep(2 * time.Second)
 		if v := len(c.servers[1].Status().Configuration.Voters); v != 3 {
 			t.Errorf("%d voters", v)

@@ -26,21 +26,21 @@ var (
 	firstFlag = flag.Uint64("first", 1, "the first seed")
 )
 
-// chaos is a cluster with random faults.
-type chaos struct {
+// randomRun is a cluster with random faults.
+type randomRun struct {
 	*cluster
-	random *rand.Rand
-	ended  map[raft.ID]error // servers that stopped by themselves
-	traces []tracesUnderWay  // in no order
+	random  *rand.Rand
+	ended   map[raft.ID]error // servers that stopped by themselves
+	reports []reportInFlight  // in no order
 }
 
-type tracesUnderWay struct {
+type reportInFlight struct {
 	from, to raft.ID
 	text     string
 }
 
 // eachSeed runs a test in a cluster of three, once for each seed.
-func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c *chaos)) {
+func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c *randomRun)) {
 	seeds := uint64(*seedsFlag)
 	if testing.Short() {
 		seeds = min(seeds, 1)
@@ -48,7 +48,7 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 	for seed := *firstFlag; seed < *firstFlag+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &chaos{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 7)), ended: map[raft.ID]error{}}
+				c := &randomRun{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 7)), ended: map[raft.ID]error{}}
 				c.configure = func(cfg *Config) {
 					cfg.Rand = rand.New(rand.NewPCG(c.random.Uint64(), uint64(cfg.ID)))
 					cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 20_000, 2000
@@ -62,10 +62,10 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 }
 
 // any returns one of the servers, which may be down.
-func (c *chaos) any() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
+func (c *randomRun) any() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
 
 // act causes or mends a fault, and then waits. Most calls only wait.
-func (c *chaos) act() {
+func (c *randomRun) act() {
 	switch s, other := c.any(), c.any(); c.random.IntN(40) {
 	case 0:
 		if s.Node != nil && len(c.running()) > 3 {
@@ -86,31 +86,31 @@ func (c *chaos) act() {
 			go n.Transfer(c.t.Context(), other.id)
 		}
 	}
-	c.tell(c.any(), c.any())
+	c.sendReports(c.any(), c.any())
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)
 }
 
-// tell sends the Traces of one server to another one, and delivers those of any earlier moment.
-func (c *chaos) tell(from, to *server) {
+// sendReports sends the Traces of one server to another one, and delivers those of any earlier moment.
+func (c *randomRun) sendReports(from, to *server) {
 	if from.Node != nil && from != to {
-		c.traces = append(c.traces, tracesUnderWay{from.id, to.id, from.Traces(to.id)})
+		c.reports = append(c.reports, reportInFlight{from.id, to.id, from.Traces(to.id)})
 	}
-	if len(c.traces) > 0 {
-		t := c.traces[c.random.IntN(len(c.traces))]
+	if len(c.reports) > 0 {
+		t := c.reports[c.random.IntN(len(c.reports))]
 		if s := c.servers[t.to]; s.Node != nil {
 			s.TakeTraces(t.from, t.text)
 		}
 	}
 }
 
-func (c *chaos) restart(s *server) {
+func (c *randomRun) restart(s *server) {
 	if s.Node == nil && c.ended[s.id] == nil {
 		c.start(s.id)
 	}
 }
 
-// mend ends all faults, and waits until all servers have the same state.
-func (c *chaos) mend() {
+// heal ends all faults, and waits until all servers have the same state.
+func (c *randomRun) heal() {
 	for _, a := range c.servers {
 		a.storage.Stall(false)
 		for _, b := range c.servers {
@@ -121,7 +121,7 @@ func (c *chaos) mend() {
 		c.restart(c.servers[id])
 	}
 	c.until("all servers have the same state", time.Minute, func() bool {
-		c.bury()
+		c.noteStopped()
 		first := c.running()[0].Status()
 		return !slices.ContainsFunc(c.running(), func(s *server) bool {
 			st := s.Status()
@@ -143,8 +143,8 @@ func (c *chaos) mend() {
 	}
 }
 
-// bury notes which servers have stopped by themselves.
-func (c *chaos) bury() {
+// noteStopped notes which servers have stopped by themselves.
+func (c *randomRun) noteStopped() {
 	for _, s := range c.running() {
 		if err := s.Err(); err != nil {
 			c.ended[s.id] = err
@@ -156,7 +156,7 @@ func (c *chaos) bury() {
 // A command that was reported as executed is in the log, and one that was reported as not executed
 // is not. A read sees everything that was answered before. Each client gets one answer.
 func TestRandomAnswers(t *testing.T) {
-	eachSeed(t, 0, func(t *testing.T, c *chaos) {
+	eachSeed(t, 0, func(t *testing.T, c *randomRun) {
 		c.start(4)
 		c.start(5)
 		c.untilVoters(5)
@@ -192,7 +192,7 @@ func TestRandomAnswers(t *testing.T) {
 				})
 			}
 		}
-		c.mend()
+		c.heal()
 		time.Sleep(ProposeTimeout)
 		mu.Lock()
 		defer mu.Unlock()
@@ -211,9 +211,9 @@ func TestRandomAnswers(t *testing.T) {
 // Servers join, are removed, and are away for so long that they are removed. In the end each server
 // is a member, or knows that it was removed.
 func TestRandomMembers(t *testing.T) {
-	eachSeed(t, 3*time.Second, func(t *testing.T, c *chaos) {
+	eachSeed(t, 3*time.Second, func(t *testing.T, c *randomRun) {
 		for end := c.clock.Now() + 30*time.Second; c.clock.Now() < end; c.act() {
-			c.bury()
+			c.noteStopped()
 			s, other := c.any(), c.any()
 			switch c.random.IntN(40) {
 			case 0:
@@ -234,14 +234,14 @@ func TestRandomMembers(t *testing.T) {
 				}
 			}
 		}
-		c.mend()
+		c.heal()
 		for id, err := range c.ended {
 			if !errors.Is(err, ErrRemoved) {
 				t.Errorf("server %d stopped: %v", id, err)
 			}
 		}
 		c.until("enough servers vote", time.Minute, func() bool {
-			c.bury()
+			c.noteStopped()
 			leader := c.leader()
 			return leader != nil && len(leader.Status().Configuration.Voters) == min(DefaultVoters, len(c.running()))
 		})

@@ -18,7 +18,7 @@ import (
 // These tests lose the data of a minority after the membership has changed, or start a second history.
 
 // grow lets servers join until the cluster has size voters, and commits the command "acknowledged".
-func (f *founders) grow(size int, joining ...raft.ID) {
+func (f *bootstrapCluster) grow(size int, joining ...raft.ID) {
 	f.up(joining...)
 	f.until("they vote", time.Minute, func() bool {
 		leader := f.leader()
@@ -29,7 +29,7 @@ func (f *founders) grow(size int, joining ...raft.ID) {
 }
 
 func TestOldCopyOfTheFirstServerWaitsForTheOthers(t *testing.T) {
-	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 1, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1)
 		f.propose(f.servers[1], "alone")
 		old := f.disks[1].clone()
@@ -44,7 +44,7 @@ func TestOldCopyOfTheFirstServerWaitsForTheOthers(t *testing.T) {
 }
 
 func TestServerDoesNotLeadWhileItReplaysItsTimeAsSoleVoter(t *testing.T) {
-	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 1, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft = 0, raft.Config{} }
 		f.up(1)
 		for i := range 300 {
@@ -66,7 +66,7 @@ func TestServerDoesNotLeadWhileItReplaysItsTimeAsSoleVoter(t *testing.T) {
 }
 
 func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
 		f.down(3)
@@ -84,7 +84,7 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 
 // A leader that removes itself is not among the new voters, but still counts the acknowledgment that was lost.
 func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
-	withFounders(t, 4, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 4, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3, 4)
 		f.settle()
 		leader := f.leader()
@@ -103,7 +103,7 @@ func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
 		f.down(victim)
 		delete(f.disks, victim)
 		f.up(victim)
-		time.Sleep(traceInterval)
+		time.Sleep(exchangeInterval)
 		f.partition(late, deaf, true)
 		f.partition(late, victim, true)
 		f.partition(leader.id, late, false)
@@ -117,7 +117,7 @@ func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
 }
 
 func TestRecoveryDoesNotWaitForARemovedServerThatIsStillListed(t *testing.T) {
-	withFounders(t, 4, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 4, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.configure = func(cfg *Config) { cfg.Transport = listedPort{cfg.Transport.(*MemoryPort), f.ids()} }
 		f.up(1, 2, 3, 4)
 		f.settle()
@@ -133,7 +133,7 @@ func TestRecoveryDoesNotWaitForARemovedServerThatIsStillListed(t *testing.T) {
 }
 
 func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
-	withFounders(t, 1, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 1, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1)
 		f.grow(3, 2, 3)
 		f.down(1, 2, 3)
@@ -152,7 +152,7 @@ func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
 }
 
 func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		fill := func(at raft.ID, n int) {
 			for i := range n {
 				f.propose(f.servers[at], fmt.Sprint(at, i, strings.Repeat(".", 100)))
@@ -178,7 +178,7 @@ func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
 
 func TestMajorityBootstrapsIfAskedTo(t *testing.T) {
 	for _, asked := range [][]raft.ID{{2, 3}, {3}} {
-		withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+		withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 			f.configure = func(cfg *Config) { cfg.BootstrapWithMajority = slices.Contains(asked, cfg.ID) }
 			f.up(3)
 			f.staysLeaderless()
@@ -194,7 +194,7 @@ func TestMajorityBootstrapsIfAskedTo(t *testing.T) {
 // A transport that was written for 027124a exchanges no storage reports, so the nodes send them as frames.
 func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		f := &founders{cluster: c, disks: map[raft.ID]*disk{}}
+		f := &bootstrapCluster{cluster: c, disks: map[raft.ID]*disk{}}
 		start := func(ids ...raft.ID) {
 			for _, id := range ids {
 				s := &server{id: id, storage: f.disks[id].MemoryStorage, port: c.net.Port(id), machine: &list{}}

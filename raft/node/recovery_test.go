@@ -56,9 +56,9 @@ func (d *disk) clone() *disk {
 	return c
 }
 
-// founders is a cluster that is run as package server runs one: with Bootstrap and Repair, and with traces before the
+// bootstrapCluster is a cluster that is run as package server runs one: with Bootstrap and Repair, and with traces before the
 // first frame and then at intervals.
-type founders struct {
+type bootstrapCluster struct {
 	*cluster
 	random *rand.Rand
 	size   int
@@ -68,33 +68,33 @@ type founders struct {
 	cut map[[2]raft.ID]bool
 }
 
-const traceInterval = 300 * time.Millisecond
+const exchangeInterval = 300 * time.Millisecond
 
-func withFounders(t *testing.T, size int, seed uint64, test func(t *testing.T, f *founders)) {
+func withBootstrapCluster(t *testing.T, size int, seed uint64, test func(t *testing.T, f *bootstrapCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &founders{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 59)), size: size,
+		f := &bootstrapCluster{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 59)), size: size,
 			disks: map[raft.ID]*disk{}, cut: map[[2]raft.ID]bool{}}
 		var teller sync.WaitGroup
 		ctx, cancel := context.WithCancel(t.Context())
 		defer teller.Wait()
 		defer cancel()
 		teller.Go(func() {
-			for ; ctx.Err() == nil; time.Sleep(traceInterval) {
-				f.tellAll()
+			for ; ctx.Err() == nil; time.Sleep(exchangeInterval) {
+				f.exchangeReports()
 			}
 		})
 		test(t, f)
 	})
 }
 
-func (f *founders) ids() (ids []raft.ID) {
+func (f *bootstrapCluster) ids() (ids []raft.ID) {
 	for id := range f.size {
 		ids = append(ids, raft.ID(id+1))
 	}
 	return ids
 }
 
-func (f *founders) tellAll() {
+func (f *bootstrapCluster) exchangeReports() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, from := range f.running() {
@@ -107,7 +107,7 @@ func (f *founders) tellAll() {
 }
 
 // partition cuts or heals the link between two servers.
-func (f *founders) partition(a, b raft.ID, cut bool) {
+func (f *bootstrapCluster) partition(a, b raft.ID, cut bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.cut[[2]raft.ID{a, b}], f.cut[[2]raft.ID{b, a}] = cut, cut
@@ -116,7 +116,7 @@ func (f *founders) partition(a, b raft.ID, cut bool) {
 }
 
 // up starts servers with what their disks have. Ids above the size join.
-func (f *founders) up(ids ...raft.ID) {
+func (f *bootstrapCluster) up(ids ...raft.ID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range ids {
@@ -157,7 +157,7 @@ func (f *founders) up(ids ...raft.ID) {
 	}
 }
 
-func (f *founders) down(ids ...raft.ID) {
+func (f *bootstrapCluster) down(ids ...raft.ID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range ids {
@@ -167,10 +167,10 @@ func (f *founders) down(ids ...raft.ID) {
 	}
 }
 
-func (f *founders) phase(id raft.ID) Phase { return f.servers[id].Status().Recovery.Phase }
+func (f *bootstrapCluster) phase(id raft.ID) Phase { return f.servers[id].Status().Recovery.Phase }
 
 // settle waits until the running servers have recovered, and have applied the same commands, these among them.
-func (f *founders) settle(commands ...string) {
+func (f *bootstrapCluster) settle(commands ...string) {
 	f.t.Helper()
 	f.until("all have recovered and agree", time.Minute, func() bool {
 		leader := f.leader()
@@ -193,7 +193,7 @@ func (f *founders) settle(commands ...string) {
 }
 
 // staysLeaderless checks that no server is elected for a long time.
-func (f *founders) staysLeaderless() {
+func (f *bootstrapCluster) staysLeaderless() {
 	f.t.Helper()
 	for range 200 {
 		if time.Sleep(100 * time.Millisecond); f.leader() != nil {
@@ -213,7 +213,7 @@ var diskFaults = []struct {
 }
 
 func TestBootstrapWaitsForAllFounders(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.staysLeaderless()
 		if r := f.servers[2].Status().Recovery; r.Phase != PhaseBootstrap || !slices.Equal(r.Waiting, []raft.ID{3}) {
@@ -233,7 +233,7 @@ func TestBootstrapWaitsForAllFounders(t *testing.T) {
 }
 
 func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.propose(f.servers[1], "first")
 		f.settle("first")
@@ -255,7 +255,7 @@ func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
 }
 
 func TestFoundersWithDifferentFirstSavesWait(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.configure = func(cfg *Config) {
 			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.Found(1, 2, 3), 2, 5}, nil }
@@ -273,7 +273,7 @@ func TestFoundersWithDifferentFirstSavesWait(t *testing.T) {
 func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 	for _, fault := range diskFaults {
 		t.Run(fault.name, func(t *testing.T) {
-			withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+			withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 				f.up(1, 2, 3)
 				f.settle()
 				f.down(3)
@@ -300,12 +300,12 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 
 // The storage shows no sign of the rollback, and all servers have restarted. Server 3 has stored what 2 had told.
 func TestStoredWatermarkShowsARollback(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
 		old := f.disks[2].clone()
 		f.propose(f.servers[1], "seen by all")
-		time.Sleep(watermarkPause + 2*traceInterval)
+		time.Sleep(watermarkPause + 2*exchangeInterval)
 		f.down(3)
 		f.propose(f.servers[1], "acknowledged")
 		f.down(1, 2)
@@ -319,7 +319,7 @@ func TestStoredWatermarkShowsARollback(t *testing.T) {
 
 func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 	for _, size := range []int{3, 5} {
-		withFounders(t, size, 1, func(t *testing.T, f *founders) {
+		withBootstrapCluster(t, size, 1, func(t *testing.T, f *bootstrapCluster) {
 			f.up(f.ids()...)
 			f.settle()
 			leader := f.leader()
@@ -343,7 +343,7 @@ func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 
 // The others remember that the server abstained, and the older copy has a vote of the same term.
 func TestSecondRecoveryInATermIsFinal(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
 		id := f.others(f.leader())[0].id
@@ -362,7 +362,7 @@ func TestSecondRecoveryInATermIsFinal(t *testing.T) {
 }
 
 func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
-	withFounders(t, 2, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 2, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.settle()
 		f.up(3)
@@ -382,7 +382,7 @@ func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
 }
 
 func TestEmptyFounderThatWasRemovedEnds(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
 		f.down(3)
@@ -394,7 +394,7 @@ func TestEmptyFounderThatWasRemovedEnds(t *testing.T) {
 }
 
 func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
-	withFounders(t, 3, 1, func(t *testing.T, f *founders) {
+	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.propose(f.servers[1], "kept")
 		f.settle("kept")
@@ -422,7 +422,7 @@ func (p listedPort) Servers() []raft.ID { return p.servers }
 func TestMovedClusterNeedsAListOrAcceptLoss(t *testing.T) {
 	for i := range 6 {
 		size, listed := 1+i/2, i%2 == 0
-		withFounders(t, size, 1, func(t *testing.T, f *founders) {
+		withBootstrapCluster(t, size, 1, func(t *testing.T, f *bootstrapCluster) {
 			f.up(f.ids()...)
 			f.propose(f.servers[1], "acknowledged")
 			f.down(f.ids()...)

@@ -255,30 +255,34 @@ func TestSilentLearnerIsRemoved(t *testing.T) {
 	})
 }
 
-// sleeper is a clock that can be set forward, like a clock that runs while the machine is
+// suspendableClock is a clock that can be set forward, like a clock that runs while the machine is
 // suspended.
-type sleeper struct {
+type suspendableClock struct {
 	*SystemClock
 	slept atomic.Int64
 }
 
-func (s *sleeper) Now() time.Duration { return s.SystemClock.Now() + time.Duration(s.slept.Load()) }
-
-func (s *sleeper) Timer(fire func()) Timer { return sleeperTimer{s.SystemClock.Timer(fire), s} }
-
-type sleeperTimer struct {
-	Timer
-	clock *sleeper
+func (s *suspendableClock) Now() time.Duration {
+	return s.SystemClock.Now() + time.Duration(s.slept.Load())
 }
 
-func (t sleeperTimer) Reset(at time.Duration) {
+func (s *suspendableClock) Timer(fire func()) Timer {
+	return suspendableTimer{s.SystemClock.Timer(fire), s}
+}
+
+type suspendableTimer struct {
+	Timer
+	clock *suspendableClock
+}
+
+func (t suspendableTimer) Reset(at time.Duration) {
 	t.Timer.Reset(at - time.Duration(t.clock.slept.Load()))
 }
 
 // Time that the leader was suspended does not count as silence.
 func TestSuspensionDoesNotCountAsSilence(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		clock := &sleeper{SystemClock: c.clock}
+		clock := &suspendableClock{SystemClock: c.clock}
 		c.configure = func(cfg *Config) {
 			removing(cfg)
 			if cfg.ID == 1 {

@@ -10,13 +10,13 @@ import (
 	"tabraft/raft/wire"
 )
 
-// storageNews has the errors of the EventStorage events.
-type storageNews struct {
+// storageEvents has the errors of the EventStorage events.
+type storageEvents struct {
 	mu   sync.Mutex
 	list []error
 }
 
-func (s *storageNews) observe(e Event) {
+func (s *storageEvents) observe(e Event) {
 	if e.Kind == EventStorage {
 		s.mu.Lock()
 		s.list = append(s.list, e.Err)
@@ -24,7 +24,7 @@ func (s *storageNews) observe(e Event) {
 	}
 }
 
-func (s *storageNews) are(t *testing.T, want ...error) {
+func (s *storageEvents) are(t *testing.T, want ...error) {
 	t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +42,7 @@ func (s *storageNews) are(t *testing.T, want ...error) {
 // If a save does not end, the leader reports it, and lets another server lead.
 func TestLeaderWithStalledStorageTransfersLeadership(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		var news storageNews
+		var news storageEvents
 		c.configure = func(cfg *Config) { cfg.Observer = news.observe }
 		c.three()
 		leader := c.leader()
@@ -135,8 +135,8 @@ func TestLeaderStaysIfNoOtherServerCanLead(t *testing.T) {
 // Time that the machine was suspended does not count towards the duration of a save.
 func TestSuspensionDoesNotCountAsSlowSave(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		clock := &sleeper{SystemClock: c.clock}
-		var news storageNews
+		clock := &suspendableClock{SystemClock: c.clock}
+		var news storageEvents
 		c.configure = func(cfg *Config) {
 			if cfg.ID == 1 {
 				cfg.Clock, cfg.Observer = clock, news.observe
@@ -161,16 +161,16 @@ func TestSuspensionDoesNotCountAsSlowSave(t *testing.T) {
 	})
 }
 
-// deafToTransfer is a Transport that loses all TimeoutNow messages, and counts transfers. A
+// dropsTimeoutNow is a Transport that loses all TimeoutNow messages, and counts transfers. A
 // transfer has several such messages.
-type deafToTransfer struct {
+type dropsTimeoutNow struct {
 	Transport
 	clock Clock
 	tries *atomic.Int32
 	last  *atomic.Int64
 }
 
-func (d deafToTransfer) Send(to raft.ID, frame []byte) bool {
+func (d dropsTimeoutNow) Send(to raft.ID, frame []byte) bool {
 	if f, err := wire.Decode(frame); err == nil && f.Kind == wire.KindRaft {
 		for _, m := range f.Messages {
 			if m.Type == raft.TimeoutNow {
@@ -191,7 +191,7 @@ func TestFailedTransfersAreRepeatedSeldom(t *testing.T) {
 		var tries atomic.Int32
 		var last atomic.Int64
 		last.Store(-int64(time.Hour))
-		c.configure = func(cfg *Config) { cfg.Transport = deafToTransfer{cfg.Transport, c.clock, &tries, &last} }
+		c.configure = func(cfg *Config) { cfg.Transport = dropsTimeoutNow{cfg.Transport, c.clock, &tries, &last} }
 		c.three()
 		leader := c.leader()
 		leader.storage.Stall(true)

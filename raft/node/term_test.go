@@ -25,7 +25,7 @@ func (c *cluster) sendTerm(from raft.ID, typ raft.MessageType, term uint64) {
 // highest possible term there could be no election.
 func TestFarTermIsRefused(t *testing.T) {
 	for _, typ := range []raft.MessageType{raft.AppendEntriesReply, raft.RequestVoteReply, raft.AppendEntries, raft.RequestVote} {
-		for _, from := range []raft.ID{stranger, 3} {
+		for _, from := range []raft.ID{nonMember, 3} {
 			ofThree(t, func(t *testing.T, c *cluster) {
 				c.servers[1].crash()
 				c.servers[3].crash()
@@ -47,16 +47,16 @@ func TestFarTermIsRefused(t *testing.T) {
 // higher term. The leader goes on.
 func TestAnswerOfRemovedServerDoesNotDeposeLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
+		c, leader, seen := threeWithRejections(t)
 		term := leader.Status().Term
-		leader.PeerUp(stranger)
-		answer := raft.Message{Type: raft.AppendEntriesReply, From: stranger, To: leader.id, Term: term + 1, Reject: true}
-		leader.Deliver(stranger, wire.AppendRaft(nil, testCluster, []raft.Message{answer}))
+		leader.PeerUp(nonMember)
+		answer := raft.Message{Type: raft.AppendEntriesReply, From: nonMember, To: leader.id, Term: term + 1, Reject: true}
+		leader.Deliver(nonMember, wire.AppendRaft(nil, testCluster, []raft.Message{answer}))
 		synctest.Wait()
 		if s := leader.Status(); s.Role != raft.Leader || s.Term != term {
 			t.Errorf("%v of term %d, before it led term %d", s.Role, s.Term, term)
 		}
-		if refused := seen.of(stranger, errStranger.Error()); refused != 1 {
+		if refused := seen.of(nonMember, errNonMember.Error()); refused != 1 {
 			t.Errorf("%d refused", refused)
 		}
 		c.propose(leader, "still works")

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/wire"
 )
 
-// tellRemoval delivers a frame in which from tells a server that it was removed.
-func tellRemoval(to *server, from raft.ID) {
+// notifyRemoval delivers a frame in which from tells a server that it was removed.
+func notifyRemoval(to *server, from raft.ID) {
 	h := wire.Header{Cluster: testCluster, From: from}
 	to.Deliver(from, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeRemoved, Leader: from}))
 }
@@ -20,29 +20,29 @@ func tellRemoval(to *server, from raft.ID) {
 // could make a member delete its state.
 func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
+		c, leader, seen := threeWithRejections(t)
 		told := func(when string, s *server) {
 			t.Helper()
-			tellRemoval(s, stranger)
+			notifyRemoval(s, nonMember)
 			synctest.Wait()
 			if err := s.Err(); err != nil {
 				t.Fatalf("%s: %v", when, err)
 			}
 		}
-		leader.PeerUp(stranger)
+		leader.PeerUp(nonMember)
 		told("it leads", leader)
 		for _, s := range c.others(leader) {
 			s.crash()
 		}
 		c.until("it does not lead", 5*time.Second, func() bool { return leader.Status().Leader == raft.None })
 		told("it knows no leader", leader)
-		if refused := seen.of(stranger, errNotAsked.Error()); refused != 2 {
+		if refused := seen.of(nonMember, errNotAsked.Error()); refused != 2 {
 			t.Errorf("%d refused", refused)
 		}
 
 		// After a while it asks, since the cluster may have replaced all servers that it knows.
 		time.Sleep(membership.StrandedAfter + 2*membership.RetryInterval)
-		tellRemoval(leader, stranger)
+		notifyRemoval(leader, nonMember)
 		<-leader.Done()
 		if err := leader.Err(); err != ErrRemovedAway {
 			t.Errorf("it ended with %v", err)
@@ -55,12 +55,12 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.start(1)
 		late := c.start(2)
-		late.PeerUp(stranger) // late asks the stranger, too, until it is let in
+		late.PeerUp(nonMember) // late asks the stranger, too, until it is let in
 		c.until("it is in", 5*time.Second, func() bool { st := late.Status(); return st.Configuration.IsVoter(2) && st.Leader == 1 })
 		time.Sleep(joinReplyTimeout + time.Second)
 		c.servers[1].crash()
 		c.until("it knows no leader", 5*time.Second, func() bool { return late.Status().Leader == raft.None })
-		tellRemoval(late, stranger)
+		notifyRemoval(late, nonMember)
 		synctest.Wait()
 		if err := late.Err(); err != nil {
 			t.Errorf("it ended with %v", err)
@@ -72,8 +72,8 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 func TestUnaskedJoinReplyIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		fresh := c.start(4) // no PeerUp: with it, the server could ask the stranger first
-		h := wire.Header{Cluster: testCluster + 1, From: stranger}
-		fresh.Deliver(stranger, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: stranger}))
+		h := wire.Header{Cluster: testCluster + 1, From: nonMember}
+		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: nonMember}))
 		synctest.Wait()
 		if cluster := fresh.Status().Cluster; cluster != 0 {
 			t.Errorf("it is in cluster %d", cluster)
@@ -94,10 +94,10 @@ func TestServerLearnsThatClusterIsFull(t *testing.T) {
 			}
 		}
 		fresh := c.start(4)
-		fresh.PeerUp(stranger)
+		fresh.PeerUp(nonMember)
 		synctest.Wait() // it has asked
-		h := wire.Header{Cluster: testCluster, From: stranger}
-		fresh.Deliver(stranger, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeFull, Leader: stranger}))
+		h := wire.Header{Cluster: testCluster, From: nonMember}
+		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeFull, Leader: nonMember}))
 		synctest.Wait()
 		if cluster := fresh.Status().Cluster; why != ErrFull || cluster != 0 {
 			t.Errorf("it was told %v, and is in cluster %d", why, cluster)

@@ -164,15 +164,15 @@ func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
 func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 4)
-	founders, joiner := all[:3], all[3]
-	for _, m := range founders {
+	initialMembers, joiner := all[:3], all[3]
+	for _, m := range initialMembers {
 		m.cfg.Servers = m.cfg.Servers[:3]
 	}
-	startStores(founders...)
-	_, others := leaderOf(t, founders...)
+	startStores(initialMembers...)
+	_, others := leaderOf(t, initialMembers...)
 	const count = 20
 	others[0].proposeAll("large ", count, 150_000, func() {})
-	for _, m := range founders {
+	for _, m := range initialMembers {
 		m.wantOnce(count)
 		_, err := m.Snapshot(t.Context())
 		must.Succeed(t, err)
@@ -181,7 +181,7 @@ func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
 			t.Errorf("the files %v have %s bytes", files, m.metric("tabraft_snapshot_bytes"))
 		}
 	}
-	stop(founders...)
+	stop(initialMembers...)
 	joiner.cfg.Join = true
 	startStores(all...)
 	for _, m := range all {

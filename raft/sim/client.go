@@ -106,13 +106,13 @@ func (w *world) act(c *client, s *server, code uint64) {
 		return
 	}
 	c.attempt++
-	if w.flaw == staleReads {
+	if w.bug == staleReads {
 		w.answerRead(reader{c, c.attempt}, s)
 		return
 	}
 	s.asking = append(s.asking, reader{c, c.attempt})
-	if w.chaos != nil {
-		w.chaos.afterInput(s)
+	if w.scheduler != nil {
+		w.scheduler.afterInput(s)
 	}
 }
 
@@ -191,8 +191,8 @@ func (w *world) propose(c *client, s *server, o *op, data []byte) {
 
 // refused tells the random scheduler, if it is running, that server s has rejected a client's request.
 func (w *world) refused(c *client, s *server) {
-	if w.chaos != nil {
-		w.chaos.scheduleRetry(c, s)
+	if w.scheduler != nil {
+		w.scheduler.scheduleRetry(c, s)
 	}
 }
 
@@ -271,8 +271,8 @@ func (w *world) finish(c *client, r kv.Result) {
 
 // idle tells the random scheduler, if it is running, that a client may begin its next operation.
 func (w *world) idle(c *client) {
-	if w.chaos != nil {
-		w.chaos.scheduleNextOp(c)
+	if w.scheduler != nil {
+		w.scheduler.scheduleNextOp(c)
 	}
 }
 

@@ -58,11 +58,11 @@ func (w *world) write(s *server) {
 	d := &s.disk
 	save := d.writing[0]
 	d.writing = slices.Delete(d.writing, 0, 1)
-	if w.flaw != reportEarly {
+	if w.bug != reportEarly {
 		d.unreported = append(d.unreported, save.Seq)
 	}
 	d.hard = save.HardState
-	if w.set.Wire && w.flaw == noFlaw {
+	if w.set.Wire && w.bug == noBug {
 		w.replay(s, save)
 	}
 	if save.Snapshot != nil {

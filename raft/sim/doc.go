@@ -1,7 +1,7 @@
 // Package sim is a deterministic simulator for package raft. In virtual time it runs servers with disks and clocks, a
 // network and clients, with one checker for each invariant.
 //
-// Everything that happens is drawn from a seed (chaos.go, faults.go):
+// Everything that happens is drawn from a seed (scheduler.go, faults.go):
 //   - Messages are lost, duplicated, delayed or reordered. Links are slow or partitioned, in one
 //     direction or both.
 //   - Disks are slow, fail, lose unfinished writes at a crash, and report out of order.
@@ -12,7 +12,7 @@
 //   - Clients with sessions write, and read with and without the log.
 //
 // After every event the world checks the rules of rules.go. At the end of a run all faults stop
-// (calm.go), and the cluster must work again.
+// (liveness.go), and the cluster must work again.
 //
 // The same events (event.go) make the same run, byte for byte, on any machine. So a run that breaks
 // a rule is recorded, and Shrink leaves out events as long as the rule still breaks. The remaining

@@ -19,14 +19,14 @@ func (s *Settings) far() {
 func TestFarApart(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(20) {
-		set := Settings{Seed: seed, Steps: 10000, Servers: 5, Founders: 5, Clients: 5, Keys: 2, Think: 100 * time.Millisecond,
+		set := Settings{Seed: seed, Steps: 10000, Servers: 5, InitialVoters: 5, Clients: 5, Keys: 2, Think: 100 * time.Millisecond,
 			Reads: 500, Ordered: true, WriteMin: time.Millisecond, WriteMax: 20 * time.Millisecond}
 		set.far()
 		w, err := newWorld(set)
 		must.Succeed(t, err)
 		broken := w.guard(func() {
-			w.chaos = newChaos(w)
-			w.chaos.run(set.Steps)
+			w.scheduler = newScheduler(w)
+			w.scheduler.run(set.Steps)
 		})
 		if s := &w.stats; broken != nil || s[Leaders] != 1 || s[Commands] == 0 || s[ReadsByLeader] == 0 ||
 			s[ReadsByFollower] == 0 {

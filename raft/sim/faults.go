@@ -24,19 +24,19 @@ const (
 )
 
 // faultInterval returns the mean time between two faults of a kind, or 0 if that kind is disabled.
-func (c *chaos) faultInterval(kind int) time.Duration {
+func (c *scheduler) faultInterval(kind int) time.Duration {
 	set := &c.w.set
 	return [faultCount]time.Duration{set.PartitionEvery, set.CrashEvery, set.FailEvery, set.SuspendEvery, set.JumpEvery,
 		set.PeerDowns, set.ReconfigureEvery, set.TransferEvery, set.CompactEvery, set.DamageEvery}[kind]
 }
 
-func (c *chaos) nextFault(kind int) {
+func (c *scheduler) nextFault(kind int) {
 	if d := c.faultInterval(kind); d > 0 {
 		c.after(c.upTo(2*d), scheduledItem{what: dueFault, ref: uint32(kind)})
 	}
 }
 
-func (c *chaos) fault(kind int) {
+func (c *scheduler) fault(kind int) {
 	// Half of all faults hit the leader.
 	s := c.leader()
 	if s == nil || c.chance(500) {
@@ -89,7 +89,7 @@ func (c *chaos) fault(kind int) {
 }
 
 // serverWithPendingSave returns a server with unfinished saves, or the given server if there is none.
-func (c *chaos) serverWithPendingSave(s *server) *server {
+func (c *scheduler) serverWithPendingSave(s *server) *server {
 	n := int(s.id)
 	for i := range c.w.servers {
 		if other := c.w.servers[(n+i)%len(c.w.servers)]; len(other.disk.writing) > 0 {
@@ -100,7 +100,7 @@ func (c *chaos) serverWithPendingSave(s *server) *server {
 }
 
 // leader returns the running leader of the latest term, or nil.
-func (c *chaos) leader() *server {
+func (c *scheduler) leader() *server {
 	var leader *server
 	for _, s := range c.w.servers {
 		if s.up() && s.view.Role == raft.Leader && (leader == nil || leader.view.Term < s.view.Term) {
@@ -110,7 +110,7 @@ func (c *chaos) leader() *server {
 	return leader
 }
 
-func (c *chaos) crash(s *server, how Kind) {
+func (c *scheduler) crash(s *server, how Kind) {
 	if !s.up() {
 		return
 	}
@@ -120,14 +120,14 @@ func (c *chaos) crash(s *server, how Kind) {
 }
 
 // suspend stops a server's driver for some time. Its clock runs on or, more rarely, stands still.
-func (c *chaos) suspend(s *server) {
+func (c *scheduler) suspend(s *server) {
 	if !s.up() || s.timer.suspended > c.w.now {
 		return
 	}
 	c.w.stats[Suspensions]++
 	d := c.upTo(c.w.set.SuspendMax)
 	s.timer.suspended = c.w.now + d
-	if (!c.w.set.LeaseReads || c.w.flaw == badClocks) && c.chance(300) {
+	if (!c.w.set.LeaseReads || c.w.bug == badClocks) && c.chance(300) {
 		c.w.stats[FrozenClocks]++
 		c.setClock(s, 0, 0)
 		c.after(d, scheduledItem{what: dueThaw, a: uint8(s.id)})
@@ -135,7 +135,7 @@ func (c *chaos) suspend(s *server) {
 }
 
 // randomClockRate returns a random clock rate, in thousandths of the true rate.
-func (c *chaos) randomClockRate() int {
+func (c *scheduler) randomClockRate() int {
 	skew := c.w.set.Skew
 	return 1000 - skew + c.rng.IntN(2*skew+1)
 }
@@ -145,7 +145,7 @@ const partitionTimeouts = 4
 
 // cutLinks makes a partition. It cuts off one server, separates two groups in one or both
 // directions, or cuts random links.
-func (c *chaos) cutLinks(victim *server) {
+func (c *scheduler) cutLinks(victim *server) {
 	c.heal()
 	c.w.stats[Partitions]++
 	how, side := c.rng.IntN(6), c.rng.IntN(1<<len(c.w.servers))
@@ -173,7 +173,7 @@ func (c *chaos) cutLinks(victim *server) {
 }
 
 // heal ends the partition.
-func (c *chaos) heal() {
+func (c *scheduler) heal() {
 	c.partition++
 	c.w.meet.cut = false
 	for i := range c.links {
@@ -184,7 +184,7 @@ func (c *chaos) heal() {
 }
 
 // reconfigure asks the leader for a random set of members.
-func (c *chaos) reconfigure() {
+func (c *scheduler) reconfigure() {
 	leader := c.leader()
 	if leader == nil {
 		return

@@ -113,7 +113,7 @@ func (w *world) beginRecovery(s *server) {
 	for _, from := range w.servers {
 		from.outgoing[s.id-1].report = nil // the connection is new
 	}
-	if s.loss.suspect = s.loss.suspect || w.set.AssumeRollback && s.lives > 1; !s.loss.suspect {
+	if s.loss.suspect = s.loss.suspect || w.set.AssumeRollback && s.incarnation > 1; !s.loss.suspect {
 		return
 	}
 	var listed []raft.ID
@@ -159,7 +159,7 @@ func (l *link) needsReports() bool {
 }
 
 // sendReports lets every server send its report, which arrives after a random delay.
-func (c *chaos) sendReports() {
+func (c *scheduler) sendReports() {
 	set := &c.w.set
 	for _, from := range c.w.servers {
 		for _, l := range from.outgoing[:len(c.w.servers)] {
@@ -175,7 +175,7 @@ func (c *chaos) sendReports() {
 }
 
 // damage crashes a server and damages its disk, or takes a copy of the disk.
-func (c *chaos) damage(s *server) {
+func (c *scheduler) damage(s *server) {
 	if c.chance(200) {
 		c.do(Event{Kind: Copy, A: uint8(s.id)})
 		return

@@ -75,8 +75,8 @@ func (w *world) observe(s *server) {
 // input is called after every call into a core except Ready, because the core may then have new output.
 func (w *world) input(s *server) {
 	w.observe(s)
-	if w.chaos != nil {
-		w.chaos.afterInput(s)
+	if w.scheduler != nil {
+		w.scheduler.afterInput(s)
 	}
 }
 

@@ -27,10 +27,10 @@ func (w *world) run(trace io.Writer) Result {
 		w.trace = &transcript{trace}
 	}
 	broken := w.guard(func() {
-		w.chaos = newChaos(w)
-		w.chaos.run(w.set.Steps)
+		w.scheduler = newScheduler(w)
+		w.scheduler.run(w.set.Steps)
 		w.record = nil
-		w.runCalmPhase()
+		w.runFaultFreePhase()
 	})
 	return Result{w.stats, broken}
 }
@@ -62,7 +62,7 @@ func Replay(set Settings, events []Event, trace io.Writer) (Result, error) {
 			w.apply(&e)
 		}
 		w.checkHistories()
-		w.runCalmPhase()
+		w.runFaultFreePhase()
 	})
 	return Result{w.stats, broken}, nil
 }

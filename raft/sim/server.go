@@ -10,13 +10,13 @@ import (
 
 // server is one simulated server. Its disk survives crashes.
 type server struct {
-	id    raft.ID
-	cfg   raft.Config
-	disk  disk
-	clock clock
-	lives uint64
-	copy  raft.Stored // an earlier state of the disk
-	loss  loss
+	id          raft.ID
+	cfg         raft.Config
+	disk        disk
+	clock       clock
+	incarnation uint64
+	copy        raft.Stored // an earlier state of the disk
+	loss        loss
 
 	// Volatile state, which exists only while the server is running.
 	core    *raft.Core
@@ -59,17 +59,17 @@ func (h *lowBiased) Uint64() uint64 {
 
 // start starts a new incarnation of a server from its disk.
 func (w *world) start(s *server) {
-	s.lives++
-	if s.lives > 1 {
+	s.incarnation++
+	if s.incarnation > 1 {
 		w.stats[Starts]++
 		if s.disk.snapshot != nil {
 			w.stats[StartsFromSnapshot]++
 		}
 	}
 	cfg := s.cfg
-	cfg.Rand = rand.New(&lowBiased{*rand.NewPCG(w.set.Seed, uint64(s.id)<<32|s.lives), uint64(w.set.Hasty)})
+	cfg.Rand = rand.New(&lowBiased{*rand.NewPCG(w.set.Seed, uint64(s.id)<<32|s.incarnation), uint64(w.set.Hasty)})
 	st := w.load(s)
-	w.flawedStart(s, &st)
+	w.injectAtStart(s, &st)
 	core, err := raft.New(cfg, st, w.localTime(s))
 	if err != nil {
 		w.fail(ruleStart, "server %d does not start: %v", s.name(), err)
@@ -94,7 +94,7 @@ func (w *world) crash(s *server, n int) {
 	if len(s.disk.writing) > 0 {
 		w.stats[LostWrites]++
 	}
-	w.flawedCrash(s)
+	w.injectAtCrash(s)
 	s.disk.dropPendingSaves()
 	s.core, s.machine, s.waiting, s.asking, s.reading = nil, nil, nil, nil, nil
 	clear(s.asked)
@@ -118,14 +118,14 @@ func (w *world) ready(s *server) {
 		w.checkSave(s, rd.Save)
 		s.disk.lastSave = *rd.Save
 		s.disk.writing = append(s.disk.writing, rd.Save)
-		if w.flaw == reportEarly {
+		if w.bug == reportEarly {
 			s.disk.unreported = append(s.disk.unreported, rd.Save.Seq)
 		}
-		if w.trace != nil && !w.calm {
+		if w.trace != nil && !w.faultFree {
 			w.trace.save(rd.Save)
 		}
-		if w.chaos != nil {
-			w.chaos.scheduleWrite(s)
+		if w.scheduler != nil {
+			w.scheduler.scheduleWrite(s)
 		}
 	}
 	for i := range rd.Messages {
@@ -134,11 +134,11 @@ func (w *world) ready(s *server) {
 		w.countSent(m)
 		l := s.outgoing[m.To-1]
 		n := l.send(w.roundTrip(m))
-		if w.trace != nil && !w.calm {
+		if w.trace != nil && !w.faultFree {
 			w.trace.sent(m)
 		}
-		if w.chaos != nil {
-			w.chaos.scheduleArrival(l, n)
+		if w.scheduler != nil {
+			w.scheduler.scheduleArrival(l, n)
 		}
 	}
 	if rd.Snapshot != nil {
@@ -158,7 +158,7 @@ func (w *world) ready(s *server) {
 			w.fail(ruleAll, "server %d: Ready twice in a row gives %+v", s.name(), again)
 		}
 	}
-	if w.chaos != nil {
-		w.chaos.setTimer(s)
+	if w.scheduler != nil {
+		w.scheduler.setTimer(s)
 	}
 }

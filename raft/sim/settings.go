@@ -36,12 +36,12 @@ type Settings struct {
 	// Steps is the number of events before the calm phase.
 	Steps int
 
-	Servers  int // 1 to MaxServers
-	Founders int // how many of the servers are initial voters
-	Clients  int // 0 to MaxClients
-	Keys     int // how many keys the clients use at a time
-	Think    time.Duration
-	Reads    int // chance that an operation is a linearizable read
+	Servers       int // 1 to MaxServers
+	InitialVoters int `json:"Founders"` // how many of the servers are initial voters
+	Clients       int // 0 to MaxClients
+	Keys          int // how many keys the clients use at a time
+	Think         time.Duration
+	Reads         int // chance that an operation is a linearizable read
 
 	// The network. A message takes [DelayMin, DelayMax), and ten times as long on a slow link.
 	DelayMin, DelayMax time.Duration
@@ -94,8 +94,8 @@ type Settings struct {
 	// Wire: messages and saves are encoded and decoded on their way.
 	Wire bool
 
-	// Flaw names an injected bug, by which the simulation breaks the core's contract; see Flaws.
-	Flaw string `json:",omitempty"`
+	// Bug names an injected bug, by which the simulation breaks the core's contract; see Bugs.
+	Bug string `json:"Flaw,omitempty"`
 }
 
 // Draw returns the random settings for a seed. The rate of faults varies widely between seeds.
@@ -106,7 +106,7 @@ func Draw(seed uint64, steps int) Settings {
 	us := func(from ...int) time.Duration { return time.Duration(pick(from...)) * time.Microsecond }
 	s := Settings{Seed: seed, Steps: steps}
 	s.Servers = pick(2, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7)
-	s.Founders = s.Servers
+	s.InitialVoters = s.Servers
 	s.Clients, s.Keys = pick(1, 3, 4, 6), pick(1, 2, 3)
 	s.Think, s.Reads = ms(1, 10, 50, 100), pick(0, 200, 500)
 
@@ -130,7 +130,7 @@ func Draw(seed uint64, steps int) Settings {
 	s.PeerDowns = ms(0, 200, 1000)
 	s.ReconfigureEvery = ms(0, 50, 300)
 	if s.ReconfigureEvery > 0 { // the other servers can join
-		s.Founders = 1 + rng.IntN(s.Servers)
+		s.InitialVoters = 1 + rng.IntN(s.Servers)
 	}
 	s.TransferEvery = ms(0, 0, 100)
 	s.CompactEvery, s.CompactEntries = ms(0, 0, 300), pick(0, 5, 50, 50)
@@ -163,8 +163,8 @@ func Draw(seed uint64, steps int) Settings {
 // validate returns an error for impossible settings. Settings may come from a file.
 func (s *Settings) validate() error {
 	switch {
-	case s.Servers < 1 || s.Servers > MaxServers || s.Founders < 1 || s.Founders > s.Servers:
-		return fmt.Errorf("sim: %d founders of %d servers, there may be 1 to %d", s.Founders, s.Servers, MaxServers)
+	case s.Servers < 1 || s.Servers > MaxServers || s.InitialVoters < 1 || s.InitialVoters > s.Servers:
+		return fmt.Errorf("sim: %d initial voters of %d servers, there may be 1 to %d", s.InitialVoters, s.Servers, MaxServers)
 	case s.Clients < 0 || s.Clients > MaxClients || s.Keys < 1 || s.Keys > maxKeys:
 		return fmt.Errorf("sim: %d clients and %d keys, there may be up to %d and 1 to %d", s.Clients, s.Keys, MaxClients,
 			maxKeys)
@@ -184,8 +184,8 @@ func (s *Settings) validate() error {
 	case s.Skew < 0 || s.Skew >= 1000:
 		return fmt.Errorf("sim: clocks cannot run at 1000 ± %d thousandths", s.Skew)
 	}
-	if _, ok := flaws[s.Flaw]; !ok && s.Flaw != "" {
-		return fmt.Errorf("sim: there is no flaw %q; there are: %s", s.Flaw, strings.Join(Flaws(), ", "))
+	if _, ok := bugs[s.Bug]; !ok && s.Bug != "" {
+		return fmt.Errorf("sim: there is no bug %q; there are: %s", s.Bug, strings.Join(Bugs(), ", "))
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (s *shrinker) try(events []Event) (*Broken, []Event) {
 		w.checkHistories() // if a history is wrong already, the calm phase is not needed
 		events = took
 		w.record = &took
-		w.runCalmPhase()
+		w.runFaultFreePhase()
 	})
 	s.spent += w.steps
 	if broken == nil || broken.End {

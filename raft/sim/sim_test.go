@@ -64,7 +64,7 @@ func TestDiskLossWhileMembersChange(t *testing.T) {
 	var sum Stats
 	for seed := first; seed < first+uint64(*flagSeeds); seed++ {
 		set := Draw(seed, *flagSteps)
-		set.Servers, set.Founders = max(set.Servers, 3), 1+2*int(seed%4/3)
+		set.Servers, set.InitialVoters = max(set.Servers, 3), 1+2*int(seed%4/3)
 		set.ReconfigureEvery = max(set.ReconfigureEvery, 100*time.Millisecond)
 		set.DamageEvery, set.Listed, set.AssumeRollback = 40*time.Millisecond, seed%3 > 0, seed%3 > 1
 		r, err := Run(set, nil)
@@ -170,26 +170,26 @@ func TestGolden(t *testing.T) {
 // The checkers find every flaw, and Shrink makes a short trace that needs the flaw. The traces are
 // kept for the reader:
 //
-//	go test ./raft/sim -run TestFlaws -update
-func TestFlaws(t *testing.T) {
+//	go test ./raft/sim -run TestInjectedBugs -update
+func TestInjectedBugs(t *testing.T) {
 	tier.Once(t)
-	for _, flaw := range Flaws() {
-		t.Run(flaw, func(t *testing.T) {
-			set, short := findFlaw(t, flaw)
+	for _, bug := range Bugs() {
+		t.Run(bug, func(t *testing.T) {
+			set, short := findBug(t, bug)
 			if *flagUpdate {
-				writeTrace(t, filepath.Join("testdata", flaw+".trace"), set, short)
+				writeTrace(t, filepath.Join("testdata", bug+".trace"), set, short)
 			}
-			set.Flaw = ""
+			set.Bug = ""
 			if r, err := Replay(set, short, nil); err != nil || r.Broken != nil {
-				t.Errorf("without the flaw: %v, %v", r.Broken, err)
+				t.Errorf("without the bug: %v, %v", r.Broken, err)
 			}
 		})
 	}
 }
 
-// findFlaw looks for a seed with which a flaw breaks a rule before the calm phase, and shrinks the
+// findBug looks for a seed with which a flaw breaks a rule before the calm phase, and shrinks the
 // events.
-func findFlaw(t *testing.T, flaw string) (Settings, []Event) {
+func findBug(t *testing.T, bug string) (Settings, []Event) {
 	t.Helper()
 	const longest = 150 // events of a shrunk trace, or a tenth of a long one
 	for seed := uint64(1); seed <= 1000; seed++ {
@@ -197,11 +197,11 @@ func findFlaw(t *testing.T, flaw string) (Settings, []Event) {
 		if set.Servers != 3 {
 			continue // a trace with three servers is the easiest to read
 		}
-		set.Flaw = flaw
+		set.Bug = bug
 		set.Reads = max(set.Reads, 200)
 		r, events, err := Record(set)
 		must.Succeed(t, err)
-		if r.Broken == nil || r.Broken.Calm && r.Broken.Rule != ruleLinear {
+		if r.Broken == nil || r.Broken.FaultFree && r.Broken.Rule != ruleLinear {
 			continue
 		}
 		short, again := Shrink(set, events, nil)
@@ -243,7 +243,7 @@ func TestTraces(t *testing.T) {
 			t.Fatalf("%s: %v", file, err)
 		}
 		r, err := Replay(set, events, nil)
-		if err != nil || (r.Broken != nil) != (set.Flaw != "") {
+		if err != nil || (r.Broken != nil) != (set.Bug != "") {
 			t.Errorf("%s: broken %v, %v", file, r.Broken, err)
 		}
 	}

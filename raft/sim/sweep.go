@@ -18,7 +18,7 @@ type Sweep struct {
 	First, Seeds uint64
 	Steps        int    // of each run, before the calm phase
 	Workers      int    // runs at a time, at least 1
-	Flaw         string // see Flaws; "" for no flaw
+	Bug          string // see Bugs; "" for none
 }
 
 // Summary is the result of a Sweep.
@@ -84,6 +84,6 @@ func (s Sweep) Run(ctx context.Context, progress func(*Summary)) (Summary, error
 
 func (s Sweep) settings(seed uint64) Settings {
 	set := Draw(seed, s.Steps)
-	set.Flaw = s.Flaw
+	set.Bug = s.Bug
 	return set
 }

@@ -55,7 +55,7 @@ func (w *world) replay(s *server, save *raft.Save) {
 // saves, and must equal the state of the simulated disk.
 func (w *world) load(s *server) raft.Stored {
 	st := s.disk.stored()
-	if !w.set.Wire || w.flaw != noFlaw {
+	if !w.set.Wire || w.bug != noBug {
 		return st
 	}
 	r := s.disk.replayed

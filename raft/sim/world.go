@@ -14,36 +14,36 @@ import (
 
 // Broken describes a violation: the invariant that a run violated, and how.
 type Broken struct {
-	Rule string
-	What string
-	Step int           // number of the event, from 1
-	At   time.Duration // true time
-	Calm bool          // it broke in the calm phase, after the events
-	End  bool          // a check of the whole run failed, rather than one event
+	Rule      string
+	What      string
+	Step      int           // number of the event, from 1
+	At        time.Duration // true time
+	FaultFree bool          // it broke in the calm phase, after the events
+	End       bool          // a check of the whole run failed, rather than one event
 }
 
 func (b *Broken) Error() string {
 	where := fmt.Sprintf("event %d", b.Step)
-	if b.Calm {
-		where += ", in the calm phase"
+	if b.FaultFree {
+		where += ", in the fault-free phase"
 	}
 	return fmt.Sprintf("%s: %s (%s, at %v)", b.Rule, b.What, where, b.At)
 }
 
 type world struct {
-	set     Settings
-	flaw    flaw
-	now     time.Duration
-	steps   int
-	servers []*server
-	clients []*client
-	chaos   *chaos // the random scheduler; nil in a replay and in the calm phase
-	record  *[]Event
-	trace   *transcript
-	calm    bool    // the calm phase has begun
-	cutOff  *server // in the calm phase: all its messages are lost
-	end     bool    // the present check concerns the whole run
-	stats   Stats
+	set       Settings
+	bug       bug
+	now       time.Duration
+	steps     int
+	servers   []*server
+	clients   []*client
+	scheduler *scheduler // the random scheduler; nil in a replay and in the calm phase
+	record    *[]Event
+	trace     *transcript
+	faultFree bool    // the calm phase has begun
+	cutOff    *server // in the calm phase: all its messages are lost
+	end       bool    // the present check concerns the whole run
+	stats     Stats
 
 	// The history of the whole cluster, for the checkers.
 	oracle    *kv.Map            // a state machine that has applied all committed entries
@@ -89,27 +89,27 @@ func newWorld(set Settings) (*world, error) {
 		return nil, err
 	}
 	w := &world{
-		set: set.withFlawSettings(), flaw: flaws[set.Flaw], now: time.Second,
+		set: set.withBugSettings(), bug: bugs[set.Bug], now: time.Second,
 		oracle: kv.NewMap(), history: map[string]*keyHistory{},
 		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{}, forgottenVotes: map[vote]bool{},
 		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newMeetings(),
 	}
 	conf := raft.Configuration{}
-	for i := range set.Founders {
+	for i := range set.InitialVoters {
 		conf.Voters = append(conf.Voters, raft.ID(i+1))
 	}
-	founding := raft.Entry{Index: 1, Term: 1, Kind: raft.EntryConfiguration, Data: conf.Encode()}
+	initial := raft.Entry{Index: 1, Term: 1, Kind: raft.EntryConfiguration, Data: conf.Encode()}
 	w.commits = []committedEntry{{}}
 	w.results = []kv.Result{{}}
 	w.digests = []uint64{0}
-	w.commit(committedEntry{founding, 1, &conf})
+	w.commit(committedEntry{initial, 1, &conf})
 	w.noteVoters(1, conf.Voters)
 	for i := range set.Servers {
 		id := raft.ID(i + 1)
 		s := &server{id: id, cfg: w.set.config(id), clock: clock{rate: 1000}, asked: map[uint64]readRequest{},
 			terms: []uint64{0}}
-		if i < set.Founders {
-			s.copy = raft.Stored{HardState: raft.HardState{Term: 1, Commit: 1}, Entries: []raft.Entry{founding}}
+		if i < set.InitialVoters {
+			s.copy = raft.Stored{HardState: raft.HardState{Term: 1, Commit: 1}, Entries: []raft.Entry{initial}}
 			s.disk.reset(s.copy)
 		}
 		w.servers = append(w.servers, s)
@@ -146,7 +146,7 @@ func (w *world) guard(f func()) (broken *Broken) {
 		default:
 			broken = &Broken{Rule: rulePanic, What: fmt.Sprintf("%v\n%s", r, debug.Stack())}
 		}
-		broken.Step, broken.At, broken.Calm, broken.End = w.steps, w.now, w.calm, w.end
+		broken.Step, broken.At, broken.FaultFree, broken.End = w.steps, w.now, w.faultFree, w.end
 	}()
 	f()
 	return nil
@@ -204,7 +204,7 @@ func (w *world) begin(e *Event) {
 	if w.record != nil {
 		*w.record = append(*w.record, *e)
 	}
-	if w.trace != nil && !w.calm {
+	if w.trace != nil && !w.faultFree {
 		w.trace.event(e)
 	}
 }
@@ -285,7 +285,7 @@ func (w *world) deliverOrDrop(l *link, i int, how Kind) {
 		w.stats[Overtaken]++
 	}
 	m := &l.messages[i].Message
-	if w.trace != nil && !w.calm {
+	if w.trace != nil && !w.faultFree {
 		w.trace.message(m)
 	}
 	if how == Drop {

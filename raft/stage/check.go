@@ -347,7 +347,7 @@ func (w *World) checkVote(h *host, term uint64, candidate raft.ID) {
 	vote := serverEvent{candidate, w.mark(`"type":"RequestVote"`)}
 	before, again := w.votes[key]
 	if again && before.ID != candidate {
-		if !w.flaws[forgetVotes] {
+		if !w.bugs[forgetVotes] {
 			w.fail(ruleElection, h, "S%d votes for S%d and for S%d in term %d", h.id, before.ID, candidate, term)
 		}
 		w.doubleVotes = append(w.doubleVotes, secondVote{key, before, vote})

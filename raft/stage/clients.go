@@ -89,7 +89,7 @@ func (w *World) answerWrites(h *host, e raft.Entry) {
 		case c.index == e.Index && c.term == e.Term:
 			w.written = true
 			w.note("raft", h, fmt.Sprintf("S%d confirms %s", h.id, e.Data))
-			w.repeated = w.repeated || !w.flaws[runTwice] && w.isDuplicateWrite(e.Index)
+			w.repeated = w.repeated || !w.bugs[runTwice] && w.isDuplicateWrite(e.Index)
 			w.answer(h, c.op, "written")
 		default:
 			w.note("raft", h, fmt.Sprintf("S%d reports that the write was discarded", h.id))
@@ -107,7 +107,7 @@ func (w *World) read(a args) {
 }
 
 func (w *World) readFor(h *host, op int) {
-	if w.flaws[readAtOnce] {
+	if w.bugs[readAtOnce] {
 		w.readAtOnce(h, op)
 		return
 	}
@@ -155,7 +155,7 @@ func (w *World) answerReads(h *host) {
 // valueAt returns the state machine's value after the entry at index.
 func (w *World) valueAt(index uint64) string {
 	for i := index; i > 0; i-- {
-		if f := &w.commits[i-1]; f.Kind == raft.EntryCommand && (w.flaws[runTwice] || !w.isDuplicateWrite(i)) {
+		if f := &w.commits[i-1]; f.Kind == raft.EntryCommand && (w.bugs[runTwice] || !w.isDuplicateWrite(i)) {
 			return string(f.Data)
 		}
 	}

@@ -97,7 +97,7 @@ func bootstrapDisk(c raft.Configuration) raft.Stored {
 // start boots a server from its disk.
 func (w *World) start(h *host) {
 	st := raft.Stored{HardState: h.disk.HardState, Snapshot: h.disk.Snapshot, Entries: slices.Clone(h.disk.Entries)}
-	if w.flaws[forgetVotes] {
+	if w.bugs[forgetVotes] {
 		st.HardState.Vote = raft.None
 	}
 	h.seed += 1000

@@ -52,7 +52,7 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 	}
 	o.text("text", s.Text())
 	o.raw("lights", s.properties())
-	o.raw("flaws", s.flawList())
+	o.raw("flaws", s.bugList())
 	o.raw("branches", s.branchList())
 	done := make([]string, len(s.attempt.done))
 	for i, d := range s.attempt.done {
@@ -140,7 +140,7 @@ func (s *Story) servers() string {
 func (s *Story) properties() string {
 	var all []string
 	for i, r := range rules[:ruleCore] {
-		if i == ruleReads && (!s.flaws[readAtOnce] || len(s.last) > 0) || i == ruleLinear && len(s.last) == 0 {
+		if i == ruleReads && (!s.bugs[readAtOnce] || len(s.last) > 0) || i == ruleLinear && len(s.last) == 0 {
 			continue
 		}
 		o := object{'{'}
@@ -152,13 +152,13 @@ func (s *Story) properties() string {
 	return list(all)
 }
 
-func (s *Story) flawList() string {
+func (s *Story) bugList() string {
 	var all []string
-	for i, f := range flaws {
+	for i, f := range bugs {
 		o := object{'{'}
 		o.text("name", f.name)
 		o.text("label", f.label)
-		o.bool("on", s.flaws[i])
+		o.bool("on", s.bugs[i])
 		all = append(all, o.end())
 	}
 	return list(all)

@@ -43,7 +43,7 @@ var commands = map[string]func(*World, args){
 	"peer-down": (*World).peerDown, "crash": (*World).stop, "restart": (*World).restart,
 	"compact": (*World).compact, "read": (*World).read, "ask": (*World).ask,
 	"transfer": (*World).transfer, "hand-over": (*World).handOver,
-	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "flaw": (*World).flaw,
+	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "flaw": (*World).bug,
 	"status": (*World).status, "log": (*World).printLog,
 }
 

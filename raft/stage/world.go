@@ -34,7 +34,7 @@ type World struct {
 	net      []flight // in the order in which they were sent
 	sent     int      // messages so far
 	cutLinks map[link]bool
-	flaws    [flawCount]bool
+	bugs     [bugCount]bool
 	cfg      raft.Config
 	seed     uint64
 	travel   *rand.PCG

@@ -20,9 +20,9 @@ import (
 	"tabraft/signaling"
 )
 
-// patience bounds every wait for an event that comes at once, or after a few retries, in a
+// waitTimeout bounds every wait for an event that comes at once, or after a few retries, in a
 // successful test.
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 // events is a handler that sends each event to a channel.
 type events chan string
@@ -50,7 +50,7 @@ func (e events) expect(t *testing.T, want string) {
 // either is expect for one of several events.
 func (e events) either(t *testing.T, wants ...string) string {
 	t.Helper()
-	timeout := time.After(patience)
+	timeout := time.After(waitTimeout)
 	lost := 0
 	for {
 		select {
@@ -80,7 +80,7 @@ func serveAt(t *testing.T, addr string) (actual string, stop func()) {
 	server := &http.Server{Handler: signals}
 	go server.Serve(listener)
 	stop = func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := errors.Join(server.Close(), signals.Shutdown(ctx)); err != nil {
 			t.Error(err)
@@ -190,7 +190,7 @@ func TestNativeSocketEnds(t *testing.T) {
 		want string
 	}{
 		"closing frame": {func(ws *websocket.Conn) {
-			ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(4003, "full"), time.Now().Add(patience))
+			ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(4003, "full"), time.Now().Add(waitTimeout))
 		}, "full (code 4003)"},
 		"cut":       {func(ws *websocket.Conn) {}, "the connection broke"},
 		"binary":    {func(ws *websocket.Conn) { ws.WriteMessage(websocket.BinaryMessage, []byte("x")) }, "a message of the wrong kind"},

@@ -35,7 +35,7 @@ func mochi(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { broker.Close() })
-	eventually(t, patience, listens(address))
+	eventually(t, waitTimeout, listens(address))
 	return "mqtt+ws://mia:secret@" + address + "/mqtt"
 }
 
@@ -51,7 +51,7 @@ func mosquitto(t *testing.T) string {
 	write(t, dir+"conf", "user root\n"+strings.ReplaceAll(settings, "/etc/mosquitto/", dir))
 	write(t, dir+"topics", strings.Replace(doctest.Find(t, "topic readwrite"), "USER", "mia", 1))
 	start(t, nil, "mosquitto", "-c", dir+"conf")
-	eventually(t, patience, listens("127.0.0.1:8084"))
+	eventually(t, waitTimeout, listens("127.0.0.1:8084"))
 	return "mqtt+ws://mia:secret@127.0.0.1:8084/mqtt"
 }
 
@@ -59,23 +59,23 @@ func TestRoomsOnBrokers(t *testing.T) {
 	for name, start := range brokers {
 		t.Run(name, func(t *testing.T) {
 			address, room := start(t), client.RandomRoom()
-			var people []*person
+			var clients []*testClient
 			for n := range 10 {
-				people = append(people, newPerson(address, room, n))
+				clients = append(clients, newTestClient(address, room, n))
 			}
-			people = append(people, newPerson(address, client.RandomRoom(), 10)) // alone
+			clients = append(clients, newTestClient(address, client.RandomRoom(), 10)) // alone
 			t.Cleanup(func() {
-				for _, p := range people {
+				for _, p := range clients {
 					p.client.Close()
 				}
 			})
-			eventually(t, patience, listed(people))
-			if err := people[0].client.Send(people[9].peer.ID, []byte("hello")); err != nil || <-people[9].heard != "hello" {
+			eventually(t, waitTimeout, listed(clients))
+			if err := clients[0].client.Send(clients[9].peer.ID, []byte("hello")); err != nil || <-clients[9].heard != "hello" {
 				t.Errorf("nothing arrived: %v", err)
 			}
-			people[0].client.Close()
-			people = people[1:]
-			eventually(t, patience, listed(people))
+			clients[0].client.Close()
+			clients = clients[1:]
+			eventually(t, waitTimeout, listed(clients))
 		})
 	}
 }
@@ -93,7 +93,7 @@ func TestPeersOnBroker(t *testing.T) {
 	}
 	says := func(p *process, pattern string) (found string) {
 		t.Helper()
-		eventually(t, patience, func() error {
+		eventually(t, waitTimeout, func() error {
 			if found = regexp.MustCompile(pattern).FindString(p.said.String()); found == "" {
 				return fmt.Errorf("it does not say %s", pattern)
 			}

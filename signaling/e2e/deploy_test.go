@@ -75,8 +75,8 @@ func works(t *testing.T, address string) {
 		return new(net.Dialer).DialContext(ctx, network, "127.0.0.1:"+port)
 	}
 	config := &tls.Config{InsecureSkipVerify: true}
-	web := &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true}, Timeout: patience}
-	eventually(t, patience, func() error {
+	web := &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true}, Timeout: waitTimeout}
+	eventually(t, waitTimeout, func() error {
 		answer, err := web.Get(address)
 		if err != nil {
 			return err
@@ -97,7 +97,7 @@ func works(t *testing.T, address string) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { ws.Close() })
-		ws.SetReadDeadline(time.Now().Add(patience))
+		ws.SetReadDeadline(time.Now().Add(waitTimeout))
 		return ws
 	}
 	expect := func(ws *websocket.Conn, kind signaling.Type) (m signaling.Message) {
@@ -195,9 +195,9 @@ func threeMachines(t *testing.T, dir string) (bus, machines []*process) {
 		path := dir + own + "nats.conf"
 		write(t, path, mine.Replace(config))
 		bus = append(bus, start(t, []string{"E2E_NATS=" + path}, "/proc/self/exe"))
-		eventually(t, patience, listens(own+"4222"))
+		eventually(t, waitTimeout, listens(own+"4222"))
 		machines = append(machines, shell(t, dir, mine.Replace(command)))
-		eventually(t, patience, listens(own+"8080"))
+		eventually(t, waitTimeout, listens(own+"8080"))
 	}
 	return bus, machines
 }

@@ -16,30 +16,30 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	bus, machines := threeMachines(t, t.TempDir()+"/")
 	url := "ws://" + balance(t, "10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080").Addr().String() + "/signal"
 
-	var people []*person
+	var clients []*testClient
 	come := func(n int) {
 		for range n {
-			i := len(people)
+			i := len(clients)
 			if i%5 == 0 {
-				people = append(people, newPerson(url, client.RandomRoom(), i))
+				clients = append(clients, newTestClient(url, client.RandomRoom(), i))
 			} else {
-				people = append(people, newPerson(url, people[i-i%5].in, i))
+				clients = append(clients, newTestClient(url, clients[i-i%5].in, i))
 			}
 		}
 	}
 	t.Cleanup(func() {
-		for _, p := range people {
+		for _, p := range clients {
 			p.client.Close()
 		}
 	})
 	come(150)
-	eventually(t, patience, listed(people))
+	eventually(t, waitTimeout, listed(clients))
 
 	stop := make(chan struct{})
 	talking := make(chan int)
 	go func() { // the load
 		n := 0
-		for talked := people; ; n++ {
+		for talked := clients; ; n++ {
 			select {
 			case <-stop:
 				talking <- n
@@ -56,20 +56,20 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	machines[0].signal(syscall.SIGKILL)
 	bus[1].signal(syscall.SIGKILL)
 	come(50)
-	eventually(t, 3*time.Second, listed(people))
+	eventually(t, 3*time.Second, listed(clients))
 	took := time.Since(began)
-	t.Logf("a machine and a NATS server killed: all %d people are listed everywhere after %v", len(people), took.Round(time.Millisecond))
+	t.Logf("a machine and a NATS server killed: all %d people are listed everywhere after %v", len(clients), took.Round(time.Millisecond))
 
-	before := departures(people)
+	before := departures(clients)
 	began = time.Now()
 	machines[1].signal(syscall.SIGTERM)
 	select {
 	case <-machines[1].ended:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("a machine that was told to end goes on")
 	}
-	eventually(t, patience, listed(people))
-	if n := departures(people) - before; n > 0 {
+	eventually(t, waitTimeout, listed(clients))
+	if n := departures(clients) - before; n > 0 {
 		t.Errorf("%d people were told that somebody left while all moved", n)
 	}
 	t.Logf("a machine drained: %v", time.Since(began).Round(time.Millisecond))
@@ -77,8 +77,8 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	t.Logf("%d messages were sent meanwhile", <-talking)
 
 	// All people of a room can still send signals to one another.
-	for i, p := range people {
-		other := people[i-i%5+(i+1)%5]
+	for i, p := range clients {
+		other := clients[i-i%5+(i+1)%5]
 		for len(other.heard) > 0 {
 			<-other.heard
 		}
@@ -87,7 +87,7 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 		}
 		select {
 		case <-other.heard:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatalf("%s gets no signal from %s", other.peer.ID, p.peer.ID)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	nats "github.com/nats-io/nats-server/v2/server"
 )
 
-// patience bounds every wait for an event that comes soon in a successful test.
-const patience = 20 * time.Second
+// waitTimeout bounds every wait for an event that comes soon in a successful test.
+const waitTimeout = 20 * time.Second
 
 // serveNATS runs a NATS server with this configuration.
 func serveNATS(config string) {

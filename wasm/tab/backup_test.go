@@ -17,30 +17,30 @@ import (
 )
 
 // backup returns the storage of the shelf's last server.
-func (s *shelf) backup() [][]byte {
+func (s *crashStorage) backup() [][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.drawers[len(s.drawers)-1].records)
 }
 
 // restore puts a backup back, while no tab has the server.
-func (s *shelf) restore(records [][]byte) {
+func (s *crashStorage) restore(records [][]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drawers[len(s.drawers)-1].records = records
 }
 
-// accident describes how the storage of a server goes back in time.
-type accident struct {
+// storageFault describes how the storage of a server goes back in time.
+type storageFault struct {
 	leads   int  // the tab that leads at first; so the later elections have equal or different terms
 	writes  int  // how many acknowledged writes are forgotten
 	running bool // the backup was made while the server ran
 }
 
-// accidents runs a test with all of them.
-func accidents(t *testing.T, test func(t *testing.T, w *world, a accident)) {
+// storageFaults runs a test with all of them.
+func storageFaults(t *testing.T, test func(t *testing.T, w *world, a storageFault)) {
 	for i := range 12 {
-		a := accident{leads: i % 3, writes: 1 + 20*(i/6), running: i%2 == 0}
+		a := storageFault{leads: i % 3, writes: 1 + 20*(i/6), running: i%2 == 0}
 		t.Run(fmt.Sprintf("%+v", a), func(t *testing.T) {
 			virtualWorld(t, func(t *testing.T, w *world) { test(t, w, a) })
 		})
@@ -49,7 +49,7 @@ func accidents(t *testing.T, test func(t *testing.T, w *world, a accident)) {
 
 // happen opens three tabs. The first two acknowledge writes while the third one is closed. Then the
 // second one is closed, and its storage goes back to the time before these writes.
-func (a accident) happen(w *world) (shelves []*shelf, tabs []*testServer) {
+func (a storageFault) happen(w *world) (shelves []*crashStorage, tabs []*testServer) {
 	w.t.Helper()
 	shelves, tabs = roomOf(w.t, w, 3)
 	for w.awaitLeader(tabs...) != tabs[a.leads] {
@@ -81,7 +81,7 @@ func (a accident) happen(w *world) (shelves []*shelf, tabs []*testServer) {
 // A server whose storage has gone back is told so by a server that remembers more of it. It joins as
 // a new one, and nothing is lost.
 func TestServerFromOldBackupJoinsAnew(t *testing.T) {
-	accidents(t, func(t *testing.T, w *world, a accident) {
+	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
 		shelves, tabs := a.happen(w)
 		before := tabs[1].id
 		tabs[1] = shelves[1].open()
@@ -104,7 +104,7 @@ func TestServerFromOldBackupJoinsAnew(t *testing.T) {
 // All tabs are closed in the evening, and one computer resets itself at night. In the morning
 // another server has stored what that one had, so it recovers, and no server without the writes is elected.
 func TestComputerResetsItselfAtNight(t *testing.T) {
-	accidents(t, func(t *testing.T, w *world, a accident) {
+	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
 		shelves, tabs := a.happen(w)
 		tabs[0].close()
 		for i := range tabs {
@@ -121,7 +121,7 @@ func TestComputerResetsItselfAtNight(t *testing.T) {
 // has them is back, and both pages say so.
 func TestServerWithDamagedLogWaits(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		a := accident{writes: 21, running: true}
+		a := storageFault{writes: 21, running: true}
 		shelves, tabs := a.happen(w)
 		tabs[0].close()
 		log, err := wal.Open(shelves[1].drawers[0])
@@ -150,7 +150,7 @@ func TestServerWithDamagedLogWaits(t *testing.T) {
 func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
 	for _, keep := range []int{0, 2} {
 		t.Run(fmt.Sprint("tab ", keep), func(t *testing.T) {
-			accidents(t, func(t *testing.T, w *world, a accident) {
+			storageFaults(t, func(t *testing.T, w *world, a storageFault) {
 				shelves, tabs := a.happen(w)
 				tabs[0].close()
 				tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
@@ -185,7 +185,7 @@ func TestFrozenTabIsNotTakenForABackup(t *testing.T) {
 		w.awaitLeader(s)
 		s.home.deny(causeError(view.CauseTaken))
 		r, _ := s.current()
-		r.node.TakeTraces(strangerID, `{"yours": {"term": 100}}`)
+		r.node.TakeTraces(hostileID, `{"yours": {"term": 100}}`)
 		w.await("a new server takes its place", func() bool { return s.rejoins.Load() == 1 })
 		s.home.mu.Lock()
 		defer s.home.mu.Unlock()

@@ -83,12 +83,12 @@ func TestClusterOverBroadcast(t *testing.T) {
 func TestClusterOfAPageWithoutSignaling(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr, w.problem = "", ""
-		stranger := w.join()
-		w.await("a single tab reports that it is alone", func() bool { return stranger.State().Problem == "alone" })
-		if reason := stranger.State().Reason; !strings.Contains(reason, "one browser only") {
+		hostilePeer := w.join()
+		w.await("a single tab reports that it is alone", func() bool { return hostilePeer.State().Problem == "alone" })
+		if reason := hostilePeer.State().Reason; !strings.Contains(reason, "one browser only") {
 			t.Errorf("the reason is %q", reason)
 		}
-		stranger.Leave()
+		hostilePeer.Leave()
 		begin := time.Now()
 		servers := w.tabs(3, "broadcast")
 		if took := time.Since(begin); took >= time.Second {

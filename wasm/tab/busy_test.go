@@ -22,7 +22,7 @@ func (s *testServer) waits() bool {
 // storage. The server reports this, tries again, and starts when the storage answers.
 func TestBusyStorageIsTriedAgain(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.start(signaling.KindTab, w.founderHome())
+		s := w.start(signaling.KindTab, w.creatorHome())
 		s.Crash()
 		s.home.refuse(errBusy)
 		if err := s.Restart(); !errors.Is(err, errBusy) || !s.waits() {
@@ -51,7 +51,7 @@ func TestBusyStorageIsTriedAgain(t *testing.T) {
 // restarted later.
 func TestCrashWhileStorageIsBusy(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.start(signaling.KindTab, w.founderHome())
+		s := w.start(signaling.KindTab, w.creatorHome())
 		s.Crash()
 		s.home.refuse(errBusy)
 		s.Restart()
@@ -88,12 +88,12 @@ func TestCrashWhileStorageIsBusy(t *testing.T) {
 // again, and is let in.
 func TestBusyStorageWhileJoining(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		founder := w.start(signaling.KindTab, w.founderHome())
+		creator := w.start(signaling.KindTab, w.creatorHome())
 		home := w.newHome()
 		home.deny(errBusy)
 		s := w.start(signaling.KindTab, home)
 		w.await("it waits for the storage", s.waits)
 		home.deny(nil)
-		w.awaitVoters(founder, s)
+		w.awaitVoters(creator, s)
 	})
 }

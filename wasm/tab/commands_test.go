@@ -95,7 +95,7 @@ func checkLog(t *testing.T, s *testServer) {
 // Commands to a server that is in no cluster yet wait until it is let in.
 func TestCommandsWaitForTheSession(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		founder := w.found()
+		creator := w.found()
 		s := w.join()
 		var replies []<-chan reply
 		for i := range 100 {
@@ -106,8 +106,8 @@ func TestCommandsWaitForTheSession(t *testing.T) {
 				t.Fatalf("command %d: %v", i, r.err)
 			}
 		}
-		w.awaitSame(founder, s)
-		if n := len(founder.Map().Entries()); n != 100 {
+		w.awaitSame(creator, s)
+		if n := len(creator.Map().Entries()); n != 100 {
 			t.Errorf("%d keys", n)
 		}
 	})
@@ -224,7 +224,7 @@ func TestCommandWithoutALeaderFails(t *testing.T) {
 		if r.err == nil || r.err.Code != CodeNoLeader || !strings.Contains(r.err.Message, "not executed") {
 			t.Errorf("%+v, %+v", r.Result, r.err)
 		}
-		w.start("tab", w.founderHome())
+		w.start("tab", w.creatorHome())
 		w.await("it is let in", func() bool { return s.State().Leader != raft.None })
 		if a := s.must(get("k")); a.Value != nil {
 			t.Errorf("the command was executed after it had failed: %q", *a.Value)

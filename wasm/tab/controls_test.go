@@ -271,16 +271,16 @@ func TestSettings(t *testing.T) {
 // While a long snapshot comes over a slow network, a new server says how much has come.
 func TestNewServerSaysHowMuchHasCome(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		founder := w.awaitLeader(w.found())
+		creator := w.awaitLeader(w.found())
 		for i := range 60 {
-			founder.must(put(fmt.Sprint("key", i), filler(i)))
+			creator.must(put(fmt.Sprint("key", i), filler(i)))
 		}
-		if _, err := founder.Snapshot(t.Context()); err != nil {
+		if _, err := creator.Snapshot(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		late := w.join()
-		founder.Faults().Set(late.id, node.Fault{Delay: 100 * time.Millisecond})
-		late.Faults().Set(founder.id, node.Fault{Delay: 100 * time.Millisecond})
+		creator.Faults().Set(late.id, node.Fault{Delay: 100 * time.Millisecond})
+		late.Faults().Set(creator.id, node.Fault{Delay: 100 * time.Millisecond})
 		w.await("a part has come", func() bool {
 			return strings.Contains(late.State().Reason, " of 3.6 MB of the snapshot")
 		})

@@ -23,7 +23,7 @@ import (
 // This file is the fixture of quorum_test.go: a room of several devices in virtual time. Each device has tabs and
 // stored servers, and does what a browser's pages do: it reopens stored servers, and runs extras.
 
-type party struct {
+type deviceRoom struct {
 	*world
 	quorum  view.QuorumKind
 	devices []*device // the first one has created the room
@@ -35,7 +35,7 @@ type party struct {
 }
 
 type device struct {
-	p       *party
+	p       *deviceRoom
 	id      raft.ID
 	latency time.Duration
 	browser *meshtest.Browser
@@ -46,17 +46,17 @@ type device struct {
 	side    int       // only devices on the same side can communicate
 }
 
-// withParty runs a test with n devices, none of which has opened the room yet.
-func withParty(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing.T, p *party)) {
+// withDeviceRoom runs a test with n devices, none of which has opened the room yet.
+func withDeviceRoom(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing.T, p *deviceRoom)) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &party{world: newVirtualWorld(t), quorum: quorum, acked: map[uint64]string{}}
+		p := &deviceRoom{world: newVirtualWorld(t), quorum: quorum, acked: map[uint64]string{}}
 		p.settings.RemoveAfterMs = 5000
 		for i := range n {
 			latency := time.Duration(1+p.intN(50)) * time.Millisecond
 			p.devices = append(p.devices, &device{p: p, id: raft.ID(0xd0 + i), latency: latency,
 				browser: meshtest.NewBrowser()})
 		}
-		p.devices[0].created, p.devices[0].stored = true, []*memoryHome{p.founderHome()}
+		p.devices[0].created, p.devices[0].stored = true, []*memoryHome{p.creatorHome()}
 		defer func() {
 			p.mu.Lock()
 			p.over = true
@@ -70,7 +70,7 @@ func withParty(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing
 	})
 }
 
-func (p *party) intN(n int) int { return int(p.draw() >> 1 % uint64(n)) }
+func (p *deviceRoom) intN(n int) int { return int(p.draw() >> 1 % uint64(n)) }
 
 // open opens a tab, which takes a stored server if one is free.
 func (d *device) open() *Server {
@@ -173,7 +173,7 @@ func (d *device) moveTo(side int) {
 }
 
 // connect blocks exactly the links between devices on different sides. The caller holds mu.
-func (p *party) connect() {
+func (p *deviceRoom) connect() {
 	for _, from := range p.devices {
 		for _, s := range from.running {
 			for _, to := range p.devices {
@@ -266,7 +266,7 @@ func (d *device) voters() (ids []raft.ID) {
 }
 
 // eventually waits until a condition holds, and describes all servers if it does not.
-func (p *party) eventually(what string, holds func() bool) {
+func (p *deviceRoom) eventually(what string, holds func() bool) {
 	p.t.Helper()
 	for end := time.Now().Add(30 * time.Second); !holds(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().Before(end) {
@@ -284,7 +284,7 @@ func (p *party) eventually(what string, holds func() bool) {
 }
 
 // settle waits until the given devices can commit, and the right ones vote. The first device must be among them.
-func (p *party) settle(present ...*device) {
+func (p *deviceRoom) settle(present ...*device) {
 	p.t.Helper()
 	want := min(len(present)-1+len(present)%2, node.DefaultVoters)
 	if p.quorum == view.QuorumHost {
@@ -304,7 +304,7 @@ func (p *party) settle(present ...*device) {
 }
 
 // gather opens the room on all devices, in up to maxTabs tabs each.
-func (p *party) gather(maxTabs int) {
+func (p *deviceRoom) gather(maxTabs int) {
 	p.t.Helper()
 	for _, d := range p.devices {
 		for range 1 + p.intN(maxTabs) {
@@ -315,7 +315,7 @@ func (p *party) gather(maxTabs int) {
 }
 
 // checkHistory checks that the devices commit, and have every acknowledged write. It returns the number of writes.
-func (p *party) checkHistory(present ...*device) int {
+func (p *deviceRoom) checkHistory(present ...*device) int {
 	p.t.Helper()
 	for _, d := range present {
 		p.mu.Lock()

@@ -16,8 +16,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// household has the servers that one browser has stored. Tabs and extras take them.
-type household struct {
+// testBrowser has the servers that one browser has stored. Tabs and extras take them.
+type testBrowser struct {
 	w     *world
 	homes []*memoryHome
 	slow  time.Duration // how long a page needs to start an extra
@@ -29,17 +29,17 @@ type household struct {
 // testPage is a page: a server of its own, and the extras that it runs.
 type testPage struct {
 	*testServer
-	house *household
+	house *testBrowser
 
-	// household.mu guards these.
+	// testBrowser.mu guards these.
 	extras map[*memoryHome]*testServer
 	asked  int // how often the server asked for extras
 	ended  int // how often it had them ended
 }
 
 // closeAll closes the tabs of some servers, which are all that one browser has stored.
-func (w *world) closeAll(servers ...*testServer) *household {
-	h := &household{w: w, taken: map[*memoryHome]*testServer{}}
+func (w *world) closeAll(servers ...*testServer) *testBrowser {
+	h := &testBrowser{w: w, taken: map[*memoryHome]*testServer{}}
 	for _, s := range servers {
 		s.Leave()
 		h.homes = append(h.homes, s.home)
@@ -49,7 +49,7 @@ func (w *world) closeAll(servers ...*testServer) *household {
 
 // open opens a page, which becomes the server with this number. A page that runs the server as an
 // extra ends it first.
-func (h *household) open(number int, atStart bool) *testPage {
+func (h *testBrowser) open(number int, atStart bool) *testPage {
 	home := h.homes[number]
 	p := &testPage{house: h, extras: map[*memoryHome]*testServer{}}
 	h.mu.Lock()
@@ -64,7 +64,7 @@ func (h *household) open(number int, atStart bool) *testPage {
 	return p
 }
 
-func (h *household) others(but *memoryHome) (ids []raft.ID) {
+func (h *testBrowser) others(but *memoryHome) (ids []raft.ID) {
 	for _, home := range h.homes {
 		if home != but {
 			ids = append(ids, home.id)

@@ -193,7 +193,7 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 // found starts a server that founds the room's cluster.
 func (w *world) found() *testServer {
 	w.t.Helper()
-	return w.start(signaling.KindTab, w.founderHome())
+	return w.start(signaling.KindTab, w.creatorHome())
 }
 
 // join starts a server that asks the cluster to let it in.
@@ -436,8 +436,8 @@ func (w *world) newHome() *memoryHome {
 	return &memoryHome{id: raft.ID(w.draw()), storage: node.NewMemoryStorage(0)}
 }
 
-// founderHome returns the Home of a cluster's founder.
-func (w *world) founderHome() *memoryHome {
+// creatorHome returns the Home of a cluster's founder.
+func (w *world) creatorHome() *memoryHome {
 	h := w.newHome()
 	h.cluster = uint64(h.id)>>16 ^ 0xc1
 	h.storage.Put(raft.Bootstrap(h.id))

@@ -20,46 +20,46 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// A shelf is the storage of one browser, with a real log for each server.
-type shelf struct {
+// A crashStorage is the storage of one browser, with a real log for each server.
+type crashStorage struct {
 	w *world
 
 	mu      sync.Mutex // guards the fields below, and those of the drawers
-	drawers []*drawer
+	drawers []*crashStore
 	// writes is the number of writes since the last call of crashAt. Write number last fails, and
 	// all after it. If last is 0, no write fails.
 	writes, last int
 }
 
 // crashAt makes the browser crash at write number n from now on. 0 stands for no crash.
-func (s *shelf) crashAt(n int) {
+func (s *crashStorage) crashAt(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writes, s.last = 0, n
 }
 
-func (s *shelf) crashed() bool {
+func (s *crashStorage) crashed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last > 0 && s.writes >= s.last
 }
 
-// drawer is a wal.Store: the storage of one server on a shelf.
-type drawer struct {
-	shelf   *shelf
-	id      raft.ID
-	records [][]byte
-	taken   bool
-	draft   bool
-	aside   view.Problem
+// crashStore is a wal.Store: the storage of one server on a shelf.
+type crashStore struct {
+	crashStorage *crashStorage
+	id           raft.ID
+	records      [][]byte
+	taken        bool
+	draft        bool
+	aside        view.Problem
 }
 
 var errCrash = errors.New("the browser crashed")
 
-func (d *drawer) Load(f func([]byte) error) error {
-	d.shelf.mu.Lock()
+func (d *crashStore) Load(f func([]byte) error) error {
+	d.crashStorage.mu.Lock()
 	records := slices.Clone(d.records)
-	d.shelf.mu.Unlock()
+	d.crashStorage.mu.Unlock()
 	for _, r := range records {
 		if err := f(slices.Clone(r)); err != nil {
 			return err
@@ -68,47 +68,47 @@ func (d *drawer) Load(f func([]byte) error) error {
 	return nil
 }
 
-func (d *drawer) Append(record []byte) error {
-	d.shelf.mu.Lock()
-	defer d.shelf.mu.Unlock()
-	d.shelf.writes++
-	if d.shelf.last > 0 && d.shelf.writes >= d.shelf.last {
+func (d *crashStore) Append(record []byte) error {
+	d.crashStorage.mu.Lock()
+	defer d.crashStorage.mu.Unlock()
+	d.crashStorage.writes++
+	if d.crashStorage.last > 0 && d.crashStorage.writes >= d.crashStorage.last {
 		return errCrash
 	}
 	d.records = append(d.records, slices.Clone(record[wal.RecordHeader:]))
 	return nil
 }
 
-func (d *drawer) Replace(record []byte) error {
+func (d *crashStore) Replace(record []byte) error {
 	err := d.Append(record)
-	d.shelf.mu.Lock()
-	defer d.shelf.mu.Unlock()
+	d.crashStorage.mu.Lock()
+	defer d.crashStorage.mu.Unlock()
 	if err == nil {
 		d.records = d.records[len(d.records)-1:]
 	}
 	return err
 }
 
-func (d *drawer) HasSpace() error { return nil }
+func (d *crashStore) HasSpace() error { return nil }
 
-func (d *drawer) Close() error { return nil }
+func (d *crashStore) Close() error { return nil }
 
-// drawerHome is a Home on a shelf, as browserHome is one in a browser.
-type drawerHome struct {
+// crashHome is a Home on a shelf, as browserHome is one in a browser.
+type crashHome struct {
 	*logStore
-	drawer *drawer
+	crashStore *crashStore
 }
 
-func (s *shelf) draft(id raft.ID) *drawer {
+func (s *crashStorage) draft(id raft.ID) *crashStore {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := &drawer{shelf: s, id: id, draft: true}
+	d := &crashStore{crashStorage: s, id: id, draft: true}
 	s.drawers = append(s.drawers, d)
 	return d
 }
 
 // replace puts a server aside. If heir is not nil, this draft takes its place.
-func (s *shelf) replace(d, heir *drawer, why view.Problem) error {
+func (s *crashStorage) replace(d, heir *crashStore, why view.Problem) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d.aside = why
@@ -118,25 +118,25 @@ func (s *shelf) replace(d, heir *drawer, why view.Problem) error {
 	return nil
 }
 
-func (h *drawerHome) Archive(problem view.Problem, _ uint64) error {
-	return h.drawer.shelf.replace(h.drawer, nil, problem)
+func (h *crashHome) Archive(problem view.Problem, _ uint64) error {
+	return h.crashStore.crashStorage.replace(h.crashStore, nil, problem)
 }
 
-func (h *drawerHome) ForceNewCluster(f ForceRequest, _ uint64) error {
+func (h *crashHome) ForceNewCluster(f ForceRequest, _ uint64) error {
 	h.log.Close()
-	s := h.drawer.shelf
+	s := h.crashStore.crashStorage
 	to := s.draft(raft.ID(s.w.draw()))
-	i := slices.IndexFunc(s.drawers, func(d *drawer) bool { return d.id == f.From })
+	i := slices.IndexFunc(s.drawers, func(d *crashStore) bool { return d.id == f.From })
 	if err := writeForcedCluster(to, s.drawers[i], to.id, f.After); err != nil {
 		return err
 	}
-	return s.replace(h.drawer, to, "founded")
+	return s.replace(h.crashStore, to, "founded")
 }
 
-func (h *drawerHome) Archived() (kept []view.Kept) {
-	h.drawer.shelf.mu.Lock()
-	defer h.drawer.shelf.mu.Unlock()
-	for _, d := range h.drawer.shelf.drawers {
+func (h *crashHome) Archived() (kept []view.Kept) {
+	h.crashStore.crashStorage.mu.Lock()
+	defer h.crashStore.crashStorage.mu.Unlock()
+	for _, d := range h.crashStore.crashStorage.drawers {
 		if d.aside != "" {
 			kept = append(kept, view.Kept{ID: d.id, Why: d.aside})
 		}
@@ -144,18 +144,18 @@ func (h *drawerHome) Archived() (kept []view.Kept) {
 	return kept
 }
 
-func (h *drawerHome) Kind() string   { return "memory" }
-func (h *drawerHome) Outdated() bool { return false }
+func (h *crashHome) Kind() string   { return "memory" }
+func (h *crashHome) Outdated() bool { return false }
 
-func (h *drawerHome) Close() {
+func (h *crashHome) Close() {
 	h.logStore.Close()
-	h.drawer.taken = false
+	h.crashStore.taken = false
 }
 
 // open opens a tab. It becomes the last server that has no tab, or a new server.
-func (s *shelf) open() *testServer {
+func (s *crashStorage) open() *testServer {
 	s.w.t.Helper()
-	d := (*drawer)(nil)
+	d := (*crashStore)(nil)
 	for _, free := range s.drawers {
 		if !free.taken && !free.draft && free.aside == "" {
 			d = free
@@ -181,15 +181,15 @@ func (s *shelf) open() *testServer {
 		copied := s.draft(raft.ID(s.w.draw()))
 		return copied, func() error { return s.replace(copied, nil, "snapshot") }, nil
 	}
-	return s.w.start(signaling.KindTab, &drawerHome{log, d})
+	return s.w.start(signaling.KindTab, &crashHome{log, d})
 }
 
 // roomOf opens a room with n tabs, each with its own shelf. They are connected without signaling
 // and WebRTC.
-func roomOf(t *testing.T, w *world, n int) (shelves []*shelf, tabs []*testServer) {
+func roomOf(t *testing.T, w *world, n int) (shelves []*crashStorage, tabs []*testServer) {
 	w.addr, w.problem = "", "" // without signaling, which would know who is there
 	for range n {
-		shelves = append(shelves, &shelf{w: w})
+		shelves = append(shelves, &crashStorage{w: w})
 		tabs = append(tabs, shelves[len(shelves)-1].open())
 	}
 	w.awaitVoters(tabs...)
@@ -198,7 +198,7 @@ func roomOf(t *testing.T, w *world, n int) (shelves []*shelf, tabs []*testServer
 
 // settle waits until these tabs are one cluster. Like a page, it reopens a tab whose server has
 // ended for good.
-func (w *world) settle(shelves []*shelf, tabs []*testServer) {
+func (w *world) settle(shelves []*crashStorage, tabs []*testServer) {
 	w.t.Helper()
 	w.await("one cluster", func() bool {
 		state := tabs[0].State()
@@ -409,32 +409,32 @@ func TestMajorityWasNotGone(t *testing.T) {
 }
 
 // move closes a tab and opens it again, with the same shelf, among the tabs of another browser.
-func (w *world) move(from *shelf, s **testServer, to *meshtest.Browser) {
+func (w *world) move(from *crashStorage, s **testServer, to *meshtest.Browser) {
 	(*s).close()
 	w.air = to
 	*s = from.open()
 }
 
-// A stranger with the room's key sends a forged snapshot to the last server of a cluster. The
+// A hostilePeer with the room's key sends a forged snapshot to the last server of a cluster. The
 // server keeps the log that the snapshot replaces, and the cluster can be founded anew from this
 // log.
 func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		shelves := []*shelf{{w: w}, {w: w}}
+		shelves := []*crashStorage{{w: w}, {w: w}}
 		tabs := []*testServer{shelves[0].open(), shelves[1].open()}
 		w.awaitVoters(tabs...)
 		fill(tabs[0], "a", 5)
 		w.awaitSame(tabs...)
 		tabs[0].close()
-		h := w.stranger(w.room, strangerID)
+		h := w.hostilePeer(w.room, hostileID)
 		h.awaitUp(tabs[1])
 		state, victim := tabs[1].State(), tabs[1].cfg.Store
-		conf := raft.Configuration{Voters: []raft.ID{strangerID, victim.ID()}}
+		conf := raft.Configuration{Voters: []raft.ID{hostileID, victim.ID()}}
 		forged := kv.NewMap()
 		data := forged.Snapshot()
 		w.await("the snapshot is taken", func() bool {
 			h.Send(victim.ID(), wire.AppendRaft(nil, victim.Cluster(),
-				[]raft.Message{{Type: raft.InstallSnapshot, From: strangerID, To: victim.ID(),
+				[]raft.Message{{Type: raft.InstallSnapshot, From: hostileID, To: victim.ID(),
 					Term: state.Term + 10, LogIndex: 1000, LogTerm: state.Term + 10,
 					Chunk: &raft.Chunk{Size: uint64(len(data)), Data: data, Configuration: conf.Encode(), ConfigurationIndex: 999}}}))
 			return tabs[1].State().SnapshotIndex == 1000 && len(tabs[1].Map().Entries()) == 0

@@ -13,10 +13,10 @@ import (
 )
 
 // largeRoom opens five voters, and then standbys that are not connected to one another.
-func (w *world) largeRoom(standbys int) (shelves []*shelf, tabs []*testServer) {
+func (w *world) largeRoom(standbys int) (shelves []*crashStorage, tabs []*testServer) {
 	w.smallRoom = 5
 	for range 5 + standbys {
-		shelves = append(shelves, &shelf{w: w})
+		shelves = append(shelves, &crashStorage{w: w})
 		tabs = append(tabs, shelves[len(shelves)-1].open())
 		w.awaitVoters(tabs...)
 	}

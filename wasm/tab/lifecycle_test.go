@@ -214,7 +214,7 @@ func TestLeaveAfterCrash(t *testing.T) {
 // A tab that is closed while its server starts leaves no server behind.
 func TestLeaveWhileStarting(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		home := w.founderHome()
+		home := w.creatorHome()
 		s := w.start(signaling.KindTab, home)
 		s.Crash()
 		home.slow = make(chan struct{})
@@ -375,9 +375,9 @@ func TestRemoveIsCancelled(t *testing.T) {
 // A server needs no Observer. Its connections may open before NewServer returns.
 func TestServerWithoutObserver(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		founder := w.found()
+		creator := w.found()
 		s := &testServer{world: w, home: w.newHome()}
-		cfg := founder.cfg
+		cfg := creator.cfg
 		cfg.Store, cfg.Observer = s.home, nil
 		var err error
 		if s.Server, err = NewServer(cfg); err != nil {
@@ -386,7 +386,7 @@ func TestServerWithoutObserver(t *testing.T) {
 		w.mu.Lock()
 		w.servers = append(w.servers, s)
 		w.mu.Unlock()
-		w.await("it is let in", func() bool { return founder.State().Quorum.Voters == 2 })
+		w.await("it is let in", func() bool { return creator.State().Quorum.Voters == 2 })
 	})
 }
 

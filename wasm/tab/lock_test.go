@@ -188,10 +188,10 @@ func TestKeysComeBackWithTheirPage(t *testing.T) {
 // old page that comes is not let in.
 func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		founder, second := w.found(), w.join()
+		creator, second := w.found(), w.join()
 		w.isOld = true
 		old := w.join()
-		w.awaitVoters(founder, second, old)
+		w.awaitVoters(creator, second, old)
 		r := w.answered(second.ask(owned("here", "yes")))
 		if r.err == nil || r.err.Code != CodeOutdated || !strings.Contains(r.err.Message, "reload or close "+view.Name(old.id)+", ") {
 			t.Errorf("%+v", r)
@@ -205,10 +205,10 @@ func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 
 		late := w.join()
 		time.Sleep(10 * time.Second)
-		if s := late.State(); s.Role != "joining" || len(founder.State().Members) > 3 {
+		if s := late.State(); s.Role != "joining" || len(creator.State().Members) > 3 {
 			t.Errorf("the old page is %s", s.Role)
 		}
-		if refused := founder.State().Refused + second.State().Refused; refused == "" {
+		if refused := creator.State().Refused + second.State().Refused; refused == "" {
 			t.Error("nobody says why it is not let in")
 		}
 	})

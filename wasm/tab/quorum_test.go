@@ -25,7 +25,7 @@ var departures = []struct {
 // guestsLeave lets all guests of a room depart one after another, and then return. kind indexes departures, or is
 // negative for a random mix. It returns the host's longest wait for a commit.
 func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait time.Duration) {
-	withParty(t, quorum, devices, func(t *testing.T, p *party) {
+	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
 		p.gather(2)
 		host, guests := p.devices[0], slices.Clone(p.devices[1:])
 		pause := []time.Duration{100 * time.Millisecond, 1300 * time.Millisecond}[p.intN(2)] // busy, or mostly idle
@@ -86,7 +86,7 @@ func TestRoomOutlivesItsGuestsInManyTrials(t *testing.T) {
 // randomFaults lets any device depart or return at any time, and partitions the room. The room may pause, but it must
 // never work on both sides of a partition, and must resume with every acknowledged write when all have returned.
 func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int) {
-	withParty(t, quorum, devices, func(t *testing.T, p *party) {
+	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
 		p.gather(2)
 		var writers []func() time.Duration
 		for _, d := range p.devices {
@@ -123,7 +123,7 @@ func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int
 }
 
 // checkPartition splits the devices at random, gives both sides time to shrink, and checks that at most one commits.
-func (p *party) checkPartition() {
+func (p *deviceRoom) checkPartition() {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	working := map[int]bool{}
@@ -176,7 +176,7 @@ func TestDynamicQuorumUnderManyRandomFaults(t *testing.T) {
 func TestLeavingHostHandsOverItsRole(t *testing.T) {
 	t.Parallel()
 	for devices := 2; devices <= 4; devices++ {
-		withParty(t, view.QuorumDynamic, devices, func(t *testing.T, p *party) {
+		withDeviceRoom(t, view.QuorumDynamic, devices, func(t *testing.T, p *deviceRoom) {
 			p.gather(2)
 			creator, guests := p.devices[0], p.devices[1:]
 			creator.write()
@@ -208,7 +208,7 @@ func TestLeavingHostHandsOverItsRole(t *testing.T) {
 func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 	t.Parallel()
 	for devices := 2; devices <= 5; devices++ {
-		withParty(t, view.QuorumDynamic, devices, func(t *testing.T, p *party) {
+		withDeviceRoom(t, view.QuorumDynamic, devices, func(t *testing.T, p *deviceRoom) {
 			p.gather(1)
 			var wg sync.WaitGroup
 			for _, d := range p.devices {
@@ -227,7 +227,7 @@ func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 
 func TestGuestCanWriteAsSoonAsItReturns(t *testing.T) {
 	t.Parallel()
-	withParty(t, view.QuorumDynamic, 3, func(t *testing.T, p *party) {
+	withDeviceRoom(t, view.QuorumDynamic, 3, func(t *testing.T, p *deviceRoom) {
 		p.gather(1)
 		guest := p.devices[1]
 		guest.close()
@@ -243,7 +243,7 @@ func TestVoteSurvivesItsTab(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
 		for _, orderly := range []bool{true, false} {
-			withParty(t, quorum, 2, func(t *testing.T, p *party) {
+			withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
 				p.gather(1)
 				host := p.devices[0]
 				voter := host.servers()[0]
@@ -269,7 +269,7 @@ func TestVoteSurvivesItsTab(t *testing.T) {
 func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 	t.Parallel()
 	for _, departure := range departures[:2] {
-		withParty(t, view.QuorumHost, 3, func(t *testing.T, p *party) {
+		withDeviceRoom(t, view.QuorumHost, 3, func(t *testing.T, p *deviceRoom) {
 			p.gather(1)
 			host, guest := p.devices[0], p.devices[1]
 			voter := host.servers()[0].id
@@ -297,7 +297,7 @@ func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 func TestGuestWithAClosedTabSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
-		withParty(t, quorum, 2, func(t *testing.T, p *party) {
+		withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
 			p.gather(1)
 			host, guest := p.devices[0], p.devices[1]
 			page, closed := guest.servers()[0], guest.open()
@@ -317,7 +317,7 @@ func TestGuestWithAClosedTabSaysWhyItWaits(t *testing.T) {
 
 func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
 	t.Parallel()
-	withParty(t, "", 4, func(t *testing.T, p *party) {
+	withDeviceRoom(t, "", 4, func(t *testing.T, p *deviceRoom) {
 		host, guest := p.devices[0], p.devices[1]
 		for _, d := range p.devices {
 			d.open()
@@ -345,7 +345,7 @@ func TestCreatorChangesTheQuorumOfAnExistingRoom(t *testing.T) {
 
 func TestCopiesOfTheCreatorsProfileAgreeOnAHost(t *testing.T) {
 	t.Parallel()
-	withParty(t, view.QuorumDynamic, 2, func(t *testing.T, p *party) {
+	withDeviceRoom(t, view.QuorumDynamic, 2, func(t *testing.T, p *deviceRoom) {
 		for _, d := range p.devices {
 			d.created = true
 			d.open()
@@ -363,7 +363,7 @@ func TestCopiesOfTheCreatorsProfileAgreeOnAHost(t *testing.T) {
 
 func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
 	t.Parallel()
-	withParty(t, view.QuorumDynamic, 4, func(t *testing.T, p *party) {
+	withDeviceRoom(t, view.QuorumDynamic, 4, func(t *testing.T, p *deviceRoom) {
 		host, guests := p.devices[0], p.devices[1:]
 		for _, d := range guests {
 			d.isOld = true

@@ -65,12 +65,12 @@ func TestNewLink(t *testing.T) {
 
 		next := w.room
 		w.room = old
-		stranger := w.join()
+		hostilePeer := w.join()
 		time.Sleep(time.Minute)
-		if s := stranger.State(); s.Problem != "alone" {
+		if s := hostilePeer.State(); s.Problem != "alone" {
 			t.Errorf("by the old link: %s, %q", s.Problem, s.Reason)
 		}
-		stranger.Leave()
+		hostilePeer.Leave()
 		back := w.start(away.cfg.Kind, away.home)
 		time.Sleep(time.Minute)
 		if s := back.State(); s.Problem != "no-quorum" || !strings.Contains(s.Reason, "new link") {

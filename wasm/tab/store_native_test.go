@@ -83,7 +83,7 @@ func TestOpenDirFails(t *testing.T) {
 // A server in a directory comes back as the same member, with its log.
 func TestServerInADirectory(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		founder := w.found()
+		creator := w.found()
 		dir := t.TempDir()
 		start := func() (*DirStore, *testServer) {
 			t.Helper()
@@ -92,7 +92,7 @@ func TestServerInADirectory(t *testing.T) {
 			return h, w.start(signaling.KindNative, h)
 		}
 		h, s := start()
-		w.awaitVoters(founder, s)
+		w.awaitVoters(creator, s)
 		s.must(put("k", "v"))
 		last := s.State().LastIndex
 		s.Crash()
@@ -109,11 +109,11 @@ func TestServerInADirectory(t *testing.T) {
 		if state := again.State(); state.LastIndex < last-1 || state.Role == "joining" || state.Storage.Kind != "file" {
 			t.Errorf("it came back with %+v", state)
 		}
-		w.awaitVoters(founder, again)
+		w.awaitVoters(creator, again)
 		if a := again.must(get("k")); a.Value == nil || *a.Value != "v" {
 			t.Errorf("it has lost a value: %+v", a)
 		}
-		must.Succeed(t, founder.Remove(t.Context(), again.id))
+		must.Succeed(t, creator.Remove(t.Context(), again.id))
 		w.await("it stops", func() bool { return again.State().Problem == "removed" })
 		if reason := again.State().Reason; !strings.HasSuffix(reason, "start it with a new directory.") {
 			t.Errorf("reason %q", reason)

@@ -17,8 +17,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// teller is a telemetry in virtual time. It keeps the digests that were sent.
-type teller struct {
+// telemetrySource is a telemetry in virtual time. It keeps the digests that were sent.
+type telemetrySource struct {
 	*telemetry
 	clock node.Clock
 
@@ -31,7 +31,7 @@ type teller struct {
 }
 
 // change changes the digest, and reports the change.
-func (tl *teller) change(f func(*digest)) {
+func (tl *telemetrySource) change(f func(*digest)) {
 	tl.lock.Lock()
 	f(&tl.is)
 	tl.lock.Unlock()
@@ -39,13 +39,13 @@ func (tl *teller) change(f func(*digest)) {
 }
 
 // look returns the digests that were sent since the last reset, and how often own was called.
-func (tl *teller) look() ([]sentDigest, int) {
+func (tl *telemetrySource) look() ([]sentDigest, int) {
 	tl.lock.Lock()
 	defer tl.lock.Unlock()
 	return slices.Clone(tl.sent), tl.asked
 }
 
-func (tl *teller) reset() {
+func (tl *telemetrySource) reset() {
 	tl.lock.Lock()
 	defer tl.lock.Unlock()
 	tl.sent, tl.asked = nil, 0
@@ -58,10 +58,10 @@ type sentDigest struct {
 }
 
 // inVirtualTime runs a test with a teller.
-func inVirtualTime(t *testing.T, test func(t *testing.T, tl *teller)) {
+func inVirtualTime(t *testing.T, test func(t *testing.T, tl *telemetrySource)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		tl := &teller{clock: node.NewSystemClock()}
+		tl := &telemetrySource{clock: node.NewSystemClock()}
 		tl.is.Role, tl.is.Term = "follower", 1
 		tl.telemetry = newTelemetry(tl.clock,
 			func() digest {
@@ -87,13 +87,13 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, tl *teller)) {
 }
 
 // run lets time pass.
-func (tl *teller) run(d time.Duration) {
+func (tl *telemetrySource) run(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
 func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.change(func(*digest) { tl.receivers = 50 })
 		tl.run(time.Minute)
 		tl.reset()
@@ -120,7 +120,7 @@ func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
 
 func TestTelemetryIdle(t *testing.T) {
 	for others, idle := range map[int]time.Duration{2: digestIdle, 20: 20 * idlePerPeer, 100: maxDigestIdle} {
-		inVirtualTime(t, func(t *testing.T, tl *teller) {
+		inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 			tl.lock.Lock()
 			tl.receivers = others
 			tl.lock.Unlock()
@@ -139,7 +139,7 @@ func TestTelemetryIdle(t *testing.T) {
 }
 
 func TestTelemetryBusy(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
 		tl.reset()
 		start := tl.clock.Now()
@@ -182,7 +182,7 @@ func TestTelemetryBusy(t *testing.T) {
 // changed may be called without a change. Then no digest is sent, and own is called no more often
 // than after a change.
 func TestTelemetryWithoutAChange(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
 		tl.reset()
 		for range 900 {
@@ -197,7 +197,7 @@ func TestTelemetryWithoutAChange(t *testing.T) {
 
 // A tab that was suspended sends one digest when it wakes, not one for each that it missed.
 func TestTelemetryAfterASleep(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
 		tl.reset()
 		tl.mu.Lock()
@@ -214,7 +214,7 @@ func TestTelemetryAfterASleep(t *testing.T) {
 }
 
 func TestTelemetryClosed(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.close()
 		tl.changed()
 		tl.report()
@@ -226,7 +226,7 @@ func TestTelemetryClosed(t *testing.T) {
 }
 
 func TestTelemetryReceives(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		const id = raft.ID(2)
 		var first, next digest
 		first.LastApplied, next.LastApplied = 100, 1100
@@ -253,7 +253,7 @@ func TestTelemetryReceives(t *testing.T) {
 
 // A class knows its servers by the names of their people.
 func TestOthersLearnGivenName(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, tl *teller) {
+	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		const id = raft.ID(7)
 		own := view.Name(id)
 		for _, name := range []string{"Zoë", "Ann", ""} {

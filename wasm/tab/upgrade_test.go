@@ -13,10 +13,10 @@ import (
 // Beside a page that knows version 2, locks work and only Append has to wait.
 func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		founder, second := w.found(), w.join()
+		creator, second := w.found(), w.join()
 		w.version = 2
 		old := w.join()
-		w.awaitVoters(founder, second, old)
+		w.awaitVoters(creator, second, old)
 		second.must(owned("here", "yes"))
 		if v := second.Map().Version(); v != 2 {
 			t.Errorf("an Update has upgraded the room to version %d", v)

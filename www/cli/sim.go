@@ -34,7 +34,7 @@ const (
 type simOptions struct {
 	seed, first, seeds uint64
 	steps, workers     int
-	replay, out, flaw  string
+	replay, out, bug   string
 }
 
 // simulate is `tabraft sim`.
@@ -48,7 +48,7 @@ func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "number of parallel runs")
 	flags.StringVar(&o.replay, "replay", "", "replay a trace `file`, and print its events")
 	flags.StringVar(&o.out, "o", ".", "`directory` for the traces of failing runs, sim-SEED.trace")
-	flags.StringVar(&o.flaw, "flaw", "", "inject this `bug`, to see it detected: "+strings.Join(sim.Flaws(), ", "))
+	flags.StringVar(&o.bug, "flaw", "", "inject this `bug`, to see it detected: "+strings.Join(sim.Bugs(), ", "))
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
 		return status
 	}
@@ -69,11 +69,11 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	if o.replay != "" {
 		return replaySim(o.replay, stdout)
 	}
-	s := sim.Sweep{First: o.first, Seeds: o.seeds, Steps: o.steps, Workers: o.workers, Flaw: o.flaw}
+	s := sim.Sweep{First: o.first, Seeds: o.seeds, Steps: o.steps, Workers: o.workers, Bug: o.bug}
 	if o.seed != 0 {
 		s.First, s.Seeds = o.seed, 1
 		set := sim.Draw(o.seed, o.steps)
-		set.Flaw = o.flaw
+		set.Bug = o.bug
 		fmt.Fprintln(stdout, set)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(simGC))
@@ -121,8 +121,8 @@ func formatSimSpeed(sum *sim.Summary, took time.Duration) string {
 // rerunCommand returns the command that repeats one run.
 func rerunCommand(o simOptions, seed uint64) string {
 	cmd := fmt.Sprintf("go run ./signaling/cmd/tabraft sim -seed %d -steps %d", seed, o.steps)
-	if o.flaw != "" {
-		cmd += " -flaw " + o.flaw
+	if o.bug != "" {
+		cmd += " -flaw " + o.bug
 	}
 	return cmd
 }

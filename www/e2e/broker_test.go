@@ -37,7 +37,7 @@ func startBroker(t *testing.T) string {
 func TestJoinOnBroker(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	site, broker, b, c := plainFiles(t), startBroker(t), startBrowser(t, browserOptions{}), newCluster[*tab](t)
+	site, broker, b, c := staticFiles(t), startBroker(t), startBrowser(t, browserOptions{}), newCluster[*tab](t)
 	join := func(room string) *tab {
 		tb := b.openAs(site + "own.html")
 		tb.eval(fmt.Sprintf(`import("./tabraft.js").then(async ({ join }) => {

@@ -82,7 +82,7 @@ func startBrowser(t testing.TB, options browserOptions) *browser {
 		options.run = runWeak
 	}
 	b := &browser{t: t, number: int(browsers.Add(1)), seed: tier.Seed(t), options: options, profile: options.profile}
-	traceFolder(t)
+	artifactFolder(t)
 	if !options.plain() || !b.takeSpare() {
 		if b.profile == "" {
 			b.profile = newProfile(t)
@@ -91,7 +91,7 @@ func startBrowser(t testing.TB, options browserOptions) *browser {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			b.keepTraces()
+			b.saveArtifacts()
 		}
 		if !b.leave() {
 			b.kill()

@@ -59,11 +59,11 @@ func TestChurn(t *testing.T) {
 	f.waitCluster(len(tabs), tabs...)
 	l := f.load
 	f.finish(recoverTimeout)
-	f.witness.check()
-	if err := stuck(f.witness.all()); err != nil {
+	f.monitor.check()
+	if err := stuck(f.monitor.all()); err != nil {
 		t.Error(err)
 	}
 	t.Logf("%d tabs opened, %d closed, at most %d at once, %d at the end", opened+3, closed, largest, len(tabs))
-	t.Logf("longest time to join while there was a leader: %v", longestJoin(f.witness.all()))
+	t.Logf("longest time to join while there was a leader: %v", longestJoin(f.monitor.all()))
 	t.Log(summarise(l.seen()))
 }

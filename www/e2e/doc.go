@@ -23,11 +23,11 @@
 //	check.go          is the history linearizable, and was nothing lost?
 //	load.go           clients that use a cluster during a test
 //	availability.go   the clients' latencies, errors and outages
-//	witness.go        the roles and terms that every server reported during a test
+//	monitor.go        the roles and terms that every server reported during a test
 //	fleet.go          several browsers in one room, under load and watched
 //	soak.go           random faults for a time; soak_faults.go has their kinds
 //	suspend.go        ways to suspend a tab and wake it
-//	traces.go         files about a failed test, under traces/
+//	artifacts.go      files about a failed test, under traces/
 //	display.go        a virtual screen, for a headed browser
 //	picture.go        encodes small PNG and GIF files
 //	peer.go           `tabraft peer` as a process

@@ -42,7 +42,7 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	}
 	before := alone.state().CommitIndex
 	_, err := alone.command("put", "lonely", "no")
-	wantWaitedInVain(t, err)
+	wantNoQuorumError(t, err)
 	if now := alone.state().CommitIndex; now != before {
 		t.Errorf("1 of 3 servers committed: index %d became %d", before, now)
 	}
@@ -68,8 +68,8 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	copy(tabs, []T{alone, back, third})
 }
 
-// wantWaitedInVain fails the test unless err is the failure of a command that found no majority.
-func wantWaitedInVain(t *testing.T, err error) {
+// wantNoQuorumError fails the test unless err is the failure of a command that found no majority.
+func wantNoQuorumError(t *testing.T, err error) {
 	t.Helper()
 	var failure *Failure
 	if !errors.As(err, &failure) || failure.Code != "no-leader" && failure.Code != "uncertain" || failure.Message == "" {

@@ -100,10 +100,10 @@ func startFirefox(t testing.TB) *firefox {
 	t.Helper()
 	f := &firefox{t: t, number: int(browsers.Add(1)), profile: profileDir(t)}
 	f.writePrefs()
-	traceFolder(t)
+	artifactFolder(t)
 	t.Cleanup(func() {
 		if t.Failed() && f.session != nil {
-			f.keepTraces()
+			f.saveArtifacts()
 		}
 		f.kill()
 	})

@@ -233,8 +233,8 @@ func (tb *foxTab) screenshot() ([]byte, error) {
 	return base64.StdEncoding.DecodeString(picture.Data)
 }
 
-// keepTraces writes the console, the state and a picture of every tab, and the browser's output.
-func (f *firefox) keepTraces() {
+// saveArtifacts writes the console, the state and a picture of every tab, and the browser's output.
+func (f *firefox) saveArtifacts() {
 	f.mu.Lock()
 	tabs := slices.Clone(f.tabs)
 	f.mu.Unlock()

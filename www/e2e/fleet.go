@@ -22,14 +22,14 @@ type fleet struct {
 	server   *server
 	browsers []*browser
 	link     string // the invitation; empty before the first tab is up
-	witness  *witness
+	monitor  *monitor
 	load     *load // nil if no clients run
 }
 
 // startFleet starts a server and n browsers.
 func startFleet(t testing.TB, n int) *fleet {
 	t.Helper()
-	f := &fleet{cluster: newCluster[*tab](t), t: t, server: startServer(t), witness: newWitness(t)}
+	f := &fleet{cluster: newCluster[*tab](t), t: t, server: startServer(t), monitor: newMonitor(t)}
 	for range n {
 		f.browsers = append(f.browsers, startBrowser(t, browserOptions{}))
 	}
@@ -56,7 +56,7 @@ func (f *fleet) open(b *browser) *tab {
 // add gives a tab to the witness and, if there is a load, a client.
 func (f *fleet) add(tb *tab) {
 	f.t.Helper()
-	f.witness.follow(tb)
+	f.monitor.follow(tb)
 	if f.load != nil {
 		f.load.use(tb, 1)
 	}

@@ -128,7 +128,7 @@ func TestConsoleExamples(t *testing.T) {
 func TestFormerAddressesAndSearchOfTheManual(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).open(plainFiles(t) + "docs/go/#backup")
+	tb := startBrowser(t, browserOptions{}).open(staticFiles(t) + "docs/go/#backup")
 	waitTrue(t, tb, "the new page", loadTimeout, `location.href.endsWith("/docs/operate/cluster/#back-up-and-restore") &&
 		document.querySelector("manual-search input") !== null`)
 	tb.press("/guarantees")

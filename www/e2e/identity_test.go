@@ -23,12 +23,12 @@ import (
 // a server is refused for 4 s before it gives up and reloads.
 const identityTimeout = 60 * time.Second
 
-// noTwins fails the test if two tabs run the same server at the same time, both with links to other
+// noDuplicateIDs fails the test if two tabs run the same server at the same time, both with links to other
 // servers. It checks this until stop is called.
-func noTwins(t *testing.T, tabs func() []*tab) (stop func()) {
+func noDuplicateIDs(t *testing.T, tabs func() []*tab) (stop func()) {
 	done := make(chan struct{})
-	var watching sync.WaitGroup
-	watching.Go(func() {
+	var monitorScript sync.WaitGroup
+	monitorScript.Go(func() {
 		for {
 			live := map[string]*tab{}
 			for _, tb := range tabs() {
@@ -51,7 +51,7 @@ func noTwins(t *testing.T, tabs func() []*tab) (stop func()) {
 			}
 		}
 	})
-	return func() { close(done); watching.Wait() }
+	return func() { close(done); monitorScript.Wait() }
 }
 
 // copyProfile copies a profile, even while a browser uses it.
@@ -83,7 +83,7 @@ func TestCopiedProfile(t *testing.T) {
 	ids := r.ids(tabs...)
 
 	second := startBrowser(t, browserOptions{profile: copyProfile(t, r.profile)})
-	stop := noTwins(t, func() []*tab { return append(r.live(), second.live()...) })
+	stop := noDuplicateIDs(t, func() []*tab { return append(r.live(), second.live()...) })
 	defer stop()
 	copies := second.openAll(r.server.url, 2)
 	all := append(slices.Clone(tabs), copies...)
@@ -108,7 +108,7 @@ func TestManyDuplicatesAtOnce(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)
 	original := tabs[1].state().ID
-	stop := noTwins(t, r.live)
+	stop := noDuplicateIDs(t, r.live)
 	defer stop()
 	for range 4 {
 		tabs = append(tabs, tabs[1].duplicate()) // does not wait for the new tab's server
@@ -129,7 +129,7 @@ func TestBackButtonAfterServerWasTaken(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	left := tabs[1].state().ID
-	stop := noTwins(t, r.live)
+	stop := noDuplicateIDs(t, r.live)
 	defer stop()
 	tabs[1].navigate(r.server.url + "healthz")
 	heir := r.openTab()
@@ -159,7 +159,7 @@ func TestTenTabsAfterACrash(t *testing.T) {
 	ids := r.ids(tabs...)
 	r.kill()
 	r.again()
-	stop := noTwins(t, r.live)
+	stop := noDuplicateIDs(t, r.live)
 	defer stop()
 	now := r.openTen()
 	for _, id := range ids {
@@ -176,7 +176,7 @@ func TestCrashAndReopenAtOnce(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
-	stop := noTwins(t, r.live)
+	stop := noDuplicateIDs(t, r.live)
 	defer stop()
 	for round := range 3 {
 		crashed := tabs[round].state().ID
@@ -201,7 +201,7 @@ func TestRestoredSession(t *testing.T) {
 	ids := r.ids(tabs...)
 	r.close()
 	r.again()
-	stop := noTwins(t, r.live)
+	stop := noDuplicateIDs(t, r.live)
 	defer stop()
 	var restored []target.ID
 	waitFor(t, "the browser to restore its tabs", loadTimeout, func() error {

@@ -21,7 +21,7 @@ func (tb *tab) joinAs(storage string) {
 func TestJoinedPageComesBack(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	site := plainFiles(t)
+	site := staticFiles(t)
 	b := startBrowser(t, browserOptions{})
 	c := newCluster[*tab](t)
 	c.transport = byBroadcast
@@ -43,7 +43,7 @@ func TestJoinedPageComesBack(t *testing.T) {
 	if s := first.state(); s.Storage.Cause != "full" {
 		t.Errorf("with a full disk it is %s: %s", s.Role, s.Reason)
 	}
-	first.mendSaves()
+	first.restoreSaves()
 	c.waitLeader(identityTimeout, 1, first)
 	c.put(first, "after a full disk", "yes")
 
@@ -78,7 +78,7 @@ func TestJoinedPageComesBack(t *testing.T) {
 func TestJoinNamesMissingPolicy(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	folder, err := plainSite()
+	folder, err := staticSite()
 	must.Succeed(t, err)
 	files := http.FileServer(http.Dir(folder))
 	site := below(t, "/strict", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

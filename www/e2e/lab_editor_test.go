@@ -93,7 +93,7 @@ func (tb *tab) mouseAt(word string, event input.DispatchMouseEventParams) {
 func TestEditorUnderstandsGo(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	const method = "func (rf *Raft) edited() {\n\t"
 
 	// Completion, in a function that lacks its closing brace.

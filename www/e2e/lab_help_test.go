@@ -29,7 +29,7 @@ const everySystemCall = "testdata/system.go.txt"
 func TestLabPageHelps(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
 	// The given Raft was compiled with the site.
 	var given struct{ Verdict, Line string }

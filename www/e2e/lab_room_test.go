@@ -151,7 +151,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
-	editor := b.open(plainFiles(t) + "lab/")
+	editor := b.open(staticFiles(t) + "lab/")
 	editor.waitBuilt("")
 	editor.writeFiles("", goFiles(t, textbook))
 	first := editor.runInTabs()

@@ -12,7 +12,7 @@ func TestShardsInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	b := startBrowser(t, browserOptions{})
-	first := b.open(plainFiles(t) + "lab/room/#new&n=2&shards")
+	first := b.open(staticFiles(t) + "lab/room/#new&n=2&shards")
 	link := first.roomLink()
 	ask := func(script string) {
 		t.Helper()

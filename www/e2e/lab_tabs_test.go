@@ -171,7 +171,7 @@ func TestLabInTwoTabs(t *testing.T) {
 func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	tb.writeWord("current")
 	tb.eval(`new Promise((resolve) => {
 		const opening = indexedDB.open("tabraft-work", 1);
@@ -193,7 +193,7 @@ func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	tb.labPress(".chapters", "Database")
 	waitText(t, tb, "dialog[open]", "Go to the code", loadTimeout)
 	tb.labPress("dialog[open]", "Go to the code")

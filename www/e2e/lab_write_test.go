@@ -27,7 +27,7 @@ const keptWithin = 2 * time.Second
 func TestFirstGapInThePage(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	site := plainFiles(t)
+	site := staticFiles(t)
 	b := startBrowser(t, browserOptions{})
 	origin, _, _ := strings.Cut(site, "/class/")
 	b.quota(origin, 4*little) // the browser counts data for a while after it was replaced
@@ -273,9 +273,9 @@ func frameNeedsSandbox(t *testing.T, tb *tab) {
 	}
 }
 
-// stranger is a Raft that first tries to reach storage and the network. It does not try Cache
+// hostileCode is a Raft that first tries to reach storage and the network. It does not try Cache
 // Storage, since Firefox would end the sandbox's Worker.
-const stranger = `package raft
+const hostileCode = `package raft
 
 import (
 	"fmt"
@@ -365,7 +365,7 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 	to, err := url.Parse(startServer(t).url)
 	must.Succeed(t, err)
 	site := below(t, "", count(httputil.NewSingleHostReverseProxy(to)))
-	text := strings.NewReplacer("ADDRESS", elsewhere.URL+"/stolen", "SITE", site+"stolen", "SOCKET", "ws"+strings.TrimPrefix(elsewhere.URL, "http")+"/stolen").Replace(stranger)
+	text := strings.NewReplacer("ADDRESS", elsewhere.URL+"/stolen", "SITE", site+"stolen", "SOCKET", "ws"+strings.TrimPrefix(elsewhere.URL, "http")+"/stolen").Replace(hostileCode)
 
 	look := func(t *testing.T, tb anyTab) {
 		waitTrue(t, tb, "the page's files", loadTimeout, "window.lab !== undefined")
@@ -378,7 +378,7 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 			Output struct{ Text string }
 		}
 		err := tb.evalWithin(labBuildTimeout, fmt.Sprintf(`(async () => {
-			window.lab.write("stranger.go", %q);
+			window.lab.write("hostile.go", %q);
 			let end, tries = 0;
 			// After a refused connection, a Worker of Firefox sometimes stops for ever.
 			do end = await window.lab.run("InitialElection2A", 1); while (end?.loops && ++tries < 3);
@@ -386,7 +386,7 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 		})()`, text), &out)
 		must.Succeed(t, err)
 		if strings.Count(out.Output.Text, "refused") != 11 || strings.Contains(out.Output.Text, "REACHED") {
-			t.Errorf("%s; the stranger found:\n%s", out.Line, out.Output.Text)
+			t.Errorf("%s; the hostile code found:\n%s", out.Line, out.Output.Text)
 		}
 		if n := asked.Load(); n > 0 {
 			t.Errorf("%d requests went out", n)

@@ -50,7 +50,7 @@ func join(t testing.TB, c *computer, site string, room client.Room, founds bool)
 	t.Helper()
 	dir := t.TempDir()
 	if founds {
-		foundCluster(t, dir, room)
+		bootstrapCluster(t, dir, room)
 	}
 	name, args := c.run(program(t), "peer", "-calls", "-v", "-room", site+"#"+room.Fragment(), "-data", dir)
 	in, calls := io.Pipe()
@@ -73,8 +73,8 @@ func (m *member) kill() {
 	m.life.kill()
 }
 
-// foundCluster writes the state of a cluster's founder into a directory, as a browser does for its tab.
-func foundCluster(t testing.TB, dir string, room client.Room) {
+// bootstrapCluster writes the state of a cluster's founder into a directory, as a browser does for its tab.
+func bootstrapCluster(t testing.TB, dir string, room client.Room) {
 	t.Helper()
 	store, err := wal.OpenDir(dir, slog.New(slog.DiscardHandler))
 	must.Succeed(t, err)

@@ -35,7 +35,7 @@ var assetHash = regexp.MustCompile(`(assets/[\w.-]+-[0-9a-f]{12})\.`)
 const learnOnlyWorker = `addEventListener("fetch", (e) => e.respondWith(fetch(e.request)))`
 
 func startStaticHost(t *testing.T) *staticHost {
-	folder, err := plainSite()
+	folder, err := staticSite()
 	must.Succeed(t, err)
 	h, files := &staticHost{}, http.FileServer(http.Dir(folder))
 	h.url = below(t, "/class/raft", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

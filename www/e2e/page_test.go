@@ -38,9 +38,9 @@ func contentPolicy(t *testing.T, _ *room, tb *tab) {
 	var ran bool
 	tb.eval(`(() => {
 		const s = document.createElement("script");
-		s.textContent = "window.stranger = true";
+		s.textContent = "window.injected = true";
 		document.body.append(s);
-		return window.stranger === true;
+		return window.injected === true;
 	})()`, &ran)
 	if ran {
 		t.Error("an inline script ran")
@@ -158,12 +158,12 @@ func translate(t *testing.T, tb *tab) {
 
 // The page shows keys and values with HTML in them as plain text.
 func textIsNotHTML(t *testing.T, r *room, tb *tab) {
-	const markup = `<img src=x onerror="window.stranger=1">`
+	const markup = `<img src=x onerror="window.injected=1">`
 	r.put(tb, markup, markup)
 	tb.click(showMap)
 	waitText(t, tb, theMap, markup, spreadTimeout)
 	var harmed bool
-	if tb.eval(`window.stranger !== undefined || document.querySelector("img[src=x]") !== null`, &harmed); harmed {
+	if tb.eval(`window.injected !== undefined || document.querySelector("img[src=x]") !== null`, &harmed); harmed {
 		t.Error("the page took text for HTML")
 	}
 }

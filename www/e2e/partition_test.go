@@ -30,7 +30,7 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 		func(s State) bool { return s.Role != "leader" && s.Reason != "" }, old)
 	committed := old.state().CommitIndex
 	_, err := old.command("put", "cut off", "no")
-	wantWaitedInVain(t, err)
+	wantNoQuorumError(t, err)
 	if now := old.state().CommitIndex; now != committed {
 		t.Errorf("an isolated server committed: index %d became %d", committed, now)
 	}

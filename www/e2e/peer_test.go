@@ -26,7 +26,7 @@ func TestNativePeer(t *testing.T) {
 	// again.
 	peer.kill()
 	_, err := tabs[1].command("put", "alone", "no")
-	wantWaitedInVain(t, err)
+	wantNoQuorumError(t, err)
 	peer.start()
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, tabs[1])
 	r.put(tabs[1], "after its restart", "yes")

@@ -66,7 +66,7 @@ func startServer(t testing.TB) *server {
 // startServerAt starts a server that listens on an address, or on all if host is empty.
 func startServerAt(t testing.TB, host string) *server {
 	t.Helper()
-	traceFolder(t)
+	artifactFolder(t)
 	s := &server{t: t, host: host, port: freePort(t)}
 	s.url = "http://localhost:" + s.port + "/"
 	t.Cleanup(func() {

@@ -36,8 +36,8 @@ func makeSite(folder, signal string) error {
 		os.WriteFile(filepath.Join(folder, "own.html"), []byte("<!doctype html><title>A page of one's own</title>"), 0o644))
 }
 
-// plainSite is the folder of a site without a signaling server. All tests use the same.
-var plainSite = sync.OnceValues(func() (string, error) {
+// staticSite is the folder of a site without a signaling server. All tests use the same.
+var staticSite = sync.OnceValues(func() (string, error) {
 	folder, err := filepath.Abs("../../build/test/site")
 	if err != nil {
 		return "", err
@@ -45,15 +45,15 @@ var plainSite = sync.OnceValues(func() (string, error) {
 	return folder, makeSite(folder, "")
 })
 
-// late is a path of plainFiles that answers after 2 s. A page that waits for it comes to no event
+// late is a path of staticFiles that answers after 2 s. A page that waits for it comes to no event
 // meanwhile, and uses no processor time.
 const late = "/class/raft/late"
 
-// plainFiles serves the site as plain files below a path, like GitHub Pages. It returns the address of
+// staticFiles serves the site as plain files below a path, like GitHub Pages. It returns the address of
 // the front page.
-func plainFiles(t *testing.T) string {
+func staticFiles(t *testing.T) string {
 	t.Helper()
-	folder, err := plainSite()
+	folder, err := staticSite()
 	must.Succeed(t, err)
 	files := http.FileServer(http.Dir(folder))
 	return below(t, "/class/raft", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -78,7 +78,7 @@ func below(t *testing.T, path string, h http.Handler) string {
 func TestStaticSiteBelowAPath(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	site := plainFiles(t)
+	site := staticFiles(t)
 	b := startBrowser(t, browserOptions{})
 	c := newCluster[*tab](t)
 	c.transport = byBroadcast
@@ -200,7 +200,7 @@ func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
 func TestGoOnWithoutTheSite(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	to, err := url.Parse(plainFiles(t))
+	to, err := url.Parse(staticFiles(t))
 	must.Succeed(t, err)
 	var gone atomic.Bool
 	files := httputil.NewSingleHostReverseProxy(to)

@@ -43,11 +43,11 @@ type soak struct {
 	bags    int           // so far
 	deleted []string      // ids of the servers whose data was deleted last
 	counts  map[string]int
-	diary   []diaryLine
+	diary   []soakLogLine
 }
 
-// A diaryLine is an event of a soak and its time.
-type diaryLine struct {
+// A soakLogLine is an event of a soak and its time.
+type soakLogLine struct {
 	at   time.Time
 	what string
 }
@@ -118,7 +118,7 @@ func (s *soak) fault() {
 
 // note writes into the diary.
 func (s *soak) note(format string, args ...any) {
-	s.diary = append(s.diary, diaryLine{time.Now(), fmt.Sprintf(format, args...)})
+	s.diary = append(s.diary, soakLogLine{time.Now(), fmt.Sprintf(format, args...)})
 }
 
 // later adds a repair that is due after d.
@@ -241,8 +241,8 @@ func (s *soak) heal() {
 
 // written returns the diary between two times, including the changes that pages reported.
 func (s *soak) written(from, until time.Time) string {
-	lines := append(slices.Clone(s.diary), s.witness.turns()...)
-	slices.SortStableFunc(lines, func(a, b diaryLine) int { return a.at.Compare(b.at) })
+	lines := append(slices.Clone(s.diary), s.monitor.turns()...)
+	slices.SortStableFunc(lines, func(a, b soakLogLine) int { return a.at.Compare(b.at) })
 	var out strings.Builder
 	for _, line := range lines {
 		if !line.at.Before(from) && !line.at.After(until) {

@@ -65,7 +65,7 @@ var faults = []fault{
 	{name: "storage fails", tab: &tabFault{alone: true, away: true, lasts: longAway,
 		begin: func(_ *soak, tb *tab) { tb.failSaves("AbortError") }, end: (*soak).reload}},
 	{name: "saves deleted", do: (*soak).faultDeleted, rare: true},
-	{name: "stranger attacks", do: (*soak).faultStranger},
+	{name: "hostile peer attacks", do: (*soak).faultHostilePeer},
 }
 
 // A tabFault concerns one tab.
@@ -149,8 +149,8 @@ func (s *soak) deleteSaves(b *browser) bool {
 	return true
 }
 
-// faultStranger makes a hostile peer attack all tabs for a while.
-func (s *soak) faultStranger() bool {
+// faultHostilePeer makes a hostile peer attack all tabs for a while.
+func (s *soak) faultHostilePeer() bool {
 	tb := s.pick(nil)
 	if tb == nil || s.offline {
 		return false
@@ -159,10 +159,10 @@ func (s *soak) faultStranger() bool {
 	if err != nil || state.Leader == "" {
 		return false
 	}
-	s.note("a stranger attacks")
-	h := attack(s.t, state, strangerID, "forges", "4 GiB", "4 GiB in a frame", "answers for another", "replays",
+	s.note("a hostile peer attacks")
+	h := attack(s.t, state, hostileID, "forges", "4 GiB", "4 GiB in a frame", "answers for another", "replays",
 		"raises the term", "says it is removed")
-	s.later(longAway/2+s.upTo(longAway), "the stranger goes", h.kill)
+	s.later(longAway/2+s.upTo(longAway), "the hostile peer leaves", h.kill)
 	return true
 }
 

@@ -52,7 +52,7 @@ func TestSoak(t *testing.T) {
 	f.waitServed(10)
 	l := f.load
 	f.finish(gatherTimeout)
-	f.witness.check()
+	f.monitor.check()
 	report := fmt.Sprintf("soak of %v, SEED=%d: %s", d, n, s.report(l.history))
 	t.Log(report)
 }

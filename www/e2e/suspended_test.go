@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// napTimes returns how long tabs are suspended. The long form adds a minute.
-func napTimes() []time.Duration {
+// suspendDurations returns how long tabs are suspended. The long form adds a minute.
+func suspendDurations() []time.Duration {
 	if longForm() {
 		return []time.Duration{5 * time.Second, time.Minute}
 	}
@@ -28,11 +28,11 @@ func TestSuspended(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	for _, way := range suspensions {
-		for _, nap := range napTimes() {
+		for _, nap := range suspendDurations() {
 			t.Run(fmt.Sprintf("%s, %v", way.name, nap), func(t *testing.T) {
 				r := startRoom(t, browserOptions{})
 				tabs := r.openTabs(3)
-				w := newWitness(t)
+				w := newMonitor(t)
 				l := startLoad(t, "", 1, 20*time.Millisecond)
 				for _, tb := range tabs {
 					w.follow(tb)
@@ -61,7 +61,7 @@ const restless = 5
 // suspendOne suspends the leader or a follower once. It reports whether the leader of the other
 // tabs stayed the same during the sleep. Only then can the test see whether the woken server
 // disturbs them.
-func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads bool, l *load, w *witness) (calm bool) {
+func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads bool, l *load, w *monitor) (calm bool) {
 	t := r.t
 	t.Helper()
 	leader := r.waitCluster(3, tabs...)
@@ -101,7 +101,7 @@ func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads b
 	way.wake(asleep)
 	t.Logf("a command asked before the tab slept for %v: %s", nap, answer(commandTimeout))
 	now := r.waitCluster(3, tabs...).state()
-	campaigned := slices.ContainsFunc(w.all()[heard:], func(s testimony) bool {
+	campaigned := slices.ContainsFunc(w.all()[heard:], func(s statusReport) bool {
 		return s.ID == id && s.Term > between.Term && (s.Role == "candidate" || s.Role == "leader")
 	})
 	if calm && campaigned {

@@ -78,7 +78,7 @@ func startWebKit(t testing.TB) *webkit {
 		t.Cleanup(p.kill)
 		return p
 	}
-	traceFolder(t)
+	artifactFolder(t)
 	// Safari has the private file system, which this MiniBrowser has switched off.
 	w.life = start(path, "--automation", "--features=+FileSystem,+StorageAPI",
 		"--enable-write-console-messages-to-stdout=true")
@@ -91,7 +91,7 @@ func startWebKit(t testing.TB) *webkit {
 	w.session += "/" + session.SessionID
 	t.Cleanup(func() {
 		if t.Failed() {
-			w.keepTraces()
+			w.saveArtifacts()
 		}
 	})
 	w.must(http.MethodPost, "/timeouts", object{"script": webkitScripts.Milliseconds()}, nil)
@@ -239,9 +239,9 @@ func (tb *webkitTab) press(keys string) {
 		"actions": strokes}}}, nil)
 }
 
-// keepTraces writes the browser's output, with the consoles of its pages, and the state of every
+// saveArtifacts writes the browser's output, with the consoles of its pages, and the state of every
 // tab. It writes a picture of the first tab, which is not hidden.
-func (w *webkit) keepTraces() {
+func (w *webkit) saveArtifacts() {
 	keep(w.t, "webkit.txt", []byte(w.life.output.String()+w.driver.output.String()))
 	for _, tb := range w.tabs {
 		var state string

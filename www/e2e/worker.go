@@ -67,8 +67,8 @@ func (tb *tab) failSaves(name string) {
 	}`, name), nil)
 }
 
-// mendSaves ends failSaves.
-func (tb *tab) mendSaves() {
+// restoreSaves ends failSaves.
+func (tb *tab) restoreSaves() {
 	tb.browser.t.Helper()
 	tb.server().eval(`FileSystemSyncAccessHandle.prototype.write = self.write, true`, nil)
 }

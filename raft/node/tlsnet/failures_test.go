@@ -19,7 +19,7 @@ import (
 func TestRepeatedFailureIsLoggedOnceAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		s := &streets{houses: map[string]*house{}}
+		s := &memoryNetwork{houses: map[string]*memoryListener{}}
 		servers := map[raft.ID]string{1: "localhost:1"}
 		transport := newTransport(Config{
 			ID: 1, Servers: servers, TLS: certificate(t), Logger: slog.New(slog.NewTextHandler(&out, nil)),

@@ -72,7 +72,7 @@ func (l *link) wakeWriter() {
 
 // write sends the queued frames until ctx ends, and then flushes the queue, because a leader's last frame may be the
 // TimeoutNow that hands over leadership.
-func (l *link) write(ctx context.Context, traces func() string) {
+func (l *link) write(ctx context.Context, report func() string) {
 	w := bufio.NewWriterSize(l.conn, writeBuffer)
 	ping := time.NewTimer(0)
 	defer ping.Stop()
@@ -90,7 +90,7 @@ func (l *link) write(ctx context.Context, traces func() string) {
 		}
 		if due && l.beginPing() { // otherwise the ping is sent after the pong arrives
 			due = false
-			err = writeRecord(w, kindPing, []byte(traces()))
+			err = writeRecord(w, kindPing, []byte(report()))
 		}
 		frames, pong := l.take()
 		if pong && err == nil {

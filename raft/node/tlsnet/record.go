@@ -22,8 +22,8 @@ const (
 
 const (
 	headBytes = 5
-	// maxTraces bounds the text of Node.Traces, in bytes.
-	maxTraces = 4 << 10
+	// maxReport bounds the text of Node.Traces, in bytes.
+	maxReport = 4 << 10
 	idsBytes  = 16
 	// readChunk is how much of a large record is read at once. After each chunk the node is told that the peer is
 	// alive.
@@ -31,7 +31,7 @@ const (
 )
 
 // limits has the maximum body length for each kind of record.
-var limits = [...]int{kindHello: idsBytes + maxTraces, kindFrame: wire.MaxFrame, kindPing: maxTraces, kindPong: 0}
+var limits = [...]int{kindHello: idsBytes + maxReport, kindFrame: wire.MaxFrame, kindPing: maxReport, kindPong: 0}
 
 func writeRecord(w io.Writer, k kind, body []byte) error {
 	head := binary.BigEndian.AppendUint32(make([]byte, 0, headBytes), uint32(len(body)))
@@ -67,13 +67,13 @@ func readRecord(r io.Reader, heard func()) (kind, []byte, error) {
 // hello is the first record that each side of a connection sends: the ids of both servers, and a storage report.
 type hello struct {
 	from, to raft.ID
-	traces   string
+	report   string
 }
 
 func (h hello) write(w io.Writer) error {
 	body := binary.BigEndian.AppendUint64(nil, uint64(h.from))
 	body = binary.BigEndian.AppendUint64(body, uint64(h.to))
-	return writeRecord(w, kindHello, append(body, h.traces...))
+	return writeRecord(w, kindHello, append(body, h.report...))
 }
 
 func readHello(r io.Reader) (hello, error) {

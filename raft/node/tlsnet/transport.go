@@ -257,7 +257,7 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 			return nil, err
 		}
 	}
-	return newLink(is.from, caller, conn), t.node.TakeTraces(is.from, is.traces)
+	return newLink(is.from, caller, conn), t.node.TakeTraces(is.from, is.report)
 }
 
 func (t *Transport) hello(conn *tls.Conn, to raft.ID) error {

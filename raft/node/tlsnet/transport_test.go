@@ -52,19 +52,19 @@ func certificate(t *testing.T) *tls.Config {
 	return config
 }
 
-// streets connects transports inside the test. A listener's address is its place in it.
-type streets struct {
+// memoryNetwork connects transports inside the test. A listener's address is its place in it.
+type memoryNetwork struct {
 	mu     sync.Mutex
-	houses map[string]*house
+	houses map[string]*memoryListener
 	pipes  []net.Conn
 }
 
-type house struct {
+type memoryListener struct {
 	guests chan net.Conn
 	closed chan struct{}
 }
 
-func (h *house) Accept() (net.Conn, error) {
+func (h *memoryListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-h.guests:
 		return c, nil
@@ -72,18 +72,18 @@ func (h *house) Accept() (net.Conn, error) {
 		return nil, net.ErrClosed
 	}
 }
-func (h *house) Close() error   { close(h.closed); return nil }
-func (h *house) Addr() net.Addr { return &net.TCPAddr{} }
+func (h *memoryListener) Close() error   { close(h.closed); return nil }
+func (h *memoryListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-func (s *streets) listen(address string) net.Listener {
-	h := &house{make(chan net.Conn), make(chan struct{})}
+func (s *memoryNetwork) listen(address string) net.Listener {
+	h := &memoryListener{make(chan net.Conn), make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.houses[address] = h
 	return h
 }
 
-func (s *streets) dial(ctx context.Context, address string) (net.Conn, error) {
+func (s *memoryNetwork) dial(ctx context.Context, address string) (net.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h := s.houses[address]
@@ -155,8 +155,8 @@ func TestClusterOverSockets(t *testing.T) {
 }
 
 // three starts three servers that know one another.
-func three(t *testing.T) (*streets, []*Transport, []*node.Node) {
-	secure, town := certificate(t), &streets{houses: map[string]*house{}}
+func three(t *testing.T) (*memoryNetwork, []*Transport, []*node.Node) {
+	secure, town := certificate(t), &memoryNetwork{houses: map[string]*memoryListener{}}
 	addresses := map[raft.ID]string{1: "localhost:1", 2: "localhost:2", 3: "localhost:3"}
 	var all []*Transport
 	var nodes []*node.Node
@@ -211,16 +211,16 @@ func TestLastFrameIsSent(t *testing.T) {
 	}
 }
 
-// A stranger has a certificate, but not one of the cluster's authority.
+// An outsider has a certificate, but not one of the cluster's authority.
 func TestStrangerIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town, _, nodes := three(t)
 		commit(t, nodes[0], "x")
-		stranger := Config{ID: 4, Servers: map[raft.ID]string{1: "localhost:1"}, TLS: certificate(t)}
-		for name, config := range map[string]*tls.Config{"its own": stranger.TLS, "no": {InsecureSkipVerify: true}} {
-			stranger.TLS = config.Clone()
-			stranger.TLS.InsecureSkipVerify, stranger.TLS.VerifyConnection = true, func(tls.ConnectionState) error { return nil }
-			transport := newTransport(stranger, town.listen("localhost:4"), town.dial)
+		outsider := Config{ID: 4, Servers: map[raft.ID]string{1: "localhost:1"}, TLS: certificate(t)}
+		for name, config := range map[string]*tls.Config{"its own": outsider.TLS, "no": {InsecureSkipVerify: true}} {
+			outsider.TLS = config.Clone()
+			outsider.TLS.InsecureSkipVerify, outsider.TLS.VerifyConnection = true, func(tls.ConnectionState) error { return nil }
+			transport := newTransport(outsider, town.listen("localhost:4"), town.dial)
 			transport.node = nodes[1]
 			if l, err := transport.connectTo(1, "localhost:1"); err == nil {
 				t.Errorf("a server with %s certificate is connected to %d", name, l.peer)
@@ -237,7 +237,7 @@ func TestRecordsHaveLimits(t *testing.T) {
 		fits   bool
 	}{
 		{kindFrame, wire.MaxFrame, true}, {kindFrame, wire.MaxFrame + 1, false}, {kindPong, 1, false},
-		{kindPing, maxTraces + 1, false}, {0, 0, false}, {kindPong + 1, 0, false}, {kindFrame, 1<<32 - 1, false},
+		{kindPing, maxReport + 1, false}, {0, 0, false}, {kindPong + 1, 0, false}, {kindFrame, 1<<32 - 1, false},
 	} {
 		record := []byte{byte(c.length >> 24), byte(c.length >> 16), byte(c.length >> 8), byte(c.length), byte(c.kind)}
 		if c.fits {

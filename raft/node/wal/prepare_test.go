@@ -63,7 +63,7 @@ func TestPreparedSaveWritesOnlyTheRest(t *testing.T) {
 	meta, save := Meta{ID: 1, Cluster: 7}, nthSnapshot(4, 2)
 	save.Entries = []raft.Entry{{Index: 3, Term: 3, Data: make([]byte, 1<<20)}, {Index: 4, Term: 4, Data: []byte("x")}}
 	for run := range 2 {
-		d, err := OpenDir(path, complaints{t: t})
+		d, err := OpenDir(path, warningLog{t: t})
 		must.Succeed(t, err)
 		l := open(t, d)
 		if got := load(t, l); run == 1 && (!sameState(got, stateOf(save)) || l.Meta() != meta) {
@@ -96,7 +96,7 @@ func TestAnotherSnapshotDiscardsThePreparedOne(t *testing.T) {
 		t.Error("the preparation goes on")
 	}
 	must.Succeed(t, l.Close())
-	if got := stored(t, NewFiles(&m.a, &m.b, complaints{t: t})); !reflect.DeepEqual(got, stateOf(other)) {
+	if got := stored(t, NewFiles(&m.a, &m.b, warningLog{t: t})); !reflect.DeepEqual(got, stateOf(other)) {
 		t.Errorf("it has %+v", got)
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// complaints is a Logger that fails the test at a warning.
-type complaints struct {
+// warningLog is a Logger that fails the test at a warning.
+type warningLog struct {
 	node.NoLog
 	t *testing.T
 }
 
-func (c complaints) Warn(message string, pairs ...any) { c.t.Error(message, pairs) }
+func (c warningLog) Warn(message string, pairs ...any) { c.t.Error(message, pairs) }
 
 // The process ends after records of several sizes, so that they end at each letter of the padding, at its end, and
 // beyond it.
@@ -25,7 +25,7 @@ func TestPaddingIsNoDamage(t *testing.T) {
 	file := filepath.Join(path, logNames[0])
 	var records [][]byte
 	open := func() *Dir {
-		d, err := OpenDir(path, complaints{t: t})
+		d, err := OpenDir(path, warningLog{t: t})
 		must.Succeed(t, err)
 		count := 0
 		must.Succeed(t, d.Load(func(record []byte) error {

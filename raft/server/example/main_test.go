@@ -18,8 +18,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// patience is how long the cluster may take for what it does within a second.
-const patience = time.Minute
+// waitTimeout is how long the cluster may take for what it does within a second.
+const waitTimeout = time.Minute
 
 // The test runs itself as the servers.
 func TestMain(m *testing.M) {
@@ -88,7 +88,7 @@ func (c *cluster) kill(id int) {
 func (c *cluster) ask(id int, path string, form url.Values) string {
 	c.t.Helper()
 	last := ""
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		answer, err := http.Get("http://" + c.client(id) + path)
 		if form != nil {
 			answer, err = http.PostForm("http://"+c.client(id)+path, form)
@@ -117,7 +117,7 @@ func (c *cluster) want(id int, name, owner string) {
 }
 
 func (c *cluster) leader() int {
-	for end := time.Now().Add(patience); time.Now().Before(end); {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); {
 		for id := range c.runs {
 			if strings.Contains(c.ask(id, "/metrics", nil), "\ntabraft_leader 1\n") {
 				return id

@@ -165,9 +165,9 @@ func TestMoveToAnotherRoom(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b, c := w.trio(options...)
-				stranger := w.join(9, options...)
+				outsider := w.join(9, options...)
 				time.Sleep(time.Minute)
-				stranger.linked(a, b, c)
+				outsider.linked(a, b, c)
 				a.told()
 				room := w.room.RotateKey()
 				member := func(id raft.ID) bool { return id != 9 }
@@ -175,7 +175,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 					g.Move(room, member)
 					time.Sleep(time.Minute)
 				}
-				stranger.linked()
+				outsider.linked()
 				a.linked(b, c)
 				for _, told := range a.told() {
 					if !strings.Contains(told, "9") {
@@ -186,7 +186,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				w.room = room
 				invited := w.join(5, options...)
 				time.Sleep(time.Minute)
-				late.linked(stranger)
+				late.linked(outsider)
 				a.linked(b, c, invited)
 				invited.linked(a, b, c)
 				a.do(func(now time.Duration) {
@@ -617,17 +617,17 @@ func TestAllIsWellAfterFaults(t *testing.T) {
 	}
 	for seed := range runs {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inWorld(t, func(w *world) { chaos(w, rand.New(rand.NewPCG(7, seed))) })
+			inWorld(t, func(w *world) { randomFaults(w, rand.New(rand.NewPCG(7, seed))) })
 		})
 	}
 }
 
-func chaos(w *world, random *rand.Rand) {
+func randomFaults(w *world, random *rand.Rand) {
 	options := [][]how{nil, {alone}}[random.IntN(2)]
 	all := []*guest{w.join(1, options...), w.join(2, options...), w.join(3, options...)}
-	calm := false
+	faultFree := false
 	luck := rand.New(rand.NewPCG(8, random.Uint64()))
-	w.change(func() { w.tamper = func(signaling.Peer, string) bool { return !calm && luck.IntN(4) == 0 } })
+	w.change(func() { w.tamper = func(signaling.Peer, string) bool { return !faultFree && luck.IntN(4) == 0 } })
 	for range 60 {
 		time.Sleep(time.Duration(random.Int64N(int64(2 * time.Second))))
 		i := random.IntN(3)
@@ -659,7 +659,7 @@ func chaos(w *world, random *rand.Rand) {
 			all[i] = w.join(g.self.ID, options...)
 		}
 	}
-	w.change(func() { calm = true })
+	w.change(func() { faultFree = true })
 	for _, g := range all {
 		g.nic.Thaw()
 		g.tab.Thaw()

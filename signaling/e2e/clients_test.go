@@ -57,8 +57,8 @@ func (b *balancer) pass(in net.Conn) {
 	}
 }
 
-// A person is a real client, and records its events.
-type person struct {
+// A testClient is a real client, and records its events.
+type testClient struct {
 	client *client.Client
 	peer   signaling.Peer
 	room   string
@@ -71,8 +71,8 @@ type person struct {
 	heard   chan string // payloads
 }
 
-func newPerson(url string, room client.Room, n int) *person {
-	p := &person{
+func newTestClient(url string, room client.Room, n int) *testClient {
+	p := &testClient{
 		room: room.Token(), in: room, heard: make(chan string, 1000),
 		peer: signaling.Peer{ID: fmt.Sprintf("%016x", n+1), Incarnation: fmt.Sprintf("%016x", n+1), Kind: signaling.KindNative},
 	}
@@ -80,7 +80,7 @@ func newPerson(url string, room client.Room, n int) *person {
 	return p
 }
 
-func (p *person) Welcome(peers []signaling.Peer) {
+func (p *testClient) Welcome(peers []signaling.Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.present = map[string]signaling.Peer{}
@@ -89,7 +89,7 @@ func (p *person) Welcome(peers []signaling.Peer) {
 	}
 }
 
-func (p *person) Joined(q signaling.Peer) {
+func (p *testClient) Joined(q signaling.Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, ok := p.present[q.ID]; ok {
@@ -98,7 +98,7 @@ func (p *person) Joined(q signaling.Peer) {
 	p.present[q.ID] = q
 }
 
-func (p *person) Left(q signaling.Peer) {
+func (p *testClient) Left(q signaling.Peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.present[q.ID] != q {
@@ -108,18 +108,18 @@ func (p *person) Left(q signaling.Peer) {
 	p.left++
 }
 
-func (p *person) Signal(from signaling.Peer, payload []byte) { p.heard <- string(payload) }
-func (p *person) Connection(bool, error)                     {}
+func (p *testClient) Signal(from signaling.Peer, payload []byte) { p.heard <- string(payload) }
+func (p *testClient) Connection(bool, error)                     {}
 
 // listed returns an error unless everybody is connected, and has a list with all others of the room
 // exactly once.
-func listed(people []*person) func() error {
+func listed(clients []*testClient) func() error {
 	return func() error {
 		rooms := map[string][]string{}
-		for _, p := range people {
+		for _, p := range clients {
 			rooms[p.room] = append(rooms[p.room], p.peer.ID)
 		}
-		for _, p := range people {
+		for _, p := range clients {
 			p.mu.Lock()
 			got, wrong := slices.Sorted(maps.Keys(p.present)), p.wrong
 			p.mu.Unlock()
@@ -133,8 +133,8 @@ func listed(people []*person) func() error {
 }
 
 // departures returns the total number of Left events.
-func departures(people []*person) (n int) {
-	for _, p := range people {
+func departures(clients []*testClient) (n int) {
+	for _, p := range clients {
 		p.mu.Lock()
 		n += p.left
 		p.mu.Unlock()

@@ -30,7 +30,7 @@ func TestFlightMode(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	r.transport, r.inject = byBroadcast, withoutSTUN
 	tabs := r.openTabs(3)
-	w, l := newWitness(t), startLoad(t, "", 1, 20*time.Millisecond)
+	w, l := newMonitor(t), startLoad(t, "", 1, 20*time.Millisecond)
 	for _, tb := range tabs {
 		w.follow(tb)
 		l.use(tb, 1)

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// flaw.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
+// bug.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
 // drops stored state or alters messages.
 
 const (
@@ -15,25 +15,25 @@ const (
 	commitByCounting
 	readAtOnce
 	runTwice
-	flawCount
+	bugCount
 )
 
-// flaws are the names for the command "flaw", and their descriptions.
-var flaws = [flawCount]struct{ name, label string }{
+// bugs are the names for the command "flaw", and their descriptions.
+var bugs = [bugCount]struct{ name, label string }{
 	{"forget-votes", "A restarted server forgets its vote"},
 	{"commit-by-counting", "A leader commits every entry that a quorum has, whatever its term"},
 	{"read-at-once", "Reads are answered without checking with a quorum"},
 	{"run-twice", "A retried write takes effect twice"},
 }
 
-func (w *World) flaw(a args) {
-	i := slices.IndexFunc(flaws[:], func(f struct{ name, label string }) bool { return f.name == a.word(0) })
+func (w *World) bug(a args) {
+	i := slices.IndexFunc(bugs[:], func(f struct{ name, label string }) bool { return f.name == a.word(0) })
 	if i < 0 {
-		panic(usagef("there is no flaw %q: there are %s, %s, %s and %s", a.word(0), flaws[0].name, flaws[1].name,
-			flaws[2].name, flaws[3].name))
+		panic(usagef("there is no bug %q: there are %s, %s, %s and %s", a.word(0), bugs[0].name, bugs[1].name,
+			bugs[2].name, bugs[3].name))
 	}
 	w.beginInput(0)
-	w.flaws[i] = !a.has("off")
+	w.bugs[i] = !a.has("off")
 	w.printf("ok")
 	for _, h := range w.runningHosts(nil) {
 		was := h.seen
@@ -63,7 +63,7 @@ func (w *World) votedTwice(term uint64) string {
 // countCommitted lets a flawed leader commit every entry that a quorum has stored, regardless of the entry's term. A
 // correct core commits by counting replicas only in its own term (section 5.4.2).
 func (w *World) countCommitted(h *host) {
-	if w.flaws[commitByCounting] && h.seen.Role == raft.Leader {
+	if w.bugs[commitByCounting] && h.seen.Role == raft.Leader {
 		match := map[raft.ID]uint64{h.id: lastOf(&h.disk)}
 		for _, p := range h.core.Status().Progress {
 			match[p.ID] = p.Match
@@ -97,7 +97,7 @@ func (w *World) applyCounted(h *host) []raft.Entry {
 
 // applyCountingBug makes a leader with the bug commitByCounting send the commit index that it reached by counting.
 func (w *World) applyCountingBug(m *raft.Message) {
-	if w.flaws[commitByCounting] && m.Type == raft.AppendEntries {
+	if w.bugs[commitByCounting] && m.Type == raft.AppendEntries {
 		m.Commit = max(m.Commit, w.host(m.From).counted)
 	}
 }

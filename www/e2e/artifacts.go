@@ -15,16 +15,16 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// tracesFolder has a folder for each failed test.
-const tracesFolder = "traces"
+// artifactsFolder has a folder for each failed test.
+const artifactsFolder = "traces"
 
 // cleared has the folders whose old traces were removed.
 var cleared sync.Map
 
-// traceFolder returns the folder for the test's traces. The first call removes the traces of
+// artifactFolder returns the folder for the test's traces. The first call removes the traces of
 // earlier runs.
-func traceFolder(t testing.TB) string {
-	folder, err := filepath.Abs(filepath.Join(tracesFolder, filepath.FromSlash(t.Name())))
+func artifactFolder(t testing.TB) string {
+	folder, err := filepath.Abs(filepath.Join(artifactsFolder, filepath.FromSlash(t.Name())))
 	must.Succeed(t, err)
 	if _, done := cleared.LoadOrStore(folder, true); !done {
 		os.RemoveAll(folder)
@@ -34,7 +34,7 @@ func traceFolder(t testing.TB) string {
 
 // keep writes a trace.
 func keep(t testing.TB, name string, data []byte) {
-	folder := traceFolder(t)
+	folder := artifactFolder(t)
 	if _, err := os.Stat(folder); err != nil {
 		t.Logf("traces are in %s", folder)
 	}
@@ -47,8 +47,8 @@ func keep(t testing.TB, name string, data []byte) {
 	}
 }
 
-// keepTraces writes the console, the state and a picture of every tab.
-func (b *browser) keepTraces() {
+// saveArtifacts writes the console, the state and a picture of every tab.
+func (b *browser) saveArtifacts() {
 	b.mu.Lock()
 	tabs := append([]*tab(nil), b.tabs...)
 	b.mu.Unlock()

@@ -13,13 +13,13 @@ import (
 	"tabraft/raft/wire"
 )
 
-// refusals are the refused messages that a server's observer was told about.
-type refusals struct {
+// rejections are the refused messages that a server's observer was told about.
+type rejections struct {
 	mu     sync.Mutex
 	events []Event
 }
 
-func (r *refusals) observe(e Event) {
+func (r *rejections) observe(e Event) {
 	if e.Kind == EventRejected {
 		r.mu.Lock()
 		r.events = append(r.events, e)
@@ -28,7 +28,7 @@ func (r *refusals) observe(e Event) {
 }
 
 // of returns how many messages of a peer were refused with an error that contains words.
-func (r *refusals) of(peer raft.ID, words string) (refused int) {
+func (r *rejections) of(peer raft.ID, words string) (refused int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range r.events {
@@ -39,12 +39,12 @@ func (r *refusals) of(peer raft.ID, words string) (refused int) {
 	return refused
 }
 
-// watchedThree starts three servers. It returns the cluster, its leader, and the leader's refusals.
-func watchedThree(t *testing.T) (*cluster, *server, *refusals) {
+// threeWithRejections starts three servers. It returns the cluster, its leader, and the leader's refusals.
+func threeWithRejections(t *testing.T) (*cluster, *server, *rejections) {
 	c := newCluster(t)
-	seen := map[raft.ID]*refusals{}
+	seen := map[raft.ID]*rejections{}
 	c.configure = func(cfg *Config) {
-		seen[cfg.ID] = &refusals{}
+		seen[cfg.ID] = &rejections{}
 		cfg.Observer = seen[cfg.ID].observe
 	}
 	c.three()
@@ -52,14 +52,14 @@ func watchedThree(t *testing.T) (*cluster, *server, *refusals) {
 	return c, leader, seen[leader.id]
 }
 
-const stranger = raft.ID(9)
+const nonMember = raft.ID(9)
 
-// startStranger starts a server with a cluster of its own.
-func (c *cluster) startStranger() *server {
-	s := &server{id: stranger, storage: NewMemoryStorage(saveDelay), cluster: testCluster + 1}
-	s.storage.Put(raft.Bootstrap(stranger))
-	c.servers[stranger] = s
-	return c.start(stranger)
+// startNonMember starts a server with a cluster of its own.
+func (c *cluster) startNonMember() *server {
+	s := &server{id: nonMember, storage: NewMemoryStorage(saveDelay), cluster: testCluster + 1}
+	s.storage.Put(raft.Bootstrap(nonMember))
+	c.servers[nonMember] = s
+	return c.start(nonMember)
 }
 
 func from(peer raft.ID) wire.Header {
@@ -69,22 +69,22 @@ func from(peer raft.ID) wire.Header {
 // Forged, replayed and unreadable frames are refused and reported, and change nothing.
 func TestForgedAndReplayedFramesAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
+		c, leader, seen := threeWithRejections(t)
 		before := leader.Status()
 		other := leader.id%3 + 1 // a follower
-		leader.PeerUp(stranger)
+		leader.PeerUp(nonMember)
 		vote := []raft.Message{{Type: raft.RequestVoteReply, From: other, To: leader.id, Term: before.Term + 5, Reject: true}}
 		forged := wire.AppendRaft(nil, testCluster, vote)
-		long := wire.AppendRaft(nil, testCluster, []raft.Message{{Type: raft.AppendEntries, From: stranger, To: leader.id, Term: 1}})
+		long := wire.AppendRaft(nil, testCluster, []raft.Message{{Type: raft.AppendEntries, From: nonMember, To: leader.id, Term: 1}})
 		long = append(long[:wire.HeaderSize], 0xff, 0xff, 0xff, 0xff, 0x0f) // 4 GiB of messages
 		for range 3 {
-			leader.Deliver(stranger, forged)                                     // a frame of another server, replayed
-			leader.Deliver(stranger, wire.AppendRemove(nil, from(other), other)) // in the name of another server
-			leader.Deliver(stranger, long)                                       // a length without the data
+			leader.Deliver(nonMember, forged)                                     // a frame of another server, replayed
+			leader.Deliver(nonMember, wire.AppendRemove(nil, from(other), other)) // in the name of another server
+			leader.Deliver(nonMember, long)                                       // a length without the data
 		}
 		synctest.Wait()
 		for words, want := range map[string]int{"came over the connection with": 6, "messages": 3} {
-			if refused := seen.of(stranger, words); refused != want {
+			if refused := seen.of(nonMember, words); refused != want {
 				t.Errorf("%q: %d refused, want %d", words, refused, want)
 			}
 		}
@@ -99,18 +99,18 @@ func TestForgedAndReplayedFramesAreRefused(t *testing.T) {
 // A flood of frames from one peer neither fills the heap nor displaces the frames of others.
 func TestFloodOfOnePeerLeavesRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
+		c, leader, seen := threeWithRejections(t)
 		term := leader.Status().Term
-		leader.PeerUp(stranger)
-		frame := wire.AppendJoin(nil, from(stranger), wire.Join{})
+		leader.PeerUp(nonMember)
+		frame := wire.AppendJoin(nil, from(nonMember), wire.Join{})
 		big := make([]byte, wire.MaxFrame)
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
 		for range 200 {
 			for range maxInboxFrames / 10 {
-				leader.Deliver(stranger, frame)
-				leader.Deliver(stranger, big)
+				leader.Deliver(nonMember, frame)
+				leader.Deliver(nonMember, big)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -122,7 +122,7 @@ func TestFloodOfOnePeerLeavesRoomForOthers(t *testing.T) {
 		if s := leader.Status(); s.Role != raft.Leader || s.Term != term {
 			t.Errorf("%v in term %d, led in term %d", s.Role, s.Term, term)
 		}
-		if seen.of(stranger, "") == 0 {
+		if seen.of(nonMember, "") == 0 {
 			t.Error("frames that are too large were not refused")
 		}
 		for _, s := range c.servers {
@@ -138,15 +138,15 @@ func TestFloodOfOnePeerLeavesRoomForOthers(t *testing.T) {
 // cluster.
 func TestCommandsOfAStrangerAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
-		leader.PeerUp(stranger)
-		leader.Deliver(stranger, wire.AppendPropose(nil, from(stranger), []wire.Proposal{{Request: 1, Command: []byte("strange")}}))
+		c, leader, seen := threeWithRejections(t)
+		leader.PeerUp(nonMember)
+		leader.Deliver(nonMember, wire.AppendPropose(nil, from(nonMember), []wire.Proposal{{Request: 1, Command: []byte("strange")}}))
 		synctest.Wait()
 		c.propose(leader, "sound")
 		if got := leader.machine.applied(); len(got) != 1 || got[0] != "sound" {
 			t.Errorf("applied %q", got)
 		}
-		if refused := seen.of(stranger, "not in the cluster"); refused != 1 {
+		if refused := seen.of(nonMember, "not in the cluster"); refused != 1 {
 			t.Errorf("%d refused", refused)
 		}
 	})
@@ -155,7 +155,7 @@ func TestCommandsOfAStrangerAreRefused(t *testing.T) {
 // The commands of one member take only its share, so the commands of others have room.
 func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, _ := watchedThree(t)
+		c, leader, _ := threeWithRejections(t)
 		greedy, other := leader.id%3+1, (leader.id+1)%3+1
 		for _, to := range []raft.ID{greedy, other} { // nothing commits meanwhile
 			c.net.Cut(to, leader.id, true)
@@ -192,13 +192,13 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 // not disturb each other.
 func TestTwoClustersLearnOfEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, leader, seen := watchedThree(t)
-		odd := c.startStranger()
+		c, leader, seen := threeWithRejections(t)
+		odd := c.startNonMember()
 		c.until("both know", time.Second, func() bool {
-			return leader.Status().Foreign[stranger] == testCluster+1 && odd.Status().Foreign[leader.id] == testCluster
+			return leader.Status().Foreign[nonMember] == testCluster+1 && odd.Status().Foreign[leader.id] == testCluster
 		})
 		time.Sleep(time.Second)
-		if refused := seen.of(stranger, ""); refused != 0 {
+		if refused := seen.of(nonMember, ""); refused != 0 {
 			t.Errorf("%d frames were refused", refused)
 		}
 		odd.crash()
@@ -209,13 +209,13 @@ func TestTwoClustersLearnOfEachOther(t *testing.T) {
 // A server that joins one of two clusters tells the servers of the other cluster.
 func TestNewMemberGreetsTheOtherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, _, _ := watchedThree(t)
-		odd := c.startStranger()
+		c, _, _ := threeWithRejections(t)
+		odd := c.startNonMember()
 		late := c.start(4)
 		c.until("it is in one and knows of the other", 5*time.Second, func() bool {
 			s := late.Status()
 			if s.Cluster == testCluster {
-				return s.Foreign[stranger] != 0 && odd.Status().Foreign[4] == testCluster
+				return s.Foreign[nonMember] != 0 && odd.Status().Foreign[4] == testCluster
 			}
 			return s.Cluster != 0 && s.Foreign[1] == testCluster && c.servers[1].Status().Foreign[4] == testCluster+1
 		})

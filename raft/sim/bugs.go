@@ -8,14 +8,14 @@ import (
 	"tabraft/raft"
 )
 
-// flaw.go: injected bugs, which are environments that break the core's contract on purpose. Even a correct core then
+// bug.go: injected bugs, which are environments that break the core's contract on purpose. Even a correct core then
 // violates Raft's safety. This shows that the checkers detect violations and that Shrink works, and why the core needs
 // each part of the contract.
 
-type flaw uint8
+type bug uint8
 
 const (
-	noFlaw flaw = iota
+	noBug bug = iota
 	forgetVote
 	forgetTerm
 	reportEarly
@@ -24,7 +24,7 @@ const (
 	badClocks
 )
 
-var flaws = map[string]flaw{
+var bugs = map[string]bug{
 	// A restarted server has forgotten its vote.
 	"forget-vote": forgetVote,
 	// A restarted server has forgotten its vote, and knows only the term of its last entry.
@@ -39,11 +39,11 @@ var flaws = map[string]flaw{
 	"bad-clocks": badClocks,
 }
 
-// Flaws lists the possible values of Settings.Flaw.
-func Flaws() []string { return slices.Sorted(maps.Keys(flaws)) }
+// Bugs lists the possible values of Settings.Flaw.
+func Bugs() []string { return slices.Sorted(maps.Keys(bugs)) }
 
-func (w *world) flawedStart(s *server, st *raft.Stored) {
-	switch w.flaw {
+func (w *world) injectAtStart(s *server, st *raft.Stored) {
+	switch w.bug {
 	case forgetVote:
 		st.HardState.Vote = raft.None
 	case forgetTerm:
@@ -52,16 +52,16 @@ func (w *world) flawedStart(s *server, st *raft.Stored) {
 	}
 }
 
-func (w *world) flawedCrash(s *server) {
-	if d := &s.disk; w.flaw == loseTail && len(d.entries) > 0 && d.last() > 1 {
+func (w *world) injectAtCrash(s *server) {
+	if d := &s.disk; w.bug == loseTail && len(d.entries) > 0 && d.last() > 1 {
 		d.entries = d.entries[:len(d.entries)-1]
 		d.hard.Commit = min(d.hard.Commit, d.last())
 	}
 }
 
-// withFlawSettings returns the settings that the injected bug needs.
-func (s Settings) withFlawSettings() Settings {
-	if flaws[s.Flaw] == badClocks {
+// withBugSettings returns the settings that the injected bug needs.
+func (s Settings) withBugSettings() Settings {
+	if bugs[s.Bug] == badClocks {
 		s.LeaseReads, s.NoCheckQuorum, s.NoStickiness = true, false, false
 		s.Skew, s.JumpEvery = min(s.Skew, leaseSkew), 0
 		s.SuspendEvery, s.SuspendMax = 100*time.Millisecond, time.Second

@@ -14,12 +14,12 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// witness.go: the reports of every server during a test, including servers that were killed. A page
+// monitor.go: the reports of every server during a test, including servers that were killed. A page
 // reports through a function that DevTools adds to it.
 
 const (
-	// witnessEvery is the time between two reports of a page if nothing changes.
-	witnessEvery = 500 * time.Millisecond
+	// monitorInterval is the time between two reports of a page if nothing changes.
+	monitorInterval = 500 * time.Millisecond
 	// clockSlack is how much the clocks of two pages on one machine may differ, since browsers make
 	// them coarse.
 	clockSlack = 10 * time.Millisecond
@@ -27,9 +27,9 @@ const (
 	joiningLimit = 10 * time.Second
 )
 
-// watching makes a page report to the witness at every change of role, term or leader, and every
-// witnessEvery. It may run several times in one page.
-var watching = fmt.Sprintf(`(() => {
+// monitorScript makes a page report to the witness at every change of role, term or leader, and every
+// monitorInterval. It may run several times in one page.
+var monitorScript = fmt.Sprintf(`(() => {
 	if (window.e2ePage) return true;
 	window.e2ePage = Math.random().toString(36).slice(2) + Date.now();
 	const tell = (change) => {
@@ -44,10 +44,10 @@ var watching = fmt.Sprintf(`(() => {
 	};
 	if (window.tabraft) begin(); else addEventListener("tabraft", begin, {once: true});
 	return true;
-})()`, witnessEvery.Milliseconds())
+})()`, monitorInterval.Milliseconds())
 
-// A testimony is one report of a page about its server.
-type testimony struct {
+// A statusReport is one report of a page about its server.
+type statusReport struct {
 	Page    string   `json:"page"` // differs for every load of a page
 	At      int64    `json:"at"`   // milliseconds since 1970
 	ID      string   `json:"id"`
@@ -61,18 +61,18 @@ type testimony struct {
 	Event bool `json:"event"`
 }
 
-// A witness keeps the reports of pages.
-type witness struct {
+// A monitor keeps the reports of pages.
+type monitor struct {
 	t    testing.TB
 	mu   sync.Mutex
-	said []testimony // in the order of arrival
-	bad  error       // a testimony that cannot be read
+	said []statusReport // in the order of arrival
+	bad  error          // a testimony that cannot be read
 }
 
-func newWitness(t testing.TB) *witness { return &witness{t: t} }
+func newMonitor(t testing.TB) *monitor { return &monitor{t: t} }
 
 // follow makes a tab report from now on, also after reloads.
-func (w *witness) follow(tb *tab) {
+func (w *monitor) follow(tb *tab) {
 	w.t.Helper()
 	err := chromedp.Listen(tb.ctx, func(event any) {
 		if told, ok := event.(*runtime.EventBindingCalled); ok && told.Name == "e2eTell" {
@@ -83,12 +83,12 @@ func (w *witness) follow(tb *tab) {
 		w.t.Fatalf("%v: %v", tb, err)
 	}
 	mustCall(tb, runtime.AddBinding, runtime.AddBindingParams{Name: "e2eTell"})
-	mustCall(tb, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: watching})
-	tb.eval(watching, nil)
+	mustCall(tb, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: monitorScript})
+	tb.eval(monitorScript, nil)
 }
 
-func (w *witness) hear(payload string) {
-	var s testimony
+func (w *monitor) hear(payload string) {
+	var s statusReport
 	err := json.Unmarshal([]byte(payload), &s)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -99,7 +99,7 @@ func (w *witness) hear(payload string) {
 	w.said = append(w.said, s)
 }
 
-func (w *witness) all() []testimony {
+func (w *monitor) all() []statusReport {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.said)
@@ -107,7 +107,7 @@ func (w *witness) all() []testimony {
 
 // check fails the test if two servers led in one term, one server ran in two pages at once, or a
 // server's term went back.
-func (w *witness) check() {
+func (w *monitor) check() {
 	w.t.Helper()
 	said := w.all()
 	if w.bad != nil {
@@ -130,7 +130,7 @@ func (w *witness) check() {
 }
 
 // turns returns the reports that differ from the page's last one, as lines of a diary.
-func (w *witness) turns() (lines []diaryLine) {
+func (w *monitor) turns() (lines []soakLogLine) {
 	last := map[string]string{} // by page
 	for _, s := range w.all() {
 		what := fmt.Sprintf("server %.4s, %d members: %s in term %d", s.ID, len(s.Members), s.Role, s.Term)
@@ -139,19 +139,19 @@ func (w *witness) turns() (lines []diaryLine) {
 		}
 		if what != last[s.Page] {
 			last[s.Page] = what
-			lines = append(lines, diaryLine{time.UnixMilli(s.At), what})
+			lines = append(lines, soakLogLine{time.UnixMilli(s.At), what})
 		}
 	}
 	return lines
 }
 
 // oneLeader returns an error if two servers of a cluster led in the same term.
-func oneLeader(said []testimony) error {
+func oneLeader(said []statusReport) error {
 	type office struct {
 		cluster string
 		term    uint64
 	}
-	leads := map[office]testimony{}
+	leads := map[office]statusReport{}
 	for _, s := range said {
 		who := s.Leader
 		if s.Role == "leader" {
@@ -175,7 +175,7 @@ func oneLeader(said []testimony) error {
 
 // oneOfEach returns an error if a server ran in two pages at once. A server runs in a page from the
 // first report to the last one, or to a report that it is stopped.
-func oneOfEach(said []testimony) error {
+func oneOfEach(said []statusReport) error {
 	type life struct {
 		page        string
 		from, until int64
@@ -183,7 +183,7 @@ func oneOfEach(said []testimony) error {
 	lives := map[string][]life{}       // by id
 	open := map[[2]string]int{}        // by page and id: the index of its present life
 	slack := clockSlack.Milliseconds() // for both ends of a life
-	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b testimony) int { return int(a.At - b.At) })
+	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) })
 	for _, s := range ordered {
 		key := [2]string{s.Page, s.ID}
 		i, running := open[key]
@@ -211,9 +211,9 @@ func oneOfEach(said []testimony) error {
 }
 
 // termsRise returns an error if a server went back to an earlier term of its cluster.
-func termsRise(said []testimony) error {
+func termsRise(said []statusReport) error {
 	terms := map[[2]string]uint64{}
-	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b testimony) int { return int(a.At - b.At) })
+	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) })
 	for _, s := range ordered {
 		key := [2]string{s.ID, s.Cluster}
 		if s.Event || s.Cluster == "" || s.Role == "stopped" {
@@ -229,7 +229,7 @@ func termsRise(said []testimony) error {
 
 // stuck returns an error if a server was joining for longer than joiningLimit while there was a
 // leader.
-func stuck(said []testimony) error {
+func stuck(said []statusReport) error {
 	if id, d := joins(said); d > joiningLimit {
 		return fmt.Errorf("server %s was joining for %v, and there was a leader", id, d)
 	}
@@ -237,19 +237,19 @@ func stuck(said []testimony) error {
 }
 
 // longestJoin returns the longest time for which a server was joining while there was a leader.
-func longestJoin(said []testimony) time.Duration {
+func longestJoin(said []statusReport) time.Duration {
 	_, d := joins(said)
 	return d
 }
 
 // joins returns the server that was joining for the longest time. Times without a leader do not
 // count, and neither do times in which the page was suspended and sent no reports.
-func joins(said []testimony) (id string, longest time.Duration) {
+func joins(said []statusReport) (id string, longest time.Duration) {
 	type wait struct{ since, last int64 }
 	joining := map[string]wait{} // by page
 	var led int64                // time of the last report of a leader
-	silent := 4 * witnessEvery.Milliseconds()
-	for _, s := range slices.SortedStableFunc(slices.Values(said), func(a, b testimony) int { return int(a.At - b.At) }) {
+	silent := 4 * monitorInterval.Milliseconds()
+	for _, s := range slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) }) {
 		if s.Role == "leader" {
 			led = s.At
 		}

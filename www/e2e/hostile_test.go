@@ -32,15 +32,15 @@ func (tb *tab) resident() int64 {
 	return pages * int64(os.Getpagesize())
 }
 
-// A toll is the processor time and memory of tabs at one time.
-type toll struct {
+// A resourceUse is the processor time and memory of tabs at one time.
+type resourceUse struct {
 	at     time.Time
 	times  map[int]processTime
 	memory map[*tab]int64
 }
 
-func measureToll(t *testing.T, tabs []*tab) toll {
-	m := toll{time.Now(), processTimes(t), map[*tab]int64{}}
+func measureResourceUse(t *testing.T, tabs []*tab) resourceUse {
+	m := resourceUse{time.Now(), processTimes(t), map[*tab]int64{}}
 	for _, tb := range tabs {
 		m.memory[tb] = tb.resident()
 	}
@@ -49,9 +49,9 @@ func measureToll(t *testing.T, tabs []*tab) toll {
 
 // wantHarmless fails the test unless every tab has refused messages of hostile peers, shows this,
 // and has used little memory and processor time since before.
-func wantHarmless(t *testing.T, before toll, tabs []*tab) {
+func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 	t.Helper()
-	after := measureToll(t, tabs)
+	after := measureResourceUse(t, tabs)
 	took := after.at.Sub(before.at)
 	for _, tb := range tabs {
 		s := tb.state()
@@ -89,7 +89,7 @@ func TestStrangerAttacks(t *testing.T) {
 	tabs := r.openTabs(3)
 	before := r.waitCluster(3, tabs...).state()
 	r.open(blank).front() // otherwise a visible page of the cluster would use processor time to draw
-	cost := measureToll(t, tabs)
+	cost := measureResourceUse(t, tabs)
 	all := []*hostile{
 		attack(t, before, "00000000000000ad", "forges", "4 GiB", "4 GiB in a frame"),
 		attack(t, before, "00000000000000bd", "replays", "raises the term", "says it is removed"),
@@ -128,7 +128,7 @@ func TestStrangerFloods(t *testing.T) {
 	for _, tb := range tabs {
 		l.use(tb, 1)
 	}
-	cost := measureToll(t, tabs)
+	cost := measureResourceUse(t, tabs)
 	h := attack(t, before, "00000000000000cd", "floods commands")
 	waitFor(t, "every attack on every tab to be over", attackTimeout, func() error { return h.done(t, tabs) })
 	wantHarmless(t, cost, tabs)

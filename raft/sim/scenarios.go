@@ -6,41 +6,41 @@ import (
 	"tabraft/raft"
 )
 
-// drills.go: liveness checks for a healthy cluster. They run at the end of the calm phase, so they start from any state
+// scenarios.go: liveness checks for a healthy cluster. They run at the end of the calm phase, so they start from any state
 // that a run can leave behind.
 
 const (
-	// drillTime is how many election timeouts a leader must keep its leadership, also after a follower reconnects.
-	drillTime = 8
+	// scenarioTime is how many election timeouts a leader must keep its leadership, also after a follower reconnects.
+	scenarioTime = 8
 	// transferTime is how long a transfer may take, in election timeouts.
 	transferTime = 2
 )
 
-// drill runs all drills. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only the failover
+// runScenarios runs all drills. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only the failover
 // drill runs.
-func (w *world) drill() {
-	if w.set.hasRefinements() && w.flaw != badClocks {
-		w.drillStable("nothing happened")
-		w.drillTransfer()
-		w.drillReturn()
+func (w *world) runScenarios() {
+	if w.set.hasRefinements() && w.bug != badClocks {
+		w.checkLeaderStays("nothing happened")
+		w.checkHandOver()
+		w.checkRejoin()
 	}
-	w.drillFailover()
+	w.checkFailover()
 }
 
-// drillStable checks that a healthy cluster keeps its leader.
-func (w *world) drillStable(why string) {
+// checkLeaderStays checks that a healthy cluster keeps its leader.
+func (w *world) checkLeaderStays(why string) {
 	leader := w.leaderNow()
 	term := leader.view.Term
-	w.letPass(drillTime * w.set.ElectionTimeout)
+	w.runFor(scenarioTime * w.set.ElectionTimeout)
 	if leader.view.Role != raft.Leader || leader.view.Term != term {
 		w.end = true
 		w.fail(ruleStable, "%s, and the leader of term %d was deposed: %s", why, term, w.describe())
 	}
 }
 
-func (w *world) letPass(d time.Duration) {
+func (w *world) runFor(d time.Duration) {
 	for until := w.now + d; w.now < until; {
-		w.calmRound()
+		w.faultFreeRound()
 	}
 }
 
@@ -54,8 +54,8 @@ func (w *world) otherVoter(leader *server) *server {
 	return nil
 }
 
-// drillTransfer checks that another voter takes over when the leader is asked to hand over to it.
-func (w *world) drillTransfer() {
+// checkHandOver checks that another voter takes over when the leader is asked to hand over to it.
+func (w *world) checkHandOver() {
 	leader := w.leaderNow()
 	target := w.otherVoter(leader)
 	if target == nil {
@@ -63,37 +63,37 @@ func (w *world) drillTransfer() {
 	}
 	w.do(Event{Kind: Transfer, A: uint8(leader.id), B: uint8(target.id)})
 	for until := w.now + transferTime*w.set.ElectionTimeout; w.now < until && w.leaderNow() != target; {
-		w.calmRound()
+		w.faultFreeRound()
 	}
 	if w.leaderNow() != target {
 		w.end = true
 		w.fail(ruleTransfer, "server %d was asked to make way for server %d, which does not lead: %s", leader.name(),
 			target.name(), w.describe())
 	}
-	w.runCalmUntil("commit after a transfer",
+	w.runFaultFreeUntil("commit after a transfer",
 		func() bool { return target.view.TermCommitted || w.leaderNow() != target })
 }
 
-// drillReturn checks that a partitioned follower does not depose the leader when the partition heals.
-func (w *world) drillReturn() {
+// checkRejoin checks that a partitioned follower does not depose the leader when the partition heals.
+func (w *world) checkRejoin() {
 	leader := w.leaderNow()
 	if len(leader.conf.Voters) < 3 {
 		return // with two voters, the leader needs its follower
 	}
 	w.cutOff = w.otherVoter(leader)
-	w.letPass(drillTime * w.set.ElectionTimeout)
+	w.runFor(scenarioTime * w.set.ElectionTimeout)
 	w.cutOff = nil
-	w.drillStable("a follower came back")
+	w.checkLeaderStays("a follower came back")
 }
 
-// drillFailover checks that another server takes over and commits when the leader crashes.
-func (w *world) drillFailover() {
+// checkFailover checks that another server takes over and commits when the leader crashes.
+func (w *world) checkFailover() {
 	leader := w.leaderNow()
 	if leader == nil || len(leader.conf.Voters) < 3 {
 		return
 	}
 	w.do(Event{Kind: Crash, A: uint8(leader.id)})
-	w.runCalmUntil("new leader", func() bool {
+	w.runFaultFreeUntil("new leader", func() bool {
 		now := w.leaderNow()
 		return now != nil && now.view.TermCommitted
 	})

@@ -14,7 +14,7 @@ import (
 func TestHabitsInTheLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	tb := startBrowser(t, browserOptions{}).openLab(plainFiles(t))
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
 	var dialog bool
 	tb.eval(`document.querySelector("code-editor").dispatchEvent(new KeyboardEvent("keydown",

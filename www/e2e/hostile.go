@@ -13,32 +13,32 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// stranger.go: hostile peers.
+// hostile.go: hostile peers.
 
-// strangerID is the server id of the hostile peer of a soak.
-const strangerID = "00000000000000ad"
+// hostileID is the server id of the hostile peer of a soak.
+const hostileID = "00000000000000ad"
 
-// strangerProgram is the path of the compiled hostile peer, wasm/tab/testdata/stranger. All tests use the
+// hostileProgram is the path of the compiled hostile peer, wasm/tab/testdata/hostile. All tests use the
 // same.
-var strangerProgram = sync.OnceValues(func() (string, error) {
+var hostileProgram = sync.OnceValues(func() (string, error) {
 	top, err := filepath.Abs("../..")
 	if err != nil {
 		return "", err
 	}
-	binary := filepath.Join(top, "build", "test", "stranger")
-	build := exec.Command("go", "build", "-o", binary, "./wasm/tab/testdata/stranger")
+	binary := filepath.Join(top, "build", "test", "hostile")
+	build := exec.Command("go", "build", "-o", binary, "./wasm/tab/testdata/hostile")
 	build.Dir = top
 	build.Env = append(os.Environ(), "GOWORK=off")
 	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the stranger: %w\n%s", err, out)
+		return "", fmt.Errorf("build the hostile peer: %w\n%s", err, out)
 	}
 	return binary, nil
 })
 
-// startStranger starts the hostile peer.
-func startStranger(t testing.TB, arguments ...string) *process {
+// startHostilePeer starts the hostile peer.
+func startHostilePeer(t testing.TB, arguments ...string) *process {
 	t.Helper()
-	binary, err := strangerProgram()
+	binary, err := hostileProgram()
 	must.Succeed(t, err)
 	// A real attacker would use its own processor, so this one gets a low priority.
 	p, err := startProcess("nice", append([]string{"-n", "19", binary}, arguments...)...)
@@ -46,7 +46,7 @@ func startStranger(t testing.TB, arguments ...string) *process {
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
-			keep(t, fmt.Sprintf("stranger-%d.txt", p.cmd.Process.Pid), []byte(p.output.String()))
+			keep(t, fmt.Sprintf("hostile-%d.txt", p.cmd.Process.Pid), []byte(p.output.String()))
 		}
 	})
 	return p
@@ -67,7 +67,7 @@ func attack(t testing.TB, s State, id string, ways ...string) *hostile {
 	cluster, err := strconv.ParseUint(s.Cluster, 16, 64)
 	must.Succeed(t, err)
 	start := func() *process {
-		return startStranger(t, "-id", id, "-attacks", strings.Join(ways, ","), "-room", s.Room.Link, "-cluster",
+		return startHostilePeer(t, "-id", id, "-attacks", strings.Join(ways, ","), "-room", s.Room.Link, "-cluster",
 			fmt.Sprint(cluster), "-leader", s.ID)
 	}
 	return &hostile{ways: ways, start: start, process: start()}

@@ -23,9 +23,9 @@ import (
 
 const (
 	incarnation = "00000000000000ba"
-	// patience is how long the stranger waits, after an attack, for the server to end the
+	// waitTimeout is how long the stranger waits, after an attack, for the server to end the
 	// connection.
-	patience = 3 * time.Second
+	waitTimeout = 3 * time.Second
 )
 
 var self = signaling.Peer{Incarnation: incarnation, Kind: signaling.KindNative}
@@ -55,13 +55,13 @@ func main() {
 	if len(ways) == 0 {
 		log.Fatalf("-attacks %s: there is none of that name", *only)
 	}
-	s := &stranger{attacks: ways, cluster: *cluster, victim: victim, peers: map[string]*target{}}
+	s := &hostilePeer{attacks: ways, cluster: *cluster, victim: victim, peers: map[string]*target{}}
 	s.c = client.Start(client.Config{URL: url, Room: room, Peer: self, Handler: s})
 	select {}
 }
 
-// stranger knows the room's key.
-type stranger struct {
+// hostilePeer knows the room's key.
+type hostilePeer struct {
 	c       *client.Client
 	attacks []attack
 	cluster uint64
@@ -80,10 +80,10 @@ type target struct {
 	attacks int
 }
 
-func (s *stranger) Connection(bool, error)         {}
-func (s *stranger) Welcome(peers []signaling.Peer) {}
-func (s *stranger) Joined(signaling.Peer)          {}
-func (s *stranger) Left(signaling.Peer)            {}
+func (s *hostilePeer) Connection(bool, error)         {}
+func (s *hostilePeer) Welcome(peers []signaling.Peer) {}
+func (s *hostilePeer) Joined(signaling.Peer)          {}
+func (s *hostilePeer) Left(signaling.Peer)            {}
 
 // signal is a payload of package mesh.
 type signal struct {
@@ -93,7 +93,7 @@ type signal struct {
 	Text   string `json:"text"`
 }
 
-func (s *stranger) Signal(from signaling.Peer, payload []byte) {
+func (s *hostilePeer) Signal(from signaling.Peer, payload []byte) {
 	var m signal
 	if json.Unmarshal(payload, &m) != nil {
 		return
@@ -118,7 +118,7 @@ func (s *stranger) Signal(from signaling.Peer, payload []byte) {
 	}
 }
 
-func (s *stranger) answer(t *target, m signal) error {
+func (s *hostilePeer) answer(t *target, m signal) error {
 	if t.pc != nil {
 		t.pc.Close()
 	}
@@ -140,7 +140,7 @@ func (s *stranger) answer(t *target, m signal) error {
 			s.attack(t, dc, attack)
 			select {
 			case <-ended:
-			case <-time.After(patience):
+			case <-time.After(waitTimeout):
 			}
 			fmt.Println("over", attack.name, t.ID)
 			pc.Close()
@@ -167,7 +167,7 @@ func (s *stranger) answer(t *target, m signal) error {
 	return nil
 }
 
-func (s *stranger) record(message []byte) {
+func (s *hostilePeer) record(message []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(message) > 1 && message[0] == 0 && message[1] == wire.Version && len(s.recorded) < 1000 {
@@ -175,7 +175,7 @@ func (s *stranger) record(message []byte) {
 	}
 }
 
-func (s *stranger) attack(t *target, dc *webrtc.DataChannel, a attack) {
+func (s *hostilePeer) attack(t *target, dc *webrtc.DataChannel, a attack) {
 	fmt.Println("attack", a.name, t.ID)
 	send := func(b []byte) bool {
 		for dc.BufferedAmount() > 64<<10 {
@@ -192,7 +192,7 @@ func (s *stranger) attack(t *target, dc *webrtc.DataChannel, a attack) {
 
 type attack struct {
 	name string
-	run  func(s *stranger, to raft.ID, send func([]byte) bool)
+	run  func(s *hostilePeer, to raft.ID, send func([]byte) bool)
 }
 
 // whole is a frame in one message.
@@ -202,7 +202,7 @@ func whole(frame []byte) []byte { return append([]byte{0}, frame...) }
 var ping = []byte{2, 0, 0, 0, 1}
 
 var attacks = []attack{
-	{"forges", func(s *stranger, to raft.ID, send func([]byte) bool) {
+	{"forges", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		for range 100 {
 			vote := raft.Message{Type: raft.RequestVote, From: s.victim, To: to, Term: 1 << 30, LogIndex: 1 << 40, LogTerm: 1 << 29, Force: true}
 			if to == s.victim {
@@ -211,11 +211,11 @@ var attacks = []attack{
 			send(whole(wire.AppendRaft(nil, s.cluster, []raft.Message{vote})))
 		}
 	}},
-	{"4 GiB", func(_ *stranger, _ raft.ID, send func([]byte) bool) {
+	{"4 GiB", func(_ *hostilePeer, _ raft.ID, send func([]byte) bool) {
 		for send(append([]byte{1}, make([]byte, 10_000)...)) { // a frame without an end
 		}
 	}},
-	{"4 GiB in a frame", func(s *stranger, to raft.ID, send func([]byte) bool) {
+	{"4 GiB in a frame", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		id, _ := raft.ParseID(self.ID)
 		f := wire.AppendJoin(nil, wire.Header{Cluster: s.cluster, From: id}, wire.Join{})
 		f[1] = byte(wire.KindPropose)
@@ -223,7 +223,7 @@ var attacks = []attack{
 			send(whole(append(f[:wire.HeaderSize:wire.HeaderSize], 0xff, 0xff, 0xff, 0xff, 0x0f)))
 		}
 	}},
-	{"replays", func(s *stranger, _ raft.ID, send func([]byte) bool) {
+	{"replays", func(s *hostilePeer, _ raft.ID, send func([]byte) bool) {
 		var recorded [][]byte
 		for len(recorded) == 0 && send(ping) { // a server greets a peer of which it has heard
 			time.Sleep(10 * time.Millisecond)
@@ -235,7 +235,7 @@ var attacks = []attack{
 			send(recorded[i%len(recorded)])
 		}
 	}},
-	{"floods commands", func(s *stranger, to raft.ID, send func([]byte) bool) {
+	{"floods commands", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		id, _ := raft.ParseID(self.ID)
 		h := wire.Header{Cluster: s.cluster, From: id}
 		for n := uint64(1); ; n++ {
@@ -246,7 +246,7 @@ var attacks = []attack{
 		}
 	}},
 	// These messages are not forged: they have the own id of the stranger.
-	{"raises the term", func(s *stranger, to raft.ID, send func([]byte) bool) {
+	{"raises the term", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		id, _ := raft.ParseID(self.ID)
 		for range 20 {
 			for _, term := range []uint64{1 << 62, 1 << 30} {
@@ -257,7 +257,7 @@ var attacks = []attack{
 			send(whole(wire.AppendRaft(nil, s.cluster, []raft.Message{{Type: raft.AppendEntries, From: id, To: to, Term: 1 << 62}})))
 		}
 	}},
-	{"says it is removed", func(s *stranger, to raft.ID, send func([]byte) bool) {
+	{"says it is removed", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		id, _ := raft.ParseID(self.ID)
 		for range 20 {
 			send(whole(wire.AppendJoinReply(nil, wire.Header{Cluster: s.cluster, From: id}, wire.JoinReply{Code: wire.CodeRemoved})))

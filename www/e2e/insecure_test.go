@@ -11,8 +11,8 @@ import (
 // A page from another computer's address by plain http is not a secure context. It has no Web
 // Locks, no crypto.subtle, no private file system (OPFS) and no brotli.
 
-// startPlainRoom is startRoom with a page that is not a secure context.
-func startPlainRoom(t *testing.T) *room {
+// startInsecureRoom is startRoom with a page that is not a secure context.
+func startInsecureRoom(t *testing.T) *room {
 	t.Helper()
 	needPrivateNetwork(t)
 	s := startServerAt(t, "")
@@ -42,10 +42,10 @@ func lacks(t *testing.T, tb *tab) {
 func TestPlainHTTP(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	r := startPlainRoom(t)
+	r := startInsecureRoom(t)
 	tabs := r.openTabs(3)
 	lacks(t, tabs[0])
-	w, l := newWitness(t), startLoad(t, "", 3, 50*time.Millisecond)
+	w, l := newMonitor(t), startLoad(t, "", 3, 50*time.Millisecond)
 	for _, tb := range tabs {
 		w.follow(tb)
 		l.use(tb, 1)
@@ -88,7 +88,7 @@ func TestPlainHTTP(t *testing.T) {
 func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startPlainRoom(t)
+	r := startInsecureRoom(t)
 	before := r.openTen()
 	r.browser.kill()
 	r.again()
@@ -102,9 +102,9 @@ func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 func TestPlainHTTPStoppedTab(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	r := startPlainRoom(t)
+	r := startInsecureRoom(t)
 	tabs := r.openTabs(3)
-	w, l := newWitness(t), startLoad(t, "", 4, 50*time.Millisecond)
+	w, l := newMonitor(t), startLoad(t, "", 4, 50*time.Millisecond)
 	for _, tb := range tabs {
 		w.follow(tb)
 		l.use(tb, 1)

@@ -20,8 +20,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// A stranger has the room's key, and so connections to its servers. It sends them anything.
-type stranger struct {
+// A hostilePeer has the room's key, and so connections to its servers. It sends them anything.
+type hostilePeer struct {
 	w  *world
 	id raft.ID
 	*mesh.Mesh
@@ -31,9 +31,9 @@ type stranger struct {
 	recorded [][]byte // received frames
 }
 
-func (w *world) stranger(room client.Room, id raft.ID) *stranger {
+func (w *world) hostilePeer(room client.Room, id raft.ID) *hostilePeer {
 	w.t.Helper()
-	h := &stranger{w: w, id: id, up: map[raft.ID]bool{}}
+	h := &hostilePeer{w: w, id: id, up: map[raft.ID]bool{}}
 	h.Mesh = mesh.Open(mesh.Config{
 		Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
 		Rand: tier.Rand(w.t),
@@ -52,7 +52,7 @@ func (w *world) stranger(room client.Room, id raft.ID) *stranger {
 	return h
 }
 
-func (h *stranger) awaitUp(servers ...*testServer) {
+func (h *hostilePeer) awaitUp(servers ...*testServer) {
 	h.w.t.Helper()
 	h.w.await("the stranger is connected", func() bool {
 		h.mu.Lock()
@@ -68,16 +68,16 @@ func (s *testServer) refusedOf(id raft.ID, words string) bool {
 	return from == view.Name(id) && strings.Contains(reason, words)
 }
 
-const strangerID = raft.ID(0xbad)
+const hostileID = raft.ID(0xbad)
 
-// A stranger forges the ids of others, and replays frames that it recorded. The servers refuse
+// A hostilePeer forges the ids of others, and replays frames that it recorded. The servers refuse
 // these frames and report the stranger. The cluster is not affected.
 func TestStrangerForgesAndReplays(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
 		term := leader.State().Term
 		cluster := leader.home.cluster
-		h := w.stranger(w.room, strangerID)
+		h := w.hostilePeer(w.room, hostileID)
 		h.awaitUp(servers...)
 		victim := without(servers, leader)[0]
 		const forgeries = 20
@@ -88,7 +88,7 @@ func TestStrangerForgesAndReplays(t *testing.T) {
 			h.Send(leader.id, slices.Clone(forged))
 			h.Send(leader.id, slices.Clone(kicked))
 		}
-		w.await("it is refused", func() bool { return leader.refusedOf(strangerID, "") })
+		w.await("it is refused", func() bool { return leader.refusedOf(hostileID, "") })
 		for i := range 20 {
 			victim.must(put("k", fmt.Sprint(i)))
 		}
@@ -105,7 +105,7 @@ func TestStrangerForgesAndReplays(t *testing.T) {
 		for _, frame := range recorded {
 			h.Send(victim.id, frame)
 		}
-		w.await("replays are refused", func() bool { return victim.refusedOf(strangerID, "came over the connection with") })
+		w.await("replays are refused", func() bool { return victim.refusedOf(hostileID, "came over the connection with") })
 		servers[2].must(put("k", "after"))
 		if s := leader.State(); s.Term != term || len(s.Members) != 3 {
 			t.Errorf("%+v", s)
@@ -113,18 +113,18 @@ func TestStrangerForgesAndReplays(t *testing.T) {
 	})
 }
 
-// A stranger floods the cluster with commands and noise. The servers refuse them, and still commit.
+// A hostilePeer floods the cluster with commands and noise. The servers refuse them, and still commit.
 func TestStrangerFloods(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
-		h := w.stranger(w.room, strangerID)
+		h := w.hostilePeer(w.room, hostileID)
 		h.awaitUp(servers...)
 		ctx, stop := context.WithCancel(t.Context())
 		var flood sync.WaitGroup
 		flood.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				to := servers[i%3]
-				head := wire.Header{Cluster: leader.home.cluster, From: strangerID}
+				head := wire.Header{Cluster: leader.home.cluster, From: hostileID}
 				// Only members may send these frames, and the stranger does not join.
 				sent := h.Send(to.id, wire.AppendPropose(nil, head,
 					[]wire.Proposal{{Request: uint64(i), Command: make([]byte, 1000)}}))
@@ -140,7 +140,7 @@ func TestStrangerFloods(t *testing.T) {
 			servers[i%3].must(put(fmt.Sprint("k", i), "v"))
 		}
 		w.await("all have refused something", func() bool {
-			return !slices.ContainsFunc(servers, func(s *testServer) bool { return !s.refusedOf(strangerID, "") })
+			return !slices.ContainsFunc(servers, func(s *testServer) bool { return !s.refusedOf(hostileID, "") })
 		})
 		stop()
 		flood.Wait()
@@ -151,7 +151,7 @@ func TestStrangerFloods(t *testing.T) {
 	})
 }
 
-// A stranger that knows the room's token, but not its key, is connected to no server. The signaling
+// A hostilePeer that knows the room's token, but not its key, is connected to no server. The signaling
 // server, for example, knows the token.
 func TestStrangerWithAWrongKey(t *testing.T) {
 	tier.Long(t)
@@ -159,7 +159,7 @@ func TestStrangerWithAWrongKey(t *testing.T) {
 	servers := w.cluster(3)
 	other := client.RandomRoom()
 	// The token is that of the room. Only the key that seals the signals is wrong.
-	fake := &tokenThief{addr: w.addr, token: w.room.Token(), seal: other}
+	fake := &keylessPeer{addr: w.addr, token: w.room.Token(), seal: other}
 	peers := fake.join(t)
 	for range 100 {
 		for _, p := range peers {
@@ -170,21 +170,21 @@ func TestStrangerWithAWrongKey(t *testing.T) {
 	w.await("all servers have noticed that the stranger left", func() bool {
 		return !slices.ContainsFunc(servers, func(s *testServer) bool {
 			r, _ := s.current()
-			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == strangerID })
+			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == hostileID })
 		})
 	})
 	servers[1].must(put("k", "v"))
 	for _, s := range servers {
-		if slices.ContainsFunc(s.State().Members, func(m view.Member) bool { return m.ID == strangerID }) {
+		if slices.ContainsFunc(s.State().Members, func(m view.Member) bool { return m.ID == hostileID }) {
 			t.Error("it is a member")
 		}
-		if s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == strangerID }) {
+		if s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == hostileID }) {
 			t.Error("it was connected")
 		}
 	}
 }
 
-// A stranger tells the last server of a cluster that it was removed. This may be true, so the
+// A hostilePeer tells the last server of a cluster that it was removed. This may be true, so the
 // server stops. Its storage is kept.
 func TestStrangerTellsRemoval(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
@@ -192,7 +192,7 @@ func TestStrangerTellsRemoval(t *testing.T) {
 		for _, s := range without(servers, last) {
 			s.Leave()
 		}
-		h := w.stranger(w.room, strangerID)
+		h := w.hostilePeer(w.room, hostileID)
 		h.awaitUp(last)
 		w.await("it asks the stranger", func() bool {
 			h.mu.Lock()
@@ -202,8 +202,8 @@ func TestStrangerTellsRemoval(t *testing.T) {
 				return err == nil && f.Kind == wire.KindJoin
 			})
 		})
-		head := wire.Header{Cluster: last.home.Cluster(), From: strangerID}
-		h.Send(last.id, wire.AppendJoinReply(nil, head, wire.JoinReply{Code: wire.CodeRemoved, Leader: strangerID}))
+		head := wire.Header{Cluster: last.home.Cluster(), From: hostileID}
+		h.Send(last.id, wire.AppendJoinReply(nil, head, wire.JoinReply{Code: wire.CodeRemoved, Leader: hostileID}))
 		w.await("it is put aside", func() bool {
 			last.home.mu.Lock()
 			defer last.home.mu.Unlock()

@@ -7,23 +7,23 @@ import (
 	"tabraft/raft"
 )
 
-// calm.go: the liveness check at the end of a run. In this calm phase there are no faults: all servers are up, all
+// faultFree.go: the liveness check at the end of a run. In this calm phase there are no faults: all servers are up, all
 // messages arrive, and disks are fast. The cluster must then make progress. Every client finishes its operation and
 // then a write and a read, the last membership change completes, all members recover and apply everything, and the
 // leader stays.
 
 const (
-	// calmStep is how long a message takes in the calm phase.
-	calmStep = time.Millisecond
-	// calmTimeout is how long the cluster may take to recover, in election timeouts.
-	calmTimeout = 200
-	// calmRetry is the interval at which a waiting client retries its request, in calmSteps.
-	calmRetry = 100
+	// faultFreeStep is how long a message takes in the calm phase.
+	faultFreeStep = time.Millisecond
+	// faultFreeTimeout is how long the cluster may take to recover, in election timeouts.
+	faultFreeTimeout = 200
+	// faultFreeRetry is the interval at which a waiting client retries its request, in calmSteps.
+	faultFreeRetry = 100
 )
 
-// runCalmPhase runs the calm phase.
-func (w *world) runCalmPhase() {
-	w.calm, w.chaos = true, nil
+// runFaultFreePhase runs the calm phase.
+func (w *world) runFaultFreePhase() {
+	w.faultFree, w.scheduler = true, nil
 	if w.trace != nil {
 		w.trace.line("now all is calm")
 	}
@@ -39,29 +39,29 @@ func (w *world) runCalmPhase() {
 		final[i] = c.count + 2 // a write and a read
 	}
 	round := 0
-	w.runCalmUntil("progress", func() bool {
-		w.calmClients(round, final)
+	w.runFaultFreeUntil("progress", func() bool {
+		w.runFaultFreeClients(round, final)
 		round++
 		return w.settled(final)
 	})
-	w.drill()
+	w.runScenarios()
 	w.end = true
 	w.checkHistories()
 }
 
-// runCalmUntil runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
-func (w *world) runCalmUntil(what string, reached func() bool) {
-	deadline := w.now + calmTimeout*w.set.ElectionTimeout
+// runFaultFreeUntil runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
+func (w *world) runFaultFreeUntil(what string, reached func() bool) {
+	deadline := w.now + faultFreeTimeout*w.set.ElectionTimeout
 	for !reached() {
 		if w.end = w.now > deadline; w.end {
-			w.fail(ruleLive, "no %s in %v: %s", what, calmTimeout*w.set.ElectionTimeout, w.describe())
+			w.fail(ruleLive, "no %s in %v: %s", what, faultFreeTimeout*w.set.ElectionTimeout, w.describe())
 		}
-		w.calmRound()
+		w.faultFreeRound()
 	}
 }
 
-// calmRound advances time to the next deadline, but by at least calmStep. Then every server does its pending work.
-func (w *world) calmRound() {
+// faultFreeRound advances time to the next deadline, but by at least faultFreeStep. Then every server does its pending work.
+func (w *world) faultFreeRound() {
 	w.passTime()
 	w.exchangeReports()
 	for _, s := range w.servers {
@@ -110,7 +110,7 @@ func (w *world) do(e Event) {
 }
 
 func (w *world) passTime() {
-	next := w.now + calmRetry*calmStep
+	next := w.now + faultFreeRetry*faultFreeStep
 	for _, s := range w.servers {
 		for _, l := range s.outgoing[:len(w.servers)] {
 			if len(l.messages) > 0 {
@@ -122,14 +122,14 @@ func (w *world) passTime() {
 		}
 		next = min(next, s.clock.when(s.core.NextDeadline()))
 	}
-	w.now = max(next, w.now+calmStep)
+	w.now = max(next, w.now+faultFreeStep)
 }
 
-// calmClients lets every client with unfinished operations send its next request.
-func (w *world) calmClients(round int, final []int) {
+// runFaultFreeClients lets every client with unfinished operations send its next request.
+func (w *world) runFaultFreeClients(round int, final []int) {
 	for i, c := range w.clients {
 		if c.op != nil || c.session == nil {
-			if (round+i)%calmRetry != 0 {
+			if (round+i)%faultFreeRetry != 0 {
 				continue
 			}
 		} else if c.count >= final[i] {

@@ -13,8 +13,8 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// A tokenThief enters a room with the token of the room, but without its key.
-type tokenThief struct {
+// A keylessPeer enters a room with the token of the room, but without its key.
+type keylessPeer struct {
 	addr, token string
 	seal        client.Room // another room, whose key seals the signals
 	self        signaling.Peer
@@ -22,9 +22,9 @@ type tokenThief struct {
 }
 
 // join enters the room, and returns the peers in it.
-func (f *tokenThief) join(t *testing.T) []signaling.Peer {
+func (f *keylessPeer) join(t *testing.T) []signaling.Peer {
 	t.Helper()
-	f.self = signaling.Peer{ID: strangerID.String(), Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}
+	f.self = signaling.Peer{ID: hostileID.String(), Incarnation: mesh.NewIncarnation(1), Kind: signaling.KindTab}
 	dialer := websocket.Dialer{Subprotocols: []string{signaling.Hello(f.token, f.self)}}
 	ws, _, err := dialer.Dial("ws://"+f.addr+signaling.Path, nil)
 	must.Succeed(t, err)
@@ -47,14 +47,14 @@ func (f *tokenThief) join(t *testing.T) []signaling.Peer {
 }
 
 // send sends a peer an offer under the wrong seal.
-func (f *tokenThief) send(t *testing.T, to signaling.Peer) {
+func (f *keylessPeer) send(t *testing.T, to signaling.Peer) {
 	t.Helper()
 	sealed, err := f.seal.Encrypt(f.self.ID, f.self.Incarnation, to.ID, []byte(`{"v":1,"kind":"offer"}`))
 	must.Succeed(t, err)
 	f.write(t, signaling.Message{Type: signaling.TypeSignal, To: to.ID, Payload: sealed})
 }
 
-func (f *tokenThief) write(t *testing.T, m signaling.Message) {
+func (f *keylessPeer) write(t *testing.T, m signaling.Message) {
 	t.Helper()
 	must.Succeed(t, f.ws.WriteMessage(websocket.TextMessage, m.Encode()))
 }

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// chaos.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due, and
+// scheduler.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due, and
 // each item becomes one or more events.
 
 // The kinds of items in the queue. a and b are servers, except that b is a client for the two
@@ -42,7 +42,7 @@ type clientSchedule struct {
 	hint  *server       // the server that it asks next; nil: any server
 }
 
-type chaos struct {
+type scheduler struct {
 	w   *world
 	rng *rand.Rand
 	queue
@@ -57,8 +57,8 @@ type linkState struct {
 	last      time.Duration // when the last message arrives
 }
 
-func newChaos(w *world) *chaos {
-	c := &chaos{w: w, rng: rand.New(rand.NewPCG(w.set.Seed, 2))}
+func newScheduler(w *world) *scheduler {
+	c := &scheduler{w: w, rng: rand.New(rand.NewPCG(w.set.Seed, 2))}
 	for i := range c.links {
 		for j := range c.links[i] {
 			c.links[i][j].slow = c.chance(w.set.SlowLinks)
@@ -67,23 +67,23 @@ func newChaos(w *world) *chaos {
 	return c
 }
 
-func (c *chaos) chance(perMille int) bool { return perMille > 0 && c.rng.IntN(1000) < perMille }
+func (c *scheduler) chance(perMille int) bool { return perMille > 0 && c.rng.IntN(1000) < perMille }
 
 // upTo returns a random duration in [0, d).
-func (c *chaos) upTo(d time.Duration) time.Duration {
+func (c *scheduler) upTo(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
 	}
 	return time.Duration(c.rng.Int64N(int64(d)))
 }
 
-func (c *chaos) after(d time.Duration, what scheduledItem) {
+func (c *scheduler) after(d time.Duration, what scheduledItem) {
 	what.at = int64(c.w.now + d)
 	c.push(what)
 }
 
 // run generates and executes random events until their number reaches steps.
-func (c *chaos) run(steps int) {
+func (c *scheduler) run(steps int) {
 	c.begin()
 	for c.w.steps < steps && len(c.heap) > 0 {
 		d := c.pop()
@@ -95,11 +95,11 @@ func (c *chaos) run(steps int) {
 			c.ready(s)
 		}
 	}
-	c.w.chaos = nil
+	c.w.scheduler = nil
 	c.w.meet.cut = false
 }
 
-func (c *chaos) begin() {
+func (c *scheduler) begin() {
 	set := &c.w.set
 	for _, s := range c.w.servers {
 		s.timer = timer{at: never}
@@ -121,7 +121,7 @@ func (c *chaos) begin() {
 }
 
 // setClock makes a server's clock jump or change its rate, and reschedules the server's timer accordingly.
-func (c *chaos) setClock(s *server, jump time.Duration, rate int) {
+func (c *scheduler) setClock(s *server, jump time.Duration, rate int) {
 	c.do(Event{Kind: Clock, A: uint8(s.id), N: uint64(jump/time.Microsecond)<<16 | uint64(rate)})
 	s.timer.at = never
 	if s.up() {
@@ -130,13 +130,13 @@ func (c *chaos) setClock(s *server, jump time.Duration, rate int) {
 }
 
 // do carries out an event now.
-func (c *chaos) do(e Event) {
+func (c *scheduler) do(e Event) {
 	e.At = c.w.now
 	c.w.apply(&e)
 }
 
 // dispatch carries out an item of the queue.
-func (c *chaos) dispatch(d *scheduledItem) {
+func (c *scheduler) dispatch(d *scheduledItem) {
 	s := c.w.server(d.a)
 	if d.what <= dueReport {
 		to := s
@@ -191,7 +191,7 @@ func (c *chaos) dispatch(d *scheduledItem) {
 }
 
 // postpone delays an item until a suspended server resumes. Messages are then delivered before the timer fires.
-func (c *chaos) postpone(d scheduledItem, until time.Duration) {
+func (c *scheduler) postpone(d scheduledItem, until time.Duration) {
 	d.at = int64(until)
 	if d.what == dueTimer {
 		d.at++
@@ -203,7 +203,7 @@ func (c *chaos) postpone(d scheduledItem, until time.Duration) {
 }
 
 // afterInput schedules the Ready and the timer that follow from an input to a server.
-func (c *chaos) afterInput(s *server) {
+func (c *scheduler) afterInput(s *server) {
 	if !s.timer.ready {
 		s.timer.ready = true
 		if c.w.set.Pace == 0 {
@@ -216,7 +216,7 @@ func (c *chaos) afterInput(s *server) {
 }
 
 // ready lets a server process its core's Ready.
-func (c *chaos) ready(s *server) {
+func (c *scheduler) ready(s *server) {
 	s.timer.ready = false
 	if !s.up() {
 		return
@@ -227,7 +227,7 @@ func (c *chaos) ready(s *server) {
 	}
 }
 
-func (c *chaos) setTimer(s *server) {
+func (c *scheduler) setTimer(s *server) {
 	if at := s.clock.when(s.core.NextDeadline()); at < s.timer.at {
 		s.timer.at = at
 		c.push(scheduledItem{at: int64(max(at, c.w.now)), what: dueTimer, a: uint8(s.id)})
@@ -235,7 +235,7 @@ func (c *chaos) setTimer(s *server) {
 }
 
 // fireTimer handles a server's timer. It may fire early, because deadlines move, or late.
-func (c *chaos) fireTimer(s *server) {
+func (c *scheduler) fireTimer(s *server) {
 	if s.timer.at > c.w.now {
 		return // it was set before the deadline moved
 	}
@@ -257,7 +257,7 @@ func (c *chaos) fireTimer(s *server) {
 }
 
 // scheduleArrival schedules the arrival of a message after a random delay.
-func (c *chaos) scheduleArrival(l *link, n uint32) {
+func (c *scheduler) scheduleArrival(l *link, n uint32) {
 	set, state := &c.w.set, &c.links[l.from.id-1][l.to.id-1]
 	d := set.DelayMin + c.upTo(set.DelayMax-set.DelayMin)
 	if state.slow {
@@ -273,7 +273,7 @@ func (c *chaos) scheduleArrival(l *link, n uint32) {
 }
 
 // arrive decides at random whether an arriving message is delivered, duplicated or lost.
-func (c *chaos) arrive(from, to *server, d scheduledItem) {
+func (c *scheduler) arrive(from, to *server, d scheduledItem) {
 	l := from.outgoing[to.id-1]
 	i := l.positionOf(d.ref)
 	if i < 0 {
@@ -297,18 +297,18 @@ func (c *chaos) arrive(from, to *server, d scheduledItem) {
 }
 
 // scheduleWrite schedules the completion of a save after a random delay.
-func (c *chaos) scheduleWrite(s *server) {
+func (c *scheduler) scheduleWrite(s *server) {
 	set := &c.w.set
-	d := scheduledItem{what: dueWrite, a: uint8(s.id), ref: uint32(s.lives)}
+	d := scheduledItem{what: dueWrite, a: uint8(s.id), ref: uint32(s.incarnation)}
 	c.after(set.WriteMin+c.upTo(set.WriteMax-set.WriteMin), d)
-	if c.w.flaw == reportEarly {
+	if c.w.bug == reportEarly {
 		d.what = dueReport
 		c.after(0, d)
 	}
 }
 
-func (c *chaos) handleDiskItem(s *server, d scheduledItem) {
-	if !s.up() || d.ref != uint32(s.lives) {
+func (c *scheduler) handleDiskItem(s *server, d scheduledItem) {
+	if !s.up() || d.ref != uint32(s.incarnation) {
 		return
 	}
 	if d.what == dueWrite {
@@ -324,7 +324,7 @@ func (c *chaos) handleDiskItem(s *server, d scheduledItem) {
 }
 
 // runClient makes a client begin or retry an operation.
-func (c *chaos) runClient(cl *client) {
+func (c *scheduler) runClient(cl *client) {
 	code := uint64(c.rng.IntN(int(opKinds) - 1))
 	if c.chance(c.readChance(cl)) {
 		code = uint64(opRead)
@@ -342,10 +342,10 @@ func (c *chaos) runClient(cl *client) {
 
 // isReader reports whether a client mostly reads, and often. Such a client is rarely blocked on a command when a leader
 // is partitioned, so it can observe stale reads.
-func (c *chaos) isReader(cl *client) bool { return c.w.set.Reads > 0 && cl.name%3 == 0 }
+func (c *scheduler) isReader(cl *client) bool { return c.w.set.Reads > 0 && cl.name%3 == 0 }
 
 // readChance returns the chance that a client's next operation is a read.
-func (c *chaos) readChance(cl *client) int {
+func (c *scheduler) readChance(cl *client) int {
 	if c.isReader(cl) {
 		return 900
 	}
@@ -354,7 +354,7 @@ func (c *chaos) readChance(cl *client) int {
 
 // pickServer draws the server that a client sends its request to, which is usually the one that it believes to be the
 // leader. A read may also go to any server, or to any server that believes itself the leader.
-func (c *chaos) pickServer(cl *client, read bool) *server {
+func (c *scheduler) pickServer(cl *client, read bool) *server {
 	all := c.w.servers
 	switch {
 	case read && c.chance(400):
@@ -374,11 +374,11 @@ func (c *chaos) pickServer(cl *client, read bool) *server {
 }
 
 // clientTimeout is how long a client waits for a reply.
-func (c *chaos) clientTimeout() time.Duration {
+func (c *scheduler) clientTimeout() time.Duration {
 	return c.w.set.ElectionTimeout/4 + 3*c.w.set.BroadcastTime + c.upTo(c.w.set.ElectionTimeout)
 }
 
-func (c *chaos) wakeIn(cl *client, d time.Duration) {
+func (c *scheduler) wakeIn(cl *client, d time.Duration) {
 	cl.wake.n++
 	cl.wake.until = never
 	c.after(d, scheduledItem{what: dueClient, b: uint8(cl.name), ref: cl.wake.n})
@@ -386,7 +386,7 @@ func (c *chaos) wakeIn(cl *client, d time.Duration) {
 
 // scheduleRetry schedules a client's retry after a server rejected its request or was down. The client then usually
 // asks the server that s believes to be the leader.
-func (c *chaos) scheduleRetry(cl *client, s *server) {
+func (c *scheduler) scheduleRetry(cl *client, s *server) {
 	cl.wake.hint = nil
 	if s.up() && s.view.Leader != raft.None && s.view.Leader != s.id && c.chance(800) {
 		cl.wake.hint = c.w.servers[s.view.Leader-1]
@@ -395,7 +395,7 @@ func (c *chaos) scheduleRetry(cl *client, s *server) {
 }
 
 // scheduleNextOp schedules a client's next operation after a random think time.
-func (c *chaos) scheduleNextOp(cl *client) {
+func (c *scheduler) scheduleNextOp(cl *client) {
 	think := c.w.set.Think
 	if c.isReader(cl) {
 		think = min(think, c.w.set.HeartbeatInterval/2)
