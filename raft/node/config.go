@@ -31,7 +31,7 @@ type Config struct {
 	BootstrapWithMajority bool
 	// Repair makes a server recover under its id when other servers show that its storage was rolled back: see
 	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that is behind a watermark which it reported to
-	// a running server stops with ErrWentBack.
+	// a running server stops with ErrRolledBack.
 	Repair bool
 	// MayJoin, if set, returns the reason why a server must not be admitted, or nil. The event loop calls it, so it
 	// must not block.

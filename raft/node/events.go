@@ -55,8 +55,12 @@ type Event struct {
 	Size    int
 	Entries []raft.Entry
 	Message *raft.Message
-	// Stranger is set if Message carries a snapshot from a server that is not in this server's configuration. The
+	// FromNonMember is set if Message carries a snapshot from a server that is not in this server's configuration. The
 	// snapshot may replace the log, which ends at Index.
+	FromNonMember bool
+	// Stranger always equals FromNonMember.
+	//
+	// Deprecated: Use FromNonMember.
 	Stranger bool
 	Err      error
 }

@@ -20,7 +20,7 @@ type Storage interface {
 	Close() error
 }
 
-// Transport carries frames to other servers. It should also exchange storage reports (Node.Traces), without which a
+// Transport carries frames to other servers. It should also exchange storage reports (Node.StorageReport), without which a
 // rollback that leaves no evidence on the disk goes unnoticed.
 //
 // A transport that does so may have the method Servers() []raft.ID, which lists all servers of the cluster, or nothing

@@ -8,7 +8,7 @@ import (
 )
 
 // protocol.go: tracks which servers understand sessions and external snapshots. Each server announces its protocol
-// version in its storage report (Traces), where older programs ignore it.
+// version in its storage reports (Node.StorageReport), where older programs ignore it.
 
 // sessionProtocol is the protocol version of a server that understands raft.EntrySession and raft.Snapshot.External.
 // Older servers announce no version.

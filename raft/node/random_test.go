@@ -90,15 +90,15 @@ func (c *randomRun) act() {
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)
 }
 
-// sendReports sends the Traces of one server to another one, and delivers those of any earlier moment.
+// sendReports sends the StorageReport of one server to another one, and delivers those of any earlier moment.
 func (c *randomRun) sendReports(from, to *server) {
 	if from.Node != nil && from != to {
-		c.reports = append(c.reports, reportInFlight{from.id, to.id, from.Traces(to.id)})
+		c.reports = append(c.reports, reportInFlight{from.id, to.id, from.StorageReport(to.id)})
 	}
 	if len(c.reports) > 0 {
 		t := c.reports[c.random.IntN(len(c.reports))]
 		if s := c.servers[t.to]; s.Node != nil {
-			s.TakeTraces(t.from, t.text)
+			s.HandleStorageReport(t.from, t.text)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (c *randomRun) heal() {
 		}
 	}
 	for id, err := range c.ended {
-		if err == ErrWentBack {
+		if err == ErrRolledBack {
 			c.t.Errorf("server %d stopped, though its storage has never gone back", id)
 		}
 	}

@@ -208,7 +208,7 @@ func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
 		}
 		for id := raft.ID(1); id <= 3; id++ {
 			f.disks[id] = newDisk()
-			f.disks[id].stored = storedAfter(raft.Found(1, 2, 3))
+			f.disks[id].stored = storedAfter(raft.BootstrapCluster(1, 2, 3))
 		}
 		start(1, 2)
 		old := f.disks[2].clone()

@@ -100,7 +100,7 @@ func (f *bootstrapCluster) exchangeReports() {
 	for _, from := range f.running() {
 		for _, to := range f.running() {
 			if from != to && !f.cut[[2]raft.ID{from.id, to.id}] {
-				must.Succeed(f.t, to.TakeTraces(from.id, from.Traces(raft.None)))
+				must.Succeed(f.t, to.HandleStorageReport(from.id, from.StorageReport(raft.None)))
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		}
 		if int(id) <= f.size {
 			proposal := f.random.Uint64() | 1
-			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.Found(f.ids()...), 1, proposal}, nil }
+			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.BootstrapCluster(f.ids()...), 1, proposal}, nil }
 		}
 		if f.configure != nil {
 			f.configure(&cfg)
@@ -147,9 +147,9 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		must.Succeed(f.t, err)
 		for _, other := range f.running() {
 			if !f.cut[[2]raft.ID{id, other.id}] {
-				hello := other.Traces(id)
-				must.Succeed(f.t, other.TakeTraces(id, s.Traces(other.id)))
-				must.Succeed(f.t, s.TakeTraces(other.id, hello))
+				hello := other.StorageReport(id)
+				must.Succeed(f.t, other.HandleStorageReport(id, s.StorageReport(other.id)))
+				must.Succeed(f.t, s.HandleStorageReport(other.id, hello))
 			}
 		}
 		f.servers[id] = s
@@ -258,7 +258,7 @@ func TestFoundersWithDifferentFirstSavesWait(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.configure = func(cfg *Config) {
-			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.Found(1, 2, 3), 2, 5}, nil }
+			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.BootstrapCluster(1, 2, 3), 2, 5}, nil }
 		}
 		f.up(3)
 		f.staysLeaderless()

@@ -15,9 +15,9 @@ import (
 // report.go: exchanges storage reports with the other servers, and acts on them as internal/recovery decides.
 
 var (
-	// ErrWentBack: the storage was rolled back. Its state is older than a state that this server reported to its peers.
-	ErrWentBack = errors.New("what is stored here is older than what this server has told the others, as if a " +
-		"backup had been restored")
+	// ErrRolledBack: the stored state is older than a state that this server reported to its peers.
+	ErrRolledBack = errors.New("storage was rolled back: it is older than the state that this server reported to " +
+		"its peers, as if a backup had been restored")
 	// ErrSuperseded: other servers have another history, which has replaced this server's or competes with it. The
 	// storage is kept, but the server does not serve from it again without AcceptLoss.
 	ErrSuperseded = errors.New("other servers have committed different commands")
@@ -68,11 +68,11 @@ func (r *reports) forget(id raft.ID) {
 	delete(r.ledSince, id)
 }
 
-// Traces returns this server's storage report, with its watermarks, for another server's TakeTraces. Send it to each
+// StorageReport returns this server's storage report, with its watermarks, for another server's HandleStorageReport. Send it to each
 // server that connects, before any frame of this node. Otherwise a server whose storage was rolled back could vote, and
-// the higher term would hide its loss. With raft.None, Traces returns the report to send to all connected servers
+// the higher term would hide its loss. With raft.None, StorageReport returns the report to send to all connected servers
 // periodically, and soon after an EventRecovery.
-func (n *Node) Traces(to raft.ID) string {
+func (n *Node) StorageReport(to raft.ID) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.report(to)
@@ -98,8 +98,8 @@ func (n *Node) report(to raft.ID) string {
 	return report.Encode()
 }
 
-// TakeTraces handles the storage report (Traces) of a connected server. It returns an error if the report is malformed.
-func (n *Node) TakeTraces(from raft.ID, text string) error {
+// HandleStorageReport handles the storage reports (Node.StorageReport) of a connected server. It returns an error if the report is malformed.
+func (n *Node) HandleStorageReport(from raft.ID, text string) error {
 	report, err := recovery.DecodeReport(text)
 	if err == nil {
 		n.call(func() {
@@ -198,7 +198,7 @@ func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {
 	switch reason := report.ShowsLoss(n.core, n.cfg.Cluster == 0); {
 	case reason == "":
 	case !n.cfg.Repair && (report.Loaded == nil || r.storage == nil):
-		n.end(ErrWentBack)
+		n.end(ErrRolledBack)
 	default:
 		if r.noteLoss(n.core, now, reason); report.Cluster != 0 {
 			n.enterCluster(report.Cluster) // there may be no leader that could answer a Join

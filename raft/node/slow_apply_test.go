@@ -70,7 +70,7 @@ func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atom
 // report passes a server's storage report to another one every second, until either stops.
 func report(from, to *Node) {
 	for ; from.Err() == nil && to.Err() == nil; time.Sleep(time.Second) {
-		_ = to.TakeTraces(from.cfg.ID, from.Traces(raft.None)) // it is well-formed
+		_ = to.HandleStorageReport(from.cfg.ID, from.StorageReport(raft.None)) // it is well-formed
 	}
 }
 

@@ -49,7 +49,7 @@ type background interface {
 //   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
 //     a Streamer are never in memory as a whole.
 //
-// All servers of the cluster must be started this way, which they learn from one another's storage reports (Traces).
+// All servers of the cluster must be started this way, which they learn from one another's storage reports (Node.StorageReport).
 // Until then, commands are sent at most once and snapshots stay in the log.
 func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {

@@ -143,14 +143,14 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
 	})
 }
 
-// announce has all servers exchange their Traces, as a network does when they connect.
+// announce has all servers exchange their StorageReport, as a network does when they connect.
 func (c *workers) announce() {
 	for _, from := range c.running() {
 		for _, to := range c.running() {
 			if from == to {
 				continue
 			}
-			if err := to.TakeTraces(from.id, from.Traces(to.id)); err != nil {
+			if err := to.HandleStorageReport(from.id, from.StorageReport(to.id)); err != nil {
 				c.t.Fatal(err)
 			}
 		}

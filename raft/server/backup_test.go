@@ -64,7 +64,7 @@ func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
 	must.Succeed(t, err)
 	log, err := wal.Open(dir)
 	must.Succeed(t, err)
-	save := raft.Found(1, 2, 3)
+	save := raft.BootstrapCluster(1, 2, 3)
 	for _, command := range []string{"\x01\x00\x00\x00", "\x01\x02\x01\x01a", "\x01\x02\x02\x01b", "\x01\x02\x01\x01a"} {
 		save.Entries = append(save.Entries, raft.Entry{ // server, session, sequence number, done, command
 			Index: uint64(len(save.Entries) + 1), Term: 1, Kind: raft.EntrySession, Data: []byte(command),

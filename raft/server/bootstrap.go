@@ -82,7 +82,7 @@ func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 	if err != nil {
 		return b, err
 	}
-	b = node.Bootstrap{First: raft.Found(voters...), Cluster: proposal&^(idIsDigest|idRestored) | idNotZero}
+	b = node.Bootstrap{First: raft.BootstrapCluster(voters...), Cluster: proposal&^(idIsDigest|idRestored) | idNotZero}
 	if cfg.Restore != "" {
 		if b.First, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
@@ -126,7 +126,7 @@ func wasRestored(cluster uint64) bool {
 	}
 	var voters []raft.ID
 	for id := range raft.ID(raft.MaxMembers) {
-		if voters = append(voters, id+1); digestOf(raft.Found(voters...)) == cluster {
+		if voters = append(voters, id+1); digestOf(raft.BootstrapCluster(voters...)) == cluster {
 			return false
 		}
 	}

@@ -34,7 +34,7 @@ func (s *Server) logEvent(e node.Event) {
 			s.log.Info("members", "voters", decimalIDs(conf.Voters), "learners", decimalIDs(conf.Learners))
 		}
 	case node.EventRecovery:
-		s.network.SendTraces()
+		s.network.SendStorageReports()
 		r := s.Status().Recovery
 		if r.Phase == node.PhaseNormal && s.phase > node.PhaseBootstrap {
 			s.log.Info("recovered: this server has caught up with the leader")

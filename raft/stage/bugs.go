@@ -18,7 +18,7 @@ const (
 	bugCount
 )
 
-// bugs are the names for the command "flaw", and their descriptions.
+// bugs are the names for the command "bug", and their descriptions.
 var bugs = [bugCount]struct{ name, label string }{
 	{"forget-votes", "A restarted server forgets its vote"},
 	{"commit-by-counting", "A leader commits every entry that a quorum has, whatever its term"},
@@ -60,7 +60,7 @@ func (w *World) votedTwice(term uint64) string {
 	return ""
 }
 
-// countCommitted lets a flawed leader commit every entry that a quorum has stored, regardless of the entry's term. A
+// countCommitted lets a leader with the injected bug commit every entry that a quorum has stored, regardless of the entry's term. A
 // correct core commits by counting replicas only in its own term (section 5.4.2).
 func (w *World) countCommitted(h *host) {
 	if w.bugs[commitByCounting] && h.seen.Role == raft.Leader {

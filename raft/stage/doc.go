@@ -91,7 +91,7 @@
 //	impose 3 4 5 voters=(1 2 3 4 5)
 //	                   writes a new list of members into the logs of some servers
 //	                   at once. Joint consensus exists to prevent this
-//	flaw NAME [off]    injects a bug: forget-votes, commit-by-counting,
+//	bug NAME [off]     injects a bug: forget-votes, commit-by-counting,
 //	                   read-at-once, run-twice (bugs.go)
 //	status [1 2]
 //	log [1 2]          entries as index/term and content; || ends the committed part

@@ -25,7 +25,7 @@ type host struct {
 	lastSave   raft.Save    // the last save since the server started
 
 	seen    checkedState
-	counted uint64 // with the flaw commitByCounting: the last entry committed by counting alone
+	counted uint64 // with the bug commitByCounting: the last entry committed by counting alone
 	clients clients
 	shown   displayedState
 }

@@ -23,7 +23,7 @@ func (a args) label() (what string, server raft.ID) {
 		}
 		return "message " + map[string]string{"drop": "dropped", "repeat": "duplicated",
 			"delay": "delayed"}[a.name], raft.None
-	case "flaw":
+	case "bug":
 		if a.has("off") {
 			return "rule restored", raft.None
 		}

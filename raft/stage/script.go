@@ -43,7 +43,7 @@ var commands = map[string]func(*World, args){
 	"peer-down": (*World).peerDown, "crash": (*World).stop, "restart": (*World).restart,
 	"compact": (*World).compact, "read": (*World).read, "ask": (*World).ask,
 	"transfer": (*World).transfer, "hand-over": (*World).handOver,
-	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "flaw": (*World).bug,
+	"impose": (*World).impose, "storage": (*World).storage, "save": (*World).save, "bug": (*World).bug,
 	"status": (*World).status, "log": (*World).printLog,
 }
 
@@ -130,7 +130,9 @@ func parse(line string) (args, error) {
 		name, value, valued := strings.Cut(word, "=")
 		switch {
 		case a.name == "":
-			a.name = word
+			if a.name = word; word == "flaw" { // the deprecated name, which older links and scripts use
+				a.name = "bug"
+			}
 		case valued && a.name != "propose" && a.name != "ask": // these take any text
 			a.values[name] = strings.Trim(value, "()")
 		case word[0] == '@':

@@ -189,7 +189,7 @@ func TestMistakeDoesNotEndStory(t *testing.T) {
 	for _, command := range []string{
 		"", "dance", "crash", "crash 9", "crash x", "crash 99999999999999999999", "new 1 2", "join 1", "join 12", "join 0", "play", "play x", "play -1s",
 		"stored 1", "stored 1 terms=()", "stored 1 terms=(3 1)", "deliver 99999", "deliver type=", "delay", "delay 1", "delay 1 x", "propose", "propose 1", "read", "partition", "partition x",
-		"cut", "cut 1-", "heal x", "flaw", "flaw x", "compact 1 99", "compact 1 0", "save 1 77", "transfer 1", "reconfigure 1 voters=(", "restart 1",
+		"cut", "cut 1-", "heal x", "bug", "bug x", "compact 1 99", "compact 1 0", "save 1 77", "transfer 1", "reconfigure 1 voters=(", "restart 1",
 		"impose 1", "impose 1 voters=()", "crash 1 9", "propose leader x 9=", "elapse 999999h", "tick", "elapse", "run", "settle @", "settle @0s", "settle @x 1", "peer-down 1", "=", "( )", "@1s",
 	} {
 		out, err := s.Do(s.at, command)
@@ -237,7 +237,7 @@ func TestAnyCommands(t *testing.T) {
 				"storage "+id()+" manual", "save "+id(), "storage "+id()+" auto",
 				"reconfigure leader voters=("+pick("1 2 3 4", "1 2 3", "2 3 4", "1 2 9", "4")+") learners=(8)", "status", "log")
 			if seed%2 == 0 && rng.IntN(10) == 0 {
-				command = "flaw " + pick("commit-by-counting", "forget-votes", "read-at-once") + pick("", " off")
+				command = "bug " + pick("commit-by-counting", "forget-votes", "read-at-once") + pick("", " off")
 			}
 			at := s.at
 			if rng.IntN(10) == 0 {
@@ -256,6 +256,13 @@ func TestAnyCommands(t *testing.T) {
 		}
 	}
 	if broken == 0 {
-		t.Error("no flaw ever broke a rule")
+		t.Error("no injected bug ever broke a rule")
+	}
+}
+
+// Links and scripts from before the command "bug" call it "flaw".
+func TestFlawIsAnAliasOfBug(t *testing.T) {
+	if s := opened(t, "new 1 2 3\nflaw read-at-once"); !s.bugs[readAtOnce] {
+		t.Error("the bug was not injected")
 	}
 }

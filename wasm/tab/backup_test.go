@@ -185,7 +185,7 @@ func TestFrozenTabIsNotTakenForABackup(t *testing.T) {
 		w.awaitLeader(s)
 		s.home.deny(causeError(view.CauseTaken))
 		r, _ := s.current()
-		r.node.TakeTraces(hostileID, `{"yours": {"term": 100}}`)
+		r.node.HandleStorageReport(hostileID, `{"yours": {"term": 100}}`)
 		w.await("a new server takes its place", func() bool { return s.rejoins.Load() == 1 })
 		s.home.mu.Lock()
 		defer s.home.mu.Unlock()

@@ -109,7 +109,7 @@ func (inc *incarnation) open() {
 // reports the takeover instead.
 func (inc *incarnation) stopError() error {
 	why := inc.node.Err()
-	if errors.Is(why, node.ErrWentBack) {
+	if errors.Is(why, node.ErrRolledBack) {
 		if _, err := inc.s.cfg.Store.Prove(""); err != nil {
 			return fmt.Errorf("storage failed: %w", err)
 		}
@@ -169,7 +169,7 @@ func (inc *incarnation) observe(e node.Event) {
 		if e.Message.Type == raft.InstallSnapshot {
 			inc.diagnostics.setSnapshot(e.Message.Chunk)
 		}
-		if e.Stranger { // the sender may be a new member, or an outsider with the room's key
+		if e.FromNonMember { // the sender may be a new member, or an outsider with the room's key
 			inc.s.cfg.Store.ArchiveCopy(e.Index)
 		}
 		inc.emitMessage("received", e.Peer, e.Message)
@@ -256,7 +256,7 @@ func (inc *incarnation) digest() digest {
 		lastTerm = last[0].Term
 	}
 	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
-		Traces: inc.node.Traces(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected()),
+		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected()),
 		Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load()}
 	if e := inc.elections.latest(); e != nil && e.Leader == inc.s.id {
 		d.Election = e

@@ -36,7 +36,7 @@ var stopReasons = []stopReason{
 	{why: ErrCrashed, problem: view.Crashed, event: crash},
 	{why: ErrLeft, problem: view.Left, event: leave},
 	{why: ErrDuplicate, problem: view.Copied, event: finish, archive: true, rejoins: true},
-	{why: node.ErrWentBack, problem: view.Restored, event: finish, archive: true, rejoins: true},
+	{why: node.ErrRolledBack, problem: view.Restored, event: finish, archive: true, rejoins: true},
 	{why: ErrForcedNewCluster, problem: view.Founded, event: finish, archive: true, rejoins: true},
 	{why: ErrReplaced, problem: view.Replaced, event: finish, archive: true, rejoins: true},
 	{why: node.ErrRemovedAway, problem: view.Removed, event: finish, archive: true, rejoins: true},

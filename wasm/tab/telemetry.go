@@ -54,8 +54,8 @@ const (
 // followed by JSON.
 type digest struct {
 	summary
-	Lesson *lesson `json:"lesson"`
-	Traces string  `json:"traces"`
+	Lesson        *lesson `json:"lesson"`
+	StorageReport string  `json:"traces"`
 	// Name is the display name that a user gave to the server, if any. Older versions omit and ignore it.
 	Name string `json:"name,omitempty"`
 	// Connected is the number of connected servers. Older versions omit it.

@@ -80,6 +80,22 @@ func severalVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(stri
 	})
 }
 
+// aliasUsage starts the help text of a deprecated flag. The current name follows it.
+const aliasUsage = "deprecated: use -"
+
+// deprecatedAlias defines old as a former name of the flag current.
+func deprecatedAlias(flags *flag.FlagSet, old, current string) {
+	flags.Var(flags.Lookup(current).Value, old, aliasUsage+current)
+}
+
+// currentName returns the name of a flag, or for a deprecated alias the name that replaces it.
+func currentName(f *flag.Flag) string {
+	if name, ok := strings.CutPrefix(f.Usage, aliasUsage); ok {
+		return name
+	}
+	return f.Name
+}
+
 // envName returns the environment variable for a flag: TABRAFT_TLS_CERT for tls-cert.
 func envName(flag string) string {
 	return "TABRAFT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
@@ -89,7 +105,7 @@ func envName(flag string) string {
 // which many hosting services set, is used for -addr if TABRAFT_ADDR is not set.
 func fromEnvironment(flags *flag.FlagSet) error {
 	given := make(map[string]bool)
-	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	flags.Visit(func(f *flag.Flag) { given[currentName(f)] = true })
 	var err error
 	flags.VisitAll(func(f *flag.Flag) {
 		name := envName(f.Name)
@@ -97,9 +113,10 @@ func fromEnvironment(flags *flag.FlagSet) error {
 		if value == "" && f.Name == "addr" {
 			name, value = "PORT", strings.TrimSpace(os.Getenv("PORT"))
 		}
-		if value == "" || given[f.Name] || err != nil {
+		if value == "" || given[currentName(f)] || err != nil {
 			return
 		}
+		given[currentName(f)] = true
 		if bad := (lenientValue{f.Value}).Set(value); bad != nil {
 			err = fmt.Errorf("%s=%q in the environment: %w", name, value, bad)
 		}

@@ -36,7 +36,7 @@ type gradeFlags struct {
 	course                                                           string
 	count, parallel                                                  int
 	time                                                             time.Duration
-	tells                                                            disclosure.Plan
+	disclose                                                         disclosure.Plan
 	exam, download, plan                                             bool
 	fill                                                             grade.TableOptions
 	tests                                                            *grade.Course // the tests that -course names
@@ -72,7 +72,7 @@ func labGrade(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 		"grade the folder as one submission, and write the result to this `file` for Gradescope or Classroom 50")
 	flags.DurationVar(&f.time, "time", grade.GradescopeTime,
 		"`time` limit per submission, for -gradescope and -results")
-	tellsFlag(flags, &f.tells)
+	discloseFlag(flags, &f.disclose)
 	flags.StringVar(&f.lab, "lab", localLab,
 		"`URL` of the browser lab, for the links that reproduce a run")
 	flags.IntVar(&f.parallel, "parallel", f.parallel, "number of builds and sandboxes to run in parallel")
@@ -124,7 +124,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 	}
 	o := grade.Options{
 		Points: points, Folder: filepath.Join(dir, grade.OutFolder), Host: []string{program}, Parallel: max(1, f.parallel),
-		Lab: f.lab, Version: version(), Disclosure: f.tells, Download: f.download,
+		Lab: f.lab, Version: version(), Disclosure: f.disclose, Download: f.download,
 	}
 	if f.results != "" {
 		ctx, stop := context.WithDeadline(ctx, began.Add(f.time*9/10))
@@ -171,7 +171,7 @@ var reportPage = func(data any) ([]byte, error) { return www.Site().Standalone("
 func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
 	autograder := grade.Autograder{
 		Program: program, Points: text, Course: points.Course, Runs: f.count, Limit: f.time,
-		Lab: f.lab, Disclosure: f.tells, Download: f.download,
+		Lab: f.lab, Disclosure: f.disclose, Download: f.download,
 	}
 	if f.lab == localLab {
 		autograder.Lab = ""
@@ -186,9 +186,9 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 	if autograder.Lab == "" {
 		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")
 	}
-	if now := time.Now(); f.tells.At(now) != f.tells.At(now.AddDate(100, 0, 0)) {
+	if now := time.Now(); f.disclose.At(now) != f.disclose.At(now.AddDate(100, 0, 0)) {
 		fmt.Fprintln(stdout, "Gradescope stores the results at submission time. "+
-			"On each date of -tells, press Regrade All Submissions to show students more.")
+			"On each date of -disclose, press Regrade All Submissions to show students more.")
 	}
 	fmt.Fprintf(stdout, "Zip the files in %s, not the folder itself, and upload the zip as the autograder.\n",
 		f.gradescope)

@@ -118,7 +118,7 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled
 		return err
 	}
 	fmt.Fprintf(c.out, "%s has a feedback page for each student. %s\n", name,
-		cmp.Or(c.tells.Words(time.Now()), "The pages show everything; -tells limits that."))
+		cmp.Or(c.disclose.Words(time.Now()), "The pages show everything; -disclose limits that."))
 	switch platforms := (&grade.Download{Submissions: c.submissions}).Platforms(); {
 	case slices.Contains(platforms, grade.Moodle):
 		fmt.Fprintln(c.out, `In Moodle, choose "Upload multiple feedback files in a zip".`)
@@ -129,7 +129,7 @@ func (c *gradedClass) writeFeedback(all []*grade.Scorecard, filled *grade.Filled
 	case slices.Contains(platforms, grade.Canvas):
 		fmt.Fprintln(c.out, `In Canvas, choose "Re-Upload Submissions".`)
 	}
-	if c.tells != nil {
+	if c.disclose != nil {
 		fmt.Fprintf(c.out, "%s has the same pages.\n", filepath.Join(c.options.Folder, grade.StudentsFolder))
 	}
 	c.list("Not in the archive, because the platform could not assign their pages; send those yourself", undelivered)

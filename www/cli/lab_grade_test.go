@@ -31,16 +31,16 @@ func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
 	needLinuxProgram(t)
 	to := filepath.Join(t.TempDir(), "autograder")
 	begins := time.Date(2027, 2, 10, 0, 0, 0, 0, time.Local).Format(time.RFC3339)
-	_, out, _ := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2099-02-10", t.TempDir())
+	_, out, _ := lab(t, "grade", "-gradescope", to, "-disclose", "result,diagram:2099-02-10", t.TempDir())
 	if !strings.Contains(out, "Regrade All Submissions") {
 		t.Error(out)
 	}
-	status, _, errs := lab(t, "grade", "-gradescope", to, "-tells", "result,diagram:2027-02-10", t.TempDir())
+	status, _, errs := lab(t, "grade", "-gradescope", to, "-disclose", "result,diagram:2027-02-10", t.TempDir())
 	text, err := os.ReadFile(filepath.Join(to, "run_autograder"))
-	if status != exitOK || err != nil || !strings.Contains(string(text), " -tells result,diagram:"+begins+" ") {
+	if status != exitOK || err != nil || !strings.Contains(string(text), " -disclose result,diagram:"+begins+" ") {
 		t.Errorf("%s%v\n%s", errs, err, text)
 	}
-	status, _, errs = lab(t, "grade", "-tells", "diagramm", t.TempDir())
+	status, _, errs = lab(t, "grade", "-disclose", "diagramm", t.TempDir())
 	if status == exitOK || !strings.Contains(errs, "not one of result, seed") {
 		t.Error(status, errs)
 	}

@@ -29,7 +29,7 @@ import (
 
 const labServeAbout = `Serve the lab's page with the package in FOLDER. The page recompiles it whenever you save a
 file, tests your Raft and its key/value service, and runs them across tabs. By default only this computer can open the
-page. With -addr :8080 others can see your files too, and -tells limits what they see of a failed test.`
+page. With -addr :8080 others can see your files too, and -disclose limits what they see of a failed test.`
 
 // labServe is `tabraft lab serve`.
 func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -37,7 +37,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags := newFlags("lab serve", labServeAbout)
 	o.define(flags)
 	var plan disclosure.Plan
-	tellsFlag(flags, &plan)
+	discloseFlag(flags, &plan)
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
@@ -52,7 +52,7 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 		}
 	}
 	if err == nil {
-		o.mount = (&labFolder{dir: dir, tells: plan}).mount
+		o.mount = (&labFolder{dir: dir, disclose: plan}).mount
 		err = listenAndServe(ctx, o, stdout, stderr)
 	}
 	return exitStatus("lab serve", err, stderr)
@@ -60,8 +60,8 @@ func labServe(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 
 // A labFolder is a student's package that /lab/ shows. The page fetches its files and compiles them itself.
 type labFolder struct {
-	dir   string
-	tells disclosure.Plan
+	dir      string
+	disclose disclosure.Plan
 
 	mu   sync.Mutex
 	last labFiles // the result of the last read
@@ -140,8 +140,8 @@ type labFiles struct {
 	Files  []labFile `json:"files"`
 	// Problem says why the files cannot be read, for example while they are being changed.
 	Problem string `json:"problem"`
-	// Tells limits the details that the page shows of a run.
-	Tells disclosure.Plan `json:"tells,omitempty"`
+	// Disclosure limits the details that the page shows of a run.
+	Disclosure disclosure.Plan `json:"tells,omitempty"`
 }
 
 type labFile struct {
@@ -165,7 +165,7 @@ func (l *labFolder) files() labFiles {
 
 // read reads the packages. If they are in a course's checkout, builder.PageFiles adapts them to the lab.
 func (l *labFolder) read() labFiles {
-	f := labFiles{Folder: builder.Name(l.dir), Tells: l.tells}
+	f := labFiles{Folder: builder.Name(l.dir), Disclosure: l.disclose}
 	files, err := builder.PageFiles(l.dir)
 	if err != nil {
 		f.Problem = strings.ReplaceAll(err.Error(), filepath.Dir(l.dir)+string(filepath.Separator), "")

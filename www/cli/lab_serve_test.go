@@ -44,7 +44,7 @@ func TestLabFolder(t *testing.T) {
 	}
 	mux := http.NewServeMux()
 	plan := disclosure.Plan{{Step: disclosure.Seed}}
-	(&labFolder{dir: folder, tells: plan}).mount(mux)
+	(&labFolder{dir: folder, disclose: plan}).mount(mux)
 	get := func(path string, want int) *httptest.ResponseRecorder {
 		t.Helper()
 		w := httptest.NewRecorder()
@@ -62,8 +62,8 @@ func TestLabFolder(t *testing.T) {
 	if !strings.Contains(answer.Header().Get("Content-Security-Policy"), "default-src 'none'") {
 		t.Error("the files have no policy")
 	}
-	if len(f.Tells) != 1 || f.Tells[0].Step != disclosure.Seed {
-		t.Errorf("the page may tell %v, want %v", f.Tells, plan)
+	if len(f.Disclosure) != 1 || f.Disclosure[0].Step != disclosure.Seed {
+		t.Errorf("the page may tell %v, want %v", f.Disclosure, plan)
 	}
 	get("/lab/", http.StatusFound)
 	get("/lab/elsewhere", http.StatusNotFound)

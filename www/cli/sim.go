@@ -48,7 +48,8 @@ func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "number of parallel runs")
 	flags.StringVar(&o.replay, "replay", "", "replay a trace `file`, and print its events")
 	flags.StringVar(&o.out, "o", ".", "`directory` for the traces of failing runs, sim-SEED.trace")
-	flags.StringVar(&o.bug, "flaw", "", "inject this `bug`, to see it detected: "+strings.Join(sim.Bugs(), ", "))
+	flags.StringVar(&o.bug, "bug", "", "inject this `bug`, to see it detected: "+strings.Join(sim.Bugs(), ", "))
+	deprecatedAlias(flags, "flaw", "bug")
 	if status, ok := parseFlags(flags, args, nil, stdout, stderr); !ok {
 		return status
 	}
@@ -122,7 +123,7 @@ func formatSimSpeed(sum *sim.Summary, took time.Duration) string {
 func rerunCommand(o simOptions, seed uint64) string {
 	cmd := fmt.Sprintf("go run ./signaling/cmd/tabraft sim -seed %d -steps %d", seed, o.steps)
 	if o.bug != "" {
-		cmd += " -flaw " + o.bug
+		cmd += " -bug " + o.bug
 	}
 	return cmd
 }

@@ -19,9 +19,9 @@ func TestSimRunsWorlds(t *testing.T) {
 // A failed world is shrunk and written to a file. The file shows the same failure.
 func TestSimShrinksBrokenWorlds(t *testing.T) {
 	dir := t.TempDir()
-	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-flaw", "report-early", "-o", dir)
+	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-bug", "report-early", "-o", dir)
 	if status != exitFailed || errs != "" ||
-		!strings.Contains(out, "rerun: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -flaw report-early") {
+		!strings.Contains(out, "rerun: go run ./signaling/cmd/tabraft sim -seed 1 -steps 3000 -bug report-early") {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	status, out, errs = simCommand(t, "-replay", filepath.Join(dir, "sim-1.trace"))
@@ -34,7 +34,7 @@ func TestSimRefusesNonsense(t *testing.T) {
 	bad := filepath.Join(t.TempDir(), "bad.trace")
 	must.Succeed(t, os.WriteFile(bad, []byte("1s explode 3\n"), 0o644))
 	for want, args := range map[string][]string{
-		"no flaw":      {"-flaw", "gravity"},
+		"no bug":       {"-bug", "gravity"},
 		"steps":        {"-steps", "-1"},
 		noSuchFile:     {"-replay", "missing"},
 		"unknown kind": {"-replay", bad},

@@ -157,7 +157,7 @@ func TestLearnPage(t *testing.T) {
 	t.Run("a broken rule stops the world until one goes back", func(t *testing.T) {
 		tb.eval(`void (location.hash = "lesson=10")`, nil)
 		waitText(t, tb, ".which", "Lesson 10", spreadTimeout)
-		tb.eval("stage.run(`flaw read-at-once\nread 1`).catch(() => {})", nil)
+		tb.eval("stage.run(`bug read-at-once\nread 1`).catch(() => {})", nil)
 		waitText(t, tb, "stage-scene .broken", "Fresh reads", spreadTimeout)
 		tb.click("stage-scene .broken button")
 		waitTrue(t, tb, "the world to go on", spreadTimeout,

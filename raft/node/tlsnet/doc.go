@@ -16,9 +16,9 @@
 //
 //	length 4 (of the body), kind 1, body
 //
-//	1 hello  from 8, to 8: ids; then Node.Traces. The first record of each side, and the dialer sends first
+//	1 hello  from 8, to 8: ids; then Node.StorageReport. The first record of each side, and the dialer sends first
 //	2 frame  a frame of package wire
-//	3 ping   Node.Traces; once per second, if the last one was answered
+//	3 ping   Node.StorageReport; once per second, if the last one was answered
 //	4 pong   empty
 //
 // Each length is checked before memory is allocated. A connection ends if one read or write takes longer than

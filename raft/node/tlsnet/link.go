@@ -139,7 +139,7 @@ func (l *link) read(n *node.Node) error {
 		case kindFrame:
 			n.Deliver(l.peer, body)
 		case kindPing:
-			if err := n.TakeTraces(l.peer, string(body)); err != nil {
+			if err := n.HandleStorageReport(l.peer, string(body)); err != nil {
 				return err
 			}
 			l.mu.Lock()

@@ -22,7 +22,7 @@ const (
 
 const (
 	headBytes = 5
-	// maxReport bounds the text of Node.Traces, in bytes.
+	// maxReport bounds the text of Node.StorageReport, in bytes.
 	maxReport = 4 << 10
 	idsBytes  = 16
 	// readChunk is how much of a large record is read at once. After each chunk the node is told that the peer is

@@ -118,9 +118,9 @@ func (t *Transport) Send(to raft.ID, frame []byte) bool {
 	return l != nil && l.send(frame)
 }
 
-// SendTraces sends the node's storage report (Traces) to all peers now, instead of with the next ping. Calling it after
+// SendStorageReports sends the node's storage reports (Node.StorageReport) to all peers now, instead of with the next ping. Calling it after
 // each node.EventRecovery shortens a bootstrap or a recovery by up to a second.
-func (t *Transport) SendTraces() {
+func (t *Transport) SendStorageReports() {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, l := range t.links {
@@ -130,6 +130,11 @@ func (t *Transport) SendTraces() {
 		}
 	}
 }
+
+// SendTraces sends the node's storage report to all peers now.
+//
+// Deprecated: Use [Transport.SendStorageReports].
+func (t *Transport) SendTraces() { t.SendStorageReports() }
 
 // Servers returns the ids in Config.Servers, which a recovering node may need: see node.Transport.
 func (t *Transport) Servers() []raft.ID { return slices.Sorted(maps.Keys(t.cfg.Servers)) }
@@ -257,11 +262,11 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 			return nil, err
 		}
 	}
-	return newLink(is.from, caller, conn), t.node.TakeTraces(is.from, is.report)
+	return newLink(is.from, caller, conn), t.node.HandleStorageReport(is.from, is.report)
 }
 
 func (t *Transport) hello(conn *tls.Conn, to raft.ID) error {
-	return hello{t.cfg.ID, to, t.node.Traces(to)}.write(conn)
+	return hello{t.cfg.ID, to, t.node.StorageReport(to)}.write(conn)
 }
 
 // serve uses a connection until it ends.
@@ -274,7 +279,7 @@ func (t *Transport) serve(l *link) {
 	ctx, cancel := context.WithCancel(t.ctx)
 	var writer sync.WaitGroup
 	writer.Go(func() {
-		l.write(ctx, func() string { return t.node.Traces(raft.None) })
+		l.write(ctx, func() string { return t.node.StorageReport(raft.None) })
 		l.conn.Close()
 	})
 	err := l.read(t.node)

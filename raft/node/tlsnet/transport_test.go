@@ -114,7 +114,7 @@ func (l *last) Restore(data []byte) error { l.command = append([]byte(nil), data
 func run(t *testing.T, id raft.ID, transport *Transport) *node.Node {
 	t.Helper()
 	storage := node.NewMemoryStorage(0)
-	storage.Put(raft.Found(1, 2, 3))
+	storage.Put(raft.BootstrapCluster(1, 2, 3))
 	n, err := node.Start(node.Config{ID: id, Cluster: 7, Storage: storage, Transport: transport, Machine: &last{},
 		Clock: node.NewSystemClock(), Rand: mrand.New(mrand.NewPCG(uint64(id), 0))})
 	must.Succeed(t, err)

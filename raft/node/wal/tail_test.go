@@ -49,7 +49,7 @@ func writeLongLog(t *testing.T, path string, kind raft.EntryKind, voters ...raft
 	must.Succeed(t, log.SetMeta(Meta{ID: 1, Cluster: 7}))
 	want := node.NewMemoryStorage(0)
 	save := func(s *raft.Save) { saveDurably(t, log, s); want.Put(s) }
-	save(raft.Found(1, 9))
+	save(raft.BootstrapCluster(1, 9))
 	conf := raft.Configuration{Voters: voters}
 	save(&raft.Save{HardState: raft.HardState{Term: 1}, Entries: []raft.Entry{
 		{Index: 2, Term: 1, Kind: raft.EntryConfiguration, Data: conf.Encode()},

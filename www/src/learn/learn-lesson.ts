@@ -137,7 +137,7 @@ export class LearnLesson extends HTMLElement {
     const all = next < 0 && goals.length > 0,
       reached = all ? goals.length : Math.max(0, next);
     this.#lesson?.actions.forEach(({ commands }, i) => {
-      this.#actions[i]!.hidden = commands.startsWith("flaw ") && !goals[0]?.done;
+      this.#actions[i]!.hidden = commands.startsWith("bug ") && !goals[0]?.done;
     });
     this.#end.hidden = !all && !this.#done;
     set(this.#end, "data-again", !all);
@@ -170,7 +170,7 @@ export class LearnLesson extends HTMLElement {
   /** Marks the buttons whose injected bugs are active. */
   flaws(flaws: readonly Flaw[]): void {
     this.#lesson?.actions.forEach(({ commands }, i) => {
-      const flaw = flaws.find(({ name }) => commands === `flaw ${name}`);
+      const flaw = flaws.find(({ name }) => commands === `bug ${name}`);
       if (flaw) set(this.#actions[i]!, "aria-pressed", String(flaw.on));
     });
   }

@@ -36,7 +36,7 @@ export class StageRules extends HTMLElement {
         let box = boxes.get(flaw.name);
         if (!box) {
           box = h("input", { type: "checkbox" });
-          box.addEventListener("change", () => void stage.run(`flaw ${flaw.name} ${box!.checked ? "on" : "off"}`));
+          box.addEventListener("change", () => void stage.run(`bug ${flaw.name} ${box!.checked ? "on" : "off"}`));
           boxes.set(flaw.name, box);
           this.#flaws.append(h("label", {}, box, flaw.label));
         }

@@ -48,7 +48,7 @@ export interface Property {
   holds: boolean;
 }
 
-/** A bug that can be injected. The command "flaw NAME" enables it, and "flaw NAME off" disables it. */
+/** A bug that can be injected. The command "bug NAME" enables it, and "bug NAME off" disables it. */
 export interface Flaw {
   name: string;
   label: string;

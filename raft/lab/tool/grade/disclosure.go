@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// disclosure.go: removes from a student's results the details that the teacher withholds (-tells).
+// disclosure.go: removes from a student's results the details that the teacher withholds (-disclose).
 
 // StudentsFolder is the folder in Options.Folder with the students' versions of their pages.
 const StudentsFolder = "for-students"

@@ -64,7 +64,7 @@ func (a *Autograder) scripts() map[string]string {
 		flags += fmt.Sprintf("-count %d ", a.Runs)
 	}
 	if a.Disclosure != nil {
-		flags += "-tells " + a.Disclosure.String() + " "
+		flags += "-disclose " + a.Disclosure.String() + " "
 	}
 	if a.Download {
 		flags += "-download "

@@ -107,7 +107,7 @@ func TestWatermarkShowsARollbackUntilTheServerCatchesUp(t *testing.T) {
 }
 
 func TestBootstrapDecision(t *testing.T) {
-	first := raft.Found(three.Voters...)
+	first := raft.BootstrapCluster(three.Voters...)
 	core := newCore(t, raft.Stored{HardState: first.HardState, Entries: first.Entries})
 	empty := &Report{Phase: Bootstrapping, Proposal: 9, Digest: 5, Log: &Log{}}
 	created := func(term uint64, proposals ...uint64) *Report {

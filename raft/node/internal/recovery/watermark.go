@@ -129,7 +129,7 @@ func (r *Report) ShowsLoss(core *raft.Core, isNew bool) string {
 	}
 	switch {
 	case r.Yours != nil && !mark.covers(r.Yours.Watermark), r.Loaded != nil && !mark.covers(r.Loaded.Watermark):
-		return "the storage is older than what this server has told the others"
+		return "the storage is older than the state that this server reported to its peers"
 	case isNew && own.Term == 0 && r.hasVoter(own.From):
 		return EmptyVoter
 	}

@@ -239,7 +239,7 @@ func (c *cluster) bootstrap(s *server, store node.SnapshotStore) (node.Bootstrap
 	digest := fnv.New64a()
 	fmt.Fprint(digest, s.list, s.restore)
 	s.proposals[s.dir] = cmp.Or(s.proposals[s.dir], c.random.Uint64()|1)
-	b := node.Bootstrap{First: raft.Found(s.list...), Digest: digest.Sum64(), Cluster: s.proposals[s.dir]}
+	b := node.Bootstrap{First: raft.BootstrapCluster(s.list...), Digest: digest.Sum64(), Cluster: s.proposals[s.dir]}
 	if s.restore == nil {
 		return b, nil
 	}
@@ -344,7 +344,7 @@ func (c *cluster) reap() {
 			c.retire(s)
 			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list it again
 			c.configs.removed = append(c.configs.removed, s.id)
-		case c.room && (errors.Is(err, node.ErrWentBack) && s.damaged || c.excused()):
+		case c.room && (errors.Is(err, node.ErrRolledBack) && s.damaged || c.excused()):
 			c.note("%d stops: %v", s.id, err)
 			c.replace(s)
 		case c.excused():

@@ -115,7 +115,7 @@ func (inc *incarnation) sendReports() {
 		case <-inc.Done():
 			return
 		}
-		report := inc.Traces(raft.None)
+		report := inc.StorageReport(raft.None)
 		w.mu.Lock()
 		for _, p := range w.pipes {
 			p.put(inc, message{report: report})
@@ -141,11 +141,11 @@ func (w *network) connect(a, b *incarnation, latency time.Duration) error {
 		return nil
 	}
 	w.disconnect(a.id, b.id)
-	fromA, fromB := a.Traces(b.id), b.Traces(a.id)
-	if err := a.TakeTraces(b.id, fromB); err != nil {
+	fromA, fromB := a.StorageReport(b.id), b.StorageReport(a.id)
+	if err := a.HandleStorageReport(b.id, fromB); err != nil {
 		return err
 	}
-	if err := b.TakeTraces(a.id, fromA); err != nil {
+	if err := b.HandleStorageReport(a.id, fromA); err != nil {
 		return err
 	}
 	w.mu.Lock()
@@ -204,7 +204,7 @@ func (w *network) deliver(p *pipe) {
 		}
 		if m.frame != nil {
 			p.to.Deliver(p.from.id, m.frame)
-		} else if err := p.to.TakeTraces(p.from.id, m.report); err != nil {
+		} else if err := p.to.HandleStorageReport(p.from.id, m.report); err != nil {
 			panic(err) // a node cannot read its own kind of report
 		}
 	}
