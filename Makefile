@@ -85,8 +85,8 @@ bench-weak: ## the same with a half and a quarter of a core; needs root on Linux
 	$(DEV)
 bench-network: ## measure how soon links and signaling recover; needs root on Linux
 	$(DEV)
-bench-core: ## measure the core beside the Rafts of etcd and hashicorp; BENCH=-short for a rough run
-	@cd raft/bench && $(GO) run . $(BENCH)
+bench-core: ## measure beside the Rafts of etcd and hashicorp, and the commits BASE=a,b; BENCH=-short for a rough run
+	@cd raft/bench && $(GO) run . -base '$(BASE)' $(BENCH)
 bench-signaling: build ## open 10,000 tabs at our signaling server, peerjs's and y-webrtc's; needs Linux and npm
 	@mkdir -p build/rivals
 	@[ -d build/rivals/node_modules/y-webrtc ] || \

@@ -14,12 +14,14 @@ type contender struct {
 	program string
 	variant string
 	wasm    bool
+	base    string // the commit that it is built from, or "" for this tree
 }
 
 // sample has the results of a contender in one case, from all rounds.
 type sample struct {
 	contender contender
 	results   []load.Result // ordered by throughput
+	rounds    []load.Result // in the order of the rounds; zero for a round that failed
 	err       error
 }
 
@@ -78,21 +80,21 @@ type testCase struct {
 func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 	all := make([][]*sample, len(cases))
 	for i, c := range cases {
-		for _, k := range c.contenders {
+		for _, k := range s.withBases(c.contenders) {
 			all[i] = append(all[i], &sample{contender: k})
 		}
 	}
-	for range rounds {
+	for round := range rounds {
 		for i, c := range cases {
-			for j, k := range c.contenders {
-				req := c.request
-				req.Variant = k.variant
-				res, err := s.ask(k.program, k.wasm, req)
-				if err != nil {
-					all[i][j].err = err
+			for _, j := range turns(round, len(all[i])) {
+				k, req := all[i][j], c.request
+				req.Variant = k.contender.variant
+				res, err := s.ask(k.contender, req)
+				if k.rounds = append(k.rounds, res); err != nil {
+					k.err = err
 					continue
 				}
-				all[i][j].results = append(all[i][j].results, res)
+				k.results = append(k.results, res)
 			}
 		}
 	}
@@ -155,6 +157,6 @@ func (s *session) profile(name string, req load.Request) error {
 	if s.allocprofile != "" {
 		req.AllocProfile = s.allocprofile + name + ".prof"
 	}
-	_, err := s.ask("ours", false, req)
+	_, err := s.ask(ours, req)
 	return err
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -40,7 +41,7 @@ func benchCore(s *session) error {
 			}
 		}
 	}
-	all := s.compare(rounds, cases)
+	all := s.compare(s.rounds(rounds), cases)
 	printCore("Core loop: messages by function call, memory as storage. One: a command at a time until all servers "+
 		"applied it;\n"+
 		"answered: until the leader did; separate: 64 calls of Propose, then until all applied them; batch: one call "+
@@ -110,6 +111,9 @@ func (s *session) judgeCore(prefix string, c testCase, samples []*sample) {
 	if first == nil {
 		return
 	}
+	s.addSpeed(prefix+c.name, "etcd 3.6", samples, func(r load.Result) float64 {
+		return float64(r.Ops) * 1e9 / float64(cmp.Or(r.CPUNanos, r.Nanos, 1))
+	})
 	for _, name := range []string{"etcd 3.6", window1.name} {
 		if k := find(samples, name); k != nil {
 			line := prefix + c.name + "/" + k.contender.program + variantSuffix(k.contender)

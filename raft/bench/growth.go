@@ -37,7 +37,7 @@ func benchLog(s *session) error {
 			for _, l := range []string{load.LoadOne, load.LoadSeparate} {
 				req := load.Request{Bench: "growth", Variant: k.variant, Load: l, Servers: 3, Size: 100, Ops: ops, Keep: true,
 					Prefill: n}
-				res, err := s.ask(k.program, false, req)
+				res, err := s.ask(k, req)
 				if err != nil {
 					return err
 				}
@@ -76,8 +76,8 @@ func benchServers(s *session) error {
 		"a follower", "allocs/op"}}
 	for i := 0; i < len(cases); i += 2 {
 		n := cases[i].request.Servers
-		for j, k := range cases[i].contenders {
-			row := []string{fmt.Sprint(n), k.name}
+		for j, k := range all[i] {
+			row := []string{fmt.Sprint(n), k.contender.name}
 			for _, samples := range all[i : i+2] {
 				if !samples[j].ok() {
 					row = append(row, "failed", "", "")
@@ -90,7 +90,7 @@ func benchServers(s *session) error {
 			rows = append(rows, row)
 		}
 		for k, l := range []string{load.LoadOne, load.LoadSeparate} {
-			if us, them := all[i+k][0], all[i+k][1]; us.ok() && them.ok() {
+			if us, them := find(all[i+k], ours.name), find(all[i+k], etcd36[0].name); us != nil && them != nil {
 				s.addRatio(fmt.Sprintf("growth/servers/%d/%s", n, l), 1e9/us.time(), 1e9/them.time())
 			}
 		}

@@ -2,10 +2,10 @@
 // by side in one run. `make bench-core` runs it.
 //
 // Each contender is a program in its own folder here. Rivals have their own modules, so the product
-// depends on none of them. The programs are built and started once. Then they take turns, round by round, for a fraction of a second each. So a
-// disturbance of the machine affects all of them alike. Package load describes what is measured and
-// checked. The parts commits, snapshots and large run each server in a process: see server.go. large runs
-// only if -only names it.
+// depends on none of them. The programs are built and started once. Then they take turns, round by round, for a
+// fraction of a second each. So a disturbance of the machine affects all of them alike. Package load describes what is
+// measured and checked. The parts commits, snapshots and large run each server in a process: see server.go. large runs
+// only if -only names it. With -base, builds of other commits take turns, too: see base.go.
 //
 // The output is tables and, for other programs, lines `name ours theirs ratio`.
 package main
@@ -22,6 +22,7 @@ import (
 type options struct {
 	short        bool
 	only         []string
+	bases        []string // other commits to compare with
 	cpuprofile   string
 	allocprofile string
 }
@@ -45,16 +46,20 @@ var parts = []part{
 
 func main() {
 	var o options
-	var only string
+	var only, bases string
 	flag.BoolVar(&o.short, "short", false, "a rough run of about a minute")
 	flag.StringVar(&only, "only", "",
 		"only these parts, separated by commas: core, node, growth, wasm, commits, snapshots, large (needs 16 GB of memory)")
+	flag.StringVar(&bases, "base", "", "also measure tabraft as of these `commits`, separated by commas")
 	flag.StringVar(&o.cpuprofile, "cpuprofile", "",
 		"also write CPU profiles of our part: `prefix` is continued with the case and .prof")
 	flag.StringVar(&o.allocprofile, "allocprofile", "", "the same for allocations")
 	flag.Parse()
 	if only != "" {
 		o.only = strings.Split(only, ",")
+	}
+	if bases != "" {
+		o.bases = strings.Split(bases, ",")
 	}
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)

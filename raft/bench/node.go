@@ -20,7 +20,7 @@ var nodeContenders = []contender{
 }
 
 const (
-	nodeRounds, nodeMillis           = 3, 600
+	nodeRounds, nodeMillis           = 7, 300
 	shortNodeRounds, shortNodeMillis = 1, 200
 )
 
@@ -37,7 +37,7 @@ func benchNode(s *session) error {
 			contenders: nodeContenders,
 		})
 	}
-	all := s.compare(rounds, cases)
+	all := s.compare(s.rounds(rounds), cases)
 	rows := [][]string{{"outstanding", "implementation", "ops/s, median", "best", "p50", "p99", "CPU/op", "allocs/op",
 		"B/op", "ours is"}}
 	for i, c := range cases {
@@ -77,6 +77,7 @@ func (s *session) judgeNode(c testCase, samples []*sample) {
 	if first == nil {
 		return
 	}
+	s.addSpeed("node/"+c.name, "etcd 3.6 RawNode", samples, load.Result.OpsPerSecond)
 	us := first.median().OpsPerSecond()
 	names := []string{"etcd36-rawnode", "etcd36-encoded", "hashicorp"}
 	for i, k := range []string{"etcd 3.6 RawNode", "etcd 3.6 RawNode, encoded", "hashicorp 1.8"} {

@@ -23,17 +23,6 @@ import (
 // processTimeout detects a server that hangs.
 const processTimeout = 10 * time.Minute
 
-// buildServer builds the program of a contender's servers, and returns its path.
-func (s *session) buildServer(folder string) (string, error) {
-	out := filepath.Join(s.dir, folder+"-durable.exe")
-	build := exec.Command("go", "build", "-o", out, "./durable")
-	build.Dir = folder
-	if text, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building %s: %w\n%s", folder, err, text)
-	}
-	return out, nil
-}
-
 type process struct {
 	cmd     *exec.Cmd
 	in      *json.Encoder

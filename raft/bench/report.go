@@ -32,6 +32,9 @@ func (s *session) addGoal(met bool, format string, args ...any) {
 
 // report prints the comparisons for other programs, the goals, and the failures.
 func (s *session) report() {
+	if len(s.speeds) > 0 {
+		table("Speed: the median of the rounds' ratios, and its spread (see package ratio).", s.speedRows())
+	}
 	fmt.Printf("\nname ours theirs ratio\n")
 	for _, l := range s.lines {
 		fmt.Printf("%s %.4g %.4g %.3g\n", l.name, l.ours, l.theirs, l.ours/l.theirs)
@@ -43,6 +46,9 @@ func (s *session) report() {
 			word = "met   "
 		}
 		fmt.Println(" ", word, g.text)
+	}
+	for _, text := range s.regressions() {
+		fmt.Println("  SLOWER", text)
 	}
 	if len(s.failures) > 0 {
 		fmt.Println("\nWhat failed:")

@@ -18,10 +18,16 @@ const (
 	snapshotClients = 8
 )
 
-// figure is one row of the table: the results of all rounds, ours first.
+var (
+	ourServer   = contender{name: ours.name, program: "ours/durable"}
+	theirServer = contender{name: "hashicorp 1.8 with raft-wal", program: "hashicorp/durable"}
+)
+
+// figure is one row of the table: the results of all rounds for each side. Side 0 is ours, side 1 is the rival, and the
+// rest are ours from other commits.
 type figure struct {
 	name, unit string
-	rounds     [2][]float64
+	rounds     map[int][]float64
 }
 
 type figures []*figure
@@ -29,7 +35,7 @@ type figures []*figure
 func (fs *figures) add(name, unit string, side int, value float64) {
 	at := slices.IndexFunc(*fs, func(f *figure) bool { return f.name == name })
 	if at < 0 {
-		at, *fs = len(*fs), append(*fs, &figure{name: name, unit: unit})
+		at, *fs = len(*fs), append(*fs, &figure{name: name, unit: unit, rounds: map[int][]float64{}})
 	}
 	(*fs)[at].rounds[side] = append((*fs)[at].rounds[side], value)
 }
@@ -45,22 +51,27 @@ func (f *figure) text(side int) string {
 
 func millis(d time.Duration) float64 { return d.Seconds() * 1000 }
 
-// sideBySide runs a measurement with the programs of both contenders, and prints its figures.
-func (s *session) sideBySide(title string, measure func(programs [2]string, fs *figures) error) (figures, error) {
-	var programs [2]string
-	for side, folder := range []string{"ours", "hashicorp"} {
-		var err error
-		if programs[side], err = s.buildServer(folder); err != nil {
+// sideBySide runs a measurement with the programs of all sides, and prints its figures.
+func (s *session) sideBySide(title string, measure func(programs []string, fs *figures) error) (figures, error) {
+	var programs []string
+	rows := [][]string{{"median (range)"}}
+	for _, k := range slices.Insert(s.withBases([]contender{ourServer}), 1, theirServer) {
+		program, err := s.build(k)
+		if err != nil {
 			return nil, err
 		}
+		programs, rows[0] = append(programs, program), append(rows[0], k.name)
 	}
 	var fs figures
 	if err := measure(programs, &fs); err != nil {
 		return nil, err
 	}
-	rows := [][]string{{"median (range)", "tabraft", "hashicorp 1.8 with raft-wal"}}
 	for _, f := range fs {
-		rows = append(rows, []string{f.name, f.text(0), f.text(1)})
+		row := []string{f.name}
+		for side := range programs {
+			row = append(row, f.text(side))
+		}
+		rows = append(rows, row)
 		if f.median(1) > 0 {
 			s.addRatio("server/"+f.name, f.median(0), f.median(1))
 		}
@@ -78,11 +89,15 @@ func (s *session) serverRounds() int {
 
 func benchCommits(s *session) error {
 	const title = "Commits per second of 3 processes with TLS and fsync, 100 B, by commands in flight."
-	fs, err := s.sideBySide(title, func(programs [2]string, fs *figures) error {
-		clusters := [2]*processCluster{s.startCluster(programs[0]), s.startCluster(programs[1])}
-		for round := range 1 + 2*s.serverRounds() { // the first one warms up
+	fs, err := s.sideBySide(title, func(programs []string, fs *figures) error {
+		var clusters []*processCluster
+		for _, program := range programs {
+			clusters = append(clusters, s.startCluster(program))
+		}
+		for round := range 1 + s.rounds(2*s.serverRounds()) { // the first one warms up
 			for _, clients := range []int{1, 64, 1024} {
-				for side, c := range clusters {
+				for _, side := range turns(round, len(clusters)) {
+					c := clusters[side]
 					res := c.leader.ask(replica.Request{Op: replica.Load, Clients: clients, Millis: 500})
 					if c.settle(); round > 0 {
 						fs.add(fmt.Sprint("commits/", clients), "/s", side, float64(res.Commits)/res.Took.Seconds())
@@ -90,9 +105,18 @@ func benchCommits(s *session) error {
 				}
 			}
 		}
-		return errors.Join(clusters[0].close(), clusters[1].close())
+		var err error
+		for _, c := range clusters {
+			err = errors.Join(err, c.close())
+		}
+		return err
 	})
 	for _, f := range fs {
+		v := speed{name: "server/" + f.name, rival: theirServer.name, ours: f.rounds[0], theirs: f.rounds[1]}
+		for i := range s.bases {
+			v.bases = append(v.bases, f.rounds[2+i])
+		}
+		s.speeds = append(s.speeds, v)
 		s.addGoal(f.median(0) >= 2*f.median(1), "server/%s: %.2fx hashicorp, to be 2x", f.name, f.median(0)/f.median(1))
 	}
 	return err
@@ -102,7 +126,7 @@ func benchSnapshots(s *session) error {
 	const title = "A snapshot of 200 MB at the leader while 8 clients write, and a new member that gets 100 MB.\n" +
 		"The state comes through the log, in values of 4 KiB. Memory is the most that Go holds from the system:\n" +
 		"during the snapshot, which begins after a garbage collection, and (fill) since the start of the process."
-	fs, err := s.sideBySide(title, func(programs [2]string, fs *figures) error {
+	fs, err := s.sideBySide(title, func(programs []string, fs *figures) error {
 		for range s.serverRounds() {
 			for side, program := range programs {
 				c := s.startCluster(program)
@@ -155,7 +179,7 @@ func (c *processCluster) fill(bytes int64) replica.Result {
 
 // benchLarge runs tabraft alone. Its four processes need about 16 GB of memory, and as much disk.
 func benchLarge(s *session) error {
-	program, err := s.buildServer("ours")
+	program, err := s.build(ourServer)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ func TestProcessesEndWithTheSameState(t *testing.T) {
 	s, err := newSession(options{})
 	must.Succeed(t, err)
 	defer s.close()
-	program, err := s.buildServer("ours")
+	program, err := s.build(ourServer)
 	must.Succeed(t, err)
 	c := s.startCluster(program)
 	filled := c.fill(megabyte)

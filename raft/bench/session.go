@@ -24,6 +24,8 @@ type session struct {
 	options
 	dir      string // for the built programs
 	running  map[string]*program
+	modfiles map[string]string // for each of the bases
+	speeds   []speed
 	lines    []line
 	goals    []goal
 	failures []string
@@ -38,7 +40,14 @@ func newSession(o options) (*session, error) {
 		return nil, err
 	}
 	fmt.Printf("%s, %d CPUs, GOGC=100\n", runtime.Version(), runtime.NumCPU())
-	return &session{options: o, dir: dir, running: map[string]*program{}}, nil
+	s := &session{options: o, dir: dir, running: map[string]*program{}, modfiles: map[string]string{}}
+	for i, base := range o.bases {
+		if s.modfiles[base], err = checkOut(base, filepath.Join(dir, fmt.Sprint("base", i))); err != nil {
+			s.close()
+			return nil, err
+		}
+	}
+	return s, nil
 }
 
 func (s *session) close() {
@@ -56,43 +65,54 @@ type program struct {
 	failed  error // why it cannot take requests
 }
 
-// ask sends a request to a program, which is named by its folder, and returns the result. If wasm
-// is set, the program is the one for GOOS=js. ask builds and starts the program if necessary.
-func (s *session) ask(name string, wasm bool, req load.Request) (load.Result, error) {
-	key := name
-	if wasm {
-		key += ".wasm"
-	}
+// ask sends a request to a contender's program, and returns the result. It builds and starts the program if necessary.
+func (s *session) ask(k contender, req load.Request) (load.Result, error) {
+	key := fmt.Sprint(k.program, k.wasm, k.base)
 	p := s.running[key]
 	if p == nil {
 		var err error
-		if p, err = s.start(name, wasm); err != nil {
-			p = &program{failed: fmt.Errorf("%s: %w", key, err)}
-			s.failures = append(s.failures, p.failed.Error())
+		if p, err = s.start(k); err != nil {
+			p = &program{failed: err}
+			s.failures = append(s.failures, err.Error())
 		}
 		s.running[key] = p
 	}
 	return p.ask(req)
 }
 
-func (s *session) start(name string, wasm bool) (*program, error) {
-	out := filepath.Join(s.dir, name)
-	build := exec.Command("go", "build", "-o", out, ".")
-	build.Dir = name
-	build.Env = os.Environ()
+// build builds a contender's program, and returns its path.
+func (s *session) build(k contender) (string, error) {
+	dir, err := os.MkdirTemp(s.dir, "program-")
+	if err != nil {
+		return "", err
+	}
+	out := filepath.Join(dir, strings.ReplaceAll(k.program, "/", "-")+".exe")
+	build := exec.Command("go", "build", "-trimpath", "-o", out) // -trimpath lets Go cache the builds of other commits
+	build.Dir = k.program
+	if k.base != "" {
+		build.Args = append(build.Args, "-mod=mod", "-modfile", s.modfiles[k.base])
+	}
+	if k.wasm {
+		build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
+	}
+	if text, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building %s for %s: %w\n%s", k.program, k.name, err, text)
+	}
+	return out, nil
+}
+
+func (s *session) start(k contender) (*program, error) {
+	out, err := s.build(k)
+	if err != nil {
+		return nil, err
+	}
 	run := []string{out}
-	if wasm {
-		out += ".wasm"
-		build.Args[3] = out
-		build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
+	if k.wasm {
 		wrapper, err := wasmWrapper()
 		if err != nil {
 			return nil, err
 		}
 		run = []string{wrapper, out}
-	}
-	if b, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("building: %w\n%s", err, b)
 	}
 	cmd := exec.Command(run[0], run[1:]...)
 	cmd.Stderr = os.Stderr

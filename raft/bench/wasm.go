@@ -28,7 +28,7 @@ func benchWasm(s *session) error {
 		cases = append(cases, coreCase(3, 100, l, millis, true))
 	}
 	s.compare(1, cases) // a warm-up, in which Node optimizes the code
-	all := s.compare(rounds, cases)
+	all := s.compare(s.rounds(rounds), cases)
 	printCore("The same core loop under GOOS=js GOARCH=wasm, in Node (time by the clock)", cases, all)
 	for i, c := range cases {
 		s.judgeCore("wasm/", c, all[i])

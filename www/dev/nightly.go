@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path"
@@ -52,6 +53,8 @@ var quickParts = []struct {
 }{
 	{"the fast tier", native("fast"), 60 * time.Millisecond, true},
 	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 2 * time.Second, true},
+	{"Go's speed against the last release", func(t test) bool { return t.name == "TestNoSlowerThanBase" },
+		3 * time.Minute, true},
 	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, true},
 	{"native nightly tests", native("nightly"), 15 * time.Second, true},
 	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, false},
@@ -107,9 +110,22 @@ func testNightly(r *testRun) error {
 	}
 	r.freshSeed()
 	r.nightly, r.shell = true, r.with("MINUTES=") // TestSoak would take the budget for its own duration
+	r.shell = r.with("BASE=" + setting("BASE", r.lastRelease()))
 	seed, _ := strconv.ParseUint(r.seed, 10, 64)
 	parts := plan(r.selectTests(func(test) bool { return true }), seed)
 	return r.runParts(parts, time.Duration(minutes*float64(time.Minute)), r.runPart)
+}
+
+// untaggedRelease is the last release before the first tag.
+const untaggedRelease = "2fa023a"
+
+// lastRelease returns the newest tag before this commit, which the benchmarks compare with.
+func (sh shell) lastRelease() string {
+	sh.err = io.Discard
+	if tag, err := sh.output("git", "describe", "--tags", "--abbrev=0", "HEAD^"); err == nil {
+		return tag
+	}
+	return untaggedRelease
 }
 
 func (r *testRun) runPart(p part) error {

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"tabraft/raft/bench/load"
+	"tabraft/raft/util/ratio"
+)
+
+// base.go: the comparison with other commits. Our programs are built once more for each commit, with that commit's
+// module tabraft. So drivers and load are the same for all builds, and only the product differs.
+
+// baseRounds is the least number of rounds in a comparison with other commits. From 11 on, the spread ignores one
+// disturbed round on each side.
+const baseRounds = 11
+
+// rounds returns how many rounds a part runs that would run n without other commits.
+func (s *session) rounds(n int) int {
+	if len(s.bases) > 0 {
+		return max(n, baseRounds)
+	}
+	return n
+}
+
+// oursAt returns our contender as it is built from another commit.
+func oursAt(k contender, base string) contender {
+	k.name, k.base = k.name+" "+base, base
+	return k
+}
+
+// withBases returns the contenders, and after ours the same from each other commit.
+func (s *session) withBases(contenders []contender) (all []contender) {
+	for _, k := range contenders {
+		if all = append(all, k); k.name == ours.name {
+			for _, base := range s.bases {
+				all = append(all, oursAt(k, base))
+			}
+		}
+	}
+	return all
+}
+
+// checkOut copies the product of a commit, and returns a go.mod for this module that uses the copy.
+func checkOut(commit, dir string) (modfile string, err error) {
+	git := exec.Command("git", "archive", "--format=zip", "--end-of-options", commit, "go.mod", "go.sum", "raft")
+	git.Dir, git.Stderr = "../..", os.Stderr
+	archive, err := git.Output()
+	if err != nil {
+		return "", fmt.Errorf("%q must be a commit of this clone, which `git fetch --unshallow --tags` completes: %w",
+			commit, err)
+	}
+	tree, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err == nil {
+		err = os.CopyFS(dir, tree)
+	}
+	if err != nil {
+		return "", err
+	}
+	// The checksums are those of the commit, which may need other modules than this tree.
+	modfile = filepath.Join(dir, "bench.mod")
+	mod, err := exec.Command("go", "mod", "edit", "-print", "-replace", "tabraft="+dir).Output()
+	return modfile, errors.Join(err, os.WriteFile(modfile, mod, 0o600),
+		os.Rename(filepath.Join(dir, "go.sum"), filepath.Join(dir, "bench.sum")))
+}
+
+// speed has the operations per second of one case, round by round.
+type speed struct {
+	name, rival  string
+	ours, theirs []float64
+	bases        [][]float64 // in the order of options.bases
+}
+
+// addSpeed records the speeds of a case, which figure computes from a round's result.
+func (s *session) addSpeed(name, rival string, samples []*sample, figure func(load.Result) float64) {
+	of := func(name string) (all []float64) {
+		if k := find(samples, name); k != nil {
+			for _, r := range k.rounds {
+				all = append(all, figure(r))
+			}
+		}
+		return all
+	}
+	v := speed{name: name, rival: rival, ours: of(ours.name), theirs: of(rival)}
+	for _, base := range s.bases {
+		v.bases = append(v.bases, of(oursAt(ours, base).name))
+	}
+	s.speeds = append(s.speeds, v)
+}
+
+// speedRows returns the table that compares each build with the rival, and this tree with each other commit.
+func (s *session) speedRows() [][]string {
+	rows := [][]string{{"case", "rival", "this tree to the rival"}}
+	for _, base := range s.bases {
+		rows[0] = append(rows[0], base+" to the rival", "this tree to "+base)
+	}
+	for _, v := range s.speeds {
+		row := []string{v.name, v.rival, ratio.Of(v.ours, v.theirs).String()}
+		for _, base := range v.bases {
+			row = append(row, ratio.Of(base, v.theirs).String(), ratio.Of(v.ours, base).String())
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// regressions describes each case in which this tree is slower than another commit by more than the spread, or in
+// which too few rounds succeeded to tell.
+func (s *session) regressions() (all []string) {
+	for _, v := range s.speeds {
+		for i, base := range s.bases {
+			switch r := ratio.Of(v.ours, v.bases[i]); {
+			case r.Rounds < ratio.MinRounds:
+				all = append(all, fmt.Sprintf("%s: only %d rounds can be compared with %s", v.name, r.Rounds, base))
+			case r.Lower():
+				all = append(all, fmt.Sprintf("%s: %v times as fast as %s", v.name, r, base))
+			}
+		}
+	}
+	return all
+}
+
+// turns returns the order of n contenders in a round. It is reversed in every other round, so that no build always
+// runs after the same neighbor.
+func turns(round, n int) []int {
+	order := make([]int, n)
+	for i := range order {
+		order[i] = i
+	}
+	if round%2 == 1 {
+		slices.Reverse(order)
+	}
+	return order
+}
