@@ -106,6 +106,7 @@ function begin(
           const end = verdict(order as RunRequest, program);
           void Promise.resolve().then(() => {
             if ((order as RunRequest).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
+            else if ((order as RunRequest).blame) hear({ kind: "told", what: "blame", json: JSON.stringify(end) });
             else
               hear({
                 kind: "told",
@@ -542,20 +543,27 @@ test("switching to another service stops the tests of the first, and selects non
   assert.deepEqual([runs.idle, runs.selected, runs.part, busy], [true, undefined, "F", []]);
 });
 
-test("a failed test of a service runs on another Raft, to find out which of the two is at fault", async () => {
-  const fails = { verdict: "failed", service: true, failure: { kind: "no answer", message: "" } };
-  for (const [bad, words] of [
-    ["raft", /^Of 4 seeds, none fails on the reference Raft and 4 on yours. Look/],
-    ["service", /^The bug is in the service: 4 of 4 seeds/],
-  ] as const) {
-    const { model } = begin((_, program) =>
-      bad === "raft" && program.includes("on the textbook") ? { verdict: "passed" } : fails,
-    );
+test("Service or Raft? sends the program each failure in full, and runs tests only until it has decided", async () => {
+  const fails = (harm: string) => ({ verdict: "failed", service: true, failure: { kind: "k", message: "m", harm } });
+  const failure = (harm: string) => ({ kind: "k", message: "m", harm });
+  const questions = [
+    { failure: failure("own"), onTextbook: [], failed: 0, of: 0 },
+    { failure: failure("own"), onTextbook: [failure("other"), null, null, null], failed: 0, of: 0 },
+    { failure: failure("own"), onTextbook: [failure("other"), null, null, null], failed: 4, of: 4 },
+  ];
+  for (const needed of [1, 2, 3]) {
+    const asked: unknown[] = [];
+    const { model, runs } = begin(({ blame, seed }, program) => {
+      if (blame) return asked.push(JSON.parse(JSON.stringify(blame))) === needed ? { text: "The answer." } : {};
+      if (!program.includes("on the textbook")) return fails("own");
+      return seed === "3" ? fails("other") : { verdict: "passed" };
+    });
     model.files.write("kvraft/server.go", "package kvraft\n");
     const test = model.runs.find("Basic4A")!;
     await model.runs.run(test, 3);
     await model.runs.blame(test);
-    assert.match(test.shown!.blame!, words);
+    assert.deepEqual([test.shown!.blame, asked], ["The answer.", questions.slice(0, needed)]);
+    assert.equal(runs.filter(({ test }) => test).length, 1 + 4 * (needed - 1));
   }
 });
 

@@ -43,6 +43,8 @@ type Request struct {
 	Shorten rules.Rule `json:"shorten,omitempty"`
 	// Explain is the standard error of a program that crashed. It asks the program to find the cause of that crash.
 	Explain string `json:"explain,omitempty"`
+	// Blame asks whether a service or its Raft caused a failure.
+	Blame *Comparison `json:"blame,omitempty"`
 	// Gaps asks the program to run the test cases of the listed gaps, and AllGaps those of all gaps. See package
 	// gapcases.
 	Gaps    []int `json:"rows,omitempty"`
@@ -58,6 +60,7 @@ const (
 	ResultEvent  = "result"  // Result: a run has ended
 	FindingEvent = "finding" // Result: a suite.Complete run has its first finding, and continues
 	CrashEvent   = "crash"   // CrashReport: the answer to Explain
+	BlameEvent   = "blame"   // *Blame: the answer to Blame
 	GapsEvent    = "rows"    // []gapcases.Answers: the answers to Gaps so far
 	ShortEvent   = "short"   // []suite.ShortRun: the answer to Shorten
 	TriedEvent   = "tried"   // int: the number of runs that Shorten has taken so far

@@ -8,7 +8,8 @@
 // Only the transport differs. A process or a WASI module uses streams (host.go). A Worker uses a JavaScript object
 // (host_js.go), because its streams are asynchronous, and a test cannot yield to the event loop in virtual time.
 //
-// Read protocol.go first, then runner.go. room_js.go runs the student's Raft as a server of a room.
+// Read protocol.go first, then runner.go. blame.go decides whether a service or its Raft caused a failure, and
+// room_js.go runs the student's Raft as a server of a room.
 package runner
 
 import (
@@ -90,6 +91,8 @@ func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 	switch {
 	case h.Explain != "":
 		h.Emit(CrashEvent, h.explainCrash())
+	case h.Blame != nil:
+		h.Emit(BlameEvent, h.Blame.Blame())
 	case h.AllGaps || len(h.Gaps) > 0:
 		var all []gapcases.Answers
 		gapcases.Ask(makeRaft, func(a gapcases.Answers) {

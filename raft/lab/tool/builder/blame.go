@@ -15,52 +15,32 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/kvsuite/causes"
-	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/submission"
 )
 
-// A Blame says whether a service or the Raft below it caused a test to fail.
-type Blame struct {
-	Test  string `json:"test"`
-	Fault Fault  `json:"fault"`
-	// Text is the reason, in a few sentences.
-	Text string `json:"text"`
-}
-
-// A Fault names the component that caused a failure.
-type Fault string
-
 const (
-	Service Fault = "service"
-	Raft    Fault = "raft"
-	Unknown Fault = "unknown"
-)
-
-const (
-	// blameRuns is the number of times that the test is repeated on each of the two Rafts.
-	blameRuns = 10
-	// minFailures is the number of repeated runs that must fail on the student's Raft, while all pass on the textbook
-	// Raft, for the student's Raft to be blamed.
-	minFailures = 3
+	// blameRuns is the number of times that the test is repeated on each of the two Rafts, and explainRuns the number
+	// of times that Explain runs the lab's version of a test.
+	blameRuns, explainRuns = 10, 3
 )
 
 // Blame finds out which component caused a failure, by repeating the test on the textbook Raft, which is known to be
 // correct, and on the student's. It returns nil if the service has no Raft.
-func (p *Package) Blame(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
+func (p *Package) Blame(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
 	if p.RaftBelow() == "" {
 		return nil, nil
 	}
 	alone := fmt.Sprintf(" `tabraft lab run %s` tests the Raft alone.", p.raftPath())
 	if b := BlameFromReport(failed); b != nil {
-		if b.Fault == Raft {
+		if b.Fault == runner.Raft {
 			b.Text += alone
 		}
 		return b, nil
 	}
-	b := &Blame{Test: failed.Test, Fault: Unknown}
+	b := &runner.Blame{Test: failed.Test, Fault: runner.Unknown}
 	temp, err := os.MkdirTemp("", "tabraft-lab-")
 	if err != nil {
 		return nil, err
@@ -80,134 +60,54 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	if err != nil {
 		return nil, err
 	}
-	if b = BlameFromRuns(failed, textbooks.Results, 0, 0); b.Fault == "" {
+	if b = BlameFromRuns(failed, textbooks.Results, 0, 0); b == nil {
 		own, err := Run(ctx, program, o)
 		if err != nil {
 			return nil, err
 		}
-		if b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == Raft {
+		if b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == runner.Raft {
 			b.Text += alone
-		} else if b.Fault == Unknown {
+		} else if b.Fault == runner.Unknown {
 			b.Text += " -count 100 shows how often it fails."
 		}
+	} else if b.Fault == runner.Unknown {
+		b.Text += " -textbook shows those failures."
 	}
-	b.Test = failed.Test
 	return b, nil
 }
 
 // Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain uses
 // the lab's version of the test instead. It returns nil unless that version fails in the same way. If the failure names
 // no violated rule yet, as happens with an rsm, the text begins with the report of the lab's version.
-func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*Blame, error) {
-	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, minFailures, nil
+func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
+	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, explainRuns, nil
 	report, err := Run(ctx, program, o)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(report.Results, func(r Result) bool { return failsAlike(r, failed) })
+	i := slices.IndexFunc(report.Results, func(r Result) bool { return runner.FailAlike(r.Failure, failed.Failure) })
 	if i < 0 {
 		return nil, nil
 	}
 	own := report.Results[i]
 	b, err := p.Blame(ctx, program, own, o)
 	if failed.Failure.Finding == nil && own.Failure.Finding != nil {
-		b = cmp.Or(b, &Blame{Test: failed.Test, Fault: Service})
+		b = cmp.Or(b, &runner.Blame{Test: failed.Test, Fault: runner.Service})
 		b.Text = "the lab's own version of this test also fails:\n" + own.Text("") + b.Text
 	}
 	return b, err
 }
 
 // BlameFromReport returns a Blame if the failure's report alone proves which component is at fault, and otherwise nil.
-func BlameFromReport(failed Result) *Blame {
-	switch f := failed.Failure.Finding; {
-	case (f == nil || !f.Service) && strings.Contains(failed.Failure.Message, " panicked in Raft."):
-		return &Blame{failed.Test, Raft, "The fault is in your Raft: one of its RPC handlers panicked."}
-	case (f == nil || !f.Service) && onlyInRaft(panicStack(failed.Failure)):
-		return &Blame{failed.Test, Raft, "The fault is in your Raft: one of its goroutines panicked."}
-	case f == nil || !f.Certain:
-		return nil
-	case f.Rule.IsForService():
-		return &Blame{failed.Test, Service,
-			fmt.Sprintf("The fault is in the service: it broke a rule [%s] that does not depend on the Raft.", f.Rule)}
-	default:
-		return &Blame{failed.Test, Raft,
-			fmt.Sprintf("The fault is in your Raft: it broke a rule [%s] that does not depend on the service.", f.Rule)}
-	}
-}
+func BlameFromReport(failed Result) *runner.Blame { return BlameFromRuns(failed, nil, 0, 0) }
 
-// panicStack returns the calls in the student's code that led to a panic, innermost first, or nil for other failures.
-func panicStack(f *suite.Failure) (calls []string) {
-	if f.Kind != rules.Panicked && f.Kind != "" { // a crash of the process has no kind
-		return nil
+// BlameFromRuns is runner.Comparison.Blame for results.
+func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.Blame {
+	c := runner.Comparison{Test: failure.Test, Failure: failure.Failure, Failed: failed, Of: of}
+	for _, r := range textbooks {
+		c.OnTextbook = append(c.OnTextbook, r.Failure)
 	}
-	for line := range strings.Lines(f.Stacks) {
-		if strings.HasPrefix(line, " ") {
-			calls = append(calls, strings.TrimSpace(line))
-		}
-	}
-	return calls
-}
-
-func onlyInRaft(calls []string) bool {
-	return len(calls) > 0 && !slices.ContainsFunc(calls, func(call string) bool { return !rules.IsInRaft(call) })
-}
-
-// failsAlike reports whether a run fails like another: both with a panic on the same line, both with a safety
-// violation, or both with neither. Otherwise one says nothing about the other, because a service may have two bugs.
-func failsAlike(r, other Result) bool {
-	if r.Verdict != suite.Failed {
-		return false
-	}
-	line := func(f *suite.Failure) string {
-		if calls := panicStack(f); calls != nil {
-			return calls[0][strings.LastIndexByte(calls[0], ' ')+1:]
-		}
-		return ""
-	}
-	return line(r.Failure) == line(other.Failure) && (r.Failure.Harm == "") == (other.Failure.Harm == "")
-}
-
-// BlameFromRuns assigns blame for a failure by comparing runs on the textbook Raft with runs of the same seeds on the
-// student's Raft. of is the number of runs on the student's Raft, and failed is how many of them failed. If of is 0 and
-// the textbook's runs do not decide on their own, the result's Fault is empty.
-func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *Blame {
-	if n := (&Report{Results: textbooks}).count(suite.Failed); n > 0 {
-		if expectsSnapshot(textbooks) {
-			return &Blame{Fault: Unknown, Text: "The fault may be in the service or in the Raft: " +
-				"the service does not read its snapshot when it starts. " +
-				"Your Raft may send it on applyCh, but the textbook Raft does not, so the service fails on it."}
-		}
-		if !slices.ContainsFunc(textbooks, func(r Result) bool { return failsAlike(r, failure) }) {
-			return &Blame{Fault: Unknown, Text: "This failure may be the service's or the Raft's. " +
-				"On the textbook Raft the service fails in another way, which -textbook shows."}
-		}
-		return &Blame{Fault: Service, Text: fmt.Sprintf(
-			"The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.", n, len(textbooks))}
-	}
-	if of == 0 {
-		return &Blame{}
-	}
-	text := fmt.Sprintf("On the textbook Raft the service passes with %d seeds. On yours it fails with %d of them",
-		len(textbooks), failed)
-	if failed*blameRuns >= minFailures*of {
-		return &Blame{Fault: Raft, Text: text + ", so look at your Raft first."}
-	}
-	return &Blame{Fault: Unknown, Text: text + ", which is too rare to tell which of the two is at fault."}
-}
-
-// expectsSnapshot reports whether most failures come from a service that does not read its snapshot at startup. Such a
-// service relies on its own Raft to send the snapshot on applyCh, which the textbook Raft does not do.
-func expectsSnapshot(results []Result) bool {
-	failed, unread := 0, 0
-	for _, r := range results {
-		if r.Verdict == suite.Failed {
-			failed++
-			if r.Failure.Finding != nil && r.Failure.Finding.Rule == causes.SnapshotNotRead {
-				unread++
-			}
-		}
-	}
-	return 2*unread > failed
+	return c.Blame()
 }
 
 // RaftBelow returns the folder of the Raft below a service, or "" if there is none.

@@ -9,6 +9,7 @@ import (
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 )
 
@@ -25,7 +26,7 @@ type Report struct {
 	Of      int    `json:"of"`
 	Stopped string `json:"stopped,omitempty"`
 	// Blame says whether a service or its Raft is at fault, if that was investigated.
-	Blame *Blame `json:"blame,omitempty"`
+	Blame *runner.Blame `json:"blame,omitempty"`
 
 	cases   []suite.Case // the tests to run
 	missing []suite.Case // the tests that the lab of the year did not have

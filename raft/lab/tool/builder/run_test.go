@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
@@ -128,24 +127,6 @@ func TestChannelOfAnEarlierRun(t *testing.T) {
 	r, err := Run(t.Context(), os.Args[0], Options{Run: "InitialElection", Seed: 5, Count: 3, Parallel: 1})
 	if err != nil || len(r.Results) != 3 || !r.Passed() {
 		t.Errorf("%+v, %v", r, err)
-	}
-}
-
-// Some Rafts deliver the saved snapshot on applyCh at startup. A service that relies on this is not blamed when it
-// fails on a Raft that does not.
-func TestServiceExpectsItsSnapshot(t *testing.T) {
-	result := func(verdict suite.Verdict, rule rules.Rule) Result {
-		return Result{Result: suite.Result{Verdict: verdict, Failure: &suite.Failure{Finding: &rules.Finding{Rule: rule}}}}
-	}
-	unread, other, passed := result(suite.Failed, causes.SnapshotNotRead), result(suite.Failed,
-		causes.NewRequestSkipped), result(suite.Passed, "")
-	for _, c := range []struct {
-		results []Result
-		want    bool
-	}{{[]Result{unread, passed, passed}, true}, {[]Result{unread, unread, other}, true}, {[]Result{unread, other}, false}, {[]Result{passed}, false}} {
-		if got := expectsSnapshot(c.results); got != c.want {
-			t.Errorf("%+v: %v", c.results, got)
-		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -242,10 +243,9 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 		t := original[done.ID]
 		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(*t.Failure, done.results, t.Runs-t.Passed, t.Runs)
 		if done.timedOut {
-			t.Blame = &builder.Blame{Fault: builder.Unknown, Text: "The fault may be in the service or in the Raft: " +
-				"a run on tabraft's own Raft timed out too."}
+			t.Blame = &runner.Blame{Test: t.ID, Fault: runner.Unknown,
+				Text: "The fault may be in the service or in the Raft: a run on the textbook Raft timed out too."}
 		}
-		t.Blame.Test = t.ID
 		return nil
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"time"
 
+	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 )
@@ -42,7 +43,7 @@ type Test struct {
 	// Failure is the first failed run, or nil. Blame says whether a service or its Raft is at fault, and TextbookPassed
 	// counts the runs that passed on the textbook Raft, if the test was repeated there.
 	Failure        *builder.Result `json:"failure,omitempty"`
-	Blame          *builder.Blame  `json:"blame,omitempty"`
+	Blame          *runner.Blame   `json:"blame,omitempty"`
 	TextbookPassed int             `json:"ours,omitempty"`
 	// Beyond is the first run with a finding, which is a violation that the course's test does not check.
 	Beyond *builder.Result `json:"beyond,omitempty"`

@@ -48,7 +48,7 @@ export class TestPanel extends HTMLElement {
   #goToCode = button("", () => this.#go());
   #hint = button("Hint", () => this.#test.hint());
   #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#test), {
-    title: "Runs the test on the reference Raft",
+    title: "Runs the test on the textbook Raft, which is correct",
   });
   #note = h("span", { class: "note", role: "status" });
   #actions = h("div", { class: "actions" }, this.#goToCode, this.#debug, this.#hint, this.#blame, this.#note);
@@ -217,7 +217,7 @@ export class TestPanel extends HTMLElement {
     const gapRule = this.#gap && this.#model.gaps.ruleOf(this.#gap);
     const rule = outcome.kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
     const isRaft = service && finding?.certain && !finding.service;
-    const blame = isRaft ? "The bug is in your Raft, not in the service." : outcome.blame;
+    const blame = isRaft ? "The fault is in your Raft, not in the service." : outcome.blame;
     return [headline, [blame, reason].filter((text) => text).join(" "), rule];
   }
 
@@ -240,10 +240,11 @@ export class TestPanel extends HTMLElement {
     this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
     while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
     this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
-    const undecided = shown?.kind && !shown.finding?.certain && shown.blame === undefined;
+    const undecided =
+      this.#test.service && shown?.verdict === "failed" && !shown.finding?.certain && shown.blame === undefined;
     const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
     this.#blame.hidden = !undecided || unfilled || searching || filesChanged || !isOpen("everything");
-    say(this.#note, searching ? (passed ? "Repeating the run…" : "Testing on the reference Raft…") : "");
+    say(this.#note, searching ? (passed ? "Repeating the run…" : "Testing on the textbook Raft…") : "");
   }
 
   #runAgain(): void {

@@ -28,6 +28,7 @@ export interface RunRequest {
   changes?: readonly Change[];
   shorten?: string;
   explain?: string;
+  blame?: object;
   rows?: readonly number[];
   exam?: boolean;
   room?: Seats;
@@ -89,6 +90,10 @@ export interface Outcome {
    * that prove it. */
   story?: Timeline;
   finding?: Finding;
+  /** The other findings of the run. */
+  also?: Finding[];
+  /** The stacks of the goroutines that panicked or are blocked. */
+  stacks?: string;
   /** The course's verdict on a failed run. If it is "passed", the other fields describe a finding beyond the course's
    * test. It is missing in runs with changed messages, which stop at the first finding. */
   course?: "passed" | "failed";
@@ -116,6 +121,8 @@ export interface Finding {
   certain: boolean;
   /** True if the rule applies to a service rather than to Raft. */
   service?: boolean;
+  /** True if the run shows no connection between the finding and the failure. */
+  unrelated?: boolean;
   /** The rule in one sentence, and its place in the paper. */
   sentence: string;
   where: string;
@@ -159,6 +166,7 @@ interface Failure {
   message: string;
   harm?: string;
   finding?: Finding;
+  also?: Finding[];
   story?: Timeline;
   code?: Code;
   stacks?: string;
@@ -261,6 +269,27 @@ export class Program {
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
 
+  /** Says whether a service or its Raft caused a failure, given the runs of its test on the textbook Raft and on the
+   * student's. It resolves to undefined if it needs more runs: see Comparison in raft/lab/harness/runner. */
+  async blame(
+    failed: Outcome,
+    onTextbook: Outcome[],
+    own: Outcome[],
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const failureOf = ({ verdict, course, kind, line, harm, finding, stacks }: Outcome) =>
+      verdict === "failed" && (course === "failed" || course === failed.course)
+        ? { kind, message: line, harm, finding, stacks }
+        : null;
+    const blame = {
+      failure: failureOf(failed),
+      onTextbook: onTextbook.map(failureOf),
+      failed: own.filter(failureOf).length,
+      of: own.length,
+    };
+    return read<{ text: string }>(await this.#start({ blame }, signal), "blame")?.text;
+  }
+
   /** Repeats a passed run to get its timeline. */
   async timeline({ test, seed }: Outcome, signal: AbortSignal): Promise<Timeline | undefined> {
     return read<TestResult>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
@@ -318,7 +347,7 @@ export class Program {
       report: truncate(
         `  ... FAILED: the program ended\n  ${text}\n${isOpen("seed") ? `  Again:    ${replay}\n` : ""}`,
       ),
-      ...(code && { code }),
+      ...(code && { code, stacks: truncate(text.slice(text.indexOf("\n") + 1)) }),
     };
   }
 
@@ -415,6 +444,8 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> {
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
     ...(failure?.finding && { finding: failure.finding }),
+    ...(failure?.also && { also: failure.also }),
+    ...(failure?.stacks && { stacks: truncate(failure.stacks) }),
     ...(failure?.code && { code: failure.code }),
     ...(failure && result.service && !breaksRaft(failure.finding) && { kind: failure.kind }),
   };

@@ -24,10 +24,11 @@ const seedRange = 1_000_000,
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
  * would probably end the same way. */
 const maxBusyLoops = 2;
-/** "Service or Raft?" runs this many seeds on each Raft, and blames the student's Raft if at least blameThreshold of
- * them fail. */
-const blameRuns = 4,
-  blameThreshold = 2;
+/** "Service or Raft?" runs this many seeds on each Raft. */
+const blameRuns = 4;
+const cannotCompare =
+  "The fault may be in the service or in the Raft. The service uses more of your Raft than the course's interface, " +
+  "so it cannot run on the textbook Raft.";
 /** With these seeds, the order of goroutines depends on the exact program, so it differs between releases. */
 const isUnrepeatable = (seed: number) => seed > 1_000_000 && seed <= 2_000_000;
 /** How many other seeds are tried for a link with such a seed, and how many of them at a time. */
@@ -290,27 +291,23 @@ export class Runs {
   }
 
   /** Determines whether the service or the student's Raft caused the displayed failure, by repeating the test on the
-   * reference Raft and on the student's. */
+   * textbook Raft and on the student's. */
   async blame(runs: TestRuns): Promise<void> {
     const { shown } = runs,
       seeds = Array.from({ length: blameRuns }, (_, i) => shown!.seed + i),
       { signal } = this.#queue,
       { test } = shown!;
-    const failed = (outcomes: readonly Outcome[]) => outcomes.filter(({ verdict }) => verdict === "failed").length;
     await runs.extend(shown!, async () => {
-      const program = await this.#builds.program(),
-        others = program ? await this.#builds.runOnReference(test, seeds, signal) : [];
-      if (!program || others.length === 0)
-        return {
-          blame: "Cannot tell: the service depends on parts of your Raft that the reference Raft does not have.",
-        };
-      if (failed(others) > 0)
-        return {
-          blame: `The bug is in the service: ${failed(others)} of ${blameRuns} seeds also fail on the reference Raft.`,
-        };
-      const own = failed(await Promise.all(seeds.map((seed) => program.run(test, seed, signal))));
-      const advice = own >= blameThreshold ? "Look at your Raft first." : "That is too few to tell.";
-      return { blame: `Of ${blameRuns} seeds, none fails on the reference Raft and ${own} on yours. ${advice}` };
+      const program = await this.#builds.program();
+      if (!program) return {};
+      const decide = (onTextbook: Outcome[], own: Outcome[]) => program.blame(shown!, onTextbook, own, signal);
+      let blame = await decide([], []);
+      if (blame) return { blame };
+      const onTextbook = await this.#builds.runOnReference(test, seeds, signal);
+      if (onTextbook.length === 0) return { blame: cannotCompare };
+      blame = await decide(onTextbook, []);
+      blame ??= await decide(onTextbook, await Promise.all(seeds.map((seed) => program.run(test, seed, signal))));
+      return blame ? { blame } : {};
     });
   }
 

@@ -131,7 +131,7 @@ export class TestRuns {
   /** The results, to be stored; undefined if there are none. */
   get stored(): StoredResult | undefined {
     if (!this.shown) return undefined;
-    const { story: _, replay: _replay, ...shown } = this.shown;
+    const { story: _, replay: _replay, stacks: _stacks, ...shown } = this.shown;
     return {
       shown: { ...shown, report: "", output: { text: "", dropped: 0 } },
       runs: this.runs,

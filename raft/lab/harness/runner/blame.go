@@ -1,0 +1,142 @@
+package runner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/suite"
+)
+
+// A Blame says whether a service or the Raft below it caused a test to fail.
+type Blame struct {
+	Test  string `json:"test"`
+	Fault Fault  `json:"fault"`
+	// Text is the reason, in a few sentences.
+	Text string `json:"text"`
+}
+
+// A Fault names the component that caused a failure.
+type Fault string
+
+const (
+	Service Fault = "service"
+	Raft    Fault = "raft"
+	Unknown Fault = "unknown"
+)
+
+// minFailureRate is the share of the repeated runs that must fail on the student's Raft, while all pass on the textbook
+// Raft, for the student's Raft to be blamed.
+const minFailureRate = 0.3
+
+// snapshotNotRead is causes.SnapshotNotRead. Importing that package would link it into every Raft's program.
+const snapshotNotRead rules.Rule = "snapshot-not-read"
+
+// A Comparison holds the evidence on whether a service or its Raft caused a failure. The page, the terminal and the
+// grader each collect it in their own way, and all decide with Blame.
+type Comparison struct {
+	Test    string         `json:"test"`
+	Failure *suite.Failure `json:"failure"`
+	// OnTextbook has the failure of each run of the test on the textbook Raft, or nil for a run that passed.
+	OnTextbook []*suite.Failure `json:"onTextbook"`
+	// Of is the number of runs with the same seeds on the student's Raft, and Failed is how many of them failed.
+	Failed int `json:"failed"`
+	Of     int `json:"of"`
+}
+
+// Blame says which component is at fault. It returns nil if it needs more runs: first those on the textbook Raft, and
+// then those on the student's.
+func (c Comparison) Blame() *Blame {
+	fault, text := blameFromReport(c.Failure)
+	if fault == "" && len(c.OnTextbook) > 0 {
+		fault, text = c.blameFromRuns()
+	}
+	if fault == "" {
+		return nil
+	}
+	return &Blame{c.Test, fault, text}
+}
+
+func blameFromReport(failure *suite.Failure) (Fault, string) {
+	switch f := failure.Finding; {
+	case (f == nil || !f.Service) && strings.Contains(failure.Message, " panicked in Raft."):
+		return Raft, "The fault is in your Raft: one of its RPC handlers panicked."
+	case (f == nil || !f.Service) && onlyInRaft(panicStack(failure)):
+		return Raft, "The fault is in your Raft: one of its goroutines panicked."
+	case f == nil || !f.Certain:
+		return "", ""
+	case f.Rule.IsForService():
+		return Service,
+			fmt.Sprintf("The fault is in the service: it broke a rule [%s] that does not depend on the Raft.", f.Rule)
+	default:
+		return Raft,
+			fmt.Sprintf("The fault is in your Raft: it broke a rule [%s] that does not depend on the service.", f.Rule)
+	}
+}
+
+func (c Comparison) blameFromRuns() (Fault, string) {
+	failures := slices.DeleteFunc(slices.Clone(c.OnTextbook), func(f *suite.Failure) bool { return f == nil })
+	switch {
+	case expectsSnapshot(failures):
+		return Unknown, "The fault may be in the service or in the Raft: " +
+			"the service does not read its snapshot when it starts. " +
+			"Your Raft may send it on applyCh, but the textbook Raft does not, so the service fails on it."
+	case slices.ContainsFunc(failures, func(f *suite.Failure) bool { return FailAlike(f, c.Failure) }):
+		return Service, fmt.Sprintf("The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.",
+			len(failures), len(c.OnTextbook))
+	case len(failures) > 0:
+		return Unknown, "The fault may be in the service or in the Raft: " +
+			"on the textbook Raft, the service fails in another way."
+	case c.Of == 0:
+		return "", ""
+	}
+	text := fmt.Sprintf("On the textbook Raft the service passes with %d seeds. On yours it fails with %d of them",
+		len(c.OnTextbook), c.Failed)
+	if float64(c.Failed)/float64(c.Of) >= minFailureRate {
+		return Raft, text + ", so look at your Raft first."
+	}
+	return Unknown, text + ", which is too rare to tell which of the two is at fault."
+}
+
+// panicStack returns the calls in the student's code that led to a panic, innermost first, or nil for other failures.
+func panicStack(f *suite.Failure) (calls []string) {
+	if f.Kind != rules.Panicked && f.Kind != "" { // a crash of the process has no kind
+		return nil
+	}
+	for line := range strings.Lines(f.Stacks) {
+		if strings.HasPrefix(line, " ") {
+			calls = append(calls, strings.TrimSpace(line))
+		}
+	}
+	return calls
+}
+
+func onlyInRaft(calls []string) bool {
+	return len(calls) > 0 && !slices.ContainsFunc(calls, func(call string) bool { return !rules.IsInRaft(call) })
+}
+
+// FailAlike reports whether two runs fail alike: both with a panic on the same line, both with a safety violation, or
+// both with neither. Otherwise one says nothing about the other, because a service may have two bugs. The failure of a
+// passed run is nil.
+func FailAlike(a, b *suite.Failure) bool {
+	line := func(f *suite.Failure) string {
+		if calls := panicStack(f); calls != nil {
+			return calls[0][strings.LastIndexByte(calls[0], ' ')+1:]
+		}
+		return ""
+	}
+	return a != nil && b != nil && line(a) == line(b) && (a.Harm == "") == (b.Harm == "")
+}
+
+// expectsSnapshot reports whether most failures come from a service that does not read its snapshot at startup. Such a
+// service relies on its own Raft to send the snapshot on applyCh, which the textbook Raft does not do.
+func expectsSnapshot(failures []*suite.Failure) bool {
+	unread := 0
+	for _, f := range failures {
+		if f.Finding != nil && f.Finding.Rule == snapshotNotRead {
+			unread++
+		}
+	}
+	return 2*unread > len(failures)
+}
