@@ -17,13 +17,13 @@ import (
 	"tabraft/raft/util/must"
 )
 
-var clusterSeeds = flag.Uint64("cluster.seeds", 5, "how many worlds TestClusterAmongFaults runs")
+var clusterSeeds = flag.Uint64("cluster.seeds", 5, "how many worlds TestClusterUnderRandomFaults runs")
 
-// A network is a bus in memory that can lose messages.
+// A network is an in-memory bus that can drop messages.
 type network struct {
 	mu     sync.Mutex
 	random *rand.Rand
-	loss   float64        // fraction of the messages that is lost
+	loss   float64        // the fraction of messages that are dropped
 	side   map[string]int // by machine; machines on different sides cannot reach one another
 	hear   map[string]chan []byte
 }
@@ -78,7 +78,7 @@ func (n *network) split(side func(name string) int) {
 	}
 }
 
-// A world has some machines, and people who move between them.
+// A world has several machines, and participants who move between them.
 type world struct {
 	t      *testing.T
 	random *rand.Rand
@@ -91,8 +91,8 @@ type world struct {
 type participant struct {
 	*world
 	person  connInfo
-	conn    *conn         // nil while the human is away
-	at      int           // machine
+	conn    *conn         // nil while disconnected
+	at      int           // the index of its machine
 	hung    []*conn       // closed sockets that the servers have not noticed yet
 	present map[Peer]bool // the peers that the servers listed
 	moves   int
@@ -114,7 +114,7 @@ func (w *world) start(i int) {
 	w.machines[i] = s
 }
 
-// kill ends a machine at once. Its people notice.
+// kill crashes a machine. Its clients notice the disconnect.
 func (w *world) kill(i int) {
 	s := w.machines[i]
 	w.mu.Lock()
@@ -204,14 +204,14 @@ func (h *participant) read() {
 			delete(h.present, *m.Peer)
 		}
 	}
-	if reason != nil { // the human reconnects later, as a client does
+	if reason != nil { // the participant reconnects later, as a client does
 		c.srv.leave(c)
 		h.conn = nil
 	}
 }
 
-// settle lets the world come to rest. The servers notice the closed sockets, and everybody who is
-// away joins a running machine again.
+// settle waits until the world is quiescent. The servers notice the closed sockets, and every disconnected participant
+// rejoins a running machine.
 func (w *world) settle(waitTimeout time.Duration) {
 	for _, h := range w.people {
 		h.notice()
@@ -227,7 +227,7 @@ func (w *world) settle(waitTimeout time.Duration) {
 	}
 }
 
-// wrong describes the people whose list of peers is wrong. It returns "" if all lists are correct.
+// wrong describes the participants whose peer list is incorrect. It returns "" if all lists are correct.
 func (w *world) wrong() string {
 	var all []string
 	for _, h := range w.people {
@@ -251,13 +251,13 @@ func (w *world) end() {
 	for i := range w.machines {
 		w.kill(i)
 	}
-	time.Sleep(time.Minute) // until the network is empty
+	time.Sleep(time.Minute) // lets the messages in flight arrive
 }
 
-// People move between machines, reload and lose their sockets. Machines die and come back, messages
-// are lost, and the network splits. No client ever receives a message that contradicts an earlier
-// one. When the faults end, everybody is listed exactly once everywhere.
-func TestClusterAmongFaults(t *testing.T) {
+// Clients move between machines, reload and lose their sockets. Machines die and restart, messages are lost, and the
+// network is partitioned. No client ever receives a message that contradicts an earlier one. When the faults stop,
+// every client is listed exactly once everywhere.
+func TestClusterUnderRandomFaults(t *testing.T) {
 	for seed := range *clusterSeeds {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
@@ -305,10 +305,9 @@ func TestClusterAmongFaults(t *testing.T) {
 	}
 }
 
-// A tab reconnects to another machine. Its old machine is cut off from the others and still has the
-// old socket. The others do not see the tab leave. When the old machine is back, the new socket
-// stays.
-func TestMoveWhileMachineIsCutOff(t *testing.T) {
+// A tab reconnects to another machine while its old machine, which still has the old socket, is partitioned. Its peers
+// do not see it leave, and the new socket stays open when the partition heals.
+func TestMoveWhileMachineIsPartitioned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 3)
 		watcher, moves := w.participant(0, 0), w.participant(0, 1)
@@ -342,8 +341,8 @@ func TestMoveWhileMachineIsCutOff(t *testing.T) {
 	})
 }
 
-// Two runs of one server on different machines are both listed. They find out by themselves which
-// of them is a copy.
+// Two incarnations of one server on different machines are both listed. It is up to them to determine which is the
+// copy.
 func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)
@@ -360,8 +359,8 @@ func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 	})
 }
 
-// A machine that ends sends its people to another one. The others see only those people leave who
-// do not arrive there.
+// A machine that shuts down sends its clients to another one. Peers see only those clients leave that fail to
+// reconnect.
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)
@@ -400,7 +399,7 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// If a machine dies, its people leave within 3 s, except for those who are on another machine by
+// If a machine dies, its clients are reported as gone within 3 s, unless they have reconnected to another machine by
 // then.
 func TestMachineDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -50,7 +50,7 @@ func TestBlockedRelays(t *testing.T) {
 	}
 }
 
-// The wanted password was computed with openssl, like coturn's with use-auth-secret and
+// The expected password was computed with openssl, the way coturn does with use-auth-secret and
 // static-auth-secret=north.
 func TestPasswordMatchesCoturn(t *testing.T) {
 	if got := Password("north", "1735689600:alice"); got != "HbvWA6hGDtdv3wflBolXLhvzs0w=" {
@@ -88,9 +88,9 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 	}
 }
 
-// A client that is alone in its room gets no TURN password. It gets one before the first peer
-// joins, and a new one before the old one ends.
-func TestTURNPasswordsForPeopleInARoom(t *testing.T) {
+// A client that is alone in its room gets no TURN password. It gets one before the first peer joins, and a new one
+// before the old one expires.
+func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north",
 		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second}})
 	port := web.Listener.Addr().(*net.TCPAddr).Port
@@ -120,8 +120,8 @@ func TestTURNPasswordsForPeopleInARoom(t *testing.T) {
 	}
 }
 
-// A computer with the server and a tab sleeps for hours, and their connection survives. The tab's
-// password has ended meanwhile, so it gets a new one at once.
+// A computer that runs both the server and a tab sleeps for hours, and their connection survives. The tab's password
+// has expired meanwhile, so it gets a new one immediately.
 func TestTURNPasswordsAfterSleep(t *testing.T) {
 	s, web := start(t, Config{Secret: "north", STUNPort: 3478, Relay: true,
 		Limits: Limits{PingInterval: 100 * time.Millisecond, PongWait: time.Hour}})
@@ -130,25 +130,25 @@ func TestTURNPasswordsAfterSleep(t *testing.T) {
 	first.expect(TypeICE)
 	first.expectPeer(TypeJoined, peer(2, 1))
 	s.mu.Lock()
-	s.renewAt = s.renewAt.Add(-3 * time.Hour) // as if the wall clock had gone on without the others
+	s.renewAt = s.renewAt.Add(-3 * time.Hour) // as if only the wall clock had advanced
 	s.mu.Unlock()
 	first.expect(TypeICE)
 }
 
-// A proxy passes the pages on, and the firewall keeps our own port closed. The log says so, once.
+// A proxy forwards the pages, but the firewall blocks the server's own port. That is logged once.
 func TestClosedPortIsLogged(t *testing.T) {
 	for kind, reached := range map[Kind]bool{KindTab: false, KindNative: true, KindStudent: false} {
 		log := make(lines, 100)
 		_, web := start(t, Config{STUNPort: 3478, STUNContacted: func() bool { return reached },
 			Limits: Limits{PingInterval: 10 * time.Millisecond}, Logger: slog.New(slog.NewTextHandler(log, nil))})
 		first := join(t, web, tokenA, classPeer(1, 1, kind))
-		if kind == KindStudent { // a class needs no such server
+		if kind == KindStudent { // a class needs no STUN or TURN server
 			join(t, web, tokenA, classPeer(2, 1, KindTeacher), first.peer)
 		} else {
 			join(t, web, tokenA, classPeer(2, 1, kind), first.peer)
 		}
 		first.expect(TypeJoined)
-		for range 20 { // the server looks before each ping
+		for range 20 { // the server checks before each ping
 			first.expectAny()
 		}
 		warned := len(log) == 1 && strings.Contains(<-log, "let its port through the firewall")
@@ -158,7 +158,7 @@ func TestClosedPortIsLogged(t *testing.T) {
 	}
 }
 
-// lines is a log. Each message is a line.
+// lines is a log writer that records one line per message.
 type lines chan string
 
 func (l lines) Write(b []byte) (int, error) {

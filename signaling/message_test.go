@@ -32,7 +32,7 @@ func TestEncoding(t *testing.T) {
 	}
 }
 
-// The largest signal fits into a message, also after the server has added the sender.
+// The largest signal fits into a message, even after the server has added the sender.
 func TestLargestSignalFits(t *testing.T) {
 	p := &Peer{ID: "0123456789abcdef", Incarnation: "fedcba9876543210", Kind: KindNative}
 	for _, m := range []Message{{Type: TypeSignal, To: p.ID}, {Type: TypeSignal, Peer: p}} {

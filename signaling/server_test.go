@@ -25,7 +25,7 @@ import (
 const (
 	tokenA = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	tokenB = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
-	// waitTimeout bounds every wait for an event that comes at once in a successful test.
+	// waitTimeout bounds the wait for an event that is immediate in a passing test.
 	waitTimeout = 20 * time.Second
 )
 
@@ -149,7 +149,7 @@ func (c *client) expectClose(code Code) {
 	c.ws.Close()
 }
 
-// conn returns the server's end of the connection of a client in the room of tokenA.
+// conn returns the server's end of a client's connection in the room of tokenA.
 func (c *client) conn(s *Server) *conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -192,12 +192,12 @@ func TestRoom(t *testing.T) {
 	a.expectPeer(TypeLeft, peer(2, 1))
 	c.expectPeer(TypeLeft, peer(2, 1))
 	elsewhere.write(Message{Type: TypePing})
-	elsewhere.expect(TypePong) // and no message of the other room before it
+	elsewhere.expect(TypePong) // no message from the other room precedes it
 }
 
-// Every run of a server is listed, and receives each signal to the server's id. One run may be an
-// earlier one whose socket has not ended yet, or a copy.
-func TestTwoRunsOfOneServer(t *testing.T) {
+// Every incarnation of a server is listed, and receives each signal sent to the server's ID. One may be a copy, or an
+// earlier incarnation whose socket is still open.
+func TestTwoIncarnationsOfOneServer(t *testing.T) {
 	s, web := start(t, Config{})
 	watcher := join(t, web, tokenA, peer(1, 1))
 	first := join(t, web, tokenA, peer(2, 1), peer(1, 1))
@@ -219,8 +219,8 @@ func TestTwoRunsOfOneServer(t *testing.T) {
 	second.expectPeer(TypeLeft, peer(2, 1))
 }
 
-// An eavesdropper may repeat a hello. The repetition is not listed, and the first connection keeps
-// working. The same happens when a tab reconnects before its old socket has ended.
+// An eavesdropper may replay a hello. The replay is not listed, and the first connection keeps working. The same
+// happens when a tab reconnects before its old socket has closed.
 func TestSameIncarnationIsListedOnce(t *testing.T) {
 	_, web := start(t, Config{})
 	watcher := join(t, web, tokenA, peer(1, 1))
@@ -236,7 +236,7 @@ func TestSameIncarnationIsListedOnce(t *testing.T) {
 	again := join(t, web, tokenA, peer(2, 1), peer(1, 1))
 	owner.ws.Close()
 	again.write(Message{Type: TypeSignal, To: peer(1, 1).ID, Payload: []byte("x")})
-	watcher.expect(TypeSignal) // and no left or joined before it
+	watcher.expect(TypeSignal) // no left or joined message precedes it
 	again.ws.Close()
 	watcher.expectPeer(TypeLeft, peer(2, 1))
 }
@@ -301,7 +301,7 @@ func TestOtherVersion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			client := connect(t, web, c.hello)
-			client.raw(`{"type":"hello","version":1}`) // as the first page does
+			client.raw(`{"type":"hello","version":1}`) // as the earliest version of the page does
 			if m := client.expect(TypeError); m.Code != CodeVersion || !strings.HasPrefix(m.Text, c.says) || len(m.Text) > 123 {
 				t.Errorf("it is told %+v", m)
 			}
@@ -401,12 +401,12 @@ func TestSilentPeerLeaves(t *testing.T) {
 	s, web := start(t, Config{Limits: Limits{PingInterval: 10 * time.Millisecond, PongWait: time.Hour}})
 	silent := join(t, web, tokenA, peer(2, 1)) // it never reads again, so it never answers a ping
 	watcher := join(t, web, tokenA, peer(1, 1), silent.peer)
-	silent.conn(s).lastSeen.Add(-int64(time.Hour)) // as if an hour had passed for it
+	silent.conn(s).lastSeen.Add(-int64(time.Hour)) // as if it had been silent for an hour
 	watcher.expectPeer(TypeLeft, silent.peer)
 }
 
-// A client may act on an answer at once. By then, its question must count as a sign of life.
-func TestAnsweredClientWasHeard(t *testing.T) {
+// A client may act on a reply immediately, so its request must already have been recorded as activity.
+func TestRequestCountsAsActivityBeforeItsReply(t *testing.T) {
 	s, web := start(t, Config{Limits: Limits{MessageBurst: 1 << 20}})
 	c := join(t, web, tokenA, peer(1, 1))
 	end := c.conn(s)
@@ -452,7 +452,7 @@ func TestSlowReceiver(t *testing.T) {
 
 // A queue is bounded in bytes too.
 func TestQueueBytes(t *testing.T) {
-	c := &conn{srv: &Server{limits: Limits{QueueBytes: 100}.withDefaults()}, writing: true} // and stuck
+	c := &conn{srv: &Server{limits: Limits{QueueBytes: 100}.withDefaults()}, writing: true} // the writer is stuck
 	c.sock.Conn, _ = net.Pipe()
 	c.enqueue(outgoing{kind: websocket.TextMessage, data: make([]byte, 60)})
 	c.enqueue(outgoing{kind: websocket.TextMessage, data: make([]byte, 40)})
@@ -465,7 +465,7 @@ func TestQueueBytes(t *testing.T) {
 	}
 }
 
-// A page from elsewhere learns why it is refused, and how to let it in.
+// A page from another origin is told why it is refused, and how to allow its origin.
 func TestOrigin(t *testing.T) {
 	_, web := start(t, Config{Origins: []string{"https://raft.example"}})
 	header := http.Header{"Sec-Websocket-Protocol": {Hello(tokenA, peer(1, 1))}}
@@ -520,7 +520,7 @@ func TestShutdown(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- s.Shutdown(context.Background()) }()
 	for _, c := range []*client{a, b} {
-		c.expectClose(CodeGoingAway) // and no left before it
+		c.expectClose(CodeGoingAway) // no left message precedes it
 	}
 	must.Succeed(t, <-done)
 	answer, err := http.Get(web.URL + "/healthz")
@@ -534,8 +534,8 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// A shutdown does not wait longer than it is told to for a client that does not answer.
-func TestShutdownCutsOff(t *testing.T) {
+// A shutdown does not wait past its deadline for an unresponsive client.
+func TestShutdownHonorsItsDeadline(t *testing.T) {
 	s, web := start(t, Config{Limits: Limits{CloseGrace: time.Hour}})
 	join(t, web, tokenA, peer(1, 1)) // never reads again
 	ctx, cancel := context.WithCancel(context.Background())
@@ -545,7 +545,7 @@ func TestShutdownCutsOff(t *testing.T) {
 	}
 }
 
-// The log tells of refusals without -v, and a flood of them does not flood it.
+// Refusals are logged without -v, but at a limited rate.
 func TestRefusalsAreLogged(t *testing.T) {
 	var c counters
 	for n, want := range []slog.Level{slog.LevelWarn, slog.LevelWarn, slog.LevelDebug, slog.LevelWarn, slog.LevelDebug} {
@@ -572,8 +572,8 @@ func TestLogNamesTheFullRoom(t *testing.T) {
 	}
 }
 
-// A tab that has lost its network reconnects before the server notices that its old socket has
-// ended. It is let in again, also if the room is full.
+// A tab that lost its network reconnects before the server notices that its old socket is dead. It is readmitted even
+// if the room is full.
 func TestReturnToAFullRoom(t *testing.T) {
 	_, web := start(t, Config{Limits: Limits{PeersPerRoom: 2}})
 	a := join(t, web, tokenA, peer(1, 1))
@@ -589,8 +589,8 @@ func classPeer(n, life int, kind Kind) Peer {
 	return p
 }
 
-// The pages of a class learn only of the teacher's pages, which learn of all, and only these exchange
-// signals. People of a room with the same token notice nothing.
+// In a class, students see only the teacher's pages, which see everyone, and signals pass only between students and the
+// teacher. A room with the same token is unaffected.
 func TestClassIsAStar(t *testing.T) {
 	_, web := start(t, Config{})
 	ann, bob, teacher := classPeer(1, 1, KindStudent), classPeer(2, 1, KindStudent), classPeer(9, 1, KindTeacher)
@@ -612,7 +612,7 @@ func TestClassIsAStar(t *testing.T) {
 	second := join(t, web, tokenA, classPeer(1, 2, KindStudent), teacher)
 	home.expectPeer(TypeJoined, second.peer)
 	home.write(Message{Type: TypeSignal, To: ann.ID, Payload: []byte("well")})
-	for _, page := range []*client{a, second} { // both pages of one person
+	for _, page := range []*client{a, second} { // two pages of the same user
 		if m := page.expect(TypeSignal); *m.Peer != teacher || string(m.Payload) != "well" {
 			t.Errorf("the student got %q from %v", m.Payload, m.Peer)
 		}
@@ -623,8 +623,8 @@ func TestClassIsAStar(t *testing.T) {
 	a.expectPeer(TypeLeft, teacher)
 }
 
-// A student who fills the class loses the quietest pages, and the next person comes in.
-func TestFullClassAdmitsPeople(t *testing.T) {
+// If one student fills the class, that student's least active pages are evicted to admit the next user.
+func TestFullClassAdmitsNewUsers(t *testing.T) {
 	_, web := start(t, Config{Limits: Limits{PagesPerClass: 3}})
 	var pages []*client
 	for n := range 3 {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Whatever was set and removed, the entries are in the order of their keys, and in few pieces.
+// After any insertions and deletions, the entries are sorted by key and stored in few chunks.
 func TestEntriesStayInOrder(t *testing.T) {
 	rand := rand.New(rand.NewPCG(1, 2))
 	es, want := entries{byKey: map[string]*Entry{}}, map[string]string{}

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/kv"
 )
 
-// A client opens a session and sets a key. It gets no answer and sends the command again, so the
-// log has the command twice. It takes effect once.
+// A client opens a session and sets a key. It gets no reply and retries, so the command appears twice in the log, but
+// it takes effect only once.
 func Example() {
 	m := kv.NewMap()
 	index := uint64(0)

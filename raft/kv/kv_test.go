@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// encode returns an encoded command. The command must keep to the limits.
+// encode returns an encoded command. The command must be within the limits.
 func encode(t testing.TB, c Command) []byte {
 	t.Helper()
 	b, err := c.AppendTo(nil)
@@ -60,7 +60,7 @@ func TestCommandRoundTrip(t *testing.T) {
 	}
 }
 
-// Commands stay in logs, so their encoding must not change.
+// Commands are stored in logs, so their encoding must not change.
 func TestCommandBytes(t *testing.T) {
 	for want, c := range map[string]Command{
 		"\x01":                                {Op: OpenSession},

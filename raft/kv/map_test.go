@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// world applies commands to a map like a log, with rising indexes.
+// world applies commands to a map with increasing indexes, as a log would.
 type world struct {
 	t     testing.TB
 	m     *Map
@@ -35,7 +35,7 @@ func (w *world) open() *Session {
 	return NewSession(w.index)
 }
 
-// do stamps a command, applies it, and notes its answer.
+// do stamps a command, applies it, and records its result.
 func (w *world) do(s *Session, c Command) Result {
 	w.t.Helper()
 	must.Succeed(w.t, s.Stamp(&c))
@@ -247,7 +247,7 @@ func TestMapIsBounded(t *testing.T) {
 	}
 }
 
-func TestSessionKnowsTheLowestUnanswered(t *testing.T) {
+func TestSessionTracksTheLowestUnansweredCommand(t *testing.T) {
 	s := NewSession(9)
 	var c Command
 	for range 4 {
@@ -318,8 +318,8 @@ func TestHiddenKeysAreNotInEntries(t *testing.T) {
 	}
 }
 
-// A command is in the log twice. A map that begins with a snapshot between the two copies knows, too,
-// that the second one had no effect.
+// A command appears twice in the log. A map restored from a snapshot between the two copies also recognizes the second
+// as a duplicate.
 func TestRepeatedCommand(t *testing.T) {
 	m := NewMap()
 	apply := func(m *Map, index uint64, c Command) {
@@ -337,7 +337,7 @@ func TestRepeatedCommand(t *testing.T) {
 	for _, m := range []*Map{m, late} {
 		apply(m, 3, c)
 		apply(m, 4, next)
-		apply(m, 5, c) // the client has said that it needs no answer to it any more
+		apply(m, 5, c) // the client no longer needs its result
 		for index, want := range []bool{2: false, 3: true, 4: false, 5: true, 6: false} {
 			if m.Repeated(uint64(index)) != want {
 				t.Errorf("entry %d: %v", index, !want)

@@ -17,7 +17,7 @@ type client struct {
 	session *Session
 	sent    []Command
 	answers map[uint64]Result
-	dead    map[uint64]bool // answered numbers, and those that the client has given up
+	dead    map[uint64]bool // sequence numbers that were answered or abandoned
 }
 
 // model applies a command to a plain map, without sessions.
@@ -53,11 +53,10 @@ func randomCommand(rng *rand.Rand) Command {
 	return c
 }
 
-// TestExactlyOnce lets a few clients send commands. The log gets them in any order, some several
-// times, some never. A model without sessions runs each command only the first time. The map must
-// return the model's results, and have the model's values at the end. A second map gets the same
-// log, and is sometimes replaced by a new map from a snapshot. At every step it must be equal to
-// the first map, and return the same results.
+// TestExactlyOnce has a few clients send commands, which reach the log reordered, duplicated or not at all. The map
+// must match a model that runs only the first copy of each command, in its results and in its final values. A second
+// map gets the same log and is sometimes restored from a snapshot. It must equal the first map and return the same
+// results at every step.
 func TestExactlyOnce(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(300) {
@@ -97,12 +96,12 @@ func TestExactlyOnce(t *testing.T) {
 			want, ran := c.answers[command.Seq]
 			switch {
 			case !ran && got.Code == Refused && c.dead[command.Seq]:
-				continue // the client gave it up before it arrived
+				continue // the client abandoned it before it arrived
 			case !ran:
 				want = model(values, command)
 				c.answers[command.Seq] = want
 			case got.Code == Refused && c.dead[command.Seq]:
-				continue // it was answered before, so no client waits
+				continue // already answered, so no client is waiting
 			}
 			if got != want {
 				t.Fatalf("seed %d, %+v: %+v, want %+v", seed, command, got, want)

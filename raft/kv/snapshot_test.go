@@ -50,7 +50,7 @@ func TestRestore(t *testing.T) {
 	m.Apply(1, encode(t, Command{Op: OpenSession}))
 	m.Apply(2, encode(t, Command{Op: Put, Session: 1, Seq: 1, Done: 1, Key: "gone", Value: "x"}))
 	must.Succeed(t, m.Restore(snapshot))
-	clear(snapshot) // the map must not keep it
+	clear(snapshot) // the map must not retain the slice
 	if m.Sum() != w.m.Sum() || m.bytes != w.m.bytes || m.sessions.bytes != w.m.sessions.bytes {
 		t.Errorf("restored %q, want %q", m.Snapshot(), w.m.Snapshot())
 	}
@@ -119,8 +119,8 @@ func TestDamagedSnapshotChangesNothing(t *testing.T) {
 	}
 }
 
-// A client that gets no answer sends its command again. The second copy may reach a server that has
-// the first one only in a snapshot.
+// A client that gets no reply retries its command. The retry may reach a server that has the original only in a
+// snapshot.
 func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 	w := newWorld(t)
 	s := w.open()
@@ -132,7 +132,7 @@ func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 	snapshot := w.m.Snapshot()
 	w.m = NewMap()
 	must.Succeed(t, w.m.Restore(snapshot))
-	w.do(s, Command{Op: Put, Key: "n", Value: "1"}) // shows whether lost takes effect again
+	w.do(s, Command{Op: Put, Key: "n", Value: "1"}) // reveals whether the retry takes effect again
 	if again := w.apply(lost); again != first || first.Code != OK {
 		t.Errorf("%+v, then %+v", first, again)
 	}
@@ -146,7 +146,7 @@ func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 	}
 }
 
-// The least recently used session expires, by the order of the log. A snapshot keeps this order.
+// Sessions expire in least recently used order, as defined by the log. A snapshot preserves that order.
 func TestSameSessionsExpireAfterRestore(t *testing.T) {
 	tier.Once(t)
 	w := newWorld(t)
@@ -225,8 +225,8 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// allocates reports whether f allocates more than bound bytes. The counter is for the whole
-// process, where the fuzzer runs, too. So the lowest of several measurements counts.
+// allocates reports whether f allocates more than bound bytes. It takes the minimum of several measurements, because
+// the counter is process-wide and includes the fuzzer's allocations.
 func allocates(f func(), bound uint64) bool {
 	for range 20 {
 		var before, after runtime.MemStats
@@ -240,7 +240,7 @@ func allocates(f func(), bound uint64) bool {
 	return true
 }
 
-// BenchmarkSnapshot has maps of a tenth of MaxMap and of nearly all of it.
+// BenchmarkSnapshot uses maps at 10% and at nearly 100% of MaxMap.
 func BenchmarkSnapshot(b *testing.B) {
 	value := strings.Repeat("v", 100)
 	for _, bytes := range []int{MaxMap / 10, MaxMap} {

@@ -61,9 +61,8 @@ func TestUpdateWritesAllOrNothing(t *testing.T) {
 	}
 }
 
-// One command ends all keys of an owner, and no other ones. The latest write of a key decides who
-// owns it.
-func TestKeysEndWithTheirOwner(t *testing.T) {
+// An End command deletes all keys of one owner, and no others. A key belongs to whoever wrote it last.
+func TestEndDeletesTheKeysOfAnOwner(t *testing.T) {
 	w := owning(t)
 	s := w.open()
 	w.do(s, own("mia", "taken", "written"))
@@ -97,8 +96,8 @@ func TestOwnersAreInSnapshots(t *testing.T) {
 	}
 }
 
-// Before the upgrade, a map answers and keeps exactly what released versions do with commands that they
-// cannot read. So old and new servers of a cluster stay equal.
+// Before the upgrade, a map handles new commands exactly as released versions handle unreadable ones, so old and new
+// servers do not diverge.
 func TestNewCommandsAreRefusedBeforeTheUpgrade(t *testing.T) {
 	w := newWorld(t)
 	s := w.open()
@@ -118,8 +117,8 @@ func TestNewCommandsAreRefusedBeforeTheUpgrade(t *testing.T) {
 	}
 }
 
-// Clients lock and unlock in any order, and end. The first key of the queue holds the lock. The
-// fencing numbers of the holders rise, and a write that checks the lock is refused to all others.
+// Clients lock, unlock and leave in random order. The first key in the queue holds the lock. Fencing tokens increase,
+// and only the holder's writes pass the lock check.
 func TestLockHasOneHolder(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(100) {
@@ -127,7 +126,7 @@ func TestLockHasOneHolder(t *testing.T) {
 		w := newWorld(t)
 		w.m.Upgrade(2)
 		s := w.open()
-		keys, highest, tickets := map[string]string{}, uint64(0), 0 // by owner
+		keys, highest, tickets := map[string]string{}, uint64(0), 0 // keyed by owner
 		for range 200 {
 			name := fmt.Sprint(rng.IntN(5))
 			switch key, waits := keys[name]; {

@@ -12,7 +12,7 @@ import (
 
 var histories = flag.Int("histories", 1000, "how many random histories of each kind are compared with all orders")
 
-// orders reports whether an order explains the operations. It tries all of them.
+// orders reports whether the operations are linearizable, by trying every order.
 func orders(items []item, versions bool) bool {
 	type content struct {
 		done    int
@@ -75,7 +75,7 @@ func orders(items []item, versions bool) bool {
 	return from(content{})
 }
 
-// random returns a short history. Many of its answers are right, and values repeat.
+// random returns a short history with mostly correct results and repeated values.
 func random(r *rand.Rand, kinds []Kind) []Op {
 	versions := slices.Contains(kinds, PutVersion)
 	var value string
@@ -107,7 +107,7 @@ func random(r *rand.Rand, kinds []Kind) []Op {
 			if version == 0 && o.Kind == PutVersion {
 				o.Err = NoKey
 			}
-		case r.IntN(8) == 0: // an answer without an effect
+		case r.IntN(8) == 0: // a reply without an effect
 		case o.Kind == Append:
 			value += o.Value
 			version++
@@ -197,7 +197,7 @@ func listed(ops []Op) string {
 	return b.String()
 }
 
-// A play makes a history by hand, one operation after another.
+// A play builds a history by hand, one operation at a time.
 type play struct{ ops []Op }
 
 func (p *play) add(o Op) *play {
@@ -260,8 +260,8 @@ func TestContradictionInOneSentence(t *testing.T) {
 	}
 }
 
-// The search for the fewest operations lets each append happen at any time, also before the put, where nobody
-// sees it. It must not try every choice of these.
+// Minimization lets each append take effect at any time, including before the put, where it is invisible. It must not
+// try every such subset.
 func TestOneOfManyAppendsTwice(t *testing.T) {
 	p, value := new(play).put(0, "0"), "0"
 	for i := range 40 {
@@ -278,7 +278,7 @@ func TestOneOfManyAppendsTwice(t *testing.T) {
 	}
 }
 
-// Two writes at the same time have two orders, whatever their numbers are.
+// Two concurrent writes have two possible orders, whatever their operation numbers are.
 func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 	for n := range 200 {
 		p := new(play).put(1, "b").get(1, "b")
@@ -286,15 +286,14 @@ func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 			p.get(1, "b")
 		}
 		p.put(1, "a").put(1, "a").put(2, "b").get(1, "a")
-		p.ops[n+4].Call = p.ops[n+3].Call + 1 // before the answer to the other write
+		p.ops[n+4].Call = p.ops[n+3].Call + 1 // before the other write returns
 		if v := Check(p.ops); !v.OK {
 			t.Fatalf("after %d reads: %s", n, v.Text)
 		}
 	}
 }
 
-// busy returns the history of a correct service with many clients. flaw makes one answer near the end
-// wrong.
+// busy returns the history of a correct service with many clients. injectBug makes one result near the end wrong.
 func busy(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 	var ops []Op
 	value, version := "", uint64(0)
@@ -358,7 +357,7 @@ func busy(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 	return ops
 }
 
-// manyKinds are kinds of busy clients. A kind is chosen as often as it is named.
+// manyKinds lists workloads. An operation's weight is the number of times that it is listed.
 var manyKinds = [][]Kind{
 	{Get, Put},
 	{Get, Append},
@@ -367,14 +366,14 @@ var manyKinds = [][]Kind{
 	{Get, PutVersion},
 }
 
-// Thousands of operations of 20 clients on one key are checked, right or wrong.
+// Checks thousands of operations by 20 clients on one key, with and without a violation.
 func TestCheckManyClients(t *testing.T) {
 	for _, kinds := range manyKinds {
 		for _, injectBug := range []bool{false, true} {
 			t.Run(fmt.Sprint(kinds, injectBug), func(t *testing.T) {
 				n := 1500
 				if injectBug {
-					n = 400 // to find the fewest operations takes longer
+					n = 400 // minimizing the counterexample takes longer
 				}
 				ops := busy(rand.New(rand.NewPCG(1, 1)), 20, n, kinds, injectBug)
 				began := time.Now()

@@ -399,8 +399,8 @@ func (s *search) applyWrite(p config, i int) (config, bool) {
 	case it.Kind == Append:
 		next.state = s.stateAfterAppend(p.state, it.Value)
 		if it.indeterminate && next.first < 0 {
-			// Nobody observes this append, and it may never take effect. Skipping it avoids trying every subset of such
-			// appends.
+			// No operation observes this append, and it may never take effect. Skipping it avoids trying every subset
+			// of such appends.
 			return next, false
 		}
 	default:

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/node/internal/membership"
 )
 
-// part cuts or restores the links between a server and all others, in both directions.
+// part cuts (or heals) the links between a server and all others, in both directions.
 func (c *cluster) part(from *server, cut bool) {
 	for _, s := range c.others(from) {
 		c.net.Cut(from.id, s.id, cut)
@@ -32,7 +32,7 @@ func (c *cluster) untilLearner(s *server) {
 	})
 }
 
-// untilRemoved waits until a leader has removed a server that was away.
+// untilRemoved waits until a leader has removed an absent server.
 func (c *cluster) untilRemoved(leader *server, id raft.ID) {
 	c.t.Helper()
 	c.until("it is removed", 2*removeAfter, func() bool {
@@ -41,14 +41,14 @@ func (c *cluster) untilRemoved(leader *server, id raft.ID) {
 	})
 }
 
-// The leader lets a server in, and dies before this is committed. The server's log says that it is
-// a learner, but no other server knows that. It must ask again.
+// The leader admits a server and crashes before that change is committed. The new server's log lists it as a learner,
+// but no other log does, so it must request to join again.
 func TestJoinAfterAdmittingLeaderDies(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
 		c.part(leader, true)
 		late := c.start(4)
-		c.until("its log says that it was let in", time.Second, func() bool {
+		c.until("its log says that it was admitted", time.Second, func() bool {
 			st := late.Status()
 			return st.Configuration.IsMember(4) && st.ConfigurationIndex > st.CommitIndex
 		})
@@ -57,7 +57,7 @@ func TestJoinAfterAdmittingLeaderDies(t *testing.T) {
 	})
 }
 
-// The leader that lets a server in is alive, but cut off from all servers except the new one.
+// The leader that admits a server keeps running, but is partitioned from all servers except the new one.
 func TestJoinAfterAdmittingLeaderIsCutOff(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
@@ -67,10 +67,10 @@ func TestJoinAfterAdmittingLeaderIsCutOff(t *testing.T) {
 	})
 }
 
-// A new server knows a leader only from another server's answer. That leader is cut off, and
-// another server leads. The new server must ask other servers, too.
+// A joining server is redirected to a leader that has since been partitioned and replaced. It must try the other
+// servers too.
 func TestJoinAfterWrongLeaderHint(t *testing.T) {
-	for _, deaf := range []bool{false, true} { // the old leader answers that it knows no leader, or does not answer
+	for _, deaf := range []bool{false, true} { // the old leader either replies that it knows no leader, or is silent
 		ofThree(t, func(t *testing.T, c *cluster) {
 			leader := c.leader()
 			entering := make(chan struct{})
@@ -78,7 +78,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 				admitted := cfg.Admitted
 				cfg.Admitted = func(cluster uint64) error {
 					close(entering)
-					time.Sleep(5 * time.Second) // the storage is slow; until then the server asks, and is not let in
+					time.Sleep(5 * time.Second) // storage is slow, so the server's join requests have no effect yet
 					return admitted(cluster)
 				}
 			}
@@ -93,8 +93,8 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 	}
 }
 
-// A learner crashes, and is removed while it is away. When it comes back, the others do not know
-// it. It does not campaign, and hears no leader. It must find out, or join again.
+// A learner crashes and is removed while it is down. After its restart, no leader contacts it and it does not campaign.
+// It must either learn of its removal or join again.
 func TestLearnerRemovedWhileAway(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -105,7 +105,7 @@ func TestLearnerRemovedWhileAway(t *testing.T) {
 		away.crash()
 		c.untilRemoved(leader, 4)
 		time.Sleep(time.Second)
-		// Its storage may not say that it was a member. Then it is let in again.
+		// If its storage does not show that it was a member, it is admitted again.
 		c.start(4)
 		c.until("it is a voter again, or knows that it was removed", 10*time.Second, func() bool {
 			return away.Err() == ErrRemovedAway || slices.Contains(c.voters(), 4)
@@ -113,8 +113,7 @@ func TestLearnerRemovedWhileAway(t *testing.T) {
 	})
 }
 
-// A learner that was only disconnected knows that it was a member. So it learns that it was
-// removed.
+// A learner that was only disconnected remembers its membership, so it learns that it was removed.
 func TestDisconnectedLearnerEndsWithErrRemovedAway(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -132,8 +131,8 @@ func TestDisconnectedLearnerEndsWithErrRemovedAway(t *testing.T) {
 	})
 }
 
-// While a new server stores the id of its cluster, that cluster ends, and a member of another one greets
-// the server. The server must learn of the other cluster all the same, or it would wait for ever.
+// While a joining server saves its cluster ID, that cluster disappears and a member of another cluster greets the
+// server. The server must still notice the other cluster, or it would wait forever.
 func TestClusterEndsWhileServerJoins(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.form(1)
@@ -155,8 +154,8 @@ func TestClusterEndsWhileServerJoins(t *testing.T) {
 	})
 }
 
-// While a new server stores the id of its cluster, it also asks another cluster. It must go on asking its own
-// one afterwards.
+// While a joining server saves its cluster ID, it also sends a join request to another cluster. Afterwards it must keep
+// sending requests to its own cluster.
 func TestJoinBetweenTwoClusters(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.form(1)
@@ -172,10 +171,10 @@ func TestJoinBetweenTwoClusters(t *testing.T) {
 		late := c.start(4)
 		<-entering
 		c.startNonMember()
-		c.net.Cut(1, 4, true) // so it asks the other one
+		c.net.Cut(1, 4, true) // forces it to contact the other cluster
 		time.Sleep(4 * time.Second)
 		c.net.Cut(1, 4, false)
-		c.until("its cluster lets it in", 10*time.Second, func() bool {
+		c.until("its cluster admits it", 10*time.Second, func() bool {
 			s := late.Status()
 			return s.Cluster == testCluster && s.Configuration.IsMember(4)
 		})

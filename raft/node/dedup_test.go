@@ -15,27 +15,27 @@ import (
 	"tabraft/raft/wire"
 )
 
-func TestCommandsAreAppliedOnceWhenTheLeaderEnds(t *testing.T) {
+func TestCommandsAreAppliedOnceWhenTheLeaderStops(t *testing.T) {
 	for _, clean := range []bool{false, true} {
-		for after := range 8 { // milliseconds: from before the commands arrive until they are answered
+		for after := range 8 { // in milliseconds; covers the time from proposal to reply
 			withWorkers(t, func(t *testing.T, c *workers) {
 				c.three()
-				leader, follower := c.leader(), c.aFollower()
+				leader, follower := c.leader(), c.anyFollower()
 				c.propose(follower, "first")
 				wait := c.proposeAll(follower, "c", 64)
 				if time.Sleep(time.Duration(after) * time.Millisecond); clean {
 					leader.HandOver()
 				}
 				leader.crash()
-				if errs := wait(); len(errs) > 0 || len(c.agreed()) != 65 {
-					t.Errorf("clean %t, after %d ms: %d applied, %v", clean, after, len(c.agreed()), errs)
+				if errs := wait(); len(errs) > 0 || len(c.awaitAgreement()) != 65 {
+					t.Errorf("clean %t, after %d ms: %d applied, %v", clean, after, len(c.awaitAgreement()), errs)
 				}
 			})
 		}
 	}
 }
 
-// Servers crash, restart and lose messages while they take snapshots and catch up through them.
+// Servers crash, restart and lose messages while they take and install snapshots.
 func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 	tier.Long(t)
 	for seed := range uint64(12) {
@@ -65,7 +65,7 @@ func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 				succeeded[round] = 10 - len(wait())
 			}
 			applied := make([]int, len(waits))
-			for _, command := range c.agreed() {
+			for _, command := range c.awaitAgreement() {
 				var round int
 				fmt.Sscanf(command, "r%d", &round)
 				applied[round]++
@@ -83,12 +83,12 @@ func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 	}
 }
 
-// The follower hears nothing, so it sends its command again. By then the leader knows it only from a snapshot.
+// The follower gets no reply, so it retries its command. By then the leader has compacted the original into a snapshot.
 func TestSnapshotRemembersAppliedCommands(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.configure = func(cfg *Config) { cfg.Raft.RetainedBytes = -1 }
 		c.three()
-		follower := c.aFollower()
+		follower := c.anyFollower()
 		c.propose(follower, "first")
 		others := slices.DeleteFunc(c.running(), func(s *server) bool { return s == follower })
 		cut := func(cut bool) {
@@ -110,7 +110,7 @@ func TestSnapshotRemembersAppliedCommands(t *testing.T) {
 		if len(errs) != 1 || !errors.Is(errs[0], ErrResultLost) || !errors.Is(errs[0], ErrUncertain) {
 			t.Errorf("the command ends with %v", errs)
 		}
-		if all := c.agreed(); len(all) != 2 {
+		if all := c.awaitAgreement(); len(all) != 2 {
 			t.Errorf("applied %q", all)
 		}
 	})
@@ -126,7 +126,7 @@ func TestResultsOfAnySizeAreDelivered(t *testing.T) {
 				}
 			}
 		}
-		c.agreed()
+		c.awaitAgreement()
 	})
 }
 
@@ -134,27 +134,28 @@ func TestLargeResultIsRefusedWithoutSessions(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
 		c.three()
-		if _, err := c.aFollower().Propose(t.Context(), []byte("answer 300000")); !errors.Is(err, ErrResultLost) {
+		if _, err := c.anyFollower().Propose(t.Context(), []byte("answer 300000")); !errors.Is(err, ErrResultLost) {
 			t.Errorf("the command ends with %v", err)
 		}
-		if all := c.agreed(); len(all) != 1 {
+		if all := c.awaitAgreement(); len(all) != 1 {
 			t.Errorf("applied %q", all)
 		}
 	})
 }
 
-func TestSessionsKeepTheLimitOfCommands(t *testing.T) {
+func TestSessionsKeepTheCommandSizeLimit(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.three()
-		c.propose(c.aFollower(), string(slices.Repeat([]byte("x"), wire.MaxCommand)))
-		if _, err := c.aFollower().Propose(t.Context(), make([]byte, wire.MaxCommand+1)); err != ErrTooLarge {
+		c.propose(c.anyFollower(), string(slices.Repeat([]byte("x"), wire.MaxCommand)))
+		if _, err := c.anyFollower().Propose(t.Context(), make([]byte, wire.MaxCommand+1)); err != ErrTooLarge {
 			t.Errorf("a larger command ends with %v", err)
 		}
-		c.agreed()
+		c.awaitAgreement()
 	})
 }
 
-// A server that Start has started stops at a session entry or an external snapshot, so it stands for an older one.
+// A server created with Start stands in for an older version, because it too stops at a session entry or an external
+// snapshot.
 func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
@@ -168,14 +169,14 @@ func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 			for _, at := range c.running() {
 				c.propose(at, fmt.Sprint("after ", s.id, " at ", at.id))
 			}
-			c.agreed()
+			c.awaitAgreement()
 			c.mustSnapshot(s)
 			if got, files := s.Status().Outdated, c.stores[s.id].names(); len(got) != 3-int(s.id) ||
 				(len(files) > 0) != (s.id == 3) {
 				t.Errorf("server %d: outdated %v, files %v", s.id, got, files)
 			}
 		}
-		if all := c.agreed(); len(all) != 10 {
+		if all := c.awaitAgreement(); len(all) != 10 {
 			t.Errorf("applied %q", all)
 		}
 	})
@@ -196,7 +197,7 @@ func TestOldMemberThatIsDownCountsAsOutdated(t *testing.T) {
 			}
 			c.announce()
 			c.propose(c.servers[1], fmt.Sprint("at ", c.clock.Now()))
-			c.agreed()
+			c.awaitAgreement()
 			for _, s := range c.running() {
 				if got := s.Status().Outdated; !slices.Equal(got, outdated) {
 					t.Errorf("with %v up, server %d counts %v as outdated, want %v", ids, s.id, got, outdated)
@@ -226,7 +227,7 @@ func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
 					t.Errorf("a command ends with %v", err)
 				}
 			}
-			if applied := len(c.agreed()); applied < 64-len(errs) {
+			if applied := len(c.awaitAgreement()); applied < 64-len(errs) {
 				t.Errorf("%d applied, %d failed", applied, len(errs))
 			}
 		})

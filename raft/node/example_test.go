@@ -41,7 +41,7 @@ func (p *poem) String() string {
 	return strings.Join(p.lines, "\n")
 }
 
-// Server 1 founds a cluster, and two others join it. Any server takes commands.
+// Server 1 bootstraps a cluster, and two others join it. Any server accepts commands.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -74,7 +74,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	fmt.Printf("%s\n", result.Value)
-	// After Read server 2 has applied all that was committed before.
+	// After Read returns, server 2 has applied everything that was committed before the call.
 	if _, err := servers[2].Read(ctx); err != nil {
 		log.Fatal(err)
 	}

@@ -11,15 +11,15 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// distant is a network on which a round trip takes a time, more or less by a quarter. It loses packets. Their
-// frames, and those behind them, come late: when three later packets were answered or, if the packet is lost
-// again, after a second.
+// distant simulates a long-distance network whose round-trip time varies by 25%. A lost packet delays its frame and all
+// later ones until it is retransmitted: after three later packets are acknowledged, or after a second if it is lost
+// again.
 type distant struct {
 	roundTrip time.Duration
-	lost      int // packets in a hundred
+	lost      int // packet loss in percent
 }
 
-// between makes this the network of a cluster whose servers are tuned as those of package tab.
+// between installs the network in a cluster, and tunes the servers as package tab does.
 func (d distant) between(c *cluster, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, uint64(d.roundTrip)))
 	c.net.delay = d.roundTrip * 3 / 8
@@ -47,13 +47,13 @@ func (c *cluster) term() (latest uint64) {
 	return latest
 }
 
-// stopLeader ends a leader in one of three ways, and returns how to bring it back.
+// stopLeader stops a leader in one of three ways, and returns a function that brings it back.
 func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	switch how {
 	case "cut off":
 		c.part(leader, true)
 		return func() { c.part(leader, false) }
-	case "crashed": // nobody is told
+	case "crashed": // the peers are not notified
 		leader.port.Detach(false)
 		leader.storage.Crash()
 		leader.Stop()
@@ -64,9 +64,9 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	return func() { c.start(leader.id) }
 }
 
-// Near or far apart, servers keep their leader for a minute, at rest and while they write. All of them read and write.
-// A command is logged once. A closed leader is replaced after about two and a half round trips, and another one after
-// about three and an election timeout, or two if the first votes are split.
+// At any latency, the leader stays in office for a minute, both idle and under load. Every server can read and write,
+// and each command is logged once. Failover takes about 2.5 round trips after a clean close. Otherwise it takes about
+// three round trips plus an election timeout, or two timeouts after a split vote.
 func TestFarApart(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
@@ -95,7 +95,7 @@ func (d distant) test(t *testing.T, seed uint64) {
 			}
 		}
 	}
-	few := uint64(d.lost / 2) // sometimes one lost packet after the other holds up all that a leader hears
+	few := uint64(d.lost / 2) // consecutive packet losses can delay all of a leader's replies
 	if now := c.term(); now > term+few {
 		t.Errorf("%d new terms without a fault", now-term)
 	}
@@ -119,7 +119,7 @@ func (d distant) test(t *testing.T, seed uint64) {
 }
 
 // Three servers become voters, however far apart.
-func TestThreeVotersFarApart(t *testing.T) {
+func TestThreeServersBecomeVotersAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(50) {
 		withCluster(t, func(t *testing.T, c *cluster) {

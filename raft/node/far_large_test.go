@@ -11,8 +11,9 @@ import (
 	"tabraft/raft/wire"
 )
 
-// lowBandwidthPort lets each line of a cluster's network carry a number of bytes in a round trip, as the window of a mesh
-// does. Large frames are in parts, and both ends hear of each. With loose set, short messages of Raft overtake them.
+// lowBandwidthPort limits each link to a number of bytes per round trip, like the mesh's flow control window. Large
+// frames are fragmented, and each fragment counts as activity at both ends. If loose is set, short Raft messages
+// overtake large frames.
 func (d distant) lowBandwidthPort(c *cluster, window int, loose bool) {
 	if loose {
 		c.net.unordered = wire.MayOvertake
@@ -24,7 +25,7 @@ func (d distant) lowBandwidthPort(c *cluster, window int, loose bool) {
 			c.net.mu.Lock()
 			port := c.net.ports[by]
 			c.net.mu.Unlock()
-			if port != nil { // the server runs
+			if port != nil { // the server is running
 				port.node.Heard(from)
 			}
 		})
@@ -48,9 +49,8 @@ func (d distant) lowBandwidthPort(c *cluster, window int, loose bool) {
 	}
 }
 
-// Three members write three values of 64 KB each, at the same time. All succeed, each is logged once, and the leader
-// stays, also where votes and heartbeats wait behind the values. The smallest window is that of a line which loses one
-// of twenty packets.
+// Three members each write three 64 KB values at once. All writes succeed and are logged once, and the leader does not
+// change, even if votes and heartbeats queue behind the values. The smallest window corresponds to 5% packet loss.
 func TestLargeValuesFarApart(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
@@ -60,7 +60,7 @@ func TestLargeValuesFarApart(t *testing.T) {
 	}{{20 * ms, 64 << 10}, {100 * ms, 64 << 10}, {300 * ms, 64 << 10}, {800 * ms, 64 << 10}, {200 * ms, 6 << 10}} {
 		for _, loose := range []bool{true, false} {
 			if !loose && line.window < 64<<10 {
-				continue // an older page, whose heartbeats come too late there
+				continue // an older page's heartbeats would arrive too late on this link
 			}
 			t.Run(fmt.Sprintf("%v,window=%d,loose=%v", line.roundTrip, line.window, loose), func(t *testing.T) {
 				withCluster(t, func(t *testing.T, c *cluster) {
@@ -121,9 +121,9 @@ func TestLargeSnapshotFarApart(t *testing.T) {
 	})
 }
 
-// A far member joins the only server. Its heartbeats overtake the snapshot and the entries after it, which are sent
-// only once.
-func TestFarMemberGetsAllOnce(t *testing.T) {
+// A distant server joins a single-server cluster. Although heartbeats overtake the snapshot and the entries after it,
+// the leader sends those only once.
+func TestDistantMemberReceivesEachEntryOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distant{200 * time.Millisecond, 0}
 		d.between(c, 1)
@@ -135,12 +135,12 @@ func TestFarMemberGetsAllOnce(t *testing.T) {
 			}
 			return line(from, to, frame)
 		}
-		founder := c.start(1)
+		creator := c.start(1)
 		const count, size = 200, 16 << 10
 		for i := range count {
-			c.propose(founder, strings.Repeat("x", size))
+			c.propose(creator, strings.Repeat("x", size))
 			if i == count/4 {
-				if _, err := founder.Snapshot(t.Context()); err != nil {
+				if _, err := creator.Snapshot(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft"
 )
 
-// faultyLinks is a link with Faults. It notes the frames that pass.
+// faultyLinks applies Faults to frames, and records those that get through.
 type faultyLinks struct {
 	*Faults
 	mu             sync.Mutex
@@ -103,7 +103,7 @@ func TestDelayKeepsOrder(t *testing.T) {
 	})
 }
 
-// The news that a connection has ended comes after its delayed frames.
+// A disconnect is reported only after the connection's delayed frames have been delivered.
 func TestPeerDownComesAfterDelayedFrames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFaultyLinks()
@@ -123,7 +123,7 @@ func TestPeerDownComesAfterDelayedFrames(t *testing.T) {
 	})
 }
 
-// After calls its function even if too many frames wait.
+// After calls its function even if the queue of delayed frames is full.
 func TestAfterManyDelayedFrames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewFaults(NewSystemClock(), rand.New(rand.NewPCG(1, 1)))

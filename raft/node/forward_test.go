@@ -11,8 +11,8 @@ func large(cfg *Config) {
 	cfg.Raft.MaxAppendBytes, cfg.Raft.MaxInflightBytes, cfg.Raft.MaxInflightMessages = 32<<10, 32<<10, 4
 }
 
-// A client of a follower proposes many large commands at once. Each of them succeeds, and the log has
-// it once, although the cluster needs longer for all of them than one command may wait.
+// A follower's client proposes many large commands at once. Each succeeds and is logged once, even though together they
+// take longer than the timeout for one command.
 func TestManyLargeCommandsAtOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		const commands, size = 100, 64 << 10

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// lossy is a Transport that loses one frame in ten while loses is set.
+// lossy is a Transport that drops 10% of frames while loses is set.
 type lossy struct {
 	Transport
 	loses  *atomic.Bool
@@ -22,9 +22,8 @@ func (l lossy) Send(to raft.ID, frame []byte) bool {
 	return l.loses.Load() && l.random.IntN(10) == 0 || l.Transport.Send(to, frame)
 }
 
-// A cluster without commands sends few heartbeats. It keeps its leader for two hours, though many
-// frames are lost. Afterwards, a command is replicated and a closed leader is replaced as fast as
-// in a busy cluster.
+// An idle cluster sends few heartbeats, yet keeps its leader for two hours under heavy frame loss. Afterwards,
+// replication and failover are as fast as in a busy cluster.
 func TestIdleCluster(t *testing.T) {
 	tier.Once(t)
 	synctest.Test(t, func(t *testing.T) {

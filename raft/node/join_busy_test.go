@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// The leader that lets a server in dies before this is committed. The others write more than fits
-// into one message before they let the server in. So it sees for a moment a log without its first
-// admission. It was never a member, and must not end as if it had been removed.
+// The leader that admits a server crashes before the change is committed. The next leader appends more than one
+// message's worth of entries before it admits the server again, so the server briefly has a log without its admission.
+// It must not mistake that for a removal.
 func TestJoinAfterAdmittingLeaderDiesInABusyCluster(t *testing.T) {
-	for name, configure := range map[string]func(*Config){"entries": nil, "snapshot": smallLogs} {
+	for name, configure := range map[string]func(*Config){"entries": nil, "snapshot": frequentSnapshots} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, c *cluster) {
 				c.configure = configure
@@ -18,7 +18,7 @@ func TestJoinAfterAdmittingLeaderDiesInABusyCluster(t *testing.T) {
 				leader := c.leader()
 				c.part(leader, true)
 				late := c.start(4)
-				c.until("its log says that it was let in", time.Second, func() bool {
+				c.until("its log says that it was admitted", time.Second, func() bool {
 					st := late.Status()
 					return st.Configuration.IsMember(4) && st.ConfigurationIndex > st.CommitIndex
 				})

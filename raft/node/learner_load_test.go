@@ -9,7 +9,7 @@ import (
 	"tabraft/raft"
 )
 
-// far is the transport of a server with a slow link to server 4, or of server 4.
+// far is a transport that delays all frames to and from server 4.
 type far struct {
 	Transport
 	id     raft.ID
@@ -24,15 +24,14 @@ func (f far) Send(to raft.ID, frame []byte) bool {
 	return true
 }
 
-// A far-away server becomes a voter also while clients write without pause: it always lacks the
-// entries that are on their way to it.
+// A distant learner is promoted even under continuous writes, although it always lags by the entries in flight.
 func TestFarLearnerBecomesVoterUnderLoad(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) {
 			cfg.Transport = far{cfg.Transport, cfg.ID, NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
 		}
 		c.three()
-		leader, over := c.leader().Node, make(chan struct{}) // the server has no Node after its crash at the end
+		leader, over := c.leader().Node, make(chan struct{}) // Node is nil after the final crash
 		go func() {
 			for {
 				select {

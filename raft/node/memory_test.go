@@ -70,8 +70,8 @@ func TestMemoryStorageCrashesAndFails(t *testing.T) {
 	})
 }
 
-// Frames do not wait for one another. Otherwise heartbeats that come faster than one a delay jam the network.
-func TestMemoryNetworkDoesNotJam(t *testing.T) {
+// Frames are delayed independently. If they were not, heartbeats sent more often than once per delay would pile up.
+func TestMemoryNetworkDelaysFramesIndependently(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.net.delay = 100 * time.Millisecond
 		c.three()

@@ -89,7 +89,7 @@ type cluster struct {
 	launch func(Config) (*Node, error)
 }
 
-// withCluster runs a test in virtual time with a cluster that has no servers yet, and ofThree with one of three.
+// withCluster runs a test in virtual time with an empty cluster. ofThree does the same with three running servers.
 func withCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newCluster(t)) })
 }
@@ -110,12 +110,12 @@ func newCluster(t *testing.T) *cluster {
 				s.crash()
 			}
 		}
-		time.Sleep(10 * time.Second) // the network and the storages come to rest
+		time.Sleep(10 * time.Second) // lets pending deliveries and saves finish
 	})
 	return c
 }
 
-// start runs a server. Server 1 founds the cluster, and the others join it.
+// start runs a server. Server 1 bootstraps the cluster, and the others join it.
 func (c *cluster) start(id raft.ID) *server {
 	s := c.servers[id]
 	if s == nil {
@@ -142,7 +142,7 @@ func (c *cluster) start(id raft.ID) *server {
 	return s
 }
 
-// crash ends a server like a closed tab: the other servers see the connection close.
+// crash stops a server as if its tab were closed, so the other servers see the connection close.
 func (s *server) crash() {
 	s.port.Detach(true)
 	s.storage.Crash()
@@ -150,7 +150,7 @@ func (s *server) crash() {
 	s.Node = nil
 }
 
-// until waits in virtual time, a millisecond at a time, up to limit.
+// until polls ok once per virtual millisecond, and fails the test after limit.
 func (c *cluster) until(what string, limit time.Duration, ok func() bool) time.Duration {
 	c.t.Helper()
 	start := c.clock.Now()
@@ -267,9 +267,9 @@ func TestProposeAnywhere(t *testing.T) {
 	})
 }
 
-// When a client gets its answer, the state machine of its own server has applied the command. The
-// answer does not wait for the leader's next heartbeat.
-func TestAnsweredCommandIsAppliedHere(t *testing.T) {
+// By the time a client gets its result, its own server has applied the command. The result does not wait for the
+// leader's next heartbeat.
+func TestCommandIsAppliedLocallyBeforeItsResult(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		for _, s := range c.running() {
 			began := c.clock.Now()
@@ -285,7 +285,7 @@ func TestAnsweredCommandIsAppliedHere(t *testing.T) {
 	})
 }
 
-func TestLeaderClosed(t *testing.T) {
+func TestFailoverAfterLeaderCloses(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		old := c.leader()
 		c.propose(old, "kept")
@@ -348,7 +348,7 @@ func TestForwardedCommandIsSentToTheNextLeader(t *testing.T) {
 			_, err := follower.Propose(t.Context(), []byte("x"))
 			done <- err
 		}()
-		time.Sleep(linkDelay / 2) // on its way
+		time.Sleep(linkDelay / 2) // the command is in flight
 		leader.crash()
 		must.Succeed(t, <-done)
 	})
@@ -385,7 +385,7 @@ func TestRemove(t *testing.T) {
 					}
 				}
 				if err := other.Remove(t.Context(), 99); err != ErrNotMember {
-					t.Errorf("a stranger: %v", err)
+					t.Errorf("a non-member: %v", err)
 				}
 			})
 		})
@@ -451,7 +451,7 @@ func TestBadFramesChangeNothing(t *testing.T) {
 	})
 }
 
-func TestServerOfAnotherClusterStaysOutside(t *testing.T) {
+func TestServerOfAnotherClusterIsNotAdmitted(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		odd := c.startNonMember()
 		time.Sleep(2 * time.Second)
@@ -459,12 +459,12 @@ func TestServerOfAnotherClusterStaysOutside(t *testing.T) {
 			t.Errorf("%d voters", v)
 		}
 		if l := odd.Status(); l.Role != raft.Leader || len(l.Configuration.Voters) != 1 {
-			t.Errorf("the stranger's own cluster has changed: %+v", l)
+			t.Errorf("the non-member's own cluster has changed: %+v", l)
 		}
 	})
 }
 
-func TestTooLarge(t *testing.T) {
+func TestTooLargeCommandIsRefused(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.start(1)
 		if _, err := c.servers[1].Propose(t.Context(), make([]byte, maxCommand+1)); err != ErrTooLarge {
@@ -485,13 +485,13 @@ func TestProposeCancelled(t *testing.T) {
 	})
 }
 
-// A call that comes in the same round as the end of the server is answered.
+// A call still gets a reply if it arrives in the event loop's final iteration.
 func TestCallInTheLastRound(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		s := c.start(1)
 		c.until("it leads", 5*time.Second, func() bool { return s.Status().Role == raft.Leader })
 		answered := make(chan error, 1)
-		s.inbox.put(input{kind: inputCall, call: func() { // in the loop, so the next round gets both inputs
+		s.inbox.put(input{kind: inputCall, call: func() { // runs in the loop, so the next iteration gets both inputs
 			s.inbox.put(input{kind: inputStop, err: ErrStopped})
 			s.call(func() { answered <- nil }, func(err error) { answered <- err })
 		}})

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// rejections are the refused messages that a server's observer was told about.
+// rejections records the rejected messages that a server reports to its observer.
 type rejections struct {
 	mu     sync.Mutex
 	events []Event
@@ -27,7 +27,7 @@ func (r *rejections) observe(e Event) {
 	}
 }
 
-// of returns how many messages of a peer were refused with an error that contains words.
+// of counts a peer's rejected messages whose error contains words.
 func (r *rejections) of(peer raft.ID, words string) (refused int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -39,7 +39,7 @@ func (r *rejections) of(peer raft.ID, words string) (refused int) {
 	return refused
 }
 
-// threeWithRejections starts three servers. It returns the cluster, its leader, and the leader's refusals.
+// threeWithRejections starts three servers. It returns the cluster, its leader, and the leader's rejections.
 func threeWithRejections(t *testing.T) (*cluster, *server, *rejections) {
 	c := newCluster(t)
 	seen := map[raft.ID]*rejections{}
@@ -54,7 +54,7 @@ func threeWithRejections(t *testing.T) (*cluster, *server, *rejections) {
 
 const nonMember = raft.ID(9)
 
-// startNonMember starts a server with a cluster of its own.
+// startNonMember starts a server that belongs to a different, single-server cluster.
 func (c *cluster) startNonMember() *server {
 	s := &server{id: nonMember, storage: NewMemoryStorage(saveDelay), cluster: testCluster + 1}
 	s.storage.Put(raft.Bootstrap(nonMember))
@@ -79,7 +79,7 @@ func TestForgedAndReplayedFramesAreRefused(t *testing.T) {
 		long = append(long[:wire.HeaderSize], 0xff, 0xff, 0xff, 0xff, 0x0f) // 4 GiB of messages
 		for range 3 {
 			leader.Deliver(nonMember, forged)                                     // a frame of another server, replayed
-			leader.Deliver(nonMember, wire.AppendRemove(nil, from(other), other)) // in the name of another server
+			leader.Deliver(nonMember, wire.AppendRemove(nil, from(other), other)) // impersonates another server
 			leader.Deliver(nonMember, long)                                       // a length without the data
 		}
 		synctest.Wait()
@@ -134,9 +134,8 @@ func TestFloodOfOnePeerLeavesRoomForOthers(t *testing.T) {
 	})
 }
 
-// A server outside the cluster cannot get a command committed, though it has the key and knows the
-// cluster.
-func TestCommandsOfAStrangerAreRefused(t *testing.T) {
+// A non-member cannot get a command committed, even if it has the key and knows the cluster ID.
+func TestCommandsOfANonMemberAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
 		leader.PeerUp(nonMember)
@@ -152,7 +151,7 @@ func TestCommandsOfAStrangerAreRefused(t *testing.T) {
 	})
 }
 
-// The commands of one member take only its share, so the commands of others have room.
+// Each member has its own quota of uncommitted commands, so one member cannot starve the others.
 func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, _ := threeWithRejections(t)
@@ -188,8 +187,7 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 	})
 }
 
-// Two clusters with one key learn of each other when two of their servers are connected. They do
-// not disturb each other.
+// Two clusters that share a key detect each other when their servers connect, and neither disrupts the other.
 func TestTwoClustersLearnOfEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
@@ -206,7 +204,7 @@ func TestTwoClustersLearnOfEachOther(t *testing.T) {
 	})
 }
 
-// A server that joins one of two clusters tells the servers of the other cluster.
+// A server that joins one of two clusters notifies the servers of the other one.
 func TestNewMemberGreetsTheOtherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, _ := threeWithRejections(t)

@@ -9,15 +9,15 @@ import (
 	"tabraft/raft"
 )
 
-// busy is the clock of a computer that has too much to do. Again and again, a server waits for a
-// processor, for up to longest. So its timers and messages are late.
+// busy is the clock of an overloaded computer. The server is repeatedly descheduled for up to longest, which delays its
+// timers and messages.
 type busy struct {
 	Clock
 	longest atomic.Int64 // in nanoseconds
 	seed    uint64
 }
 
-// late returns when the server does something that is due at a time.
+// late returns the time at which the server actually runs a task that is due at the given time.
 func (b *busy) late(due time.Duration) time.Duration {
 	longest := b.longest.Load()
 	turn := time.Duration(longest) + 30*time.Millisecond
@@ -26,7 +26,7 @@ func (b *busy) late(due time.Duration) time.Duration {
 	return max(due, began+time.Duration(waits))
 }
 
-// wait delays the loop.
+// wait blocks the event loop.
 func (b *busy) wait() { now := b.Now(); time.Sleep(b.late(now) - now) }
 
 func (b *busy) Timer(fire func()) Timer { return busyTimer{b, b.Clock.Timer(fire)} }
@@ -38,8 +38,7 @@ type busyTimer struct {
 
 func (t busyTimer) Reset(at time.Duration) { t.Timer.Reset(t.on.late(max(at, t.on.Now()))) }
 
-// Servers keep their leader even if everything on their computers is up to a second late. When the
-// load ends, a lost leader is soon replaced again.
+// The leader does not change even if scheduling delays reach a second. Once the load ends, failover is fast again.
 func TestBusyComputersKeepALeader(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var computers []*busy
@@ -72,7 +71,7 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		leader := c.leader()
-		c.part(leader, true) // no connection closes, which would be quicker
+		c.part(leader, true) // a closed connection would trigger failover sooner
 		start := c.clock.Now()
 		c.until("another leads", 2*defaults.ElectionTimeout+100*time.Millisecond, func() bool {
 			for _, s := range c.others(leader) {
@@ -86,9 +85,9 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 	})
 }
 
-// A few delays change nothing, and neither does a suspension. After one more delay, a server waits
-// longer for its leader, for some seconds.
-func TestStrain(t *testing.T) {
+// Neither a suspension nor a few scheduling delays change the election timeout. One more delay extends it for some
+// seconds.
+func TestRepeatedDelaysExtendTheElectionTimeout(t *testing.T) {
 	const timeout, ms = 400 * time.Millisecond, time.Millisecond
 	var s overload
 	for _, c := range []struct{ now, late, added time.Duration }{

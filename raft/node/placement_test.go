@@ -10,15 +10,15 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// placed is the transport of a server in one of two places.
-type placed struct {
+// siteTransport is the transport of a server at one of two sites.
+type siteTransport struct {
 	Transport
-	isAway    func(raft.ID) bool // whether a server is in the other place
-	roundTrip time.Duration      // between the places
+	isAway    func(raft.ID) bool // whether a server is at the other site
+	roundTrip time.Duration      // between the sites
 	faults    *Faults
 }
 
-func (p placed) Send(to raft.ID, frame []byte) bool {
+func (p siteTransport) Send(to raft.ID, frame []byte) bool {
 	delay := time.Duration(0)
 	if p.isAway(to) {
 		delay = p.roundTrip / 2
@@ -27,16 +27,16 @@ func (p placed) Send(to raft.ID, frame []byte) bool {
 	return true
 }
 
-func (p placed) RoundTrip(to raft.ID) time.Duration {
+func (p siteTransport) RoundTrip(to raft.ID) time.Duration {
 	if p.isAway(to) {
 		return p.roundTrip
 	}
 	return 2 * linkDelay
 }
 
-// The first server is far from the two others, and leads. One of them takes over, once. For a small difference, nobody
-// does.
-func TestLeadershipComesNearer(t *testing.T) {
+// The leader is far from the other two servers, so one of them takes over, exactly once. A small difference in latency
+// causes no transfer.
+func TestLeadershipMovesNearTheMajority(t *testing.T) {
 	tier.Once(t)
 	for _, c := range []struct {
 		roundTrip time.Duration
@@ -46,13 +46,13 @@ func TestLeadershipComesNearer(t *testing.T) {
 			all := newCluster(t)
 			all.configure = func(cfg *Config) {
 				far := func(id raft.ID) bool { return (id == 1) != (cfg.ID == 1) }
-				cfg.Transport = placed{cfg.Transport, far, c.roundTrip,
+				cfg.Transport = siteTransport{cfg.Transport, far, c.roundTrip,
 					NewFaults(all.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
 			}
 			all.form(3)
 			before := all.term()
 			if all.leader().id != 1 {
-				t.Fatal("the founder does not lead")
+				t.Fatal("the first server does not lead")
 			}
 			time.Sleep(10 * time.Minute)
 			if moves := all.term() - before; moves != c.moves || (all.leader().id != 1) != (c.moves > 0) {
@@ -62,7 +62,7 @@ func TestLeadershipComesNearer(t *testing.T) {
 	}
 }
 
-// After a move, the new leader's majority answers in less than half the time, so nobody wants to move back.
+// A transfer at least halves the leader's latency to a majority, so leadership never moves back.
 func TestNearerIsNeverMutual(t *testing.T) {
 	for toLeader := time.Duration(0); toLeader < time.Second; toLeader += 10 * time.Millisecond {
 		for own := 10 * time.Millisecond; own < time.Second; own += 10 * time.Millisecond {

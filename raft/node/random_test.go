@@ -31,7 +31,7 @@ type randomRun struct {
 	*cluster
 	random  *rand.Rand
 	ended   map[raft.ID]error // servers that stopped by themselves
-	reports []reportInFlight  // in no order
+	reports []reportInFlight  // unordered
 }
 
 type reportInFlight struct {
@@ -64,7 +64,7 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 // any returns one of the servers, which may be down.
 func (c *randomRun) any() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
 
-// act causes or mends a fault, and then waits. Most calls only wait.
+// act injects or heals a fault, and then waits. Most calls only wait.
 func (c *randomRun) act() {
 	switch s, other := c.any(), c.any(); c.random.IntN(40) {
 	case 0:
@@ -90,7 +90,7 @@ func (c *randomRun) act() {
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)
 }
 
-// sendReports sends the StorageReport of one server to another one, and delivers those of any earlier moment.
+// sendReports puts one server's storage report in flight, and delivers reports that were sent at any earlier time.
 func (c *randomRun) sendReports(from, to *server) {
 	if from.Node != nil && from != to {
 		c.reports = append(c.reports, reportInFlight{from.id, to.id, from.StorageReport(to.id)})
@@ -143,7 +143,7 @@ func (c *randomRun) heal() {
 	}
 }
 
-// noteStopped notes which servers have stopped by themselves.
+// noteStopped records the servers that have stopped on their own.
 func (c *randomRun) noteStopped() {
 	for _, s := range c.running() {
 		if err := s.Err(); err != nil {
@@ -153,9 +153,9 @@ func (c *randomRun) noteStopped() {
 	}
 }
 
-// A command that was reported as executed is in the log, and one that was reported as not executed
-// is not. A read sees everything that was answered before. Each client gets one answer.
-func TestRandomAnswers(t *testing.T) {
+// A command that succeeded is in the log, and one that definitely failed is not. A read sees every write that was
+// acknowledged before it. Each request gets exactly one reply.
+func TestRepliesAreCorrectUnderRandomFaults(t *testing.T) {
 	eachSeed(t, 0, func(t *testing.T, c *randomRun) {
 		c.start(4)
 		c.start(5)
@@ -208,9 +208,9 @@ func TestRandomAnswers(t *testing.T) {
 	})
 }
 
-// Servers join, are removed, and are away for so long that they are removed. In the end each server
-// is a member, or knows that it was removed.
-func TestRandomMembers(t *testing.T) {
+// Servers join and are removed, either on request or after a long absence. In the end, each server is a member or knows
+// that it was removed.
+func TestRandomMembershipChanges(t *testing.T) {
 	eachSeed(t, 3*time.Second, func(t *testing.T, c *randomRun) {
 		for end := c.clock.Now() + 30*time.Second; c.clock.Now() < end; c.act() {
 			c.noteStopped()

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// seen reports whether a read on s sees a command that was answered before.
+// seen reports whether a read on s observes a previously acknowledged command.
 func (c *cluster) seen(s *server, command string) bool {
 	c.t.Helper()
 	r, err := s.Read(c.t.Context())
@@ -70,7 +70,7 @@ func TestLearnerReads(t *testing.T) {
 	})
 }
 
-// Many reads cost a few messages.
+// Concurrent reads are batched, so they need only a few messages.
 func TestReadsShareTickets(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var asked int
@@ -126,7 +126,7 @@ func TestReadWithoutQuorum(t *testing.T) {
 	})
 }
 
-// A leader that was replaced, and does not know it yet, must not answer reads.
+// A deposed leader must not serve reads, even if it does not know yet that it was deposed.
 func TestNoStaleReadFromReplacedLeader(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		old := c.leader()
@@ -139,7 +139,7 @@ func TestNoStaleReadFromReplacedLeader(t *testing.T) {
 		var leader *server
 		c.until("the others elect", 3*time.Second, func() bool { leader = c.leader(); return leader != nil && leader != old })
 		c.propose(leader, "new")
-		go func() { // a read that begins after the command was answered
+		go func() { // this read starts after the command was acknowledged
 			_, err := old.Read(t.Context())
 			read <- err == nil && !slices.Contains(old.machine.applied(), "new")
 		}()
@@ -153,8 +153,8 @@ func TestNoStaleReadFromReplacedLeader(t *testing.T) {
 	})
 }
 
-// A read is asked again if its request is lost, or if the leader crashes.
-func TestReadsAreAskedAgain(t *testing.T) {
+// A read is retried if its request is lost, or if the leader crashes.
+func TestReadsAreRetried(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
 		follower := c.others(leader)[0]
@@ -180,7 +180,7 @@ func TestReadsAreAskedAgain(t *testing.T) {
 
 func TestReadsOfAStoppedServer(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		s := c.start(2) // no cluster lets it in
+		s := c.start(2) // no cluster admits it
 		done := make(chan error, maxOutstanding+2)
 		for range maxOutstanding + 1 {
 			s.ReadFunc(0, func(_ ReadResult, err error) { done <- err })

@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// These tests lose the data of a minority after the membership has changed, or start a second history.
+// In these tests, a minority loses its data after a membership change, or a second history is started.
 
 // grow lets servers join until the cluster has size voters, and commits the command "acknowledged".
 func (f *bootstrapCluster) grow(size int, joining ...raft.ID) {
@@ -37,13 +37,13 @@ func TestOldCopyOfTheFirstServerWaitsForTheOthers(t *testing.T) {
 		f.down(1, 2, 3)
 		old.recovery.Suspect, f.disks[1] = "copied", old
 		f.up(1)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		f.up(2, 3)
 		f.settle("alone", "acknowledged")
 	})
 }
 
-func TestServerDoesNotLeadWhileItReplaysItsTimeAsSoleVoter(t *testing.T) {
+func TestServerDoesNotLeadWhileReplayingASoleVoterConfiguration(t *testing.T) {
 	withBootstrapCluster(t, 1, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft = 0, raft.Config{} }
 		f.up(1)
@@ -56,7 +56,7 @@ func TestServerDoesNotLeadWhileItReplaysItsTimeAsSoleVoter(t *testing.T) {
 		f.up(1)
 		f.until("it has a part of the log", time.Minute, func() bool { return f.servers[1].Status().LastIndex > 0 })
 		f.down(2, 3)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		if st := f.servers[1].Status(); len(st.Configuration.Voters) != 1 || len(st.Recovery.Waiting) != 1 {
 			t.Errorf("with %v it waits for %v", st.Configuration, st.Recovery.Waiting)
 		}
@@ -76,7 +76,7 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 		f.down(1, 2, 4, 5)
 		one.recovery.Suspect, two.recovery.Suspect, f.disks[1], f.disks[2] = "copied", "copied", one, two
 		f.up(1, 2, 3)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		f.up(4, 5)
 		f.settle("acknowledged")
 	})
@@ -109,7 +109,7 @@ func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
 		f.partition(leader.id, late, false)
 		must.Succeed(t, <-answer)
 		f.down(leader.id)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		f.partition(late, deaf, false)
 		f.partition(late, victim, false)
 		f.settle("acknowledged")
@@ -132,7 +132,7 @@ func TestRecoveryDoesNotWaitForARemovedServerThatIsStillListed(t *testing.T) {
 	})
 }
 
-func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
+func TestSoleServerThatBootstrapsAgainStopsPermanently(t *testing.T) {
 	withBootstrapCluster(t, 1, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1)
 		f.grow(3, 2, 3)
@@ -144,7 +144,7 @@ func TestSoleServerThatBootstrapsAgainStopsForGood(t *testing.T) {
 		f.until("it stops", time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
 		f.down(1, 2, 3)
 		f.up(1)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		f.down(1)
 		f.up(2, 3)
 		f.settle("acknowledged")
@@ -181,7 +181,7 @@ func TestMajorityBootstrapsIfAskedTo(t *testing.T) {
 		withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 			f.configure = func(cfg *Config) { cfg.BootstrapWithMajority = slices.Contains(asked, cfg.ID) }
 			f.up(3)
-			f.staysLeaderless()
+			f.expectNoLeader()
 			f.up(2)
 			f.settle()
 			f.propose(f.servers[2], "without 1")
@@ -216,7 +216,7 @@ func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
 		f.down(1, 2)
 		old.recovery.Lost, f.disks[2] = "shorter", old
 		start(2, 3)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		start(1)
 		f.settle("acknowledged")
 

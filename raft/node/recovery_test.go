@@ -46,7 +46,7 @@ func (d *disk) admitted(cluster uint64) error {
 	return nil
 }
 
-// clone returns a copy of what is durable.
+// clone returns a copy of the durable state.
 func (d *disk) clone() *disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -56,14 +56,14 @@ func (d *disk) clone() *disk {
 	return c
 }
 
-// bootstrapCluster is a cluster that is run as package server runs one: with Bootstrap and Repair, and with traces before the
-// first frame and then at intervals.
+// bootstrapCluster runs a cluster as package server does: with Bootstrap and Repair, and with storage reports exchanged
+// before the first frame and periodically afterwards.
 type bootstrapCluster struct {
 	*cluster
 	random *rand.Rand
 	size   int
 	disks  map[raft.ID]*disk
-	// mu guards the nodes of the servers, and cut.
+	// mu guards cut and the servers' nodes.
 	mu  sync.Mutex
 	cut map[[2]raft.ID]bool
 }
@@ -115,7 +115,7 @@ func (f *bootstrapCluster) partition(a, b raft.ID, cut bool) {
 	f.net.Cut(b, a, cut)
 }
 
-// up starts servers with what their disks have. Ids above the size join.
+// up starts servers from their stored state. IDs beyond the initial cluster join it.
 func (f *bootstrapCluster) up(ids ...raft.ID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -169,7 +169,7 @@ func (f *bootstrapCluster) down(ids ...raft.ID) {
 
 func (f *bootstrapCluster) phase(id raft.ID) Phase { return f.servers[id].Status().Recovery.Phase }
 
-// settle waits until the running servers have recovered, and have applied the same commands, these among them.
+// settle waits until the running servers have recovered and applied the same commands, including the given ones.
 func (f *bootstrapCluster) settle(commands ...string) {
 	f.t.Helper()
 	f.until("all have recovered and agree", time.Minute, func() bool {
@@ -192,8 +192,8 @@ func (f *bootstrapCluster) settle(commands ...string) {
 	}
 }
 
-// staysLeaderless checks that no server is elected for a long time.
-func (f *bootstrapCluster) staysLeaderless() {
+// expectNoLeader checks that no server is elected for a long time.
+func (f *bootstrapCluster) expectNoLeader() {
 	f.t.Helper()
 	for range 200 {
 		if time.Sleep(100 * time.Millisecond); f.leader() != nil {
@@ -202,7 +202,8 @@ func (f *bootstrapCluster) staysLeaderless() {
 	}
 }
 
-// diskFaults turn a disk into a worse one, as package wal would report it. old is an earlier copy.
+// diskFaults lists ways to damage a disk, with the evidence that package wal would report. old is an earlier copy of
+// the disk.
 var diskFaults = []struct {
 	name  string
 	apply func(old *disk) *disk
@@ -212,22 +213,22 @@ var diskFaults = []struct {
 	{"restored from a copy", func(old *disk) *disk { d := old.clone(); d.recovery.Suspect = "copied"; return d }},
 }
 
-func TestBootstrapWaitsForAllFounders(t *testing.T) {
+func TestBootstrapWaitsForAllInitialMembers(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		if r := f.servers[2].Status().Recovery; r.Phase != PhaseBootstrap || !slices.Equal(r.Waiting, []raft.ID{3}) {
 			t.Errorf("%+v", r)
 		}
 		var phases []Phase
-		f.configure = func(cfg *Config) { cfg.Repair = false } // a normal bootstrap is no loss
+		f.configure = func(cfg *Config) { cfg.Repair = false } // a normal bootstrap must not count as data loss
 		f.up(3)
 		f.until("there is a leader", 5*time.Second, func() bool {
 			phases = append(phases, f.phase(1), f.phase(2), f.phase(3))
 			return f.leader() != nil
 		})
 		if f.settle(); slices.Max(phases) != PhaseBootstrap {
-			t.Errorf("a founder was in phase %d", slices.Max(phases))
+			t.Errorf("an initial member was in phase %d", slices.Max(phases))
 		}
 	})
 }
@@ -254,21 +255,21 @@ func TestEachBootstrapHasItsOwnCluster(t *testing.T) {
 	})
 }
 
-func TestFoundersWithDifferentFirstSavesWait(t *testing.T) {
+func TestInitialMembersWithDifferentFirstSavesWait(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.configure = func(cfg *Config) {
 			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.BootstrapCluster(1, 2, 3), 2, 5}, nil }
 		}
 		f.up(3)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		if r := f.servers[1].Status().Recovery; !slices.Equal(r.Mismatched, []raft.ID{3}) {
 			t.Errorf("%+v", r)
 		}
 	})
 }
 
-// Server 3 is away while 1 and 2 acknowledge a command. The power fails, server 2 loses the command, and server 1
+// Server 3 is down while 1 and 2 acknowledge a command. The power fails, server 2 loses the command, and server 1
 // starts last.
 func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 	for _, fault := range diskFaults {
@@ -281,10 +282,10 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 				f.propose(f.servers[1], "acknowledged")
 				f.down(1, 2)
 				f.disks[2] = fault.apply(old)
-				for range 2 { // it does not forget by a restart
+				for range 2 { // the loss is remembered across a restart
 					f.down(2)
 					f.up(2, 3)
-					f.staysLeaderless()
+					f.expectNoLeader()
 				}
 				if r := f.servers[2].Status().Recovery; r.Phase != PhaseSurvey || !slices.Equal(r.Waiting, []raft.ID{1}) {
 					t.Errorf("%+v", r)
@@ -298,7 +299,8 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 	}
 }
 
-// The storage shows no sign of the rollback, and all servers have restarted. Server 3 has stored what 2 had told.
+// The storage shows no sign of the rollback, and all servers have restarted. The only evidence is server 2's watermark,
+// which server 3 has saved.
 func TestStoredWatermarkShowsARollback(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
@@ -311,7 +313,7 @@ func TestStoredWatermarkShowsARollback(t *testing.T) {
 		f.down(1, 2)
 		f.disks[2] = old
 		f.up(2, 3)
-		f.staysLeaderless()
+		f.expectNoLeader()
 		f.up(1)
 		f.settle("seen by all", "acknowledged")
 	})
@@ -328,7 +330,7 @@ func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 			}
 			term, others := leader.Status().Term, f.others(leader)
 			if size == 5 {
-				f.down(others[1].id) // so it cannot hear all, and the leader is idle
+				f.down(others[1].id) // it cannot reach every server, and the leader is idle
 			}
 			f.down(others[0].id)
 			delete(f.disks, others[0].id)
@@ -341,7 +343,7 @@ func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 	}
 }
 
-// The others remember that the server abstained, and the older copy has a vote of the same term.
+// The peers remember that the server abstained, while the restored copy has a vote for the same term.
 func TestSecondRecoveryInATermIsFinal(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
@@ -355,7 +357,7 @@ func TestSecondRecoveryInATermIsFinal(t *testing.T) {
 			f.settle()
 		}
 		f.down(id)
-		f.configure = func(cfg *Config) { cfg.Repair = false } // so a further loss would end it
+		f.configure = func(cfg *Config) { cfg.Repair = false } // another loss would now stop the server
 		f.up(id)
 		f.settle()
 	})
@@ -373,7 +375,7 @@ func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
 		delete(f.disks, 3)
 		f.disks[2].recovery.Watermarks = ""
 		f.up(2, 3)
-		if f.staysLeaderless(); f.phase(3) != PhaseSurvey {
+		if f.expectNoLeader(); f.phase(3) != PhaseSurvey {
 			t.Errorf("phase %d", f.phase(3))
 		}
 		f.up(1)
@@ -381,7 +383,7 @@ func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
 	})
 }
 
-func TestEmptyFounderThatWasRemovedEnds(t *testing.T) {
+func TestEmptyInitialMemberThatWasRemovedStops(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
@@ -402,7 +404,7 @@ func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
 		delete(f.disks, 2)
 		delete(f.disks, 3)
 		f.up(1, 2, 3)
-		if f.staysLeaderless(); f.phase(2) != PhaseMajorityLost {
+		if f.expectNoLeader(); f.phase(2) != PhaseMajorityLost {
 			t.Errorf("phase %d", f.phase(2))
 		}
 		f.servers[2].AcceptLoss()
@@ -410,7 +412,7 @@ func TestLostMajorityWaitsForAcceptLoss(t *testing.T) {
 	})
 }
 
-// listedPort is a transport that knows the servers, as that of package tlsnet does.
+// listedPort is a transport that has a list of all servers, like tlsnet.Transport.
 type listedPort struct {
 	*MemoryPort
 	servers []raft.ID
@@ -418,7 +420,8 @@ type listedPort struct {
 
 func (p listedPort) Servers() []raft.ID { return p.servers }
 
-// If all directories were copied, the logs may name too few voters. Only a list of servers, or a person, can tell.
+// If every directory was restored from a copy, the logs may list too few voters. Recovery then needs either a list of
+// servers or the operator's AcceptLoss.
 func TestMovedClusterNeedsAListOrAcceptLoss(t *testing.T) {
 	for i := range 6 {
 		size, listed := 1+i/2, i%2 == 0
@@ -433,7 +436,7 @@ func TestMovedClusterNeedsAListOrAcceptLoss(t *testing.T) {
 				f.configure = func(cfg *Config) { cfg.Transport = listedPort{cfg.Transport.(*MemoryPort), f.ids()} }
 			}
 			if f.up(f.ids()...); !listed {
-				if f.staysLeaderless(); f.phase(1) != PhaseMajorityLost {
+				if f.expectNoLeader(); f.phase(1) != PhaseMajorityLost {
 					t.Errorf("phase %d", f.phase(1))
 				}
 				f.servers[1].AcceptLoss()

@@ -28,8 +28,7 @@ func (c *cluster) voters() []raft.ID {
 	return nil
 }
 
-// lose disconnects a server like a closed laptop: the others see their connections close. With lost
-// unset, it connects the server again.
+// lose disconnects a server, so the others see its connections close. If lost is false, it reconnects the server.
 func (c *cluster) lose(s *server, lost bool) {
 	c.part(s, lost)
 	for _, other := range c.others(s) {
@@ -41,7 +40,7 @@ func (c *cluster) lose(s *server, lost bool) {
 	}
 }
 
-func TestAwayServerIsRemoved(t *testing.T) {
+func TestAbsentServerIsRemoved(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
 		c.form(4)
@@ -72,9 +71,9 @@ func TestAwayServerIsRemoved(t *testing.T) {
 	})
 }
 
-// Servers that are away are removed only if fewer servers are needed afterwards. A teacher may
-// close one of three tabs, and explain for a minute what a majority is.
-func TestRemovalOnlyIfFewerServersAreNeeded(t *testing.T) {
+// Absent servers are removed only if that shrinks the quorum. So a teacher can close one of three tabs, and take a
+// minute to explain majorities.
+func TestRemovalOnlyIfTheQuorumShrinks(t *testing.T) {
 	tier.Once(t)
 	for _, test := range []struct{ voters, gone, left int }{
 		{2, 1, 2}, {3, 1, 3}, {3, 2, 3}, {4, 1, 3}, {4, 2, 4}, {5, 1, 5}, {5, 2, 3}, {6, 1, 5}, {6, 2, 5}, {7, 3, 5},
@@ -102,8 +101,8 @@ func TestRemovalOnlyIfFewerServersAreNeeded(t *testing.T) {
 	}
 }
 
-// A teacher divides five servers into three and two. Their connections stay open, so no server is
-// away, however long the partition lasts.
+// Five servers are partitioned into three and two. Their connections stay open, so none counts as absent, however long
+// the partition lasts.
 func TestPartitionedServersStay(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -119,9 +118,9 @@ func TestPartitionedServersStay(t *testing.T) {
 	})
 }
 
-// One of three servers is away for long, and stays a member until a new server replaces it. This is
-// one change, so that two of three servers are enough all the time.
-func TestNewcomerReplacesAwayServer(t *testing.T) {
+// One of three servers is absent for a long time, and stays a member until a new server replaces it. The replacement is
+// a single change, so the quorum stays at two of three.
+func TestNewServerReplacesAbsentServer(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
 		c.three()
@@ -142,9 +141,9 @@ func TestNewcomerReplacesAwayServer(t *testing.T) {
 	})
 }
 
-// A server is suspended, and removed meanwhile. When it goes on, it finds the news among the
-// messages that came meanwhile. It must end with ErrRemovedAway, so that a tab joins as a new
-// server. A server that is removed while it runs ends with ErrRemoved.
+// A server is removed while it is suspended, and finds the notification in its inbox when it resumes. It must stop with
+// ErrRemovedAway, so that its tab rejoins as a new server. A server that is removed while running stops with ErrRemoved
+// instead.
 func TestSuspendedServerEndsWithErrRemovedAway(t *testing.T) {
 	for _, after := range []time.Duration{removeAfter, 3 * time.Second} {
 		t.Run(after.String(), func(t *testing.T) { stopUntilRemoved(t, after) })
@@ -156,7 +155,7 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 		c.configure = func(cfg *Config) { cfg.RemoveAfter = after }
 		c.form(4)
 		asleep, awake := c.others(c.leader())[0], make(chan struct{})
-		asleep.call(func() { asleep.answers = append(asleep.answers, func() { <-awake }) }, nil) // stops the loop
+		asleep.call(func() { asleep.answers = append(asleep.answers, func() { <-awake }) }, nil) // blocks the event loop
 		for _, s := range c.others(asleep) {
 			s.PeerDown(asleep.id)
 		}
@@ -178,8 +177,8 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 	})
 }
 
-// A server restarts just when it is being removed for being away. It sees the removal in its log,
-// and must still end with ErrRemovedAway. If it is removed later, somebody wanted that.
+// A server restarts just as it is being removed for absence. It sees the removal in its log, and must still stop with
+// ErrRemovedAway. A later removal counts as deliberate.
 func TestRestartedServerEndsWithErrRemovedAway(t *testing.T) {
 	for _, after := range []time.Duration{0, awayAfter + time.Second} {
 		ofThree(t, func(t *testing.T, c *cluster) {
@@ -231,7 +230,7 @@ func TestSetRemoveAfter(t *testing.T) {
 		if st := leader.Status(); len(st.Configuration.Voters) != 4 || len(st.Removals) != 0 || st.RemoveAfter != 0 {
 			t.Errorf("switched off: %v, removals %v", st.Configuration, st.Removals)
 		}
-		leader.SetRemoveAfter(time.Nanosecond) // raised to MinRemoveAfter, so that no server is removed between two heartbeats
+		leader.SetRemoveAfter(time.Nanosecond) // clamped to MinRemoveAfter, which exceeds the heartbeat interval
 		c.until("it is removed", MinRemoveAfter, func() bool { return len(c.voters()) == 3 })
 		time.Sleep(removeAfter)
 		if len(c.voters()) != 3 || leader.Status().RemoveAfter != MinRemoveAfter {
@@ -240,7 +239,7 @@ func TestSetRemoveAfter(t *testing.T) {
 	})
 }
 
-// A learner that is away is removed, too.
+// Absent learners are removed too.
 func TestSilentLearnerIsRemoved(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -279,7 +278,7 @@ func (t suspendableTimer) Reset(at time.Duration) {
 	t.Timer.Reset(at - time.Duration(t.clock.slept.Load()))
 }
 
-// Time that the leader was suspended does not count as silence.
+// Time during which the leader was suspended does not count as its followers' silence.
 func TestSuspensionDoesNotCountAsSilence(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		clock := &suspendableClock{SystemClock: c.clock}
@@ -313,8 +312,8 @@ func TestSuspensionDoesNotCountAsSilence(t *testing.T) {
 	})
 }
 
-// While a server was away, the cluster replaced all servers that it knew. It learns of its removal
-// from servers that it does not know.
+// While a server was down, every member that it knew was replaced. It must learn of its removal from servers that it
+// has never seen.
 func TestServerLearnsOfRemovalFromUnknownServers(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -340,9 +339,8 @@ func TestServerLearnsOfRemovalFromUnknownServers(t *testing.T) {
 	})
 }
 
-// A leader must not tell a server of its removal after another leader was elected. The new leader
-// may have let the server in.
-func TestReplacedLeaderDoesNotEndAMember(t *testing.T) {
+// A deposed leader must not notify a server of its removal, because the new leader may have admitted it.
+func TestDeposedLeaderDoesNotStopAMember(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Raft.DisableCheckQuorum = true }
 		c.three()
@@ -350,9 +348,9 @@ func TestReplacedLeaderDoesNotEndAMember(t *testing.T) {
 		others := c.others(old)
 		c.part(old, true)
 		c.until("the others elect", 3*time.Second, func() bool { l := c.leader(); return l != nil && l != old })
-		c.net.Cut(4, old.id, true) // or the old leader, which never steps down here, may let it in
+		c.net.Cut(4, old.id, true) // otherwise the old leader, which never steps down here, may admit it
 		fresh := c.start(4)
-		c.until("it is let in", 3*time.Second, func() bool { return len(c.voters()) == 4 })
+		c.until("it is admitted", 3*time.Second, func() bool { return len(c.voters()) == 4 })
 		c.net.Cut(fresh.id, old.id, false)
 		c.net.Cut(others[0].id, fresh.id, true) // so that it campaigns
 		c.net.Cut(others[1].id, fresh.id, true)
@@ -363,7 +361,7 @@ func TestReplacedLeaderDoesNotEndAMember(t *testing.T) {
 	})
 }
 
-// recorder is a Transport that keeps the answers to Joins.
+// recorder is a Transport that records the replies to Join requests.
 type recorder struct {
 	Transport
 	answers chan wire.JoinReply
@@ -376,7 +374,7 @@ func (r recorder) Send(to raft.ID, frame []byte) bool {
 	return r.Transport.Send(to, frame)
 }
 
-// Every Join gets an answer that helps its sender.
+// Every Join request gets a reply that tells the sender what to do next.
 func TestEveryJoinIsAnswered(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		answers := make(chan wire.JoinReply, 100)
@@ -425,9 +423,9 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	})
 }
 
-// A host has three tabs, and a guest four. Only five servers vote, so the host's tabs go on when
-// the guest's laptop is closed.
-func TestClusterGoesOnWhenGuestsLeave(t *testing.T) {
+// A host has three tabs and a guest has four. Only five servers vote, so the host's tabs keep a quorum when the guest's
+// laptop is closed.
+func TestClusterContinuesWhenGuestsLeave(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.RemoveAfter = removeAfter }
 		c.three()
@@ -447,9 +445,8 @@ func TestClusterGoesOnWhenGuestsLeave(t *testing.T) {
 	})
 }
 
-// A standby replaces a voter that is gone. When the voter comes back, it becomes a standby. A
-// reloaded page keeps its place.
-func TestStandbyReplacesLostVoter(t *testing.T) {
+// A learner replaces a lost voter, which becomes a learner when it returns. A reloaded page stays a voter.
+func TestLearnerReplacesLostVoter(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Voters = 3 }
 		c.three()
@@ -480,20 +477,20 @@ func TestStandbyReplacesLostVoter(t *testing.T) {
 	})
 }
 
-// A voter was removed while it was away. Now a server leads that it knows as a standby only. It
-// learns of its removal all the same.
-func TestRemovedVoterMeetsAFormerStandby(t *testing.T) {
+// A voter was removed while it was down, and the current leader is only a learner in its configuration. It must still
+// learn of its removal.
+func TestRemovedVoterMeetsAFormerLearner(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Voters, cfg.RemoveAfter = 3, 5*time.Second }
 		c.form(3)
 		c.start(4)
-		c.until("the standby is in", 5*time.Second, func() bool {
+		c.until("the learner is in", 5*time.Second, func() bool {
 			st := c.servers[3].Status()
 			return st.Configuration.IsMember(4) && st.ConfigurationIndex <= st.CommitIndex
 		})
 		must.Succeed(t, c.leader().Transfer(t.Context(), 1))
 		c.servers[3].crash()
-		c.until("the standby votes, and the voter is removed", 20*time.Second, func() bool {
+		c.until("the learner votes, and the voter is removed", 20*time.Second, func() bool {
 			conf := c.servers[4].Status().Configuration
 			return conf.IsVoter(4) && !conf.IsMember(3) && !conf.Joint()
 		})
@@ -510,9 +507,9 @@ func TestRemovedVoterMeetsAFormerStandby(t *testing.T) {
 	})
 }
 
-// A learner crashes before it knows that it is in. It is removed while it is away, and asks to be let
-// in again. While it catches up, its log first shows the removal.
-func TestLetInAgainAfterRemoval(t *testing.T) {
+// A learner crashes before it learns of its admission, is removed while it is down, and then requests to join again.
+// While it catches up, its log temporarily shows the removal.
+func TestReadmissionAfterRemoval(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
 		c.three()

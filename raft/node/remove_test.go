@@ -35,8 +35,8 @@ func TestRemoveRefusesToLeaveNoLiveQuorum(t *testing.T) {
 	}
 }
 
-// The first server has never heard from another leader before the transfer, like a server that was away.
-func TestServerThatRemovesItselfWasNotAway(t *testing.T) {
+// Before the transfer, the first server has never heard from another leader. That must not be mistaken for absence.
+func TestSelfRemovalDoesNotCountAsAbsence(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		first := c.start(1)
 		c.start(2)

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// The leader's answer to a command from before a restart is not taken for the answer to a new one.
-func TestAnswerFromBeforeARestart(t *testing.T) {
+// A reply to a command from before a restart must not be mistaken for the reply to a new command.
+func TestReplyFromBeforeARestartIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, run := newCluster(t), uint64(0)
 		c.configure = func(cfg *Config) { run++; cfg.Rand = rand.New(rand.NewPCG(run, 0)) }
@@ -30,14 +30,14 @@ func TestAnswerFromBeforeARestart(t *testing.T) {
 	})
 }
 
-// While nothing can be committed, a follower sends its commands again. If the leader refuses a
-// second copy, the first one may still be executed.
+// A follower retries its commands while nothing can commit. If the leader rejects a retry, the original may still be
+// executed.
 func TestOverloadedMeansNotExecuted(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
 		others := c.others(leader)
 		for _, s := range others {
-			s.storage.Stall(true) // nothing can commit, heartbeats are answered
+			s.storage.Stall(true) // nothing can commit, but heartbeats still get replies
 		}
 		const n = 60
 		errs, done := make([]error, n), make(chan int, n)
@@ -67,7 +67,8 @@ func TestOverloadedMeansNotExecuted(t *testing.T) {
 	})
 }
 
-// A leader with too much that is not committed says so, to its own clients and to those of others.
+// A leader that has reached its limit of uncommitted bytes names that limit in the error, for local and forwarded
+// commands alike.
 func TestUncommittedLimitIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

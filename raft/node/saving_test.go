@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// storageEvents has the errors of the EventStorage events.
+// storageEvents collects the errors of EventStorage events.
 type storageEvents struct {
 	mu   sync.Mutex
 	list []error
@@ -39,7 +39,7 @@ func (s *storageEvents) are(t *testing.T, want ...error) {
 	}
 }
 
-// If a save does not end, the leader reports it, and lets another server lead.
+// If a save hangs, the leader reports it and transfers leadership.
 func TestLeaderWithStalledStorageTransfersLeadership(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var news storageEvents
@@ -82,15 +82,14 @@ func TestLeaderWithStalledStorageTransfersLeadership(t *testing.T) {
 	})
 }
 
-// If no other server could lead, a leader with stalled storage stays. It goes on when its storage
-// does.
+// A leader with stalled storage stays in office if no other server could lead, and resumes when its storage does.
 func TestLeaderStaysIfNoOtherServerCanLead(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		servers int
-		stalled raft.ID // servers 1, the leader, to stalled have stalled storage
+		stalled raft.ID // servers 1 (the leader) through this ID have stalled storage
 		gone    raft.ID
-		soon    raft.ID // crashes after it has stored entries that the leader has not
+		soon    raft.ID // this server crashes after it has stored entries that the leader lacks
 	}{{"alone", 1, 1, 0, 0}, {"of two", 2, 1, 0, 0}, {"all stalled", 3, 3, 0, 0}, {"most stalled", 3, 2, 0, 0}, {"one gone", 3, 1, 3, 0},
 		{"one goes soon", 5, 2, 0, 5}} {
 		t.Run(c.name, func(t *testing.T) {
@@ -161,8 +160,8 @@ func TestSuspensionDoesNotCountAsSlowSave(t *testing.T) {
 	})
 }
 
-// dropsTimeoutNow is a Transport that loses all TimeoutNow messages, and counts transfers. A
-// transfer has several such messages.
+// dropsTimeoutNow is a Transport that drops all TimeoutNow messages. It counts transfers, each of which sends several
+// such messages.
 type dropsTimeoutNow struct {
 	Transport
 	clock Clock
@@ -185,8 +184,8 @@ func (d dropsTimeoutNow) Send(to raft.ID, frame []byte) bool {
 	return d.Transport.Send(to, frame)
 }
 
-// A transfer delays commands. So a leader whose transfers fail waits for transferPause.
-func TestFailedTransfersAreRepeatedSeldom(t *testing.T) {
+// A transfer delays commands, so after a failed one the leader waits for transferPause.
+func TestFailedTransfersAreRateLimited(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var tries atomic.Int32
 		var last atomic.Int64
@@ -204,8 +203,8 @@ func TestFailedTransfersAreRepeatedSeldom(t *testing.T) {
 	})
 }
 
-// When nothing more happens, a server stores what is committed. So it shows everything that was
-// answered as soon as it starts again, without the others.
+// An idle server saves its commit index, so after a restart it can apply all acknowledged commands without contacting
+// its peers.
 func TestCommitIsStoredWhenIdle(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		c.propose(c.leader(), "the last one today")

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// sentFrames is a Transport that keeps all frames.
+// sentFrames is a Transport that records all frames.
 type sentFrames struct {
 	to     []raft.ID
 	frames [][]byte
@@ -80,7 +80,7 @@ func TestFollowersShareFrames(t *testing.T) {
 	}
 }
 
-// On a fast network, a follower that has missed some messages catches up at once, also while more is written.
+// On a fast network, a follower that has missed messages catches up immediately, even under continuous writes.
 func TestFollowerCatchesUpWhileOthersWrite(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.formWithin(3, 10*time.Second)

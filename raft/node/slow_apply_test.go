@@ -45,7 +45,7 @@ func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atom
 		c.form(size)
 		c.announce()
 		c.propose(c.leader(), "first")
-		c.agreed()
+		c.awaitAgreement()
 		all := c.running()
 		for _, from := range all {
 			for _, to := range all {
@@ -70,23 +70,23 @@ func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atom
 // report passes a server's storage report to another one every second, until either stops.
 func report(from, to *Node) {
 	for ; from.Err() == nil && to.Err() == nil; time.Sleep(time.Second) {
-		_ = to.HandleStorageReport(from.cfg.ID, from.StorageReport(raft.None)) // it is well-formed
+		_ = to.HandleStorageReport(from.cfg.ID, from.StorageReport(raft.None)) // the report is well-formed
 	}
 }
 
-// The follower's commands exceed what may wait for the leader's Apply. The third server is down.
+// The follower proposes more commands than the leader may queue for Apply. The third server is down.
 func TestLeaderWhoseApplyHangsHandsOver(t *testing.T) {
 	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
 		leader := c.leader()
-		c.aFollower().crash()
-		follower := c.aFollower()
+		c.anyFollower().crash()
+		follower := c.anyFollower()
 		stalled[leader.id].Store(true)
 		c.mustProposeAll(follower, strings.Repeat("x", 150_000), 64)
 		if st := leader.Status(); c.leader() != follower || st.ApplySilent < slowApply || follower.Status().ApplySilent > 0 {
 			t.Fatalf("server %d leads, and the old leader's Apply has taken %v", c.leader().id, st.ApplySilent)
 		}
 		stalled[leader.id].Store(false)
-		if all := c.agreed(); len(all) != 65 || leader.Status().ApplySilent > 0 {
+		if all := c.awaitAgreement(); len(all) != 65 || leader.Status().ApplySilent > 0 {
 			t.Errorf("%d commands are applied, and Apply has taken %v", len(all), leader.Status().ApplySilent)
 		}
 		if e := seen(); len(e) != 3 || e[0].Err == nil || e[1].Peer != follower.id || e[2].Err != nil {
@@ -110,7 +110,7 @@ func TestLeadershipLeavesAllServersWhoseApplyHangs(t *testing.T) {
 
 func TestApplyThatHangsEverywhereCausesNoElection(t *testing.T) {
 	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
-		defer c.sameTerm()()
+		defer c.expectNoElection()()
 		for i := range stalled {
 			stalled[i].Store(true)
 		}

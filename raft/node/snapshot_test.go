@@ -17,8 +17,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// smallLogs makes servers take snapshots often, and keep no entries behind them.
-func smallLogs(cfg *Config) {
+// frequentSnapshots makes servers take frequent snapshots and retain no compacted entries.
+func frequentSnapshots(cfg *Config) {
 	cfg.SnapshotBytes = 4 << 10
 	cfg.Raft.RetainedBytes = -1
 }
@@ -55,7 +55,7 @@ func TestAutomaticSnapshots(t *testing.T) {
 		var mu sync.Mutex
 		taken := map[raft.ID][]uint64{}
 		c.configure = func(cfg *Config) {
-			smallLogs(cfg)
+			frequentSnapshots(cfg)
 			id := cfg.ID
 			cfg.Observer = func(e Event) {
 				if e.Kind == EventSnapshot {
@@ -75,7 +75,7 @@ func TestAutomaticSnapshots(t *testing.T) {
 			if len(at) < 4 {
 				t.Errorf("%s took %d snapshots, at %v", id, len(at), at)
 			}
-			// Here a snapshot has all commands. The next snapshot waits until as many bytes are
+			// A snapshot contains all commands here, and the next one is taken only after as many bytes have been
 			// applied again.
 			if last := len(at) - 1; last > 1 && at[last]-at[last-1] <= at[1]-at[0] {
 				t.Errorf("%s does not take snapshots less often as they grow: %v", id, at)
@@ -112,7 +112,7 @@ func TestAutomaticSnapshots(t *testing.T) {
 
 func TestLateServersGetSnapshots(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		c.configure = smallLogs
+		c.configure = frequentSnapshots
 		c.three()
 		gone := c.servers[3]
 		gone.crash()
@@ -164,7 +164,7 @@ func TestSnapshotOnDemand(t *testing.T) {
 
 func TestSnapshotFailsWhenNothingIsApplied(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		s := c.start(2) // no cluster lets it in
+		s := c.start(2) // no cluster admits it
 		if _, err := s.Snapshot(t.Context()); err != ErrNothingApplied {
 			t.Errorf("error %v", err)
 		}
@@ -179,7 +179,7 @@ func TestSnapshotTooLarge(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var refused atomic.Int32
 		c.configure = func(cfg *Config) {
-			smallLogs(cfg)
+			frequentSnapshots(cfg)
 			cfg.Raft.MaxSnapshotBytes = 1000
 			cfg.Observer = func(e Event) {
 				if e.Kind == EventRejected && errors.Is(e.Err, ErrSnapshotTooLarge) {
@@ -222,18 +222,18 @@ func TestRestoreFails(t *testing.T) {
 	})
 }
 
-// A leader is cut off, with a command of its own and one of a follower in its log. When it is back,
-// a snapshot replaces these entries. Both commands must be sent to the new leader, and answered.
+// A leader is partitioned with one local and one forwarded command in its log. When it rejoins, a snapshot replaces
+// those entries. Both commands must be resent to the new leader and get a reply.
 func TestCommandsReplacedByASnapshotAreSentAgain(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		c.configure = smallLogs
+		c.configure = frequentSnapshots
 		c.three()
 		c.start(4)
 		c.untilVoters(4)
 		c.start(5)
 		c.untilVoters(5)
 		old := c.leader()
-		var partner *server // cut off together with the old leader
+		var partner *server // partitioned together with the old leader
 		for _, s := range c.others(old) {
 			partner = s
 		}
@@ -291,16 +291,15 @@ func TestCommandsReplacedByASnapshotAreSentAgain(t *testing.T) {
 	})
 }
 
-// The old leader's command is committed by the others before the snapshot. The old leader cannot
-// know its result, so it has the command committed once more. Sessions would make it take effect
-// once.
+// The other servers commit the old leader's command before they take the snapshot. The old leader cannot learn the
+// result, so it resubmits the command. Only sessions would deduplicate it.
 func TestCommittedCommandReplacedByASnapshotIsSentAgain(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		c.configure = smallLogs
+		c.configure = frequentSnapshots
 		c.three()
 		old := c.leader()
 		for _, s := range c.others(old) {
-			c.net.Cut(s.id, old.id, true) // it hears no answer, they hear it
+			c.net.Cut(s.id, old.id, true) // one-way partition: it can send but not receive
 		}
 		answered := make(chan error, 1)
 		old.ProposeFunc([]byte("x"), 0, func(r Result, err error) {
@@ -334,31 +333,31 @@ func TestCommittedCommandReplacedByASnapshotIsSentAgain(t *testing.T) {
 	})
 }
 
-// longState is a state machine whose snapshots take long. It notes those that a leader takes.
-type longState struct {
-	node        atomic.Pointer[Node]
-	all, asHead int
+// slowSnapshotMachine is a state machine with slow snapshots. It counts the snapshots taken while its server leads.
+type slowSnapshotMachine struct {
+	node          atomic.Pointer[Node]
+	all, asLeader int
 }
 
-func (m *longState) Snapshot() []byte {
-	if m.all++; m.node.Load().core.View().Role == raft.Leader { // the loop calls this
-		m.asHead++
+func (m *slowSnapshotMachine) Snapshot() []byte {
+	if m.all++; m.node.Load().core.View().Role == raft.Leader { // safe, because the event loop is the caller
+		m.asLeader++
 	}
 	time.Sleep(200 * time.Millisecond)
 	return nil
 }
 
-func (m *longState) Apply(uint64, []byte) []byte { return nil }
-func (m *longState) Restore([]byte) error        { return nil }
+func (m *slowSnapshotMachine) Apply(uint64, []byte) []byte { return nil }
+func (m *slowSnapshotMachine) Restore([]byte) error        { return nil }
 
-// A leader whose snapshots take long lets another voter lead before the next one.
-func TestLeaderStepsAsideForLongSnapshots(t *testing.T) {
+// A leader with slow snapshots transfers leadership before it takes the next one.
+func TestLeaderTransfersLeadershipBeforeLongSnapshots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		machines := map[raft.ID]*longState{}
+		machines := map[raft.ID]*slowSnapshotMachine{}
 		c.configure = func(cfg *Config) {
-			smallLogs(cfg)
-			machines[cfg.ID] = &longState{}
+			frequentSnapshots(cfg)
+			machines[cfg.ID] = &slowSnapshotMachine{}
 			cfg.Machine = machines[cfg.ID]
 		}
 		c.three()
@@ -375,8 +374,8 @@ func TestLeaderStepsAsideForLongSnapshots(t *testing.T) {
 		for id, m := range machines {
 			c.servers[id].Stop()
 			all += m.all
-			if m.asHead > 1 { // before the first one it does not know how long that takes
-				t.Errorf("server %v took %d of %d snapshots while it led", id, m.asHead, m.all)
+			if m.asLeader > 1 { // it learns the duration only from its first snapshot
+				t.Errorf("server %v took %d of %d snapshots while it led", id, m.asLeader, m.all)
 			}
 		}
 		if all < 12 {

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// sendTerm delivers one message of a high term to every server.
+// sendTerm delivers one message with a high term to every server.
 func (c *cluster) sendTerm(from raft.ID, typ raft.MessageType, term uint64) {
 	for _, s := range c.running() {
 		if s.id == from {
@@ -21,9 +21,9 @@ func (c *cluster) sendTerm(from raft.ID, typ raft.MessageType, term uint64) {
 	}
 }
 
-// A message with a term that is far too high must not raise the term of any server. After the
-// highest possible term there could be no election.
-func TestFarTermIsRefused(t *testing.T) {
+// A message with an implausibly high term must not raise any server's term, because no election is possible after the
+// maximum term.
+func TestImplausibleTermIsRefused(t *testing.T) {
 	for _, typ := range []raft.MessageType{raft.AppendEntriesReply, raft.RequestVoteReply, raft.AppendEntries, raft.RequestVote} {
 		for _, from := range []raft.ID{nonMember, 3} {
 			ofThree(t, func(t *testing.T, c *cluster) {
@@ -43,9 +43,9 @@ func TestFarTermIsRefused(t *testing.T) {
 	}
 }
 
-// A server that campaigned while it was being removed answers the leader's last heartbeat with its
-// higher term. The leader goes on.
-func TestAnswerOfRemovedServerDoesNotDeposeLeader(t *testing.T) {
+// A server that campaigned during its removal replies to the last heartbeat with a higher term. The leader must not
+// step down.
+func TestReplyOfRemovedServerDoesNotDeposeLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
 		term := leader.Status().Term

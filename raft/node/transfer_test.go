@@ -31,7 +31,7 @@ func TestTransfer(t *testing.T) {
 				others := c.others(leader)
 				target := others[0]
 				asker := map[string]*server{"leader": leader, "target": target, "third": others[1]}[by]
-				// All servers propose commands all the time. None of the commands may fail.
+				// All servers propose continuously, and no command may fail.
 				ctx, cancel := context.WithCancel(t.Context())
 				failed := make(chan error, 3)
 				for _, s := range c.running() {
@@ -71,7 +71,7 @@ func TestTransferFails(t *testing.T) {
 		leader := c.leader()
 		target, third := c.others(leader)[0], c.others(leader)[1]
 		if err := third.Transfer(t.Context(), 99); !errors.Is(err, ErrNotMember) {
-			t.Errorf("to a stranger: %v", err)
+			t.Errorf("to a non-member: %v", err)
 		}
 		c.net.Cut(leader.id, target.id, true)
 		for _, by := range []*server{leader, third} {
@@ -132,7 +132,7 @@ func TestHandOver(t *testing.T) {
 		old := c.leader()
 		start := c.clock.Now()
 		old.HandOver()
-		old.HandOver() // a second one does nothing
+		old.HandOver() // a second call does nothing
 		var leader *server
 		c.until("another leads", time.Second, func() bool {
 			leader = nil
@@ -154,7 +154,7 @@ func TestHandOver(t *testing.T) {
 			t.Error(back.Err())
 		}
 		follower := c.others(leader)[0]
-		follower.HandOver() // it has nothing to hand over
+		follower.HandOver() // a follower has nothing to hand over
 		time.Sleep(time.Second)
 		if c.leader() != leader {
 			t.Error("a follower that left has changed the leader")
@@ -162,11 +162,11 @@ func TestHandOver(t *testing.T) {
 	})
 }
 
-// HandOver works at any moment of the loop's work.
+// HandOver works whatever the event loop is doing when it is called.
 func TestHandOverUnderLoad(t *testing.T) {
 	for after := range 20 {
 		withCluster(t, func(t *testing.T, c *cluster) {
-			c.configure = smallLogs
+			c.configure = frequentSnapshots
 			c.three()
 			old := c.leader()
 			for _, s := range c.running() {

@@ -21,14 +21,14 @@ func (l versioned) Upgrade(version uint8) error {
 	return nil
 }
 
-// toOld is a Transport that loses the frames which a released program refuses: it knows no
+// oldVersionTransport is a Transport that drops the frames that a released version rejects because it does not know
 // EntryUpgrade.
-type toOld struct {
+type oldVersionTransport struct {
 	Transport
 	isOld func(raft.ID) bool
 }
 
-func (t toOld) Send(to raft.ID, frame []byte) bool {
+func (t oldVersionTransport) Send(to raft.ID, frame []byte) bool {
 	f, err := wire.Decode(frame)
 	for _, m := range f.Messages {
 		if err == nil && t.isOld(to) && slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.EntryUpgrade }) {
@@ -38,14 +38,13 @@ func (t toOld) Send(to raft.ID, frame []byte) bool {
 	return t.Transport.Send(to, frame)
 }
 
-// A server with an old program applies no command that follows an upgrade. It has them all when its
-// program is updated.
+// A server on an old version applies no command after an upgrade entry. It applies them all once it is updated.
 func TestOldServerStopsAtUpgrade(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		updated := false
 		isOld := func(id raft.ID) bool { return id == 3 && !updated }
 		c.configure = func(cfg *Config) {
-			cfg.Transport = toOld{cfg.Transport, isOld}
+			cfg.Transport = oldVersionTransport{cfg.Transport, isOld}
 			if !isOld(cfg.ID) {
 				cfg.Machine = versioned{cfg.Machine.(*list)}
 			}

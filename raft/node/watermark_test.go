@@ -16,9 +16,9 @@ func notifyRemoval(to *server, from raft.ID) {
 	to.Deliver(from, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeRemoved, Leader: from}))
 }
 
-// A server believes that it was removed only if it has asked. Otherwise any server in the room
-// could make a member delete its state.
-func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
+// A server accepts a removal notice only in reply to its own request. Otherwise any server in the room could make a
+// member delete its state.
+func TestUnsolicitedRemovalNoticeIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
 		told := func(when string, s *server) {
@@ -40,7 +40,7 @@ func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
 			t.Errorf("%d refused", refused)
 		}
 
-		// After a while it asks, since the cluster may have replaced all servers that it knows.
+		// After a while it does ask, because every member that it knows may have been replaced.
 		time.Sleep(membership.StrandedAfter + 2*membership.RetryInterval)
 		notifyRemoval(leader, nonMember)
 		<-leader.Done()
@@ -50,12 +50,12 @@ func TestUnaskedNewsOfRemovalIsIgnored(t *testing.T) {
 	})
 }
 
-// An answer that comes long after the question is ignored.
-func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
+// A reply that arrives long after the request is ignored.
+func TestLateRemovalNoticeIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.start(1)
 		late := c.start(2)
-		late.PeerUp(nonMember) // late asks the stranger, too, until it is let in
+		late.PeerUp(nonMember) // late also sends requests to the non-member until it is admitted
 		c.until("it is in", 5*time.Second, func() bool { st := late.Status(); return st.Configuration.IsVoter(2) && st.Leader == 1 })
 		time.Sleep(joinReplyTimeout + time.Second)
 		c.servers[1].crash()
@@ -68,10 +68,10 @@ func TestLateNewsOfRemovalIsIgnored(t *testing.T) {
 	})
 }
 
-// A new server joins only a cluster that it has asked.
-func TestUnaskedJoinReplyIsIgnored(t *testing.T) {
+// A new server joins only a cluster to which it has sent a request.
+func TestUnsolicitedJoinReplyIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		fresh := c.start(4) // no PeerUp: with it, the server could ask the stranger first
+		fresh := c.start(4) // no PeerUp, which could make it contact the non-member first
 		h := wire.Header{Cluster: testCluster + 1, From: nonMember}
 		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: nonMember}))
 		synctest.Wait()
@@ -81,7 +81,7 @@ func TestUnaskedJoinReplyIsIgnored(t *testing.T) {
 	})
 }
 
-// A server that a full cluster does not let in learns the reason at once, and stays without a cluster.
+// A server that a full cluster rejects learns the reason immediately, and remains outside any cluster.
 func TestServerLearnsThatClusterIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -95,7 +95,7 @@ func TestServerLearnsThatClusterIsFull(t *testing.T) {
 		}
 		fresh := c.start(4)
 		fresh.PeerUp(nonMember)
-		synctest.Wait() // it has asked
+		synctest.Wait() // it has sent its request
 		h := wire.Header{Cluster: testCluster, From: nonMember}
 		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeFull, Leader: nonMember}))
 		synctest.Wait()

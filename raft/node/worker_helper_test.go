@@ -20,7 +20,7 @@ import (
 type memorySnapshots struct {
 	mu    sync.Mutex
 	files map[string][]byte
-	err   error // of Create
+	err   error // returned by Create
 }
 
 func (s *memorySnapshots) Create(write func(io.Writer) (string, error)) error {
@@ -67,15 +67,15 @@ func (s *memorySnapshots) names() (names []string) {
 	return names
 }
 
-// tunable is a list that drops no duplicates. A command "sleep DURATION ..." takes that long, and "answer BYTES ..."
-// has a result of that size.
-type tunable struct {
+// tunableMachine is a list that does not deduplicate. The command "sleep DURATION ..." takes that long to apply, and
+// "answer BYTES ..." returns a result of that size.
+type tunableMachine struct {
 	*list
-	delay time.Duration // of every command
-	pause time.Duration // of every snapshot
+	delay time.Duration // added to every command
+	pause time.Duration // added to every snapshot
 }
 
-func (m *tunable) Apply(index uint64, command []byte) []byte {
+func (m *tunableMachine) Apply(index uint64, command []byte) []byte {
 	time.Sleep(m.delay)
 	if rest, ok := strings.CutPrefix(string(command), "sleep "); ok {
 		d, _ := time.ParseDuration(strings.Fields(rest)[0])
@@ -88,13 +88,13 @@ func (m *tunable) Apply(index uint64, command []byte) []byte {
 	return result
 }
 
-func (m *tunable) Snapshot() []byte {
+func (m *tunableMachine) Snapshot() []byte {
 	time.Sleep(m.pause)
 	return m.list.Snapshot()
 }
 
 // streaming is a tunable Streamer.
-type streaming struct{ *tunable }
+type streaming struct{ *tunableMachine }
 
 func (m streaming) SnapshotStream() func(io.Writer) error {
 	commands := m.applied()
@@ -119,7 +119,7 @@ type workers struct {
 	stream bool
 	pause  time.Duration
 	delays map[raft.ID]time.Duration
-	old    map[raft.ID]bool // started by Start
+	old    map[raft.ID]bool // the servers that use Start instead
 }
 
 // withWorkers runs a test in virtual time with a cluster that has no servers yet.
@@ -127,7 +127,7 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
 	withCluster(t, func(t *testing.T, plain *cluster) {
 		c := &workers{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
 		c.launch = func(cfg Config) (*Node, error) {
-			machine := &tunable{cfg.Machine.(*list), c.delays[cfg.ID], c.pause}
+			machine := &tunableMachine{cfg.Machine.(*list), c.delays[cfg.ID], c.pause}
 			if cfg.Machine = machine; c.stream {
 				cfg.Machine = streaming{machine}
 			}
@@ -143,7 +143,7 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
 	})
 }
 
-// announce has all servers exchange their StorageReport, as a network does when they connect.
+// announce exchanges storage reports between all servers, as a transport does when they connect.
 func (c *workers) announce() {
 	for _, from := range c.running() {
 		for _, to := range c.running() {
@@ -157,7 +157,7 @@ func (c *workers) announce() {
 	}
 }
 
-func (c *workers) aFollower() *server {
+func (c *workers) anyFollower() *server {
 	leader := c.leader()
 	return c.running()[slices.IndexFunc(c.running(), func(s *server) bool { return s != leader })]
 }
@@ -189,8 +189,9 @@ func (c *workers) mustProposeAll(s *server, prefix string, count int) {
 	}
 }
 
-// agreed waits until all servers have applied the same commands, checks that none was applied twice, and returns them.
-func (c *workers) agreed() []string {
+// awaitAgreement waits until all servers have applied the same commands, checks that none was applied twice, and
+// returns them.
+func (c *workers) awaitAgreement() []string {
 	c.t.Helper()
 	for _, s := range c.running() {
 		var err error
@@ -215,8 +216,8 @@ func (c *workers) mustSnapshot(s *server) {
 	}
 }
 
-// sameTerm returns a function that fails the test if there was an election meanwhile.
-func (c *workers) sameTerm() func() {
+// expectNoElection returns a function that fails the test if there was an election meanwhile.
+func (c *workers) expectNoElection() func() {
 	term := c.leader().Status().Term
 	return func() {
 		c.t.Helper()

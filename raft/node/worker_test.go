@@ -17,13 +17,13 @@ func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
 	for command, count := range map[string]int{"sleep 50ms": 200, "sleep 20s": 2} {
 		withWorkers(t, func(t *testing.T, c *workers) {
 			c.three()
-			defer c.sameTerm()()
-			wait := c.proposeAll(c.aFollower(), command, count)
+			defer c.expectNoElection()()
+			wait := c.proposeAll(c.anyFollower(), command, count)
 			time.Sleep(time.Second)
 			_, err := c.leader().Read(t.Context())
 			must.Succeed(t, err)
-			if errs := wait(); len(errs) > 0 || len(c.agreed()) != count {
-				t.Errorf("%s: %d applied, %v", command, len(c.agreed()), errs)
+			if errs := wait(); len(errs) > 0 || len(c.awaitAgreement()) != count {
+				t.Errorf("%s: %d applied, %v", command, len(c.awaitAgreement()), errs)
 			}
 		})
 	}
@@ -36,7 +36,7 @@ func TestSlowFollowersSlowTheLeaderDown(t *testing.T) {
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
 		c.delays = map[raft.ID]time.Duration{2: 100 * time.Millisecond, 3: 100 * time.Millisecond}
 		c.three()
-		defer c.sameTerm()()
+		defer c.expectNoElection()()
 		const size = 180 << 10
 		command := strings.Repeat("x", size)
 		for i := range maxBacklog/size + 60 {
@@ -54,7 +54,7 @@ func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.stream, c.pause = true, 10*time.Second
 		c.three()
-		leader, sameTerm := c.leader(), c.sameTerm()
+		leader, expectNoElection := c.leader(), c.expectNoElection()
 		captured := c.propose(leader, "first").Index
 		go leader.Node.Snapshot(t.Context())
 		for i := 0; leader.Status().SnapshotIndex == 0; i++ {
@@ -67,27 +67,27 @@ func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
 		if index := leader.Status().SnapshotIndex; index != captured {
 			t.Errorf("the snapshot is of entry %d, not %d", index, captured)
 		}
-		sameTerm()
-		before := len(c.agreed())
+		expectNoElection()
+		before := len(c.awaitAgreement())
 		leader.crash()
 		c.start(leader.id)
-		if after := len(c.agreed()); after != before || leader.machine.restores() != 1 {
+		if after := len(c.awaitAgreement()); after != before || leader.machine.restores() != 1 {
 			t.Errorf("%d commands after a restart, %d before", after, before)
 		}
 	})
 }
 
-func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
+func TestSlowNonStreamingSnapshotCausesNoElection(t *testing.T) {
 	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
 		c.pause = 8 * time.Second
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = 500 }
 		c.three()
-		defer c.sameTerm()()
+		defer c.expectNoElection()()
 		for i := range 40 {
-			c.propose(c.aFollower(), fmt.Sprint(i))
+			c.propose(c.anyFollower(), fmt.Sprint(i))
 		}
-		if c.agreed(); c.leader().Status().SnapshotIndex == 0 {
+		if c.awaitAgreement(); c.leader().Status().SnapshotIndex == 0 {
 			t.Error("there was no snapshot")
 		}
 	})
@@ -96,7 +96,7 @@ func TestSlowSnapshotOfBytesCausesNoElection(t *testing.T) {
 // large fills the state with a dozen blocks, and has all servers take a snapshot.
 func (c *workers) large() {
 	c.mustProposeAll(c.leader(), strings.Repeat("x", 50_000), 30)
-	c.agreed()
+	c.awaitAgreement()
 	for _, s := range c.running() {
 		c.mustSnapshot(s)
 	}
@@ -110,14 +110,14 @@ func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
 		c.large()
 		joiner := c.start(4)
 		c.untilVoters(4)
-		if all := c.agreed(); len(all) != 30 || joiner.machine.restores() != 1 {
+		if all := c.awaitAgreement(); len(all) != 30 || joiner.machine.restores() != 1 {
 			t.Errorf("%d commands, %d restores", len(all), joiner.machine.restores())
 		}
 		c.propose(joiner, "more")
 		c.mustSnapshot(joiner)
 		joiner.crash()
 		c.start(4)
-		if all, files := c.agreed(), c.stores[4].names(); len(all) != 31 || len(files) != 1 {
+		if all, files := c.awaitAgreement(), c.stores[4].names(); len(all) != 31 || len(files) != 1 {
 			t.Errorf("%d commands, the files %v", len(all), files)
 		}
 	})
@@ -159,7 +159,7 @@ func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 					return f != nil && f.received > 0
 				})
 				fault(c, joiner)
-				if all := c.agreed(); len(all) < 30 || joiner.Status().SnapshotErr != nil {
+				if all := c.awaitAgreement(); len(all) < 30 || joiner.Status().SnapshotErr != nil {
 					t.Errorf("%d commands, %v", len(all), joiner.Status().SnapshotErr)
 				}
 			})
@@ -189,13 +189,13 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 				t.Fatal("the transfer does not end")
 			}
 		}
-		if c.agreed(); joiner.machine.restores() != 1 {
+		if c.awaitAgreement(); joiner.machine.restores() != 1 {
 			t.Errorf("%d restores", joiner.machine.restores())
 		}
 	})
 }
 
-func TestStreamersLogLeavesMemory(t *testing.T) {
+func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 	tier.Long(t)
 	tier.Once(t)
 	withWorkers(t, func(t *testing.T, c *workers) {
@@ -208,11 +208,11 @@ func TestStreamersLogLeavesMemory(t *testing.T) {
 				c.propose(c.leader(), fmt.Sprint(name, i, strings.Repeat("x", size)))
 			}
 		}
-		away := c.aFollower()
+		away := c.anyFollower()
 		away.crash()
 		write("while away", 80)
 		c.start(away.id)
-		if c.agreed(); away.machine.restores() > 0 {
+		if c.awaitAgreement(); away.machine.restores() > 0 {
 			t.Error("the leader has not kept the log for a follower that was away")
 		}
 		write("together", 10)
@@ -224,7 +224,7 @@ func TestStreamersLogLeavesMemory(t *testing.T) {
 		away.crash()
 		c.start(away.id) // its storage has all entries
 		joiner := c.start(4)
-		if all := c.agreed(); len(all) != 90 || joiner.machine.restores() != 1 || away.machine.restores() > 0 {
+		if all := c.awaitAgreement(); len(all) != 90 || joiner.machine.restores() != 1 || away.machine.restores() > 0 {
 			t.Errorf("%d commands, %d and %d restores", len(all), joiner.machine.restores(), away.machine.restores())
 		}
 	})
@@ -257,7 +257,7 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 						c.start(leader.id)
 					}
 				}
-				if all := c.agreed(); len(all) != 30 {
+				if all := c.awaitAgreement(); len(all) != 30 {
 					t.Errorf("%d commands", len(all))
 				}
 			})
@@ -280,7 +280,7 @@ func TestFailedSnapshotIsReportedAndLosesNothing(t *testing.T) {
 				t.Errorf("%v and %v, want %v", err, leader.Status().SnapshotErr, want)
 			}
 			c.start(4)
-			if all := c.agreed(); len(all) != 30 {
+			if all := c.awaitAgreement(); len(all) != 30 {
 				t.Errorf("%d commands", len(all))
 			}
 		})
@@ -320,8 +320,8 @@ func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
 		slow := c.proposeAll(leader, "sleep 1m", 1)
 		time.Sleep(time.Second)
 		errs := c.proposeAll(leader, "c", maxOutstanding+9)()
-		if len(errs) != 10 || !errors.Is(errs[0], ErrOverloaded) || len(slow()) > 0 || len(c.agreed()) != maxOutstanding {
-			t.Errorf("%d applied, %d refused", len(c.agreed()), len(errs))
+		if len(errs) != 10 || !errors.Is(errs[0], ErrOverloaded) || len(slow()) > 0 || len(c.awaitAgreement()) != maxOutstanding {
+			t.Errorf("%d applied, %d refused", len(c.awaitAgreement()), len(errs))
 		}
 	})
 }

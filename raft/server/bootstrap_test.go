@@ -44,7 +44,7 @@ func TestRestoredServerStartsFromItsDirectory(t *testing.T) {
 	m.awaitLog("not restoring")
 }
 
-// Nobody should believe that a backup was restored if it was not.
+// Start fails instead of silently ignoring a backup that it cannot restore.
 func TestStartRefuses(t *testing.T) {
 	used := startMembers(t, 1)[0]
 	good := used.backup()
@@ -93,8 +93,8 @@ func TestEachBootstrapAndRestoreHasItsOwnCluster(t *testing.T) {
 	}
 }
 
-// Servers that were told to bootstrap different clusters do not.
-func TestFoundersMustAgree(t *testing.T) {
+// Servers with different bootstrap configurations do not form a cluster.
+func TestInitialMembersMustAgree(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
 	all[1].cfg.Servers = append(slices.Clone(all[1].cfg.Servers), fixture.Addresses(t, 1)...)
@@ -165,7 +165,7 @@ func (c brokenConnection) Write(b []byte) (int, error) {
 	return c.ResponseRecorder.Write(b)
 }
 
-func TestFailedBackupIsNoSuccess(t *testing.T) {
+func TestFailedBackupIsReported(t *testing.T) {
 	m := startMembers(t, 1)[0]
 	func() {
 		defer func() {
@@ -182,7 +182,8 @@ func TestFailedBackupIsNoSuccess(t *testing.T) {
 	}
 }
 
-// owners is the state machine of the example, which has written the folders of testdata at those commits.
+// owners is the example's state machine. The folders in testdata were written with it, at the commits that they are
+// named after.
 type owners map[string]string
 
 func (o owners) Apply(_ uint64, command []byte) []byte {

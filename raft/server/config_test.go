@@ -40,7 +40,7 @@ func TestTimeouts(t *testing.T) {
 	}
 }
 
-// forward passes the connections of a listener on to an address, like a port mapping.
+// forward proxies a listener's connections to an address, like a port mapping.
 func forward(l net.Listener, to string) {
 	for {
 		in, err := l.Accept()
@@ -195,8 +195,8 @@ func TestUnsafeTLSConfigIsRefused(t *testing.T) {
 	}
 }
 
-// reconnect restarts a server, which makes new connections with the others, and checks that both take it. The others
-// run on with the files that they have now.
+// reconnect restarts a server, and checks that both other servers accept its new connections. The other servers keep
+// running with their current files.
 func reconnect(t *testing.T, all []*member, state string) {
 	t.Helper()
 	m := all[2]
@@ -226,7 +226,7 @@ func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
 				reconnect(t, all, fmt.Sprint("step ", step))
 			}
 		}
-		fixture.WriteKey(t, all[0].cfg.Key, old) // in the middle of a renewal, the key does not fit
+		fixture.WriteKey(t, all[0].cfg.Key, old) // halfway through a renewal, the key does not match
 		reconnect(t, all, "half")
 	})
 	t.Run("a CA", func(t *testing.T) {
@@ -251,7 +251,7 @@ func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
 		all[2].stop()
 		all[2].install(fixture.Issue(t, old, fixture.Year))
 		start(all[2])
-		all[0].awaitLog("unknown authority") // the old CA counts no more
+		all[0].awaitLog("unknown authority") // the old CA is no longer trusted
 	})
 }
 
@@ -305,7 +305,7 @@ func TestExpiryIsAMetricAndAWarning(t *testing.T) {
 	}
 }
 
-func TestExpiryWarningComesOnceADay(t *testing.T) {
+func TestExpiryWarningIsLoggedOncePerDay(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	m.install(fixture.Issue(t, nil, 31*24*time.Hour))
 	w := certificates{config: m.cfg.tlsConfig}

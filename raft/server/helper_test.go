@@ -51,7 +51,8 @@ type member struct {
 	out *logBuffer
 }
 
-// newMembers returns servers that have not started. They have one certificate, each in files of its own.
+// newMembers returns servers that have not started yet. They share one certificate, but each has its own copy of the
+// files.
 func newMembers(t *testing.T, n int) []*member {
 	t.Helper()
 	addresses, shared := fixture.Addresses(t, n), fixture.Issue(t, nil, fixture.Year)
@@ -89,7 +90,7 @@ func startMembers(t *testing.T, n int) []*member {
 	return all
 }
 
-// install replaces the server's key and certificate file, which gets further certificates after its own.
+// install replaces the server's key and certificate files. Extra certificates are appended after the server's own.
 func (m *member) install(own *fixture.Credential, more ...*fixture.Credential) {
 	m.t.Helper()
 	fixture.WriteKey(m.t, m.cfg.Key, own)

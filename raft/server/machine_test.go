@@ -21,7 +21,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// store is a node.Streamer that counts how often it has applied each command. A result is its command twice.
+// store is a node.Streamer that counts how often it has applied each command. The result of a command is that command
+// repeated twice.
 type store struct{ values map[string]int }
 
 func (s *store) Apply(_ uint64, command []byte) []byte {
@@ -33,7 +34,7 @@ func (s *store) Apply(_ uint64, command []byte) []byte {
 }
 
 func (s *store) SnapshotStream() func(io.Writer) error {
-	frozen := maps.Clone(s.values) // quick, because commands wait meanwhile
+	frozen := maps.Clone(s.values) // must be quick, because it blocks commands
 	return func(w io.Writer) error {
 		out := gob.NewEncoder(w)
 		for key, value := range frozen {
@@ -79,7 +80,8 @@ func startStores(all ...*member) {
 	}
 }
 
-// proposeAll proposes count commands of about size bytes at once, and calls meanwhile after the first result.
+// proposeAll proposes count commands of about size bytes at once, and calls the function meanwhile after the first
+// result.
 func (m *member) proposeAll(name string, count, size int, meanwhile func()) {
 	var all sync.WaitGroup
 	var first sync.Once
@@ -96,7 +98,7 @@ func (m *member) proposeAll(name string, count, size int, meanwhile func()) {
 	all.Wait()
 }
 
-// wantOnce checks that a number of commands were applied, each once.
+// wantOnce checks that the expected number of commands were applied, each exactly once.
 func (m *member) wantOnce(count int) {
 	m.t.Helper()
 	var values map[string]int
@@ -231,7 +233,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	taken := make(chan uint64)
 	go func() { index, _ := m.Snapshot(t.Context()); taken <- index }()
 	<-machine.captured
-	for round := range 2 { // more than is prepared at once
+	for round := range 2 { // more than a prepared snapshot can hold
 		m.proposeAll(fmt.Sprint("during ", round, ": "), 40, 150_000, func() {})
 	}
 	machine.resume <- struct{}{}
@@ -245,7 +247,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	m.wantOnce(82)
 }
 
-// huge is a state machine whose snapshot has a size.
+// huge is a state machine with a snapshot of the given size.
 type huge struct {
 	text
 	size int

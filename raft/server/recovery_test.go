@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// rollBackInPlace restores files as the snapshot of a disk does: nothing shows that they were changed.
+// rollBackInPlace restores files as a disk snapshot does, leaving no evidence that they changed.
 func rollBackInPlace(t *testing.T, dir, old string) {
 	for _, name := range []string{"log-a", "log-b", "length"} {
 		b, err := os.ReadFile(filepath.Join(old, name))
@@ -25,7 +25,7 @@ func rollBackInPlace(t *testing.T, dir, old string) {
 	}
 }
 
-// powerCut lets servers 1 and 2 acknowledge "red" while 3 is away. Then all stop, and server 2 loses it.
+// powerCut lets servers 1 and 2 acknowledge "red" while 3 is down. Then all stop, and server 2 loses it.
 func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member {
 	t.Helper()
 	all := startMembers(t, 3)
@@ -79,15 +79,15 @@ func TestDiskFaultOnAMinorityLosesNothing(t *testing.T) {
 	})
 }
 
-// This is the limit that the manual states.
-func TestRollbackWithoutATraceOrAWitnessIsNotNoticed(t *testing.T) {
+// The manual documents this limitation.
+func TestRollbackWithoutAnyEvidenceIsNotDetected(t *testing.T) {
 	tier.Long(t)
 	all := powerCut(t, rollBackInPlace)
 	start(all[1], all[2])
 	all[1].want("green")
 }
 
-func TestAcceptLossGoesOnWithoutTheMissingServer(t *testing.T) {
+func TestAcceptLossContinuesWithoutTheMissingServer(t *testing.T) {
 	tier.Long(t)
 	all := powerCut(t, fixture.DiskFaults[0].Apply)
 	start(all[1], all[2])

@@ -2,7 +2,7 @@ package sim
 
 import "testing"
 
-// BenchmarkRun measures deliveries a second on one core, with all rules checked.
+// BenchmarkRun measures deliveries per second on one core, with all invariants checked.
 func BenchmarkRun(b *testing.B) {
 	var sum Stats
 	for i := range b.N {

@@ -8,9 +8,9 @@ import (
 	"tabraft/raft"
 )
 
-// bug.go: injected bugs, which are environments that break the core's contract on purpose. Even a correct core then
-// violates Raft's safety. This shows that the checkers detect violations and that Shrink works, and why the core needs
-// each part of the contract.
+// bugs.go: injected bugs, each of which makes the environment break the core's contract. Even a correct core then
+// violates Raft's safety. That shows that the checkers and Shrink work, and why the core needs each part of the
+// contract.
 
 type bug uint8
 
@@ -39,7 +39,7 @@ var bugs = map[string]bug{
 	"bad-clocks": badClocks,
 }
 
-// Bugs lists the possible values of Settings.Flaw.
+// Bugs lists the possible values of Settings.Bug.
 func Bugs() []string { return slices.Sorted(maps.Keys(bugs)) }
 
 func (w *world) injectAtStart(s *server, st *raft.Stored) {

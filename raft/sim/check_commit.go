@@ -34,8 +34,8 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 	}
 }
 
-// checkQuorum checks that a quorum has stored a committed entry. It does not use the core's own
-// count, which may be wrong. A server that has lost data may have stored the entry before.
+// checkQuorum checks that a quorum has stored a committed entry. It does not rely on the core's own count, which is
+// under test. A server that has lost data may have stored the entry before.
 func (w *world) checkQuorum(index uint64) {
 	f := &w.commits[index]
 	for _, half := range [2][]raft.ID{f.conf.Voters, f.conf.Outgoing} {

@@ -59,25 +59,25 @@ func (w *world) checkHistories() {
 // observed converts the operation for the linearizability checker. No client writes an empty value, so "" stands for an
 // absent key. Operations of the same event may have happened in either order.
 func (o *op) observed() linearizability.Op {
-	told := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1),
+	seen := linearizability.Op{Client: o.client.name, Key: o.key, Value: o.value, Call: time.Duration(2*o.call + 1),
 		Err: linearizability.OK}
 	switch o.kind {
 	case opPut:
-		told.Kind = linearizability.Put
+		seen.Kind = linearizability.Put
 	case opCAS:
-		told.Kind, told.Old = linearizability.Swap, o.expected.Value
+		seen.Kind, seen.Old = linearizability.Swap, o.expected.Value
 		if o.result.Code == kv.Mismatch {
-			told.Err = linearizability.WrongVersion
+			seen.Err = linearizability.WrongVersion
 		}
 	case opDelete:
-		told.Kind, told.Value = linearizability.Delete, ""
+		seen.Kind, seen.Value = linearizability.Delete, ""
 	default:
-		told.Kind, told.Value = linearizability.Get, ""
+		seen.Kind, seen.Value = linearizability.Get, ""
 	}
 	if !o.unknown {
-		told.Return, told.Got = time.Duration(2*o.ret+2), o.result.Value
+		seen.Return, seen.Got = time.Duration(2*o.ret+2), o.result.Value
 	}
-	return told
+	return seen
 }
 
 func describe(ops []*op) string {

@@ -11,9 +11,9 @@ import (
 // State Machine Safety: "if a server has applied a log entry at a given index to its state machine,
 // no other server will ever apply a different log entry for the same index" (Figure 3).
 //
-// The checks show that every server applies exactly the committed entries, in order. So one map,
-// the oracle, stands for the state machines of all servers. It applies each entry once. Results and
-// old values are looked up by index.
+// The checks show that every server applies exactly the committed entries, in order. So a single map, the oracle, can
+// stand in for all servers' state machines. It applies each entry once, and results and old values are looked up by
+// index.
 
 // commit records an entry that was committed for the first time.
 func (w *world) commit(f committedEntry) {
@@ -38,7 +38,7 @@ func digest(h uint64, e *raft.Entry) uint64 {
 	return h
 }
 
-// applyEntry lets a server apply the next committed entry.
+// applyEntry makes a server apply the next committed entry.
 func (w *world) applyEntry(s *server, e *raft.Entry) {
 	if e.Index != s.applied+1 {
 		w.fail(ruleMachine, "server %d applies %d when %d is due", s.name(), e.Index, s.applied+1)
@@ -90,8 +90,8 @@ func (w *world) restore(s *server, snap *raft.Snapshot) {
 	}
 }
 
-// snapshotSizes is how many different sizes snapshots have. So two snapshots often have the same
-// size, and the core must tell their chunks apart by index and term.
+// snapshotSizes is the number of distinct snapshot sizes. It is small, so that snapshots often have the same size and
+// the core must tell their chunks apart by index and term.
 const snapshotSizes = 4
 
 // snapshotData returns stand-in data for the state after the entry at index: a digest that identifies the state, and

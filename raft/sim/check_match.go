@@ -2,9 +2,9 @@ package sim
 
 import "tabraft/raft"
 
-// A leader counts only stored entries. Up to its matchIndex of a follower, the follower's disk has
-// the same log as the leader ("index of highest log entry known to be replicated on server", Figure
-// 2). A follower in a later term, or with a damaged disk, may have lost these entries again.
+// A leader counts only durable entries: up to its matchIndex for a follower, that follower's disk has the same log as
+// the leader ("index of highest log entry known to be replicated on server", Figure 2). The exceptions are followers in
+// a later term or with a damaged disk.
 
 // matchSampling is the sampling rate of checkMatch: it checks one of this many acknowledgments in the leader's term.
 const matchSampling = 8

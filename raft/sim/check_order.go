@@ -23,7 +23,7 @@ func (w *world) checkMonotonic(s *server, was *raft.View) {
 	}
 }
 
-// checkSave checks a save that the core hands out.
+// checkSave checks a save that the core emits.
 func (w *world) checkSave(s *server, save *raft.Save) {
 	last, hard := &s.disk.lastSave, &save.HardState
 	switch {

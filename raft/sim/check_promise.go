@@ -2,8 +2,8 @@ package sim
 
 import "tabraft/raft"
 
-// A server promises nothing before it is stored: "updated on stable storage before responding to
-// RPCs" (Figure 2). Each message is compared with the sender's disk at the moment of sending.
+// A server saves its state before it acknowledges it: "updated on stable storage before responding to RPCs" (Figure 2).
+// Each message is checked against the sender's disk when it is sent.
 
 func (w *world) checkPromise(s *server, m *raft.Message) {
 	if m.From != s.id || m.To == s.id || w.server(uint8(m.To)) == nil {
@@ -12,7 +12,7 @@ func (w *world) checkPromise(s *server, m *raft.Message) {
 	d := &s.disk
 	switch m.Type {
 	case raft.RequestPreVote, raft.RequestPreVoteReply:
-		return // a pre-vote promises nothing: its term may never begin
+		return // a pre-vote is not binding, and its term may never begin
 	case raft.RequestVote:
 		w.checkStoredVote(s, m.Term, s.id)
 	case raft.RequestVoteReply:
@@ -28,7 +28,7 @@ func (w *world) checkPromise(s *server, m *raft.Message) {
 			w.checkAcknowledged(s, m)
 		}
 	case raft.ReadIndex:
-		return // no promise
+		return // nothing is acknowledged
 	}
 	if d.hard.Term < m.Term {
 		w.fail(rulePromise, "server %d sends %s of term %d, its disk knows term %d", s.name(), m.Type, m.Term, d.hard.Term)

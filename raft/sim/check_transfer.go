@@ -2,9 +2,8 @@ package sim
 
 import "tabraft/raft"
 
-// A transfer ends: "if leadership transfer does not complete after about an
-// election timeout, the prior leader aborts the transfer and resumes"
-// (dissertation, 3.10).
+// Every transfer finishes or is aborted: "if leadership transfer does not complete after about an election timeout, the
+// prior leader aborts the transfer and resumes" (dissertation, 3.10).
 
 // noteTransfer records when a leader began a transfer.
 func (w *world) noteTransfer(s *server, was *raft.View) {

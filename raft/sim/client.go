@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/kv"
 )
 
-// client.go: clients with sessions. Each has one operation at a time. It repeats the operation, at
-// the same server or another, until it gets an answer.
+// client.go: clients with sessions. Each has one operation in flight, which it retries at any server until it gets a
+// reply.
 
 // opKind is what an operation does.
 type opKind uint8
@@ -21,7 +21,7 @@ const (
 	opCAS
 	opDelete
 	opGet  // through the log
-	opRead // without the log
+	opRead // a linearizable read, which adds no entry
 	opKinds
 )
 
@@ -35,7 +35,7 @@ type op struct {
 	value    string
 	expected kv.Result // for a cas: the value that it expects
 	bytes    []byte    // the command
-	seq      uint64    // in the session
+	seq      uint64    // its sequence number in the session
 
 	call, ret int64 // the event numbers of the call and the return
 	result    kv.Result
@@ -66,7 +66,7 @@ type client struct {
 	count   int
 	seen    map[string]kv.Result // by key: the last value that it saw
 	attempt int                  // number of its last read request; replies to earlier ones are ignored
-	wake    clientSchedule       // used by chaos
+	wake    clientSchedule       // used by the random scheduler
 }
 
 // waiting is a command that a server has accepted and not yet answered.
@@ -82,8 +82,8 @@ type reader struct {
 	attempt int
 }
 
-// act begins an operation at a server, or repeats the client's unfinished one. code%8 is the kind
-// of the operation and code/8 its key.
+// act begins an operation at a server, or retries the client's unfinished one. code%8 is the kind of the operation and
+// code/8 its key.
 func (w *world) act(c *client, s *server, code uint64) {
 	switch {
 	case c.session == nil:
@@ -147,8 +147,7 @@ func (w *world) beginOp(c *client, code uint64) {
 	k.ops = append(k.ops, o)
 }
 
-// keyName returns the present key at position base. After historyLength operations a new key takes
-// its place.
+// keyName returns the current key at position base. After historyLength operations a new key takes its place.
 func (w *world) keyName(base int) string {
 	name := w.inUse[base]
 	if name == "" || len(w.history[name].ops) >= historyLength {
@@ -164,7 +163,7 @@ func (w *world) keyName(base int) string {
 func mustEncode(c *kv.Command) []byte {
 	b, err := c.AppendTo(nil)
 	if err != nil {
-		panic(err) // the clients keep to the limits
+		panic(err) // the clients stay within the limits
 	}
 	return b
 }
@@ -224,7 +223,7 @@ func (w *world) answer(c *client, o *op, index uint64) {
 		return
 	}
 	if c.op != o {
-		return // the command was repeated, and is answered already
+		return // a retry of a command that was already answered
 	}
 	w.stats[Commands]++
 	c.session.Answered(o.seq)

@@ -6,7 +6,7 @@ import "time"
 type clock struct {
 	since time.Duration // the true time of the last change
 	base  time.Duration // the clock's reading at that time
-	rate  int64         // thousandths of the true rate; 0: it stands still
+	rate  int64         // in thousandths of the true rate; 0 if it is stopped
 }
 
 // at returns the clock's reading at a given true time.

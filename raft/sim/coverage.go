@@ -10,14 +10,14 @@ import (
 
 // coverage remembers earlier events, to detect the situations in Stats that span several events.
 type coverage struct {
-	joint map[uint64]*server // by index of a joint configuration: the leader that began it
-	told  map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
-	last  *server            // the last server that was elected
-	cut   bool               // a link is cut
+	joint          map[uint64]*server // by index of a joint configuration: the leader that began it
+	timeoutNowTerm map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
+	last           *server            // the last server that was elected
+	cut            bool               // a link is cut
 }
 
-func newMeetings() coverage {
-	return coverage{joint: map[uint64]*server{}, told: map[raft.ID]uint64{}}
+func newCoverage() coverage {
+	return coverage{joint: map[uint64]*server{}, timeoutNowTerm: map[raft.ID]uint64{}}
 }
 
 func (w *world) countSent(m *raft.Message) {
@@ -26,7 +26,7 @@ func (w *world) countSent(m *raft.Message) {
 	case raft.InstallSnapshot:
 		w.stats[ChunksSent]++
 	case raft.TimeoutNow:
-		w.meet.told[m.To] = m.Term
+		w.meet.timeoutNowTerm[m.To] = m.Term
 	}
 }
 
@@ -64,7 +64,7 @@ func (w *world) countElected(s *server) {
 		w.stats[Reelected]++
 	}
 	w.meet.last = s
-	if term := w.meet.told[s.id]; term > 0 && term+1 == s.view.Term {
+	if term := w.meet.timeoutNowTerm[s.id]; term > 0 && term+1 == s.view.Term {
 		w.stats[TransfersDone]++
 	}
 }
@@ -104,7 +104,7 @@ func (w *world) countCommitted(f *committedEntry) {
 	}
 }
 
-// countChange counts a change of members that a leader has just begun.
+// countChange counts a membership change that a leader has just begun.
 func (w *world) countChange(s *server, was *raft.Configuration) {
 	conf := s.core.Configuration()
 	if !conf.Joint() {

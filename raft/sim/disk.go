@@ -17,9 +17,9 @@ type disk struct {
 	replayed raft.Stored // with Settings.Wire: the same state, from encoded saves
 
 	// These belong to the server's current incarnation.
-	writing    []*raft.Save // handed out by the core, not stored yet, in order
+	writing    []*raft.Save // emitted by the core but not stored yet, in order
 	unreported []uint64     // stored, not yet reported to the core
-	lastSave   raft.Save    // the last save handed out
+	lastSave   raft.Save    // the last save that the core emitted
 }
 
 // last returns the index of the last stored entry.

@@ -9,10 +9,9 @@ import (
 	"tabraft/raft"
 )
 
-// event.go: the events of a world. A run is a list of events, and the same list makes the same run.
-// An event must still have a meaning when Shrink leaves out other events. So it names a message by
-// its link and its content, and a save by its place in the queue. An event that has become
-// impossible does nothing.
+// event.go: the events that make up a run. The same list of events always produces the same run. An event must stay
+// meaningful when Shrink removes others, so it identifies a message by its link and content, and a save by its position
+// in the queue. An event that has become impossible does nothing.
 
 // Kind is the kind of an event.
 type Kind uint8
@@ -79,7 +78,7 @@ func (k Kind) String() string {
 
 // Event is one step of a simulation, such as a delivery or a crash. Servers and clients are numbered from 1.
 type Event struct {
-	At   time.Duration // true time; the event happens at once if this time has passed
+	At   time.Duration // true time; the event happens immediately if this time has passed
 	N    uint64
 	Kind Kind
 	A, B uint8

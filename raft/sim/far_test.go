@@ -8,14 +8,14 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// far makes the round trip 800 ms, more or less by a quarter.
+// far sets the round-trip time to 800 ms ± 25%.
 func (s *Settings) far() {
 	s.DelayMin, s.DelayMax, s.BroadcastTime = 300*time.Millisecond, 500*time.Millisecond, 600*time.Millisecond
 	s.ElectionTimeout = 350 * time.Millisecond
 	s.HeartbeatInterval, s.IdleInterval = 50*time.Millisecond, 200*time.Millisecond
 }
 
-// Servers far apart elect one leader, who stays, writes and reads.
+// Distant servers elect one stable leader, and serve writes and reads.
 func TestFarApart(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(20) {
@@ -35,7 +35,7 @@ func TestFarApart(t *testing.T) {
 	}
 }
 
-// Far apart, no fault breaks a rule, and the cluster works again afterwards.
+// With distant servers, no fault violates an invariant, and the cluster recovers afterwards.
 func TestFaultsFarApart(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(40) {

@@ -119,7 +119,7 @@ func (c *scheduler) crash(s *server, how Kind) {
 	c.after(c.upTo(c.w.set.DownMax)+1, scheduledItem{what: dueStart, a: uint8(s.id)})
 }
 
-// suspend stops a server's driver for some time. Its clock runs on or, more rarely, stands still.
+// suspend stops a server's driver for some time. Its clock keeps running or, more rarely, stops.
 func (c *scheduler) suspend(s *server) {
 	if !s.up() || s.timer.suspended > c.w.now {
 		return

@@ -7,25 +7,25 @@ import (
 	"tabraft/raft"
 )
 
-// faultFree.go: the liveness check at the end of a run. In this calm phase there are no faults: all servers are up, all
-// messages arrive, and disks are fast. The cluster must then make progress. Every client finishes its operation and
-// then a write and a read, the last membership change completes, all members recover and apply everything, and the
-// leader stays.
+// liveness.go: the liveness check at the end of a run. In this fault-free phase all servers are up, all messages
+// arrive, and disks are fast. The cluster must then make progress: every client finishes its operation and then a write
+// and a read, the last membership change completes, all members recover and apply everything, and the leader stays in
+// office.
 
 const (
-	// faultFreeStep is how long a message takes in the calm phase.
+	// faultFreeStep is how long a message takes in the fault-free phase.
 	faultFreeStep = time.Millisecond
 	// faultFreeTimeout is how long the cluster may take to recover, in election timeouts.
 	faultFreeTimeout = 200
-	// faultFreeRetry is the interval at which a waiting client retries its request, in calmSteps.
+	// faultFreeRetry is the interval at which a waiting client retries its request, in units of faultFreeStep.
 	faultFreeRetry = 100
 )
 
-// runFaultFreePhase runs the calm phase.
+// runFaultFreePhase runs the fault-free phase.
 func (w *world) runFaultFreePhase() {
 	w.faultFree, w.scheduler = true, nil
 	if w.trace != nil {
-		w.trace.line("now all is calm")
+		w.trace.line("the fault-free phase begins")
 	}
 	w.meet.cut = false
 	for _, s := range w.servers {
@@ -34,7 +34,7 @@ func (w *world) runFaultFreePhase() {
 		}
 		w.do(Event{Kind: Start, A: uint8(s.id)})
 	}
-	final := make([]int, len(w.clients)) // by client: how many operations it must begin in all
+	final := make([]int, len(w.clients)) // by client: the total number of operations that it must start
 	for i, c := range w.clients {
 		final[i] = c.count + 2 // a write and a read
 	}
@@ -49,7 +49,8 @@ func (w *world) runFaultFreePhase() {
 	w.checkHistories()
 }
 
-// runFaultFreeUntil runs rounds of the calm phase until reached returns true. It reports a violation if that takes too long.
+// runFaultFreeUntil runs rounds of the fault-free phase until reached returns true. It reports a violation if that
+// takes too long.
 func (w *world) runFaultFreeUntil(what string, reached func() bool) {
 	deadline := w.now + faultFreeTimeout*w.set.ElectionTimeout
 	for !reached() {
@@ -181,7 +182,7 @@ func (w *world) settled(final []int) bool {
 	return true
 }
 
-// members lists all members. It does not use the core's own list, which may be wrong.
+// members lists all members. It does not rely on the core's own list, which is under test.
 func members(c *raft.Configuration) []raft.ID {
 	all := slices.Concat(c.Voters, c.Outgoing, c.Learners)
 	slices.Sort(all)

@@ -25,7 +25,7 @@ const reportBeats = 3
 // loss is what a server's driver stores about damage to its disk, until the server has recovered.
 type loss struct {
 	suspect bool // the disk may have lost data
-	real    bool // it has, whether the driver is certain or not
+	real    bool // data was actually lost, whether or not the driver is certain
 	certain bool
 }
 
@@ -52,7 +52,8 @@ func (w *world) committedConfiguration() uint64 {
 	return i
 }
 
-// tolerates reports whether a set of voters may have its present losses and, unless it is nil, one at the server next.
+// tolerates reports whether a set of voters can tolerate its current losses, plus one at the server next unless that is
+// nil.
 func (w *world) tolerates(voters []raft.ID, next *server) bool {
 	lost := 0
 	for _, id := range voters {
@@ -192,7 +193,7 @@ func (c *scheduler) damage(s *server) {
 	c.do(Event{Kind: Damage, A: uint8(s.id), N: uint64(c.rng.IntN(damageKinds) | (1+c.rng.IntN(8))<<2)})
 }
 
-// exchangeReports delivers fresh reports in the calm phase.
+// exchangeReports delivers fresh reports in the fault-free phase.
 func (w *world) exchangeReports() {
 	if w.set.DamageEvery == 0 || w.now < w.nextReports {
 		return

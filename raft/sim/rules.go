@@ -2,11 +2,10 @@ package sim
 
 import "tabraft/raft"
 
-// rules.go: the rules, and when they are checked. Each rule has its own file, check_*.go. Checks
-// look only at what an input changed. By the Log Matching Property, one equal entry proves that all
-// entries before it are equal.
+// rules.go: the invariants, and when they are checked. Each has its own file, check_*.go. Checks look only at what an
+// input changed, because by the Log Matching Property one equal entry proves that all earlier entries are equal.
 
-// The rules, as Broken.Rule names them.
+// The invariants, as they are named in Broken.Rule.
 const (
 	ruleElection    = "election safety"
 	ruleMatching    = "log matching"

@@ -9,7 +9,7 @@ import (
 // Result holds the outcome of one simulation run, including the violated invariant, if any.
 type Result struct {
 	Stats  Stats
-	Broken *Broken // nil if every rule held
+	Broken *Broken // nil if every invariant held
 }
 
 // Run runs a world with the given settings. If trace is not nil, a transcript of the run is written
@@ -47,7 +47,7 @@ func Record(set Settings) (Result, []Event, error) {
 	return r, events, nil
 }
 
-// Replay runs the given events, and then the calm phase. It skips events that are impossible.
+// Replay runs the given events, and then the fault-free phase. It skips events that are impossible.
 func Replay(set Settings, events []Event, trace io.Writer) (Result, error) {
 	w, err := newWorld(set)
 	if err != nil {

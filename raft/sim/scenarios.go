@@ -6,18 +6,18 @@ import (
 	"tabraft/raft"
 )
 
-// scenarios.go: liveness checks for a healthy cluster. They run at the end of the calm phase, so they start from any state
-// that a run can leave behind.
+// scenarios.go: liveness checks for a healthy cluster. They run at the end of the fault-free phase, so they start from
+// any state that a run can leave behind.
 
 const (
-	// scenarioTime is how many election timeouts a leader must keep its leadership, also after a follower reconnects.
+	// scenarioTime is how many election timeouts a leader must keep its leadership, even after a follower reconnects.
 	scenarioTime = 8
 	// transferTime is how long a transfer may take, in election timeouts.
 	transferTime = 2
 )
 
-// runScenarios runs all drills. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only the failover
-// drill runs.
+// runScenarios runs all scenarios. Without pre-vote, CheckQuorum and stickiness the core guarantees less, so only
+// checkFailover runs.
 func (w *world) runScenarios() {
 	if w.set.hasRefinements() && w.bug != badClocks {
 		w.checkLeaderStays("nothing happened")

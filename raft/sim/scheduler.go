@@ -14,13 +14,13 @@ import (
 // client kinds.
 const (
 	dueMessage uint8 = iota // from a to b; ref is its number on the link
-	dueTimer                // of a
-	dueReady                // of a
+	dueTimer                // a's timer fires
+	dueReady                // a processes its Ready
 	dueWrite                // on a's disk; ref is a's incarnation
-	dueReport               // of a write; ref is a's incarnation
-	dueClient               // b acts, if ref is its latest wake
-	dueAgain                // b tries again, if it has waited too long for an answer
-	dueStart                // of a
+	dueReport               // a's write is reported as durable; ref is a's incarnation
+	dueClient               // b acts, if ref is its latest wake-up
+	dueAgain                // b retries, if its request has timed out
+	dueStart                // a starts
 	dueFault                // ref is the kind of fault
 	dueHeal                 // ref is the partition
 	dueThaw                 // a's clock runs again
@@ -37,7 +37,7 @@ type timer struct {
 
 // clientSchedule is the scheduler's state for one client: its wake-up, its timeout and the server that it will ask.
 type clientSchedule struct {
-	n     uint32        // number of the latest wake
+	n     uint32        // number of the latest wake-up
 	until time.Duration // when it stops waiting for an answer
 	hint  *server       // the server that it asks next; nil: any server
 }

@@ -23,18 +23,18 @@ type server struct {
 	machine *kv.Map // with Settings.Maps
 	applied uint64
 	waiting []waiting              // commands proposed here
-	asking  []reader               // reads that the core was not asked for yet
+	asking  []reader               // reads with no ReadIndex request yet
 	asked   map[uint64]readRequest // reads by ticket
 	reading []reading              // reads that wait until their index is applied
 
 	// The state after its last input.
 	view          raft.View
 	transferSince time.Duration       // when its transfer began, on its clock
-	conf          *raft.Configuration // in force
-	terms         []uint64            // of its log, by index
+	conf          *raft.Configuration // the configuration in force
+	terms         []uint64            // the terms of its log entries, by index
 
 	outgoing [MaxServers]*link
-	timer    timer // used by chaos
+	timer    timer // used by the random scheduler
 }
 
 // name is the server's number: 1, 2, 3.
@@ -100,7 +100,7 @@ func (w *world) crash(s *server, n int) {
 	clear(s.asked)
 }
 
-// Ready is called twice in one of readyTwice events, to check that the first call returned all output.
+// Once in every readyTwice events, Ready is called a second time to check that the first call returned all output.
 const readyTwice = 64
 
 func (w *world) localTime(s *server) time.Duration { return s.clock.at(w.now) }

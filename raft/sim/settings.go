@@ -27,13 +27,13 @@ const (
 	leaseSkew = 47
 )
 
-// Settings describe a world. A run depends only on its settings and its events. Chances are out of
-// 1000. Durations are in nanoseconds of virtual time. A fault with an Every of 0 never happens.
-// Otherwise the time between two faults of a kind is at most twice its Every.
+// Settings describe a world. A run depends only on its settings and its events. Probabilities are out of 1000, and
+// durations are in nanoseconds of virtual time. Each field named ...Every is the mean time between faults of its kind,
+// which are at most twice that far apart. 0 disables the fault.
 type Settings struct {
-	// Seed determines the random election timeouts and, through chaos, everything that happens.
+	// Seed determines the random election timeouts and, through the random scheduler, everything that happens.
 	Seed uint64
-	// Steps is the number of events before the calm phase.
+	// Steps is the number of events before the fault-free phase.
 	Steps int
 
 	Servers       int // 1 to MaxServers
@@ -88,10 +88,10 @@ type Settings struct {
 	// BroadcastTime is passed to every core's SetBroadcastTime.
 	BroadcastTime time.Duration `json:",omitempty"`
 
-	// Maps: every server has its own map, and takes snapshots of it. Otherwise one map stands for
-	// all servers (check_machine.go), which is faster.
+	// Maps: every server has its own map, and takes snapshots of it. Otherwise one map stands in for all servers
+	// (check_machine.go), which is faster.
 	Maps bool
-	// Wire: messages and saves are encoded and decoded on their way.
+	// Wire: messages and saves are encoded and decoded in transit.
 	Wire bool
 
 	// Bug names an injected bug, by which the simulation breaks the core's contract; see Bugs.
@@ -145,7 +145,7 @@ func Draw(seed uint64, steps int) Settings {
 	s.SnapshotChunkBytes, s.RetainedBytes = pick(50, 200, 0), pick(-1, 500, 5000)
 	s.NoPreVote, s.NoCheckQuorum, s.NoStickiness = pick(0, 0, 0, 1) == 1, pick(0, 0, 0, 1) == 1, pick(0, 0, 0, 1) == 1
 	if pick(0, 0, 1) == 1 {
-		// Leases rest on stickiness, CheckQuorum and clocks.
+		// Leases depend on stickiness, CheckQuorum and clocks.
 		s.LeaseReads, s.NoCheckQuorum, s.NoStickiness = true, false, false
 		s.Skew, s.JumpEvery = min(s.Skew, leaseSkew), 0
 		s.Reads = max(s.Reads, 200)

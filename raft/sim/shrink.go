@@ -2,10 +2,9 @@ package sim
 
 import "slices"
 
-// shrink.go: shortens a run that breaks a rule, by delta debugging (Zeller and Hildebrandt,
-// "Simplifying and Isolating Failure-Inducing Input"). It leaves out chunks of events, large chunks
-// first. It keeps each shorter run that still breaks the same rule, until no single event can be
-// left out.
+// shrink.go: minimizes a failing run by delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating
+// Failure-Inducing Input"). It removes chunks of events, largest first, and keeps each shorter run that violates the
+// same invariant, until no single event can be removed.
 
 // maxShrink limits the events of all replays in one Shrink, so that it takes some tens of seconds
 // at most.
@@ -46,8 +45,8 @@ type shrinker struct {
 	progress func(int)
 }
 
-// try replays events until a rule breaks. It returns the events that had an effect. If an event of
-// the calm phase breaks the rule, they include the calm phase up to this event.
+// try replays events until an invariant is violated, and returns those that had an effect. If the violation is in the
+// fault-free phase, they include that phase up to the violation.
 func (s *shrinker) try(events []Event) (*Broken, []Event) {
 	w, err := newWorld(s.set)
 	if err != nil {
@@ -62,7 +61,7 @@ func (s *shrinker) try(events []Event) (*Broken, []Event) {
 				took = took[:len(took)-1]
 			}
 		}
-		w.checkHistories() // if a history is wrong already, the calm phase is not needed
+		w.checkHistories() // an invalid history makes the fault-free phase unnecessary
 		events = took
 		w.record = &took
 		w.runFaultFreePhase()
@@ -93,7 +92,8 @@ func (s *shrinker) isSame(broken *Broken) bool {
 	return broken != nil && broken.Rule == s.rule && (s.broken.End || !broken.End)
 }
 
-// dropTimes sets the times of all events to 0, if the rule still breaks. Time then passes only where a timer needs it.
+// dropTimes sets the times of all events to 0, if the invariant is still violated. Time then passes only where a timer
+// needs it.
 func (s *shrinker) dropTimes() {
 	events := slices.Clone(s.events)
 	for i := range events {

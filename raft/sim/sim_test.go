@@ -27,7 +27,7 @@ var (
 // fixedSeeds is how many seeds are the same in every run.
 const fixedSeeds = 80
 
-// TestShort runs the fixed seeds and those that follow from tier.Seed.
+// TestShort runs the fixed seeds and those derived from tier.Seed.
 func TestShort(t *testing.T) {
 	tier.Once(t)
 	first := *flagFirst
@@ -80,7 +80,7 @@ func TestDiskLossWhileMembersChange(t *testing.T) {
 	}
 }
 
-// report shrinks a run that broke a rule, and writes its trace to a file that stays after the test.
+// report shrinks a failing run, and writes its trace to a file that outlives the test.
 func report(t *testing.T, set Settings, broken *Broken) {
 	t.Helper()
 	_, events, err := Record(set)
@@ -141,8 +141,8 @@ func TestTraceFile(t *testing.T) {
 	}
 }
 
-// The transcripts are the same on every machine, natively and under GOOS=js. They change if the
-// core's behaviour changes:
+// The transcripts are the same on every machine, natively and under GOOS=js. They change if the core's behavior
+// changes:
 //
 //	go test ./raft/sim -run TestGolden -update
 func TestGolden(t *testing.T) {
@@ -167,8 +167,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// The checkers find every flaw, and Shrink makes a short trace that needs the flaw. The traces are
-// kept for the reader:
+// The checkers find every injected bug, and Shrink produces a short trace that fails only with the bug. The traces are
+// kept as examples:
 //
 //	go test ./raft/sim -run TestInjectedBugs -update
 func TestInjectedBugs(t *testing.T) {
@@ -187,11 +187,11 @@ func TestInjectedBugs(t *testing.T) {
 	}
 }
 
-// findBug looks for a seed with which a flaw breaks a rule before the calm phase, and shrinks the
-// events.
+// findBug searches for a seed with which an injected bug violates an invariant before the fault-free phase, and shrinks
+// the events.
 func findBug(t *testing.T, bug string) (Settings, []Event) {
 	t.Helper()
-	const longest = 150 // events of a shrunk trace, or a tenth of a long one
+	const longest = 150 // limit for a shrunk trace, unless a tenth of the original is more
 	for seed := uint64(1); seed <= 1000; seed++ {
 		set := Draw(seed, 4000)
 		if set.Servers != 3 {
@@ -227,8 +227,8 @@ func writeTrace(t *testing.T, file string, set Settings, events []Event) {
 	must.Succeed(t, os.WriteFile(file, b.Bytes(), 0o644))
 }
 
-// TestTraces replays the files of testdata. The traces with a flaw break a rule. The others once
-// broke a rule, and must not any more.
+// TestTraces replays the files in testdata. Those with an injected bug must fail. The others are regression tests, and
+// must pass.
 func TestTraces(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.trace")
 	if err != nil || len(files) == 0 {

@@ -16,7 +16,7 @@ const maxBroken = 20
 // Sweep is a range of seeds to run.
 type Sweep struct {
 	First, Seeds uint64
-	Steps        int    // of each run, before the calm phase
+	Steps        int    // events per run, before the fault-free phase
 	Workers      int    // runs at a time, at least 1
 	Bug          string // see Bugs; "" for none
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// trace.go: trace files. The first line has the settings, and each other line is an event. Empty
-// lines and everything after a # are for the reader. So a transcript is a trace file, too.
+// trace.go: trace files. The first line has the settings, and each other line is an event. Empty lines and everything
+// after a # are ignored, so a transcript is also a valid trace file.
 
 const (
 	traceHeader = "settings "

@@ -8,8 +8,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// wire.go: with Settings.Wire, messages and saves become bytes and are decoded again, as in the
-// servers of real tabs.
+// wire.go: with Settings.Wire, messages and saves are encoded and decoded, as in the servers of real tabs.
 
 // wireCluster is the id of the cluster in the frames.
 const wireCluster = 1

@@ -18,7 +18,7 @@ type Broken struct {
 	What      string
 	Step      int           // number of the event, from 1
 	At        time.Duration // true time
-	FaultFree bool          // it broke in the calm phase, after the events
+	FaultFree bool          // it happened in the fault-free phase, after the events
 	End       bool          // a check of the whole run failed, rather than one event
 }
 
@@ -37,12 +37,12 @@ type world struct {
 	steps     int
 	servers   []*server
 	clients   []*client
-	scheduler *scheduler // the random scheduler; nil in a replay and in the calm phase
+	scheduler *scheduler // the random scheduler; nil in a replay and in the fault-free phase
 	record    *[]Event
 	trace     *transcript
-	faultFree bool    // the calm phase has begun
-	cutOff    *server // in the calm phase: all its messages are lost
-	end       bool    // the present check concerns the whole run
+	faultFree bool    // the fault-free phase has begun
+	cutOff    *server // in the fault-free phase: all its messages are lost
+	end       bool    // the current check concerns the whole run
 	stats     Stats
 
 	// The history of the whole cluster, for the checkers.
@@ -63,7 +63,7 @@ type world struct {
 	// The history of the clients' operations.
 	keys       []string               // all keys, in the order of their first use
 	history    map[string]*keyHistory // by key
-	inUse      [maxKeys]string        // the present keys
+	inUse      [maxKeys]string        // the current keys
 	generation int                    // how many keys there have been
 	lastSeq    map[uint64]uint64      // by session: the sequence number of the last committed command
 
@@ -92,7 +92,7 @@ func newWorld(set Settings) (*world, error) {
 		set: set.withBugSettings(), bug: bugs[set.Bug], now: time.Second,
 		oracle: kv.NewMap(), history: map[string]*keyHistory{},
 		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{}, forgottenVotes: map[vote]bool{},
-		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newMeetings(),
+		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newCoverage(),
 	}
 	conf := raft.Configuration{}
 	for i := range set.InitialVoters {

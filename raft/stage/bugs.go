@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// bug.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
+// bugs.go: bugs that users can inject to see why a rule is needed. The cores stay correct; the simulator around them
 // drops stored state or alters messages.
 
 const (

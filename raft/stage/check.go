@@ -61,7 +61,7 @@ func (w *World) fail(rule int, h *host, format string, args ...any) {
 }
 
 // committedEntry is a committed entry, with the term of the leader that committed it. state is a hash of the log up to
-// this entry, and stands for the state machine's state.
+// this entry, and stands in for the state machine's state.
 type committedEntry struct {
 	raft.Entry
 	committedIn uint64

@@ -111,7 +111,7 @@ var conditions = map[string]func(what string) condition{
 	},
 	// few: the servers that are up and connected are not a quorum.
 	"few": func(string) condition { return (*World).lacksQuorum },
-	// waits: a leader has a command that it cannot commit, since it reaches no majority.
+	// waits: a leader has a command that it cannot commit, because it cannot reach a majority.
 	"waits": func(string) condition {
 		return func(w *World) bool {
 			return w.lacksQuorum() && w.countHosts(func(h *host) bool {

@@ -20,7 +20,7 @@ type host struct {
 
 	disk       raft.Stored
 	manual     bool         // saves wait for the command "save"
-	writing    []*raft.Save // handed out by the core, not yet on disk
+	writing    []*raft.Save // emitted by the core, not yet on disk
 	unreported []uint64     // on disk, not yet reported to the core
 	lastSave   raft.Save    // the last save since the server started
 

@@ -13,8 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// try opens a lesson and runs steps. "back" goes back to the start. It ignores steps that return
-// errors.
+// try opens a lesson and runs steps, ignoring those that fail. "back" returns to the start.
 func try(t *testing.T, number int, steps []string) *Story {
 	t.Helper()
 	s := NewStory()
@@ -28,10 +27,10 @@ func try(t *testing.T, number int, steps []string) *Story {
 	return s
 }
 
-// take runs a step of a lesson that began at a time.
+// take runs one step of a lesson that began at the given time.
 func (s *Story) take(step string, begin time.Duration) {
 	if step == "back" {
-		_, _ = s.Do(begin, "play 0s") // as the page's button "Start over"
+		_, _ = s.Do(begin, "play 0s") // like the page's "Start over" button
 		return
 	}
 	_, _ = s.Do(s.at, step)
@@ -77,8 +76,8 @@ func TestLessonsCanBeSolved(t *testing.T) {
 	}
 }
 
-// A slow reader takes five minutes for the text and a minute before each act, while the lesson plays at the
-// page's first speed. The same steps still reach every goal.
+// The steps still reach every goal for a slow reader, who takes five minutes for the text and a minute before each
+// action while the lesson plays at its initial speed.
 func TestLessonsWaitForSlowReaders(t *testing.T) {
 	const text, act = 5 * time.Minute / 20, time.Minute / 20
 	for _, l := range readLessons() {
@@ -103,15 +102,15 @@ func TestLessonsWaitForSlowReaders(t *testing.T) {
 	}
 }
 
-// read lets time pass as the page does while somebody reads.
+// read advances the time as the page does while the student is reading.
 func (s *Story) read(d time.Duration) {
 	if s.attempt.waitReason() == "" {
 		_, _ = s.Do(s.at, playText(d))
 	}
 }
 
-// In lesson 4, any two servers get two votes each, in whichever order they are chosen. They stay candidates,
-// as in the paper. Then one of the four leads soon.
+// In lesson 4, any two candidates get two votes each, in whichever order they are chosen. They stay candidates, as in
+// the paper, and one of the four servers is elected soon afterwards.
 func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 	for a := 1; a <= 4; a++ {
 		for b := 1; b <= 4; b++ {
@@ -140,7 +139,7 @@ func TestAnyTwoCandidatesSplitTheVote(t *testing.T) {
 	}
 }
 
-// A student who has taken too many servers away is told how many to bring back, and how.
+// A student who has stopped too many servers is told how many to bring back, and how.
 func TestQuorumAdvice(t *testing.T) {
 	for steps, want := range map[string]string{
 		"crash 3 4":              "",
@@ -158,7 +157,7 @@ func TestQuorumAdvice(t *testing.T) {
 	}
 }
 
-// Played as the page plays it, each lesson pauses at least once, with these captions.
+// When played as on the page, each lesson pauses at least once, with these captions.
 func TestLessonsPause(t *testing.T) {
 	want := map[int][]string{
 		1: {"S5 won term 3 with votes from S3, S4 and itself.",
@@ -218,8 +217,8 @@ func TestLessonsPause(t *testing.T) {
 	}
 }
 
-// If the first leader of lesson 1 is stopped in its first minute at the page's speed, S1 never
-// leads next. So students do not conclude that the lowest number leads.
+// If lesson 1's first leader is stopped within a minute at the page's speed, S1 is never the next leader. That keeps
+// students from concluding that the lowest ID wins.
 func TestLowestNumberDoesNotLeadNext(t *testing.T) {
 	for wait := time.Duration(0); wait < 3*time.Second; wait += 30 * time.Millisecond {
 		s := try(t, 1, []string{"play " + max(wait, time.Millisecond).String(), "crash leader", "play 500ms"})
@@ -247,8 +246,7 @@ func TestFollowerRestartedBeforeSnapshot(t *testing.T) {
 	}
 }
 
-// After "Start over" the next goal fits the scene: it is the first one, unless it asks for a second
-// experiment.
+// After "Start over", the next goal is the first one again, unless the lesson asks for a second experiment.
 func TestStartOver(t *testing.T) {
 	for _, c := range []struct {
 		lesson int
@@ -265,7 +263,7 @@ func TestStartOver(t *testing.T) {
 	}
 }
 
-// With each flaw the world stops, says why in one sentence, and names the events that show it.
+// With each injected bug, the simulation stops, explains why in one sentence, and identifies the events that prove it.
 func TestBrokenRuleIsExplained(t *testing.T) {
 	for _, broken := range []struct {
 		lesson int

@@ -39,7 +39,7 @@ type branch struct {
 	lines []line
 }
 
-// NewStory returns an empty story.
+// NewStory returns an empty scenario.
 func NewStory() *Story { return &Story{World: New()} }
 
 // Open resets the world and runs commands, one per line. It skips empty lines, and everything from a line "----" to the

@@ -57,9 +57,9 @@ func read(t *testing.T, events []string) []event {
 	return all
 }
 
-// Each story opens on the page. Its events are JSON, in the order of time, and each message that
-// arrives or is lost was sent before.
-func TestStoriesOpen(t *testing.T) {
+// Every scenario opens on the page. Its events are valid JSON in time order, and every message that arrives or is lost
+// was sent earlier.
+func TestScenariosOpen(t *testing.T) {
 	for _, name := range stories(t) {
 		s := NewStory()
 		if err := s.OpenNamed(name); err != nil {
@@ -87,8 +87,8 @@ func TestStoriesOpen(t *testing.T) {
 	}
 }
 
-// A story fits into a link. www/src/learn/link.ts compresses it in the same way.
-func TestStoriesFitLinks(t *testing.T) {
+// Every scenario fits in a link. www/src/learn/link.ts compresses it in the same way.
+func TestScenariosFitInLinks(t *testing.T) {
 	var lengths []int
 	for _, name := range stories(t) {
 		s := NewStory()
@@ -107,8 +107,8 @@ func TestStoriesFitLinks(t *testing.T) {
 	t.Logf("%d to %d characters, median %d", lengths[0], lengths[len(lengths)-1], lengths[len(lengths)/2])
 }
 
-// A replayed story has the same events, byte for byte. So has a story that goes back to any moment
-// and then returns to the branch.
+// Replaying a scenario gives the same events, byte for byte, as does rewinding it to any moment and returning to the
+// branch.
 func TestReplayGivesSameEvents(t *testing.T) {
 	texts := []string{"new 1 2 3 4 5 timeout=150ms seed=3\nplay 300ms\ncrash leader\nplay 200ms\npropose 1 x\nplay 300ms"}
 	for _, name := range []string{"figure8", "check_quorum", "snapshot_chunks", "joint"} {
@@ -140,7 +140,7 @@ func TestReplayGivesSameEvents(t *testing.T) {
 	}
 }
 
-// commandsOnly leaves out the comments, which a story's text does not contain.
+// commandsOnly drops the comments, which Story.Text omits.
 func commandsOnly(events []string) []string {
 	return slices.DeleteFunc(slices.Clone(events), func(e string) bool { return strings.Contains(e, `"by":"test"`) })
 }
@@ -182,8 +182,8 @@ func TestBranches(t *testing.T) {
 	}
 }
 
-// Any mistake in a command gives an error in words, and the story goes on.
-func TestMistakeDoesNotEndStory(t *testing.T) {
+// An invalid command returns a readable error, and the scenario continues.
+func TestInvalidCommandDoesNotEndScenario(t *testing.T) {
 	s := opened(t, "new 1 2 3 timeout=150ms\nplay 400ms")
 	before := slices.Clone(s.events)
 	for _, command := range []string{
@@ -218,9 +218,9 @@ func TestMistakeDoesNotEndStory(t *testing.T) {
 	}
 }
 
-// Random commands cause no panic, and break no rule unless a flaw is on. The same commands make the
-// same story.
-func TestAnyCommands(t *testing.T) {
+// Random commands never panic, and violate no invariant unless a bug is injected. The same commands produce the same
+// scenario.
+func TestRandomCommands(t *testing.T) {
 	tier.Once(t)
 	const worlds, length = 30, 60
 	broken := 0
@@ -260,7 +260,7 @@ func TestAnyCommands(t *testing.T) {
 	}
 }
 
-// Links and scripts from before the command "bug" call it "flaw".
+// Older links and scripts use the name "flaw" for the command "bug".
 func TestFlawIsAnAliasOfBug(t *testing.T) {
 	if s := opened(t, "new 1 2 3\nflaw read-at-once"); !s.bugs[readAtOnce] {
 		t.Error("the bug was not injected")

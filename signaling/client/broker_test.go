@@ -22,18 +22,18 @@ import (
 type broker struct {
 	address  string
 	password string
-	deaf     bool // it passes nothing on
+	deaf     bool // it forwards nothing
 
 	mu     sync.Mutex
 	people map[*reader]bool
-	passed [][]byte // all packets with messages
+	passed [][]byte // all forwarded PUBLISH packets
 }
 
 // reader is a client of the broker.
 type reader struct {
 	ws     *websocket.Conn
 	topics []string
-	will   []byte // the packet, or nil
+	will   []byte // its last will packet, or nil
 }
 
 func newBroker(t *testing.T) *broker {
@@ -87,7 +87,7 @@ func (b *broker) serve(ws *websocket.Conn) {
 
 func (b *broker) handle(r *reader, first byte, body []byte) {
 	answer := func(packet []byte) {
-		for _, half := range [][]byte{packet[:1], packet[1:]} { // a packet may come in pieces
+		for _, half := range [][]byte{packet[:1], packet[1:]} { // a packet may arrive in pieces
 			r.ws.WriteMessage(websocket.BinaryMessage, half)
 		}
 	}
@@ -133,7 +133,7 @@ func (b *broker) pass(message []byte) {
 	}
 }
 
-// enter joins a room by the broker.
+// enter joins a room through the broker.
 func (b *broker) enter(t *testing.T, room Room, number int) (*Client, events) {
 	heard, id := make(events, 100), fmt.Sprintf("%016x", number)
 	c := Start(Config{
@@ -157,7 +157,7 @@ func TestRoomOnBroker(t *testing.T) {
 	one, atOne := b.enter(t, room, 1)
 	atOne.expect(t, "welcome 0")
 	two, atTwo := b.enter(t, room, 2)
-	if atTwo.either(t, "welcome 1", "welcome 0") == "welcome 0" { // this computer is busy, and the answer comes late
+	if atTwo.either(t, "welcome 1", "welcome 0") == "welcome 0" { // the reply may be late on a busy computer
 		atTwo.expect(t, "joined 0000000000000001")
 	}
 	atOne.expect(t, "joined 0000000000000002")

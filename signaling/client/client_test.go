@@ -15,7 +15,7 @@ import (
 	"tabraft/signaling"
 )
 
-// fakeSocket is a socket in memory, under the clock of synctest.
+// fakeSocket is an in-memory socket that uses synctest's clock.
 type fakeSocket struct {
 	inbox chan []byte
 	sent  chan signaling.Message
@@ -65,7 +65,7 @@ func (f *fakeSocket) alive() bool {
 	return !f.ended
 }
 
-// hangUp ends the socket.
+// hangUp closes the socket.
 func (f *fakeSocket) hangUp(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -75,26 +75,26 @@ func (f *fakeSocket) hangUp(err error) {
 	}
 }
 
-// heardEverything is a handler that records each event as a line.
-type heardEverything struct {
+// recordingHandler is a handler that records each event as a line.
+type recordingHandler struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-func (h *heardEverything) note(format string, args ...any) {
+func (h *recordingHandler) note(format string, args ...any) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.lines = append(h.lines, fmt.Sprintf(format, args...))
 }
-func (h *heardEverything) Welcome(peers []signaling.Peer)       { h.note("welcome %d", len(peers)) }
-func (h *heardEverything) ice(servers []signaling.ICEServer)    { h.note("ice %v", servers) }
-func (h *heardEverything) Joined(p signaling.Peer)              { h.note("joined %s", p.ID) }
-func (h *heardEverything) Left(p signaling.Peer)                { h.note("left %s", p.ID) }
-func (h *heardEverything) Signal(from signaling.Peer, p []byte) { h.note("signal %s %s", from.ID, p) }
-func (h *heardEverything) Connection(connected bool, err error) {
+func (h *recordingHandler) Welcome(peers []signaling.Peer)       { h.note("welcome %d", len(peers)) }
+func (h *recordingHandler) ice(servers []signaling.ICEServer)    { h.note("ice %v", servers) }
+func (h *recordingHandler) Joined(p signaling.Peer)              { h.note("joined %s", p.ID) }
+func (h *recordingHandler) Left(p signaling.Peer)                { h.note("left %s", p.ID) }
+func (h *recordingHandler) Signal(from signaling.Peer, p []byte) { h.note("signal %s %s", from.ID, p) }
+func (h *recordingHandler) Connection(connected bool, err error) {
 	h.note("connected %v %v", connected, err)
 }
-func (h *heardEverything) expect(t *testing.T, lines ...string) {
+func (h *recordingHandler) expect(t *testing.T, lines ...string) {
 	t.Helper()
 	synctest.Wait()
 	h.mu.Lock()
@@ -112,26 +112,26 @@ var (
 
 // world is a client under test. The test plays the server.
 type world struct {
-	*heardEverything
+	*recordingHandler
 	t       *testing.T
 	client  *Client
-	dials   []time.Duration // times of the attempts, since the start
+	dials   []time.Duration // the time of each attempt, relative to the start
 	tries   atomic.Int32    // number of attempts
 	sockets chan *fakeSocket
 	hello   string      // the last hello
-	down    atomic.Bool // dialling fails
+	down    atomic.Bool // dialing fails
 }
 
-// inWorld runs a test in virtual time. The back-off uses random as its random number.
+// inWorld runs a test in virtual time, with random as the backoff's fixed random value.
 func inWorld(t *testing.T, random float64, test func(t *testing.T, w *world)) {
 	t.Helper()
-	inWorldThatIs(false, t, random, test)
+	inWorldWith(false, t, random, test)
 }
 
-func inWorldThatIs(down bool, t *testing.T, random float64, test func(t *testing.T, w *world)) {
+func inWorldWith(down bool, t *testing.T, random float64, test func(t *testing.T, w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{heardEverything: &heardEverything{}, t: t, sockets: make(chan *fakeSocket, 1000)}
+		w := &world{recordingHandler: &recordingHandler{}, t: t, sockets: make(chan *fakeSocket, 1000)}
 		w.down.Store(down)
 		begin := time.Now()
 		dial := func(_ context.Context, _, hello string) (socket, error) {
@@ -200,8 +200,8 @@ func TestConversation(t *testing.T) {
 	})
 }
 
-// If an incarnation keeps sending forged payloads, the client opens only the first ones. It still
-// receives signals of other incarnations.
+// If an incarnation keeps sending forged payloads, the client stops trying to decrypt them. It still receives signals
+// from other incarnations.
 func TestForgersAreMuted(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit(bobPeer)
@@ -210,7 +210,7 @@ func TestForgersAreMuted(t *testing.T) {
 		for range 3 * MaxForged {
 			s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: make([]byte, 100)})
 		}
-		// A correctly sealed payload of this incarnation is not opened either.
+		// Even a correctly encrypted payload from this incarnation is ignored.
 		sealed, _ := golden.Encrypt(bob, mallory.Incarnation, alice, []byte("late"))
 		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: sealed})
 		sealed, _ = golden.Encrypt(bob, bobInc, alice, []byte("sound"))
@@ -219,7 +219,7 @@ func TestForgersAreMuted(t *testing.T) {
 	})
 }
 
-// A payload that does not open with the room's key is dropped, and has no other effect.
+// A payload that the room's key cannot decrypt is dropped, and has no other effect.
 func TestForgeriesAreDropped(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit(bobPeer)
@@ -261,7 +261,7 @@ func TestBadServer(t *testing.T) {
 				if c.second != "" {
 					s.sayRaw(c.second)
 				}
-				<-w.sockets // tried again
+				<-w.sockets // the client has retried
 				synctest.Wait()
 				if last := w.lines[len(w.lines)-1]; !strings.HasPrefix(last, "connected false "+ErrProtocol.Error()) {
 					t.Errorf("heard %q", last)
@@ -276,7 +276,7 @@ func TestBadServer(t *testing.T) {
 func TestBackoffBounds(t *testing.T) {
 	const almostOne = 0.999999
 	for _, random := range []float64{0.1, 0.5, almostOne} {
-		inWorldThatIs(true, t, random, func(t *testing.T, w *world) {
+		inWorldWith(true, t, random, func(t *testing.T, w *world) {
 			time.Sleep(2 * time.Minute)
 			synctest.Wait()
 			for i := 1; i < min(len(w.dials), 30); i++ {
@@ -318,8 +318,7 @@ func TestBackoffReset(t *testing.T) {
 	})
 }
 
-// The client reports a refusal with its code. If a quick retry cannot cure it, the wait is near
-// MaxRetry.
+// The client reports a refusal with its code. If a quick retry cannot help, the wait is near MaxRetry.
 func TestRefusals(t *testing.T) {
 	for code, wantWait := range map[signaling.Code]time.Duration{
 		signaling.CodeRoomFull:  MaxRetry * 3 / 4,
@@ -365,8 +364,8 @@ func TestServersPingIsAnswered(t *testing.T) {
 	})
 }
 
-func TestRetryCutsTheWait(t *testing.T) {
-	inWorldThatIs(true, t, 0.999, func(t *testing.T, w *world) {
+func TestRetrySkipsTheBackoff(t *testing.T) {
+	inWorldWith(true, t, 0.999, func(t *testing.T, w *world) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		attempts := len(w.dials)
@@ -423,8 +422,8 @@ func TestRetryProbes(t *testing.T) {
 	})
 }
 
-// Repeated calls of Retry must not restart the probe each time. Otherwise a dead socket would
-// never be noticed. Such calls come when several links fall silent one after another.
+// Repeated calls of Retry, as when several links go silent in turn, must not restart the probe. Otherwise a dead socket
+// would never be detected.
 func TestRepeatedRetryNoticesDeadSocket(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		s := w.admit()
@@ -439,10 +438,9 @@ func TestRepeatedRetryNoticesDeadSocket(t *testing.T) {
 	})
 }
 
-// After Retry the waits are as short as after the first failure, since a network may need some time
-// to come back.
+// Retry resets the backoff, because a network may need some time to come back.
 func TestRetryResetsBackoff(t *testing.T) {
-	inWorldThatIs(true, t, 1, func(t *testing.T, w *world) {
+	inWorldWith(true, t, 1, func(t *testing.T, w *world) {
 		time.Sleep(10 * MaxRetry)
 		w.client.Retry()
 		synctest.Wait()
@@ -455,13 +453,12 @@ func TestRetryResetsBackoff(t *testing.T) {
 	})
 }
 
-// When a suspended tab continues, its timer has expired and messages wait. The client must read the
-// messages first.
+// When a suspended tab resumes, its timer has expired but messages are waiting. The client must read those first.
 func TestSuspensionIsNotSilence(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		s := w.admit()
 		block := make(chan struct{})
-		blocking := &blockingHandler{heardEverything: w.heardEverything, block: block}
+		blocking := &blockingHandler{recordingHandler: w.recordingHandler, block: block}
 		w.client.cfg.Handler = blocking
 		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
 		time.Sleep(time.Hour) // the handler blocks, which is like a suspended tab
@@ -475,13 +472,13 @@ func TestSuspensionIsNotSilence(t *testing.T) {
 }
 
 type blockingHandler struct {
-	*heardEverything
+	*recordingHandler
 	block chan struct{}
 }
 
 func (b *blockingHandler) Joined(p signaling.Peer) {
 	<-b.block
-	b.heardEverything.Joined(p)
+	b.recordingHandler.Joined(p)
 }
 
 func TestNoWelcome(t *testing.T) {
@@ -528,7 +525,7 @@ func TestPacing(t *testing.T) {
 func TestCloseFromHandler(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit()
-		w.client.cfg.Handler = closingHandler{w.heardEverything, w.client}
+		w.client.cfg.Handler = closingHandler{w.recordingHandler, w.client}
 		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
 		s.say(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
 		<-w.client.Done()
@@ -542,18 +539,18 @@ func TestCloseFromHandler(t *testing.T) {
 }
 
 type closingHandler struct {
-	*heardEverything
+	*recordingHandler
 	client *Client
 }
 
 func (c closingHandler) Joined(p signaling.Peer) {
 	c.client.Close()
-	c.heardEverything.Joined(p)
+	c.recordingHandler.Joined(p)
 }
 
 func TestMissingServerIsReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		heard := &heardEverything{}
+		heard := &recordingHandler{}
 		c := Start(Config{Room: golden, Peer: alicePeer, Handler: heard})
 		time.Sleep(time.Hour)
 		c.Retry()

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// browser replaces the global WebSocket class for one test. The instances do nothing by themselves:
-// the test plays browser and server.
+// browser replaces the global WebSocket class for one test. Its instances are passive, and the test acts as both
+// browser and server.
 type browser struct {
 	created []js.Value
 }
@@ -54,7 +54,7 @@ func fire(ws js.Value, name string, event map[string]any) {
 	}
 }
 
-// later runs f as an event, that is, when all goroutines wait.
+// later runs f as a browser event, once all goroutines are blocked.
 func later(f func()) {
 	var task js.Func
 	task = js.FuncOf(func(js.Value, []js.Value) any {
@@ -111,7 +111,7 @@ func TestJSSocket(t *testing.T) {
 	}
 }
 
-// A broker's packets are bytes.
+// An MQTT broker uses binary messages.
 func TestJSSocketOfBroker(t *testing.T) {
 	s, ws := newBrowser(t).openFor(t, mqttProtocol)
 	array := js.Global().Get("Uint8Array").New(2)
@@ -148,8 +148,8 @@ func TestJSSocketClose(t *testing.T) {
 	}
 }
 
-// Errors of the page or the server end the socket with a reason. They never end the program.
-func TestJSSocketTrouble(t *testing.T) {
+// Errors in the page or the server close the socket with a reason, and never crash the program.
+func TestJSSocketErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		act  func(s *jsSocket, ws js.Value)
 		want string

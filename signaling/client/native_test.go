@@ -20,8 +20,7 @@ import (
 	"tabraft/signaling"
 )
 
-// waitTimeout bounds every wait for an event that comes at once, or after a few retries, in a
-// successful test.
+// waitTimeout bounds the wait for an event that, in a passing test, is immediate or takes a few retries.
 const waitTimeout = 20 * time.Second
 
 // events is a handler that sends each event to a channel.
@@ -41,13 +40,13 @@ func (e events) Connection(connected bool, err error) {
 	}
 }
 
-// expect waits for this event, which must be the next one. Several losses in a row count as one.
+// expect waits for this event, which must be the next one. Consecutive disconnects count as one.
 func (e events) expect(t *testing.T, want string) {
 	t.Helper()
 	e.either(t, want)
 }
 
-// either is expect for one of several events.
+// either is like expect, but accepts any of several events.
 func (e events) either(t *testing.T, wants ...string) string {
 	t.Helper()
 	timeout := time.After(waitTimeout)
@@ -100,8 +99,7 @@ func startClient(t *testing.T, url string, room Room, peer signaling.Peer) (*Cli
 	return c, e
 }
 
-// Two clients meet. The server ends and starts again on the same port. The clients meet again by
-// themselves.
+// When the server restarts on the same port, two clients automatically find each other again.
 func TestServerRestart(t *testing.T) {
 	addr, stop := serveAt(t, "127.0.0.1:0")
 	url := "ws://" + addr + signaling.Path
@@ -126,7 +124,7 @@ func TestServerRestart(t *testing.T) {
 	defer stop()
 	a.Retry()
 	b.Retry()
-	// Either client may be back first, since both also retry by themselves.
+	// Either client may reconnect first, because both also retry on their own.
 	if heardA.either(t, "welcome 0", "welcome 1") == "welcome 0" {
 		heardB.expect(t, "welcome 1")
 		heardA.expect(t, "joined "+bob)
@@ -140,7 +138,7 @@ func TestServerRestart(t *testing.T) {
 	heardA.expect(t, "left "+bob)
 }
 
-// Somebody who knows the token but not the key can join the room, but cannot send a valid signal.
+// A client that knows the token but not the key can join the room, but cannot send a valid signal.
 func TestTokenIsNotEnough(t *testing.T) {
 	addr, stop := serveAt(t, "127.0.0.1:0")
 	defer stop()
@@ -158,10 +156,10 @@ func TestTokenIsNotEnough(t *testing.T) {
 	must.Succeed(t, ws.WriteMessage(websocket.TextMessage, m.Encode()))
 	heardA.expect(t, "joined "+bob)
 	ws.Close()
-	heardA.expect(t, "left "+bob) // and no signal before it
+	heardA.expect(t, "left "+bob) // no signal precedes it
 }
 
-// Errors of dialling say what is wrong.
+// Dial errors say what is wrong.
 func TestDialErrors(t *testing.T) {
 	notUs := httptest.NewServer(http.NotFoundHandler())
 	defer notUs.Close()
@@ -182,8 +180,7 @@ func TestDialErrors(t *testing.T) {
 	}
 }
 
-// A socket reports why it ended: a closing frame, a broken connection, or a message that the
-// protocol forbids.
+// A socket reports why it closed: a closing frame, a broken connection, or a message that the protocol forbids.
 func TestNativeSocketEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		act  func(ws *websocket.Conn)

@@ -17,8 +17,8 @@ var golden = Room{Name: "amber-otter-42", Key: [16]byte{0, 1, 2, 3, 4, 5, 6, 7, 
 const (
 	goldenFragment = "room=amber-otter-42&key=AAECAwQFBgcICQoLDA0ODxdF"
 	goldenToken    = "7614e2508ba00240a64f636441490469"
-	// of "hello" from 0123456789abcdef, incarnation fedcba9876543210, to 1111111111111111, under
-	// the nonce 000102030405060708090a0b
+	// goldenSealed is "hello" from server 0123456789abcdef, incarnation fedcba9876543210, to server 1111111111111111,
+	// encrypted with the nonce 000102030405060708090a0b.
 	goldenSealed = "000102030405060708090a0ba9638cee2978bd3c42a0e84f3df2094280a6219843"
 )
 
@@ -49,7 +49,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-func TestSealBindsEverything(t *testing.T) {
+func TestEncryptionAuthenticatesEveryField(t *testing.T) {
 	sealed, err := golden.Encrypt(alice, aliceInc, bob, []byte("hello"))
 	must.Succeed(t, err)
 	other := golden
@@ -88,10 +88,10 @@ func TestParseFragment(t *testing.T) {
 		goldenFragment + "&theme=dark":                                     nil,
 		"room%3Damber-otter-42%26key%3D" + key:                             nil,
 		"room=amber-otter-42&amp;key=" + key:                               nil,
-		"Room=Amber-otter-42&key=" + key:                                   nil, // as a phone writes the first letter
+		"Room=Amber-otter-42&key=" + key:                                   nil, // phones capitalize the first letter
 		goldenFragment + ".":                                               nil,
 		goldenFragment + "%20and%20a%20word":                               nil,
-		"room=“amber-otter-42”&key= '" + key + "' ":                        nil, // as join() may get them
+		"room=“amber-otter-42”&key= '" + key + "' ":                        nil, // as they may be passed to join()
 		"room=http://localhost:8080/#" + goldenFragment + "&key=undefined": nil,
 		"":                                     ErrNoRoom,
 		"#":                                    ErrNoRoom,
@@ -121,8 +121,8 @@ func TestParseFragment(t *testing.T) {
 	}
 }
 
-// A change of any one character, in the name or in the key, must be noticed. Otherwise the link
-// leads to a wrong room, which looks like an empty one.
+// Any single-character change in the name or the key must be detected. Otherwise the link would open the wrong room,
+// which would just look empty.
 func TestDamageIsNoticed(t *testing.T) {
 	unnoticed := 0
 	for i := len("room="); i < len(goldenFragment); i++ {
@@ -153,8 +153,8 @@ func TestLinks(t *testing.T) {
 		{"localhost:8080/#" + goldenFragment, "http://localhost:8080/"},
 		{"192.168.1.5/#" + goldenFragment, "http://192.168.1.5/"},
 		{"raft.example/class/#" + goldenFragment, "https://raft.example/class/"},
-		{"[InternetShortcut]\r\nURL=http://localhost:8080/#" + goldenFragment + "\r\nIconIndex=0\r\n", "http://localhost:8080/"},                                  // of Windows
-		{"<dict><key>URL</key><string>http://localhost:8080/#" + strings.ReplaceAll(goldenFragment, "&", "&amp;") + "</string></dict>", "http://localhost:8080/"}, // of a Mac
+		{"[InternetShortcut]\r\nURL=http://localhost:8080/#" + goldenFragment + "\r\nIconIndex=0\r\n", "http://localhost:8080/"},                                  // a Windows shortcut
+		{"<dict><key>URL</key><string>http://localhost:8080/#" + strings.ReplaceAll(goldenFragment, "&", "&amp;") + "</string></dict>", "http://localhost:8080/"}, // a macOS shortcut
 		{`{\rtf1{\field{\*\fldinst{HYPERLINK "http://localhost:8080/#` + goldenFragment + `"}}{\fldrslt http://localhost:8080/#` + goldenFragment + "}}}", "http://localhost:8080/"},
 		{"https://defense.example/v3/__http://localhost:8080/*" + goldenFragment + "__;Iw!!x$", "http://localhost:8080/"},
 		{"#" + goldenFragment, ""},
@@ -264,7 +264,7 @@ func FuzzOpen(f *testing.F) {
 func TestRenew(t *testing.T) {
 	first := RandomRoom()
 	seen := map[[16]byte]bool{first.Key: true}
-	for before, i := first, 0; i < 300; i++ { // more often than the key's number can count
+	for before, i := first, 0; i < 300; i++ { // enough to overflow the key's counter
 		r := before.RotateKey()
 		if r.ID() != first.ID() || r.Name != first.Name || r.Token() == before.Token() || seen[r.Key] {
 			t.Fatalf("new link %d: %+v after %+v", i, r, before)

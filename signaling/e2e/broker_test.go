@@ -17,7 +17,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// brokers start MQTT brokers that know the user mia, and return the address of each.
+// brokers has a function for each MQTT broker, which starts it with the user mia and returns its address.
 var brokers = map[string]func(t *testing.T) string{"mochi": mochi, "mosquitto": mosquitto}
 
 func mochi(t *testing.T) string {
@@ -39,7 +39,7 @@ func mochi(t *testing.T) string {
 	return "mqtt+ws://mia:secret@" + address + "/mqtt"
 }
 
-// mosquitto starts the one that the manual describes, without TLS.
+// mosquitto starts Mosquitto as the manual describes, but without TLS.
 func mosquitto(t *testing.T) string {
 	need(t, "mosquitto")
 	dir := folder(t)
@@ -80,7 +80,7 @@ func TestRoomsOnBrokers(t *testing.T) {
 	}
 }
 
-// Two programs share a room without a server of tabraft.
+// Two peers share a room without a tabraft signaling server.
 func TestPeersOnBroker(t *testing.T) {
 	address, dir := mochi(t), t.TempDir()
 	peer := func(name, room string) (*process, io.Writer) {

@@ -15,7 +15,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// A balancer passes each connection on to any machine that accepts it.
+// A balancer is a load balancer that forwards each connection to any machine that accepts it.
 type balancer struct {
 	net.Listener
 	machines []string // addresses
@@ -111,8 +111,7 @@ func (p *testClient) Left(q signaling.Peer) {
 func (p *testClient) Signal(from signaling.Peer, payload []byte) { p.heard <- string(payload) }
 func (p *testClient) Connection(bool, error)                     {}
 
-// listed returns an error unless everybody is connected, and has a list with all others of the room
-// exactly once.
+// listed returns an error unless every client is connected, and lists each other client in its room exactly once.
 func listed(clients []*testClient) func() error {
 	return func() error {
 		rooms := map[string][]string{}

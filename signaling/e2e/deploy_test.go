@@ -30,8 +30,8 @@ import (
 	"tabraft/signaling"
 )
 
-// certificates is the folder that the manual's examples use. The tests replace it by their own
-// folder, and change nothing else in the examples.
+// certificates is the folder that the manual's examples use. The tests replace it with their own folder, and change
+// nothing else in the examples.
 const certificates = "/etc/tabraft/"
 
 // folder returns a folder with a certificate for raft.example.org.
@@ -67,7 +67,7 @@ func shell(t *testing.T, dir, command string, environment ...string) *process {
 	return start(t, append(environment, path), "sh", "-c", "cd "+dir+" && exec "+strings.TrimSpace(command))
 }
 
-// works checks that the page is served, and that two people in a room are introduced.
+// works checks that the page is served, and that two clients in a room are introduced.
 func works(t *testing.T, address string) {
 	t.Helper()
 	dial := func(ctx context.Context, network, at string) (net.Conn, error) {
@@ -125,7 +125,7 @@ func TestOneMachineWithTLS(t *testing.T) {
 	works(t, "https://raft.example.org/")
 }
 
-// systemd may not run here. So its own tool checks the unit, and the test runs the unit's command.
+// systemd may not be running, so the test checks the unit with systemd-analyze and runs its command directly.
 func TestService(t *testing.T) {
 	need(t, "systemd-analyze")
 	unit := doctest.Find(t, "[Unit]")
@@ -230,7 +230,7 @@ func nginx(t *testing.T, dir, config string) {
 	start(t, nil, "nginx", "-e", "stderr", "-p", dir, "-c", dir+"nginx.conf")
 }
 
-// caddy runs Caddy. Caddy signs its certificates itself, since no authority can issue one here.
+// caddy runs Caddy with self-signed certificates, because no CA can issue one here.
 func caddy(t *testing.T, dir, config string) {
 	t.Helper()
 	need(t, "caddy")

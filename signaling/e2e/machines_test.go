@@ -8,10 +8,9 @@ import (
 	"tabraft/signaling/client"
 )
 
-// There are three machines behind a balancer, three NATS servers, and 150 people in rooms of five.
-// One machine and one NATS server are killed while people send signals and others join. Within 3 s
-// everybody is on another machine, and listed exactly once everywhere. Then a machine is shut down,
-// and nobody sees a person leave.
+// Three machines behind a load balancer use three NATS servers and serve 150 clients in rooms of five. One machine and
+// one NATS server are killed while clients signal and join. Within 3 s every client is on another machine, and listed
+// exactly once everywhere. Then a machine shuts down gracefully, and no client is seen to leave.
 func TestMachinesAndNATSKilled(t *testing.T) {
 	bus, machines := threeMachines(t, t.TempDir()+"/")
 	url := "ws://" + balance(t, "10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080").Addr().String() + "/signal"
@@ -76,7 +75,7 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	close(stop)
 	t.Logf("%d messages were sent meanwhile", <-talking)
 
-	// All people of a room can still send signals to one another.
+	// All clients in a room can still send signals to one another.
 	for i, p := range clients {
 		other := clients[i-i%5+(i+1)%5]
 		for len(other.heard) > 0 {

@@ -15,7 +15,7 @@ import (
 	nats "github.com/nats-io/nats-server/v2/server"
 )
 
-// waitTimeout bounds every wait for an event that comes soon in a successful test.
+// waitTimeout bounds the wait for an event that comes quickly in a passing test.
 const waitTimeout = 20 * time.Second
 
 // serveNATS runs a NATS server with this configuration.
@@ -51,7 +51,7 @@ func (o *output) String() string {
 	return o.Buffer.String()
 }
 
-// A process ends when its test ends, or earlier.
+// A process is a child process that is killed when its test ends.
 type process struct {
 	cmd   *exec.Cmd
 	said  *output
@@ -72,7 +72,7 @@ func run(t *testing.T, cmd *exec.Cmd) *process {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.Setpgid = true // nginx has processes of its own
+	cmd.SysProcAttr.Setpgid = true // nginx has child processes
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -14,14 +14,14 @@ type guest struct {
 func (g guest) LastActive() int64    { return g.heard }
 func (g guest) ClientIP() netip.Addr { return netip.MustParseAddr(g.from) }
 
-func TestGreedyAddressLosesItsQuietest(t *testing.T) {
+func TestGreedyAddressLosesItsLeastActiveClient(t *testing.T) {
 	p := New[guest](5)
 	for g, from := range []string{"203.0.113.1", "2001:db8:1:2::1", "2001:db8:1:2::2", "::ffff:203.0.113.1", "2001:db8:1:2:3::"} {
 		if lost := p.Acquire(guest{int64(10 - g), from}); lost != nil {
 			t.Fatalf("%v lost a place while others were free", lost)
 		}
 	}
-	if lost := p.Acquire(guest{20, "203.0.113.9"}); !slices.Equal(lost, []guest{{6, "2001:db8:1:2:3::"}}) { // the quietest of three guests in one /64
+	if lost := p.Acquire(guest{20, "203.0.113.9"}); !slices.Equal(lost, []guest{{6, "2001:db8:1:2:3::"}}) { // the least active of three guests in one /64
 		t.Errorf("%v lost their places", lost)
 	}
 	if taken, _ := p.Usage(); taken != 5 {

@@ -28,7 +28,7 @@ const (
 // serve runs a server on a port of this computer, over UDP and TCP, until the test ends.
 func serve(t *testing.T) (s *Server, address string) {
 	t.Helper()
-	for range 100 { // until a port is free on both
+	for range 100 { // retry until a port is free for both protocols
 		streams, err := net.Listen("tcp", "127.0.0.1:0")
 		must.Succeed(t, err)
 		packets, err := net.ListenPacket("udp", streams.Addr().String())
@@ -54,7 +54,7 @@ func serve(t *testing.T) (s *Server, address string) {
 	return nil, ""
 }
 
-// dial returns the TURN client of a person in a room, over UDP or TCP.
+// dial returns the TURN client of a user in a room, over UDP or TCP.
 func dial(t *testing.T, network, server, room string) *turnclient.Client {
 	t.Helper()
 	var conn net.PacketConn
@@ -77,7 +77,7 @@ func dial(t *testing.T, network, server, room string) *turnclient.Client {
 	return c
 }
 
-// open opens a relay for a person in a room, over UDP or TCP.
+// open opens a relay for a user in a room, over UDP or TCP.
 func open(t *testing.T, network, server, room string) net.PacketConn {
 	t.Helper()
 	relay, err := dial(t, network, server, room).Allocate()
@@ -88,7 +88,7 @@ func open(t *testing.T, network, server, room string) net.PacketConn {
 	return relay
 }
 
-// A client learns the address from which its packets come.
+// A client learns its own source address.
 func TestSTUN(t *testing.T) {
 	_, server := serve(t)
 	for _, network := range []string{"udp", "tcp"} {
@@ -99,8 +99,8 @@ func TestSTUN(t *testing.T) {
 	}
 }
 
-// The answer comes from the address that was asked, also if the computer has several.
-func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
+// On a computer with several addresses, the response comes from the one that received the request.
+func TestResponseComesFromTheRequestedAddress(t *testing.T) {
 	packets, err := net.ListenPacket("udp", ":0")
 	must.Succeed(t, err)
 	s, err := New("", packets.(*net.UDPConn))
@@ -112,7 +112,7 @@ func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
 		addresses = append(addresses, "127.0.0.2")
 	}
 	for _, address := range addresses {
-		conn, err := net.Dial("udp", net.JoinHostPort(address, port)) // it hears nobody else
+		conn, err := net.Dial("udp", net.JoinHostPort(address, port)) // a connected socket ignores other sources
 		if err != nil {
 			t.Log(err) // some systems have one address only, or no IPv6
 			continue
@@ -131,13 +131,12 @@ func TestAnswerComesFromTheAddressThatWasAsked(t *testing.T) {
 	}
 }
 
-// Two people who can only reach this server can reach one another through it. One of them has no
-// UDP.
+// Two clients that can reach only this server can communicate through it, even if one has no UDP.
 func TestRelayWithinARoom(t *testing.T) {
 	s, server := serve(t)
 	a, b := open(t, "udp", server, "room"), open(t, "tcp", server, "room")
 	others := map[net.PacketConn]net.Addr{a: b.LocalAddr(), b: a.LocalAddr()}
-	for range 3 { // first as indications, then by channels
+	for range 3 { // first as indications, then over channels
 		for _, end := range []net.PacketConn{a, b} { // a client accepts packets only from addresses that it has written to
 			if _, err := end.WriteTo([]byte("hello"), others[end]); err != nil {
 				t.Fatal(err)
@@ -308,8 +307,7 @@ func TestRetransmittedAllocateSucceeds(t *testing.T) {
 	}
 }
 
-// Distant peers did not connect directly if they had allocations, because each refused permission cost them a round
-// trip, again and again.
+// Refusing a permission would cost distant peers a round trip on every retry, and keep them from connecting directly.
 func TestEveryPermissionIsGranted(t *testing.T) {
 	_, server := serve(t)
 	c := dialRaw(t, "udp", server, credential("room", time.Hour))

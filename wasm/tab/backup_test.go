@@ -16,28 +16,28 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// backup returns the storage of the shelf's last server.
+// backup returns a copy of the most recent server's storage.
 func (s *crashStorage) backup() [][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.drawers[len(s.drawers)-1].records)
+	return slices.Clone(s.stores[len(s.stores)-1].records)
 }
 
-// restore puts a backup back, while no tab has the server.
+// restore restores a backup. No tab may be running the server.
 func (s *crashStorage) restore(records [][]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.drawers[len(s.drawers)-1].records = records
+	s.stores[len(s.stores)-1].records = records
 }
 
-// storageFault describes how the storage of a server goes back in time.
+// storageFault describes a rollback of a server's storage.
 type storageFault struct {
-	leads   int  // the tab that leads at first; so the later elections have equal or different terms
-	writes  int  // how many acknowledged writes are forgotten
+	leads   int  // the initial leader, which decides whether later terms are equal
+	writes  int  // the number of acknowledged writes that are lost
 	running bool // the backup was made while the server ran
 }
 
-// storageFaults runs a test with all of them.
+// storageFaults runs a test once for each storageFault.
 func storageFaults(t *testing.T, test func(t *testing.T, w *world, a storageFault)) {
 	for i := range 12 {
 		a := storageFault{leads: i % 3, writes: 1 + 20*(i/6), running: i%2 == 0}
@@ -47,11 +47,11 @@ func storageFaults(t *testing.T, test func(t *testing.T, w *world, a storageFaul
 	}
 }
 
-// happen opens three tabs. The first two acknowledge writes while the third one is closed. Then the
-// second one is closed, and its storage goes back to the time before these writes.
-func (a storageFault) happen(w *world) (shelves []*crashStorage, tabs []*testServer) {
+// inject opens three tabs. The first two acknowledge writes while the third is closed. Then the second is closed, and
+// its storage is rolled back to before those writes.
+func (a storageFault) inject(w *world) (storages []*crashStorage, tabs []*testServer) {
 	w.t.Helper()
-	shelves, tabs = roomOf(w.t, w, 3)
+	storages, tabs = roomOf(w.t, w, 3)
 	for w.awaitLeader(tabs...) != tabs[a.leads] {
 		must.Succeed(w.t, tabs[0].Transfer(w.t.Context(), tabs[a.leads].id))
 	}
@@ -62,29 +62,29 @@ func (a storageFault) happen(w *world) (shelves []*crashStorage, tabs []*testSer
 	if !a.running {
 		tabs[1].close()
 	}
-	old := shelves[1].backup()
+	old := storages[1].backup()
 	if !a.running {
-		tabs[1] = shelves[1].open()
+		tabs[1] = storages[1].open()
 		w.awaitLeader(tabs[:2]...)
 	}
 	fill(tabs[0], "a", a.writes)
 	w.awaitSame(tabs[:2]...)
-	// What a leader has stored is known from its digests, and a single commit is stored later.
+	// Peers learn a leader's durable state from its digests, and a lone commit is saved with a delay.
 	if tabs[1].State().Role == "leader" || a.writes == 1 {
 		time.Sleep(time.Second)
 	}
 	tabs[1].close()
-	shelves[1].restore(old)
-	return shelves, tabs
+	storages[1].restore(old)
+	return storages, tabs
 }
 
-// A server whose storage has gone back is told so by a server that remembers more of it. It joins as
-// a new one, and nothing is lost.
-func TestServerFromOldBackupJoinsAnew(t *testing.T) {
+// A server whose storage was rolled back learns that from a peer's watermark. It rejoins as a new server, and no data
+// is lost.
+func TestServerFromOldBackupRejoins(t *testing.T) {
 	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
-		shelves, tabs := a.happen(w)
+		storages, tabs := a.inject(w)
 		before := tabs[1].id
-		tabs[1] = shelves[1].open()
+		tabs[1] = storages[1].open()
 		w.await("it stops", func() bool { return tabs[1].rejoins.Load() == 1 })
 		state := tabs[1].State()
 		if state.Problem != "restored" {
@@ -92,7 +92,7 @@ func TestServerFromOldBackupJoinsAnew(t *testing.T) {
 		}
 		checkWords(t, state.Problem, state.Reason)
 		tabs[1].close()
-		tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
+		tabs[1], tabs[2] = storages[1].open(), storages[2].open()
 		w.await("the new server is in", func() bool { return tabs[1].CaughtUp() })
 		w.awaitSame(tabs...)
 		if tabs[1].id == before || !tabs[1].has("a", a.writes) || !tabs[2].has("a", a.writes) {
@@ -101,14 +101,14 @@ func TestServerFromOldBackupJoinsAnew(t *testing.T) {
 	})
 }
 
-// All tabs are closed in the evening, and one computer resets itself at night. In the morning
-// another server has stored what that one had, so it recovers, and no server without the writes is elected.
-func TestComputerResetsItselfAtNight(t *testing.T) {
+// One computer's storage is rolled back while all tabs are closed. Another server has saved its watermark, so it
+// recovers, and no server that lacks the writes is elected.
+func TestRollbackWhileAllTabsAreClosed(t *testing.T) {
 	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
-		shelves, tabs := a.happen(w)
+		storages, tabs := a.inject(w)
 		tabs[0].close()
 		for i := range tabs {
-			tabs[2-i] = shelves[2-i].open()
+			tabs[2-i] = storages[2-i].open()
 		}
 		w.awaitVoters(tabs...)
 		w.await("all writes everywhere", func() bool {
@@ -117,18 +117,18 @@ func TestComputerResetsItselfAtNight(t *testing.T) {
 	})
 }
 
-// The end of a log is damaged, and may have had acknowledged writes. The server does not vote until the server that
-// has them is back, and both pages say so.
+// The damaged tail of a log may have held acknowledged writes. The server does not vote until the server that has them
+// returns, and both pages report that.
 func TestServerWithDamagedLogWaits(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		a := storageFault{writes: 21, running: true}
-		shelves, tabs := a.happen(w)
+		storages, tabs := a.inject(w)
 		tabs[0].close()
-		log, err := wal.Open(shelves[1].drawers[0])
+		log, err := wal.Open(storages[1].stores[0])
 		must.Succeed(t, err)
 		log.SaveRecovery(node.Recovery{Suspect: "the end of the log is damaged"})
 		must.Succeed(t, log.Close())
-		tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
+		tabs[1], tabs[2] = storages[1].open(), storages[2].open()
 		time.Sleep(time.Minute)
 		for _, s := range tabs[1:] {
 			state := s.State()
@@ -138,25 +138,25 @@ func TestServerWithDamagedLogWaits(t *testing.T) {
 				t.Errorf("leader %v, gone %v, %s: %s", state.Leader, state.Gone, state.Problem, state.Reason)
 			}
 		}
-		tabs[0] = shelves[0].open()
+		tabs[0] = storages[0].open()
 		w.await("all writes everywhere", func() bool {
 			return !slices.ContainsFunc(tabs, func(s *testServer) bool { return !s.has("a", a.writes) })
 		})
 	})
 }
 
-// Two servers that lack acknowledged writes have elected a leader, while nobody was there who knew.
-// When the third server comes back, all three say what has happened, and people choose.
-func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
+// Two servers that lack acknowledged writes elect a leader while the only server that has them is down. When it
+// returns, all three report the divergence, and the users choose a history.
+func TestUsersChooseBetweenTwoHistories(t *testing.T) {
 	for _, keep := range []int{0, 2} {
 		t.Run(fmt.Sprint("tab ", keep), func(t *testing.T) {
 			storageFaults(t, func(t *testing.T, w *world, a storageFault) {
-				shelves, tabs := a.happen(w)
+				storages, tabs := a.inject(w)
 				tabs[0].close()
-				tabs[1], tabs[2] = shelves[1].open(), shelves[2].open()
+				tabs[1], tabs[2] = storages[1].open(), storages[2].open()
 				w.awaitLeader(tabs[1:]...)
 				fill(tabs[2], "b", 5)
-				tabs[0] = shelves[0].open()
+				tabs[0] = storages[0].open()
 				w.await("all say it", func() bool {
 					return !slices.ContainsFunc(tabs, func(s *testServer) bool { return s.State().Problem != "two-clusters" })
 				})
@@ -164,7 +164,7 @@ func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
 				state := tabs[0].State()
 				checkWords(t, state.Problem, state.Reason)
 				must.Succeed(t, tabs[keep].ForceNewCluster(raft.None))
-				w.settle(shelves, tabs)
+				w.settle(storages, tabs)
 				first, second := a.writes, 0
 				if keep == 2 {
 					first, second = 0, 5
@@ -177,11 +177,11 @@ func TestPeopleChooseBetweenTwoHistories(t *testing.T) {
 	}
 }
 
-// A tab was frozen while another tab ran its server. The others remember more than the frozen tab
-// knows. But its storage has not gone back, so it must not be put aside.
-func TestFrozenTabIsNotTakenForABackup(t *testing.T) {
+// A tab was frozen while another tab ran its server, so the peers' watermarks are ahead of its memory. Its storage was
+// not rolled back, though, and must not be archived.
+func TestFrozenTabIsNotMistakenForARollback(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		w.awaitLeader(s)
 		s.home.deny(causeError(view.CauseTaken))
 		r, _ := s.current()
@@ -189,8 +189,8 @@ func TestFrozenTabIsNotTakenForABackup(t *testing.T) {
 		w.await("a new server takes its place", func() bool { return s.rejoins.Load() == 1 })
 		s.home.mu.Lock()
 		defer s.home.mu.Unlock()
-		if state := s.State(); state.Storage.Cause != view.CauseTaken || s.home.aside {
-			t.Errorf("%+v, put aside: %v", state.Storage, s.home.aside)
+		if state := s.State(); state.Storage.Cause != view.CauseTaken || s.home.archived {
+			t.Errorf("%+v, archived: %v", state.Storage, s.home.archived)
 		}
 	})
 }

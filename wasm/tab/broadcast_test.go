@@ -22,11 +22,10 @@ func ofThree(t *testing.T, test func(t *testing.T, w *world, servers []*testServ
 	virtualWorld(t, func(t *testing.T, w *world) { test(t, w, w.tabs(3, "broadcast")) })
 }
 
-// tabs starts n servers in tabs of one browser and waits until they are a cluster, linked by one
-// transport.
+// tabs starts n servers in tabs of one browser and waits until they form a cluster over one transport.
 func (w *world) tabs(n int, via string) []*testServer {
 	w.t.Helper()
-	servers := []*testServer{w.found()}
+	servers := []*testServer{w.bootstrap()}
 	for len(servers) < n {
 		servers = append(servers, w.join())
 	}
@@ -34,7 +33,7 @@ func (w *world) tabs(n int, via string) []*testServer {
 	return servers
 }
 
-// awaitVia waits until servers are a cluster whose links all use a transport.
+// awaitVia waits until the servers form a cluster whose links all use the given transport.
 func (w *world) awaitVia(via string, servers ...*testServer) (leader *testServer) {
 	w.t.Helper()
 	leader = w.awaitVoters(servers...)
@@ -69,7 +68,7 @@ func TestClusterOverBroadcast(t *testing.T) {
 		}
 		// A new tab joins, and a crashed one comes back.
 		third := w.join()
-		w.await("the new tab is let in", func() bool { return third.State().Role == "follower" })
+		w.await("the new tab is admitted", func() bool { return third.State().Role == "follower" })
 		next.Crash()
 		must.Succeed(t, next.Restart())
 		w.awaitLeader(left[0], left[1], third)
@@ -78,8 +77,8 @@ func TestClusterOverBroadcast(t *testing.T) {
 	})
 }
 
-// A page of plain files has no signaling server. This is no problem, and the tabs of one browser
-// are a cluster at once.
+// A static site has no signaling server. The tabs of one browser still form a cluster immediately, and report no
+// problem.
 func TestClusterOfAPageWithoutSignaling(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr, w.problem = "", ""
@@ -106,7 +105,7 @@ func TestClusterOfAPageWithoutSignaling(t *testing.T) {
 func TestKilledTabOverBroadcast(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
-		leader.radio.Kill()
+		leader.tab.Kill()
 		left := without(servers, leader)
 		left[0].must(put("after", "1"))
 		next := w.awaitLeader(left...)
@@ -154,22 +153,21 @@ func TestMoveToWebRTC(t *testing.T) {
 // Two tabs of one browser and a native server: all use WebRTC.
 func TestTabsAndANativeServer(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		w.air = meshtest.NewBrowser()
-		servers := []*testServer{w.found(), w.join()}
+		w.browser = meshtest.NewBrowser()
+		servers := []*testServer{w.bootstrap(), w.join()}
 		native := w.start(signaling.KindNative, w.newHome())
 		w.awaitVia("webrtc", append(servers, native)...)
-		if native.radio != nil {
+		if native.tab != nil {
 			t.Error("a native server has a Broadcaster")
 		}
 		servers[1].must(put("k", "v"))
 	})
 }
 
-// The tabs of a browser without WebRTC are a cluster. A guest from elsewhere learns why it cannot
-// join.
+// The tabs of a browser without WebRTC form a cluster. A guest on another computer is told why it cannot join.
 func TestBrowserWithoutWebRTC(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		w.air, w.noWebRTC, w.problem = meshtest.NewBrowser(), true, "broadcast"
+		w.browser, w.noWebRTC, w.problem = meshtest.NewBrowser(), true, "broadcast"
 		servers := w.tabs(3, "broadcast")
 		guest := w.start(signaling.KindNative, w.newHome())
 		servers[2].must(put("k", "v"))

@@ -18,9 +18,9 @@ func (s *testServer) waits() bool {
 	return state.Role == "stopped" && state.Problem == "storage" && state.Storage.Cause == view.CauseBusy
 }
 
-// During a restart the storage does not answer, since another tab was stopped while it used the
-// storage. The server reports this, tries again, and starts when the storage answers.
-func TestBusyStorageIsTriedAgain(t *testing.T) {
+// During a restart, the storage is blocked by another tab that was suspended while using it. The server reports this,
+// retries, and starts once the storage responds.
+func TestBusyStorageIsRetried(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.start(signaling.KindTab, w.creatorHome())
 		s.Crash()
@@ -31,7 +31,7 @@ func TestBusyStorageIsTriedAgain(t *testing.T) {
 		checkWords(t, s.State().Problem, s.State().Reason)
 		s.home.slowDown()
 		for range 3 {
-			s.home.slow <- struct{}{} // it tries again
+			s.home.slow <- struct{}{} // it retries
 			if !s.waits() {
 				t.Errorf("while it tries again it is %+v", s.State())
 			}
@@ -47,8 +47,7 @@ func TestBusyStorageIsTriedAgain(t *testing.T) {
 	})
 }
 
-// A server that is crashed while it waits for the storage does not come back by itself. It can be
-// restarted later.
+// A server that is crashed while waiting for its storage does not restart automatically, but can be restarted later.
 func TestCrashWhileStorageIsBusy(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.start(signaling.KindTab, w.creatorHome())
@@ -59,7 +58,7 @@ func TestCrashWhileStorageIsBusy(t *testing.T) {
 		if state := s.State(); state.Problem != "crashed" {
 			t.Errorf("%+v", state)
 		}
-		// Now the crash comes while Begin waits.
+		// This time the crash happens while Begin is blocked.
 		s.home.slowDown()
 		restarted := make(chan error, 1)
 		go func() { restarted <- s.Restart() }()
@@ -84,8 +83,7 @@ func TestCrashWhileStorageIsBusy(t *testing.T) {
 	})
 }
 
-// The storage does not answer when a joining server stores its cluster's id. The server starts
-// again, and is let in.
+// The storage is blocked when a joining server saves its cluster ID. The server restarts and is admitted.
 func TestBusyStorageWhileJoining(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator := w.start(signaling.KindTab, w.creatorHome())

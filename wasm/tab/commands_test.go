@@ -92,10 +92,10 @@ func checkLog(t *testing.T, s *testServer) {
 	}
 }
 
-// Commands to a server that is in no cluster yet wait until it is let in.
+// Commands sent to a server that has not joined yet wait until it is admitted.
 func TestCommandsWaitForTheSession(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator := w.found()
+		creator := w.bootstrap()
 		s := w.join()
 		var replies []<-chan reply
 		for i := range 100 {
@@ -113,11 +113,11 @@ func TestCommandsWaitForTheSession(t *testing.T) {
 	})
 }
 
-// Commands enter the log in the order of the calls. Some wait for the session, and some come while
-// it opens.
+// Commands enter the log in call order, whether they were issued before the session was requested or while it was
+// opening.
 func TestCommandsKeepTheirOrder(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		replies := []<-chan reply{s.ask(put("k", "x"))}
 		for len(replies) < kv.MaxOutstanding/2 && len(replies[0]) == 0 {
 			replies = append(replies, s.ask(put("k", "x")))
@@ -175,9 +175,9 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 	})
 }
 
-func TestCommandsBeyondALimit(t *testing.T) {
+func TestCommandsOverALimitAreRefused(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		for name, c := range map[string]kv.Command{
 			"no key":          put("", "x"),
 			"a long key":      put(strings.Repeat("k", kv.MaxKey+1), "x"),
@@ -199,7 +199,7 @@ func TestCommandsBeyondALimit(t *testing.T) {
 // Only a limited number of commands can wait for a leader.
 func TestTooManyCommandsWait(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.join() // there is no cluster to let it in
+		s := w.join() // there is no cluster to admit it
 		var replies []<-chan reply
 		for i := range kv.MaxOutstanding {
 			replies = append(replies, s.ask(put(fmt.Sprint(i), "x")))
@@ -225,21 +225,21 @@ func TestCommandWithoutALeaderFails(t *testing.T) {
 			t.Errorf("%+v, %+v", r.Result, r.err)
 		}
 		w.start("tab", w.creatorHome())
-		w.await("it is let in", func() bool { return s.State().Leader != raft.None })
+		w.await("it is admitted", func() bool { return s.State().Leader != raft.None })
 		if a := s.must(get("k")); a.Value != nil {
 			t.Errorf("the command was executed after it had failed: %q", *a.Value)
 		}
 	})
 }
 
-// A session that the map has forgotten is replaced, without a restart.
+// An expired session is replaced without a restart.
 func TestSessionExpires(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		s.must(put("k", "1"))
 		l, _ := s.current()
 		opened := make(chan error, kv.MaxSessions)
-		for range kv.MaxSessions { // they displace the server's session
+		for range kv.MaxSessions { // these evict the server's session
 			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
 		}
 		w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
@@ -284,10 +284,10 @@ func TestCommandErrors(t *testing.T) {
 	}
 }
 
-// A command that fails on a slow network says how slow it is.
+// The error of a command that fails on a slow network includes the latency.
 func TestFailureNamesSlowNetwork(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
-		for _, other := range all[1:] { // the connections stay, and carry nothing of Raft
+		for _, other := range all[1:] { // the connections stay open, but drop all Raft messages
 			all[0].Faults().Set(other.id, node.Fault{Drop: 1, Delay: 240 * time.Millisecond})
 		}
 		w.await("it knows no leader", func() bool { return all[0].State().Problem == "no-leader" })

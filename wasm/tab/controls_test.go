@@ -17,11 +17,11 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// filler is a value of 60 KB, different each time.
+// filler returns a distinct 60 KB value.
 func filler(i int) string { return fmt.Sprint(i) + strings.Repeat("x", 60_000) }
 
 // A get sees every write that was acknowledged before it, in any tab. It adds no entry to the log.
-func TestGetLeavesTheLogAlone(t *testing.T) {
+func TestGetAddsNoLogEntry(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		servers[0].must(put("k", "v"))
 		w.awaitSame(servers...)
@@ -53,7 +53,7 @@ func TestGetLeavesTheLogAlone(t *testing.T) {
 func TestNewServerGetsSnapshot(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
-		for i := range 40 { // more than is kept behind a snapshot
+		for i := range 40 { // more entries than are retained after a snapshot
 			servers[i%2].must(put(fmt.Sprint("key", i%8), filler(i)))
 		}
 		w.awaitSame(servers...)
@@ -88,7 +88,7 @@ func TestNewServerGetsSnapshot(t *testing.T) {
 		}) {
 			t.Error("the new server got the log and no snapshot")
 		}
-		// After a crash it goes on from its stored state.
+		// After a crash it resumes from its stored state.
 		late.Crash()
 		if _, err := late.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "is stopped") {
 			t.Errorf("a snapshot by a crashed server: %v", err)
@@ -157,7 +157,7 @@ func TestTransferLeadership(t *testing.T) {
 			w.awaitLeader(servers...)
 		}
 		if err := leader.Transfer(t.Context(), raft.ID(7)); !errors.Is(err, node.ErrNotMember) {
-			t.Errorf("to a stranger: %v", err)
+			t.Errorf("to a non-member: %v", err)
 		}
 		others[0].Crash()
 		if err := leader.Transfer(t.Context(), others[0].id); !errors.Is(err, node.ErrNotTransferred) {
@@ -189,7 +189,7 @@ func TestLeaderHandsOver(t *testing.T) {
 	}
 }
 
-// leaderLeaves checks that a leader that leaves asks one server to take over, or none.
+// leaderLeaves checks whether a departing leader asks exactly one server to take over.
 func (w *world) leaderLeaves(asks bool, servers []*testServer) {
 	w.t.Helper()
 	servers[0].must(put("before", "x"))
@@ -213,8 +213,8 @@ func (w *world) leaderLeaves(asks bool, servers []*testServer) {
 	w.awaitSame(left...)
 }
 
-// A server that is away for long is removed, and may come back as a new one.
-func TestAwayServerIsRemoved(t *testing.T) {
+// A server that is absent for a long time is removed, and may rejoin as a new server.
+func TestAbsentServerIsRemoved(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(4, "broadcast")
 		leader := w.awaitLeader(servers...)
@@ -252,7 +252,7 @@ func TestAwayServerIsRemoved(t *testing.T) {
 
 func TestSettings(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		if got := s.State().Settings; got != view.DefaultSettings || got.RemoveAfterMs != 60_000 || !got.HandOver {
 			t.Errorf("the first settings are %+v", got)
 		}
@@ -268,10 +268,10 @@ func TestSettings(t *testing.T) {
 	})
 }
 
-// While a long snapshot comes over a slow network, a new server says how much has come.
-func TestNewServerSaysHowMuchHasCome(t *testing.T) {
+// A new server reports its progress while it receives a large snapshot over a slow network.
+func TestNewServerReportsSnapshotProgress(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator := w.awaitLeader(w.found())
+		creator := w.awaitLeader(w.bootstrap())
 		for i := range 60 {
 			creator.must(put(fmt.Sprint("key", i), filler(i)))
 		}

@@ -13,8 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Every command waits for node.ProposeTimeout, also if it waits for a session that an earlier
-// command opens.
+// Each command gets the full node.ProposeTimeout, even if it waits for a session that an earlier command is opening.
 func TestEachCommandHasItsOwnDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := node.NewSystemClock()

@@ -39,10 +39,10 @@ type device struct {
 	id      raft.ID
 	latency time.Duration
 	browser *meshtest.Browser
-	created bool // its storage says that it has created the room
+	created bool // its storage marks it as the room's creator
 	isOld   bool // its pages do not know dynamic quorums
 	stored  []*memoryHome
-	running []*Server // of tabs and extras
+	running []*Server // the servers of its tabs, and their extras
 	side    int       // only devices on the same side can communicate
 }
 
@@ -161,7 +161,7 @@ func (d *device) leave() {
 	d.close() // extras that have started in the meantime
 }
 
-// disconnect takes the device's network away. Its connections stay open, but carry nothing.
+// disconnect takes the device offline. Its connections stay open, but drop everything.
 func (d *device) disconnect() { d.moveTo(int(d.id)) }
 
 // moveTo puts the device on a side of a partition. All devices start on side 0.
@@ -215,7 +215,7 @@ func (d *device) write() bool {
 	return true
 }
 
-// keepWriting lets the device write with pauses until stop is called, which returns the longest wait for a commit.
+// keepWriting writes periodically from the device until stop is called. stop returns the longest commit latency.
 func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 	stopped, longest := make(chan struct{}), make(chan time.Duration, 1)
 	go func() {
@@ -243,7 +243,7 @@ func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 	return stop
 }
 
-// voters returns the devices of the voters, sorted, as a device knows them. It is nil during a membership change.
+// voters returns the sorted devices of the voters, as one device sees them. It returns nil during a membership change.
 func (d *device) voters() (ids []raft.ID) {
 	servers := d.servers()
 	if len(servers) == 0 {
@@ -283,7 +283,8 @@ func (p *deviceRoom) eventually(what string, holds func() bool) {
 	}
 }
 
-// settle waits until the given devices can commit, and the right ones vote. The first device must be among them.
+// settle waits until the given devices can commit, and the expected ones are voters. The first device must be among
+// them.
 func (p *deviceRoom) settle(present ...*device) {
 	p.t.Helper()
 	want := min(len(present)-1+len(present)%2, node.DefaultVoters)

@@ -16,8 +16,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// copied returns a copy of the home, with the same id and the state that is stored now. A copy of a
-// browser's profile has the same.
+// copied returns a copy of the home with the same ID and stored state, as copying a browser profile would.
 func (h *memoryHome) copied(t *testing.T) *memoryHome {
 	t.Helper()
 	stored, err := h.storage.Load()
@@ -27,9 +26,9 @@ func (h *memoryHome) copied(t *testing.T) *memoryHome {
 	return c
 }
 
-// A second browser runs on a copy of the first one's profile. The copied server connects to no
-// other server and stops. Its state is put aside, not deleted, and a new server may take its place.
-// The original goes on, whether it leads or follows.
+// A second browser runs on a copy of the first one's profile. The copied server stops without connecting to any peer.
+// Its state is archived, not deleted, and a new server may replace it. The original keeps running, as leader or
+// follower.
 func TestCopiedProfile(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		servers := w.cluster(3)
@@ -44,8 +43,8 @@ func TestCopiedProfile(t *testing.T) {
 			checkWords(t, second.State().Problem, second.State().Reason)
 			w.await("a new server should take its place", func() bool { return second.rejoins.Load() == 1 })
 			second.home.mu.Lock()
-			if !second.home.aside {
-				t.Errorf("the copy: put aside: %v", second.home.aside)
+			if !second.home.archived {
+				t.Errorf("the copy: archived: %v", second.home.archived)
 			}
 			second.home.mu.Unlock()
 			if second.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
@@ -63,12 +62,12 @@ func TestCopiedProfile(t *testing.T) {
 	})
 }
 
-// A server that learns that it is a copy closes its links and stops its node at once, even while
-// the storage takes long to put it aside.
-func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
+// A server that learns that it is a copy closes its links and stops its node at once, even if archiving its storage is
+// slow.
+func TestCopyIsSilentWhileItIsArchived(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		second := servers[1]
-		second.home.heldUp = make(chan struct{})
+		second.home.archiveBlocked = make(chan struct{})
 		r, _ := second.current()
 		r.handle(mesh.Event{Kind: mesh.Duplicate})
 		w.await("the others are not connected to it any more", func() bool {
@@ -78,7 +77,7 @@ func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
 		})
 		select {
 		case <-r.node.Done():
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Error("its node still runs")
 		}
 		if s := second.State(); s.Role != "stopped" || s.Problem != "copied" {
@@ -87,17 +86,16 @@ func TestCopyIsSilentWhileItIsPutAside(t *testing.T) {
 		if err := second.Restart(); !errors.Is(err, ErrDuplicate) || second.rejoins.Load() != 0 {
 			t.Errorf("restarted: %v, %d new servers", err, second.rejoins.Load())
 		}
-		close(second.home.heldUp)
+		close(second.home.archiveBlocked)
 		w.await("a new server should take its place", func() bool { return second.rejoins.Load() == 1 })
 	})
 }
 
-// A whole browser is copied while the signaling server is down. When the signaling server is back,
-// the copies may come first and form a cluster. Then the originals stop. One server of each pair
-// goes on.
+// A whole browser is copied while the signaling server is down. When signaling returns, the copies may connect first
+// and form a cluster, in which case the originals stop. Exactly one server of each pair keeps running.
 func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		a := w.found()
+		a := w.bootstrap()
 		servers := []*testServer{a, w.join(), w.join()}
 		w.awaitVoters(servers...)
 		w.network.StopSignaling()
@@ -125,7 +123,7 @@ func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
 	})
 }
 
-// A server that crashes and restarts at once is not taken for a copy of itself.
+// A server that crashes and restarts at once is not mistaken for a copy of itself.
 func TestQuickRestartIsNoCopy(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		servers := w.cluster(3)

@@ -54,19 +54,19 @@ func TestAllServersDescribeTheElection(t *testing.T) {
 	}
 }
 
-// Standbys take no part in an election, and still describe it as the winner does.
-func TestStandbysDescribeTheElection(t *testing.T) {
+// Learners take no part in an election, but still describe it as the winner does.
+func TestLearnersDescribeTheElection(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(node.DefaultVoters, "broadcast")
-		standby := w.join()
-		w.await("a standby", func() bool { return standby.State().Role == view.RoleStandby })
+		learner := w.join()
+		w.await("a standby", func() bool { return learner.State().Role == view.RoleStandby })
 		old := w.awaitLeader(servers...)
 		old.Leave()
 		leader := w.awaitLeader(without(servers, old)...)
-		w.await("the winner's report", func() bool { return standby.State().Election != nil })
-		got, want := standby.State().Election, leader.State().Election
+		w.await("the winner's report", func() bool { return learner.State().Election != nil })
+		got, want := learner.State().Election, leader.State().Election
 		if !reflect.DeepEqual(got, want) || !got.Handover || len(got.Votes) <= node.DefaultVoters/2 {
-			t.Errorf("the standby reports %+v, the leader %+v", got, want)
+			t.Errorf("the learner reports %+v, the leader %+v", got, want)
 		}
 	})
 }

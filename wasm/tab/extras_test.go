@@ -16,7 +16,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// testBrowser has the servers that one browser has stored. Tabs and extras take them.
+// testBrowser holds the servers stored in one browser, which tabs and extras can claim.
 type testBrowser struct {
 	w     *world
 	homes []*memoryHome
@@ -33,11 +33,11 @@ type testPage struct {
 
 	// testBrowser.mu guards these.
 	extras map[*memoryHome]*testServer
-	asked  int // how often the server asked for extras
-	ended  int // how often it had them ended
+	asked  int // how often the server requested extras
+	ended  int // how often it requested that they stop
 }
 
-// closeAll closes the tabs of some servers, which are all that one browser has stored.
+// closeAll closes the tabs of the given servers, and returns a browser that has exactly those servers stored.
 func (w *world) closeAll(servers ...*testServer) *testBrowser {
 	h := &testBrowser{w: w, taken: map[*memoryHome]*testServer{}}
 	for _, s := range servers {
@@ -47,8 +47,8 @@ func (w *world) closeAll(servers ...*testServer) *testBrowser {
 	return h
 }
 
-// open opens a page, which becomes the server with this number. A page that runs the server as an
-// extra ends it first.
+// open opens a page that claims the server with the given number. If another page runs that server as an extra, it
+// stops it first.
 func (h *testBrowser) open(number int, atStart bool) *testPage {
 	home := h.homes[number]
 	p := &testPage{house: h, extras: map[*memoryHome]*testServer{}}
@@ -96,7 +96,7 @@ func (p *testPage) run(ids []raft.ID) {
 	}
 }
 
-// stop ends the extras.
+// stop stops the extras.
 func (p *testPage) stop() {
 	p.house.mu.Lock()
 	defer p.house.mu.Unlock()
@@ -109,7 +109,7 @@ func (p *testPage) stop() {
 	}
 }
 
-// close closes the page, and so ends its extras.
+// close closes the page, which stops its extras.
 func (p *testPage) close() {
 	p.Leave()
 	p.house.mu.Lock()
@@ -129,7 +129,7 @@ func (p *testPage) requests() int {
 	return p.asked
 }
 
-// here returns how many servers of closed tabs run in this page, as its server says.
+// here returns the number of extras that the page's server reports.
 func (p *testPage) here() (n int) {
 	for _, m := range p.State().Members {
 		if m.Host == p.id && m.Reachable {
@@ -149,8 +149,8 @@ func (p *testPage) commitsWithin(limit time.Duration, key string) {
 	}
 }
 
-// withPages runs a test in a room without signaling, once with pages that run extras at any time,
-// and once with tabraft's own pages, which do so only at their start.
+// withPages runs a test twice in a room without signaling: with pages that start extras at any time, and with tabraft's
+// own pages, which start them only when they load.
 func withPages(t *testing.T, test func(t *testing.T, w *world, atStart bool)) {
 	for name, atStart := range map[string]bool{"join": false, "own page": true} {
 		t.Run(name, func(t *testing.T) {
@@ -162,8 +162,7 @@ func withPages(t *testing.T, test func(t *testing.T, w *world, atStart bool)) {
 	}
 }
 
-// openLeader opens a page that takes over an extra of this one, which leads. Both pages can write
-// meanwhile.
+// openLeader opens a page that takes over the leader, which this page runs as an extra. Both pages can write meanwhile.
 func (p *testPage) openLeader(number int, atStart bool) *testPage {
 	p.world.t.Helper()
 	must.Succeed(p.world.t, p.Transfer(p.world.t.Context(), p.house.homes[number].id))
@@ -175,9 +174,9 @@ func (p *testPage) openLeader(number int, atStart bool) *testPage {
 	return next
 }
 
-// A browser had three tabs. All are closed, and one is opened the next day. It has everything, and
-// a write commits. Then the other tabs are opened one by one, and get their servers back. On tabraft's own
-// page, a tab that is closed from then on stays closed.
+// All three tabs of a browser are closed, and one is reopened. It has all the data and can commit. The other tabs are
+// then reopened one by one and reclaim their servers. On tabraft's own page, a server whose tab is closed after that
+// stays down.
 func TestOneTabIsEnough(t *testing.T) {
 	withPages(t, func(t *testing.T, w *world, atStart bool) {
 		servers := w.tabs(3, "broadcast")
@@ -187,7 +186,7 @@ func TestOneTabIsEnough(t *testing.T) {
 		first := house.open(1, atStart)
 		first.commitsWithin(2*time.Second, "today")
 		w.await("the state to tell what runs here", func() bool { return first.here() == 2 })
-		time.Sleep(2 * time.Minute) // no server is removed, since all are there
+		time.Sleep(2 * time.Minute) // no server is removed, because all are running
 		second := first.openLeader(0, atStart)
 		third := first.openLeader(2, atStart)
 		w.awaitVoters(first.testServer, second.testServer, third.testServer)
@@ -213,9 +212,9 @@ func TestOneTabIsEnough(t *testing.T) {
 	})
 }
 
-// Two of three tabs are closed while the third watches. tabraft's own page shows what a majority
-// is: the servers stay closed. A page with join() runs them within two seconds.
-func TestClosedBeforePeoplesEyes(t *testing.T) {
+// Two of three tabs are closed. tabraft's own page leaves their servers down, to demonstrate majorities. A page that
+// uses join() restarts them within two seconds.
+func TestExtrasAfterTabsCloseWhileAPageIsOpen(t *testing.T) {
 	withPages(t, func(t *testing.T, w *world, atStart bool) {
 		house := w.closeAll(w.tabs(3, "broadcast")...)
 		first, second, third := house.open(0, atStart), house.open(1, atStart), house.open(2, atStart)
@@ -235,19 +234,19 @@ func TestClosedBeforePeoplesEyes(t *testing.T) {
 	})
 }
 
-// On a slow computer, a new tab hears of the older ones so late that it begins to run their servers, too. When
-// a tab is closed later, the new one must not go on with its server.
+// On a slow computer, a new tab discovers the older ones so late that it tries to run their servers as extras. It must
+// not take over a server whose tab is closed later.
 func TestLateExtrasDoNotStart(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""
 		house := w.closeAll(w.tabs(3, "broadcast")...)
 		first, second := house.open(0, true), house.open(1, true)
 		first.commitsWithin(2*time.Second, "two of three")
-		house.slow, w.isDeaf = 10*time.Second, true
+		house.slow, w.startFrozen = 10*time.Second, true
 		third := house.open(2, true)
-		w.isDeaf = false
+		w.startFrozen = false
 		time.Sleep(2 * searchAfter)
-		third.radio.Thaw()
+		third.tab.Thaw()
 		w.awaitVoters(first.testServer, second.testServer, third.testServer)
 		if third.requests() == 0 {
 			t.Fatal("the new tab has begun no extras")
@@ -260,8 +259,8 @@ func TestLateExtrasDoNotStart(t *testing.T) {
 	})
 }
 
-// A lesson cuts a server off or crashes it. Its page does not bring other servers back.
-func TestNoExtrasBehindTheTeachersBack(t *testing.T) {
+// When a lesson isolates or crashes a server, its page does not start extras to regain a quorum.
+func TestNoExtrasDuringInjectedFaults(t *testing.T) {
 	for how, do := range map[string]func(s *testServer, others []raft.ID){
 		"isolate": func(s *testServer, _ []raft.ID) { s.Faults().Isolate(true) },
 		"link": func(s *testServer, others []raft.ID) {
@@ -307,7 +306,7 @@ func TestTwoOfFiveRestored(t *testing.T) {
 		second.commitsWithin(2*time.Second, "restored")
 		w.await("all five", func() bool { return second.State().Quorum.Alive == 5 })
 		w.await("the others to run in the older page", func() bool { return first.here() == 3 && second.here() == 0 })
-		first.close() // and its extras with it
+		first.close() // this stops its extras too
 		time.Sleep(time.Minute)
 		if second.requests() > 0 {
 			t.Error("the second page brought closed servers back")
@@ -315,8 +314,8 @@ func TestTwoOfFiveRestored(t *testing.T) {
 	})
 }
 
-// A tab becomes a new server, which no cluster has let in yet, while all others are closed. Its page
-// runs them, and they let it in.
+// A tab becomes a new server while all other tabs are closed. Its page runs their servers as extras, so that they can
+// admit it.
 func TestNewServerNeedsExtras(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""

@@ -30,10 +30,10 @@ import (
 )
 
 const (
-	// patience is how long a test waits for something that comes soon if all is well.
-	patience = time.Minute
-	// glance is the time between two checks if there is no event: some results depend on time only.
-	glance = 20 * time.Millisecond
+	// waitTimeout bounds the wait for something that normally happens quickly.
+	waitTimeout = time.Minute
+	// pollInterval is the time between checks when there is no event, because some conditions depend only on time.
+	pollInterval = 20 * time.Millisecond
 	// latency is the delay of a simulated data channel.
 	latency = 500 * time.Microsecond
 )
@@ -43,20 +43,20 @@ type world struct {
 	t     *testing.T
 	room  client.Room
 	clock node.Clock
-	addr  string // of the signaling server
+	addr  string // the signaling server's address
 	// network is nil in real time, where the servers use real sockets.
 	network *meshtest.Network
-	// problem is a State.Problem that healthy servers may have.
+	// problem is a State.Problem that the test tolerates on healthy servers.
 	problem view.Problem
-	// settings are those of the servers that are started next.
+	// settings applies to the servers that are started next.
 	settings view.Settings
 	// extras is Config.Extras of the servers that are started next.
 	extras *Extras
-	// air connects the tabs if they are in one browser. It is nil if each has its own browser.
-	air *meshtest.Browser
-	// isDeaf: the tabs that are started next hear nothing until radio.Thaw is called.
-	isDeaf bool
-	// noWebRTC: the tabs' browser has no WebRTC.
+	// browser connects the tabs of one browser. It is nil if each tab has its own browser.
+	browser *meshtest.Browser
+	// startFrozen makes the tabs that are started next receive nothing until radio.Thaw is called.
+	startFrozen bool
+	// noWebRTC disables WebRTC in the tabs' browser.
 	noWebRTC bool
 	// isOld is Config.isOld of the servers that are started next.
 	isOld bool
@@ -76,12 +76,12 @@ type testServer struct {
 	*Server
 	world *world
 	home  *memoryHome   // nil if the Home is of another type
-	radio *meshtest.Tab // nil without a Broadcaster
+	tab   *meshtest.Tab // nil without a Broadcaster
 
-	rejoins atomic.Int32 // how often a new server should have taken its place
+	rejoins atomic.Int32 // how often it asked to be replaced by a new server
 
 	mu     sync.Mutex
-	events []view.Event // without messages, of which there are thousands, except TimeoutNow
+	events []view.Event // omits message events, except for TimeoutNow
 }
 
 // inRoom runs a test in virtual time, in a room with simulated signaling and WebRTC. Waiting takes no real time, so no
@@ -97,7 +97,7 @@ func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	inRoom(t, func(t *testing.T, w *world) {
 		w.network.StopSignaling()
-		w.air, w.problem = meshtest.NewBrowser(), "signaling"
+		w.browser, w.problem = meshtest.NewBrowser(), "signaling"
 		test(t, w)
 	})
 }
@@ -129,7 +129,7 @@ func newRealWorld(t *testing.T, limits signaling.Limits) *world {
 	must.Succeed(t, err)
 	site := httptest.NewServer(signals)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := signals.Shutdown(ctx); err != nil {
 			t.Error(err)
@@ -152,13 +152,13 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	w.t.Helper()
 	s := &testServer{world: w}
 	s.home, _ = home.(*memoryHome)
-	var radio mesh.Broadcaster
-	if w.air != nil && kind == signaling.KindTab {
-		s.radio = w.air.Tab()
-		if w.isDeaf {
-			s.radio.Freeze()
+	var tab mesh.Broadcaster
+	if w.browser != nil && kind == signaling.KindTab {
+		s.tab = w.browser.Tab()
+		if w.startFrozen {
+			s.tab.Freeze()
 		}
-		radio = s.radio
+		tab = s.tab
 	}
 	var network mesh.Network
 	if w.network != nil {
@@ -175,7 +175,7 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		room = s.home.storedRoom()
 	}
 	server, err := NewServer(Config{
-		Broadcaster: radio, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
+		Broadcaster: tab, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
 		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true }, Seed: w.draw(),
@@ -190,13 +190,13 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	return s
 }
 
-// found starts a server that founds the room's cluster.
-func (w *world) found() *testServer {
+// bootstrap starts a server that bootstraps the room's cluster.
+func (w *world) bootstrap() *testServer {
 	w.t.Helper()
 	return w.start(signaling.KindTab, w.creatorHome())
 }
 
-// join starts a server that asks the cluster to let it in.
+// join starts a server that requests to join the cluster.
 func (w *world) join() *testServer {
 	w.t.Helper()
 	return w.start(signaling.KindTab, w.newHome())
@@ -206,7 +206,7 @@ func (w *world) join() *testServer {
 // leader.
 func (w *world) cluster(n int) []*testServer {
 	w.t.Helper()
-	servers := []*testServer{w.found()}
+	servers := []*testServer{w.bootstrap()}
 	for len(servers) < n-1 {
 		servers = append(servers, w.join())
 	}
@@ -236,7 +236,7 @@ func (s *testServer) observe(e view.Event) {
 	s.world.mu.Unlock()
 }
 
-// count returns the number of reported events for which such returns true.
+// count returns the number of reported events that match the predicate.
 func (s *testServer) count(such func(view.Event) bool) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -248,15 +248,15 @@ func (s *testServer) count(such func(view.Event) bool) (n int) {
 	return n
 }
 
-// heard reports whether there was such an event.
+// heard reports whether any reported event matches the predicate.
 func (s *testServer) heard(such func(view.Event) bool) bool { return s.count(such) > 0 }
 
 // await waits until ok returns true. In virtual time it checks only when all goroutines are blocked, so that the
 // scheduler does not decide which states it sees.
 func (w *world) await(what string, ok func() bool) {
 	w.t.Helper()
-	limit := time.After(patience)
-	look := time.NewTicker(glance)
+	limit := time.After(waitTimeout)
+	look := time.NewTicker(pollInterval)
 	defer look.Stop()
 	for {
 		if w.network != nil {
@@ -281,9 +281,8 @@ func (w *world) await(what string, ok func() bool) {
 	}
 }
 
-// awaitVoters waits until these servers are the only members, with as many voters as a cluster may
-// have, and follow one leader. Each server must know this, reach all voters, and know of no change
-// of members that is under way.
+// awaitVoters waits until the given servers are the only members, have the maximum number of voters, and follow one
+// leader. Each must know that, reach all voters, and see no membership change in progress.
 func (w *world) awaitVoters(servers ...*testServer) (leader *testServer) {
 	w.t.Helper()
 	w.await("voters with a leader", func() bool {
@@ -307,7 +306,7 @@ func (w *world) awaitVoters(servers ...*testServer) (leader *testServer) {
 	return leader
 }
 
-// settled reports whether no change of members is under way, as far as the server knows.
+// settled reports whether the server sees no membership change in progress.
 func (s *testServer) settled() bool {
 	r, _ := s.current()
 	if r == nil {
@@ -339,13 +338,13 @@ func without(servers []*testServer, gone ...*testServer) []*testServer {
 	return slices.DeleteFunc(slices.Clone(servers), func(s *testServer) bool { return slices.Contains(gone, s) })
 }
 
-// reply has the arguments of the callback of Do.
+// reply holds the arguments of Do's callback.
 type reply struct {
 	Result
 	err *node.Failure
 }
 
-// ask begins a command.
+// ask submits a command without waiting for its reply.
 func (s *testServer) ask(c kv.Command) <-chan reply {
 	replies := make(chan reply, 2)
 	s.Do(c, func(a Result, err *node.Failure) { replies <- reply{a, err} })
@@ -361,7 +360,7 @@ func (w *world) answered(replies <-chan reply) reply {
 	select {
 	case r := <-replies:
 		return r
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		w.t.Fatal("a command was not answered")
 		return reply{}
 	}
@@ -399,28 +398,27 @@ func (w *world) awaitSame(servers ...*testServer) {
 	})
 }
 
-// memoryHome is a Home in memory. Its storage outlives the runs. When a new run begins, the earlier
-// ones cannot write any more.
+// memoryHome is an in-memory Home. Its storage survives restarts, and each new incarnation fences off the earlier ones.
 type memoryHome struct {
 	id      raft.ID
 	storage *node.MemoryStorage
 
-	mu      sync.Mutex
-	cluster uint64
-	room    client.Room // the last one that SetRoom got
-	runs    int
-	failed  func(error) // of the present run
-	aside   bool
-	refuses error // if set, Begin returns it
-	denies  error // if set, SetCluster, SetRoom and Prove return it
-	keeps   error // if set, Archive returns it
-	// If heldUp is set, Archive waits until it is closed, as if another tab blocked the storage.
-	heldUp    chan struct{}
-	stillborn error // if set, the storage fails with it as soon as it is opened
-	// If slow is set, Begin receives from it twice: when it is called, and before it goes on.
+	mu       sync.Mutex
+	cluster  uint64
+	room     client.Room // the last argument of SetRoom
+	runs     int
+	failed   func(error) // the current incarnation's callback
+	archived bool
+	refuses  error // if set, Begin returns it
+	denies   error // if set, SetCluster, SetRoom and Prove return it
+	keeps    error // if set, Archive returns it
+	// If archiveBlocked is set, Archive blocks until it is closed, as if another tab had locked the storage.
+	archiveBlocked chan struct{}
+	failsOnOpen    error // if set, the storage fails with it as soon as it is opened
+	// If slow is set, Begin receives from it twice: on entry, and again before it continues.
 	slow  chan struct{}
 	waits time.Duration // how long Begin sleeps
-	open  atomic.Int32  // runs that have the storage open
+	open  atomic.Int32  // the number of incarnations that have it open
 
 	outdated atomic.Bool
 }
@@ -436,7 +434,7 @@ func (w *world) newHome() *memoryHome {
 	return &memoryHome{id: raft.ID(w.draw()), storage: node.NewMemoryStorage(0)}
 }
 
-// creatorHome returns the Home of a cluster's founder.
+// creatorHome returns the Home of the server that bootstraps a cluster.
 func (w *world) creatorHome() *memoryHome {
 	h := w.newHome()
 	h.cluster = uint64(h.id)>>16 ^ 0xc1
@@ -492,18 +490,18 @@ func (h *memoryHome) Archived() []view.Kept                      { return nil }
 func (h *memoryHome) ArchiveCopy(uint64)                         {}
 
 func (h *memoryHome) Archive(view.Problem, uint64) error {
-	if h.heldUp != nil {
-		<-h.heldUp
+	if h.archiveBlocked != nil {
+		<-h.archiveBlocked
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.aside = h.keeps == nil
+	h.archived = h.keeps == nil
 	return h.keeps
 }
 
 func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
-	if h.stillborn != nil {
-		failed(h.stillborn)
+	if h.failsOnOpen != nil {
+		failed(h.failsOnOpen)
 	}
 	h.mu.Lock()
 	slow, waits := h.slow, h.waits
@@ -520,7 +518,7 @@ func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
 	}
 	h.runs++
 	h.failed = failed
-	h.storage.Crash() // the earlier run loses what is not durable
+	h.storage.Crash() // the previous incarnation loses its unsaved state
 	h.open.Add(1)
 	return &runStorage{h.storage, h, h.runs}, nil
 }
@@ -539,7 +537,7 @@ func (h *memoryHome) refuse(why error) {
 	h.refuses = why
 }
 
-// errBusy is the error of a storage that does not answer.
+// errBusy is the error for unresponsive storage.
 var errBusy error = causeError(view.CauseBusy)
 
 // slowDown makes every later Begin wait: see memoryHome.slow.
@@ -556,15 +554,15 @@ func (h *memoryHome) deny(why error) {
 	h.denies = why
 }
 
-// useless reports a failure of the storage, as when a browser closes the database.
-func (h *memoryHome) useless(why error) {
+// failStorage reports a storage failure, such as the browser closing the database.
+func (h *memoryHome) failStorage(why error) {
 	h.mu.Lock()
 	failed := h.failed
 	h.mu.Unlock()
 	failed(why)
 }
 
-// runStorage is the storage of a memoryHome for one run.
+// runStorage is the storage of a memoryHome for one incarnation.
 type runStorage struct {
 	*node.MemoryStorage
 	home *memoryHome
@@ -594,7 +592,7 @@ type causeError string
 func (e causeError) Error() string        { return "the storage is " + string(e) }
 func (e causeError) StorageCause() string { return string(e) }
 
-// checkWords checks that a text can be shown: complete, and on one line.
+// checkWords checks that a message is fit for display: complete, and on one line.
 func checkWords(t *testing.T, problem view.Problem, reason string) {
 	t.Helper()
 	if strings.Contains(reason, "%!") || strings.Contains(reason, "\n") || strings.Contains(reason, "<nil>") || len(reason) > 500 ||

@@ -24,14 +24,14 @@ import (
 type crashStorage struct {
 	w *world
 
-	mu      sync.Mutex // guards the fields below, and those of the drawers
-	drawers []*crashStore
-	// writes is the number of writes since the last call of crashAt. Write number last fails, and
-	// all after it. If last is 0, no write fails.
+	mu     sync.Mutex // guards the fields below, and those of the crashStores
+	stores []*crashStore
+	// writes counts the writes since the last call of crashAt. Write number last and all later ones fail, unless last
+	// is 0.
 	writes, last int
 }
 
-// crashAt makes the browser crash at write number n from now on. 0 stands for no crash.
+// crashAt makes the browser crash at the nth write from now. 0 means never.
 func (s *crashStorage) crashAt(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,14 +44,14 @@ func (s *crashStorage) crashed() bool {
 	return s.last > 0 && s.writes >= s.last
 }
 
-// crashStore is a wal.Store: the storage of one server on a shelf.
+// crashStore is the wal.Store of one server in a crashStorage.
 type crashStore struct {
 	crashStorage *crashStorage
 	id           raft.ID
 	records      [][]byte
 	taken        bool
 	draft        bool
-	aside        view.Problem
+	archived     view.Problem
 }
 
 var errCrash = errors.New("the browser crashed")
@@ -93,7 +93,7 @@ func (d *crashStore) HasSpace() error { return nil }
 
 func (d *crashStore) Close() error { return nil }
 
-// crashHome is a Home on a shelf, as browserHome is one in a browser.
+// crashHome is a Home backed by a crashStorage. It mirrors browserHome.
 type crashHome struct {
 	*logStore
 	crashStore *crashStore
@@ -103,15 +103,15 @@ func (s *crashStorage) draft(id raft.ID) *crashStore {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := &crashStore{crashStorage: s, id: id, draft: true}
-	s.drawers = append(s.drawers, d)
+	s.stores = append(s.stores, d)
 	return d
 }
 
-// replace puts a server aside. If heir is not nil, this draft takes its place.
+// replace archives a server. If heir is not nil, that draft replaces it.
 func (s *crashStorage) replace(d, heir *crashStore, why view.Problem) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d.aside = why
+	d.archived = why
 	if heir != nil {
 		heir.draft = false
 	}
@@ -126,8 +126,8 @@ func (h *crashHome) ForceNewCluster(f ForceRequest, _ uint64) error {
 	h.log.Close()
 	s := h.crashStore.crashStorage
 	to := s.draft(raft.ID(s.w.draw()))
-	i := slices.IndexFunc(s.drawers, func(d *crashStore) bool { return d.id == f.From })
-	if err := writeForcedCluster(to, s.drawers[i], to.id, f.After); err != nil {
+	i := slices.IndexFunc(s.stores, func(d *crashStore) bool { return d.id == f.From })
+	if err := writeForcedCluster(to, s.stores[i], to.id, f.After); err != nil {
 		return err
 	}
 	return s.replace(h.crashStore, to, "founded")
@@ -136,9 +136,9 @@ func (h *crashHome) ForceNewCluster(f ForceRequest, _ uint64) error {
 func (h *crashHome) Archived() (kept []view.Kept) {
 	h.crashStore.crashStorage.mu.Lock()
 	defer h.crashStore.crashStorage.mu.Unlock()
-	for _, d := range h.crashStore.crashStorage.drawers {
-		if d.aside != "" {
-			kept = append(kept, view.Kept{ID: d.id, Why: d.aside})
+	for _, d := range h.crashStore.crashStorage.stores {
+		if d.archived != "" {
+			kept = append(kept, view.Kept{ID: d.id, Why: d.archived})
 		}
 	}
 	return kept
@@ -152,12 +152,12 @@ func (h *crashHome) Close() {
 	h.crashStore.taken = false
 }
 
-// open opens a tab. It becomes the last server that has no tab, or a new server.
+// open opens a tab, which claims the most recent free server or creates a new one.
 func (s *crashStorage) open() *testServer {
 	s.w.t.Helper()
 	d := (*crashStore)(nil)
-	for _, free := range s.drawers {
-		if !free.taken && !free.draft && free.aside == "" {
+	for _, free := range s.stores {
+		if !free.taken && !free.draft && free.archived == "" {
 			d = free
 		}
 	}
@@ -184,21 +184,19 @@ func (s *crashStorage) open() *testServer {
 	return s.w.start(signaling.KindTab, &crashHome{log, d})
 }
 
-// roomOf opens a room with n tabs, each with its own shelf. They are connected without signaling
-// and WebRTC.
-func roomOf(t *testing.T, w *world, n int) (shelves []*crashStorage, tabs []*testServer) {
-	w.addr, w.problem = "", "" // without signaling, which would know who is there
+// roomOf opens a room with n tabs, each with its own storage. They are connected without signaling or WebRTC.
+func roomOf(t *testing.T, w *world, n int) (storages []*crashStorage, tabs []*testServer) {
+	w.addr, w.problem = "", "" // no signaling, which would reveal who is present
 	for range n {
-		shelves = append(shelves, &crashStorage{w: w})
-		tabs = append(tabs, shelves[len(shelves)-1].open())
+		storages = append(storages, &crashStorage{w: w})
+		tabs = append(tabs, storages[len(storages)-1].open())
 	}
 	w.awaitVoters(tabs...)
-	return shelves, tabs
+	return storages, tabs
 }
 
-// settle waits until these tabs are one cluster. Like a page, it reopens a tab whose server has
-// ended for good.
-func (w *world) settle(shelves []*crashStorage, tabs []*testServer) {
+// settle waits until the tabs form one cluster. Like a page, it reopens a tab whose server has stopped permanently.
+func (w *world) settle(storages []*crashStorage, tabs []*testServer) {
 	w.t.Helper()
 	w.await("one cluster", func() bool {
 		state := tabs[0].State()
@@ -206,7 +204,7 @@ func (w *world) settle(shelves []*crashStorage, tabs []*testServer) {
 		for i, s := range tabs {
 			if s.rejoins.Load() > 0 {
 				s.close()
-				tabs[i] = shelves[i].open()
+				tabs[i] = storages[i].open()
 				return false
 			}
 			other := s.State()
@@ -237,18 +235,17 @@ func (s *testServer) has(prefix string, n int) bool {
 
 func (s *testServer) gone() int { return len(s.State().Gone) }
 
-// close closes the tab. Its server stays on the shelf.
+// close closes the tab. Its server stays in storage.
 func (s *testServer) close() {
 	s.Leave()
 	s.cfg.Store.Close()
 }
 
-// Three of five servers are gone for good. The other two go on, from the longer log, with all
-// acknowledged data. If one of the three comes back after all, it joins as a new server, and its
-// old log is kept.
-func TestGoOnWithoutAMajority(t *testing.T) {
+// Three of five servers are lost permanently. The other two force a new cluster from the longer log, which has all
+// acknowledged data. If a lost server does return, it joins as a new server and its old log is archived.
+func TestForceNewClusterWithoutAMajority(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		shelves, tabs := roomOf(t, w, 5)
+		storages, tabs := roomOf(t, w, 5)
 		for w.awaitLeader(tabs...) != tabs[4] {
 			if err := tabs[0].Transfer(t.Context(), tabs[4].id); err != nil {
 				t.Fatal(err)
@@ -276,25 +273,25 @@ func TestGoOnWithoutAMajority(t *testing.T) {
 			t.Fatal(err)
 		}
 		left := tabs[:2]
-		w.settle(shelves, left)
+		w.settle(storages, left)
 		if !left[0].has("a", 20) || !left[1].has("a", 20) || left[1].id == before {
-			t.Errorf("after the foundation: entries %v and %v, server %v", left[0].Map().Entries(), left[1].Map().Entries(), left[1].id)
+			t.Errorf("after the forced cluster: entries %v and %v, server %v", left[0].Map().Entries(), left[1].Map().Entries(), left[1].id)
 		}
 		left[0].must(put("after", "1"))
 
-		tabs[2] = shelves[2].open()
-		w.settle(shelves, tabs[:3])
+		tabs[2] = storages[2].open()
+		w.settle(storages, tabs[:3])
 		if kept := tabs[2].State().Kept; len(kept) != 1 || kept[0].Why != "replaced" {
 			t.Errorf("kept: %+v", kept)
 		}
 	})
 }
 
-// If the browser crashes at any write of a foundation, the server stays as it was, and a later
-// attempt succeeds.
-func TestCrashWhileFounding(t *testing.T) {
+// If the browser crashes at any write while forcing a new cluster, the server is unchanged and a later attempt
+// succeeds.
+func TestCrashWhileForcingANewCluster(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		shelves, tabs := roomOf(t, w, 3)
+		storages, tabs := roomOf(t, w, 3)
 		fill(tabs[0], "a", 5)
 		w.awaitSame(tabs...)
 		tabs[1].close()
@@ -303,17 +300,17 @@ func TestCrashWhileFounding(t *testing.T) {
 		for crashed {
 			w.await("the offer to go on", func() bool { return tabs[0].gone() == 2 })
 			writes++
-			shelves[0].crashAt(writes)
+			storages[0].crashAt(writes)
 			if err := tabs[0].ForceNewCluster(raft.None); err != nil {
 				t.Fatal(err)
 			}
 			w.await("the end of this server", func() bool { return tabs[0].State().Problem == "founded" })
-			w.await("the end of the foundation", func() bool { return shelves[0].crashed() || tabs[0].rejoins.Load() == 1 })
-			crashed = shelves[0].crashed()
+			w.await("the end of the forced cluster", func() bool { return storages[0].crashed() || tabs[0].rejoins.Load() == 1 })
+			crashed = storages[0].crashed()
 			checkWords(t, tabs[0].State().Problem, tabs[0].State().Reason)
 			tabs[0].close()
-			shelves[0].crashAt(0)
-			tabs[0] = shelves[0].open()
+			storages[0].crashAt(0)
+			tabs[0] = storages[0].open()
 			if crashed != (tabs[0].id == id) {
 				t.Errorf("after write %d: crashed: %v; the server was %v and is %v", writes, crashed, id, tabs[0].id)
 			}
@@ -326,37 +323,36 @@ func TestCrashWhileFounding(t *testing.T) {
 	})
 }
 
-// If two people found the cluster anew at the same time, there is one cluster in the end. This is
-// also so if their tabs are connected only later.
-func TestFoundedTwice(t *testing.T) {
+// If two users force a new cluster at the same time, a single cluster results, even if their tabs connect only later.
+func TestNewClusterForcedTwice(t *testing.T) {
 	for name, apart := range map[string]bool{"together": false, "apart": true} {
 		t.Run(name, func(t *testing.T) {
 			virtualWorld(t, func(t *testing.T, w *world) {
-				shelves, tabs := roomOf(t, w, 5)
+				storages, tabs := roomOf(t, w, 5)
 				fill(tabs[0], "a", 5)
 				w.awaitSame(tabs...)
 				for _, s := range tabs[2:] {
 					s.close()
 				}
-				left, here := tabs[:2], w.air
+				left, here := tabs[:2], w.browser
 				if apart {
-					w.move(shelves[1], &left[1], meshtest.NewBrowser())
+					w.move(storages[1], &left[1], meshtest.NewBrowser())
 				}
 				w.await("the offer to go on", func() bool { return left[0].gone() >= 3 && left[1].gone() >= 3 })
 				must.Succeed(t, left[0].ForceNewCluster(raft.None))
-				// The first call may end the server that the second call needs. Then the second call fails.
+				// The first call may stop the server that the second one needs, in which case the second fails.
 				if err := left[1].ForceNewCluster(raft.None); err != nil && apart {
 					t.Fatal(err)
 				}
 				if apart {
-					w.settle(shelves[1:], left[1:])
-					w.air = here
-					w.settle(shelves, left[:1])
+					w.settle(storages[1:], left[1:])
+					w.browser = here
+					w.settle(storages, left[:1])
 					left[0].must(put("here", "1"))
 					left[1].must(put("there", "1"))
-					w.move(shelves[1], &left[1], here)
+					w.move(storages[1], &left[1], here)
 				}
-				w.settle(shelves, left)
+				w.settle(storages, left)
 				if !left[0].has("a", 5) || len(left[0].Map().Entries()) != map[bool]int{false: 5, true: 6}[apart] {
 					t.Errorf("%v", left[0].Map().Entries())
 				}
@@ -365,31 +361,30 @@ func TestFoundedTwice(t *testing.T) {
 	}
 }
 
-// Two servers seemed to be gone, but were only cut off, and went on as a majority. When they come
-// back, they join the newly founded cluster. Their writes of the meantime are kept, and the cluster
-// can be founded anew from them.
+// Two servers that seemed lost were only partitioned, and continued as a majority. When they return, they join the
+// forced cluster. Their writes since the split are archived, and another new cluster can be forced from them.
 func TestMajorityWasNotGone(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		shelves, tabs := roomOf(t, w, 3)
+		storages, tabs := roomOf(t, w, 3)
 		fill(tabs[0], "a", 5)
 		w.awaitSame(tabs...)
-		here, there := w.air, meshtest.NewBrowser()
-		w.move(shelves[1], &tabs[1], there)
-		w.move(shelves[2], &tabs[2], there)
+		here, there := w.browser, meshtest.NewBrowser()
+		w.move(storages[1], &tabs[1], there)
+		w.move(storages[2], &tabs[2], there)
 		fill(tabs[1], "there", 5)
 		w.awaitSame(tabs[1:]...)
 
-		w.air = here
+		w.browser = here
 		w.await("the offer to go on", func() bool { return tabs[0].gone() == 2 })
 		if err := tabs[0].ForceNewCluster(raft.None); err != nil {
 			t.Fatal(err)
 		}
-		w.settle(shelves, tabs[:1])
+		w.settle(storages, tabs[:1])
 		fill(tabs[0], "here", 5)
 
-		w.move(shelves[1], &tabs[1], here)
-		w.move(shelves[2], &tabs[2], here)
-		w.settle(shelves, tabs)
+		w.move(storages[1], &tabs[1], here)
+		w.move(storages[2], &tabs[2], here)
+		w.settle(storages, tabs)
 		if s := tabs[1]; !s.has("a", 5) || !s.has("here", 5) || !s.has("there", 0) {
 			t.Errorf("%v", s.Map().Entries())
 		}
@@ -400,28 +395,27 @@ func TestMajorityWasNotGone(t *testing.T) {
 		if err := tabs[1].ForceNewCluster(kept[0].ID); err != nil {
 			t.Fatal(err)
 		}
-		w.await("the foundation", func() bool { return tabs[1].rejoins.Load() > 0 })
-		w.settle(shelves, tabs)
+		w.await("the forced cluster", func() bool { return tabs[1].rejoins.Load() > 0 })
+		w.settle(storages, tabs)
 		if s := tabs[0]; !s.has("a", 5) || !s.has("here", 0) || !s.has("there", 5) {
 			t.Errorf("%v", s.Map().Entries())
 		}
 	})
 }
 
-// move closes a tab and opens it again, with the same shelf, among the tabs of another browser.
+// move closes a tab and reopens it with the same storage, among the tabs of another browser.
 func (w *world) move(from *crashStorage, s **testServer, to *meshtest.Browser) {
 	(*s).close()
-	w.air = to
+	w.browser = to
 	*s = from.open()
 }
 
-// A hostilePeer with the room's key sends a forged snapshot to the last server of a cluster. The
-// server keeps the log that the snapshot replaces, and the cluster can be founded anew from this
-// log.
+// A hostile peer with the room's key sends a forged snapshot to a cluster's only server. The server archives the log
+// that the snapshot replaces, and a new cluster can be forced from that log.
 func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		shelves := []*crashStorage{{w: w}, {w: w}}
-		tabs := []*testServer{shelves[0].open(), shelves[1].open()}
+		storages := []*crashStorage{{w: w}, {w: w}}
+		tabs := []*testServer{storages[0].open(), storages[1].open()}
 		w.awaitVoters(tabs...)
 		fill(tabs[0], "a", 5)
 		w.awaitSame(tabs...)
@@ -444,8 +438,8 @@ func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 		if err := tabs[1].ForceNewCluster(kept[0].ID); err != nil || kept[0].Why != "snapshot" {
 			t.Fatalf("%+v, %v", kept, err)
 		}
-		w.await("the foundation", func() bool { return tabs[1].rejoins.Load() > 0 })
-		w.settle(shelves[1:], tabs[1:])
+		w.await("the forced cluster", func() bool { return tabs[1].rejoins.Load() > 0 })
+		w.settle(storages[1:], tabs[1:])
 		if !tabs[1].has("a", 5) {
 			t.Errorf("%v", tabs[1].Map().Entries())
 		}

@@ -20,7 +20,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// A hostilePeer has the room's key, and so connections to its servers. It sends them anything.
+// A hostilePeer has the room's key, so it can connect to the servers and send them arbitrary frames.
 type hostilePeer struct {
 	w  *world
 	id raft.ID
@@ -37,7 +37,7 @@ func (w *world) hostilePeer(room client.Room, id raft.ID) *hostilePeer {
 	h.Mesh = mesh.Open(mesh.Config{
 		Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
 		Rand: tier.Rand(w.t),
-		Room: room, Broadcaster: w.air.Tab(), Clock: w.clock})
+		Room: room, Broadcaster: w.browser.Tab(), Clock: w.clock})
 	go h.Run(func(e mesh.Event) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -54,15 +54,14 @@ func (w *world) hostilePeer(room client.Room, id raft.ID) *hostilePeer {
 
 func (h *hostilePeer) awaitUp(servers ...*testServer) {
 	h.w.t.Helper()
-	h.w.await("the stranger is connected", func() bool {
+	h.w.await("the hostile peer is connected", func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return !slices.ContainsFunc(servers, func(s *testServer) bool { return !h.up[s.id] })
 	})
 }
 
-// refusedOf reports whether the last message that the server refused came from id, for a reason
-// with words.
+// refusedOf reports whether the last message that the server rejected came from id, with a reason that contains words.
 func (s *testServer) refusedOf(id raft.ID, words string) bool {
 	from, reason, _ := strings.Cut(s.State().Refused, ": ")
 	return from == view.Name(id) && strings.Contains(reason, words)
@@ -70,9 +69,9 @@ func (s *testServer) refusedOf(id raft.ID, words string) bool {
 
 const hostileID = raft.ID(0xbad)
 
-// A hostilePeer forges the ids of others, and replays frames that it recorded. The servers refuse
-// these frames and report the stranger. The cluster is not affected.
-func TestStrangerForgesAndReplays(t *testing.T) {
+// A hostile peer forges other servers' IDs and replays recorded frames. The servers reject the frames and report the
+// peer, and the cluster is unaffected.
+func TestHostilePeerForgesAndReplays(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
 		term := leader.State().Term
@@ -113,8 +112,8 @@ func TestStrangerForgesAndReplays(t *testing.T) {
 	})
 }
 
-// A hostilePeer floods the cluster with commands and noise. The servers refuse them, and still commit.
-func TestStrangerFloods(t *testing.T) {
+// A hostile peer floods the cluster with commands and garbage. The servers reject both, and keep committing.
+func TestHostilePeerFloods(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
 		h := w.hostilePeer(w.room, hostileID)
@@ -125,7 +124,7 @@ func TestStrangerFloods(t *testing.T) {
 			for i := 0; ctx.Err() == nil; i++ {
 				to := servers[i%3]
 				head := wire.Header{Cluster: leader.home.cluster, From: hostileID}
-				// Only members may send these frames, and the stranger does not join.
+				// Only members may send these frames, and the hostile peer never joins.
 				sent := h.Send(to.id, wire.AppendPropose(nil, head,
 					[]wire.Proposal{{Request: uint64(i), Command: make([]byte, 1000)}}))
 				sent = h.Send(to.id, wire.AppendTransfer(nil, head, servers[i%3].id)) || sent
@@ -151,14 +150,13 @@ func TestStrangerFloods(t *testing.T) {
 	})
 }
 
-// A hostilePeer that knows the room's token, but not its key, is connected to no server. The signaling
-// server, for example, knows the token.
-func TestStrangerWithAWrongKey(t *testing.T) {
+// A peer that knows the room's token but not its key, as the signaling server does, cannot connect to any server.
+func TestPeerWithAWrongKey(t *testing.T) {
 	tier.Long(t)
 	w := newRealWorld(t, signaling.Limits{})
 	servers := w.cluster(3)
 	other := client.RandomRoom()
-	// The token is that of the room. Only the key that seals the signals is wrong.
+	// The token is correct. Only the key that encrypts the signals is wrong.
 	fake := &keylessPeer{addr: w.addr, token: w.room.Token(), seal: other}
 	peers := fake.join(t)
 	for range 100 {
@@ -167,7 +165,7 @@ func TestStrangerWithAWrongKey(t *testing.T) {
 		}
 	}
 	fake.ws.Close()
-	w.await("all servers have noticed that the stranger left", func() bool {
+	w.await("all servers have noticed that the hostile peer left", func() bool {
 		return !slices.ContainsFunc(servers, func(s *testServer) bool {
 			r, _ := s.current()
 			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == hostileID })
@@ -184,9 +182,9 @@ func TestStrangerWithAWrongKey(t *testing.T) {
 	}
 }
 
-// A hostilePeer tells the last server of a cluster that it was removed. This may be true, so the
-// server stops. Its storage is kept.
-func TestStrangerTellsRemoval(t *testing.T) {
+// A hostile peer tells a cluster's only server that it was removed. The server stops because that may be true, but
+// keeps its storage.
+func TestHostilePeerClaimsRemoval(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		last := servers[1]
 		for _, s := range without(servers, last) {
@@ -194,7 +192,7 @@ func TestStrangerTellsRemoval(t *testing.T) {
 		}
 		h := w.hostilePeer(w.room, hostileID)
 		h.awaitUp(last)
-		w.await("it asks the stranger", func() bool {
+		w.await("it asks the hostile peer", func() bool {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			return slices.ContainsFunc(h.recorded, func(b []byte) bool {
@@ -204,10 +202,10 @@ func TestStrangerTellsRemoval(t *testing.T) {
 		})
 		head := wire.Header{Cluster: last.home.Cluster(), From: hostileID}
 		h.Send(last.id, wire.AppendJoinReply(nil, head, wire.JoinReply{Code: wire.CodeRemoved, Leader: hostileID}))
-		w.await("it is put aside", func() bool {
+		w.await("it is archived", func() bool {
 			last.home.mu.Lock()
 			defer last.home.mu.Unlock()
-			return last.home.aside
+			return last.home.archived
 		})
 		if s := last.State(); s.Problem != "removed" || !strings.Contains(s.Reason, "is kept for a week") {
 			t.Errorf("%s: %s", s.Problem, s.Reason)

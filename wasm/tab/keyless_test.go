@@ -16,7 +16,7 @@ import (
 // A keylessPeer enters a room with the token of the room, but without its key.
 type keylessPeer struct {
 	addr, token string
-	seal        client.Room // another room, whose key seals the signals
+	seal        client.Room // another room, whose key encrypts the signals
 	self        signaling.Peer
 	ws          *websocket.Conn
 }
@@ -46,7 +46,7 @@ func (f *keylessPeer) join(t *testing.T) []signaling.Peer {
 	return m.Peers
 }
 
-// send sends a peer an offer under the wrong seal.
+// send sends a peer an offer that is encrypted with the wrong key.
 func (f *keylessPeer) send(t *testing.T, to signaling.Peer) {
 	t.Helper()
 	sealed, err := f.seal.Encrypt(f.self.ID, f.self.Incarnation, to.ID, []byte(`{"v":1,"kind":"offer"}`))

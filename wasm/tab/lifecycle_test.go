@@ -82,7 +82,7 @@ func TestCrashAndRestart(t *testing.T) {
 		if err := s.Remove(t.Context(), servers[1].id); err == nil || !strings.Contains(err.Error(), "is stopped: ") {
 			t.Errorf("remove by a crashed server: %v", err)
 		}
-		// These calls do nothing, since the server does not run.
+		// These calls have no effect, because the server is not running.
 		s.Crash()
 		s.Faults().Set(servers[1].id, node.Fault{Block: true})
 		s.Faults().Isolate(true)
@@ -126,7 +126,7 @@ func TestAllCrashAndRestart(t *testing.T) {
 	})
 }
 
-// A server crashes and restarts again and again, while another goroutine calls it.
+// A server repeatedly crashes and restarts while another goroutine calls it.
 func TestManyRestartsDuringCalls(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
@@ -161,7 +161,7 @@ func TestManyRestartsDuringCalls(t *testing.T) {
 	})
 }
 
-// Leave ends a server at once and for good.
+// Leave stops a server immediately and permanently.
 func TestLeave(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		s := servers[1]
@@ -178,7 +178,7 @@ func TestLeave(t *testing.T) {
 		if err := s.Restart(); !errors.Is(err, ErrLeft) {
 			t.Errorf("restart: %v", err)
 		}
-		// The others notice the closed connection, long before they would give up a silent server.
+		// The others notice the closed connection long before a silent server would time out.
 		told := func(e view.Event) bool {
 			p, ok := e.Data.(view.PeerEvent)
 			return ok && p.Peer == s.id && !p.Up && strings.Contains(p.Reason, "clos")
@@ -199,7 +199,7 @@ func TestLeave(t *testing.T) {
 // A crashed server cannot be restarted after its tab was closed.
 func TestLeaveAfterCrash(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		s.Crash()
 		s.Leave()
 		if err := s.Restart(); !errors.Is(err, ErrLeft) {
@@ -263,7 +263,7 @@ func TestStorageFails(t *testing.T) {
 	})
 }
 
-// A server whose disk was full goes on by itself when there is space.
+// A server whose disk was full resumes automatically when there is space.
 func TestFullDisk(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		s := servers[1]
@@ -288,16 +288,16 @@ func TestFullDisk(t *testing.T) {
 // A failure of the storage between two saves stops the server, too.
 func TestStorageFailsBetweenSaves(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		gone := errors.New("the browser closed the database")
-		s.home.useless(gone)
+		s.home.failStorage(gone)
 		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
 		if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, gone.Error()) {
 			t.Errorf("%+v", state)
 		}
 		old := s.home.failed
 		must.Succeed(t, s.Restart())
-		old(gone) // reports a failure to the earlier run, which has ended
+		old(gone) // reports a failure to the previous, stopped incarnation
 		s.must(put("k", "v"))
 		if state := s.State(); state.Problem != "" {
 			t.Errorf("%+v", state)
@@ -305,14 +305,13 @@ func TestStorageFailsBetweenSaves(t *testing.T) {
 	})
 }
 
-// If another tab takes the server over, this tab becomes another server by itself. It leaves the
-// storage to the other tab.
+// If another tab takes over the server, this tab automatically becomes a different server and leaves the storage alone.
 func TestTakenServerRejoins(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
-		s.home.useless(causeError(view.CauseTaken))
+		s := w.bootstrap()
+		s.home.failStorage(causeError(view.CauseTaken))
 		w.await("a new server should take its place", func() bool { return s.rejoins.Load() == 1 })
-		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.aside || s.Restart() == nil {
+		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.archived || s.Restart() == nil {
 			t.Errorf("%+v", state)
 		}
 	})
@@ -321,13 +320,13 @@ func TestTakenServerRejoins(t *testing.T) {
 // A failure of the storage during the start stops the server.
 func TestStorageFailsDuringStart(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		s.Crash()
-		s.home.stillborn = errors.New("the browser closed the database")
+		s.home.failsOnOpen = errors.New("the browser closed the database")
 		s.home.slow = make(chan struct{})
 		go func() {
 			s.home.slow <- struct{}{}
-			time.Sleep(time.Millisecond) // so that the failure is reported before there is a run
+			time.Sleep(time.Millisecond) // the failure must be reported before an incarnation exists
 			s.home.slow <- struct{}{}
 		}()
 		s.Restart()
@@ -335,9 +334,9 @@ func TestStorageFailsDuringStart(t *testing.T) {
 	})
 }
 
-func TestStorageRefuses(t *testing.T) {
+func TestStorageRefusesToOpen(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		s.Crash()
 		taken := errors.New("another tab took this server over")
 		s.home.refuse(taken)
@@ -375,7 +374,7 @@ func TestRemoveIsCancelled(t *testing.T) {
 // A server needs no Observer. Its connections may open before NewServer returns.
 func TestServerWithoutObserver(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		creator := w.found()
+		creator := w.bootstrap()
 		s := &testServer{world: w, home: w.newHome()}
 		cfg := creator.cfg
 		cfg.Store, cfg.Observer = s.home, nil
@@ -386,20 +385,19 @@ func TestServerWithoutObserver(t *testing.T) {
 		w.mu.Lock()
 		w.servers = append(w.servers, s)
 		w.mu.Unlock()
-		w.await("it is let in", func() bool { return creator.State().Quorum.Voters == 2 })
+		w.await("it is admitted", func() bool { return creator.State().Quorum.Voters == 2 })
 	})
 }
 
-// Crashes, restarts and failures of the storage may come in any order. A server always has at most
-// one run, or else a reason why it does not run. It comes back by itself if the reason is
-// temporary, but never after its final end.
-func TestRunsInAnyOrder(t *testing.T) {
+// Crashes, restarts and storage failures may come in any order. A server always has either one incarnation or a reason
+// why it is stopped. It restarts automatically if the reason is temporary, but never after a final stop.
+func TestLifecycleEventsInAnyOrder(t *testing.T) {
 	for seed := range uint64(60) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newVirtualWorld(t)
 			w.network.StopSignaling()
-			w.air = meshtest.NewBrowser()
-			s, home, random := w.found(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
+			w.browser = meshtest.NewBrowser()
+			s, home, random := w.bootstrap(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
 			home = s.home
 			events := []func(){
 				s.Crash,
@@ -407,14 +405,14 @@ func TestRunsInAnyOrder(t *testing.T) {
 				func() { home.refuse(errBusy) },
 				func() { home.refuse(errors.New("broken")) },
 				func() { home.refuse(nil) },
-				func() { home.useless(errors.New("closed")) },
-				func() { home.useless(errBusy) },
+				func() { home.failStorage(errors.New("closed")) },
+				func() { home.failStorage(errBusy) },
 				func() { home.delay(time.Duration(random.IntN(6)) * time.Second) },
 			}
 			final := []func(){
 				s.Leave,
 				func() { s.end(s.number, node.ErrRemovedAway) },
-				func() { home.useless(causeError(view.CauseTaken)) },
+				func() { home.failStorage(causeError(view.CauseTaken)) },
 			}
 			check := func() {
 				t.Helper()

@@ -51,8 +51,8 @@ func TestQuorumLost(t *testing.T) {
 	})
 }
 
-// A page says that the others may have made a new link only if nobody was there for a minute, and not if
-// all their servers are in its own browser.
+// A page suggests that the invite link may have changed only after a minute without peers, and not if all servers are
+// in its own browser.
 func TestNewLinkIsMentionedOnlyIfThereMayBeOne(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		others := []raft.ID{servers[1].id, servers[2].id}
@@ -176,7 +176,7 @@ func TestDropOnALink(t *testing.T) {
 			s.Faults().Set(other.id, node.Fault{Drop: 0.2})
 		}
 		for i := range 20 {
-			// With so much loss a command gets no answer in time, in one run of some hundred. Its caller is told so.
+			// At this loss rate a command times out in about one of several hundred runs, and its caller gets an error.
 			at, command := servers[i%3], put(fmt.Sprint(i), "x")
 			if r := w.answered(at.ask(command)); r.err != nil && r.err.Code == "uncertain" {
 				at.must(command)
@@ -192,7 +192,7 @@ func TestDropOnALink(t *testing.T) {
 	})
 }
 
-// The signaling server only introduces servers. A cluster goes on without it.
+// The signaling server only introduces servers. A cluster keeps working without it.
 func TestSignalingServerGone(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		servers := w.cluster(3)
@@ -242,7 +242,7 @@ func TestSignalingServerGone(t *testing.T) {
 func TestSignalingServerRefuses(t *testing.T) {
 	tier.Long(t)
 	w := newRealWorld(t, signaling.Limits{PeersPerRoom: 1})
-	s := w.found()
+	s := w.bootstrap()
 	w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
 	late := w.join()
 	w.await("the signaling server refuses one of them", func() bool {
@@ -270,13 +270,13 @@ func TestServerWaitsAloneForACluster(t *testing.T) {
 		w.await("it sees the other server", func() bool { return s.State().Problem == "joining" })
 		other.Leave()
 		w.await("it sees that the other server has left", func() bool { return s.State().Problem == "alone" })
-		w.found()
-		w.await("it is let in", func() bool { return s.State().Quorum.Voters == 2 && s.State().Problem == "" })
+		w.bootstrap()
+		w.await("it is admitted", func() bool { return s.State().Quorum.Voters == 2 && s.State().Problem == "" })
 	})
 }
 
-// A leader whose frames are all lost gives up, also if its connections stay open and answer pings.
-func TestLostFramesShowNoLife(t *testing.T) {
+// A leader whose frames are all dropped steps down, even if its connections stay open and answer pings.
+func TestPingsDoNotKeepAnIsolatedLeaderInOffice(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
 		leader := w.awaitLeader(all...)
 		for _, other := range without(all, leader) {

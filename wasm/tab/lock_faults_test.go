@@ -26,16 +26,16 @@ func wantedChanges() int {
 	return *changesFlag
 }
 
-// guarded is something that a lock protects, outside the cluster. Like every such thing it refuses a
-// fencing number that is lower than one it has seen.
-type guarded struct {
+// fencedResource is an external resource that a lock protects. It rejects any fencing token lower than the highest that
+// it has seen.
+type fencedResource struct {
 	mu      sync.Mutex
 	highest uint64
-	owners  map[uint64]raft.ID // by fencing number
+	owners  map[uint64]raft.ID // keyed by fencing token
 	refused int
 }
 
-func (g *guarded) use(t *testing.T, fence uint64, by raft.ID) {
+func (g *fencedResource) use(t *testing.T, fence uint64, by raft.ID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if was, used := g.owners[fence]; used && was != by {
@@ -49,18 +49,18 @@ func (g *guarded) use(t *testing.T, fence uint64, by raft.ID) {
 	g.highest = fence
 }
 
-func (g *guarded) changes() int {
+func (g *fencedResource) changes() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.owners)
 }
 
-// Pages take a lock while they are suspended, crashed and killed, and some go on for long after they have
-// lost it. No fencing number is used by two of them. What the cluster itself protects by the lock is
-// written in the order of the numbers, and never by a former holder.
+// Pages compete for a lock while they are suspended, crashed and killed, and some keep working long after losing it. No
+// two of them use the same fencing token. Writes that check the lock are applied in token order, and never for a former
+// holder.
 func TestLockUnderFaults(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		u := &lockUsers{t: t, guarded: guarded{owners: map[uint64]raft.ID{}}, writes: map[uint64]uint64{}, done: make(chan struct{})}
+		u := &lockUsers{t: t, fencedResource: fencedResource{owners: map[uint64]raft.ID{}}, writes: map[uint64]uint64{}, done: make(chan struct{})}
 		all := w.tabs(5, "broadcast")
 		for _, s := range all {
 			u.start(s)
@@ -80,8 +80,8 @@ func TestLockUnderFaults(t *testing.T) {
 	})
 }
 
-// disturb suspends, crashes and kills tabs as long as more returns true. It calls again for each tab that
-// was killed and opens again, and returns how often it did each of these three things.
+// disturb suspends, crashes and kills tabs while more returns true. It calls the function again for each killed tab
+// that reopens, and returns the count of each kind of fault.
 func (w *world) disturb(all []*testServer, more func() bool, again func(*testServer)) (faults [3]int) {
 	random := rand.New(rand.NewPCG(11, uint64(*changesFlag)))
 	pause := func(most int) { time.Sleep(time.Duration(random.IntN(most)) * time.Millisecond) }
@@ -91,16 +91,16 @@ func (w *world) disturb(all []*testServer, more func() bool, again func(*testSer
 		s := all[i]
 		faults[fault]++
 		switch fault {
-		case 0: // perhaps for so long that the cluster ends its keys
-			s.radio.Freeze()
+		case 0: // possibly long enough for its ephemeral keys to expire
+			s.tab.Freeze()
 			pause(15_000)
-			s.radio.Thaw()
+			s.tab.Thaw()
 		case 1:
 			s.Crash()
 			pause(3000)
-			s.Restart() // fails if it has started again by itself
-		case 2: // it sends nothing any more, not even that it is over
-			s.radio.Kill()
+			s.Restart() // fails if it has already restarted automatically
+		case 2: // it goes silent without closing its connections
+			s.tab.Kill()
 			s.Crash()
 			pause(15_000)
 			all[i] = w.start(signaling.KindTab, s.home)
@@ -112,19 +112,19 @@ func (w *world) disturb(all []*testServer, more func() bool, again func(*testSer
 
 // lockUsers are the users of one lock, one in each page.
 type lockUsers struct {
-	guarded
+	fencedResource
 	t          *testing.T
 	running    sync.WaitGroup
 	done       chan struct{}
-	writes     map[uint64]uint64 // the fencing number of each write, by the index of its entry
+	writes     map[uint64]uint64 // the fencing token of each write, by log index
 	mismatches int               // writes by former holders
 }
 
-// start has a page take the lock again and again, until the page is killed.
+// start makes a page acquire the lock repeatedly until the page is killed.
 func (u *lockUsers) start(s *testServer) {
 	random := rand.New(rand.NewPCG(uint64(s.id), 5))
 	u.running.Go(func() {
-		for !isClosed(u.done) && !s.radio.Killed() {
+		for !isClosed(u.done) && !s.tab.Killed() {
 			l, err := s.Lock("l")
 			if err != nil {
 				time.Sleep(200 * time.Millisecond)
@@ -141,7 +141,7 @@ func (u *lockUsers) start(s *testServer) {
 	})
 }
 
-// hold uses what the lock protects, without a look at Lost.
+// hold uses the protected resource without checking Lost.
 func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	for range 1 + random.IntN(3) {
 		u.use(u.t, l.Fence(), s.id)
@@ -162,15 +162,14 @@ func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	}
 }
 
-// Pages move units between two accounts and count the moves, all in one Update, while they are suspended,
-// crashed and killed. Each move counts once, nothing is lost between the accounts, and no read is older
-// than a move that was answered before it began.
+// Pages transfer units between two accounts and increment a counter in a single Update, while they are suspended,
+// crashed and killed. Each transfer counts once, the total is conserved, and no read is stale.
 func TestUpdatesUnderFaults(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
 		all[0].must(kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: "a", Value: "100"}, {Key: "b", Value: "100"}, {Key: "n", Value: "0"}}}})
 		var mu sync.Mutex
-		moves, newest, uncertain := map[int]uint64{}, 0, 0 // entries by the count that they wrote
+		moves, newest, uncertain := map[int]uint64{}, 0, 0 // log indexes, by the counter value written
 		var running sync.WaitGroup
 		done := make(chan struct{})
 		move := func(s *testServer, random *rand.Rand) {
@@ -210,7 +209,7 @@ func TestUpdatesUnderFaults(t *testing.T) {
 		start := func(s *testServer) {
 			random := rand.New(rand.NewPCG(uint64(s.id), 6))
 			running.Go(func() {
-				for !isClosed(done) && !s.radio.Killed() {
+				for !isClosed(done) && !s.tab.Killed() {
 					move(s, random)
 					time.Sleep(time.Duration(random.IntN(2000)) * time.Millisecond)
 				}

@@ -13,7 +13,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// lock asks for a lock.
+// lock requests a lock.
 func (s *testServer) lock(name string) *Lock {
 	s.world.t.Helper()
 	l, err := s.Lock(name)
@@ -41,7 +41,7 @@ func isClosed(ch <-chan struct{}) bool {
 	}
 }
 
-// owned writes a key that ends with the page.
+// owned writes an ephemeral key.
 func owned(key, value string) kv.Command {
 	return kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: key, Value: value, Owned: true}}}}
 }
@@ -55,8 +55,8 @@ func (w *world) gone(key string, on *testServer, within time.Duration) {
 	}
 }
 
-// The lock passes to the next server when its holder unlocks it, is closed, crashes or is suspended. The
-// fencing numbers rise.
+// The lock passes to the next server when its holder unlocks it, is closed, crashes or is suspended. Fencing tokens
+// increase.
 func TestLockPassesOn(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
@@ -83,10 +83,10 @@ func TestLockPassesOn(t *testing.T) {
 		holds(1, time.Second)
 		all[1].Leave()
 		holds(2, time.Second)
-		all[2].radio.Freeze()
+		all[2].tab.Freeze()
 		w.closed("the suspended server doubts its lock", locks[2].Lost(), lockDoubtAfter+2*time.Second)
 		holds(3, 15*time.Second)
-		all[2].radio.Thaw()
+		all[2].tab.Thaw()
 		if r := w.answered(all[2].ask(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()}, Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {
 			t.Errorf("a former holder writes: %+v", r)
 		}
@@ -97,9 +97,9 @@ func TestLockPassesOn(t *testing.T) {
 	})
 }
 
-// Keys with an owner end when their page is closed, and soon after a reload or a crash, whoever leads.
+// Ephemeral keys are deleted when their page is closed, and soon after it reloads or crashes, whichever server leads.
 // Other keys stay.
-func TestKeysEndWithTheirPage(t *testing.T) {
+func TestEphemeralKeysAreDeletedWithTheirPage(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
 		for i, s := range all {
@@ -111,7 +111,7 @@ func TestKeysEndWithTheirPage(t *testing.T) {
 		leader.Leave()
 		w.gone("here/"+fmt.Sprint(index(all, leader)), left[0], time.Second)
 
-		left[0].radio.Kill()
+		left[0].tab.Kill()
 		w.gone("here/"+fmt.Sprint(index(all, left[0])), left[1], 15*time.Second)
 		w.awaitSame(left[1:]...)
 		for _, s := range left[1:] {
@@ -131,9 +131,9 @@ func index(all []*testServer, s *testServer) int {
 	return -1
 }
 
-// A page that was suspended, or whose server had another run, writes its keys again. It leaves alone what
-// others have written or deleted.
-func TestKeysComeBackWithTheirPage(t *testing.T) {
+// After a suspension or a server restart, a page restores its ephemeral keys, except for those that others have since
+// written or deleted.
+func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(4, "broadcast")
 		mia, tom := all[1], all[2]
@@ -150,10 +150,10 @@ func TestKeysComeBackWithTheirPage(t *testing.T) {
 				t.Errorf("%s: %q", when, tom.Map().Entries())
 			}
 		}
-		mia.radio.Freeze()
+		mia.tab.Freeze()
 		w.gone("here", tom, 15*time.Second)
 		tom.must(put("turn", "tom"))
-		mia.radio.Thaw()
+		mia.tab.Thaw()
 		check("after it was suspended")
 
 		mia.Crash()
@@ -161,8 +161,8 @@ func TestKeysComeBackWithTheirPage(t *testing.T) {
 		must.Succeed(t, mia.Restart())
 		check("after a crash")
 
-		// The restarted server's copy of the store is out of date, so its first attempt fails. The write comes before
-		// the second.
+		// The restarted server's copy of the store is stale, so its first attempt fails. This write lands before the
+		// retry.
 		tom.must(kv.Command{Op: kv.Delete, Key: "turn"})
 		mia.must(owned("turn", "mia"))
 		mia.must(put("commit", "the entries so far"))
@@ -184,11 +184,11 @@ func TestKeysComeBackWithTheirPage(t *testing.T) {
 	})
 }
 
-// While an old page takes part, the new commands fail and all others work. Afterwards they work, and an
-// old page that comes is not let in.
+// While an old page is connected, new commands fail and all others work. Once it has left, new commands work and old
+// pages are no longer admitted.
 func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator, second := w.found(), w.join()
+		creator, second := w.bootstrap(), w.join()
 		w.isOld = true
 		old := w.join()
 		w.awaitVoters(creator, second, old)
@@ -209,30 +209,29 @@ func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 			t.Errorf("the old page is %s", s.Role)
 		}
 		if refused := creator.State().Refused + second.State().Refused; refused == "" {
-			t.Error("nobody says why it is not let in")
+			t.Error("nobody says why it is not admitted")
 		}
 	})
 }
 
-// A server that does not want to wait for a lock, or not for long, learns that another one has it, and leaves
-// the queue.
-func TestLockIsNotWaitedForLong(t *testing.T) {
+// With a zero or short timeout, a request for a held lock fails and leaves the queue.
+func TestLockRequestTimesOut(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
 		for i, s := range all { // one of them leads
 			next := all[(i+1)%len(all)]
-			try := func(patience time.Duration) (waited time.Duration, err error) {
+			try := func(waitTimeout time.Duration) (waited time.Duration, err error) {
 				began := w.clock.Now()
-				_, err = next.lock("printer").Wait(t.Context(), patience)
+				_, err = next.lock("printer").Wait(t.Context(), waitTimeout)
 				return w.clock.Now() - began, err
 			}
 			held := s.lock("printer")
 			if _, err := held.Wait(t.Context(), 0); err != nil {
 				t.Fatalf("a free lock: %v", err)
 			}
-			for _, patience := range []time.Duration{0, 3 * time.Second} {
-				waited, err := try(patience)
-				if waited != patience || err == nil || FailureOf(err, "").Code != CodeTaken {
-					t.Errorf("after %v, not %v: %v", waited, patience, err)
+			for _, waitTimeout := range []time.Duration{0, 3 * time.Second} {
+				waited, err := try(waitTimeout)
+				if waited != waitTimeout || err == nil || FailureOf(err, "").Code != CodeTaken {
+					t.Errorf("after %v, not %v: %v", waited, waitTimeout, err)
 				}
 			}
 			held.Unlock()

@@ -155,7 +155,7 @@ func TestRemove(t *testing.T) {
 				w.await("its identity is archived", func() bool {
 					gone.home.mu.Lock()
 					defer gone.home.mu.Unlock()
-					return gone.home.aside
+					return gone.home.archived
 				})
 				if err := gone.Restart(); !errors.Is(err, node.ErrRemoved) {
 					t.Errorf("restart: %v", err)
@@ -174,22 +174,22 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-func TestRemoveTheLast(t *testing.T) {
+func TestRemoveTheLastServer(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		s.must(put("k", "v"))
 		if err := s.Remove(t.Context(), s.id); !errors.Is(err, node.ErrLastVoter) {
 			t.Errorf("the last one: %v", err)
 		}
 		if err := s.Remove(t.Context(), raft.ID(7)); !errors.Is(err, node.ErrNotMember) {
-			t.Errorf("a stranger: %v", err)
+			t.Errorf("a non-member: %v", err)
 		}
 		s.must(put("k", "w"))
 	})
 }
 
-// A server is removed while it writes. It is sound, so no page says that its messages are refused, and
-// its own page does not say that it was away.
+// A server is removed while it is writing. No page may report its messages as rejected, and its own page must not blame
+// the removal on absence.
 func TestRemovedWhileItWrites(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(4, "broadcast")
@@ -213,8 +213,8 @@ func TestRemovedWhileItWrites(t *testing.T) {
 	})
 }
 
-// A server that was removed while it was away stops, even if its state cannot be archived. No new
-// server takes its place then, since it would have to share that state.
+// A server that was removed for absence stops even if its state cannot be archived. In that case no new server replaces
+// it, because the two would share that state.
 func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
@@ -238,7 +238,7 @@ func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 	})
 }
 
-// A server that belongs to another cluster than the room's is not let in, and reports the reason.
+// A server from a different cluster is not admitted to the room, and reports why.
 func TestServerOfAnotherCluster(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
@@ -269,13 +269,13 @@ func TestServerOfAnotherCluster(t *testing.T) {
 // and their servers report the problem.
 func TestTwoClustersInOneRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		a, b := w.found(), w.found()
+		a, b := w.bootstrap(), w.bootstrap()
 		up := func(s, other *testServer) bool {
 			return s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
 		}
 		w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
 		c := w.join() // it joins one of them
-		w.await("a third is let in", func() bool { return c.State().Leader != raft.None })
+		w.await("a third is admitted", func() bool { return c.State().Leader != raft.None })
 		for _, s := range []*testServer{a, b, c} {
 			w.await("all servers report two clusters", func() bool {
 				state := s.State()

@@ -22,7 +22,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// released has the folders of servers, as released versions have left them: see www/e2e/released.go.
+// released is the directory of server folders written by released versions: see www/e2e/released.go.
 const released = "../../www/e2e/testdata/released"
 
 // releasedPeer copies the folder of a released version's server, and returns it with its room.
@@ -67,7 +67,7 @@ func loaded(t *testing.T, dir string, room client.Room) (wal.Meta, raft.Stored) 
 	return h.meta(), stored
 }
 
-// The server of a released version's folder comes back, as a member of its cluster, with every key.
+// A server started from a released version's folder rejoins its cluster with every key.
 func TestReleasedFolders(t *testing.T) {
 	for _, c := range []struct {
 		version, id string
@@ -126,7 +126,7 @@ func log2(saves ...*raft.Save) []byte {
 	return b
 }
 
-// A folder of version 2 is moved whole, whatever had happened to its server.
+// A version 2 folder is migrated completely, whatever state its server was in.
 func TestVersion2Folder(t *testing.T) {
 	room := client.RandomRoom()
 	conf := raft.Configuration{Voters: []raft.ID{1, 2, 3}}

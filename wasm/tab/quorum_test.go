@@ -59,7 +59,7 @@ func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait 
 	return wait
 }
 
-func TestRoomOutlivesItsGuests(t *testing.T) {
+func TestRoomSurvivesDepartingGuests(t *testing.T) {
 	tier.Once(t)
 	t.Parallel()
 	for devices := 2; devices <= 8; devices++ {
@@ -68,7 +68,7 @@ func TestRoomOutlivesItsGuests(t *testing.T) {
 	t.Run("host", func(t *testing.T) { guestsLeave(t, view.QuorumHost, 4, -1) })
 }
 
-func TestRoomOutlivesItsGuestsInManyTrials(t *testing.T) {
+func TestRoomSurvivesDepartingGuestsInManyTrials(t *testing.T) {
 	tier.Nightly(t)
 	for kind, departure := range departures {
 		for devices := 2; devices <= 8; devices++ {
@@ -371,7 +371,7 @@ func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
 		p.gather(1)
 		for _, d := range guests {
 			if s := d.servers()[0]; s.State().Role == "follower" {
-				s.Transfer(t.Context(), s.id) // it would let all four vote, but the host takes over again
+				s.Transfer(t.Context(), s.id) // the old page would make all four voters, but the host takes over again
 				time.Sleep(departureGap)
 				p.settle(p.devices...)
 			}

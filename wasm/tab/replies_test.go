@@ -12,9 +12,9 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A server that led before answers late. The client's server was restarted meanwhile, and does not
-// take the answer for that to another command.
-func TestLateAnswerAfterARestart(t *testing.T) {
+// A former leader's reply arrives after the client's server has restarted. It must not be mistaken for the reply to
+// another command.
+func TestLateReplyAfterARestart(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		old := w.awaitLeader(servers...)
 		rest := without(servers, old)
@@ -50,8 +50,8 @@ func TestLateAnswerAfterARestart(t *testing.T) {
 	})
 }
 
-// A client of a follower writes, and deletes, more at once than the link to the leader takes. All
-// commands are executed once, without a timeout.
+// A follower's client submits more writes and deletes at once than the link to the leader can carry. Each is executed
+// exactly once, and none times out.
 func TestManyLargeCommandsOfAFollower(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)

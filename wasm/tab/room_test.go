@@ -38,8 +38,8 @@ func linkWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	})
 }
 
-// After a new link, the servers that are present go on, and the old link leads to no server. A
-// server that was away reports this. With the new link it goes on as the same server.
+// After the invite link changes, connected servers keep running and the old link reaches nobody. A server that was down
+// reports that, and resumes under its old ID when given the new link.
 func TestNewLink(t *testing.T) {
 	linkWorld(t, func(t *testing.T, w *world) {
 		w.settings.RemoveAfterMs = 0
@@ -102,7 +102,7 @@ func TestNewLinkIsStoredLater(t *testing.T) {
 	})
 }
 
-// If two people make a new link at the same time, one link counts, and all servers have it.
+// If two users change the invite link concurrently, all servers agree on one of the new links.
 func TestTwoNewLinksAtOnce(t *testing.T) {
 	linkWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(3, "broadcast")
@@ -125,8 +125,8 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 	})
 }
 
-// Servers may crash at any moment while the room gets a new link. At least two find each other again. The third
-// may come back too late to learn the link. Then it says so, and goes on when somebody opens the new link.
+// Servers may crash at any moment while the invite link changes. At least two reconnect. The third may return too late
+// to learn the link, in which case it reports that and resumes once the new link is opened.
 func TestCrashDuringNewLink(t *testing.T) {
 	for moment := range 12 {
 		t.Run(fmt.Sprint(moment, " ms"), func(t *testing.T) {
@@ -143,7 +143,7 @@ func TestCrashDuringNewLink(t *testing.T) {
 					must.Succeed(t, s.Restart())
 				}
 				if err := <-made; err != nil {
-					t.Log(err) // the new link may exist or not
+					t.Log(err) // the link may or may not have changed
 				}
 				time.Sleep(10 * time.Second)
 				for _, s := range servers {

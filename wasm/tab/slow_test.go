@@ -11,7 +11,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// A server reports that its storage does not answer. It goes on when the storage answers again.
+// A server reports unresponsive storage, and resumes when the storage responds again.
 func TestSlowStorageIsReported(t *testing.T) {
 	for name, n := range map[string]int{"alone": 1, "of three": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -47,9 +47,9 @@ func slowStorage(t *testing.T, w *world, n int) {
 	first.must(put("k", "after"))
 }
 
-// A newer page changes the storage that a server shares. The server goes on, and its page offers the
-// newer version.
-func TestOutdatedServerGoesOn(t *testing.T) {
+// A newer page upgrades the storage that a server shares. The server keeps running, and its page offers the newer
+// version.
+func TestOutdatedServerKeepsRunning(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.awaitLeader(w.tabs(1, "broadcast")...)
 		s.home.outdated.Store(true)

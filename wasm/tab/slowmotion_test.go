@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/node"
 )
 
-// When the pace changes, neither the time of the clock nor that of its timers jumps.
+// Changing the speed makes neither the clock nor its timers jump.
 func TestSlowClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSlowClock(node.NewSystemClock())

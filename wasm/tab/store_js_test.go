@@ -30,7 +30,7 @@ func testDisk(t *testing.T) (open func() *disk.Disk) {
 	}
 }
 
-// tabPage is the page of all tabs of a test.
+// tabPage is the page that all tabs of a test share.
 var tabPage = &Page{Memory: map[string]string{}, Request: func(string, any) {}}
 
 // home opens the home that a tab in the room gets.
@@ -42,8 +42,8 @@ func home(t *testing.T, d *disk.Disk, room client.Room) *browserStore {
 	return h
 }
 
-// Each open tab is another server. A new tab becomes a server whose tab was closed. A reloaded tab
-// stays the same server. Only the first server founds a cluster.
+// Each open tab is a different server. A new tab claims the server of a closed tab, and a reloaded tab keeps its
+// server. Only the first server bootstraps a cluster.
 func TestTabsTakeIdentities(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	first := open()
@@ -60,7 +60,7 @@ func TestTabsTakeIdentities(t *testing.T) {
 	storage, err := a.Begin(func(error) {})
 	must.Succeed(t, err)
 	if stored, err := storage.Load(); err != nil || stored.Snapshot == nil && len(stored.Entries) == 0 {
-		t.Errorf("the founder has %+v, %v", stored, err)
+		t.Errorf("the first server has %+v, %v", stored, err)
 	}
 	b.Close()
 	tabPage.remember(room.ID(), a.ID()) // as a duplicated tab does
@@ -76,8 +76,8 @@ func TestTabsTakeIdentities(t *testing.T) {
 	}
 }
 
-// No tab takes a server that was put aside.
-func TestServerPutAsideIsNotTaken(t *testing.T) {
+// No tab claims an archived server.
+func TestArchivedServerIsNotClaimed(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	a := home(t, open(), room)
 	must.Succeed(t, a.Archive("removed", 1))
@@ -87,9 +87,9 @@ func TestServerPutAsideIsNotTaken(t *testing.T) {
 	}
 }
 
-// People who follow a link are guests in its room. The plain address brings them back to their own
-// room. After a new link, the old one leads to the same room, in browsers that know the new one. A
-// link that is newer than the known one is used as it is.
+// A user who follows a link is a guest in that room, and the address without a link leads back to the user's own room.
+// In a browser that knows a room's new link, the old link still leads to that room. A link newer than the known one is
+// used unchanged.
 func TestChooseRoom(t *testing.T) {
 	open := testDisk(t)
 	d := open()
@@ -120,7 +120,7 @@ func TestChooseRoom(t *testing.T) {
 	if room, _ := choose(""); room != own {
 		t.Error("after a class the plain address leads to the room of the class")
 	}
-	choose("#" + theirs.RotateKey().Fragment()) // a link that leads nowhere must not replace a link that works
+	choose("#" + theirs.RotateKey().Fragment()) // a dead link must not replace a working one
 	if room, _ := choose("#" + theirs.Fragment()); room != theirs {
 		t.Errorf("by the right link, after a wrong one: %+v", room)
 	}
@@ -145,8 +145,7 @@ func TestChooseRoom(t *testing.T) {
 	}
 }
 
-// The records of one server are damaged. Later tabs become other servers, unless it was the only
-// one.
+// One server's records are damaged. Later tabs skip that server, unless it is the only one.
 func TestDamagedServerIsSkipped(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	damage := func(h *browserStore) {

@@ -80,10 +80,10 @@ func TestOpenDirFails(t *testing.T) {
 	}
 }
 
-// A server in a directory comes back as the same member, with its log.
+// A server in a directory restarts as the same member, with its log.
 func TestServerInADirectory(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		creator := w.found()
+		creator := w.bootstrap()
 		dir := t.TempDir()
 		start := func() (*DirStore, *testServer) {
 			t.Helper()
@@ -146,8 +146,8 @@ func TestProve(t *testing.T) {
 	}
 }
 
-// After the room got a new link, a server can still be started with the old link, and enters the
-// room by the new one. A server that was away can be started with a link that it does not know yet.
+// After the invite link has changed, a server that knows the new link can still be started with the old one. A server
+// that was down can be started with a link that it does not know yet.
 func TestOpenDirAfterNewLink(t *testing.T) {
 	dir, first := t.TempDir(), client.RandomRoom()
 	second := first.RotateKey()
@@ -165,8 +165,8 @@ func TestOpenDirAfterNewLink(t *testing.T) {
 	}
 }
 
-// Foundation.Dir founds the cluster anew from another server's directory, which stays as it is.
-func TestFoundationInADirectory(t *testing.T) {
+// Foundation.Dir forces a new cluster from another server's directory, which it leaves unchanged.
+func TestForceNewClusterFromADirectory(t *testing.T) {
 	dir, room := t.TempDir(), client.RandomRoom()
 	h := mustOpenDir(t, dir+"/old", room)
 	must.Succeed(t, h.bootstrap())

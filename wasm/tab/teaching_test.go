@@ -23,8 +23,8 @@ func (s *testServer) teach(change func(*view.Teaching)) {
 	must.Succeed(s.world.t, s.Teach(to))
 }
 
-// awaitTaught waits until all servers have the settings of the first.
-func (w *world) awaitTaught(servers ...*testServer) {
+// awaitSettings waits until all servers have the settings of the first.
+func (w *world) awaitSettings(servers ...*testServer) {
 	w.t.Helper()
 	w.await("the same teaching settings everywhere", func() bool {
 		return !slices.ContainsFunc(servers, func(s *testServer) bool {
@@ -40,8 +40,7 @@ func ids(servers ...*testServer) (all []raft.ID) {
 	return all
 }
 
-// One tab cuts the room in two, sees a leader on each side, and mends the cut. This tab is on the
-// side without a majority.
+// A tab on the minority side partitions the room, sees a leader on each side, and heals the partition.
 func TestPartitionShowsTwoLeaders(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(5, "broadcast")
@@ -54,7 +53,7 @@ func TestPartitionShowsTwoLeaders(t *testing.T) {
 			to.CheckQuorum = false
 			to.Groups = [][]raft.ID{ids(few...)} // the other servers form the second group
 		})
-		w.awaitTaught(servers...)
+		w.awaitSettings(servers...)
 		next := w.awaitLeader(many...)
 		w.await("the teacher to see two leaders", func() bool {
 			a, b := memberOf(teacher, old), memberOf(teacher, next)
@@ -70,9 +69,9 @@ func TestPartitionShowsTwoLeaders(t *testing.T) {
 		}
 
 		late := w.join()
-		w.await("a newcomer is let in by the larger part", func() bool { return late.State().Role == "standby" })
+		w.await("a newcomer is admitted by the larger part", func() bool { return late.State().Role == "standby" })
 		next.teach(func(to *view.Teaching) { to.Slow = 2 })
-		w.awaitTaught(append(servers, late)...)
+		w.awaitSettings(append(servers, late)...)
 		if m := memberOf(next, late); m.Blocked {
 			t.Error("another change cut off the new server")
 		}
@@ -91,7 +90,7 @@ func TestPartitionShowsTwoLeaders(t *testing.T) {
 	})
 }
 
-// A change of pace deposes no leader and loses no command. Any server can make it.
+// Any server can change the speed, and doing so deposes no leader and loses no command.
 func TestPaceChangesWhileRunning(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
@@ -109,7 +108,7 @@ func TestPaceChangesWhileRunning(t *testing.T) {
 					t.Errorf("command %d at pace %d: %+v", k, slow, r.err)
 				}
 			}
-			w.awaitTaught(servers...)
+			w.awaitSettings(servers...)
 			time.Sleep(time.Duration(slow) * time.Second)
 		}
 		if state := leader.State(); state.Role != "leader" || state.Term != term {
@@ -119,15 +118,14 @@ func TestPaceChangesWhileRunning(t *testing.T) {
 	})
 }
 
-// In slow motion a new leader is elected, a tab joins, and a crashed server comes back. All this is
-// so slow that people can watch it.
+// Elections, joins and restarts all work in slow motion, and are slow enough to watch.
 func TestSlowElectionAndJoin(t *testing.T) {
 	for _, slow := range []int{10, 50} {
 		t.Run(fmt.Sprint(slow), func(t *testing.T) {
 			ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 				leader := w.awaitLeader(servers...)
 				leader.teach(func(to *view.Teaching) { to.Slow = slow })
-				w.awaitTaught(servers...)
+				w.awaitSettings(servers...)
 				factor := time.Duration(slow)
 				time.Sleep(factor * time.Second)
 				if timer := without(servers, leader)[0].State().Timer; timer.TotalMs < (factor * tuning.ElectionTimeout).Milliseconds() {
@@ -147,7 +145,7 @@ func TestSlowElectionAndJoin(t *testing.T) {
 
 				start = time.Now()
 				late := w.join()
-				w.await("a new tab is let in", func() bool { return late.State().Role == "follower" })
+				w.await("a new tab is admitted", func() bool { return late.State().Role == "follower" })
 				t.Logf("a tab joined in %v", time.Since(start))
 				late.Crash()
 				must.Succeed(t, late.Restart())
@@ -165,8 +163,8 @@ func TestSlowElectionAndJoin(t *testing.T) {
 	}
 }
 
-// The election timeout of a follower passes although there is a leader. With pre-vote and
-// stickiness the leader stays. Without them it is deposed.
+// A follower is forced to time out although there is a leader. With pre-vote and stickiness the leader stays. Without
+// them it is deposed.
 func TestCampaignWithAndWithoutRefinements(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
@@ -188,18 +186,18 @@ func TestCampaignWithAndWithoutRefinements(t *testing.T) {
 		}
 
 		leader.teach(func(to *view.Teaching) { to.PreVote, to.Stickiness = false, false })
-		w.awaitTaught(servers...)
+		w.awaitSettings(servers...)
 		leader.Campaign(s.id)
 		w.await("the leader is deposed", func() bool { return leader.State().Term > term })
 		w.awaitLeader(servers...)
 		if err := s.Campaign(12345); err == nil || !strings.Contains(err.Error(), "not connected") {
-			t.Errorf("a stranger's campaign: %v", err)
+			t.Errorf("a non-member's campaign: %v", err)
 		}
 	})
 }
 
-// All servers choose the same settings, in whatever order these come.
-func TestNewestTeachingWins(t *testing.T) {
+// All servers converge on the same settings, in whatever order the updates arrive.
+func TestNewestLessonSettingsWin(t *testing.T) {
 	at := func(version uint64, slow int) *lesson { return &lesson{version, view.Teaching{Slow: slow}} }
 	ranked := []*lesson{{Teaching: view.DefaultTeaching}, at(1, 10), at(1, 50), at(2, 1), at(10, 1)}
 	for i, a := range ranked {
@@ -215,7 +213,7 @@ func TestNewestTeachingWins(t *testing.T) {
 	}
 }
 
-func TestBadTeachingIsRefused(t *testing.T) {
+func TestInvalidLessonSettingsAreRefused(t *testing.T) {
 	many := view.Teaching{Slow: 1, Groups: [][]raft.ID{{}}}
 	for id := range raft.ID(raft.MaxMembers + 1) {
 		many.Groups[0] = append(many.Groups[0], id+1)
@@ -224,7 +222,7 @@ func TestBadTeachingIsRefused(t *testing.T) {
 		t.Error("a partition with more servers than a cluster may have is accepted")
 	}
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.found()
+		s := w.bootstrap()
 		w.awaitLeader(s)
 		good := s.Teaching()
 		for says, change := range map[string]func(*view.Teaching){

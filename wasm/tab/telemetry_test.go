@@ -17,7 +17,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// telemetrySource is a telemetry in virtual time. It keeps the digests that were sent.
+// telemetrySource runs a telemetry in virtual time, and records the digests that it sends.
 type telemetrySource struct {
 	*telemetry
 	clock node.Clock
@@ -27,7 +27,7 @@ type telemetrySource struct {
 	sent  []sentDigest
 	asked int // calls of own
 
-	receivers int // of each digest
+	receivers int // the number of receivers of each digest
 }
 
 // change changes the digest, and reports the change.
@@ -57,7 +57,7 @@ type sentDigest struct {
 	toAll bool
 }
 
-// inVirtualTime runs a test with a teller.
+// inVirtualTime runs a test with a telemetrySource.
 func inVirtualTime(t *testing.T, test func(t *testing.T, tl *telemetrySource)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -86,13 +86,13 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, tl *telemetrySource)) {
 	})
 }
 
-// run lets time pass.
+// run advances virtual time.
 func (tl *telemetrySource) run(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-func TestLargeRoomTellsStandbysMoreRarely(t *testing.T) {
+func TestLargeRoomUpdatesLearnersLessOften(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.change(func(*digest) { tl.receivers = 50 })
 		tl.run(time.Minute)
@@ -179,8 +179,7 @@ func TestTelemetryBusy(t *testing.T) {
 	})
 }
 
-// changed may be called without a change. Then no digest is sent, and own is called no more often
-// than after a change.
+// A call of changed without an actual change sends no digest, and calls own no more often than a real change would.
 func TestTelemetryWithoutAChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
@@ -251,7 +250,7 @@ func TestTelemetryReceives(t *testing.T) {
 	})
 }
 
-// A class knows its servers by the names of their people.
+// In a class, servers are shown under their users' names.
 func TestOthersLearnGivenName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		const id = raft.ID(7)
@@ -290,7 +289,7 @@ func TestAnyServerShowsTheWholeCluster(t *testing.T) {
 	})
 }
 
-// memberOf returns the server o as s sees it.
+// memberOf returns s's view of the member o.
 func memberOf(s, o *testServer) view.Member {
 	for _, m := range s.State().Members {
 		if m.ID == o.id {
@@ -300,8 +299,8 @@ func memberOf(s, o *testServer) view.Member {
 	return view.Member{}
 }
 
-// Faults of links stop digests, too. An isolated server is stale for the others, and they are stale
-// for it, although all connections stay open.
+// Link faults also block digests. An isolated server and its peers see each other as stale, although all connections
+// stay open.
 func TestIsolatedIsStale(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		s := without(servers, w.awaitLeader(servers...))[0]
@@ -328,7 +327,7 @@ func TestIsolatedIsStale(t *testing.T) {
 	})
 }
 
-// Digests are for people only. Forged ones do not change anything in the cluster.
+// Digests are only for display, so forged ones cannot affect the cluster.
 func TestTelemetryChangesNothing(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)

@@ -10,10 +10,10 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Beside a page that knows version 2, locks work and only Append has to wait.
+// While a version 2 page is connected, locks work and only Append has to wait.
 func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator, second := w.found(), w.join()
+		creator, second := w.bootstrap(), w.join()
 		w.version = 2
 		old := w.join()
 		w.awaitVoters(creator, second, old)

@@ -161,7 +161,7 @@ func TestLabFolderMixesNoVersions(t *testing.T) {
 		write("raft.go", fmt.Sprint(raft, "// version ", version, "\n"))
 		write("util.go", fmt.Sprint("package myraft\n\n// version ", version, "\n"))
 		err := os.Remove(lock)
-		for hang := time.Now().Add(patience); err != nil && time.Now().Before(hang); { // as git does on Windows,
+		for hang := time.Now().Add(waitTimeout); err != nil && time.Now().Before(hang); { // as git does on Windows,
 			err = os.Remove(lock) // which refuses while the file is being read
 		}
 		if err != nil {

@@ -45,7 +45,7 @@ func (d *listener) dialFrom(address string) (net.Conn, error) {
 	if to.IP = net.IPv6loopback; from.To4() != nil {
 		to.IP = net.IPv4(127, 0, 0, 1)
 	}
-	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: patience}).Dial("tcp", to.String())
+	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: waitTimeout}).Dial("tcp", to.String())
 }
 
 // exchange opens a socket, and sends a text. When it returns, the listener has passed the socket on to who has answered.
@@ -55,7 +55,7 @@ func (d *listener) exchange(t *testing.T, text string) (answered []byte) {
 	must.Succeed(t, err)
 	t.Cleanup(func() { c.Close() })
 	io.WriteString(c, text)
-	c.SetReadDeadline(time.Now().Add(patience))
+	c.SetReadDeadline(time.Now().Add(waitTimeout))
 	answered = make([]byte, 20)
 	_, err = io.ReadFull(c, answered)
 	must.Succeed(t, err)
@@ -95,7 +95,7 @@ func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 	ask := func(address string) {
 		t.Helper()
 		dial := func(context.Context, string, string) (net.Conn, error) { return d.dialFrom(address) }
-		client := http.Client{Timeout: patience, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+		client := http.Client{Timeout: waitTimeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 		answer, err := client.Get("http://localhost/")
 		if err != nil {
 			t.Fatalf("%s gets no page: %v", address, err)

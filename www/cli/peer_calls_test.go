@@ -151,7 +151,7 @@ func (p *program) say(call string) {
 func (p *program) hear(part string) string {
 	p.t.Helper()
 	var seen []string
-	for limit := time.After(patience); ; {
+	for limit := time.After(waitTimeout); ; {
 		select {
 		case line := <-p.lines:
 			if strings.Contains(line, part) {

@@ -120,7 +120,7 @@ func (p *runningPeer) expect(pattern string) []string {
 	p.t.Helper()
 	re := regexp.MustCompile("^tabraft peer: " + pattern + "$")
 	var seen []string
-	for limit := time.After(patience); ; {
+	for limit := time.After(waitTimeout); ; {
 		select {
 		case line, ok := <-p.lines:
 			if !ok {
@@ -141,7 +141,7 @@ func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 	p.t.Helper()
 	select {
 	case status = <-p.status:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		p.t.Fatal("it does not end")
 	}
 	for line := range p.lines {
@@ -152,10 +152,10 @@ func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 
 // startServer runs a server of the room, as a tab does. The first server founds the room's cluster. If base is empty,
 // the server has no signaling.
-func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.Server {
+func startServer(t *testing.T, room client.Room, base string, bootstraps bool) *tab.Server {
 	t.Helper()
 	dir := t.TempDir()
-	if founds {
+	if bootstraps {
 		found(t, dir, room)
 	}
 	quiet := slog.New(slog.DiscardHandler)
@@ -175,22 +175,22 @@ func startServer(t *testing.T, room client.Room, base string, founds bool) *tab.
 }
 
 // startTwo runs two servers of a new room.
-func startTwo(t *testing.T) (founder *tab.Server, room client.Room, link string) {
+func startTwo(t *testing.T) (creator *tab.Server, room client.Room, link string) {
 	t.Helper()
 	base := startServe(t, "-addr", "127.0.0.1:0").base
 	room = client.RandomRoom()
-	founder = startServer(t, room, base, true)
+	creator = startServer(t, room, base, true)
 	startServer(t, room, base, false)
-	await(t, "two voters", founder, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
-	return founder, room, room.Link(base)
+	await(t, "two voters", creator, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+	return creator, room, room.Link(base)
 }
 
 // expel lets a server remove another one.
-func expel(t *testing.T, founder *tab.Server, id string) {
+func expel(t *testing.T, creator *tab.Server, id string) {
 	t.Helper()
 	gone, err := raft.ParseID(id)
 	must.Succeed(t, err)
-	must.Succeed(t, founder.Remove(t.Context(), gone))
+	must.Succeed(t, creator.Remove(t.Context(), gone))
 }
 
 // found writes the state of a cluster's founder into a directory, as a browser does for its tab.
@@ -215,7 +215,7 @@ func found(t *testing.T, dir string, room client.Room) {
 // await waits until ok returns true for a server's state.
 func await(t *testing.T, what string, s *tab.Server, ok func(view.State) bool) {
 	t.Helper()
-	limit := time.After(patience)
+	limit := time.After(waitTimeout)
 	look := time.NewTicker(10 * time.Millisecond)
 	defer look.Stop()
 	for !ok(s.State()) {
@@ -231,13 +231,13 @@ func await(t *testing.T, what string, s *tab.Server, ok func(view.State) bool) {
 // it is removed.
 func TestPeer(t *testing.T) {
 	tier.Long(t)
-	founder, room, link := startTwo(t)
+	creator, room, link := startTwo(t)
 
 	args := []string{"-room", link, "-data", filepath.Join(t.TempDir(), "peer")}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	await(t, "three voters", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
 
 	second := runOnce(append([]string{"peer"}, args...)...)
 	if second.status != exitFailed || second.stdout != "" || !strings.Contains(second.stderr, "in use by another server") {
@@ -249,9 +249,9 @@ func TestPeer(t *testing.T) {
 	if status != exitOK || len(lines) == 0 || lines[len(lines)-1] != "tabraft peer: left; the same command brings this server back" || stderr != "" {
 		t.Errorf("it left with status %d: %q, %s", status, lines, stderr)
 	}
-	await(t, "it is gone", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
+	await(t, "it is gone", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
 	put := make(chan *node.Failure, 1)
-	founder.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
+	creator.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
 	if err := <-put; err != nil {
 		t.Error(err)
 	}
@@ -261,7 +261,7 @@ func TestPeer(t *testing.T) {
 		t.Errorf("it came back as %s, was %s", again, id)
 	}
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	await(t, "it caught up", founder, func(s view.State) bool {
+	await(t, "it caught up", creator, func(s view.State) bool {
 		for _, m := range s.Members {
 			if m.ID.String() == id && m.MatchIndex != nil {
 				return *m.MatchIndex == s.LastIndex
@@ -273,7 +273,7 @@ func TestPeer(t *testing.T) {
 	// A server that is removed within 5 s of its return would take this for a removal
 	// because of its absence, and would join as a new server.
 	time.Sleep(6 * time.Second)
-	expel(t, founder, id)
+	expel(t, creator, id)
 	for life := range 2 { // the second run is a restart
 		if life > 0 {
 			p = startPeer(t, args...)
@@ -283,13 +283,13 @@ func TestPeer(t *testing.T) {
 			t.Errorf("it was removed: status %d, %s", status, stderr)
 		}
 	}
-	await(t, "two voters again", founder, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+	await(t, "two voters again", creator, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
 }
 
 // The cluster removed a peer while it was away. The same command then joins as a new server.
 func TestPeerRemovedWhileAway(t *testing.T) {
 	tier.Long(t)
-	founder, room, link := startTwo(t)
+	creator, room, link := startTwo(t)
 	dir := filepath.Join(t.TempDir(), "peer")
 	args := []string{"-room", link, "-data", dir, "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
@@ -297,7 +297,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	p.cancel()
 	p.ended()
-	expel(t, founder, id)
+	expel(t, creator, id)
 	p = startPeer(t, args...)
 	p.expect(`this is .*\(` + id + `\).*`)
 	p.expect(`this server was removed from the cluster while it was away.*; it continues as a new server, and its old data is now in .*` + id)
@@ -308,7 +308,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
 		t.Errorf("its state was not kept: %v", err)
 	}
-	await(t, "three voters", founder, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
 }
 
 // Without its signaling server, a peer reports the reason and keeps trying.

@@ -24,8 +24,8 @@ import (
 	"tabraft/signaling/client"
 )
 
-// patience bounds every wait for an event that comes at once in a successful test.
-const patience = 20 * time.Second
+// waitTimeout bounds every wait for an event that comes at once in a successful test.
+const waitTimeout = 20 * time.Second
 
 // result is the result of one run of the program.
 type result struct {
@@ -265,7 +265,7 @@ func startServe(t *testing.T, args ...string) running {
 			if s != exitOK {
 				t.Errorf("serve ended with status %d", s)
 			}
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Error("serve does not end")
 		}
 	}
@@ -307,7 +307,7 @@ func wait[T any](t *testing.T, c <-chan T) (v T) {
 	t.Helper()
 	select {
 	case v = <-c:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("waited in vain")
 	}
 	return v

@@ -54,7 +54,7 @@ type Member struct {
 	RemovalMs  *int64  `json:"removalMs"`
 	Link       string  `json:"link"`
 	Transport  string  `json:"transport"`
-	// What the member itself reported AgeMs ago.
+	// The following fields are what the member itself reported, AgeMs ago.
 	Term        uint64 `json:"term"`
 	CommitIndex uint64 `json:"commitIndex"`
 	LastApplied uint64 `json:"lastApplied"`
@@ -120,14 +120,14 @@ type anyTab interface {
 	hidden() bool
 }
 
-// hands is a tab of any browser that a test can use with mouse and keyboard.
-type hands interface {
+// interactiveTab is a tab of any browser that a test can drive with mouse and keyboard.
+type interactiveTab interface {
 	anyTab
 	click(selector string)
 	press(keys string)
 }
 
-var _ hands = (*tab)(nil)
+var _ interactiveTab = (*tab)(nil)
 
 // eval evaluates JavaScript, waits for a promise, and decodes the value into out unless out is nil.
 func (p *pageAPI) eval(expression string, out any) {
@@ -141,14 +141,14 @@ func (p *pageAPI) tryEval(expression string, out any) error {
 	return p.tab.evalWithin(callTimeout, expression, out)
 }
 
-// tryState returns the tab's state, or an error if the tab's program is not up.
+// tryState returns the tab's state, or an error if the tab's program is not running.
 func (p *pageAPI) tryState() (State, error) {
 	var s State
 	err := p.tryEval("window.tabraft.fresh()", &s)
 	return s, err
 }
 
-// state returns the state of a tab whose program must be up.
+// state returns the tab's state, and fails the test if its program is not running.
 func (p *pageAPI) state() State {
 	p.t.Helper()
 	s, err := p.tryState()
@@ -158,7 +158,7 @@ func (p *pageAPI) state() State {
 	return s
 }
 
-// log returns the entries of the tab's log with the indexes from to to.
+// log returns the tab's log entries in the given range of indexes.
 func (p *pageAPI) log(from, to uint64) []LogEntry {
 	p.t.Helper()
 	var entries []LogEntry
@@ -196,7 +196,7 @@ type answer struct {
 	Failure *Failure `json:"failure"`
 }
 
-// settled makes an answer of a command's promise.
+// settled returns JavaScript that converts a command's promise into an answer.
 const settled = `.then((result) => ({result}),
 	(e) => ({failure: {code: String(e?.code ?? ""), message: String(e?.message ?? e)}}))`
 
@@ -239,7 +239,7 @@ func (p *pageAPI) text(selector string) (string, error) {
 	return text, err
 }
 
-// shorten fits an expression into a line.
+// shorten truncates an expression to one line.
 func shorten(s string) string {
 	s = strings.Join(strings.Fields(s), " ")
 	if len(s) > 120 {

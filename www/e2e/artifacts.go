@@ -15,14 +15,13 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// artifactsFolder has a folder for each failed test.
+// artifactsFolder holds one folder for each failed test.
 const artifactsFolder = "traces"
 
-// cleared has the folders whose old traces were removed.
+// cleared records the folders whose old artifacts have been removed.
 var cleared sync.Map
 
-// artifactFolder returns the folder for the test's traces. The first call removes the traces of
-// earlier runs.
+// artifactFolder returns the folder for the test's artifacts. The first call removes those of earlier runs.
 func artifactFolder(t testing.TB) string {
 	folder, err := filepath.Abs(filepath.Join(artifactsFolder, filepath.FromSlash(t.Name())))
 	must.Succeed(t, err)
@@ -32,7 +31,7 @@ func artifactFolder(t testing.TB) string {
 	return folder
 }
 
-// keep writes a trace.
+// keep writes an artifact.
 func keep(t testing.TB, name string, data []byte) {
 	folder := artifactFolder(t)
 	if _, err := os.Stat(folder); err != nil {
@@ -47,7 +46,7 @@ func keep(t testing.TB, name string, data []byte) {
 	}
 }
 
-// saveArtifacts writes the console, the state and a picture of every tab.
+// saveArtifacts writes the console, the state and a screenshot of every tab.
 func (b *browser) saveArtifacts() {
 	b.mu.Lock()
 	tabs := append([]*tab(nil), b.tabs...)

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// availability is what clients noticed of faults.
+// availability summarizes how faults affected the clients.
 type availability struct {
 	answered, mismatched, refused, unknown int
 
-	why     map[string]int // counts of the reasons, of refused and unknown commands
-	windows int            // of 1 s, from the first call to the last
+	why     map[string]int // refused and unknown commands, counted by reason
+	windows int            // the number of 1 s windows from the first call to the last
 	served  int            // the windows in which a write was acknowledged
-	longest time.Duration  // without an acknowledged write
+	longest time.Duration  // the longest time without an acknowledged write
 	from    time.Duration  // when longest began
-	p50     time.Duration  // of answered commands, including gets
+	p50     time.Duration  // latency of answered commands, including gets
 	p99     time.Duration
 }
 

@@ -18,8 +18,8 @@ const maxBidiMessage = 64 << 20
 // message without a number is an event.
 type bidi struct {
 	conn *websocket.Conn
-	// onEvent gets every event, in order, from the goroutine that reads. So it must not wait for a
-	// command of this session.
+	// onEvent is called for every event, in order, on the reading goroutine. It must not wait for a command of this
+	// session.
 	onEvent func(method string, params json.RawMessage)
 
 	writing sync.Mutex // one writer at a time
@@ -33,7 +33,7 @@ type bidi struct {
 // A bidiMessage is an answer or an event.
 type bidiMessage struct {
 	Type   string          `json:"type"` // success, error or event
-	ID     *int            `json:"id"`   // of the command that is answered
+	ID     *int            `json:"id"`   // the command that this answers
 	Result json.RawMessage `json:"result"`
 	// Error and Message say why a command failed.
 	Error   string          `json:"error"`

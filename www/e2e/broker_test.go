@@ -33,7 +33,7 @@ func startBroker(t *testing.T) string {
 	return "mqtt+ws://mia:p%40ss@" + address + "/mqtt"
 }
 
-// Plain files and an MQTT broker connect pages of two people: no program of tabraft runs elsewhere.
+// A static site and an MQTT broker are enough to connect two users' pages, with no tabraft server.
 func TestJoinOnBroker(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -55,7 +55,7 @@ func TestJoinOnBroker(t *testing.T) {
 	c.waitAcked(first, second)
 }
 
-// A site that was made for a broker has rooms and classes.
+// A site built for a broker supports rooms and classes.
 func TestSiteOnBroker(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

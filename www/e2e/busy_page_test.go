@@ -9,16 +9,15 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A page that is busy for 5 s does not disturb its server: the server keeps leading, and commands
-// of other tabs commit. On a very busy machine leaders change for other reasons, so one success in
-// four tries is enough.
+// A page that blocks for 5 s does not affect its server, which stays leader and commits other tabs' commands. The test
+// allows four attempts, because on a very busy machine the leader can change for other reasons.
 func TestLeaderWithBusyPageKeepsLeading(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	for range 4 {
-		if r.leadsOnWhileBusy(tabs) {
+		if r.staysLeaderWhileBusy(tabs) {
 			r.waitAcked(tabs...)
 			return
 		}
@@ -26,9 +25,9 @@ func TestLeaderWithBusyPageKeepsLeading(t *testing.T) {
 	t.Error("each time the leader stopped leading, or fewer than 20 commands were committed")
 }
 
-// leadsOnWhileBusy keeps the leader's page busy. It reports whether the server kept leading and
+// staysLeaderWhileBusy keeps the leader's page busy. It reports whether the server kept leading and
 // committed commands of another tab.
-func (r *room) leadsOnWhileBusy(tabs []*tab) bool {
+func (r *room) staysLeaderWhileBusy(tabs []*tab) bool {
 	t := r.t
 	leader := r.waitCluster(3, tabs...)
 	before, other := leader.state(), except(tabs, leader)[0]

@@ -14,8 +14,8 @@ import (
 
 // check.go checks a history.
 
-// mostShown is how many operations on a key a report shows.
-const mostShown = 60
+// maxShown limits the operations per key in a failure report.
+const maxShown = 60
 
 // check returns an error if the results that clients got break a rule. final is the map that all
 // servers hold after the last operation. The rules are
@@ -71,8 +71,8 @@ func checkOrder(operations []operation) error {
 			return fmt.Errorf("terms go back in the log:\n\t%v\n\t%v", &a, &b)
 		}
 	}
-	// highest is the answered operation with the highest index so far. An operation that is called
-	// later must not have a lower index. A get may have the same index.
+	// highest is the answered operation with the highest index so far. An operation called later must not have a lower
+	// index, although a get may have the same one.
 	byReturn := slices.SortedFunc(slices.Values(all), func(a, b operation) int { return cmp.Compare(a.ret, b.ret) })
 	byCall := slices.SortedFunc(slices.Values(all), func(a, b operation) int { return cmp.Compare(a.call, b.call) })
 	var highest operation
@@ -90,7 +90,7 @@ func checkOrder(operations []operation) error {
 	return nil
 }
 
-// checkLinear searches for an order of the operations that explains all answers, and the map.
+// checkLinear checks that the operations and the final map are linearizable.
 func checkLinear(on []operation, left content) error {
 	var end time.Duration
 	for _, o := range on {
@@ -117,8 +117,8 @@ func checkLinear(on []operation, left content) error {
 	return nil
 }
 
-// possible reports whether an operation can have its result at all. A put and a cas that succeeded return what
-// they wrote. A cas only fails if it finds another value than it expects.
+// possible reports whether an operation's result is plausible in isolation. A successful put or cas returns the value
+// that it wrote, and a cas fails only if the current value differs from the expected one.
 func (o *operation) possible() bool {
 	if o.outcome == mismatched {
 		return o.result != o.old
@@ -126,7 +126,7 @@ func (o *operation) possible() bool {
 	return o.outcome != answered || o.verb != verbPut && o.verb != verbCAS || o.result == o.value
 }
 
-// inHistory returns the operation in the form of package linearizability. A key that does not exist has the value "".
+// inHistory converts the operation for package linearizability, in which a missing key has the value "".
 func (o *operation) inHistory() linear.Op {
 	h := linear.Op{Kind: linear.Put, Key: o.key, Call: o.call, Return: o.ret, Value: o.leaves().text, Err: linear.OK}
 	switch {
@@ -148,11 +148,10 @@ func (o *operation) inHistory() linear.Op {
 	return h
 }
 
-// listed returns the operations on a key as text, in the order of their calls. If there are many,
-// it returns the last ones.
+// listed formats the most recent operations on a key, in call order.
 func listed(on []operation) string {
 	var out strings.Builder
-	if cut := len(on) - mostShown; cut > 0 {
+	if cut := len(on) - maxShown; cut > 0 {
 		fmt.Fprintf(&out, "\t(%d earlier ones)\n", cut)
 		on = on[cut:]
 	}

@@ -47,7 +47,7 @@ func (s *script) fails(o operation, how outcome) *operation {
 	return s.add(o)
 }
 
-// raft/linearizability has the tests of the search for an order. These are about what check does besides.
+// The linearizability search has its own tests in raft/linearizability. These cover the other rules of check.
 func TestCheckHistory(t *testing.T) {
 	tier.Browser(t)
 	holds := func(value string) map[string]string { return map[string]string{"k": value} }
@@ -55,7 +55,7 @@ func TestCheckHistory(t *testing.T) {
 		name  string
 		make  func(s *script)
 		final map[string]string
-		want  string // part of the error; empty for a sound history
+		want  string // part of the error; empty for a valid history
 	}{
 		{"sound", func(s *script) {
 			s.get(none)

@@ -9,13 +9,12 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// churnRemoveAfter is the setting removeAfterMs of the churn. It is a second more than opening a
-// tab again takes on a busy machine.
+// churnRemoveAfter is the removeAfterMs setting in TestChurn. It is a second longer than reopening a tab takes on a
+// busy machine.
 const churnRemoveAfter = 3 * time.Second
 
-// Tabs are opened and closed at random while clients use them: up to 20 tabs for ten minutes in the
-// long form. The configuration follows. Members without a tab are removed, and a new server joins
-// soon if there is a leader.
+// Tabs open and close at random under client load, up to 20 tabs for ten minutes in the long form. Membership must keep
+// up: members without a tab are removed, and new servers join promptly while there is a leader.
 func TestChurn(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -37,8 +36,8 @@ func TestChurn(t *testing.T) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		tabs := f.live()
 		largest = max(largest, len(tabs))
-		// Between 3 and most tabs, opening and closing are equally likely. A majority always stays open,
-		// so there are fewer than twice as many members as tabs.
+		// Between 3 tabs and the maximum, opening and closing are equally likely. A majority always stays open, so
+		// there are fewer than twice as many members as tabs.
 		if len(tabs) <= 3 || len(tabs) < most && r.IntN(2) == 0 {
 			f.open(b)
 			opened++

@@ -17,14 +17,14 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// openAs opens a page like somebody with a browser of their own: without the stored data of other tabs.
+// openAs opens a page in a separate browser context, which shares no stored data with other tabs.
 func (b *browser) openAs(url string) *tab {
 	b.t.Helper()
 	own, err := chromedp.CallBrowser(b.ctx, target.CreateBrowserContext, target.CreateBrowserContextParams{})
 	must.Succeed(b.t, err)
 	b.t.Cleanup(func() {
 		if b.t.Failed() {
-			return // the tab stays for its traces, and then the browser ends
+			return // keep the tab open for its artifacts; it closes with the browser
 		}
 		_, _ = chromedp.CallBrowser(b.ctx, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own)) // the browser may have ended
 	})
@@ -51,7 +51,7 @@ type boardRow struct {
 	Lessons []int  `json:"lessons"`
 }
 
-// waitBoard waits until the teacher's board is as wanted.
+// waitBoard waits until the teacher's board satisfies a condition.
 func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration,
 	wanted func([]boardRow) bool) (people []boardRow) {
 	t.Helper()
@@ -72,8 +72,8 @@ func me(t *testing.T, student *tab) (p boardRow) {
 	return p
 }
 
-// firstLesson begins the first lesson again and runs its steps, which TestLessonsCanBeSolved tries natively. The steps
-// must begin at a fixed moment. If they begin at another one, the last 100 ms can be too short for the last goal.
+// firstLesson restarts the first lesson and runs the steps that TestLessonsCanBeSolved checks natively. The steps must
+// start at a fixed time, or the last 100 ms may be too short to reach the last goal.
 const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
 	"restart\nplay 100ms`).then(() => true)"
 
@@ -84,7 +84,7 @@ func pressInClass(t *testing.T, teacher *tab, text string) {
 	waitFor(t, "the button "+text, spreadTimeout, func() error { return teacher.tryEval(fmt.Sprintf(click, text), nil) })
 }
 
-// During a test the projector has the time and the count. A second test leaves the results of the first one.
+// During a quiz, the projector shows the time and the count. A second quiz keeps the results of the first.
 func TestClassHasTwoTests(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -137,8 +137,8 @@ func TestClassHasTwoTests(t *testing.T) {
 		`(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth)(document.querySelector(".results"))`)
 }
 
-// A teacher and two students, each with a browser: one has scanned the code, one types it. Nobody is
-// lost when pages are reloaded, and the projector shows no name.
+// A teacher and two students each use their own browser. One student scans the code and the other types it. Reloads
+// lose no student, and the projector shows no names.
 func TestClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -222,7 +222,7 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// During the lessons the students' browsers load the lab. Then the teacher takes the class into one room, where
+// The students' browsers preload the lab during the lessons. Then the teacher moves the class into one room, in which
 // each page is a server.
 func TestClassAsOneRaft(t *testing.T) {
 	tier.Nightly(t)
@@ -243,7 +243,7 @@ func TestClassAsOneRaft(t *testing.T) {
 		}
 		return errors.New("the teacher's own tab leads")
 	})
-	// The class can call out whose phone leads, since everybody has the name of the board.
+	// Servers have the students' names from the board, so the class can see whose phone is the leader.
 	board := waitBoard(t, teacher, "the board to say where all are", spreadTimeout, func(p []boardRow) bool {
 		return !slices.ContainsFunc(p, func(one boardRow) bool { return one.Lesson != 0 })
 	})
@@ -259,13 +259,13 @@ func TestClassAsOneRaft(t *testing.T) {
 	for _, one := range students {
 		waitText(t, one, ".which", "Lesson 6", loadTimeout)
 	}
-	// The plain address does not lead to the room that the class has left.
+	// The address without a link does not reopen the room that the class has left.
 	own := b.open(s.url)
 	waitTrue(t, own, "the teacher's own room", loadTimeout, "!tabraft.state().room.guest")
 }
 
-// A student's Raft gives its vote to everybody. The teacher's page names the rule that this breaks, and the
-// projector shows such a run without its author.
+// A student's Raft grants its vote to every candidate. The teacher's page names the violated rule, and the projector
+// shows the run anonymously.
 func TestClassShowsMistake(t *testing.T) {
 	tier.Nightly(t)
 	s := startServer(t)
@@ -299,15 +299,14 @@ func TestClassShowsMistake(t *testing.T) {
 	wantInside(t, projector, "a run", views[4])
 }
 
-// Thirty people in three browsers do the first lessons, while ten of them reload their pages, sleep, or lose
-// their browser, and while the server and the teacher's page restart. In the end the board has each person
-// once, with every dot.
+// Thirty students in three browsers do the first lessons. Meanwhile ten of them reload, sleep or crash, and the server
+// and the teacher's page restart. In the end the board lists each student once, with all their progress.
 func TestClassOfThirty(t *testing.T) {
 	tier.Nightly(t)
-	const browsers, each, restless = 3, 10, 10
+	const browsers, each, suspendAttempts = 3, 10, 10
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
-	link = strings.Replace(link, "/learn/", "/docs/teach/class/", 1) // thirty pages that all draw the stage need more than one computer
+	link = strings.Replace(link, "/learn/", "/docs/teach/class/", 1) // thirty animated lessons would overload one computer
 	type student struct {
 		*tab
 		id   string
@@ -326,7 +325,7 @@ func TestClassOfThirty(t *testing.T) {
 	all := func(p []boardRow) bool { return len(p) == browsers*each }
 	waitBoard(t, teacher, "everybody", loadTimeout, all)
 
-	// lesson notes a lesson as done, as the page of the lessons does, also if the page is reloaded meanwhile.
+	// lesson marks a lesson as done, as the lessons page does. It tolerates a concurrent reload.
 	lesson := func(one *student, number int) {
 		t.Helper()
 		waitTrue(t, one, fmt.Sprintf("%v to do lesson %d", one.tab, number), loadTimeout, fmt.Sprintf(`(() => {
@@ -340,7 +339,7 @@ func TestClassOfThirty(t *testing.T) {
 	}
 	for round := range 6 {
 		for i, one := range students {
-			if i < restless {
+			if i < suspendAttempts {
 				switch rand.IntN(4) {
 				case 0:
 					one.eval("setTimeout(() => location.reload())", nil)

@@ -14,7 +14,7 @@ type tabLike interface {
 	anyTab
 }
 
-// browserTab is a type of tab to which a test can do what people and crashes do.
+// browserTab is a type of tab that a test can reload, close and kill.
 type browserTab[T any] interface {
 	tabLike
 	front()
@@ -27,11 +27,11 @@ type browserTab[T any] interface {
 // A cluster is what a test knows about its servers.
 type cluster[T tabLike] struct {
 	t testing.TB
-	// acked is the map that the acknowledged commands have made.
+	// acked is the map that results from the acknowledged commands.
 	acked map[string]string
-	// transport is the transport that waitCluster wants for all links.
+	// transport is the transport that waitCluster expects on all links.
 	transport string
-	// openTab opens the page without a fragment, like a person. It is nil if the test opens its tabs itself.
+	// openTab opens the page without a fragment, as a user would. It is nil if the test opens its tabs itself.
 	openTab func() T
 }
 
@@ -39,12 +39,11 @@ func newCluster[T tabLike](t testing.TB) cluster[T] {
 	return cluster[T]{t: t, acked: map[string]string{}, transport: byWebRTC}
 }
 
-// mostVoters is the largest number of voters of a cluster. Its other members stand by.
-const mostVoters = 5
+// maxVoters is the maximum number of voters. Any other members are learners.
+const maxVoters = 5
 
-// waitCluster waits until the tabs are in one cluster of this many members, and every tab is linked
-// to every other. It returns the leader. The links matter: if a tab ends earlier, the other tabs
-// must still find each other.
+// waitCluster waits until the tabs form one fully connected cluster of the given size, and returns the leader. It waits
+// for all links so that the other tabs can still reach each other if one closes.
 func (c *cluster[T]) waitCluster(voters int, tabs ...T) (leader T) {
 	c.t.Helper()
 	waitFor(c.t, fmt.Sprintf("a linked cluster of %d", voters), gatherTimeout, func() (err error) {
@@ -57,7 +56,7 @@ func (c *cluster[T]) waitCluster(voters int, tabs ...T) (leader T) {
 	return leader
 }
 
-// openTabs opens n tabs. It opens each one after the tabs before it are a linked cluster.
+// openTabs opens n tabs one at a time, waiting for a fully connected cluster after each.
 func (c *cluster[T]) openTabs(n int) (tabs []T) {
 	c.t.Helper()
 	for range n {
@@ -67,8 +66,7 @@ func (c *cluster[T]) openTabs(n int) (tabs []T) {
 	return tabs
 }
 
-// waitLeader is waitCluster without the links, and with a limit. It also returns how long it
-// waited.
+// waitLeader is like waitCluster, but ignores links and takes a timeout. It also returns how long it waited.
 func (c *cluster[T]) waitLeader(limit time.Duration, voters int, tabs ...T) (leader T, took time.Duration) {
 	c.t.Helper()
 	took = waitFor(c.t, fmt.Sprintf("a cluster of %d", voters), limit, func() (err error) {
@@ -84,8 +82,8 @@ const (
 	byBroadcast = "broadcast"
 )
 
-// linked returns an error if a link between the tabs is missing, or uses another transport. It asks the
-// tabs for their states if there are none.
+// linked returns an error if a link between the tabs is missing or uses the wrong transport. If no states are given, it
+// fetches them.
 func linked[T tabLike](tabs []T, states []State, transport string) error {
 	links := map[string]string{}
 	names := map[string]T{}
@@ -113,15 +111,14 @@ func linked[T tabLike](tabs []T, states []State, transport string) error {
 	return nil
 }
 
-// waitAlone waits until a tab is a cluster with some servers whose tabs are closed, and which it runs
-// itself.
+// waitAlone waits until a tab forms a cluster with the extras that it runs for closed tabs.
 func (c *cluster[T]) waitAlone(tb T, closed int) {
 	c.t.Helper()
 	waitState(c.t, fmt.Sprintf("%v to run %d servers of closed tabs", tb, closed), gatherTimeout,
 		func(s State) bool { return hosted(s) == closed && s.Leader != "" }, tb)
 }
 
-// hosted returns the number of servers of closed tabs that a tab runs.
+// hosted returns the number of extras that a tab runs.
 func hosted(s State) (n int) {
 	for _, m := range s.Members {
 		if m.Host == s.ID && m.Reachable {
@@ -161,7 +158,7 @@ func clusterOf[T tabLike](voters int, tabs []T) (leader T, states []State, err e
 			return none, nil, fmt.Errorf("%v (%s) is %s, term %d: %s", tb, s.Name, s.Role, s.Term, s.Reason)
 		}
 		switch {
-		case counted != min(voters, mostVoters) || len(s.Members) != voters:
+		case counted != min(voters, maxVoters) || len(s.Members) != voters:
 			return none, nil, fmt.Errorf("%v (%s) counts %d voters and %d members", tb, s.Name, counted, len(s.Members))
 		case s.Leader == "" || s.Leader != first.Leader || s.Term != first.Term || s.Cluster != first.Cluster:
 			return none, nil, fmt.Errorf("%v (%s) has leader %q in term %d of cluster %s, %v has %q in %d of %s",
@@ -174,7 +171,7 @@ func clusterOf[T tabLike](voters int, tabs []T) (leader T, states []State, err e
 	return leader, states, nil
 }
 
-// put sets a key from a tab and notes the write as acknowledged.
+// put sets a key from a tab and records the write as acknowledged.
 func (c *cluster[T]) put(tb T, key, value string) Result {
 	c.t.Helper()
 	result := tb.must("put", key, value)
@@ -226,7 +223,7 @@ func (c *cluster[T]) ids(tabs ...T) []string {
 	return ids
 }
 
-// except returns the tabs without the tab out.
+// except returns all tabs except out.
 func except[T tabLike](tabs []T, out T) []T {
 	return slices.DeleteFunc(slices.Clone(tabs), func(tb T) bool { return tb == out })
 }

@@ -10,8 +10,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// Three tabs stay one cluster through everything that commonly happens to tabs, one step after
-// another.
+// Three tabs remain one cluster through a series of common tab events.
 func TestThreeTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -72,7 +71,7 @@ func commands[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	sameLogs(t, tabs)
 }
 
-// wantFailure fails the test unless err is a Failure with this code, and words in its message.
+// wantFailure fails the test unless err is a Failure with the given code whose message contains words.
 func wantFailure(t *testing.T, err error, code, words string) {
 	t.Helper()
 	var failure *Failure
@@ -94,7 +93,7 @@ func duplicatedTab[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.waitAcked(tabs...)
 }
 
-// openTen opens ten tabs at once. They become one cluster of ten different servers, whose ids it returns.
+// openTen opens ten tabs at once, waits until they form a cluster of ten distinct servers, and returns their IDs.
 func (r *room) openTen() (ids []string) {
 	r.t.Helper()
 	tabs := r.openAll(r.server.url, 10)

@@ -1,15 +1,14 @@
-// Package e2e tests tabraft as a person uses it: the real server and the real page in real
-// browsers. Most tests run in Chromium, driven by its DevTools protocol. Some run in Firefox,
-// driven by WebDriver BiDi, and some in both at once. One runs in WebKit, the engine of Safari, driven
-// by WebDriver. The files without _test in their names are the harness:
+// Package e2e tests tabraft end to end: the real server and the real page in real browsers. Most tests run in Chromium,
+// driven by its DevTools protocol. Some run in Firefox, driven by WebDriver BiDi, and some in both at once. One runs in
+// WebKit, the engine of Safari, driven by WebDriver. The files without _test in their names are the harness:
 //
 //	network_linux.go  a private network for the whole run, when root
-//	internet_linux.go a small internet: computers in networks of their own, far from one another
-//	member_linux.go   `tabraft peer` on such a computer, which makes the test's calls
+//	internet_linux.go a simulated internet: hosts in separate networks, with latency and loss
+//	member_linux.go   `tabraft peer` on such a host, driven by the test
 //	process.go        programs that the tests start
 //	server.go         `tabraft serve` as a process that can be killed and restarted
 //	browser.go        a Chromium with its own profile
-//	spare.go          running browsers that one test leaves for the next
+//	spare.go          a pool of running browsers that tests reuse
 //	tab.go            a tab: evaluate, reload, close, kill its renderer
 //	bidi.go           a session of WebDriver BiDi
 //	firefox.go        a Firefox with its own profile
@@ -20,14 +19,14 @@
 //	room.go           a server, a browser and the tabs of one room
 //	wait.go           waits for a condition, with a limit
 //	history.go        a record of the clients' commands and their results
-//	check.go          is the history linearizable, and was nothing lost?
+//	check.go          checks the history for linearizability and lost writes
 //	load.go           clients that use a cluster during a test
 //	availability.go   the clients' latencies, errors and outages
 //	monitor.go        the roles and terms that every server reported during a test
-//	fleet.go          several browsers in one room, under load and watched
-//	soak.go           random faults for a time; soak_faults.go has their kinds
+//	fleet.go          several monitored browsers in one room, under load
+//	soak.go           a long run of random faults; soak_faults.go defines them
 //	suspend.go        ways to suspend a tab and wake it
-//	artifacts.go      files about a failed test, under traces/
+//	artifacts.go      logs and screenshots of a failed test, under traces/
 //	display.go        a virtual screen, for a headed browser
 //	picture.go        encodes small PNG and GIF files
 //	peer.go           `tabraft peer` as a process
@@ -59,7 +58,6 @@
 // As root on Linux the tests run in their own network namespace, so nothing leaves the machine.
 // Otherwise, or where namespaces are refused, they use the host's network.
 //
-// Chromium has flags that keep background tabs running, such as
-// --disable-background-timer-throttling. The tests do not set them, since a person's browser does
-// not have them, and since the tests check that hidden tabs stay live.
+// Chromium has flags that keep background tabs running, such as --disable-background-timer-throttling. The tests do not
+// set them, because users' browsers do not, and because the tests check that hidden tabs stay responsive.
 package e2e

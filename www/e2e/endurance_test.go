@@ -14,7 +14,7 @@ import (
 const (
 	enduranceCommands = 1_000_000
 	enduranceStep     = 100_000
-	enduranceTimeout  = 10 * time.Minute // for a step, on a busy machine
+	enduranceTimeout  = 10 * time.Minute // per step, on a busy machine
 	// enduranceStorage bounds the stored bytes of three servers with a map of 1,000 keys in one
 	// browser. Each server stores a log of at most 1.5 times the size that triggers a snapshot (4
 	// MiB), a snapshot, and the data that it is writing.
@@ -22,7 +22,7 @@ const (
 	// enduranceGrowth bounds the growth of a tab's memory after the first tenth of the load.
 	enduranceGrowth = 128 << 20
 
-	// steadyRate is how many commands a second TestSteadyLoad sends.
+	// steadyRate is the load of TestSteadyLoad, in commands per second.
 	steadyRate = 50
 )
 
@@ -34,7 +34,7 @@ const stored = `(async () => {
 	return bytes;
 })()`
 
-// memory returns the bytes of resident, and fails the test if they are not known.
+// memory is like resident, but fails the test if the size is unknown.
 func (tb *tab) memory() int {
 	tb.browser.t.Helper()
 	bytes := tb.resident()
@@ -84,8 +84,7 @@ func TestMillionCommands(t *testing.T) {
 	}
 }
 
-// The memory of a tab does not grow under a steady load of commands. The load lasts as many minutes
-// as TABRAFT_LONG says, or 3 if it is not a number.
+// A tab's memory does not grow under steady load. TABRAFT_LONG sets the duration in minutes; the default is 3.
 func TestSteadyLoad(t *testing.T) {
 	tier.Nightly(t)
 	long := os.Getenv("TABRAFT_LONG")

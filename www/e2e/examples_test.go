@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The manual's examples for other people's pages: a board on which two tabs draw, and a page of which one
-// tab polls for all. When that tab is closed, another one goes on. The manual itself runs them in frames.
+// Runs the manual's example pages: a whiteboard on which two tabs draw, and a page in which one tab polls on behalf of
+// all. When that tab closes, another takes over. The manual embeds the examples in frames.
 func TestExamples(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -66,15 +66,15 @@ func TestExamples(t *testing.T) {
 		tabs = except(tabs, asks)
 	}
 
-	// The page in front moves the snakes, since browsers slow down the one behind it.
+	// The foreground page hosts the game, because browsers throttle background pages.
 	host := b.open(s.url + "examples/game.html")
-	waitFor(t, "the first page to be the host", gatherTimeout, func() error { return movesAll(host) })
+	waitFor(t, "the first page to be the host", gatherTimeout, func() error { return isGameHost(host) })
 	host.eval("location.href", &link)
 	player := b.open(link)
-	waitFor(t, "the page in front to be the host", gatherTimeout, func() error { return movesAll(player) })
+	waitFor(t, "the page in front to be the host", gatherTimeout, func() error { return isGameHost(player) })
 	player.close()
 	host.front()
-	waitFor(t, "the game to go on", gatherTimeout, func() error { return movesAll(host) })
+	waitFor(t, "the game to go on", gatherTimeout, func() error { return isGameHost(host) })
 	waitText(t, host, "[role=status]", "the game went on after", spreadTimeout)
 	waitTrue(t, host, "the host's title to have the star", gatherTimeout, `document.title.startsWith("★")`)
 
@@ -83,7 +83,8 @@ func TestExamples(t *testing.T) {
 	waitFor(t, "the second frame to show what the first one adds", gatherTimeout, func() error { return manual.tryEval(addInFrame, nil) })
 }
 
-// quickStroke draws a line of 22 points on the whiteboard, and ends it while its beginning is being stored.
+// quickStroke draws a 22-point line on the whiteboard, and finishes it while its first points are still being
+// committed.
 const quickStroke = `(async () => {
 	const board = document.querySelector("svg"), at = (n) => ({ clientX: 200 + 5 * n, clientY: 200 });
 	board.setPointerCapture = () => {};
@@ -105,8 +106,8 @@ const addInFrame = `(() => {
 	if (!second.querySelector("li")?.textContent.includes("milk")) throw new Error(second.body.innerText);
 })()`
 
-// movesAll returns an error unless a page says that it is the host of the game.
-func movesAll(tb *tab) error {
+// isGameHost returns an error unless a page says that it is the host of the game.
+func isGameHost(tb *tab) error {
 	list, err := tb.text("ul")
 	if err != nil {
 		return err

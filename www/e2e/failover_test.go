@@ -34,7 +34,7 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	except(left, leader)[0].startClose()
 	alone := leader
 	alone.front() // a hidden page does not paint
-	// For about a second the page may still take this for an ordinary election.
+	// For about a second, the page may still report an ordinary election.
 	waitText(t, alone, notice, "1 of 3 servers", spreadTimeout)
 	waitText(t, alone, notice, "2 needed", spreadTimeout)
 	if s := alone.state(); s.Reason == "" || s.Problem == "" || s.Quorum.Alive != 1 || s.Quorum.Needed != 2 || s.Quorum.Voters != 3 {
@@ -68,7 +68,7 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	copy(tabs, []T{alone, back, third})
 }
 
-// wantNoQuorumError fails the test unless err is the failure of a command that found no majority.
+// wantNoQuorumError fails the test unless err is a command's failure for lack of a quorum.
 func wantNoQuorumError(t *testing.T, err error) {
 	t.Helper()
 	var failure *Failure
@@ -77,14 +77,14 @@ func wantNoQuorumError(t *testing.T, err error) {
 	}
 }
 
-// In a lesson, students close the leader's tab and open a new one many times. The tabs are linked
-// again soon each time, and no round takes much longer than the first.
+// As in a lesson, the leader's tab is repeatedly closed and a new one opened. The tabs reconnect promptly each time,
+// and no round is much slower than the first.
 func TestRepeatedLeaderChanges(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	const (
 		rounds = 8
-		// slower is how much longer than in the first round the links of the new tab may take.
+		// slower is how much longer than in the first round the new tab may take to connect.
 		slower = 5 * time.Second
 	)
 	var first time.Duration
@@ -154,11 +154,12 @@ func reloadAll[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.waitAcked(tabs...)
 }
 
-// runLocks is true if three tabs of a browser tell by locks that they live, and each waits for those of the others.
+// runLocks is JavaScript that checks that each of three tabs holds a Web Lock as a sign of life, and waits on the other
+// two.
 const runLocks = `navigator.locks.query().then((all) => [all.held, all.pending].map((locks) =>
 	locks.filter(({name}) => name.startsWith("tabraft/run/")).length).join()).then((counts) => counts === "3,6" || counts)`
 
-// The leader's renderer is killed, so its page can send no last message.
+// The leader's renderer is killed, so its page cannot send a final message.
 func rendererKilled[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	leader := c.waitCluster(3, tabs...)
 	waitTrue(t, tabs[0], "each tab to learn from the browser when another one ends", loadTimeout, runLocks)
@@ -179,7 +180,7 @@ func rendererKilled[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.waitAcked(tabs...)
 }
 
-// crash() loses memory and keeps storage; restart() starts again from it.
+// crash() discards memory but keeps storage, from which restart() resumes.
 func crashAndRestart[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	leader := c.waitCluster(3, tabs...)
 	c.fill(leader, "before", 10)

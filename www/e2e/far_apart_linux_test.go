@@ -15,7 +15,7 @@ import (
 
 // far_apart_linux_test.go: servers in different networks, far from one another.
 
-// roundTrip is a line for hosts between which a packet and its answer take this time.
+// roundTrip returns the link settings that give two hosts this round-trip time.
 func roundTrip(d time.Duration) line { return line{delay: d / 4, jitter: 0.25} }
 
 // startFar starts a site and three servers on other computers, and waits until all vote.
@@ -33,7 +33,7 @@ func startFar(t *testing.T, l line) (world *internet, members []*member) {
 	return world, members
 }
 
-// use has each member write, read and update, several times.
+// use makes each member write, read and update several times.
 func use(t *testing.T, members []*member) {
 	t.Helper()
 	for _, m := range members {
@@ -46,12 +46,12 @@ func use(t *testing.T, members []*member) {
 		get := time.Since(start) - put
 		m.must("updateAll", map[string]string{"colour": m.name}, map[string]string{"colour": "green"})
 		update := time.Since(start) - put - get
-		t.Logf("%s (%s): put %d ms, get %d ms, update %d ms", m.name, m.standing().role,
+		t.Logf("%s (%s): put %d ms, get %d ms, update %d ms", m.name, m.memberStatus().role,
 			put.Milliseconds(), get.Milliseconds(), update.Milliseconds())
 	}
 }
 
-// replace ends the leader. The others must go on.
+// replace kills the leader, and checks that the others continue.
 func replace(t *testing.T, leader *member, members []*member) (others []*member) {
 	t.Helper()
 	others = slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return m == leader })
@@ -69,11 +69,11 @@ func waitReplaced(t *testing.T, others []*member) {
 	t.Logf("the leader is replaced after %v", took.Round(time.Millisecond))
 }
 
-// tcpOnly is a rule for ip: the host sends no UDP.
+// tcpOnly is an ip rule that blocks the host's UDP traffic.
 const tcpOnly = "rule add priority 100 ipproto udp blackhole"
 
-// A tab and two processes in different networks reach only the site, which relays, for one of them over TCP. They
-// are a cluster, and replace a lost leader.
+// A tab and two processes in different networks can reach only the site, which relays their traffic, in one case over
+// TCP. They form a cluster and replace a lost leader.
 func TestFarMembers(t *testing.T) {
 	tier.Browser(t)
 	world := newInternet(t, 4)
@@ -94,8 +94,7 @@ func TestFarMembers(t *testing.T) {
 	use(t, members)
 }
 
-// A cluster whose servers are far apart keeps its leader while all use it, also with large values, and replaces a
-// lost one.
+// A geographically distributed cluster keeps its leader under load, even with large values, and replaces a lost one.
 func TestFarApart(t *testing.T) {
 	tier.Nightly(t)
 	for _, far := range []time.Duration{20, 200, 500, 800} {
@@ -104,7 +103,7 @@ func TestFarApart(t *testing.T) {
 			_, members := startFar(t, roundTrip(far))
 			_, before := waitMembers(t, gatherTimeout, members...)
 			use(t, members)
-			time.Sleep(10 * time.Second) // a steady leader is the subject
+			time.Sleep(10 * time.Second) // long enough to show that the leader is stable
 			start := time.Now()
 			var all sync.WaitGroup
 			for i, m := range members {
@@ -121,7 +120,7 @@ func TestFarApart(t *testing.T) {
 	}
 }
 
-// A new server gets 10 MB from far away.
+// A distant new server downloads 10 MB.
 func TestFarNewMember(t *testing.T) {
 	tier.Nightly(t)
 	const far, size, limit = 200 * time.Millisecond, 10 << 20, 15 * time.Second
@@ -146,8 +145,8 @@ func TestFarNewMember(t *testing.T) {
 	}
 }
 
-// Who can open the page can join the room, whatever the networks forbid. In each case two browsers and a process are
-// in networks of their own.
+// Anyone who can open the page can join the room, whatever the firewalls block. In each case, two browsers and a
+// process are in separate networks.
 func TestFarJoin(t *testing.T) {
 	tier.Nightly(t)
 	world := newInternet(t, 4)
@@ -161,7 +160,7 @@ func TestFarJoin(t *testing.T) {
 		first *browser
 		opens string
 		apart bool
-		steps string // for each network but the site's
+		steps string // applied to every network except the site's
 	}{
 		{"everybody can be reached", first, site, false, ""},
 		{"only the site can be reached", first, site, true, ""},
@@ -173,25 +172,25 @@ func TestFarJoin(t *testing.T) {
 			for _, c := range world.hosts[1:] {
 				c.ip(t, networks.steps)
 			}
-			founder := networks.first.open(networks.opens + "#new")
-			waitVoters(t, 1, founder)
-			link := strings.Replace(founder.state().Room.Link, networks.opens, site, 1) // as Invite does
+			creator := networks.first.open(networks.opens + "#new")
+			waitVoters(t, 1, creator)
+			link := strings.Replace(creator.state().Room.Link, networks.opens, site, 1) // as Invite does
 			start := time.Now()
 			guest := second.open(link)
 			waitFor(t, "the page", loadTimeout, func() error { _, err := guest.tryState(); return err })
 			t.Logf("the page is there after %v", time.Since(start).Round(time.Millisecond))
-			waitVoters(t, 2, founder, guest)
+			waitVoters(t, 2, creator, guest)
 			t.Logf("the second browser votes after %v", time.Since(start).Round(time.Millisecond))
 			room, _, err := client.ParseLink(link)
 			must.Succeed(t, err)
 			third := join(t, world.hosts[3], site, room, false)
-			waitVoters(t, 3, founder, guest)
+			waitVoters(t, 3, creator, guest)
 			t.Logf("all vote after %v", time.Since(start).Round(time.Millisecond))
 			guest.must("put", "colour", "green")
 			if got := third.must("get", "colour"); got != "green" {
 				t.Errorf("the process reads %q", got)
 			}
-			founder.close()
+			creator.close()
 			guest.close()
 		})
 	}

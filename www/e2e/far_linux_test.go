@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// repairTimeout bounds the time until links work again after the network does. A server must first
-// notice the silence and the dead signaling connection, and wait for its back-off.
+// repairTimeout bounds the time for links to recover after the network does. A server must first detect the silence and
+// the dead signaling connection, and wait out its backoff.
 const repairTimeout = 60 * time.Second
 
 // A farRoom has two tabs at the near end of the private network and a native server at the far end.
@@ -20,7 +20,7 @@ type farRoom struct {
 	*room
 	tabs []*tab
 	peer *nativePeer
-	id   string // of the peer
+	id   string // the native server's ID
 	puts int
 }
 
@@ -59,8 +59,7 @@ func (r *farRoom) far(tb *tab) Member {
 	return Member{}
 }
 
-// work commits a command. If the native server led and is cut off, that takes an election and
-// another try.
+// work commits a command. If the native server was the leader and is partitioned, that takes an election and a retry.
 func (r *farRoom) work() {
 	r.t.Helper()
 	r.puts++
@@ -91,7 +90,7 @@ func (r *farRoom) waitRepaired() time.Duration {
 func (r *farRoom) waitMoved() {
 	r.t.Helper()
 	waitFor(r.t, "a link to the new address", repairTimeout, func() error {
-		// The server can have got this command only after the move.
+		// The server can only have received this command after the move.
 		r.work()
 		is := r.tabs[0].state()
 		m := r.far(r.tabs[0])
@@ -106,7 +105,7 @@ func (r *farRoom) waitMoved() {
 	r.waitRepaired()
 }
 
-// waitLost waits until both tabs have given up their links to the native server.
+// waitLost waits until both tabs have dropped their links to the native server.
 func (r *farRoom) waitLost() {
 	r.t.Helper()
 	waitFor(r.t, "the far server to be missed", repairTimeout, func() error {
@@ -120,63 +119,62 @@ func (r *farRoom) waitLost() {
 }
 
 // cut drops all packets from the far end. If both is set, it also drops all packets to the far end.
-func (r *farRoom) cut(both bool) (mend func()) {
+func (r *farRoom) cut(both bool) (heal func()) {
 	r.t.Helper()
 	mustFarIP(r.t, "route add blackhole "+nearHost+"/32")
 	if both {
 		mustIP(r.t, "route add blackhole "+gateway+"/32")
 	}
-	mended := false
-	mend = func() {
-		if mended {
+	healed := false
+	heal = func() {
+		if healed {
 			return
 		}
-		mended = true
+		healed = true
 		mustFarIP(r.t, "route del blackhole "+nearHost+"/32")
 		if both {
 			mustIP(r.t, "route del blackhole "+gateway+"/32")
 		}
 	}
-	r.t.Cleanup(mend)
-	return mend
+	r.t.Cleanup(heal)
+	return heal
 }
 
-// The network of a server is cut, in both directions or one. The tabs notice it and keep
-// committing. When the network is back, the server connects again and catches up, without a
-// restart.
+// A server's network is cut in one or both directions. The tabs detect it and keep committing. When the network
+// returns, the server reconnects and catches up without a restart.
 func TestFarNetworkCut(t *testing.T) {
 	tier.Browser(t)
 	r := startFarRoom(t)
 	for _, both := range []bool{true, false} {
-		mend := r.cut(both)
+		heal := r.cut(both)
 		for r.work(); r.far(r.tabs[0]).Link == "open"; r.work() {
 			time.Sleep(pollEvery)
 		}
 		r.waitLost()
 		r.work()
-		mend()
+		heal()
 		t.Logf("cut in both directions: %v; repaired after %v", both, r.waitRepaired().Round(time.Millisecond))
 		r.work()
 		r.waitRepaired()
 	}
 }
 
-// Commands commit while the network fails again and again for fractions of a second.
+// Commands commit during repeated sub-second network outages.
 func TestFarNetworkFlaps(t *testing.T) {
 	tier.Nightly(t)
 	r := startFarRoom(t)
 	for range 15 {
-		mend := r.cut(true)
+		heal := r.cut(true)
 		r.work()
-		time.Sleep(300 * time.Millisecond) // the fault
-		mend()
+		time.Sleep(300 * time.Millisecond) // the duration of the outage
+		heal()
 		r.work()
 		time.Sleep(200 * time.Millisecond)
 	}
 	t.Logf("repaired after %v", r.waitRepaired().Round(time.Millisecond))
 }
 
-// A server behind a slow and narrow network stays a member and keeps up.
+// A server with high latency and low bandwidth stays a member and keeps up.
 func TestFarNetworkSlow(t *testing.T) {
 	tier.Nightly(t)
 	r := startFarRoom(t)
@@ -210,8 +208,8 @@ func TestFarAddressChanges(t *testing.T) {
 	}
 }
 
-// The address of the tabs changes, as on another Wi-Fi. Tabs of one browser continue over
-// BroadcastChannel, and tabs of different browsers connect again. No tab is reloaded.
+// The tabs' address changes, as when switching Wi-Fi networks. Tabs of one browser continue over BroadcastChannel, and
+// tabs of different browsers reconnect. No tab is reloaded.
 func TestTabAddressChanges(t *testing.T) {
 	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})

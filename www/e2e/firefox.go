@@ -26,13 +26,12 @@ const (
 	firefoxListens = "WebDriver BiDi listening on "
 )
 
-// firefoxPrefs are the settings for a Firefox that no person uses. Without them it would show
-// first-run pages and call home. Firefox has its own settings for a driven browser, but they change
-// how it treats hidden tabs. So they are off.
+// firefoxPrefs disable first-run pages and telemetry. Firefox's own preferences for automation are turned off, because
+// they change how it treats hidden tabs.
 var firefoxPrefs = map[string]any{
 	"remote.prefs.recommended": false,
 
-	// No pages and questions at the start, and no tabs restored after a crash.
+	// No welcome pages or prompts, and no session restore after a crash.
 	"browser.aboutwelcome.enabled":                                false,
 	"browser.sessionstore.resume_from_crash":                      false,
 	"browser.shell.checkDefaultBrowser":                           false,
@@ -71,7 +70,7 @@ var firefoxPrefs = map[string]any{
 // other tabs are closed.
 type firefox struct {
 	t       testing.TB
-	number  int // among the browsers of all tests, from 1
+	number  int // counts the browsers of all tests, from 1
 	profile string
 	life    *process
 	session *bidi
@@ -95,7 +94,7 @@ func firefoxPath(t testing.TB) string {
 	return ""
 }
 
-// startFirefox starts a Firefox on a fresh profile. It ends with the test.
+// startFirefox starts a Firefox on a fresh profile. It is stopped when the test ends.
 func startFirefox(t testing.TB) *firefox {
 	t.Helper()
 	f := &firefox{t: t, number: int(browsers.Add(1)), profile: profileDir(t)}
@@ -129,8 +128,7 @@ func (f *firefox) writePrefs() {
 
 func (f *firefox) start() {
 	f.t.Helper()
-	// With system access a test can ask Firefox's own window which process a
-	// tab has.
+	// System access lets a test look up a tab's process from Firefox's chrome window.
 	args := []string{"--remote-debugging-port=0", "--remote-allow-system-access", "--no-remote", "--new-instance",
 		"--profile", f.profile,
 		"--headless", fmt.Sprintf("--width=%d", windowWidth), fmt.Sprintf("--height=%d", windowHeight)}
@@ -159,7 +157,7 @@ func (f *firefox) call(method string, params, out any) {
 	}
 }
 
-// close closes the browser as a person would, with all its tabs.
+// close closes the browser as a user would, with all its tabs.
 func (f *firefox) close() {
 	f.t.Helper()
 	if err := f.session.call(closeTimeout, "browser.close", object{}, nil); err != nil && !errors.Is(err, errBidiEnded) {
@@ -173,8 +171,7 @@ func (f *firefox) close() {
 	f.session.close()
 }
 
-// kill ends the browser at once, like a crash. Its content processes end when they lose the
-// connection to it.
+// kill kills the browser, simulating a crash. Its content processes exit when they lose their connection to it.
 func (f *firefox) kill() {
 	for _, tb := range f.live() {
 		tb.markGone()
@@ -216,11 +213,11 @@ func (f *firefox) event(method string, params json.RawMessage) {
 
 // A foxContext is a tab or a window of Firefox.
 type foxContext struct {
-	Context string `json:"context"` // BiDi's id of it
+	Context string `json:"context"` // its BiDi ID
 	URL     string `json:"url"`
 }
 
-// tree returns the open tabs, or with the scope chrome Firefox's own windows.
+// tree returns the open tabs, or Firefox's own windows if the scope is "chrome".
 func (f *firefox) tree(scope string) ([]foxContext, error) {
 	var tree struct {
 		Contexts []foxContext `json:"contexts"`
@@ -229,7 +226,7 @@ func (f *firefox) tree(scope string) ([]foxContext, error) {
 	return tree.Contexts, err
 }
 
-// contexts returns BiDi's ids of the open tabs.
+// contexts returns the BiDi IDs of the open tabs.
 func (f *firefox) contexts() (ids []string, err error) {
 	all, err := f.tree("content")
 	for _, c := range all {
@@ -238,7 +235,7 @@ func (f *firefox) contexts() (ids []string, err error) {
 	return ids, err
 }
 
-// chrome evaluates JavaScript with the rights of Firefox's own window.
+// chrome evaluates JavaScript with the privileges of Firefox's own window.
 func (f *firefox) chrome(expression string, out any) error {
 	windows, err := f.tree("chrome")
 	for _, c := range windows {

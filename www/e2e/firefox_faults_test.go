@@ -53,7 +53,7 @@ func TestFirefoxSuspended(t *testing.T) {
 			t.Logf("a new leader %v after the old one fell asleep", took.Round(time.Millisecond))
 		}
 		r.put(awake[0], fmt.Sprintf("while one sleeps, leader %v", leads), "yes")
-		time.Sleep(time.Until(began.Add(suspendDurations()[0]))) // the test's subject
+		time.Sleep(time.Until(began.Add(suspendDurations()[0]))) // the duration of the suspension
 		between := awake[0].state()
 		awake[0].eval(watchChanges, nil)
 		must.Succeed(t, syscall.Kill(pid, syscall.SIGCONT))

@@ -15,13 +15,13 @@ import (
 type foxTab struct {
 	pageAPI
 	browser *firefox
-	number  int    // of the tab in its browser, from 1
-	id      string // BiDi's id of it
+	number  int    // counts the browser's tabs, from 1
+	id      string // its BiDi ID
 
 	// Guarded by browser.mu.
 	console []foxMessage
 	gone    bool
-	over    chan struct{} // closed when the tab ends
+	over    chan struct{} // closed when the tab is closed or killed
 }
 
 var _ anyTab = (*foxTab)(nil)
@@ -68,7 +68,7 @@ func (f *firefox) openWith(url string, options openOptions) *foxTab {
 	return tb
 }
 
-// adopt takes over an open tab.
+// adopt attaches to an open tab.
 func (f *firefox) adopt(id string) *foxTab {
 	tb := &foxTab{browser: f, id: id, over: make(chan struct{})}
 	tb.pageAPI = pageAPI{f.t, tb}
@@ -112,7 +112,7 @@ func (tb *foxTab) duplicate() *foxTab {
 	}))
 }
 
-// startClose closes the tab like a click on its x, so pagehide runs.
+// startClose closes the tab as its close button would, so pagehide runs.
 func (tb *foxTab) startClose() {
 	tb.t.Helper()
 	tb.markGone()
@@ -135,7 +135,7 @@ func (tb *foxTab) process() int {
 	return pid
 }
 
-// startKill ends the tab's content process at once, so pagehide does not run.
+// startKill kills the tab's content process, so pagehide does not run.
 func (tb *foxTab) startKill() {
 	tb.t.Helper()
 	pid := tb.process()
@@ -163,7 +163,7 @@ func (tb *foxTab) markGone() {
 	}
 }
 
-// lifetime is a context that ends with the tab.
+// lifetime returns a context that is canceled when the tab is gone.
 func (tb *foxTab) lifetime() (context.Context, context.CancelFunc) {
 	ctx, end := context.WithCancel(context.Background())
 	go func() {
@@ -178,7 +178,7 @@ func (tb *foxTab) lifetime() (context.Context, context.CancelFunc) {
 
 func (tb *foxTab) in() string { return fmt.Sprintf("%v of browser %d", tb, tb.browser.number) }
 
-// evalIn evaluates JavaScript in the page while a context lasts.
+// evalIn evaluates JavaScript in the page, until the context is canceled.
 func (tb *foxTab) evalIn(ctx context.Context, expression string, out any) error {
 	type answer struct {
 		raw json.RawMessage
@@ -187,7 +187,7 @@ func (tb *foxTab) evalIn(ctx context.Context, expression string, out any) error 
 	answered := make(chan answer, 1)
 	go func() {
 		var a answer
-		a.err = tb.evalWithin(patience, expression, &a.raw)
+		a.err = tb.evalWithin(clientTimeout, expression, &a.raw)
 		answered <- a
 	}()
 	select {
@@ -233,7 +233,7 @@ func (tb *foxTab) screenshot() ([]byte, error) {
 	return base64.StdEncoding.DecodeString(picture.Data)
 }
 
-// saveArtifacts writes the console, the state and a picture of every tab, and the browser's output.
+// saveArtifacts writes the console, the state and a screenshot of every tab, and the browser's output.
 func (f *firefox) saveArtifacts() {
 	f.mu.Lock()
 	tabs := slices.Clone(f.tabs)

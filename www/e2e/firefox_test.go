@@ -39,8 +39,8 @@ func (r *foxRoom) quiet() {
 	}
 }
 
-// content fails the test if Firefox complained about the content of the page, such as a breach of
-// the content security policy.
+// content fails the test if Firefox logged a complaint about the content of the page, such as a violation of the
+// content security policy.
 func (r *foxRoom) content() {
 	r.t.Helper()
 	var complaints []string
@@ -52,7 +52,7 @@ func (r *foxRoom) content() {
 	}
 }
 
-// Three tabs of a Firefox go through the same as those of a Chromium.
+// Runs the steps of TestThreeTabs in Firefox.
 func TestFirefoxThreeTabs(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -93,7 +93,7 @@ func TestFirefoxBrowserKilled(t *testing.T) {
 	sameLogs(t, tabs)
 }
 
-// In Firefox, no element sticks out of the page at any width, light or dark.
+// In Firefox, no element overflows the page at any width, in either color scheme.
 func TestFirefoxLayout(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -108,7 +108,7 @@ func TestFirefoxLayout(t *testing.T) {
 	r.quiet()
 }
 
-// view sets the size of the tab's page and its preferred colour scheme.
+// view sets the size of the tab's page and its preferred color scheme.
 func (tb *foxTab) view(width, height int64, scheme string) {
 	tb.t.Helper()
 	tb.browser.call("browsingContext.setViewport", object{"context": tb.id, "viewport": object{"width": width, "height": height}}, nil)

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// noteBanner notes every mood and text of the banner, and the position of the page below it.
+// noteBanner is JavaScript that records each style and text of the banner, and the position of the content below it.
 const noteBanner = `window.noted = [];
 new MutationObserver(() => {
 	const banner = document.querySelector("tabraft-banner[data-mood]"), main = document.querySelector("main");
@@ -19,19 +19,18 @@ new MutationObserver(() => {
 	if (!last || last.text !== now.text || last.top !== now.top) noted.push(now);
 }).observe(document, {subtree: true, childList: true, characterData: true, attributes: true});`
 
-// The banner of a new tab shows no alarm and does not move the page below it, whether the tab
-// founds a cluster or joins one. Then a normal run leaves no errors and no warnings on the console, and does not breach
-// the content security policy.
+// A new tab's banner shows no alarm and causes no layout shift, whether the tab bootstraps a cluster or joins one. A
+// normal run then logs no console errors or warnings, and does not violate the content security policy.
 func TestNewTabShowsNoAlarm(t *testing.T) {
 	tier.Browser(t)
 	undisturbed(t, func() error { return alarmsOfNewTabs(t) })
 }
 
-// alarmsOfNewTabs returns the passing alarms and warnings of a normal run. Errors on the console fail the test.
+// alarmsOfNewTabs returns the transient alarms and warnings of a normal run. Errors on the console fail the test.
 func alarmsOfNewTabs(t *testing.T) (alarms error) {
 	r := startRoom(t, browserOptions{})
 	var tabs []*tab
-	for _, how := range []string{"the founder", "a tab that joins", "an invited tab"} {
+	for _, how := range []string{"the creator", "a tab that joins", "an invited tab"} {
 		url := r.server.url
 		if how == "an invited tab" {
 			url = tabs[0].state().Room.Link
@@ -95,8 +94,8 @@ func alarmsOfNewTabs(t *testing.T) (alarms error) {
 	return alarms
 }
 
-// The invite link of a page on localhost names an address that other computers reach. To the
-// browser that is another site with other storage.
+// The invite link of a page on localhost uses an address that other computers can reach. The browser treats that as a
+// different origin, with separate storage.
 func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -124,7 +123,7 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 		t.Errorf("the host's page says %q", text)
 	}
 
-	// After a change of the link both pages have the new one, and a reloaded tab stays in the room.
+	// After the link changes, both pages have the new one, and a reloaded tab stays in the room.
 	before, id := host.state().Room.Link, guest.state().ID
 	host.front()
 	host.eval(`document.querySelector("tabraft-invite details button").click()`, nil)

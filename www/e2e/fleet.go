@@ -14,14 +14,14 @@ const clientPause = 30 * time.Millisecond
 // recoverTimeout bounds the time from a restart of killed browsers until their tabs are a cluster.
 const recoverTimeout = 2 * time.Minute
 
-// A fleet is several browsers whose tabs are in one room. A witness follows every tab. While there
-// is a load, each tab has a client.
+// A fleet is several browsers whose tabs are in one room. A monitor watches every tab, and each tab has a client while
+// a load is running.
 type fleet struct {
 	cluster[*tab]
 	t        testing.TB
 	server   *server
 	browsers []*browser
-	link     string // the invitation; empty before the first tab is up
+	link     string // the invite link; empty until the first tab is up
 	monitor  *monitor
 	load     *load // nil if no clients run
 }
@@ -36,8 +36,7 @@ func startFleet(t testing.TB, n int) *fleet {
 	return f
 }
 
-// open opens a tab in a browser. The first tab founds the room. The others join it by the
-// invitation.
+// open opens a tab in a browser. The first tab creates the room, and the others join it through the invite link.
 func (f *fleet) open(b *browser) *tab {
 	f.t.Helper()
 	url := f.link
@@ -53,7 +52,7 @@ func (f *fleet) open(b *browser) *tab {
 	return tb
 }
 
-// add gives a tab to the witness and, if there is a load, a client.
+// add registers a tab with the monitor, and gives it a client if a load is running.
 func (f *fleet) add(tb *tab) {
 	f.t.Helper()
 	f.monitor.follow(tb)
@@ -71,8 +70,8 @@ func (f *fleet) live() []*tab {
 	return tabs
 }
 
-// removeGone removes the members that run in no tab. The leader itself keeps a disconnected member
-// if its removal would change nothing.
+// removeGone removes the members that have no tab. The leader would keep such a member if removing it did not shrink
+// the quorum.
 func (f *fleet) removeGone(tabs []*tab) {
 	var ids []string
 	for _, tb := range tabs {
@@ -114,7 +113,7 @@ func (f *fleet) waitServed(n int) {
 	})
 }
 
-// killBrowser ends a browser with all its tabs, like a crash.
+// killBrowser kills a browser with all its tabs.
 func (f *fleet) killBrowser(b *browser) {
 	for _, tb := range b.live() {
 		tb.markGone()

@@ -21,9 +21,9 @@ const (
 	}`
 )
 
-// Without a network the tabs of one browser are a cluster over BroadcastChannel. It survives
-// closed, reloaded and killed tabs, also without the signaling server. When the network comes back and goes again,
-// links move to WebRTC and back without a reload.
+// Without a network, the tabs of one browser form a cluster over BroadcastChannel. It survives closed, reloaded and
+// killed tabs, even without the signaling server. As the network comes and goes, links move to WebRTC and back without
+// a reload.
 func TestFlightMode(t *testing.T) {
 	tier.Nightly(t)
 	back := flightMode(t)

@@ -59,7 +59,7 @@ self.runTests = async (args) => {
   return code;
 };`
 
-// compiled has the compiled test binaries, by the path of the package.
+// compiled caches the test binaries by package path.
 var compiled sync.Map
 
 // testBinary compiles the tests of a package for GOOS=js, once.
@@ -140,8 +140,8 @@ func serveFile(mux *http.ServeMux, path, file string) {
 	mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, file) })
 }
 
-// bind adds a function of one string to the page, which calls f. The browser's events and answers
-// arrive in order, so f must not wait for an answer.
+// bind exposes f to the page as a function that takes a string. f must not wait for a reply from the browser, because
+// events and replies arrive in order.
 func bind(tb *tab, name string, f func(text string)) {
 	tb.browser.t.Helper()
 	mustCall(tb, runtime.AddBinding, runtime.AddBindingParams{Name: name})

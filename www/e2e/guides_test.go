@@ -32,7 +32,7 @@ func TestCommandsOfTheREADME(t *testing.T) {
 		defer syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
 		waitFor(t, "the first page", cloneTimeout, func() error { return tryGet("http://" + address + "/") })
 	})
-	t.Setenv("PKG", "./raft/wire") // the gate runs the whole tier
+	t.Setenv("PKG", "./raft/wire") // keeps it short; the gate runs the whole tier anyway
 	t.Setenv("RUN", "")
 	if out := output(t, clone, "sh", "-c", lines[1]); !strings.Contains(out, "raft/wire") {
 		t.Errorf("%s says:\n%s", lines[1], out)

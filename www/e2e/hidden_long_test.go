@@ -15,15 +15,14 @@ import (
 const (
 	// hiddenLong is how long two of three tabs are hidden in the long form.
 	hiddenLong = 10 * time.Minute
-	// beatLimit is the shortest election timeout. The 99th percentile of the times between two
-	// messages of a leader must be below it.
+	// beatLimit is the shortest election timeout. The p99 interval between a leader's messages must be below it.
 	beatLimit = 600 * time.Millisecond
-	// Commits are counted rateTurns times for rateSeconds, with rateOutstanding commands outstanding.
+	// Throughput is measured rateTurns times for rateSeconds each, with rateOutstanding commands in flight.
 	rateTurns       = 3
 	rateSeconds     = 3
 	rateOutstanding = 16
-	// rateShare is the smallest allowed rate of commits of a hidden tab, as a share of a visible tab's
-	// rate. A throttled tab would reach a hundredth.
+	// rateShare is the minimum throughput of a hidden tab, as a fraction of a visible tab's. A throttled tab would
+	// reach 1%.
 	rateShare = 0.3
 )
 
@@ -37,8 +36,8 @@ var intensive = map[string]any{"enable-features": fmt.Sprintf("IntensiveWakeUpTh
 // A windowed is a browser whose tabs share one window, and their cluster.
 type windowed[T browserTab[T]] struct {
 	*cluster[T]
-	pid  func(T) int // of the process that runs the tab's page
-	main func() int  // of the browser's first process
+	pid  func(T) int // the process that runs the tab's page
+	main func() int  // the PID of the browser's main process
 }
 
 func inChromiumWindow(t *testing.T) windowed[*tab] {
@@ -71,7 +70,7 @@ func onlyShown[T tabLike](shown T, tabs []T) error {
 	return nil
 }
 
-// rate returns the commits a second of a tab.
+// rate returns a tab's throughput in commits per second.
 func (w windowed[T]) rate(tb T) float64 {
 	w.t.Helper()
 	tb.eval(benchPuts, nil)
@@ -82,8 +81,8 @@ func (w windowed[T]) rate(tb T) float64 {
 	return times.PerSecond
 }
 
-// watchBeats is JavaScript that notes the milliseconds between messages from the leader, and counts
-// the runs of a timer.
+// watchBeats is JavaScript that records the milliseconds between the leader's messages, and counts how often a timer
+// fires.
 const watchBeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.beats = [], window.lastBeat = 0, ((leader) => tabraft.on("message", (m) => {
 	if (m.dir !== "received" || m.peer !== leader) return;
 	const now = performance.now();
@@ -91,8 +90,8 @@ const watchBeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.be
 	lastBeat = now;
 }))(tabraft.state().leader), true`
 
-// stayHidden opens three tabs, of which one is visible for a time. The hidden leader must go on to lead in its
-// term, hidden tabs must get its messages, and commands must not wait for timers of hidden pages.
+// stayHidden opens three tabs and leaves only one visible for some time. The hidden leader must keep its term, hidden
+// tabs must receive its messages, and commands must not wait for throttled timers.
 func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader T, tabs []T) {
 	t := w.t
 	tabs = w.openTabs(3)
@@ -104,7 +103,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 		tb.eval(watchBeats, nil)
 	}
 	was := leader.state()
-	time.Sleep(d) // the test asks the tabs nothing meanwhile, since every call wakes them
+	time.Sleep(d) // no calls meanwhile, because every call wakes the tabs
 
 	for _, tb := range tabs {
 		var changes []string
@@ -118,7 +117,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 		var ticks int
 		tb.eval("ticks", &ticks)
 		t.Logf("a timer of 100 ms ran %d times in the %s page in %v", ticks, visibility(tb), d)
-		// Browsers begin to slow down the timers of a hidden page after 10 s.
+		// Browsers start throttling a hidden page's timers after 10 s.
 		if limit := int((d-10*time.Second)/time.Second*2) + 100; tb.hidden() && ticks > limit {
 			t.Errorf("that is more than %d: nothing was throttled", limit)
 		}
@@ -155,7 +154,7 @@ func TestLongHidden(t *testing.T) {
 
 func longHidden[T browserTab[T]](t *testing.T, w windowed[T]) {
 	shown, leader, tabs := w.stayHidden(hiddenLong, "")
-	// By turns, so that other load of the machine affects both measurements.
+	// Alternate the measurements, so that other load on the machine affects both.
 	var hidden, visible []float64
 	for range rateTurns {
 		w.show(shown, tabs)

@@ -36,7 +36,7 @@ func (c *cluster[T]) wantPrompt(tb T) {
 const watchChanges = `window.changes = [], ["leader", "term", "role"].forEach((kind) =>
 	tabraft.on(kind, (e) => changes.push(kind + " " + JSON.stringify(e)))), true`
 
-// Of three tabs in one window of a headed browser only one is visible.
+// A headed browser has three tabs in one window, so only one is visible.
 func TestHiddenTabs(t *testing.T) {
 	tier.Browser(t)
 	window(startRoom(t, browserOptions{display: startDisplay(t)})).stayHidden(hiddenFor, "")
@@ -48,9 +48,8 @@ func TestFirefoxHidden(t *testing.T) {
 	inFirefoxWindow(t).stayHidden(hiddenFor, "")
 }
 
-// In flight mode there are no data channels, which would spare hidden pages Chromium's intensive
-// throttling. (Measured in Chromium 156: timers of these pages run once a second, and timers of a blank page
-// once a minute.)
+// In flight mode there are no data channels to exempt hidden pages from Chromium's intensive throttling. In Chromium
+// 156, these pages' timers fire once a second, and a blank page's once a minute.
 func TestHiddenInFlightMode(t *testing.T) {
 	tier.Nightly(t)
 	flightMode(t)

@@ -8,9 +8,8 @@ import (
 
 // history.go: the commands of clients and their results. check.go checks them.
 
-// A history is a record of operations. It is kept outside the browsers, so that it survives every
-// fault of a tab. It notes the call before the tab gets the operation, and the return after the
-// answer has arrived. So the operation took effect between the two.
+// A history records operations outside the browsers, so that it survives any tab failure. It records the call before
+// the tab gets the operation and the return after the reply arrives, so the operation took effect between the two.
 type history struct {
 	began time.Time
 
@@ -39,9 +38,9 @@ type outcome string
 const (
 	// answered: it took effect, and the client has its result.
 	answered outcome = "answered"
-	// mismatched: a cas changed nothing, since it found another value. That value is its result.
+	// mismatched: a cas failed because it found a different value, which is its result.
 	mismatched outcome = "mismatch"
-	// refused: it certainly took no effect.
+	// refused: it definitely had no effect.
 	refused outcome = "refused"
 	// unknown: it may take effect at any time after its call, once, or never.
 	unknown outcome = "unknown"
@@ -56,9 +55,9 @@ type operation struct {
 	value  content // put, cas, update: the value that it writes
 	old    content // cas: the value that it expects
 
-	call, ret time.Duration // since the history began; ret is 0 while under way
+	call, ret time.Duration // since the history began; ret is 0 while in flight
 	outcome   outcome
-	result    content // answered, mismatched: the command's result, or the value found; of an update, the value replaced
+	result    content // answered, mismatched: the result or the value found; for an update, the replaced value
 	index     uint64  // answered: the index in the log
 	term      uint64
 	why       string // refused, unknown: the failure's code, or an error
@@ -94,7 +93,7 @@ func (o *operation) writes() bool { return o.verb != verbGet }
 // updates reports whether the operation replaces the value that it has read.
 func (o *operation) updates() bool { return o.verb == verbUpdate || o.verb == verbLocked }
 
-// leaves returns the content of the key after the operation took effect.
+// leaves returns the key's content after the operation has taken effect.
 func (o *operation) leaves() content {
 	if o.verb == verbDelete {
 		return none
@@ -125,7 +124,7 @@ func (o *operation) String() string {
 	return s
 }
 
-// begin notes the call of an operation. Its outcome is unknown until end.
+// begin records the call of an operation. Its outcome is unknown until end.
 func (h *history) begin(o operation) *operation {
 	o.outcome = unknown
 	h.mu.Lock()
@@ -135,7 +134,7 @@ func (h *history) begin(o operation) *operation {
 	return h.operations[len(h.operations)-1]
 }
 
-// end notes the return of an operation.
+// end records the return of an operation.
 func (h *history) end(o *operation, outcome outcome, result Result, why string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -15,11 +15,10 @@ import (
 
 // hostile.go: hostile peers.
 
-// hostileID is the server id of the hostile peer of a soak.
+// hostileID is the server ID of the hostile peer in a soak test.
 const hostileID = "00000000000000ad"
 
-// hostileProgram is the path of the compiled hostile peer, wasm/tab/testdata/hostile. All tests use the
-// same.
+// hostileProgram is the path of the compiled hostile peer, wasm/tab/testdata/hostile. All tests share it.
 var hostileProgram = sync.OnceValues(func() (string, error) {
 	top, err := filepath.Abs("../..")
 	if err != nil {
@@ -52,12 +51,11 @@ func startHostilePeer(t testing.TB, arguments ...string) *process {
 	return p
 }
 
-// A hostile peer has the room's key and attacks in several ways, again and again. Each time a tab
-// refuses it, the tab keeps it away for longer.
+// A hostile peer has the room's key and repeatedly runs several attacks. A tab bans it for longer after each one.
 type hostile struct {
 	ways   []string
 	start  func() *process
-	before string // what earlier processes printed
+	before string // the output of earlier processes
 	*process
 }
 

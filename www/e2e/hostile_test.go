@@ -14,14 +14,13 @@ import (
 const (
 	// attackTimeout bounds the attacks.
 	attackTimeout = 4 * time.Minute
-	// mostBusy is the largest share of a processor that a hidden tab may use, on average, during an
-	// attack.
-	mostBusy = 0.8
-	// mostGrown is how many bytes a renderer may grow during an attack.
-	mostGrown = 200 << 20
+	// maxCPUShare is the maximum average CPU usage of a hidden tab during an attack, as a fraction of a processor.
+	maxCPUShare = 0.8
+	// maxGrowth is the maximum growth of a renderer's memory during an attack, in bytes.
+	maxGrowth = 200 << 20
 )
 
-// resident returns the bytes of memory of a tab's renderer, or 0 if they are not known.
+// resident returns the resident memory of a tab's renderer in bytes, or 0 if it is unknown.
 func (tb *tab) resident() int64 {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", tb.renderer))
 	fields := strings.Fields(string(b))
@@ -32,7 +31,7 @@ func (tb *tab) resident() int64 {
 	return pages * int64(os.Getpagesize())
 }
 
-// A resourceUse is the processor time and memory of tabs at one time.
+// A resourceUse is a sample of the tabs' CPU time and memory.
 type resourceUse struct {
 	at     time.Time
 	times  map[int]processTime
@@ -47,8 +46,8 @@ func measureResourceUse(t *testing.T, tabs []*tab) resourceUse {
 	return m
 }
 
-// wantHarmless fails the test unless every tab has refused messages of hostile peers, shows this,
-// and has used little memory and processor time since before.
+// wantHarmless fails the test unless every tab has rejected the hostile peers' messages, reports that, and has used
+// little memory and CPU time since the earlier sample.
 func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 	t.Helper()
 	after := measureResourceUse(t, tabs)
@@ -65,10 +64,10 @@ func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 		grown := after.memory[tb] - before.memory[tb]
 		busy := (after.times[tb.renderer].used - before.times[tb.renderer].used).Seconds() / took.Seconds()
 		t.Logf("%v: memory %d MB, %+d MB; %.0f %% of a processor for %v", tb, after.memory[tb]>>20, grown>>20, 100*busy, took.Round(time.Second))
-		if before.memory[tb] > 0 && grown > mostGrown {
+		if before.memory[tb] > 0 && grown > maxGrowth {
 			t.Errorf("%v grew by %d bytes", tb, grown)
 		}
-		if busy > mostBusy {
+		if busy > maxCPUShare {
 			t.Errorf("%v used %.0f %% of a processor", tb, 100*busy)
 		}
 	}
@@ -78,12 +77,11 @@ func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 	}
 }
 
-// mostElections is the largest allowed number of elections during the attacks.
-const mostElections = 5
+// maxElections is the largest allowed number of elections during the attacks.
+const maxElections = 5
 
-// Strangers with the room's key attack every tab in all ways except floods. The cluster keeps
-// committing.
-func TestStrangerAttacks(t *testing.T) {
+// Hostile peers with the room's key run every attack except flooding against every tab. The cluster keeps committing.
+func TestHostilePeersAttack(t *testing.T) {
 	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -107,17 +105,17 @@ func TestStrangerAttacks(t *testing.T) {
 		}
 		return nil
 	})
-	// The attackers may disturb elections, but no server may take over a term that they sent.
-	if now := r.waitCluster(3, tabs...).state(); now.Term > before.Term+mostElections {
+	// The attackers may disturb elections, but no server may adopt a term that they sent.
+	if now := r.waitCluster(3, tabs...).state(); now.Term > before.Term+maxElections {
 		t.Errorf("term %d, before it was %d", now.Term, before.Term)
 	}
 	wantHarmless(t, cost, tabs)
 	r.waitAcked(tabs...)
 }
 
-// A stranger sends to every tab as fast as it can. That slows down everything on the same machine
-// and network. But each tab disconnects the stranger, and clients get answers meanwhile.
-func TestStrangerFloods(t *testing.T) {
+// A hostile peer floods every tab, which slows down the whole machine and network. Each tab disconnects it, and clients
+// keep getting replies.
+func TestHostilePeerFloods(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})

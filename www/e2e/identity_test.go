@@ -37,7 +37,7 @@ func noDuplicateIDs(t *testing.T, tabs func() []*tab) (stop func()) {
 					continue
 				}
 				if other := live[s.ID]; other != nil && other != tb {
-					// The state of the other tab is older, so it is read again.
+					// The other tab's state was read earlier, so read it again.
 					if again, err := other.tryState(); err == nil && again.ID == s.ID && again.Role != "stopped" {
 						t.Errorf("%v of %s and %v of %s are both live as server %s", other, other.browser.profile, tb, tb.browser.profile, s.ID)
 					}
@@ -120,9 +120,8 @@ func TestManyDuplicatesAtOnce(t *testing.T) {
 	}
 }
 
-// A tab leaves the page and comes back by the browser's history. Meanwhile another tab has taken
-// its server over, so the tab becomes a new server. (Chromium does not keep this page in the
-// back-forward cache, since the other tabs send broadcasts.)
+// A tab navigates away and returns through the browser's history. Another tab has taken over its server meanwhile, so
+// it becomes a new server. (The other tabs' broadcasts keep this page out of Chromium's back-forward cache.)
 func TestBackButtonAfterServerWasTaken(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -169,8 +168,8 @@ func TestTenTabsAfterACrash(t *testing.T) {
 	}
 }
 
-// A renderer is killed and a new tab opened at once, several times. The new tab becomes the killed
-// server. The other servers do not take it for a copy.
+// A renderer is killed and a new tab opened at once, several times. The new tab becomes the killed server. The other
+// servers do not mistake it for a copy.
 func TestCrashAndReopenAtOnce(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -18,11 +18,11 @@ const (
 	idleFor = time.Minute
 	// idleSettle is how long the tabs are idle before the measurement.
 	idleSettle = 15 * time.Second
-	// clockTick is the kernel's unit of processor time. USER_HZ is 100 on all systems of Go.
+	// clockTick is the kernel's unit of CPU time. USER_HZ is 100 on all platforms that Go supports.
 	clockTick = 10 * time.Millisecond
-	// idleMost is the largest share of one processor that all pages of an idle cluster may use
+	// maxIdleCPU is the largest share of one processor that all pages of an idle cluster may use
 	// together.
-	idleMost = 1.0
+	maxIdleCPU = 1.0
 )
 
 // TestLongIdle measures the processor time of idle clusters of three and five tabs in one window,
@@ -74,8 +74,8 @@ func longIdle[T browserTab[T]](t *testing.T, n int, w windowed[T]) {
 	}
 	t.Logf("idle cluster of %d: %s of one processor for all pages, %s for the whole browser", n,
 		percent(all), percent(treeTime(after, w.main())-treeTime(before, w.main())))
-	if all.Seconds() > idleMost*took.Seconds() {
-		t.Errorf("that is more than %.0f %%", 100*idleMost)
+	if all.Seconds() > maxIdleCPU*took.Seconds() {
+		t.Errorf("that is more than %.0f %%", 100*maxIdleCPU)
 	}
 	if s := leader.state(); s.Role != "leader" {
 		t.Errorf("the leader became %s meanwhile", s.Role)
@@ -85,7 +85,7 @@ func longIdle[T browserTab[T]](t *testing.T, n int, w windowed[T]) {
 // A processTime is a process's parent and processor time, from /proc.
 type processTime struct {
 	parent int
-	used   time.Duration // by the process itself, of all its threads
+	used   time.Duration // all threads of the process, without its children
 }
 
 // processTimes returns the times of all processes, by their ids.
@@ -97,12 +97,12 @@ func processTimes(t testing.TB) map[int]processTime {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			continue // it ended
+			continue // it has exited
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 		must.Succeed(t, err)
-		// After the name in parentheses, which may hold anything: state, parent,
-		// and, as the 12th and 13th, the ticks in user mode and in the kernel.
+		// The name in parentheses may contain any characters. It is followed by the state and the parent, and in fields
+		// 12 and 13 by the user and kernel ticks.
 		fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 		if len(fields) < 13 {
 			t.Fatalf("%s: %q", file, text)
@@ -127,7 +127,7 @@ func treeTime(times map[int]processTime, root int) time.Duration {
 	return used
 }
 
-// descendants returns the processes that a process has started, and theirs.
+// descendants returns a process's children, recursively.
 func descendants(times map[int]processTime, root int) (all []int) {
 	for pid, p := range times {
 		if p.parent == root {

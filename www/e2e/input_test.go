@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A link with a damaged, shortened or missing key opens no empty room, and some browsers lack something that the
-// page needs. The page says what is wrong, and other tabs are not disturbed.
-func TestPageSaysWhyItCannotBegin(t *testing.T) {
+// If the link's key is damaged, truncated or missing, or the browser lacks a required feature, the page says what is
+// wrong. It does not open an empty room or disturb other tabs.
+func TestPageSaysWhyItCannotStart(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
@@ -71,12 +71,12 @@ func TestPageSaysWhyItCannotBegin(t *testing.T) {
 	r.put(second, "from an older browser", "yes")
 }
 
-// noIndexedDB lets a page run this when it looks for window.indexedDB.
+// noIndexedDB returns a script that replaces the getter of window.indexedDB with the given code.
 func noIndexedDB(code string) string {
 	return "Object.defineProperty(window, 'indexedDB', {get() { " + code + " }})"
 }
 
-// Commands that break a limit are refused with the limit.
+// Commands that exceed a limit are rejected with an error that names the limit.
 func hugeCommands[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	leader := c.waitCluster(3, tabs...)
 	follower := except(tabs, leader)[0]

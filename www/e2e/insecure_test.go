@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A page from another computer's address by plain http is not a secure context. It has no Web
-// Locks, no crypto.subtle, no private file system (OPFS) and no brotli.
+// A page served over plain HTTP from another computer is not a secure context, so it has no Web Locks, crypto.subtle,
+// OPFS or brotli.
 
 // startInsecureRoom is startRoom with a page that is not a secure context.
 func startInsecureRoom(t *testing.T) *room {
@@ -20,7 +20,7 @@ func startInsecureRoom(t *testing.T) *room {
 	return newRoom(t, s, browserOptions{})
 }
 
-// lacks checks that the page has no feature of a secure context, and gets its program with gzip.
+// lacks checks that the page has none of the features of a secure context, and downloads its program with gzip.
 func lacks(t *testing.T, tb *tab) {
 	t.Helper()
 	var has []string
@@ -97,8 +97,8 @@ func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 	}
 }
 
-// Without Web Locks, another tab can take over the server of a stopped tab. When the stopped tab
-// continues, it notices this before it can do any harm, and joins as another server.
+// Without Web Locks, another tab can take over a suspended tab's server. When the suspended tab resumes, it notices
+// that before it can do any harm, and rejoins as a different server.
 func TestPlainHTTPStoppedTab(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -12,13 +12,13 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// These tests type what the documents tell people to type, in empty folders. They install the last
-// commit of this repository, without later changes, from a Git server of their own.
+// These tests run the documented installation commands in empty folders. They install this repository's last commit,
+// without uncommitted changes, from a local Git server.
 
-// Addresses at which git finds the repository. Nobody else has them.
+// The addresses under which git finds the repository. They exist only in these tests.
 const (
-	onGitHub = "github.com/tabraft-test" // Go allows no .git behind tabraft there
-	onPlain  = "tabraft.example"         // and needs it here
+	onGitHub = "github.com/tabraft-test" // Go forbids a .git suffix on this host
+	onPlain  = "tabraft.example"         // Go requires a .git suffix on this one
 )
 
 // typed returns the distinct installation lines that begin with a command, with HOST filled in.
@@ -70,8 +70,8 @@ func host(t *testing.T) (repository string) {
 	return repository
 }
 
-// useOwnGo gives Go an empty module cache, like that of another computer. Modules of others come from
-// the present cache.
+// useOwnGo gives Go an empty module cache, as on a fresh computer. Third-party modules are served from the current
+// cache.
 func useOwnGo(t *testing.T) (programs string) {
 	t.Helper()
 	cache, programs := output(t, ".", "go", "env", "GOMODCACHE"), t.TempDir()
@@ -97,8 +97,9 @@ func output(t *testing.T, folder, name string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// aProgram writes a Go program that uses the packages of a module, and runs a line and the program.
-func aProgram(t *testing.T, line, module string) {
+// runGoProgram writes a Go program that imports a module's packages, runs an installation command, and then runs the
+// program.
+func runGoProgram(t *testing.T, line, module string) {
 	t.Helper()
 	p := project{t, filepath.Join(t.TempDir(), "mine")}
 	must.Succeed(t, os.Mkdir(p.folder, 0o755))
@@ -123,14 +124,14 @@ func TestLinesForGoPrograms(t *testing.T) {
 	host(t)
 	useOwnGo(t)
 	for _, line := range typed(t, "go mod edit") {
-		aProgram(t, line, "tabraft")
+		runGoProgram(t, line, "tabraft")
 	}
 }
 
-// managers are the programs in build/managers that install packages.
+// managers are the package managers in build/managers.
 var managers = []string{"npm10", "npm11", "npm12", "pnpm"}
 
-// useManager lets `npm` or `pnpm` be one of them. It finds no registry.
+// useManager makes `npm` or `pnpm` run one of managers, with no registry available.
 func useManager(t *testing.T, name string) {
 	t.Helper()
 	script, err := filepath.Abs("../../build/managers/node_modules/" + name + "/bin/npm-cli.js")
@@ -148,8 +149,8 @@ func useManager(t *testing.T, name string) {
 	t.Setenv("npm_config_store_dir", t.TempDir())
 }
 
-// aPage runs lines in the folder of a new page, which then finds the package.
-func aPage(t *testing.T, lines ...string) {
+// installInProject runs commands in a new project's folder, and checks that the package can then be found.
+func installInProject(t *testing.T, lines ...string) {
 	t.Helper()
 	p := project{t, t.TempDir()}
 	p.write("package.json", `{"name": "mine", "private": true, "type": "module"}`)
@@ -162,11 +163,11 @@ func aPage(t *testing.T, lines ...string) {
 	}
 }
 
-// installs reports which of the documents' lines for npm install a release, and which the newest commit.
+// installs reports whether a documented npm command installs a release or the latest commit.
 func installs(t *testing.T) (release, newest []string) {
 	for _, line := range typed(t, "npm install") {
 		switch {
-		case strings.HasSuffix(line, ".tgz"): // TestPackageInVite has it
+		case strings.HasSuffix(line, ".tgz"): // covered by TestPackageInVite
 		case strings.Contains(line, "#v"):
 			release = append(release, line)
 		default:
@@ -184,7 +185,7 @@ func TestPackageFromGit(t *testing.T) {
 		for _, name := range managers[:3] {
 			t.Run(name, func(t *testing.T) {
 				useManager(t, name)
-				aPage(t, line)
+				installInProject(t, line)
 			})
 		}
 	}

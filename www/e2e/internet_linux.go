@@ -17,14 +17,14 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// internet_linux.go: a small internet for far tests. Each host is a network namespace with one line. The other
-// end of each line is a file in this process, which passes the packets on with delay, jitter and loss. It passes
-// on nothing that goes to several hosts, so that no host finds another one by mDNS. Nothing leaves the machine.
+// internet_linux.go: a simulated internet for long-distance tests. Each host is a network namespace with one uplink,
+// which ends in a TUN device in this process. Packets are forwarded with delay, jitter and loss. Multicast is dropped,
+// so hosts cannot find each other through mDNS. Nothing leaves the machine.
 
-// internetPrefix begins the addresses of all hosts. It is for tests (TEST-NET-3, RFC 5737).
+// internetPrefix is the prefix of all hosts' addresses. It is reserved for tests (TEST-NET-3, RFC 5737).
 const internetPrefix = "203.0.113."
 
-// internetQueue is how many packets may be on their way from one host to another. Further ones are lost.
+// internetQueue limits the packets in flight from one host to another. Further packets are dropped.
 const internetQueue = 20_000
 
 // An internet connects hosts.
@@ -32,34 +32,34 @@ type internet struct {
 	t     testing.TB
 	hosts []*computer
 
-	mu     sync.Mutex // guards the lines of all hosts, and all below
+	mu     sync.Mutex // guards every host's line, and the fields below
 	random *rand.Rand
-	apart  bool // hosts reach only the first one
+	apart  bool // hosts can reach only the first host
 }
 
 // A computer is a host of the internet.
 type computer struct {
 	address string
-	pid     int // of the process that keeps the namespace
+	pid     int // the process that holds the namespace
 	wire    *os.File
-	to      []chan flight // by the number of the receiving host
+	to      []chan flight // indexed by the receiving host
 	line    line
 }
 
-// line has the properties of a host's line. They count for both directions.
+// line describes a host's uplink, in both directions.
 type line struct {
 	delay  time.Duration // a round trip between two hosts crosses two lines twice
-	jitter float64       // the part of the delay that varies
-	loss   float64       // the part of the packets that is lost
+	jitter float64       // the fraction of the delay that varies
+	loss   float64       // the fraction of packets that are dropped
 }
 
-// flight is a packet on its way.
+// flight is a packet in transit.
 type flight struct {
 	arrives time.Time
 	packet  []byte
 }
 
-// newInternet makes an internet with n hosts. It ends with the test.
+// newInternet creates an internet with n hosts, which is torn down when the test ends.
 func newInternet(t testing.TB, n int) *internet {
 	t.Helper()
 	needPrivateNetwork(t)
@@ -113,7 +113,7 @@ func newComputer(t testing.TB, number byte, hosts int) *computer {
 	return h
 }
 
-// ip changes the host's network, unless the arguments are empty.
+// ip runs the ip command in the host's namespace, unless the arguments are empty.
 func (h *computer) ip(t testing.TB, arguments string) {
 	t.Helper()
 	if arguments == "" {
@@ -125,7 +125,7 @@ func (h *computer) ip(t testing.TB, arguments string) {
 	}
 }
 
-// openTun makes a network device whose packets are read from and written to the file.
+// openTun creates a TUN device, and returns the file that carries its packets.
 func openTun(name string) (*os.File, error) {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -149,7 +149,7 @@ func (h *computer) run(program string, args ...string) (string, []string) {
 	return "nsenter", append([]string{"--net=" + h.namespace(), program}, args...)
 }
 
-// send passes on what a host sends.
+// send forwards the host's outgoing packets.
 func (world *internet) send(from *computer) {
 	b := make([]byte, 1<<16)
 	for {
@@ -171,7 +171,7 @@ func (world *internet) send(from *computer) {
 	}
 }
 
-// fate decides how long a packet takes, and whether it is lost.
+// fate chooses a packet's delay, and whether it is dropped.
 func (world *internet) fate(from, to *computer) (delay time.Duration, lost bool) {
 	world.mu.Lock()
 	defer world.mu.Unlock()
@@ -183,7 +183,7 @@ func (world *internet) fate(from, to *computer) (delay time.Duration, lost bool)
 	return delay, lost
 }
 
-// receive delivers the packets of one host to h, in their order.
+// receive delivers one host's packets to h, in order.
 func (h *computer) receive(flights <-chan flight) {
 	for f := range flights {
 		time.Sleep(time.Until(f.arrives))
@@ -193,7 +193,7 @@ func (h *computer) receive(flights <-chan flight) {
 	}
 }
 
-// set changes the lines of some hosts.
+// set changes the uplinks of the given hosts.
 func (world *internet) set(l line, hosts ...*computer) {
 	world.mu.Lock()
 	defer world.mu.Unlock()
@@ -202,7 +202,7 @@ func (world *internet) set(l line, hosts ...*computer) {
 	}
 }
 
-// keepApart lets hosts reach only the first one.
+// keepApart blocks all traffic except to and from the first host.
 func (world *internet) keepApart(apart bool) {
 	world.mu.Lock()
 	defer world.mu.Unlock()

@@ -10,15 +10,14 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// joinAs makes an empty page a server and a client of its cluster. The calls are in window.tabraft,
-// as on tabraft's own page.
+// joinAs calls join() in an empty page, and exposes the API as window.tabraft, as tabraft's own page does.
 func (tb *tab) joinAs(storage string) {
 	tb.browser.t.Helper()
 	tb.eval(fmt.Sprintf(`import("./tabraft.js").then(async ({ join }) => { window.tabraft = await join({ storage: %q }); return true; })`, storage), nil)
 }
 
-// A page with join() goes on after everything after which tabraft's own page goes on.
-func TestJoinedPageComesBack(t *testing.T) {
+// A page that uses join() recovers from the same events as tabraft's own page.
+func TestJoinedPageRecovers(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	site := staticFiles(t)
@@ -55,7 +54,7 @@ func TestJoinedPageComesBack(t *testing.T) {
 	c.waitLeader(identityTimeout, 1, first)
 	c.put(first, "after the Back button", "yes")
 
-	// The cluster removes a server while it is away, and its page becomes another one.
+	// The cluster removes an absent server, and its page rejoins as a new one.
 	second := b.open(site + "own.html")
 	second.joinAs("own")
 	c.waitCluster(2, first, second)
@@ -74,7 +73,7 @@ func TestJoinedPageComesBack(t *testing.T) {
 	c.waitAcked(first, second, third)
 }
 
-// If a page's policy forbids Workers, join() rejects with what the policy lacks.
+// If a page's content security policy forbids Workers, join() rejects with an error that names the missing directive.
 func TestJoinNamesMissingPolicy(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -24,7 +24,7 @@ const (
 	editedHeader   = "package raft\n\n"
 )
 
-// shortcut presses a key that types nothing.
+// shortcut presses a key combination that inserts no text.
 func (tb *tab) shortcut(modifiers int64, key, code string, keyCode int64) {
 	mustCall(tb, input.DispatchKeyEvent, input.DispatchKeyEventParams{
 		Type: kb.KeyDown, Modifiers: modifiers, Key: key, Code: code, WindowsVirtualKeyCode: keyCode,
@@ -127,7 +127,7 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.shortcut(0, "F12", "F12", 123)
 	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) lastIndex()")
 
-	// gofmt keeps the cursor, and is one step to undo.
+	// gofmt keeps the cursor position, and is a single undo step.
 	tb.edit("func f( ){\nx:=1\n_=x+1‸0\n      }")
 	tb.shortcut(shift|alt, "F", "KeyF", 70)
 	tb.waitEdited("func f() {\n\tx := 1\n\t_ = x + 10\n}")

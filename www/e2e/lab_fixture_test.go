@@ -24,7 +24,7 @@ const (
 	textbook      = "../../raft/lab/textbook"
 )
 
-// A student has a module with a Raft. At first it is the textbook's Raft.
+// A student has a module with a Raft implementation, initially the textbook one.
 type student struct {
 	t      testing.TB
 	folder string
@@ -89,7 +89,7 @@ func (s *student) write(name, text string) {
 // patch writes the textbook's Raft, with one piece of a file replaced.
 func (s *student) patch(name, old, replacement string) {
 	s.t.Helper()
-	// The page can read the files in the middle of this change. Then it must not find a program there.
+	// The page may read the files in the middle of this change, and must not be able to compile them then.
 	const incomplete = "incomplete.go"
 	s.write(incomplete, "this change is not complete\n")
 	for name, text := range textbookWith(s.t, name, old, replacement) {
@@ -107,7 +107,7 @@ func (tb *tab) writeFiles(folder string, files map[string]string, changes ...str
 	}
 }
 
-// writeService adds the plain key/value service to the Raft in the editor.
+// writeService adds the basic key/value service to the Raft in the editor.
 func (tb *tab) writeService() {
 	tb.t.Helper()
 	tb.writeFiles("kvraft/", goFiles(tb.t, "../../raft/lab/service/kvraft"), "tabraft/raft/lab/textbook", "myraft")
@@ -171,8 +171,7 @@ func (p *pageAPI) labEnter(label string, number int) {
 	})()`, label, number), nil)
 }
 
-// compareDigests runs tests again with the seeds that the page used, in a program that the go
-// command has built, and compares the digests.
+// compareDigests reruns tests with the page's seeds in a program built by the go command, and compares the digests.
 func (s *student) compareDigests(tb *tab, tests ...string) {
 	s.t.Helper()
 	node, err := exec.LookPath("node")
@@ -182,7 +181,7 @@ func (s *student) compareDigests(tb *tab, tests ...string) {
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "native"), 0o755))
 	must.Succeed(s.t, os.MkdirAll(filepath.Join(s.folder, "overlay"), 0o755))
 	s.write("native/main.go", "package main\n\nimport (\n\tstudent \"myraft\"\n\t\"tabraft/raft/lab/harness/runner\"\n)\n\nfunc main() { runner.Main(student.Make) }\n")
-	// The page's programs have the lab's clock, and so must this one.
+	// The page's programs use the lab's virtual clock, so this one must too.
 	s.write("overlay/main.go", `package main
 
 import (
@@ -217,8 +216,8 @@ func main() {
 	must.Succeed(s.t, err)
 	seeded, err := filepath.Abs("../../raft/lab/harness/seeded/seeded.js")
 	must.Succeed(s.t, err)
-	// The program gets its order in the same way as in the page. With a command line it would do a
-	// little more, and one run in five would differ.
+	// The program receives its instructions as it does in the page. Parsing a command line would add work, which
+	// changes one run in five.
 	order := filepath.Join(s.t.TempDir(), "order.js")
 	text := `globalThis.tabraftLab = {
 		order: JSON.stringify({ test: process.env.TEST, seed: process.env.TABRAFT_SEED, replay: "", mode: "complete" }),
@@ -259,8 +258,7 @@ func (p *pageAPI) waitLabTest(test string) labRow {
 	return r
 }
 
-// waitBuilt waits until the page has another program than before, and returns the new program's
-// address.
+// waitBuilt waits until the page has built a new program, and returns that program's address.
 func (p *pageAPI) waitBuilt(before string) string {
 	p.t.Helper()
 	now := ""

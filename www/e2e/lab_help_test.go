@@ -21,17 +21,17 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// everySystemCall is a file of a Raft. Its function tryEverything uses what a page does not have.
+// everySystemCall is a source file for a Raft. Its function tryEverything calls OS features that a page lacks.
 const everySystemCall = "testdata/system.go.txt"
 
-// The lab's page adds a missing import, gives a Raft errors for all that the page lacks, names the
-// line of an endless loop, and shows a run that has passed.
+// The lab page adds a missing import, returns errors for unavailable OS features, names the line of an infinite loop,
+// and displays a passing run.
 func TestLabPageHelps(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 
-	// The given Raft was compiled with the site.
+	// The starter Raft was precompiled with the site.
 	var given struct{ Verdict, Line string }
 	if err := tb.evalWithin(labRunTimeout, `lab.run("ReElection2A", 1).then(({ verdict, line }) => ({ verdict, line }))`, &given); err != nil || !contains(given.Line, "there should be one leader") {
 		t.Errorf("the first test of the given Raft: %+v, %v", given, err)
@@ -43,7 +43,7 @@ func TestLabPageHelps(t *testing.T) {
 		t.Errorf("one missing import is explained like this:\n%s", text)
 	}
 	tb.labPress(".problems", "Add the import")
-	// The page checks the files, and builds them once when its compiler has come. Either can be the last.
+	// The page checks the files, and builds them once its compiler has loaded. Either may finish last.
 	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
 		`/No compile errors|Compiled in/.test(document.querySelector(".build").textContent)`)
 
@@ -85,7 +85,7 @@ func TestLabPageHelps(t *testing.T) {
 	}
 	_, line, _ := strings.Cut(looped.Place, ":")
 	waitText(t, tb, "#test-InitialElection2A > .actions", "Go to ticker, line "+line, labRunTimeout)
-	goOnWithDatabase(t, tb)
+	continueWithDatabase(t, tb)
 }
 
 // insertLines replaces a selection by several lines as an input method does, and checks that nothing else changes.
@@ -107,8 +107,8 @@ func insertLines(t *testing.T, tb *tab) {
 	})()`, "package raft\n\n"+lines+"\n// c\n// d\n"))
 }
 
-// goOnWithDatabase completes the Raft in the page, adds part E, and fills its gaps.
-func goOnWithDatabase(t *testing.T, tb *tab) {
+// continueWithDatabase completes the Raft in the page, adds part E, and fills in its gaps.
+func continueWithDatabase(t *testing.T, tb *tab) {
 	t.Helper()
 	tb.writeFiles("", goFiles(t, textbook), "package textbook", "package raft")
 	tb.labPress(".chapters", "Database")
@@ -137,12 +137,12 @@ func goOnWithDatabase(t *testing.T, tb *tab) {
 		`lab.save().startsWith(database) && document.querySelector("[aria-label='OnePartition4A: passed']") !== null`)
 }
 
-// everySystemCall uses all functions of the packages that tell a program about its computer.
+// everySystemCall must call every function of the packages that expose the operating system.
 func TestEverySystemCallIsTried(t *testing.T) {
 	tier.Browser(t)
 	text, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)
-	goroot, err := exec.Command("go", "env", "GOROOT").Output() // a test that was built with -trimpath does not know it
+	goroot, err := exec.Command("go", "env", "GOROOT").Output() // a test built with -trimpath does not know GOROOT
 	must.Succeed(t, err)
 	js := build.Default
 	js.GOROOT = strings.TrimSpace(string(goroot))

@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// People press Ctrl-S, copy code from documents, and drop the course's raft.go on a lab with nine gaps.
+// The lab copes with common habits: pressing Ctrl-S, pasting code from documents, and dropping the course's raft.go
+// onto a lab with nine gaps.
 func TestHabitsInTheLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -34,12 +35,12 @@ func TestHabitsInTheLab(t *testing.T) {
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
 	if tb.eval(build, &problems); problems != "" {
-		t.Errorf("mended code has the problems %s", problems)
+		t.Errorf("the fixed code has the problems %s", problems)
 	}
 
 	raft, err := os.ReadFile("../../raft/lab/skeleton/raft.go")
 	must.Succeed(t, err)
-	// Somebody copies it into one of the files.
+	// The user pastes it into one of the files.
 	tb.eval(`(() => {
 		window.mine = lab.files().find(({ text }) => text.includes("func Make("));
 		[...document.querySelectorAll(".files button")].find(({ textContent }) => textContent === mine.name).click();

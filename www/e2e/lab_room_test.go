@@ -88,9 +88,9 @@ func (tb *tab) roomLink() (link string) {
 	return link
 }
 
-// waitLabRoom waits until the tabs have a leader, all have applied the same entries with command as
-// the last one, and each tab knows this of the others. It returns the leader's tab. If command is
-// "", it sends nothing, and no tab may have applied a command.
+// waitLabRoom waits until the tabs have a leader and have applied the same entries, ending with command, and until each
+// tab sees that of the others. It returns the leader's tab. If command is "", it sends nothing, and no tab may have
+// applied a command.
 //
 // On a busy machine an election can lose the command, so it is sent again after 5 s.
 func waitLabRoom(t *testing.T, command string, tabs ...*tab) *tab {
@@ -145,8 +145,8 @@ func (tb *tab) startCommand(command string) {
 	tb.eval(fmt.Sprintf(`document.querySelector("form input").value = %q; document.querySelector("form button").click()`, command), nil)
 }
 
-// A Raft from the editor starts in one tab, and two more take over servers, on a static site. It works after a
-// cut link, after one tab or all tabs were closed and opened again, and after a change of the Raft.
+// On a static site, a Raft from the editor starts in one tab, and two more tabs take over servers. It survives a cut
+// link, closing and reopening one tab or all of them, and a change to its code.
 func TestRaftFromTheEditorInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -173,8 +173,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 		waitText(t, tb, `tabraft-console .item:not([data-kind="waiting"])`, "typed", loadTimeout)
 	}
 
-	// The buttons of another tab cut off the leader. It applies no new command until the links are
-	// mended.
+	// The leader is partitioned with another tab's buttons. It applies no new command until the partition heals.
 	state, _ := leader.labState()
 	others := except(tabs, leader)
 	press := fmt.Sprintf(`document.querySelectorAll("lab-seat")[%d].querySelectorAll(".links button").forEach((b) => b.click())`, state.Me)
@@ -218,7 +217,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	// A new version replaces the first one in all tabs, and begins with an empty log.
 	editor.front()
 	editor.writeFiles("", textbookWith(t, "raft.go", "type Raft struct {", "type Raft struct {\n\tanother int"))
-	for _, tb := range tabs { // blocked, so that no tab can tell the editor at once that it is there
+	for _, tb := range tabs { // blocked, so that no tab can answer the editor immediately
 		tb.eval(fmt.Sprintf(`setTimeout(() => {
 			const request = new XMLHttpRequest();
 			request.open("GET", %q, false);
@@ -285,9 +284,9 @@ func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	waitText(t, leader, answers, `x = "1243"`, labBuildTimeout)
 }
 
-// deafAtFirst blocks a tab's connection to signaling for 5 s. That is longer than the tab waits for
-// the list of taken seats. After a reload nothing is blocked.
-const deafAtFirst = `if (name !== "reload") {
+// delaySignaling blocks a tab's signaling connection for 5 s, which is longer than the tab waits for the list of taken
+// seats. It has no effect after a reload.
+const delaySignaling = `if (name !== "reload") {
 	const Socket = WebSocket, began = Date.now();
 	WebSocket = class { constructor(...args) { if (Date.now() - began < 5000) throw new Error("not yet"); return new Socket(...args); } };
 }`
@@ -307,7 +306,7 @@ func TestLabSeatTakenTwice(t *testing.T) {
 		}
 		return err
 	})
-	second := there.openWith(link, openOptions{server: deafAtFirst})
+	second := there.openWith(link, openOptions{server: delaySignaling})
 	waitFor(t, "both to sit", labBuildTimeout, func() error {
 		one, err := first.labState()
 		two, otherErr := second.labState()
@@ -322,8 +321,8 @@ func TestLabSeatTakenTwice(t *testing.T) {
 	}
 }
 
-// Two browsers share a room of five. The second browser gets the Raft through the room. There it
-// panics in one tab and loops for ever in another, and the other three tabs keep working.
+// Two browsers share a room of five. The second browser gets the Raft through the room. There it panics in one tab and
+// loops forever in another, and the other three tabs keep working.
 func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -355,7 +354,7 @@ func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	waitText(t, panics, "section.trouble", "raft.go:", labRunTimeout)
 	panics.labPress("section.trouble", "Restart S")
 	loops.front()
-	if slowest := pageDelay(loops, time.Second); slowest > mostDelay {
+	if slowest := pageDelay(loops, time.Second); slowest > maxDelay {
 		t.Errorf("the page of the loop did not come to its events for %.0f ms", slowest)
 	}
 	waitLabRoom(t, "two", tabs[:4]...)

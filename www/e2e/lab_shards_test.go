@@ -6,8 +6,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The shards demo starts with all of its servers in one tab, and group 2 joins. A new tab takes over the only server
-// of group 2 with its data. While that tab is closed, the keys of group 2 wait and the others do not.
+// The shards demo starts with all of its servers in one tab, and group 2 joins. A new tab takes over the only server of
+// group 2 with its data. While that tab is closed, the keys of group 2 wait and the other keys stay available.
 func TestShardsInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -13,7 +13,7 @@ import (
 // storedWork reads what the lab has stored.
 const storedWork = `new Promise((resolve) => {
 	const opening = indexedDB.open("tabraft-work", 1);
-	opening.onupgradeneeded = () => opening.transaction.abort(); // only the page makes it
+	opening.onupgradeneeded = () => opening.transaction.abort(); // only the page may create the database
 	opening.onerror = () => resolve();
 	opening.onsuccess = () => {
 		const request = opening.result.transaction("work").objectStore("work").get("now");
@@ -82,18 +82,18 @@ func TestLabInTwoTabs(t *testing.T) {
 	one.labPress(".files", "apply.go")
 	two.labPress(".files", "log.go")
 	two.writeWord("second")
-	// A test that ends does not store the older text of its tab.
+	// When a test finishes, its tab does not overwrite the stored text with its older copy.
 	one.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil)
 	one.eval(look, nil)
 	one.waitWord("second")
-	waitText(t, one, ".files [aria-selected=true]", "apply.go", loadTimeout) // it keeps its own place
+	waitText(t, one, ".files [aria-selected=true]", "apply.go", loadTimeout) // each tab keeps its own open file
 
 	two.writeWord("third")
 	one.writeWord("fourth")
 	waitText(t, one, ".notice-line", "Its text is under File, Earlier versions", loadTimeout)
 	waitText(t, one, "select[aria-label=File]", "from another tab", loadTimeout)
 
-	// A tab whose files another one has replaced says so, and has what was there before.
+	// A tab whose files were replaced by another tab says so, and keeps the previous version.
 	two.eval(`(() => {
 		const menu = document.querySelector("select[aria-label=File]");
 		menu.value = "start 1";
@@ -107,7 +107,7 @@ func TestLabInTwoTabs(t *testing.T) {
 	t.Run("a page comes back from the cache", func(t *testing.T) {
 		two.close()
 		one.eval(`window.stayed = true;
-			addEventListener("pageshow", () => lab.write("word.go", "package raft // fifth\n")); // the student types at once
+			addEventListener("pageshow", () => lab.write("word.go", "package raft // fifth\n")); // the student types immediately
 			location.href = "../healthz"; 0`, nil)
 		waitTrue(t, one, "the other page", loadTimeout,
 			`location.pathname === "/healthz" && document.readyState === "complete"`)
@@ -120,7 +120,7 @@ func TestLabInTwoTabs(t *testing.T) {
 		one.waitStored("fifth")
 		copied := one.duplicate()
 		copied.waitWord("fifth")
-		copied.close() // otherwise it would compile beside what follows
+		copied.close() // otherwise it would keep compiling during the next steps
 	})
 	t.Run("a discarded tab comes back with its place", func(t *testing.T) {
 		const place = `(() => {

@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The lab's page compiles each change of a student's Raft and runs the tests. The Raft is correct
-// at first, then has several bugs, and then does not compile.
+// The lab page compiles each change of a student's Raft and runs the tests. The Raft is correct at first, then has
+// several bugs, and then does not compile.
 func TestLabPage(t *testing.T) {
 	tier.Browser(t)
 	s := newStudent(t)
@@ -51,7 +51,7 @@ func TestLabPage(t *testing.T) {
 	t.Run("thousands of runs, stopped", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 200)
 		tb.labPress("section.controls", "Repeat all parts")
-		if slowest := pageDelay(tb, time.Second); slowest > mostDelay {
+		if slowest := pageDelay(tb, time.Second); slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
 		tb.labPress("section.controls", "Stop")
@@ -114,7 +114,7 @@ func TestLabPage(t *testing.T) {
 			t.Errorf("the page says\n%s", text)
 		}
 	})
-	t.Run("prints and loops for ever", func(t *testing.T) {
+	t.Run("prints and loops forever", func(t *testing.T) {
 		// The lines are long, since the page may miss those of the last 100 ms before the loop.
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(i int) { fmt.Printf(\"line %0200d\\n\", i) }\n")
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tfor i := range 20_000 {\n\t\tsay(i)\n\t}\n\tfor rf.me >= 0 {\n\t}\n")
@@ -128,7 +128,7 @@ func TestLabPage(t *testing.T) {
 		if !contains(r.Output, "earlier lines are omitted") || !contains(r.Output, "line ") || len(r.Output) > 300_000 {
 			t.Errorf("%d characters of output: %.200s", len(r.Output), r.Output)
 		}
-		if slowest > mostDelay {
+		if slowest > maxDelay {
 			t.Errorf("the page did not come to its events for %.0f ms", slowest)
 		}
 		waitText(t, tb, "section.controls", "2 runs in a row ended in a busy loop", labRunTimeout)
@@ -139,7 +139,7 @@ func TestLabPage(t *testing.T) {
 		r := tb.runLabTest("InitialElection2A")
 		t.Logf("%s\n%s", r.Line, r.Report)
 		if r.State != "failed" || !contains(r.Line, "out of memory") {
-			t.Errorf("it %s: %s", r.State, r.Line) // the last allocation need not be the culprit, so no line is blamed
+			t.Errorf("it %s: %s", r.State, r.Line) // no line is blamed, because the last allocation may not be the cause
 		}
 	})
 	for _, m := range tb.messages() {
@@ -155,7 +155,7 @@ func debugFailure(t *testing.T, tb *tab) {
 	const (
 		panel = "#test-Figure8Unreliable2C"
 		fault = panel + " .text[data-tag=fault]"
-		// The headline and the fault are in view, and nothing covers them.
+		// The headline and the fault are visible and not covered.
 		inView = `["` + panel + ` h3", "` + fault + `"].every((selector) => {
 			const element = document.querySelector(selector), { left, top, bottom } = element.getBoundingClientRect();
 			return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + 2, y)));
@@ -172,7 +172,7 @@ func debugFailure(t *testing.T, tb *tab) {
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
 	tb.click(panel + " .toolbar input")
 	tb.press("c")
-	tb.press("c") // it closes the code again, and is not typed into it
+	tb.press("c") // it closes the code pane, and is not typed into it
 	waitTrue(t, tb, "the code to close", spreadTimeout, `!document.querySelector("main[data-code]")`)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
@@ -187,7 +187,7 @@ func debugFailure(t *testing.T, tb *tab) {
 
 // wholeSuite runs all tests once.
 func wholeSuite(t *testing.T, tb *tab) {
-	tb.labEnter("First seed", 7) // so that each run of this test does the same
+	tb.labEnter("First seed", 7) // a fixed seed makes this test deterministic
 	tb.labPress("section.controls", "All 28")
 	begun := time.Now()
 	slowest := pageDelay(tb, 3*time.Second)
@@ -200,14 +200,14 @@ func wholeSuite(t *testing.T, tb *tab) {
 	if !contains(text, "28 of 28 tests passed") {
 		t.Errorf("the page says %s", text)
 	}
-	if slowest > mostDelay {
+	if slowest > maxDelay {
 		t.Errorf("the page did not come to its events for %.0f ms", slowest)
 	}
 }
 
-// mostDelay is the longest time, in ms, for which running tests may delay an event of the page on a
+// maxDelay is the longest time, in ms, for which running tests may delay an event of the page on a
 // busy machine. The delay is 100 ms on an idle machine, and 10 s if a Raft can block the page.
-const mostDelay = 5000
+const maxDelay = 5000
 
 // pageDelay returns the longest delay of an event of the page within d, in ms.
 func pageDelay(tb *tab, d time.Duration) float64 {

@@ -22,22 +22,22 @@ import (
 // keptWithin is how soon typed text must be stored.
 const keptWithin = 2 * time.Second
 
-// A student fills the first gap in the page of a plain file server: three conditions and Ctrl-Enter
-// make the first test pass. A crash of the tab loses no work.
+// A student fills the first gap on a static site: three conditions and Ctrl-Enter make the first test pass. A tab crash
+// loses no work.
 func TestFirstGapInThePage(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	site := staticFiles(t)
 	b := startBrowser(t, browserOptions{})
 	origin, _, _ := strings.Cut(site, "/class/")
-	b.quota(origin, 4*little) // the browser counts data for a while after it was replaced
+	b.quota(origin, 4*little) // replaced data counts against the quota for a while
 	tb := b.openLab(site)
 	tb.eval(`(() => {
 		const state = document.querySelector(".build");
 		window.said = [];
 		new MutationObserver(() => said.push(state.textContent)).observe(state, { childList: true });
 	})()`, nil)
-	// Half of the rule passes the test, but not all cases beside the code.
+	// Half of the rule passes the test, but fails some of the cases shown beside the code.
 	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody // h")
 	typed := time.Now()
 	tb.pressCtrlEnter()
@@ -50,12 +50,12 @@ func TestFirstGapInThePage(t *testing.T) {
 	}
 	var said string
 	tb.eval(`said.join(" | ")`, &said)
-	// If the compiler arrives while somebody types, it refuses half a line first.
+	// If the compiler finishes loading during typing, it first rejects the incomplete line.
 	results := len(regexp.MustCompile(`Compiling… \| (Compiled in|\d+ compile error)`).FindAllString(said, -1))
 	if !contains(said, "Compiling… | Compiled in ") || strings.Count(said, "Compiling…") != results {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
-	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the one verdict, although the test passes
+	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the only verdict, although the test passes
 	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 6 cases fails.", labRunTimeout)
 	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
 	tb.waitGaps("1 When to vote, 2 A new term")
@@ -66,7 +66,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	})()`, nil)
 	tb.pressCtrlEnter()
 	tb.waitGaps("✓ When to vote, 2 A new term")
-	// The tests of later gaps wait until the student comes to them.
+	// The tests of later gaps do not run until the student reaches them.
 	waitText(t, tb, ".summary", "1 of 1 test passed. 2 more come with later gaps.", labRunTimeout)
 	waitFor(t, "the way to the next gap", labRunTimeout, func() error {
 		return tb.tryEval(`if (document.querySelector("button.next").hidden) throw new Error("there is none"); document.querySelector("button.next").click()`, nil)
@@ -88,7 +88,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		t.Errorf("Figure 2 has as broken: %s", broken)
 	}
 	frameNeedsSandbox(t, tb)
-	// A test of the third gap fails because of a mistake in the first one. So the result leads there.
+	// A test of the third gap fails because of a mistake in the first, so the result links to the first.
 	tb.eval(`(async () => {
 		const change = (old, is) => {
 			const { name, text } = lab.files().find(({ text }) => text.includes(old));
@@ -119,8 +119,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	if r, err := tb.labRow("ManyElections2A"); err != nil || held != "ManyElections2A,"+r.Again+",true" {
 		t.Errorf("the link of a test has %s (%v)", held, err)
 	}
-	// Text that is typed right before a reload is kept, and so are the ticks and the failed tests. The
-	// reload also ends a save that has begun.
+	// Text typed right before a reload is kept, as are the check marks and the failed tests. The reload also interrupts
+	// a save in progress.
 	tb.eval(`lab.run("FailAgree2B", 1).then(() => {
 		const { put } = IDBObjectStore.prototype;
 		IDBObjectStore.prototype.put = function (...record) {
@@ -148,7 +148,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		`lab.save().includes("grant := args.Term == rf.currentTerm && (rf.votedFor == nobody")`)
 }
 
-// waitGaps waits until the path through the gaps begins with these labels.
+// waitGaps waits until the list of gaps starts with these labels.
 func (tb *tab) waitGaps(labels string) {
 	tb.browser.t.Helper()
 	waitTrue(tb.t, tb, "the gaps "+labels, labRunTimeout, fmt.Sprintf(`(() => {
@@ -183,7 +183,7 @@ func fullDisk(t *testing.T, tb *tab) {
 				transaction.objectStore("files").put(block, i);
 				if (await ended(transaction, "oncomplete", "onabort") === "oncomplete") continue;
 				full();
-				await new Promise((resolve) => setTimeout(resolve, 100)); // the browser may find more space when it has cleaned up
+				await new Promise((resolve) => setTimeout(resolve, 100)); // the browser may free more space as it cleans up
 			}
 			opening.result.close();
 		})();
@@ -196,8 +196,8 @@ func fullDisk(t *testing.T, tb *tab) {
 	waitTrue(t, tb, "the work to be kept again", loadTimeout, `document.querySelector(".notice-line").hidden`)
 }
 
-// bringCheckout drops a packed checkout of the course on the page, with an earlier attempt beside the
-// Raft. Then it goes back to what was there before.
+// bringCheckout drops an archive of a course checkout, which also contains an earlier attempt, onto the page. Then it
+// restores the previous files.
 func bringCheckout(t *testing.T, tb *tab) {
 	t.Helper()
 	var packed bytes.Buffer
@@ -251,8 +251,8 @@ func findBug(t *testing.T, tb *tab) {
 	waitText(t, tb, "nav [data-done]", "1", loadTimeout)
 }
 
-// frameNeedsSandbox opens the frame for strangers' programs like a hostile page, on a server
-// without a header that forbids it. The frame must run no program if it has the origin of the site.
+// frameNeedsSandbox opens the frame for untrusted programs as a hostile page would, on a server with no header to
+// prevent that. The frame must refuse to run programs if it has the site's origin.
 func frameNeedsSandbox(t *testing.T, tb *tab) {
 	t.Helper()
 	var ran [2]bool
@@ -273,8 +273,8 @@ func frameNeedsSandbox(t *testing.T, tb *tab) {
 	}
 }
 
-// hostileCode is a Raft that first tries to reach storage and the network. It does not try Cache
-// Storage, since Firefox would end the sandbox's Worker.
+// hostileCode is a Raft that first tries to reach storage and the network. It does not try Cache Storage, because
+// Firefox would terminate the sandbox's Worker.
 const hostileCode = `package raft
 
 import (
@@ -330,7 +330,7 @@ func try(attempt func() js.Value) (how string) {
 		select {
 		case how = <-end:
 			return how
-		case <-time.After(time.Second): // the page stops a program that does not run for 10 s
+		case <-time.After(time.Second): // the page stops a program that makes no progress for 10 s
 		}
 	}
 }
@@ -380,7 +380,7 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 		err := tb.evalWithin(labBuildTimeout, fmt.Sprintf(`(async () => {
 			window.lab.write("hostile.go", %q);
 			let end, tries = 0;
-			// After a refused connection, a Worker of Firefox sometimes stops for ever.
+			// After a refused connection, a Firefox Worker sometimes hangs forever.
 			do end = await window.lab.run("InitialElection2A", 1); while (end?.loops && ++tries < 3);
 			return end ?? { line: JSON.stringify(await window.lab.build()) };
 		})()`, text), &out)

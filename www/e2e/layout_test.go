@@ -15,12 +15,12 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// view is a size and a colour scheme in which pages are checked.
+// view is a viewport size and color scheme in which pages are checked.
 type view struct {
 	name          string
 	width, height int64
 	scheme        string
-	hall          bool // the key H was pressed
+	hall          bool // lecture hall mode (the H key)
 }
 
 var views = []view{
@@ -33,14 +33,14 @@ var views = []view{
 	{"hall", 1920, 1080, "light", true},
 }
 
-// viewed is a tab of any browser whose page can have another size.
+// viewed is a tab of any browser whose viewport can be resized.
 type viewed interface {
 	anyTab
 	view(width, height int64, scheme string)
 	screenshot() ([]byte, error)
 }
 
-// wantReadable fails the test if people cannot read or hit everything on a page, in one of the views.
+// wantReadable fails the test if any part of a page is hard to read or to click in any of the views.
 func wantReadable(t *testing.T, tb viewed, state string) {
 	t.Helper()
 	for _, v := range views {
@@ -52,9 +52,8 @@ func wantReadable(t *testing.T, tb viewed, state string) {
 	tb.view(windowWidth, windowHeight, "light")
 }
 
-// People can read and hit everything at any width, in the states of a lesson. At the end one tab
-// founds the cluster anew without the two closed ones. It keeps every acknowledged command, and a
-// server that comes back joins as a new one.
+// Everything stays readable and clickable at any width, in each state of a lesson. Finally one tab forces a new cluster
+// without the two closed ones. It keeps every acknowledged command, and a returning server joins as a new one.
 func TestLayout(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -94,7 +93,7 @@ func TestLayout(t *testing.T) {
 	r.waitLeader(identityTimeout, 1, tb)
 	r.waitAcked(tb)
 	waitText(t, tb, "tabraft-anew .note", "can be restored", spreadTimeout)
-	look("founded anew")
+	look("forced new cluster")
 	back := r.openTab()
 	r.waitLeader(identityTimeout, 2, tb, back)
 	r.waitAcked(back)
@@ -105,11 +104,10 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// offerTimeout bounds the time until a tab offers to go on without a majority. The tab waits for 10
-// s first.
+// offerTimeout bounds the time until a tab offers to continue without a majority, which it does after 10 s.
 const offerTimeout = 30 * time.Second
 
-// readable.js says what is hard to read or to hit on a page.
+// readable.js reports the elements that are hard to read or to click.
 //
 //go:embed readable.js
 var readable string
@@ -122,7 +120,7 @@ const (
 	smallerTarget = 24
 )
 
-// The other pages are readable at any width, too, at their beginning and in their fullest states.
+// The other pages are also readable at any width, both initially and in their most crowded states.
 func TestPagesAreReadable(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -144,35 +142,35 @@ func TestPagesAreReadable(t *testing.T) {
 	} {
 		tb := b.open(s.url + page.address)
 		waitTrue(t, tb, page.address, stageTimeout, fmt.Sprintf("document.querySelector(%q) !== null", page.ready))
-		if page.address == "learn/#lesson=12" { // as it is when the lesson is done
+		if page.address == "learn/#lesson=12" { // the state after the lesson is done
 			tb.eval(`stage.pause(); document.querySelector(".end").hidden = false`, nil)
 		}
 		wantReadable(t, tb, strings.Trim(strings.ReplaceAll("page "+page.address, "/", " "), " "))
 		if page.address == "docs/" {
-			tb.eval(muchDone+`; document.querySelector("tabraft-header .my-progress").click()`, nil)
+			tb.eval(advancedProgress+`; document.querySelector("tabraft-header .my-progress").click()`, nil)
 			wantReadable(t, tb, "my progress")
 		}
 		tb.close()
 	}
 }
 
-// muchDone notes what a student has done who is at part E.
-const muchDone = `(() => {
+// advancedProgress stores the progress of a student who has reached part E.
+const advancedProgress = `(() => {
 	const upTo = (n) => Array.from({ length: n }, (_, i) => i + 1);
 	localStorage.setItem("tabraft.learn", JSON.stringify(Object.fromEntries([...upTo(12), 105, 107].map((n) => [n, { done: true, guess: 1 }]))));
 	localStorage.setItem("tabraft.lab", JSON.stringify({ gaps: upTo(9), gapsOf: 9, tests: 28, testsOf: 28, inTabs: true, service: 12, serviceOf: 23 }));
 	localStorage.setItem("tabraft.bugs", JSON.stringify(upTo(9)));
 })()`
 
-// wantInside fails the test if an element sticks out of the page, or is hard to read or to hit.
-// If TABRAFT_LOOK is set, it keeps a picture.
+// wantInside fails the test if an element overflows the page, or is hard to read or to click. If TABRAFT_LOOK is set,
+// it saves a screenshot.
 func wantInside(t *testing.T, tb viewed, what string, v view) {
 	t.Helper()
 	var over struct {
 		Width int64    `json:"width"`
 		Out   []string `json:"out"`
 	}
-	// A page that fades in is pale at first.
+	// Finish fade-in animations, which would lower the contrast.
 	tb.eval(`document.getAnimations().forEach((a) => { if (a instanceof CSSTransition) a.finish(); }),
 	new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done({
 		width: document.documentElement.scrollWidth,
@@ -191,7 +189,7 @@ func wantInside(t *testing.T, tb viewed, what string, v view) {
 		smallest = hallText
 	}
 	var hard []string
-	// Pages have the same sizes in both schemes, and the light one comes first.
+	// Sizes are the same in both color schemes, so they are checked only in the light one, which comes first.
 	tb.eval(fmt.Sprintf("(%s)(%d, %d, %v)", readable, smallest, target, v.scheme == "dark"), &hard)
 	for _, h := range hard {
 		t.Errorf("%s: %s", what, h)
@@ -203,7 +201,7 @@ func wantInside(t *testing.T, tb viewed, what string, v view) {
 	}
 }
 
-// view sets the size of the tab's page and its preferred colour scheme.
+// view sets the size of the tab's page and its preferred color scheme.
 func (tb *tab) view(width, height int64, scheme string) {
 	tb.browser.t.Helper()
 	mustCall(tb, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1})

@@ -11,8 +11,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 )
 
-// stageTimeout bounds an election on the stage, on a busy machine. At the page's first speed an
-// election takes 3 to 8 seconds.
+// stageTimeout bounds an election in the simulator on a busy machine. At the page's initial speed it takes 3 to 8
+// seconds.
 const stageTimeout = 60 * time.Second
 
 // stageHas waits until condition is true. It is JavaScript, in which s is window.stage.state().
@@ -24,19 +24,19 @@ func stageHas(t *testing.T, tb anyTab, what, condition string) {
 	})()`, condition))
 }
 
-// moment returns the whole state of the stage.
+// moment returns the simulator's whole state.
 func (tb *tab) moment() string {
 	var state string
 	tb.eval(`JSON.stringify(stage.state())`, &state)
 	return state
 }
 
-// stageLeads is a condition for stageHas: the stage has a leader, which all servers follow.
+// stageLeads is a condition for stageHas: there is a leader that all servers follow.
 const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.servers.every((y) => !y.up || y.leader === x.id))`
 
 // stopFirstLeader does what the first lesson asks for: it stops the leader with two clicks, and
 // another server takes over.
-func stopFirstLeader(t *testing.T, tb hands) {
+func stopFirstLeader(t *testing.T, tb interactiveTab) {
 	t.Helper()
 	stageHas(t, tb, "a first leader", stageLeads)
 	tb.click(`cluster-ring [data-role=leader]`)
@@ -50,7 +50,7 @@ func stopFirstLeader(t *testing.T, tb hands) {
 	waitTrue(t, tb, "two goals to tick", spreadTimeout, `document.querySelectorAll(".goals [data-done]").length === 2`)
 }
 
-// waitInSight waits until no matching element has its middle off the screen or covered.
+// waitInSight waits until the center of every matching element is on screen and not covered.
 func waitInSight(t *testing.T, tb *tab, selector string) {
 	t.Helper()
 	waitTrue(t, tb, "everything to be in sight", spreadTimeout, fmt.Sprintf(`(() => {
@@ -62,8 +62,7 @@ func waitInSight(t *testing.T, tb *tab, selector string) {
 	})()`, selector))
 }
 
-// A reader with only the link to the page does the first lesson, on a phone. Then the reader steps back and
-// forward, and sends a friend a link to the same moment.
+// A reader on a phone does the first lesson, steps back and forward, and shares a link to the current moment.
 func TestLearnPage(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -83,7 +82,7 @@ func TestLearnPage(t *testing.T) {
 	t.Run("back and on again is the same", func(t *testing.T) {
 		tb.press(" ")
 		stageHas(t, tb, "a pause", `!stage.playing`)
-		tb.eval(`stage.step(-1)`, nil) // from a time between two events to an event
+		tb.eval(`stage.step(-1)`, nil) // moves from between two events to an event
 		now := tb.moment()
 		tb.eval(`stage.step(-12)`, nil)
 		if tb.moment() == now {
@@ -190,11 +189,11 @@ func TestLearnPage(t *testing.T) {
 	t.Run("it opens without a network", func(t *testing.T) {
 		waitStored(t, tb, "")
 		s.kill()
-		// Many web servers let browsers keep files for minutes only. What the page stored must do.
+		// Many web servers allow caching only for minutes, so the page's own offline copy must be enough.
 		if _, err := call(tb, network.ClearBrowserCache, cdp.Empty{}); err != nil {
 			t.Fatal(err)
 		}
-		for range 3 { // also after a visit without a network
+		for range 3 { // it must still work after an offline visit
 			tb.reload()
 			stageHas(t, tb, "a leader", stageLeads)
 		}

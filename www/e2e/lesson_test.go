@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The page leads a lesson on the real cluster. Its buttons cut off the leader, so that there are
-// two leaders of different terms. Every tab shows the sign, and the finished steps get ticks. Then
-// an election in slow motion is visible.
+// The page guides a lesson on the real cluster. Its buttons isolate the leader, which results in two leaders of
+// different terms. Every tab shows the sign, and finished steps are checked off. Then an election runs visibly in slow
+// motion.
 func TestLessonInRealTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -33,7 +33,7 @@ func TestLessonInRealTabs(t *testing.T) {
 		})()`, wants))
 	}
 	step(2)
-	press() // cut off a leader that does not notice
+	press() // isolate the leader without its noticing
 	step(3)
 	waitTrue(t, teacher, "two leaders of different terms", gatherTimeout, `(() => {
 		const terms = tabraft.state().members.filter((m) => m.role === "leader").map((m) => m.term);
@@ -45,7 +45,7 @@ func TestLessonInRealTabs(t *testing.T) {
 	teacher.front()
 	press() // write here
 	step(4)
-	press() // mend
+	press() // heal the partition
 	step(5)
 	leader := r.waitCluster(3, tabs...)
 	sign(teacher, "")

@@ -17,25 +17,25 @@ import (
 // load.go: clients that use a cluster during a test.
 
 const (
-	// patience is how long a client waits for one command. The page itself gives up after 5 s, unless
-	// it is suspended.
-	patience = 20 * time.Second
+	// clientTimeout is how long a client waits for one command. The page itself times out after 5 s, unless it is
+	// suspended.
+	clientTimeout = 20 * time.Second
 	// afterFailure is a client's pause after a command that failed.
 	afterFailure = 100 * time.Millisecond
-	// operationsOnKey is how many operations begin on a key before clients use a new key instead. So
-	// the history of each key is short.
+	// operationsOnKey is the number of operations after which clients move on to a new key. That keeps each key's
+	// history short.
 	operationsOnKey = 100
 	// keysAtOnce is how many keys are in use at a time.
 	keysAtOnce = 4
 )
 
-// A load is several clients and their history. Each client uses one tab and sends one command after
-// another, on few keys.
+// A load is several clients and their history. Each client uses one tab and sends one command at a time, on a small set
+// of keys.
 type load struct {
 	*history
 	t      testing.TB
-	prefix string        // of its keys
-	pause  time.Duration // the average between two commands of a client
+	prefix string        // the prefix of its keys
+	pause  time.Duration // the mean pause between a client's commands
 	ctx    context.Context
 	end    context.CancelFunc
 	enough chan struct{} // closed when no more commands may begin
@@ -47,18 +47,18 @@ type load struct {
 	clients int
 	writes  int
 	keys    []*loadKey
-	made    int  // keys so far
-	locks   bool // clients also make updates under locks. They wait for a lock's holder then
+	made    int  // the number of keys created so far
+	locks   bool // clients also update under locks, which makes them wait for each other
 }
 
 type loadKey struct {
 	name string
 	used int
-	last content // as a client saw it last
+	last content // the content that a client last saw
 }
 
-// startLoad makes a load without clients. It ends with the test. All its keys begin with prefix,
-// and nothing else may use such keys.
+// startLoad creates a load with no clients yet, which stops when the test ends. All its keys begin with prefix, which
+// nothing else may use.
 func startLoad(t testing.TB, prefix string, seed uint64, pause time.Duration) *load {
 	l := &load{history: newHistory(), t: t, prefix: prefix, pause: pause, enough: make(chan struct{}),
 		random: rand.New(rand.NewPCG(seed, 0x10ad))}
@@ -67,7 +67,7 @@ func startLoad(t testing.TB, prefix string, seed uint64, pause time.Duration) *l
 	return l
 }
 
-// stop waits until all clients have finished their present command and ended.
+// stop waits until all clients have finished their current command and exited.
 func (l *load) stop() {
 	l.once.Do(func() { close(l.enough) })
 	l.all.Wait()
@@ -76,9 +76,9 @@ func (l *load) stop() {
 // A user is a tab of any browser that clients use.
 type user interface {
 	evaluator
-	// lifetime is a context that ends with the tab.
+	// lifetime returns a context that is canceled when the tab is gone.
 	lifetime() (context.Context, context.CancelFunc)
-	// evalIn is evalWithin with a context derived from lifetime's as its limit.
+	// evalIn is like evalWithin, but is limited by a context derived from lifetime.
 	evalIn(ctx context.Context, expression string, out any) error
 	// in names the tab and its browser.
 	in() string
@@ -154,10 +154,9 @@ func (l *load) next(client string) (operation, *loadKey) {
 	return o, k
 }
 
-// do runs an operation and notes its outcome. It reports whether the outcome is answered or
-// mismatched.
+// do runs an operation and records its outcome. It reports whether the outcome is answered or mismatched.
 func (l *load) do(ctx context.Context, tb user, o operation, k *loadKey) bool {
-	ctx, done := context.WithTimeout(ctx, patience)
+	ctx, done := context.WithTimeout(ctx, clientTimeout)
 	defer done()
 	op := l.begin(o)
 	var a answer
@@ -178,16 +177,16 @@ func (l *load) do(ctx context.Context, tb user, o operation, k *loadKey) bool {
 	return false
 }
 
-// told notes the answer to an operation.
+// told records an operation's reply.
 func (l *load) told(op *operation, a answer) (outcome, Result) {
 	how, seen, why := a.outcome()
 	l.history.end(op, how, seen, why)
 	return how, seen
 }
 
-// ask puts a unique value from a tab and does not wait for the answer. wait waits for it and
-// returns the outcome. It fails the test if no answer comes within the limit, or a failure without
-// a reason. The page's e2eSettled has the key once the answer is there.
+// ask puts a unique value from a tab without waiting for the reply. The returned wait function returns the outcome, and
+// fails the test on a timeout or on a failure without a reason. The key is added to the page's e2eSettled when the
+// reply arrives.
 func (l *load) ask(tb *tab, key string) (wait func(limit time.Duration) string) {
 	l.t.Helper()
 	key = l.prefix + key
@@ -223,7 +222,7 @@ func (o *operation) expression() string {
 	}
 	encoded, err := json.Marshal(arguments)
 	if err != nil {
-		panic(err) // strings
+		panic(err) // strings always marshal
 	}
 	call := fmt.Sprintf("tabraft.%s(...%s)", o.verb, encoded)
 	if o.updates() {
@@ -259,7 +258,7 @@ func whyLost(ctx context.Context, err error) string {
 	return "the page ended: " + strings.TrimSpace(err.Error())
 }
 
-// found finds the present value in the message of a failed cas.
+// found matches the current value in the message of a failed cas.
 var found = regexp.MustCompile(`^the value is “(.*)”, not the expected one`)
 
 // outcome returns the outcome, the result and, after a failure, the reason.

@@ -18,7 +18,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// A member is a `tabraft peer` on a computer of the small internet. The test makes its calls.
+// A member is a `tabraft peer` on a host of the simulated internet, driven by the test.
 type member struct {
 	t       testing.TB
 	name    string
@@ -45,11 +45,11 @@ func siteAt(t testing.TB, c *computer, flags ...string) string {
 	return "http://" + c.address + ":8080/"
 }
 
-// join starts a server on a computer. It joins the room or, if it founds, begins its cluster.
-func join(t testing.TB, c *computer, site string, room client.Room, founds bool) *member {
+// join starts a server on a host, which either joins the room or bootstraps its cluster.
+func join(t testing.TB, c *computer, site string, room client.Room, bootstraps bool) *member {
 	t.Helper()
 	dir := t.TempDir()
-	if founds {
+	if bootstraps {
 		bootstrapCluster(t, dir, room)
 	}
 	name, args := c.run(program(t), "peer", "-calls", "-v", "-room", site+"#"+room.Fragment(), "-data", dir)
@@ -67,13 +67,13 @@ func join(t testing.TB, c *computer, site string, room client.Room, founds bool)
 	return m
 }
 
-// kill ends the server at once, like a crash.
+// kill kills the server, simulating a crash.
 func (m *member) kill() {
 	m.in.Close()
 	m.life.kill()
 }
 
-// bootstrapCluster writes the state of a cluster's founder into a directory, as a browser does for its tab.
+// bootstrapCluster writes the state of a cluster's first server into a directory, as a browser does for its tab.
 func bootstrapCluster(t testing.TB, dir string, room client.Room) {
 	t.Helper()
 	store, err := wal.OpenDir(dir, slog.New(slog.DiscardHandler))
@@ -122,16 +122,16 @@ func (m *member) must(name string, arguments ...any) (value string) {
 	return value
 }
 
-// standing is what a server says of itself.
-type standing struct {
+// memberStatus is a server's own view of its status.
+type memberStatus struct {
 	role                string
 	term, alive, voters int
 }
 
-var standingLine = regexp.MustCompile(`(?m)^tabraft peer: ([a-z-]+), term (\d+), (\d+) of (\d+) servers alive`)
+var memberStatusLine = regexp.MustCompile(`(?m)^tabraft peer: ([a-z-]+), term (\d+), (\d+) of (\d+) servers alive`)
 
-func (m *member) standing() (s standing) {
-	all := standingLine.FindAllStringSubmatch(m.life.output.String(), -1)
+func (m *member) memberStatus() (s memberStatus) {
+	all := memberStatusLine.FindAllStringSubmatch(m.life.output.String(), -1)
 	if len(all) == 0 {
 		return s
 	}
@@ -150,7 +150,7 @@ func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader 
 		leader = nil
 		var all []string
 		for _, m := range members {
-			s := m.standing()
+			s := m.memberStatus()
 			all = append(all, fmt.Sprint(m.name, " ", s))
 			if s.voters != len(members) || s.alive != len(members) {
 				leader = nil

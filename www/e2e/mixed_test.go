@@ -20,7 +20,7 @@ type mixedRoom struct {
 	firefox  *firefox
 	native   *nativePeer
 	tabs     [2]anyTab // Chromium's and Firefox's
-	ids      [3]string // of the servers: Chromium's, Firefox's, the native one
+	ids      [3]string // server IDs: Chromium's, Firefox's, the native one
 }
 
 // The servers of a mixedRoom.
@@ -89,8 +89,7 @@ func (m *mixedRoom) wait() {
 	})
 }
 
-// lead makes a server the leader. If possible another tab asks for this, so that the request
-// travels.
+// lead makes a server the leader. If possible another tab asks for this, so that the request crosses the network.
 func (m *mixedRoom) lead(who int) {
 	m.t.Helper()
 	asked := m.tabs[(who+1)%len(m.tabs)]
@@ -225,9 +224,9 @@ func TestMixedCluster(t *testing.T) {
 	sameLogs(t, m.tabs[:])
 }
 
-// Clients use a mixed cluster while servers and pages are killed, one by one and all at once, while
-// each link has several faults, and while the signaling server is down. The history is
-// linearizable, no acknowledged command is lost, and each server keeps its id.
+// Clients use a mixed cluster while servers and pages are killed (singly and all at once), links fail in several ways,
+// and the signaling server is down. The history is linearizable, no acknowledged command is lost, and each server keeps
+// its ID.
 func TestMixedClusterUnderFaults(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -246,7 +245,7 @@ func TestMixedClusterUnderFaults(t *testing.T) {
 			return nil
 		})
 	}
-	// served waits until the cluster is whole again and answers clients.
+	// served waits until the cluster has recovered and answers clients.
 	served := func(after string) {
 		t.Helper()
 		m.wait()

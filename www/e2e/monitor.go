@@ -14,21 +14,21 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// monitor.go: the reports of every server during a test, including servers that were killed. A page
-// reports through a function that DevTools adds to it.
+// monitor.go: collects status reports from every server during a test, including servers that are later killed. Pages
+// report through a DevTools binding.
 
 const (
 	// monitorInterval is the time between two reports of a page if nothing changes.
 	monitorInterval = 500 * time.Millisecond
-	// clockSlack is how much the clocks of two pages on one machine may differ, since browsers make
-	// them coarse.
+	// clockSlack is how much the clocks of two pages on one machine may differ, because browsers reduce their
+	// precision.
 	clockSlack = 10 * time.Millisecond
 	// joiningLimit is how long a server may be joining while there is a leader.
 	joiningLimit = 10 * time.Second
 )
 
-// monitorScript makes a page report to the witness at every change of role, term or leader, and every
-// monitorInterval. It may run several times in one page.
+// monitorScript makes a page report to the monitor at every change of role, term or leader, and every monitorInterval.
+// It may run several times in one page.
 var monitorScript = fmt.Sprintf(`(() => {
 	if (window.e2ePage) return true;
 	window.e2ePage = Math.random().toString(36).slice(2) + Date.now();
@@ -48,7 +48,7 @@ var monitorScript = fmt.Sprintf(`(() => {
 
 // A statusReport is one report of a page about its server.
 type statusReport struct {
-	Page    string   `json:"page"` // differs for every load of a page
+	Page    string   `json:"page"` // unique for each page load
 	At      int64    `json:"at"`   // milliseconds since 1970
 	ID      string   `json:"id"`
 	Cluster string   `json:"cluster"`
@@ -61,12 +61,12 @@ type statusReport struct {
 	Event bool `json:"event"`
 }
 
-// A monitor keeps the reports of pages.
+// A monitor collects the pages' reports.
 type monitor struct {
 	t    testing.TB
 	mu   sync.Mutex
 	said []statusReport // in the order of arrival
-	bad  error          // a testimony that cannot be read
+	bad  error          // the error for a malformed report
 }
 
 func newMonitor(t testing.TB) *monitor { return &monitor{t: t} }
@@ -105,15 +105,15 @@ func (w *monitor) all() []statusReport {
 	return slices.Clone(w.said)
 }
 
-// check fails the test if two servers led in one term, one server ran in two pages at once, or a
-// server's term went back.
+// check fails the test if two servers led in one term, one server ran in two pages at once, or a server's term
+// decreased.
 func (w *monitor) check() {
 	w.t.Helper()
 	said := w.all()
 	if w.bad != nil {
 		w.t.Errorf("a page said what cannot be read: %v", w.bad)
 	}
-	for _, err := range []error{oneLeader(said), oneOfEach(said), termsRise(said)} {
+	for _, err := range []error{oneLeader(said), oneIncarnationEach(said), termsNeverDecrease(said)} {
 		if err != nil {
 			w.t.Error(err)
 		}
@@ -129,7 +129,7 @@ func (w *monitor) check() {
 	w.t.Logf("%d servers, %d leaderships, %d testimonies", len(ids), len(leaders), len(said))
 }
 
-// turns returns the reports that differ from the page's last one, as lines of a diary.
+// turns returns, as log lines, the reports that differ from their page's previous one.
 func (w *monitor) turns() (lines []soakLogLine) {
 	last := map[string]string{} // by page
 	for _, s := range w.all() {
@@ -173,16 +173,16 @@ func oneLeader(said []statusReport) error {
 	return nil
 }
 
-// oneOfEach returns an error if a server ran in two pages at once. A server runs in a page from the
+// oneIncarnationEach returns an error if a server ran in two pages at once. A server runs in a page from the
 // first report to the last one, or to a report that it is stopped.
-func oneOfEach(said []statusReport) error {
-	type life struct {
+func oneIncarnationEach(said []statusReport) error {
+	type incarnation struct {
 		page        string
 		from, until int64
 	}
-	lives := map[string][]life{}       // by id
-	open := map[[2]string]int{}        // by page and id: the index of its present life
-	slack := clockSlack.Milliseconds() // for both ends of a life
+	incarnations := map[string][]incarnation{} // keyed by ID
+	open := map[[2]string]int{}                // by page and ID: the index of its current incarnation
+	slack := clockSlack.Milliseconds()         // applies to both ends of an incarnation
 	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) })
 	for _, s := range ordered {
 		key := [2]string{s.Page, s.ID}
@@ -191,13 +191,13 @@ func oneOfEach(said []statusReport) error {
 		case s.Role == "stopped":
 			delete(open, key)
 		case running:
-			lives[s.ID][i].until = s.At
+			incarnations[s.ID][i].until = s.At
 		default:
-			open[key] = len(lives[s.ID])
-			lives[s.ID] = append(lives[s.ID], life{s.Page, s.At, s.At})
+			open[key] = len(incarnations[s.ID])
+			incarnations[s.ID] = append(incarnations[s.ID], incarnation{s.Page, s.At, s.At})
 		}
 	}
-	for id, all := range lives {
+	for id, all := range incarnations {
 		for i, a := range all {
 			for _, b := range all[i+1:] {
 				if a.page != b.page && a.from+slack < b.until && b.from+slack < a.until {
@@ -210,8 +210,8 @@ func oneOfEach(said []statusReport) error {
 	return nil
 }
 
-// termsRise returns an error if a server went back to an earlier term of its cluster.
-func termsRise(said []statusReport) error {
+// termsNeverDecrease returns an error if a server's term decreased within one cluster.
+func termsNeverDecrease(said []statusReport) error {
 	terms := map[[2]string]uint64{}
 	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) })
 	for _, s := range ordered {

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The witness's rules find each kind of violation, and accept correct reports.
-func TestWitnessRules(t *testing.T) {
+// The monitor detects each kind of violation, and accepts correct reports.
+func TestMonitorRules(t *testing.T) {
 	tier.Browser(t)
 	at := func(ms int64, page, id, role string, term uint64) statusReport {
 		return statusReport{Page: page, At: ms, ID: id, Role: role, Term: term, Cluster: "c"}
@@ -34,14 +34,14 @@ func TestWitnessRules(t *testing.T) {
 		{"one leader", oneLeader, []statusReport{at(1, "p", "a", "leader", 1), led(at(2, "q", "b", "follower", 1), "a"), at(3, "q", "b", "leader", 2)}, ""},
 		{"two leaders", oneLeader, []statusReport{at(1, "p", "a", "leader", 1), at(2, "q", "b", "leader", 1)}, "two leaders"},
 		{"two leaders followed", oneLeader, []statusReport{led(at(1, "p", "a", "follower", 1), "x"), led(at(2, "q", "b", "follower", 1), "y")}, "two leaders"},
-		{"one identity after the other", oneOfEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "p", "a", "follower", 1), at(501, "q", "a", "follower", 1), at(900, "q", "a", "follower", 1)}, ""},
-		{"one identity twice", oneOfEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1), at(1500, "q", "a", "follower", 1)}, "ran twice"},
-		{"one identity inside the other", oneOfEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(600, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1)}, "ran twice"},
-		{"stopped meanwhile", oneOfEach, []statusReport{at(0, "p", "a", "follower", 1), at(400, "p", "a", "stopped", 1), at(500, "q", "a", "follower", 1), at(900, "q", "a", "stopped", 1), at(1000, "p", "a", "follower", 1), at(2000, "p", "a", "follower", 1)}, ""},
-		{"terms rise", termsRise, []statusReport{at(0, "p", "a", "follower", 1), at(1, "q", "a", "follower", 2)}, ""},
-		{"a term forgotten", termsRise, []statusReport{at(0, "p", "a", "follower", 2), at(1, "q", "a", "follower", 1)}, "was in term 2"},
+		{"one identity after the other", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "p", "a", "follower", 1), at(501, "q", "a", "follower", 1), at(900, "q", "a", "follower", 1)}, ""},
+		{"one identity twice", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1), at(1500, "q", "a", "follower", 1)}, "ran twice"},
+		{"one identity inside the other", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(600, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1)}, "ran twice"},
+		{"stopped meanwhile", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(400, "p", "a", "stopped", 1), at(500, "q", "a", "follower", 1), at(900, "q", "a", "stopped", 1), at(1000, "p", "a", "follower", 1), at(2000, "p", "a", "follower", 1)}, ""},
+		{"terms rise", termsNeverDecrease, []statusReport{at(0, "p", "a", "follower", 1), at(1, "q", "a", "follower", 2)}, ""},
+		{"a term forgotten", termsNeverDecrease, []statusReport{at(0, "p", "a", "follower", 2), at(1, "q", "a", "follower", 1)}, "was in term 2"},
 		{"stuck", stuck, joins, "was joining"},
-		{"no leader to let it in", stuck, joinsUnled, ""},
+		{"no leader to admit it", stuck, joinsUnled, ""},
 		{"asleep while it joins", stuck, joinsAsleep, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

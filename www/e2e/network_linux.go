@@ -32,7 +32,7 @@ const (
 	nearHost    = "192.0.2.1"
 )
 
-// farEnd is the process that keeps the far end. It is nil on the host's network.
+// farEnd is the process that holds the far end's namespace. It is nil on the host's network.
 var farEnd *os.Process
 
 // needFarEnd skips the test if there is no far end.
@@ -76,8 +76,8 @@ func mustFarIP(t testing.TB, arguments string) {
 const (
 	roleEnv   = "TABRAFT_E2E_ROLE"
 	roleNear  = "near"  // runs the tests inside the private network
-	roleFar   = "far"   // keeps the far end of the veth pair
-	roleProbe = "probe" // ends at once, which shows that a namespace can be made
+	roleFar   = "far"   // holds the far end of the veth pair
+	roleProbe = "probe" // exits immediately, to test whether namespaces can be created
 )
 
 // farTimeout bounds the creation of the private network.
@@ -147,9 +147,8 @@ func whyHostNetwork() string {
 	return ""
 }
 
-// reexec returns a command that runs this binary in a new network namespace and ends with this
-// process. The calling goroutine must keep its thread, since the kernel ends the child with the
-// thread that started it.
+// reexec returns a command that runs this binary in a new network namespace and dies with this process. The calling
+// goroutine must stay locked to its thread, because the kernel kills the child when that thread exits.
 func reexec(role string) *exec.Cmd {
 	runtime.LockOSThread()
 	cmd := exec.Command("/proc/self/exe")
@@ -246,14 +245,13 @@ func ip(arguments string) error {
 	return nil
 }
 
-// dieWithParent makes cmd end with the thread that starts it.
+// dieWithParent makes the kernel kill cmd when the thread that started it exits.
 func dieWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// flightMode takes the private network down, like switching off Wi-Fi: only the addresses of lo are
-// left, and there is no default route. end brings the network back. The end of the test calls it,
-// too.
+// flightMode takes the private network down, like switching off Wi-Fi, which leaves only loopback addresses and no
+// default route. The returned function restores the network, and also runs when the test ends.
 func flightMode(t testing.TB) (end func()) {
 	t.Helper()
 	needPrivateNetwork(t)

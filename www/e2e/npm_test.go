@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A project is a page of somebody who has installed tabraft by npm. It is outside this repository.
+// A project is a user's application outside this repository, with tabraft installed through npm.
 type project struct {
 	t      *testing.T
 	folder string
@@ -43,7 +43,7 @@ function App() {
   return createElement("h1", null, colour);
 }
 
-// The arguments of these hooks change. window.drawn has all that the component has ever shown.
+// The arguments of these hooks change. window.drawn records everything that the component has rendered.
 window.drawn = new Set();
 function Named() {
   const [name, setName] = useState("colour");
@@ -89,7 +89,7 @@ func (p project) serve(folder string) string {
 func (p project) develop(vite string) string {
 	p.t.Helper()
 	port := freePort(p.t)
-	// Where CI is set, Vite colours its output, and "Local:" has a code in it.
+	// If CI is set, Vite colors its output, which puts an escape code inside "Local:".
 	plain := processOptions{dir: p.folder, env: append(os.Environ(), "NO_COLOR=1")}
 	server, err := startProcessWith(plain, "node", filepath.Join("node_modules", vite, "bin/vite.js"), "--port", port, "--strictPort")
 	must.Succeed(p.t, err)
@@ -165,10 +165,10 @@ func TestPackageInVite(t *testing.T) {
 	}
 }
 
-// build builds the project for its users.
+// build makes a production build of the project.
 func (p project) build() { p.run("node", "node_modules/vite/bin/vite.js", "build", "--base", "./") }
 
-// text makes the page show a text in Yjs, kept by www/examples/yjs.js.
+// text makes the page show a Yjs text that is replicated by www/examples/yjs.js.
 func (p project) text() {
 	example, err := os.ReadFile("../examples/yjs.js")
 	must.Succeed(p.t, err)

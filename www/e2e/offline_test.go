@@ -23,7 +23,7 @@ type staticHost struct {
 	url     string
 	down    atomic.Bool
 	silent  atomic.Bool // requests get no answer, as if the network dropped the packets
-	stalls  atomic.Bool // likewise, but only after the headers and the first bytes
+	stalls  atomic.Bool // requests hang after the headers and the first bytes
 	updated atomic.Bool // every asset has a new name, which ends in "v2", and the old ones are gone
 	noWasm  atomic.Bool // the programs are missing, as in the middle of a deployment
 	gotLab  atomic.Bool // the lab's compiler was requested
@@ -31,7 +31,7 @@ type staticHost struct {
 
 var assetHash = regexp.MustCompile(`(assets/[\w.-]+-[0-9a-f]{12})\.`)
 
-// learnOnlyWorker stands for the service worker that earlier versions registered for /learn/.
+// learnOnlyWorker stands in for the service worker that earlier versions registered for /learn/.
 const learnOnlyWorker = `addEventListener("fetch", (e) => e.respondWith(fetch(e.request)))`
 
 func startStaticHost(t *testing.T) *staticHost {
@@ -79,7 +79,7 @@ func waitStored(t *testing.T, tb *tab, text string) {
 	})()`, text))
 }
 
-// wantVersion checks that the first page runs, and that it names and can load the files of one version only.
+// wantVersion checks that the front page runs, and that all the files that it references load and are of one version.
 func wantVersion(t *testing.T, tb *tab, updated bool) {
 	t.Helper()
 	waitTrue(t, tb, "the server to lead", loadTimeout, `window.tabraft?.state().role === "leader"`)
@@ -93,8 +93,8 @@ func wantVersion(t *testing.T, tb *tab, updated bool) {
 	}
 }
 
-// The first page reloads if the server is down or silent, and has the files of a single version before, during and
-// after an update.
+// The front page reloads even if the server is down or unresponsive, and never mixes versions before, during or after
+// an update.
 func TestFirstPageOffline(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

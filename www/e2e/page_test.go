@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// What one tab can do alone.
+// Checks the features that need only one tab.
 func TestOneTab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -55,8 +55,7 @@ func contentPolicy(t *testing.T, _ *room, tb *tab) {
 	}
 }
 
-// A program that cannot answer its page ends. All its commands are then rejected, earlier and later
-// ones.
+// A program that cannot reply to its page exits. All pending and later commands are then rejected.
 func endedProgram(t *testing.T, _ *room, tb *tab) {
 	var codes []string
 	tb.server().eval(`tabraftHost.tell = () => { throw new Error("nobody hears"); }, true`, nil)
@@ -87,7 +86,7 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	if line != "put colour green" {
 		t.Errorf("two lines back in the history is %q", line)
 	}
-	// While people choose among the words of an input method, the arrows belong to it.
+	// While an input method is composing text, it owns the arrow keys.
 	tb.eval(`(() => {
 		const input = document.activeElement;
 		for (const key of ["ArrowUp", "ArrowDown", "Escape"]) input.dispatchEvent(new KeyboardEvent("keydown", { key, isComposing: true, bubbles: true }));
@@ -114,9 +113,8 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	waitText(t, tb, answers, "help", spreadTimeout)
 }
 
-// translate does to the page what a browser does that translates it: each text gets other words, unless
-// it is marked. Names, keys and values must stay. The page must not write a text again that has not
-// changed: the browser would translate it once more, and it would flicker.
+// translate imitates a browser's page translation, which replaces every text that is not marked as exempt. Names, keys
+// and values must stay. The page must not rewrite unchanged text, which would be retranslated and flicker.
 func translate(t *testing.T, tb *tab) {
 	t.Helper()
 	var got struct {
@@ -168,8 +166,8 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 	}
 }
 
-// After a crash and a restart under load, the page's table of the log shows every entry. The page
-// may have asked the stopped server for some of them.
+// After a crash and a restart under load, the page's log table shows every entry, even those that it requested while
+// the server was down.
 func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 	tb.eval(`document.querySelector("tabraft-welcome").end()`, nil)
 	waitText(t, tb, "tabraft-log", "2 internal entries", spreadTimeout)
@@ -192,8 +190,8 @@ func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 	}
 }
 
-// The log grows by many entries. The page asks for them and gets no answer, as if the server had crashed. Afterwards
-// the table must show the new entries, not the old ones.
+// The log grows by many entries, and the page's request for them gets no reply, as if the server had crashed.
+// Afterwards the table must show the new entries, not the old ones.
 func logTableAfterNoAnswer(t *testing.T, r *room, tb *tab) {
 	r.fill(tb, "old", 100)
 	wantWholeLog(t, tb)
@@ -229,7 +227,7 @@ func wantWholeLog(t *testing.T, tb *tab) {
 
 // A page that comes back from the back-forward cache has left its cluster. It starts the same
 // server again.
-func backForwardCache(t *testing.T, r *room, tb *tab) { // broadcasts of other tabs would end the caching
+func backForwardCache(t *testing.T, r *room, tb *tab) { // other tabs' broadcasts would evict the page from the cache
 	r.fill(tb, "before", 5)
 	id := tb.state().ID
 	tb.injectScript(`addEventListener("pageshow", (e) => {
@@ -240,7 +238,7 @@ func backForwardCache(t *testing.T, r *room, tb *tab) { // broadcasts of other t
 	tb.navigate(r.server.url + "healthz")
 	waitTrue(t, tb, "the other page", loadTimeout,
 		`location.pathname === "/healthz" && document.readyState === "complete"`)
-	tb.eval("void setTimeout(() => history.back())", nil) // the answer comes before the page goes
+	tb.eval("void setTimeout(() => history.back())", nil) // deferred, so that eval returns before the page unloads
 	r.waitLeader(identityTimeout, 1, tb)
 	waitTrue(t, tb, "the page to come back from the cache", loadTimeout,
 		`sessionStorage.getItem("e2ePersisted") === "yes"`)

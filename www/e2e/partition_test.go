@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// An isolated leader stops leading and commits nothing, and the other servers elect a new leader.
-// When the links are mended, the old leader follows and gets the new log.
+// An isolated leader steps down and commits nothing, while the others elect a new leader. When the partition heals, the
+// old leader becomes a follower and receives the new log.
 func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	old := c.waitCluster(3, tabs...)
 	c.put(old, "before", "yes")
@@ -39,13 +39,13 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 
 	old.eval("tabraft.isolate(false)", nil)
 	c.waitCluster(3, tabs...)
-	c.put(old, "mended", "yes")
+	c.put(old, "healed", "yes")
 	c.waitAcked(tabs...)
 	sameLogs(t, tabs)
 }
 
-// A leader keeps leading if it hears only one of two followers. If it hears none of its followers,
-// it stops leading, although they hear it.
+// A leader stays in office if it hears from only one of two followers. If it hears from neither, it steps down, even
+// though they still hear it.
 func TestLinkOneWay(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -19,11 +19,11 @@ type nativePeer struct {
 	// run returns the program and arguments that run the server elsewhere. It is nil for a server at
 	// the near end.
 	run func(program string, args ...string) (string, []string)
-	// more are further arguments.
+	// more holds additional arguments.
 	more []string
 }
 
-// startPeer starts a native server that joins the room of an invite link. It ends with the test.
+// startPeer starts a native server that joins the room of an invite link. It is stopped when the test ends.
 func startPeer(t testing.TB, link string) *nativePeer {
 	t.Helper()
 	p := &nativePeer{t: t, link: link}
@@ -76,5 +76,5 @@ func waitVoters(t testing.TB, n int, tabs ...*tab) {
 		func(s State) bool { return s.Quorum.Voters == n && s.Quorum.Alive == n && s.Leader != "" }, tabs...)
 }
 
-// kill ends the server at once, like a crash.
+// kill kills the server, simulating a crash.
 func (p *nativePeer) kill() { p.life.kill() }

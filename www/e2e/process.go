@@ -18,10 +18,10 @@ type process struct {
 	cmd    *exec.Cmd
 	output *transcript
 	ended  chan struct{}
-	err    error // of Wait; valid once ended is closed
+	err    error // the result of Wait; valid once ended is closed
 }
 
-// startProcess starts a program. It ends with the test process, if not earlier.
+// startProcess starts a program, which is killed at the latest when the test process exits.
 func startProcess(name string, args ...string) (*process, error) {
 	return startProcessWith(processOptions{}, name, args...)
 }
@@ -32,7 +32,7 @@ type processOptions struct {
 	file *os.File
 	// env is the environment. If it is nil, the process has the environment of the tests.
 	env []string
-	// dir is the folder in which the process runs; empty for that of the tests.
+	// dir is the working directory; empty for that of the tests.
 	dir string
 	// in is the standard input, and out gets the standard output instead of the process's transcript. Both may be
 	// nil.
@@ -55,8 +55,7 @@ func startProcessWith(options processOptions, name string, args ...string) (*pro
 	dieWithParent(p.cmd)
 	started := make(chan error, 1)
 	go func() {
-		// The kernel ends a child with the thread that started it, so this goroutine keeps its thread
-		// until the child ends.
+		// The kernel kills a child when the thread that started it exits, so this goroutine stays locked to its thread.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := p.cmd.Start()
@@ -72,13 +71,13 @@ func startProcessWith(options processOptions, name string, args ...string) (*pro
 	return p, nil
 }
 
-// kill ends the process at once, like a crash.
+// kill kills the process, simulating a crash.
 func (p *process) kill() {
 	p.cmd.Process.Kill()
 	<-p.ended
 }
 
-// interrupt asks the process to end, like Ctrl-C, and waits for its end.
+// interrupt sends the process SIGINT, and waits for it to exit.
 func (p *process) interrupt(limit time.Duration) error {
 	if err := p.cmd.Process.Signal(os.Interrupt); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
@@ -117,7 +116,7 @@ const outputGrace = 2 * time.Second
 // transcriptKept is how many bytes of a program's output are kept.
 const transcriptKept = 4 << 20
 
-// A transcript keeps the text that is written to it. Several goroutines may use it.
+// A transcript is a buffer for output. It is safe for concurrent use.
 type transcript struct {
 	mu  sync.Mutex
 	buf bytes.Buffer

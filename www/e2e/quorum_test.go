@@ -55,7 +55,7 @@ func TestRoomsGuide(t *testing.T) {
 	var device string
 	host.eval("tabraft.state().device", &device)
 
-	// The host leaves in good order, and the guest continues alone. Then the host returns, and votes again.
+	// The host leaves gracefully, and the guest continues alone. Then the host returns, and votes again.
 	host.eval("tabraft.leave()", nil)
 	c.put(guest, "host", "has left")
 	host.close()
@@ -67,7 +67,7 @@ func TestRoomsGuide(t *testing.T) {
 	wantRejection(t, host, `library.join({ quorum: "host" })`, "invalid")
 	wantRejection(t, host, "library.deleteRoom(tabraft.state().room.link)", "taken")
 
-	// The only voter vanishes. The guest learns for whom it waits, and continues without it.
+	// The only voter vanishes. The guest is told whom it is waiting for, and continues without it.
 	name := host.state().Name
 	host.close()
 	waitText(t, guest, "#notice", "Waiting for "+name, gatherTimeout)
@@ -145,7 +145,7 @@ func wantRejection(t *testing.T, tb *tab, promise, code string) {
 	}
 }
 
-// Each device is a browser of its own. While the host writes, guests take the lead and then depart, 3 s apart.
+// Each device is a separate browser. While the host writes, guests become leader and then depart, 3 s apart.
 func TestGuestsLeaveOneAfterAnother(t *testing.T) {
 	tier.Nightly(t)
 	const devices, gap, longestWait = 6, 3 * time.Second, 3000

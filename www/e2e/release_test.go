@@ -29,7 +29,7 @@ func makeRelease(t *testing.T, repository string) string {
 	t.Helper()
 	folder := filepath.Join(t.TempDir(), "tabraft")
 	output(t, "../..", "git", "clone", "--quiet", repository, folder)
-	// What is built already is up to date in the clone, too.
+	// Copy the existing build outputs, so that the clone need not rebuild them.
 	output(t, "../..", "sh", "-c", `mkdir "$0/build" && cp -pR www/dist "$0/www" &&
 		cp -pR build/*.* build/stamps build/pack build/npm build/packages "$0/build"`, folder)
 	t.Setenv("MAKEFLAGS", "")
@@ -80,7 +80,7 @@ func checkNotices(t *testing.T, archive string) {
 	}
 }
 
-// What the documents say of releases, with the pages at work in three tabs.
+// Checks the documented release procedure, and runs the released pages in three tabs.
 func TestRelease(t *testing.T) {
 	tier.Nightly(t)
 	repository := host(t)
@@ -113,7 +113,7 @@ func TestRelease(t *testing.T) {
 	})
 	t.Run("go get and go install", func(t *testing.T) {
 		for _, line := range typed(t, "go get") {
-			aProgram(t, line, onGitHub+"/tabraft")
+			runGoProgram(t, line, onGitHub+"/tabraft")
 		}
 		for _, line := range typed(t, "go install") {
 			output(t, files, "sh", "-c", line)
@@ -131,12 +131,12 @@ func TestRelease(t *testing.T) {
 		for _, name := range managers[:3] {
 			useManager(t, name)
 			for _, line := range release {
-				aPage(t, line+" --ignore-scripts", "echo allow-git=root >.npmrc", "rm -r node_modules", "npm ci")
+				installInProject(t, line+" --ignore-scripts", "echo allow-git=root >.npmrc", "rm -r node_modules", "npm ci")
 			}
 		}
 		useManager(t, "pnpm")
 		for _, line := range typed(t, "pnpm add") {
-			aPage(t, line)
+			installInProject(t, line)
 		}
 	})
 	t.Run("three tabs", func(t *testing.T) {

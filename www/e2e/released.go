@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// released.go: what released versions have stored. testdata/released has a folder for each of them,
-// named after its commit. Every later version opens it whole.
+// released.go: data stored by released versions, which every later version must open without loss. testdata/released
+// has a folder for each version, named after its commit.
 //
 //	room-link.txt         the invitation to the room
 //	origin-room.json.gz   a browser's storage of the page after the room's tabs were closed
@@ -22,9 +22,8 @@ import (
 //	myraft.txtar          that work, saved as a file
 //	links.json            a link of each form
 //
-// A browser's storage has localStorage, the databases of IndexedDB, and the private files by path.
-// Of each store it has the keyPath and the rows, [key, value]. Bytes are in base64; in a row they
-// are {base64}.
+// A browser's storage consists of localStorage, the IndexedDB databases, and the OPFS files by path. Each object store
+// has its keyPath and its rows, as [key, value]. Bytes are in base64, and inside a row they are written as {base64}.
 type release string
 
 func (r release) read(t testing.TB, name string) string {
@@ -43,7 +42,7 @@ func (r release) read(t testing.TB, name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// link returns a stored link as that of a server's page.
+// link rewrites a stored link to point to the given server.
 func (s *server) link(stored string) string {
 	_, path, _ := strings.Cut(strings.TrimPrefix(stored, "http://"), "/")
 	return s.url + path

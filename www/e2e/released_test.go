@@ -12,9 +12,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// People open a room again that they last used with a released version: tabs of the browser that
-// made it, and `tabraft peer` in its folder. The room has its link and every key, and goes on as
-// the same cluster.
+// A room last used with a released version is reopened, by tabs of the browser that created it and by `tabraft peer`.
+// It keeps its link and every key, and continues as the same cluster.
 func TestReleasedRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -46,9 +45,8 @@ func TestReleasedRooms(t *testing.T) {
 	}
 }
 
-// A student goes on with the work of a released version: its files and a failed test are in the
-// browser, in a link and in a saved file, and compile. Links to lessons, stories and puzzles open
-// what they opened.
+// A student's work from a released version loads from the browser, a link and a saved file, including a failed test,
+// and compiles. Old links to lessons, scenarios and puzzles still work.
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -7,9 +7,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The browser and the signaling server are killed and restarted. One tab alone has every
-// acknowledged command, and commits, since it runs the other servers, too. The next tabs become
-// these servers.
+// The browser and the signaling server are killed and restarted. A single tab has every acknowledged command and can
+// commit, because it also runs the other servers as extras. The next tabs take those over.
 func TestBrowserAndServerKilled(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -29,7 +28,7 @@ func TestBrowserAndServerKilled(t *testing.T) {
 	first.front()
 	waitText(t, first, notice, "nothing is lost", spreadTimeout)
 	waitText(t, first, "tabraft-ring", "in this tab", spreadTimeout)
-	first.click("tabraft-banner button") // New room
+	first.click("tabraft-banner button") // the "New room" button
 	waitText(t, first, "tabraft-banner button", "Back to room", loadTimeout)
 	first.click("tabraft-banner button")
 	r.waitAlone(first, 2)

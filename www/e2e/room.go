@@ -32,7 +32,7 @@ func startRoom(t testing.TB, options browserOptions) *room {
 	return newRoom(t, startServer(t), options)
 }
 
-// newRoom is startRoom for a server that runs.
+// newRoom is like startRoom, for a server that is already running.
 func newRoom(t testing.TB, s *server, options browserOptions) *room {
 	t.Helper()
 	r := &room{browser: startBrowser(t, options), cluster: newCluster[*tab](t), t: t, server: s}

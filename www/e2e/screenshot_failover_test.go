@@ -83,7 +83,7 @@ func (rec *recording) typeInto(tb *tab, caption, command string) {
 	tb.press("\r")
 }
 
-// record adds frames of a tenth of a second each, and holds the last one for some hundredths of a second.
+// record adds frames of 100 ms each, and holds the last one for the given hundredths of a second.
 func (rec *recording) record(caption string, frames, hold int) {
 	backdrop := rec.drawBackdrop(caption)
 	for range frames {

@@ -76,7 +76,7 @@ func TestScreenshot(t *testing.T) {
 // savePictures saves the page as a picture of the manual and, unless card is empty, as a preview card.
 func (tb *tab) savePictures(picture, card string) {
 	save := func(file string) {
-		time.Sleep(2 * time.Second) // transitions end
+		time.Sleep(2 * time.Second) // lets transitions finish
 		data, err := encodePNG(tb.capture())
 		must.Succeed(tb.browser.t, err)
 		saveImage(tb.browser.t, file, data, 150_000)

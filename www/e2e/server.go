@@ -20,7 +20,7 @@ import (
 const (
 	// serverTimeout bounds the start of `tabraft serve`.
 	serverTimeout = 30 * time.Second
-	// stopTimeout bounds the graceful end of `tabraft serve`, which waits 5 s for clients.
+	// stopTimeout bounds the graceful shutdown of `tabraft serve`, which waits 5 s for clients.
 	stopTimeout = 8 * time.Second
 )
 
@@ -49,15 +49,15 @@ type server struct {
 	t    testing.TB
 	port string
 	host string // the address on which it listens; empty for all addresses
-	// flags are further flags for the next start.
+	// flags are additional flags for the next start.
 	flags []string
 	// url is the page's address without a fragment.
 	url  string
 	life *process
-	logs []*transcript // of every run
+	logs []*transcript // one for each start
 }
 
-// startServer starts a server. It ends with the test.
+// startServer starts a server. It is stopped when the test ends.
 func startServer(t testing.TB) *server {
 	t.Helper()
 	return startServerAt(t, "127.0.0.1")
@@ -81,14 +81,13 @@ func startServerAt(t testing.TB, host string) *server {
 	return s
 }
 
-// lastPort is the last port that freePort returned. The first ones are below the ports that systems
-// choose themselves.
+// lastPort is the last port that freePort returned. It starts below the ephemeral range.
 var lastPort atomic.Int32
 
 func init() { lastPort.Store(20_000) }
 
-// freePort returns a port that no other test gets. So the port stays free while a server restarts,
-// and its page finds no stored data of another test.
+// freePort returns a port that no other test gets. So it stays free while a server restarts, and its origin has no
+// other test's stored data.
 func freePort(t testing.TB) string {
 	t.Helper()
 	for {
@@ -107,7 +106,7 @@ func freePort(t testing.TB) string {
 // start starts or restarts the server on its port.
 func (s *server) start() {
 	s.t.Helper()
-	// The smoke test's program has no site in it, and serves the folder www/dist beside it.
+	// The smoke test's program has no embedded site, and serves www/dist instead.
 	life, err := startProcessWith(processOptions{dir: filepath.Dir(program(s.t))}, program(s.t),
 		append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
 	must.Succeed(s.t, err)
@@ -135,13 +134,13 @@ func tryGet(url string) error {
 	return nil
 }
 
-// kill ends the server at once, like a crash.
+// kill kills the server, simulating a crash.
 func (s *server) kill() {
 	s.life.kill()
 	s.life = nil
 }
 
-// stop ends the server like Ctrl-C.
+// stop shuts the server down with SIGINT.
 func (s *server) stop() {
 	s.t.Helper()
 	if err := s.life.interrupt(stopTimeout); err != nil {

@@ -20,11 +20,10 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// making is locked while make site runs, since its runs share a cache.
+// making serializes runs of make site, because they share a cache.
 var making sync.Mutex
 
-// makeSite writes the site as plain files into a folder. Beside them are the example todo.html and an
-// empty page, own.html.
+// makeSite builds the static site in a folder, and adds the example todo.html and an empty page, own.html.
 func makeSite(folder, signal string) error {
 	making.Lock()
 	defer making.Unlock()
@@ -36,7 +35,7 @@ func makeSite(folder, signal string) error {
 		os.WriteFile(filepath.Join(folder, "own.html"), []byte("<!doctype html><title>A page of one's own</title>"), 0o644))
 }
 
-// staticSite is the folder of a site without a signaling server. All tests use the same.
+// staticSite is the folder of a site without a signaling server. All tests share it.
 var staticSite = sync.OnceValues(func() (string, error) {
 	folder, err := filepath.Abs("../../build/test/site")
 	if err != nil {
@@ -45,12 +44,11 @@ var staticSite = sync.OnceValues(func() (string, error) {
 	return folder, makeSite(folder, "")
 })
 
-// late is a path of staticFiles that answers after 2 s. A page that waits for it comes to no event
-// meanwhile, and uses no processor time.
+// late is a path on staticFiles that responds after 2 s. A synchronous request for it blocks a page without using the
+// CPU.
 const late = "/class/raft/late"
 
-// staticFiles serves the site as plain files below a path, like GitHub Pages. It returns the address of
-// the front page.
+// staticFiles serves the static site below a path, like GitHub Pages. It returns the address of the front page.
 func staticFiles(t *testing.T) string {
 	t.Helper()
 	folder, err := staticSite()
@@ -73,8 +71,7 @@ func below(t *testing.T, path string, h http.Handler) string {
 	return strings.Replace(s.URL, "127.0.0.1", "localhost", 1) + path + "/"
 }
 
-// Without a signaling server the tabs of one browser are a cluster. Their pages say so without an
-// alarm.
+// Without a signaling server, the tabs of one browser form a cluster. Their pages mention that, but not as an alarm.
 func TestStaticSiteBelowAPath(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -140,7 +137,7 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	second.close()
 	first.close()
 
-	// The next day, one page has the list, and adds to it.
+	// A single page that is opened later still has the list, and can add to it.
 	back := b.open(site + "todo.html")
 	waitText(t, back, "ul", "thing <1>", gatherTimeout)
 	back.eval(`document.forms[0].text.value = "alone", document.forms[0].requestSubmit()`, nil)
@@ -148,8 +145,8 @@ func shareTodoList(t *testing.T, b *browser, site string) {
 	back.close()
 }
 
-// A page of plain files and a page of a server behind a proxy join one room. The server allows the
-// origin of the files. Both are below a path that they do not know.
+// A page of a static site and a page of a server behind a proxy join the same room. The server allows the static site's
+// origin. Both are served under a path prefix that they were not built for.
 func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -195,9 +192,9 @@ func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
 	})
 }
 
-// A site of plain files goes away, and so does one of two tabs. The other tab goes on alone, with a
-// new server for which it can load nothing.
-func TestGoOnWithoutTheSite(t *testing.T) {
+// A static site goes offline, and one of two tabs closes. The other tab continues alone with a new server, although it
+// cannot load any files for it.
+func TestContinueWithoutTheSite(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	to, err := url.Parse(staticFiles(t))
@@ -231,7 +228,7 @@ func TestGoOnWithoutTheSite(t *testing.T) {
 	c.waitAcked(first)
 }
 
-// Learning platforms show pages in frames with a sandbox. The stage cannot run there, and says why.
+// Learning platforms embed pages in sandboxed frames. The simulator cannot run there, and explains why.
 func TestStageInASandbox(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

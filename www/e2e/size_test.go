@@ -11,9 +11,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// maxTabProgram is the largest allowed size of tab.wasm, in MB with the fast brotli of a quick build. It is
-// meant to catch a package that is linked by accident, and is no reason to make the program slower. The test does not
-// use gzip, because its result depends on the version of Go.
+// maxTabProgram is the size limit of tab.wasm in MB, with the fast brotli of a quick build. It exists to catch
+// accidentally linked packages, and does not justify making the program slower. gzip is not used, because its output
+// depends on the Go version.
 const maxTabProgram = 1.55
 
 func TestTabProgramIsSmall(t *testing.T) {

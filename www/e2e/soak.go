@@ -8,30 +8,30 @@ import (
 	"time"
 )
 
-// soak.go: a cluster of real tabs under random faults. soak_faults.go has the kinds of faults.
+// soak.go: a cluster of real tabs under random faults. soak_faults.go defines the faults.
 
 const (
 	// soakPause is the average time between two faults.
 	soakPause = 1500 * time.Millisecond
-	// soakRemoveAfter is the setting removeAfterMs of a soak: the time after which a disconnected
-	// member is removed.
+	// soakRemoveAfter is the removeAfterMs setting of a soak test: the time after which a disconnected member is
+	// removed.
 	soakRemoveAfter = 10 * time.Second
-	// healTimeout bounds the time from the last fault until the cluster is whole. Disconnected members
-	// must be removed first.
+	// healTimeout bounds the time from the last fault until the cluster has recovered. Disconnected members must be
+	// removed first.
 	healTimeout = 4 * time.Minute
 	// lostTimeout is how long a cluster may have no leader after the last fault. Then heal opens more
 	// tabs.
 	lostTimeout = 20 * time.Second
 	// fewTabs and manyTabs bound the number of tabs.
 	fewTabs, manyTabs = 3, 7
-	// rareBag is how many bags there are for each bag with rare faults.
+	// rareBag sets how often rare faults are included: in one of rareBag bags.
 	rareBag = 3
 	// reckless is the percentage of faults that may cost the cluster its majority.
 	reckless = 10
 )
 
-// A soak is a fleet under random faults. Only the test's goroutine changes it. The end of a lasting
-// fault waits in pending.
+// A soak is a fleet under random faults. Only the test's goroutine changes it. pending holds the repairs of faults that
+// are still active.
 type soak struct {
 	*fleet
 	random  *rand.Rand
@@ -39,11 +39,11 @@ type soak struct {
 	pending []repair
 	busy    map[*tab]bool // tabs under a lasting fault
 	offline bool          // the server is down
-	bag     []fault       // the next faults, in random order; then a new bag begins
-	bags    int           // so far
+	bag     []fault       // the next faults, shuffled; refilled when empty
+	bags    int           // the number of bags used so far
 	deleted []string      // ids of the servers whose data was deleted last
 	counts  map[string]int
-	diary   []soakLogLine
+	journal []soakLogLine
 }
 
 // A soakLogLine is an event of a soak and its time.
@@ -59,11 +59,11 @@ type repair struct {
 	do   func()
 }
 
-// A fault is a kind of fault. do causes it, or returns false if it is not possible now.
+// A fault is a kind of fault. do injects it, or returns false if that is not possible now.
 type fault struct {
 	name string
 	do   func(s *soak) bool
-	tab  *tabFault // in place of do
+	tab  *tabFault // an alternative to do
 	rare bool      // only in one of rareBag bags
 }
 
@@ -72,7 +72,7 @@ func newSoak(f *fleet, seed uint64) *soak {
 		counts: map[string]int{}}
 }
 
-// run causes faults for a time.
+// run injects faults for the given duration.
 func (s *soak) run(d time.Duration) {
 	end := time.Now().Add(d)
 	next := time.Now()
@@ -97,7 +97,7 @@ func (s *soak) run(d time.Duration) {
 // upTo returns a random time below d.
 func (s *soak) upTo(d time.Duration) time.Duration { return time.Duration(s.random.Int64N(int64(d))) }
 
-// fault causes the next fault of the bag that is possible now.
+// fault injects the next fault in the bag that is currently possible.
 func (s *soak) fault() {
 	for range len(faults) {
 		if len(s.bag) == 0 {
@@ -116,9 +116,9 @@ func (s *soak) fault() {
 	}
 }
 
-// note writes into the diary.
+// note adds a line to the soak log.
 func (s *soak) note(format string, args ...any) {
-	s.diary = append(s.diary, soakLogLine{time.Now(), fmt.Sprintf(format, args...)})
+	s.journal = append(s.journal, soakLogLine{time.Now(), fmt.Sprintf(format, args...)})
 }
 
 // later adds a repair that is due after d.
@@ -136,8 +136,8 @@ func (s *soak) repair() {
 	r.do()
 }
 
-// lasting marks a tab as under a lasting fault, and calls end after a random time. If the tab is
-// closed or killed first, end is not called.
+// lasting marks a tab as having an active fault, and calls end after a random time, unless the tab is closed or killed
+// first.
 func (s *soak) lasting(tb *tab, most time.Duration, what string, end func()) {
 	s.busy[tb] = true
 	s.later(most/10+s.upTo(most), fmt.Sprintf("%s of browser %d: %s", tb, tb.browser.number, what), func() {
@@ -148,8 +148,8 @@ func (s *soak) lasting(tb *tab, most time.Duration, what string, end func()) {
 	})
 }
 
-// calm returns the tabs that run and are under no lasting fault.
-func (s *soak) calm() []*tab {
+// healthy returns the running tabs that have no active fault.
+func (s *soak) healthy() []*tab {
 	return slices.DeleteFunc(s.live(), func(tb *tab) bool {
 		if s.busy[tb] {
 			return true
@@ -159,9 +159,9 @@ func (s *soak) calm() []*tab {
 	})
 }
 
-// pick returns a random calm tab for which ok returns true, or nil.
+// pick returns a random healthy tab for which ok returns true, or nil.
 func (s *soak) pick(ok func(*tab) bool) *tab {
-	tabs := s.calm()
+	tabs := s.healthy()
 	if ok != nil {
 		tabs = slices.DeleteFunc(tabs, func(tb *tab) bool { return !ok(tb) })
 	}
@@ -180,17 +180,17 @@ func (s *soak) alone(tb *tab) bool {
 	})
 }
 
-// mayLose reports whether the cluster keeps its majority without n more servers. It also returns
-// true in reckless percent of the calls.
+// mayLose reports whether the cluster would keep its majority after losing n more servers. It also returns true at
+// random, with a probability of reckless percent.
 func (s *soak) mayLose(n int) bool {
 	if s.random.IntN(100) < reckless {
 		return true
 	}
-	calm := s.calm()
-	for _, tb := range calm {
+	healthy := s.healthy()
+	for _, tb := range healthy {
 		state, err := tb.tryState()
 		if err == nil && state.Leader != "" {
-			return min(state.Quorum.Alive, len(calm))-n >= state.Quorum.Needed
+			return min(state.Quorum.Alive, len(healthy))-n >= state.Quorum.Needed
 		}
 	}
 	return false
@@ -239,9 +239,9 @@ func (s *soak) heal() {
 	s.note("the cluster is whole, of %d", len(s.live()))
 }
 
-// written returns the diary between two times, including the changes that pages reported.
+// written returns the soak log between two times, including the changes that pages reported.
 func (s *soak) written(from, until time.Time) string {
-	lines := append(slices.Clone(s.diary), s.monitor.turns()...)
+	lines := append(slices.Clone(s.journal), s.monitor.turns()...)
 	slices.SortStableFunc(lines, func(a, b soakLogLine) int { return a.at.Compare(b.at) })
 	var out strings.Builder
 	for _, line := range lines {
@@ -252,7 +252,7 @@ func (s *soak) written(from, until time.Time) string {
 	return out.String()
 }
 
-// report returns the counts of faults, the availability and the diary of the longest outage.
+// report returns the counts of faults, the availability and the log of the longest outage.
 func (s *soak) report(history *history) string {
 	operations := history.seen()
 	var out strings.Builder

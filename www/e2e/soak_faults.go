@@ -9,16 +9,15 @@ import (
 	"github.com/chromedp/cdproto/page"
 )
 
-// soak_faults.go: the kinds of faults of a soak. Each one chooses its tab, browser or link at
-// random.
+// soak_faults.go: the faults of a soak test. Each chooses its tab, browser or link at random.
 
 const (
-	// longSleep is roughly the longest time for which a tab is suspended, longCut the same for a cut
-	// or slow link, and longAway for a closed tab or a killed server.
+	// These are approximate maximum durations: longSleep for a suspended tab, longCut for a cut or slow link, and
+	// longAway for a closed tab or a killed server.
 	longSleep = 8 * time.Second
 	longCut   = 5 * time.Second
 	longAway  = 4 * time.Second
-	// slowLink is the delay of a slow link. lossy is the share of messages that a lossy link loses.
+	// slowLink is the delay of a slow link. lossy is the fraction of messages that a lossy link drops.
 	slowLink = 200 * time.Millisecond
 	lossy    = 0.3
 )
@@ -68,13 +67,13 @@ var faults = []fault{
 	{name: "hostile peer attacks", do: (*soak).faultHostilePeer},
 }
 
-// A tabFault concerns one tab.
+// A tabFault is a fault that affects one tab.
 type tabFault struct {
 	alone  bool // the tab must have a renderer of its own
-	away   bool // the cluster is without the tab's server
-	online bool // the tab needs the signaling server, which has the page
+	away   bool // the fault takes the tab's server out of the cluster
+	online bool // the tab needs the signaling server, which serves the page
 	begin  func(s *soak, tb *tab)
-	lasts  time.Duration // roughly the longest time until end, if it is above 0
+	lasts  time.Duration // if positive, the approximate maximum time until end is called
 	end    func(s *soak, tb *tab)
 }
 
@@ -96,17 +95,15 @@ func (f *tabFault) cause(s *soak, name string) bool {
 	return true
 }
 
-// reload reloads a tab. It first starts the signaling server if that is down, since the server has
-// the page.
+// reload reloads a tab. It first starts the signaling server if that is down, because it serves the page.
 func (s *soak) reload(tb *tab) {
 	s.serve()
 	tb.reload()
 }
 
-// faultDeleted deletes all stored data of a browser. Its servers are lost, and its tabs become new
-// servers. It must not delete a majority, since committed entries would be lost. So it first ends
-// the other faults, and waits for a while until all members are well and the servers that it
-// deleted before are removed.
+// faultDeleted deletes all of a browser's stored data, so its tabs become new servers. Deleting a majority would lose
+// committed entries. So it first repairs the other faults, and waits until all members are healthy and previously
+// deleted servers have been removed.
 func (s *soak) faultDeleted() bool {
 	for len(s.pending) > 0 {
 		s.repair()
@@ -123,14 +120,14 @@ func (s *soak) faultDeleted() bool {
 }
 
 func (s *soak) deleteSaves(b *browser) bool {
-	calm, tabs := s.calm(), b.live()
-	if len(tabs) == 0 || len(calm) != len(s.live()) {
+	healthy, tabs := s.healthy(), b.live()
+	if len(tabs) == 0 || len(healthy) != len(s.live()) {
 		return false
 	}
 	var ids []string
-	for _, tb := range calm {
+	for _, tb := range healthy {
 		state, err := tb.tryState()
-		if err != nil || len(state.Members) != len(calm) || state.Quorum.Voters != min(len(calm), mostVoters) ||
+		if err != nil || len(state.Members) != len(healthy) || state.Quorum.Voters != min(len(healthy), maxVoters) ||
 			state.Quorum.Alive != state.Quorum.Voters ||
 			len(tabs) > state.Quorum.Voters-state.Quorum.Needed ||
 			slices.ContainsFunc(state.Members, func(m Member) bool { return slices.Contains(s.deleted, m.ID) }) {
@@ -228,7 +225,7 @@ func (s *soak) faultKillBrowser() bool {
 	return true
 }
 
-// kill ends a browser and its stopped renderers.
+// kill kills a browser and its suspended renderers.
 func (s *soak) kill(b *browser) {
 	for _, tb := range b.live() {
 		if s.busy[tb] && tb.renderer != 0 {
@@ -251,7 +248,7 @@ func (s *soak) faultKillAll() bool {
 }
 
 // faultLink sets a fault on the link between two tabs for a while, in one direction or both.
-func (s *soak) faultLink(fault, mended string) bool {
+func (s *soak) faultLink(fault, healed string) bool {
 	tb := s.pick(nil)
 	if tb == nil {
 		return false
@@ -274,10 +271,10 @@ func (s *soak) faultLink(fault, mended string) bool {
 	lasts := longCut/10 + s.upTo(longCut)
 	s.note("the link of %v of browser %d to %s becomes %s for %v", tb, tb.browser.number, peer, fault,
 		lasts.Round(time.Millisecond))
-	// The page itself mends the link, since the tab may be stopped then and would not answer the test.
+	// The page heals the link on a timer, because the tab may be suspended by then and unable to answer the test.
 	tb.eval(fmt.Sprintf("tabraft.link(%[1]q, %[2]s).then(() => { setTimeout(() => tabraft.link(%[1]q, "+
 		"%[3]s).catch(() => {}), %[4]d); })",
-		peer, fault, mended, lasts.Milliseconds()), nil)
+		peer, fault, healed, lasts.Milliseconds()), nil)
 	return true
 }
 
@@ -300,6 +297,5 @@ func (s *soak) serve() {
 	}
 }
 
-// deleteStored deletes the page's stored data in a browser, as people do. The browser's servers
-// stop.
+// deleteStored deletes the page's stored data in a browser, as a user would. The browser's servers stop.
 const deleteStored = `indexedDB.deleteDatabase("tabraft"), true`

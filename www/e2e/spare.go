@@ -10,9 +10,9 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// A spare is a running browser that a test has finished with. Another test takes it, since starting
-// a browser costs as much processor time as two tabs. The next test's pages have another port, and
-// so another origin. So they do not find the last test's stored data.
+// A spare is a running browser that a test has finished with. The next test reuses it, because starting a browser costs
+// as much CPU time as two tabs. That test's pages have a different port and origin, so they see none of the earlier
+// stored data.
 type spare struct {
 	profile string
 	ctx     context.Context
@@ -38,8 +38,8 @@ func (b *browser) takeSpare() bool {
 	return true
 }
 
-// leave closes all tabs but the first blank one and keeps the browser for another test. It returns
-// false for a browser that is not like a new one.
+// leave closes all tabs except the first blank one, and returns the browser to the pool. It returns false if the
+// browser cannot be reused.
 func (b *browser) leave() bool {
 	if !b.options.plain() || b.restarted || !b.running() || b.t.Failed() {
 		return false
@@ -55,7 +55,7 @@ func (b *browser) leave() bool {
 		}
 		for _, id := range ids {
 			if id != first {
-				// A page that closes by itself meanwhile gives an error.
+				// Ignore the error from a page that has closed itself meanwhile.
 				_, _ = chromedp.CallBrowser(b.ctx, target.CloseTarget, target.CloseTargetParams{TargetID: id})
 			}
 		}
@@ -69,7 +69,7 @@ func (b *browser) leave() bool {
 	return true
 }
 
-// endSpares ends all spare browsers, after the last test.
+// endSpares stops all spare browsers after the last test.
 func endSpares() {
 	for _, s := range spares.all {
 		b := browser{profile: s.profile, ctx: s.ctx, cancel: s.cancel}

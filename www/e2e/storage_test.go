@@ -32,7 +32,7 @@ func waitInFlight(t testing.TB, tb anyTab) {
 	waitTrue(t, tb, "commands in flight", identityTimeout, "e2eAcked.length >= 50")
 }
 
-// little is a quota in bytes that a server soon reaches.
+// little is a quota, in bytes, that a server reaches quickly.
 const little = 4 << 20
 
 // A failure is a way in which storage fails.
@@ -42,7 +42,7 @@ type failure struct {
 	fail               func(tb *tab)
 }
 
-// failures lose no data.
+// failures lists the storage failures that lose no data.
 var failures = []failure{
 	{name: "quota reached", cause: "full", words: "resumes automatically when there is space",
 		quota: little, fail: func(*tab) {}}, // the commands in flight fill the storage
@@ -65,8 +65,8 @@ func (b *browser) quota(origin string, bytes float64) {
 	mustCall(b.keeper, storage.OverrideQuotaForOrigin, p)
 }
 
-// The storage of the only server of a cluster fails while commands are in flight. Afterwards the
-// server still has every acknowledged command. It needs a reload, except after a full disk.
+// A single server's storage fails while commands are in flight. Afterwards the server still has every acknowledged
+// command. It needs a reload to resume, except after a full disk.
 func TestOnlyServerSurvivesStorageFailure(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -109,7 +109,7 @@ func TestDataDeleted(t *testing.T) {
 		{name: "database deleted", cause: "cleared", words: "deleted from this browser", fail: func(tb *tab) { tb.eval(deleteStored, nil) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			// A spare browser could know this origin already from the last cause.
+			// Use a fresh profile, because a spare browser may have data for this origin from the previous case.
 			tb := startBrowser(t, browserOptions{profile: profileDir(t)}).open(link)
 			r.waitLeader(identityTimeout, 3, tabs[0], tabs[1], tb)
 			before := tb.state().ID
@@ -123,7 +123,7 @@ func TestDataDeleted(t *testing.T) {
 			tabs[0].eval(fmt.Sprintf("tabraft.remove(%q)", before), nil)
 			r.waitLeader(identityTimeout, 3, tabs[0], tabs[1], tb)
 			r.waitAcked(tabs[0], tabs[1], tb)
-			// The next cause needs a new third server.
+			// The next case needs a new third server.
 			last := tb.state().ID
 			tb.close()
 			tabs[0].eval(fmt.Sprintf("tabraft.remove(%q)", last), nil)
@@ -132,8 +132,8 @@ func TestDataDeleted(t *testing.T) {
 	}
 }
 
-// failInFlight lets the storage of a tab fail while commands are in flight, and notes those that were acknowledged.
-// The tab must say what has happened.
+// failInFlight makes a tab's storage fail while commands are in flight, and records the acknowledged ones. The tab must
+// report the failure.
 func (r *room) failInFlight(tb *tab, f failure) {
 	t := r.t
 	t.Helper()
@@ -156,8 +156,8 @@ func (r *room) failInFlight(tb *tab, f failure) {
 	}
 }
 
-// holdServers begins a transaction that does not end, like the transaction of a tab that was
-// stopped. It blocks the store from which all tabs take their server.
+// holdServers starts a transaction that never finishes, as a suspended tab might. It blocks the object store from which
+// tabs claim their servers.
 const holdServers = `new Promise((resolve, reject) => {
 	const request = indexedDB.open("tabraft");
 	request.onerror = () => reject(request.error);
@@ -168,8 +168,8 @@ const holdServers = `new Promise((resolve, reject) => {
 	};
 })`
 
-// A tab blocks the storage. A new tab then says that it waits for the storage, and starts by itself
-// when the blocking tab is closed. A restart of an open tab is not delayed.
+// While one tab blocks the storage, a new tab reports that it is waiting, and starts automatically when the blocking
+// tab closes. Restarting an open tab is not delayed.
 func TestStorageIsBusy(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

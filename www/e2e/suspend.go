@@ -9,16 +9,16 @@ import (
 	"github.com/chromedp/cdproto/page"
 )
 
-// suspend.go: tabs that are suspended and wake, like the tabs of a laptop that sleeps, and tabs that are discarded.
+// suspend.go: suspends and resumes tabs, as a sleeping laptop does, and discards tabs.
 
-// A suspension is a way to stop a tab without ending it.
+// A suspension is a way to pause a tab without closing it.
 type suspension struct {
 	name        string
 	begin, wake func(*tab)
 }
 
-// suspensions are the two ways. A stopped renderer process can leave work open in the browser, such
-// as a transaction. A page that the browser freezes is suspended in an orderly way.
+// suspensions lists the two ways. Stopping the renderer process can leave work unfinished, such as a transaction.
+// Freezing the page suspends it cleanly.
 var suspensions = []suspension{
 	{"stopped process", func(tb *tab) { tb.signal(syscall.SIGSTOP) }, func(tb *tab) { tb.signal(syscall.SIGCONT) }},
 	{"frozen page", func(tb *tab) { tb.lifecycle(page.SetWebLifecycleStateStateFrozen) },
@@ -53,9 +53,9 @@ func (tb *tab) crash() {
 	}
 }
 
-// discard does to a tab what browsers do to hidden ones when memory is short: the page's process ends without a word, and
-// the page loads again when somebody returns. Browsers wait for minutes before that, and discard only until
-// the JavaScript kept is true. The result is the tab from then on.
+// discard imitates a browser discarding a hidden tab under memory pressure: the process is killed without notice, and
+// the page reloads when the user returns. Browsers wait minutes before they do that, but discard waits only until the
+// JavaScript expression kept is true. It returns the new tab.
 func (tb *tab) discard(kept string) *tab {
 	b := tb.browser
 	b.t.Helper()

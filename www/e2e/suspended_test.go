@@ -21,15 +21,15 @@ func suspendDurations() []time.Duration {
 // longForm reports whether tests run in their long form.
 func longForm() bool { return os.Getenv("TABRAFT_LONG") != "" }
 
-// A follower and then the leader are suspended and wake, while clients use all tabs. No
-// acknowledged command is lost, and no term has two leaders. A woken server does not depose the
-// leader, and it answers the command that it got before its sleep.
+// A follower and then the leader are suspended and resumed under client load. No acknowledged command is lost, and no
+// term has two leaders. A resumed server does not depose the leader, and answers the command that it received before
+// the suspension.
 func TestSuspended(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	for _, way := range suspensions {
-		for _, nap := range suspendDurations() {
-			t.Run(fmt.Sprintf("%s, %v", way.name, nap), func(t *testing.T) {
+		for _, duration := range suspendDurations() {
+			t.Run(fmt.Sprintf("%s, %v", way.name, duration), func(t *testing.T) {
 				r := startRoom(t, browserOptions{})
 				tabs := r.openTabs(3)
 				w := newMonitor(t)
@@ -39,8 +39,8 @@ func TestSuspended(t *testing.T) {
 					l.use(tb, 1)
 				}
 				for _, leads := range []bool{false, true} {
-					for round := 1; !suspendOne(r, tabs, way, nap, leads, l, w); round++ {
-						if round == restless {
+					for round := 1; !suspendOne(r, tabs, way, duration, leads, l, w); round++ {
+						if round == suspendAttempts {
 							t.Fatalf("leaders changed by themselves %d times while a follower slept: this machine is too busy", round)
 						}
 					}
@@ -54,14 +54,13 @@ func TestSuspended(t *testing.T) {
 	}
 }
 
-// restless is how many times the test tries to suspend a follower. On a very busy machine the
-// leader can change meanwhile for other reasons, and the test must try again.
-const restless = 5
+// suspendAttempts is the number of attempts to suspend a follower. On a very busy machine the leader may change for
+// other reasons, which forces a retry.
+const suspendAttempts = 5
 
-// suspendOne suspends the leader or a follower once. It reports whether the leader of the other
-// tabs stayed the same during the sleep. Only then can the test see whether the woken server
-// disturbs them.
-func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads bool, l *load, w *monitor) (calm bool) {
+// suspendOne suspends the leader or a follower once. It reports whether the other tabs kept their leader during the
+// suspension, because only then can the test tell whether the resumed server disrupts them.
+func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load, w *monitor) (stable bool) {
 	t := r.t
 	t.Helper()
 	leader := r.waitCluster(3, tabs...)
@@ -71,7 +70,7 @@ func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads b
 	}
 	awake := except(tabs, asleep)
 	before, id := awake[0].state(), asleep.state().ID
-	// The links are cut, so that the command has no answer yet when the tab falls asleep.
+	// Cut the links, so that the command is still pending when the tab is suspended.
 	asleep.eval("tabraft.isolate(true)", nil)
 	key := fmt.Sprintf("asked before a sleep, leader %v, term %d", leads, before.Term)
 	answer := l.ask(asleep, key)
@@ -93,24 +92,24 @@ func suspendOne(r *room, tabs []*tab, way suspension, nap time.Duration, leads b
 		}
 		return nil
 	})
-	time.Sleep(time.Until(began.Add(nap))) // the length of the sleep
+	time.Sleep(time.Until(began.Add(duration))) // the duration of the suspension
 	between := awake[0].state()
 	// On a very busy machine the leader can change for other reasons.
-	calm = leads || between.Leader == before.Leader && between.Term == before.Term
+	stable = leads || between.Leader == before.Leader && between.Term == before.Term
 	heard := len(w.all())
 	way.wake(asleep)
-	t.Logf("a command asked before the tab slept for %v: %s", nap, answer(commandTimeout))
+	t.Logf("a command asked before the tab slept for %v: %s", duration, answer(commandTimeout))
 	now := r.waitCluster(3, tabs...).state()
 	campaigned := slices.ContainsFunc(w.all()[heard:], func(s statusReport) bool {
 		return s.ID == id && s.Term > between.Term && (s.Role == "candidate" || s.Role == "leader")
 	})
-	if calm && campaigned {
+	if stable && campaigned {
 		t.Errorf("the woken server campaigned: leader %s of term %d became %s of %d", between.Leader, between.Term, now.ID, now.Term)
 	}
 	if how := l.ask(asleep, fmt.Sprintf("asked after a sleep, leader %v, term %d", leads, before.Term))(commandTimeout); how != string(answered) {
 		t.Errorf("a command of the woken tab: %s", how)
 	}
-	return calm
+	return stable
 }
 
 // answeredBy counts the answered commands of these tabs' clients.
@@ -128,9 +127,8 @@ func (l *load) answeredBy(tabs []*tab) int {
 	return n
 }
 
-// A leader that is stopped at a random point of its work does not block the other servers: they
-// elect a new leader and commit. One stop in a hundred interrupts a save, which must not block the
-// other tabs of the browser.
+// Suspending the leader at a random point does not block the other servers, which elect a new leader and commit. About
+// 1% of suspensions interrupt a save, which must not block the browser's other tabs.
 func TestStoppedLeaders(t *testing.T) {
 	tier.Nightly(t)
 	r := startRoom(t, browserOptions{})

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// People who report a problem say which build they have.
+// Bug reports need to identify the build.
 func TestVersionNamesTheCommit(t *testing.T) {
 	tier.Browser(t)
 	if exec.Command("git", "rev-parse", "HEAD").Run() != nil {

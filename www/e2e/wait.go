@@ -10,17 +10,16 @@ import (
 )
 
 const (
-	// pollEvery is the time between two checks of a condition. The longer waitFor waits, the less often it
-	// checks, since each check takes processor time from what it waits for.
+	// pollEvery is the initial interval between checks of a condition. waitFor backs off, because each check takes CPU
+	// time from the work that it waits for.
 	pollEvery, pollSlowly = 50 * time.Millisecond, 250 * time.Millisecond
 	// loadTimeout bounds the loading of a page and the start of its program,
 	// on a busy machine.
 	loadTimeout = 2 * time.Minute
 )
 
-// waitFor calls condition until it returns nil, and returns how long that took. The error of
-// condition says what is missing. After the limit the test fails with the last error. A wait of
-// more than half its limit is logged.
+// waitFor polls condition until it returns nil, and returns how long that took. The condition's error describes what is
+// missing, and the test fails with the last one after the limit. Waits longer than half the limit are logged.
 func waitFor(t testing.TB, what string, limit time.Duration, condition func() error) time.Duration {
 	t.Helper()
 	start := time.Now()
@@ -44,9 +43,9 @@ func waitFor(t testing.TB, what string, limit time.Duration, condition func() er
 const (
 	// notice is the banner. It says what is wrong and what to do.
 	notice = "tabraft-banner"
-	// answers has the answers to the console line's commands.
+	// answers holds the output of console commands.
 	answers = "tabraft-console"
-	// theMap has the keys and values. It is drawn after a click on showMap.
+	// theMap shows the keys and values, after a click on showMap.
 	theMap  = "tabraft-map"
 	showMap = `[aria-controls="panel-tabraft-map"]`
 )
@@ -66,7 +65,7 @@ func waitText(t testing.TB, tb anyTab, part, words string, limit time.Duration) 
 	return text
 }
 
-// waitState waits until all tabs have a state as wanted.
+// waitState waits until the state of every tab satisfies a condition.
 func waitState[T anyTab](
 	t testing.TB, what string, limit time.Duration, wanted func(s State) bool, tabs ...T,
 ) time.Duration {
@@ -81,7 +80,7 @@ func waitState[T anyTab](
 	})
 }
 
-// waitTrue waits until JavaScript gives true. Any other value is reported as the reason.
+// waitTrue waits until a JavaScript expression is true. Any other value is reported as the reason for a failure.
 func waitTrue(t testing.TB, tb evaluator, what string, limit time.Duration, condition string) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("%v: %s", tb, what), limit, func() error {
@@ -93,13 +92,13 @@ func waitTrue(t testing.TB, tb evaluator, what string, limit time.Duration, cond
 	})
 }
 
-// contains is strings.Contains without regard to case.
+// contains is a case-insensitive strings.Contains.
 func contains(text, part string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(part))
 }
 
-// undisturbed checks something that holds unless the machine stalls or the browser drops a closing page's last message.
-// A fault of the product makes every attempt fail, so the gate allows several. The nightly tier allows one.
+// undisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's last
+// message. A real bug fails every attempt, so the gate allows several. The nightly tier allows one.
 func undisturbed(t *testing.T, attempt func() error) {
 	t.Helper()
 	attempts := 4

@@ -5,13 +5,13 @@ import (
 	"strconv"
 )
 
-// weakPart is the part of a processor in percent that all browsers get together, or 0 for all processors: see
-// make bench-weak.
+// weakPart is the CPU quota of all browsers together, in percent of a processor, or 0 for no limit: see make
+// bench-weak.
 var weakPart, _ = strconv.Atoi(os.Getenv("TABRAFT_PROCESSOR"))
 
-// asWeak runs a program in the control group of a weak computer. The group gets its part of a processor in periods of
-// 10 ms, as small as those in which a slow processor works, and also while other programs want it. The older form of
-// control groups has one tree for each kind, and there the memory stays as it is.
+// asWeak runs a program in a control group that simulates a slow computer. The quota applies in short periods of 10 ms,
+// so that it resembles a slow processor, and holds even when other programs compete. Under cgroup v1, memory is not
+// limited.
 const asWeak = `set -e
 quota=$(($0 * 100))
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
@@ -30,7 +30,7 @@ fi
 echo $$ >$group/cgroup.procs
 exec "$@"`
 
-// runWeak returns the program and arguments that run a browser as on a weak computer.
+// runWeak returns the program and arguments that run a browser as if on a slow computer.
 func runWeak(program string, args ...string) (string, []string) {
 	return "sh", append([]string{"-c", asWeak, strconv.Itoa(weakPart), program}, args...)
 }

@@ -28,9 +28,9 @@ const (
 	webkitScripts = 10 * time.Minute
 )
 
-// A webkit is a running MiniBrowser, the small browser of WebKitGTK, with its WebDriver
-// (https://w3c.github.io/webdriver/). Its engine is that of Safari, with two differences: Debian's
-// has no WebRTC, and a driven one stores nothing in files, like a private window.
+// A webkit is a running MiniBrowser, WebKitGTK's minimal browser, with its WebDriver
+// (https://w3c.github.io/webdriver/). It has Safari's engine, with two differences: Debian's build has no WebRTC, and
+// under automation it stores nothing on disk, like a private window.
 //
 // The driver takes one command at a time. New tabs open behind the first one, and stay hidden.
 type webkit struct {
@@ -39,7 +39,7 @@ type webkit struct {
 	driver  *process
 	session string // address of the session
 
-	mu      sync.Mutex // held during a command and the choice of its tab
+	mu      sync.Mutex // held while selecting a tab and running a command
 	current string     // handle of the tab that gets the commands
 	tabs    []*webkitTab
 }
@@ -52,7 +52,7 @@ type webkitTab struct {
 	handle  string
 }
 
-var _ hands = (*webkitTab)(nil)
+var _ interactiveTab = (*webkitTab)(nil)
 
 // webkitPath returns the MiniBrowser to start. Without a MiniBrowser it skips the test.
 func webkitPath(t testing.TB) string {
@@ -65,7 +65,7 @@ func webkitPath(t testing.TB) string {
 	return path
 }
 
-// startWebKit starts a WebKit with one tab. It ends with the test.
+// startWebKit starts a WebKit with one tab. It is stopped when the test ends.
 func startWebKit(t testing.TB) *webkit {
 	t.Helper()
 	path := webkitPath(t)
@@ -79,7 +79,7 @@ func startWebKit(t testing.TB) *webkit {
 		return p
 	}
 	artifactFolder(t)
-	// Safari has the private file system, which this MiniBrowser has switched off.
+	// Enable OPFS, which Safari has but MiniBrowser disables by default.
 	w.life = start(path, "--automation", "--features=+FileSystem,+StorageAPI",
 		"--enable-write-console-messages-to-stdout=true")
 	w.driver = start("WebKitWebDriver", "--port="+port, "--target="+inspector)
@@ -189,7 +189,7 @@ func (tb *webkitTab) navigate(url string) {
 	}
 }
 
-// close closes the tab like a click on its x.
+// close closes the tab as its close button would.
 func (tb *webkitTab) close() {
 	tb.t.Helper()
 	tb.mustDo(http.MethodDelete, "/window", nil, nil)
@@ -239,8 +239,8 @@ func (tb *webkitTab) press(keys string) {
 		"actions": strokes}}}, nil)
 }
 
-// saveArtifacts writes the browser's output, with the consoles of its pages, and the state of every
-// tab. It writes a picture of the first tab, which is not hidden.
+// saveArtifacts writes the browser's output, with the consoles of its pages, and the state of every tab. It writes a
+// screenshot of the first tab, which is not hidden.
 func (w *webkit) saveArtifacts() {
 	keep(w.t, "webkit.txt", []byte(w.life.output.String()+w.driver.output.String()))
 	for _, tb := range w.tabs {

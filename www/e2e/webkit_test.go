@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// WebKit is the engine of Safari. The first lesson works there, a student fills the first gap in the
-// lab's page, and three tabs are a cluster, although Debian's WebKit has no WebRTC. The long form also
-// compiles the Raft and passes the first test, which can take two minutes on a busy machine.
+// In WebKit, Safari's engine, the first lesson works, a student can fill the first gap, and three tabs form a cluster
+// even though Debian's build has no WebRTC. The long form also compiles the Raft and passes the first test, which can
+// take two minutes on a busy machine.
 func TestWebKit(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -6,11 +6,11 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// withoutWebRTC does what privacy extensions do.
+// withoutWebRTC disables WebRTC as privacy extensions do.
 const withoutWebRTC = `window.RTCPeerConnection = function () {}`
 
-// In a Chromium without WebRTC, tabs are a cluster, and the page says calmly that others cannot
-// join. A guest from another browser without WebRTC learns why it cannot join.
+// In a Chromium without WebRTC, tabs still form a cluster, and the page notes without an alarm that others cannot join.
+// A guest in another such browser is told why it cannot join.
 func TestWithoutWebRTC(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

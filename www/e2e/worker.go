@@ -12,16 +12,16 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// worker.go: JavaScript in the Worker in which a tab's server runs.
+// worker.go: runs JavaScript in the Worker that hosts a tab's server.
 
-// noteWorker notes the Workers of the tab's present page. The first one runs the page's own server,
-// the others run servers of closed tabs.
+// noteWorker records the Workers of the tab's current page. The first runs the page's own server, and the others run
+// extras.
 func (tb *tab) noteWorker(event any) {
 	tb.mu.Lock()
 	defer tb.mu.Unlock()
 	switch event := event.(type) {
 	case *target.EventAttachedToTarget:
-		// Workers of a sandbox begin with blob:null.
+		// The URLs of sandboxed Workers begin with blob:null.
 		if event.TargetInfo.Type == "worker" && strings.HasPrefix(event.TargetInfo.URL, "blob:http") {
 			tb.workers = append(tb.workers, event)
 		}
@@ -42,9 +42,9 @@ func (tb *tab) server() *tab {
 	err := errors.New("there is none")
 	var ctx context.Context
 	var cancel context.CancelFunc
-	for _, w := range workers { // that of a crashed page may still be listed
+	for _, w := range workers { // a crashed page's Worker may still be listed
 		ctx, cancel = chromedp.NewContext(b.ctx, chromedp.WithTargetID(w.TargetInfo.TargetID), chromedp.WithDetachOnCancel())
-		if err = chromedp.Do(ctx); err == nil { // without the timeout of a call, since the tab stays attached
+		if err = chromedp.Do(ctx); err == nil { // no call timeout, because the tab stays attached
 			break
 		}
 		cancel()
@@ -67,7 +67,7 @@ func (tb *tab) failSaves(name string) {
 	}`, name), nil)
 }
 
-// restoreSaves ends failSaves.
+// restoreSaves undoes failSaves.
 func (tb *tab) restoreSaves() {
 	tb.browser.t.Helper()
 	tb.server().eval(`FileSystemSyncAccessHandle.prototype.write = self.write, true`, nil)

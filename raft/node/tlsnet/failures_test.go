@@ -16,7 +16,7 @@ import (
 	"tabraft/raft"
 )
 
-func TestRepeatedFailureIsLoggedOnceAMinute(t *testing.T) {
+func TestRepeatedFailureIsLoggedOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		s := &memoryNetwork{houses: map[string]*memoryListener{}}

@@ -34,7 +34,7 @@ func certificate(t *testing.T) *tls.Config {
 	must.Succeed(t, err)
 	is := &x509.Certificate{
 		SerialNumber: big.NewInt(1), DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1<<33, 0), // the tests' time begins in 2000
+		NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1<<33, 0), // virtual time starts in the year 2000
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, IsCA: true, BasicConstraintsValid: true,
 	}
 	signed, err := x509.CreateCertificate(rand.Reader, is, is, public, private)
@@ -52,7 +52,7 @@ func certificate(t *testing.T) *tls.Config {
 	return config
 }
 
-// memoryNetwork connects transports inside the test. A listener's address is its place in it.
+// memoryNetwork connects transports in memory, by their listeners' addresses.
 type memoryNetwork struct {
 	mu     sync.Mutex
 	houses map[string]*memoryListener
@@ -100,7 +100,7 @@ func (s *memoryNetwork) dial(ctx context.Context, address string) (net.Conn, err
 	}
 }
 
-// last is a state machine: the last command.
+// last is a state machine that keeps only the last command.
 type last struct{ command []byte }
 
 func (l *last) Apply(_ uint64, command []byte) []byte {
@@ -110,7 +110,7 @@ func (l *last) Apply(_ uint64, command []byte) []byte {
 func (l *last) Snapshot() []byte          { return l.command }
 func (l *last) Restore(data []byte) error { l.command = append([]byte(nil), data...); return nil }
 
-// run starts a founder of a cluster of three.
+// run starts an initial member of a three-server cluster.
 func run(t *testing.T, id raft.ID, transport *Transport) *node.Node {
 	t.Helper()
 	storage := node.NewMemoryStorage(0)
@@ -133,7 +133,7 @@ func commit(t *testing.T, n *node.Node, command string) {
 	}
 }
 
-// Three servers find one another over real sockets. Of two servers, the later one knows the earlier one's address.
+// Three servers connect over real sockets. Each knows only the addresses of those that started before it.
 func TestClusterOverSockets(t *testing.T) {
 	tier.Long(t)
 	secure := certificate(t)
@@ -168,7 +168,7 @@ func three(t *testing.T) (*memoryNetwork, []*Transport, []*node.Node) {
 	return town, all, nodes
 }
 
-func TestConnectionsComeBack(t *testing.T) {
+func TestConnectionsAreReestablished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town, all, nodes := three(t)
 		commit(t, nodes[0], "before")
@@ -183,14 +183,14 @@ func TestConnectionsComeBack(t *testing.T) {
 	})
 }
 
-// The last frame of a leader that ends lets another server lead.
+// A leader's final frame is sent before it shuts down, so that another server can take over.
 func TestLastFrameIsSent(t *testing.T) {
 	secure := certificate(t)
 	client := secure.Clone()
 	client.ServerName = "localhost"
 	over, end := context.WithCancel(t.Context())
 	end()
-	for range 20 { // the choice of select is random
+	for range 20 { // repeated, because select chooses at random
 		a, b := net.Pipe()
 		l := newLink(2, 1, tls.Client(a, client))
 		l.send([]byte("last"))
@@ -211,8 +211,8 @@ func TestLastFrameIsSent(t *testing.T) {
 	}
 }
 
-// An outsider has a certificate, but not one of the cluster's authority.
-func TestStrangerIsRefused(t *testing.T) {
+// The outsider's certificate is not signed by the cluster's CA.
+func TestUntrustedCertificateIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town, _, nodes := three(t)
 		commit(t, nodes[0], "x")
@@ -250,7 +250,7 @@ func TestRecordsHaveLimits(t *testing.T) {
 	}
 }
 
-// A computer without power sends nothing, not even that the connection has ended.
+// A computer that loses power does not close its connections, so they must time out.
 func TestSilentConnectionEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town, all, nodes := three(t)
@@ -272,8 +272,8 @@ func TestSilentConnectionEnds(t *testing.T) {
 	})
 }
 
-// Two servers that call one another at the same time keep one connection, the same at both ends.
-func TestBothCallAtOnce(t *testing.T) {
+// Two servers that dial each other simultaneously both keep the same single connection.
+func TestSimultaneousDial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, all, nodes := three(t)
 		commit(t, nodes[0], "x")

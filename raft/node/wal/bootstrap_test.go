@@ -18,8 +18,8 @@ func (echo) Apply(_ uint64, command []byte) []byte { return command }
 func (echo) Snapshot() []byte                      { return nil }
 func (echo) Restore([]byte) error                  { return nil }
 
-// A program founds a cluster, and its first server leads at the first start.
-func TestFounderLeadsAtTheFirstStart(t *testing.T) {
+// The server that bootstraps a cluster becomes its leader on the first start.
+func TestBootstrappedServerLeadsAtTheFirstStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, newMemory(nil).store())
 		defer l.Close()

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// A server stores an entry in a directory, ends, and finds the entry there. With node.Config.Storage
-// a node does all of this.
+// A server saves an entry in a directory, shuts down, and reads the entry back. A node does all of this through
+// node.Config.Storage.
 func Example() {
 	path, err := os.MkdirTemp("", "wal")
 	if err != nil {

@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-// lossy is a File of a system that, like Linux, forgets unwritten pages after a failed sync: later
-// reads still return them, and later syncs do not write them.
+// lossy is a File that, like Linux, marks dirty pages clean after a failed sync. Later reads still return them, but
+// later syncs do not write them.
 type lossy struct {
 	*memoryFile
 	fail bool
-	lost [][2]int // ranges that no sync writes any more
+	lost [][2]int // ranges that no later sync will write
 	from int      // the first byte written since the last sync
 }
 
@@ -39,7 +39,7 @@ func (f *lossy) Sync() error {
 	return nil
 }
 
-// A save that failed must not come back as durable in the next run.
+// A failed save must not appear durable after a restart.
 func TestFailedSyncIsNotRead(t *testing.T) {
 	m := newMemory(nil)
 	a := &lossy{memoryFile: &m.a, from: 1 << 30}
@@ -60,7 +60,7 @@ func TestFailedSyncIsNotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	m.lose(0) // power
+	m.lose(0) // power failure
 	again, err := Open(m.store())
 	if err != nil {
 		t.Fatalf("after a power failure: %v", err)

@@ -49,10 +49,10 @@ func (m *memory) step() error {
 	return nil
 }
 
-// lose simulates a power failure. share is the part of the unsynced changes that reached the disk.
+// lose simulates a power failure. share is the fraction of unsynced changes that reached the disk.
 func (m *memory) lose(share float64) {
 	for _, f := range []*memoryFile{&m.a, &m.b} {
-		// Bytes reach the disk from the beginning on. The file has its old length or its new one.
+		// A prefix of the changed bytes reaches the disk. The file has either its old length or its new one.
 		changed := int(float64(len(f.now)) * share)
 		left := slices.Clone(f.durable)
 		if share == 1 || len(f.now) > len(f.durable) {

@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// replaceWhileSaving saves the entries 1 to 6, and prepares a snapshot of entry 2 meanwhile, whose save has entry 7.
-// It returns the states after each step, and how many of them were acknowledged.
+// replaceWhileSaving saves entries 1 to 6 while it prepares a snapshot at entry 2, and then saves that snapshot with
+// entry 7. It returns the state after each step, and the number of acknowledged steps.
 func replaceWhileSaving(l *Log, files *Files) (states []raft.Stored, acknowledged int) {
 	all, last := stateAfter(7), nthSnapshot(7, 2)
 	last.Entries = all.Entries[2:]
@@ -24,7 +24,7 @@ func replaceWhileSaving(l *Log, files *Files) (states []raft.Stored, acknowledge
 				acknowledged++
 			}
 		}
-		switch n { // an error only makes the last save longer
+		switch n { // an error only means that the last save writes more
 		case 4:
 			_ = l.Prepare(last.Snapshot, all.Entries[2:3])
 		case 6:

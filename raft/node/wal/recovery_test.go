@@ -78,7 +78,7 @@ func TestDirNoticesTruncationBetweenRecords(t *testing.T) {
 		t.Errorf("an intact directory: %+v", r)
 	}
 	must.Succeed(t, os.Truncate(filepath.Join(path, logNames[0]), ends[2]))
-	for range 2 { // until the node clears it
+	for range 2 { // the evidence remains until the node clears it
 		if r := recoveryOf(t, path); r.Lost == "" {
 			t.Errorf("a truncated log: %+v", r)
 		}
@@ -172,7 +172,7 @@ func TestDirNoticesACopyOverItsFilesByTheMarker(t *testing.T) {
 	}
 }
 
-// The copy was taken while the server ran, and the server was killed later, so the marker is the same.
+// The copy was taken while the server was running, and the server was killed later, so both have the same marker.
 func TestDirNoticesACopyOverItsFilesByTheSeal(t *testing.T) {
 	path := t.TempDir()
 	fillDir(t, path)

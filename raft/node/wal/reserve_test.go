@@ -18,8 +18,8 @@ type warningLog struct {
 
 func (c warningLog) Warn(message string, pairs ...any) { c.t.Error(message, pairs) }
 
-// The process ends after records of several sizes, so that they end at each letter of the padding, at its end, and
-// beyond it.
+// The process dies after records of various sizes, so that the log ends at each byte of the padding pattern, at the end
+// of the padding, and beyond it.
 func TestPaddingIsNoDamage(t *testing.T) {
 	path := t.TempDir()
 	file := filepath.Join(path, logNames[0])

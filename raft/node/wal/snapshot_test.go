@@ -84,8 +84,7 @@ func TestLogStaysShort(t *testing.T) {
 	}
 }
 
-// Saves that wait when a snapshot comes are not written. They are reported done with the snapshot,
-// in order.
+// Pending saves are not written if a snapshot supersedes them. They complete in order together with the snapshot.
 func TestSnapshotReplacesPendingSaves(t *testing.T) {
 	m, l, f := openSlow(t)
 	var r reports
@@ -107,9 +106,9 @@ func TestSnapshotReplacesPendingSaves(t *testing.T) {
 	}
 }
 
-// A crash cannot damage bytes that were written before the file became the log. If they are
-// damaged, the server must refuse the log, not cut it off and forget its state.
-func TestDamagedSnapshotIsNotCutOff(t *testing.T) {
+// A crash cannot damage bytes that were written before the file became the log. So if they are damaged, the server must
+// reject the log instead of truncating it and losing state.
+func TestDamagedSnapshotIsNotTruncated(t *testing.T) {
 	m := newMemory(nil)
 	files := m.store()
 	l := open(t, files)
@@ -143,7 +142,7 @@ func TestDamagedSnapshotIsNotCutOff(t *testing.T) {
 // log is opened.
 func TestPowerLost(t *testing.T) {
 	saves := []raft.Save{nthSave(1), nthSave(2), nthSnapshot(3, 2), nthSnapshot(4, 4), nthSave(5)}
-	var states []raft.Stored // by the number of saves
+	var states []raft.Stored // indexed by the number of saves
 	var all raft.Stored
 	for i := range len(saves) + 1 {
 		states = append(states, all)
@@ -270,7 +269,7 @@ func (f counted) WriteAt(b []byte, offset int64) (int, error) {
 	return f.memoryFile.WriteAt(b, offset)
 }
 
-// A browser has one thread. So the server gets time to work while a long snapshot is written.
+// A browser has one thread, so writing a long snapshot must periodically yield to the server.
 func TestServerWorksWhileSnapshotIsWritten(t *testing.T) {
 	m, parts := newMemory(nil), []int{0}
 	before := pause
@@ -289,7 +288,7 @@ func TestServerWorksWhileSnapshotIsWritten(t *testing.T) {
 	}
 }
 
-// The server does not wait while its long snapshot is copied: the writer does that.
+// The writer copies a long snapshot in the background, so Save does not block the server.
 func TestSaveDoesNotCopyTheSnapshot(t *testing.T) {
 	m, l, f := openSlow(t)
 	load(t, l)

@@ -41,8 +41,8 @@ func saveDurably(t *testing.T, log *Log, s *raft.Save) {
 	must.Succeed(t, <-done)
 }
 
-// writeLongLog writes a log of longLogBytes, in which entries are overwritten and the voters change. Entry i has a
-// command that begins with i. It returns what Load should.
+// writeLongLog writes a log of longLogBytes that includes overwritten entries and membership changes. The command of
+// entry i begins with i. It returns the state that Load should return.
 func writeLongLog(t *testing.T, path string, kind raft.EntryKind, voters ...raft.ID) raft.Stored {
 	log, closeAll := openTestDir(t, path)
 	defer closeAll()
@@ -110,7 +110,7 @@ func liveBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-func TestLogThatOlderServersMayNeedStaysWhole(t *testing.T) {
+func TestLogThatOlderServersMayNeedIsNotEvicted(t *testing.T) {
 	path := t.TempDir()
 	want := writeLongLog(t, path, raft.EntryCommand, 1)
 	log, closeAll := openTestDir(t, path)

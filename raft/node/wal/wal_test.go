@@ -40,8 +40,8 @@ func stateAfter(n uint64) (st raft.Stored) {
 	return st
 }
 
-// makeLog writes n records of one save each. It returns the log's bytes, the offset of each record,
-// and last the log's length.
+// makeLog writes n records of one save each. It returns the log's bytes, and the offset of each record followed by the
+// log's length.
 func makeLog(t *testing.T, n uint64) (log []byte, offsets []int64) {
 	t.Helper()
 	m := newMemory(nil)
@@ -56,14 +56,14 @@ func makeLog(t *testing.T, n uint64) (log []byte, offsets []int64) {
 	return m.a.now, append(offsets, int64(len(m.a.now)))
 }
 
-// openBytes opens a log that has these bytes.
+// openBytes opens a log with the given contents.
 func openBytes(log []byte) (*Log, error) { return Open(newMemory(log).store()) }
 
 func TestReopen(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b") // neither directory exists
 	for run := range uint64(4) {
 		store := openDir(t, dir)
-		for again := range uint64(2) { // a server may have several runs with one store
+		for again := range uint64(2) { // a server may restart several times with the same store
 			l := open(t, store)
 			first := run*10 + again*5
 			if got := load(t, l); !reflect.DeepEqual(got, stateAfter(first)) {
@@ -107,7 +107,7 @@ func TestTailIsReplaced(t *testing.T) {
 	}
 }
 
-// A crash can leave any part of a write, from its beginning on.
+// A crash can leave any prefix of a write.
 func TestOpenAfterCrashAtEveryOffset(t *testing.T) {
 	log, offsets := makeLog(t, 4)
 	whole := uint64(0)
@@ -128,7 +128,7 @@ func TestOpenAfterCrashAtEveryOffset(t *testing.T) {
 		if warned := strings.Contains(text.String(), fmt.Sprintf("offset=%d bytes=%d", offsets[whole], n-offsets[whole])); warned != torn {
 			t.Errorf("%d bytes: logged %q", n, &text)
 		}
-		// The log continues where it was cut off.
+		// The log continues where it was truncated.
 		if err := saveNow(l, nthSave(whole+1)); err != nil {
 			t.Fatal(err)
 		}
@@ -139,8 +139,7 @@ func TestOpenAfterCrashAtEveryOffset(t *testing.T) {
 	}
 }
 
-// A crash can leave the last write with the right length and wrong bytes. Any other wrong byte is
-// an error.
+// A crash can leave the last write with the right length but wrong contents. Damage anywhere else is an error.
 func TestDamageAtEveryOffset(t *testing.T) {
 	log, offsets := makeLog(t, 4)
 	for n := range log {
@@ -177,7 +176,7 @@ func TestDamageAtEveryOffset(t *testing.T) {
 	}
 }
 
-// After a crash, the disk can have a part of the last write without the bytes before it.
+// After a crash, a later part of the last write may be on disk while an earlier part is missing.
 func TestHoleInTheLastWrite(t *testing.T) {
 	log, offsets := makeLog(t, 3)
 	for from := offsets[2]; from < offsets[3]; from += 3 {
@@ -226,7 +225,7 @@ func TestMalformedPayloadIsCorrupt(t *testing.T) {
 	}
 }
 
-// A log that a newer version has written is left as it is.
+// A log written by a newer version is left untouched.
 func TestNewerVersion(t *testing.T) {
 	header := logOf([]byte{0, 0, 0, 1, itemMeta, '{'})
 	header[11]++
@@ -265,7 +264,7 @@ func TestDirOpensOnlyOnce(t *testing.T) {
 	openDir(t, dir)
 }
 
-func TestOpenDirFailsInAFile(t *testing.T) {
+func TestOpenDirFailsIfThePathIsAFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	os.WriteFile(path, nil, 0o600)
 	for _, dir := range []string{path, filepath.Join(path, "below")} {
@@ -321,7 +320,7 @@ func TestMeta(t *testing.T) {
 	}
 }
 
-// To open a log takes time and memory for each entry, however many there are.
+// The time and memory needed to open a log are linear in the number of entries.
 func BenchmarkOpen(b *testing.B) {
 	for _, n := range []uint64{100_000, 1_000_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

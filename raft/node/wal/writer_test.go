@@ -18,7 +18,7 @@ import (
 // slowStore is a Store whose writes wait for the test, and can fail.
 type slowStore struct {
 	Store
-	writing chan struct{} // gets a value at the beginning of each write
+	writing chan struct{} // signaled at the start of each write
 	proceed chan error    // the error for the write, or nil
 	writes  int
 }
@@ -184,8 +184,8 @@ func TestTooMuchPending(t *testing.T) {
 
 const killedDir = "TABRAFT_WAL_TEST_DIR"
 
-// TestKilled kills a process that saves without pause, every twentieth time with a snapshot. It
-// checks that all saves reported done are in the log.
+// TestKilled kills a process that saves continuously, with a snapshot in every twentieth save. It checks that every
+// completed save is in the log.
 func TestKilled(t *testing.T) {
 	if dir := os.Getenv(killedDir); dir != "" {
 		l := open(t, openDir(t, dir))

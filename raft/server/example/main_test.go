@@ -18,10 +18,10 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// waitTimeout is how long the cluster may take for what it does within a second.
+// waitTimeout bounds operations that normally take less than a second.
 const waitTimeout = time.Minute
 
-// The test runs itself as the servers.
+// The servers are copies of this test binary.
 func TestMain(m *testing.M) {
 	if os.Getenv("EXAMPLE") != "" {
 		main()
@@ -40,9 +40,9 @@ type cluster struct {
 func newCluster(t *testing.T, size int) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), runs: map[int]*exec.Cmd{}}
 	for i := range size {
-		host := fmt.Sprintf("127.%d.%d.%d", 1+rand.N(254), rand.N(256), 1+i) // no other test has these
+		host := fmt.Sprintf("127.%d.%d.%d", 1+rand.N(254), rand.N(256), 1+i) // addresses that no other test uses
 		if runtime.GOOS != "linux" {
-			host = "localhost" // elsewhere a computer has one address of this kind
+			host = "localhost" // other systems have only one loopback address
 		}
 		c.hosts = append(c.hosts, host)
 	}
@@ -64,7 +64,7 @@ func newCluster(t *testing.T, size int) *cluster {
 
 func (c *cluster) client(id int) string { return fmt.Sprintf("%s:%d", c.hosts[id-1], 8000+id) }
 
-// start starts a server that knows all up to known.
+// start starts a server whose list of servers has the IDs 1 to known.
 func (c *cluster) start(id, known int, flags ...string) {
 	c.t.Helper()
 	var servers []string
@@ -84,7 +84,7 @@ func (c *cluster) kill(id int) {
 	delete(c.runs, id)
 }
 
-// ask returns a server's answer, as soon as it has one.
+// ask retries a request until the server answers, and returns the answer.
 func (c *cluster) ask(id int, path string, form url.Values) string {
 	c.t.Helper()
 	last := ""
@@ -108,7 +108,7 @@ func (c *cluster) ask(id int, path string, form url.Values) string {
 	return ""
 }
 
-// want checks who has a name.
+// want checks the owner of a name.
 func (c *cluster) want(id int, name, owner string) {
 	c.t.Helper()
 	if got := c.ask(id, "/"+name, nil); got != owner+"\n" {
@@ -128,7 +128,7 @@ func (c *cluster) leader() int {
 	return 0
 }
 
-func TestClusterOutlivesItsLeader(t *testing.T) {
+func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 	tier.Lab(t)
 	c := newCluster(t, 4)
 	for id := 1; id <= 3; id++ {
@@ -144,7 +144,7 @@ func TestClusterOutlivesItsLeader(t *testing.T) {
 	for id := range c.runs {
 		c.want(id, "blue", "Mia")
 	}
-	c.start(4, 4, "-join") // in place of the lost one
+	c.start(4, 4, "-join") // replaces the lost server
 	c.want(4, "blue", "Mia")
 	c.start(lost, 3)
 	c.want(lost, "blue", "Mia")

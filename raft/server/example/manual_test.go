@@ -24,11 +24,11 @@ import (
 
 // manual_test.go: runs the commands of the manual's Go pages in a shell, in order. Only the addresses are replaced.
 
-// manual is a folder in which a reader follows the manual.
+// manual is a working directory in which the test follows the manual.
 type manual struct {
 	t        *testing.T
 	dir      string
-	commands []string // that have not run yet
+	commands []string // the commands that have not run yet
 	local    *strings.Replacer
 	clients  []string // the HTTP address of each server
 	running  map[int]*exec.Cmd
@@ -52,7 +52,7 @@ func readManual(t *testing.T) *manual {
 	return m
 }
 
-// next returns the next command, which must have some words.
+// next returns the next command, which must contain the given words.
 func (m *manual) next(words string) string {
 	m.t.Helper()
 	if len(m.commands) == 0 || !strings.Contains(m.commands[0], words) {
@@ -98,7 +98,7 @@ func (m *manual) kill(ids ...int) {
 	}
 }
 
-// await returns a server's first answer that has some words.
+// await returns a server's first response that contains the given words.
 func (m *manual) await(id int, path, words string) (text string) {
 	m.t.Helper()
 	fixture.Eventually(m.t, fmt.Sprintf("%s of server %d has %q", path, id, words), func() bool {
@@ -114,7 +114,7 @@ func (m *manual) await(id int, path, words string) (text string) {
 	return text
 }
 
-// want checks who has a name, on some servers.
+// want checks the owner of a name on the given servers.
 func (m *manual) want(name, owner string, ids ...int) {
 	m.t.Helper()
 	for _, id := range ids {
@@ -124,7 +124,7 @@ func (m *manual) want(name, owner string, ids ...int) {
 	}
 }
 
-// give asks for a name until it is given.
+// give retries a claim for a name until it succeeds.
 func (m *manual) give(id int, name, owner string) {
 	m.t.Helper()
 	fixture.Eventually(m.t, name+" is given", func() bool {
@@ -140,7 +140,7 @@ func (m *manual) file(name string) []byte {
 	return b
 }
 
-// copyExample makes the module of the manual's first lines.
+// copyExample creates the module that the manual's first commands describe.
 func (m *manual) copyExample(line string) {
 	m.run(line)
 	source := m.local.Replace(string(m.file("main.go")))
@@ -160,7 +160,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	tier.Lab(t)
 	m := readManual(t)
 
-	// Start
+	// Section "Start".
 	m.run(m.next("go mod init"))
 	m.run(m.next("go get"))
 	m.copyExample(m.next("main.go"))
@@ -187,7 +187,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.kill(1, 2, 3)
 	m.run("rm -r server-*")
 
-	// Run a Go cluster
+	// Section "Run a Go cluster".
 	m.run(m.next("generate_cert.go"))
 	usual := m.next("./names -id 1 -servers")
 	m.start(usual, 1, 2)
@@ -196,7 +196,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.give(1, "blue", "Mia")
 	m.want("blue", "Mia", 1, 2, 3)
 
-	// Certificates
+	// Section "Certificates".
 	before := m.file("cert.pem")
 	for _, words := range []string{"mkdir new", "# trust both", "# present the new one", "# trust only the new one"} {
 		m.run(m.next(words))
@@ -208,7 +208,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		t.Error("the old certificate is still trusted")
 	}
 
-	// Recover from data loss
+	// Section "Recover from data loss".
 	m.kill(2)
 	m.run("rm -r server-2")
 	m.start(usual, 2)
@@ -219,14 +219,14 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(m.next("-accept-loss"), 2)
 	m.want("blue", "Mia", 2, 3)
 
-	// Add or remove a server
+	// Section "Add or remove a server".
 	m.start(m.next("-id 4 -join"), 4)
 	m.want("blue", "Mia", 4)
 	m.await(4, "/metrics", "\ntabraft_voters 4\n")
 	m.start(usual, 1)
 	m.want("blue", "Mia", 1)
 
-	// Metrics
+	// Section "Metrics".
 	var served []string
 	fixture.Eventually(t, "the leader is found", func() bool {
 		return slices.ContainsFunc([]int{1, 2, 3, 4}, func(id int) bool {
@@ -241,7 +241,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 		t.Errorf("the manual lists\n%v\nand the leader has\n%v", listed, sorted(served))
 	}
 
-	// Backup
+	// Section "Backup".
 	backup := m.next("backup")
 	m.run(backup)
 	good := m.file("backup")

@@ -15,7 +15,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// A tab learns who is in a room before it takes a seat there. Without signaling it learns nothing.
+// Before it joins a room, a tab learns from signaling who is present. Without signaling it learns nothing.
 func TestPresent(t *testing.T) {
 	server, err := signaling.New(signaling.Config{})
 	must.Succeed(t, err)

@@ -31,7 +31,7 @@ func (t *openTab) got() []room.Frame {
 	return t.frames
 }
 
-// openTabs connects tabs in one process. About one of loses messages is lost. For 0, all arrive.
+// openTabs connects tabs in one process. A message is dropped with probability 1/loses, or never if loses is 0.
 func openTabs(t *testing.T, seats, loses int) []*openTab {
 	tabs := make([]*openTab, seats)
 	var mu sync.Mutex
@@ -88,7 +88,7 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 	return tabs
 }
 
-// live lets time pass, while the tabs send their digests.
+// live advances the time while the tabs send their digests.
 func live(d time.Duration, tabs ...*openTab) {
 	for ; d > 0; d -= digestInterval {
 		for _, this := range tabs {
@@ -129,7 +129,7 @@ func TestProgramReachesEveryTab(t *testing.T) {
 
 // If the only tab with the newest program is closed while it sends it, a new tab gets the program
 // that the others run.
-func TestProgramThatNobodyHasAnyMore(t *testing.T) {
+func TestProgramLostWithItsOnlyTab(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tabs := openTabs(t, 3, 0)
 		must.Succeed(t, tabs[0].Offer(5, []byte("old")))
@@ -175,7 +175,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 		}
 		ask("arrived")
 
-		// Any tab can cut any link. The cut holds for all tabs until it is mended.
+		// Any tab can cut any link. The cut applies to all tabs until it is healed.
 		tabs[2].Cut(1, 0, true)
 		live(time.Second, tabs...)
 		ask("refused")
@@ -238,7 +238,7 @@ func TestDisagreement(t *testing.T) {
 	}
 }
 
-// The groups of a service with shards have logs of their own, so each has a leader.
+// Each group of a sharded service has its own log, so each has its own leader.
 func TestGroupsDoNotDisagree(t *testing.T) {
 	service := &room.Service{Shards: &room.Shards{Groups: [][]int{{0, 1}, {2}}}}
 	leader := &Digest{Raft: &room.Digest{Term: 1, Leader: true, Database: service}}

@@ -15,7 +15,7 @@ import (
 // A comment that starts with a signature documents a method of window.tabraft. `go generate ./wasm/cmd/tab` copies
 // these comments into www/src/client/api.ts and the manual.
 
-//go:generate go test . -run TestWritten -write
+//go:generate go test . -run TestGeneratedFilesAreCurrent -write
 
 // A call is the handler of one API call, as registered in the map queries or controls.
 type call struct {

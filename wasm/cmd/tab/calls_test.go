@@ -28,7 +28,7 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// Calls are answered with a result in JSON, or with a code.
+// A call returns either a JSON result or an error code.
 func TestCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, messages := open(t)
@@ -52,7 +52,7 @@ func TestCalls(t *testing.T) {
 			{"link", `{"id": "000000000000000a"}`, `null`},
 			{"transfer", `{}`, "invalid"},
 			{"transfer", `{"id": "a server"}`, "invalid"},
-			{"transfer", `{"id": "000000000000000a"}`, "failed"},    // no voter
+			{"transfer", `{"id": "000000000000000a"}`, "failed"},    // not a voter
 			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // it is not connected
 			{"campaign", `{}`, `null`},
 			{"crash", `{}`, `null`},
@@ -67,7 +67,7 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// Without a server, the page can still say what concerns only the page.
+// Calls that concern only the page work without a server.
 func TestCallsWithoutServer(t *testing.T) {
 	messages := make(chan batch, 1000)
 	p := newTestPage(t, messages)

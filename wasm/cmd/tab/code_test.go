@@ -16,17 +16,17 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// code_test.go: reads what Go's declarations and comments say of calls, events, types and problems.
+// code_test.go: extracts calls, events, types and problems from Go declarations and comments.
 
 type code struct {
 	files map[string]*ast.File
 	types map[string]*ast.TypeSpec // structs
-	docs  map[string]string        // of types
-	// named are the types that TypeScript knows by name. Others are written where they are used.
+	docs  map[string]string        // doc comments, by type name
+	// named lists the types that have a name in TypeScript. Other types are inlined.
 	named map[string]bool
 }
 
-// readCode reads this package, view, and the codes of failures.
+// readCode parses this package, package view, and the error codes.
 func readCode(t *testing.T) code {
 	t.Helper()
 	c := code{files: map[string]*ast.File{}, types: map[string]*ast.TypeSpec{}, docs: map[string]string{}, named: map[string]bool{}}
@@ -66,12 +66,12 @@ func readCode(t *testing.T) code {
 	return c
 }
 
-// row is a comment that begins with a declaration in TypeScript, such as log(from: number): Promise<void>
+// row is a comment that begins with a TypeScript declaration, such as log(from: number): Promise<void>
 type row struct{ name, is, text string }
 
 var declaration = regexp.MustCompile(`^(\w+)([(<:].*)\n\n`)
 
-// rows returns these comments in a variable, in order.
+// rows returns the rows in a variable's declaration, in order.
 func (c code) rows(t *testing.T, file, variable string) (rows []row) {
 	t.Helper()
 	value := c.files[file].Scope.Lookup(variable).Decl.(*ast.ValueSpec).Values[0]
@@ -89,7 +89,7 @@ func (c code) rows(t *testing.T, file, variable string) (rows []row) {
 	return rows
 }
 
-// constants returns the texts with a comment that are constants of a file.
+// constants returns a file's string constants that have a comment.
 func (c code) constants(file string) (constants []row) {
 	ast.Inspect(c.files[file], func(n ast.Node) bool {
 		if spec, ok := n.(*ast.ValueSpec); ok && spec.Doc != nil {
@@ -103,8 +103,7 @@ func (c code) constants(file string) (constants []row) {
 	return constants
 }
 
-// interfaceOf returns a struct as an interface of TypeScript, or an empty text if there is no such
-// struct.
+// interfaceOf returns the TypeScript interface for a struct, or "" if there is no such struct.
 func (c code) interfaceOf(name string) string {
 	spec := c.types[name]
 	if spec == nil {
@@ -138,7 +137,7 @@ func (c code) member(f *ast.Field) row {
 	return row{name, ": " + is, f.Doc.Text()}
 }
 
-// typeScript returns a type of Go as one of TypeScript.
+// typeScript translates a Go type to TypeScript.
 func (c code) typeScript(of ast.Expr) string {
 	switch of := of.(type) {
 	case *ast.StarExpr:
@@ -180,7 +179,7 @@ func members(rows []row) string {
 	return b.String()
 }
 
-// comment returns a text as a comment of TypeScript.
+// comment formats a text as a TypeScript comment.
 func comment(indent, text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""

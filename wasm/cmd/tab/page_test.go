@@ -21,7 +21,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// open opens a page with a server that nobody lets in. It returns the messages to the page.
+// open opens a page whose server is never admitted. It returns the messages sent to the page.
 func open(t *testing.T) (*page, <-chan batch) {
 	t.Helper()
 	room := client.RandomRoom()
@@ -76,8 +76,8 @@ func callPage(t *testing.T, p *page, messages <-chan batch, name, arguments stri
 	}
 }
 
-// When a call has changed the state, the page has the new state together with the answer. Without the cut,
-// this server may have other problems, since it waits for a cluster.
+// If a call changes the state, the page receives the new state together with the reply. Without the partition, this
+// server may still report other problems, because it is waiting for a cluster.
 func TestStateIsNewWhenACallIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, messages := open(t)
@@ -92,8 +92,8 @@ func TestStateIsNewWhenACallIsAnswered(t *testing.T) {
 	})
 }
 
-// While a new leader is elected, the page hears nothing. Then it hears all that happened, with the state.
-func TestElectionIsToldOnce(t *testing.T) {
+// The page gets no updates during an election. Afterwards it gets all the events at once, with the state.
+func TestElectionIsReportedInOneUpdate(t *testing.T) {
 	for _, hidden := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			messages := make(chan batch, 10)
@@ -123,7 +123,7 @@ func TestElectionIsToldOnce(t *testing.T) {
 	}
 }
 
-// A part of the map that one message has is never cut within an entry, and nothing is lost.
+// Splitting the store into messages never splits an entry or loses one.
 func TestParts(t *testing.T) {
 	var all []kv.Entry
 	for i := range 50 {

@@ -26,7 +26,7 @@ func nameOf(r row) string { return "`" + r.name + "`" }
 
 var callInText = regexp.MustCompile(`\b\w+\(\S*?\)(\.\w+)*`)
 
-// table returns a table of Markdown. Its last column has the first paragraph of each row's text.
+// table returns a Markdown table whose last column is the first paragraph of each row's text.
 func table(head string, rows []row, cells func(row) string) string {
 	var b strings.Builder
 	b.WriteString("| " + head + " |\n" + strings.Repeat("|---", strings.Count(head, "|")+1) + "|\n")
@@ -60,8 +60,8 @@ func parameters(signature, types string) (names []string) {
 
 var field = regexp.MustCompile(`(?m)^  (\w+)\??: `)
 
-// fieldsOr returns the names of a type's fields, such as {index, term}. If the type is no object, or
-// extends another one, it returns name.
+// fieldsOr returns the names of a type's fields, such as {index, term}. If the type is not an object, or extends
+// another one, it returns name.
 func fieldsOr(name, is, types string) string {
 	is = strings.TrimSuffix(strings.TrimPrefix(is, "Partial<"), ">")
 	fields, inline := strings.CutPrefix(is, "{ ")

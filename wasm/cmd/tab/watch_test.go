@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// watchedMap is a map whose changes go to watches, as in a server.
+// watchedMap is a map that sends its changes to watches, as in a server.
 type watchedMap struct {
 	watches
 	t       *testing.T
@@ -55,7 +55,7 @@ func (m *watchedMap) write(value string, keys ...string) {
 	m.apply(c)
 }
 
-// expect checks the next round: the first byte of each value, by watch. between runs between its messages.
+// expect checks the first byte of each value in the next round, by watch. It calls between after each message.
 func (m *watchedMap) expect(want map[uint64]map[string]string, between func()) {
 	m.t.Helper()
 	got := map[uint64]map[string]string{}

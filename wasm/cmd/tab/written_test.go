@@ -16,9 +16,9 @@ import (
 
 var write = flag.Bool("write", false, "write what is older than the comments in Go")
 
-// What TypeScript and the manual say of calls, events, types and problems is what the comments in Go say.
-// If not, run: go generate ./wasm/cmd/tab
-func TestWritten(t *testing.T) {
+// The TypeScript declarations and the manual match the Go comments on calls, events, types and problems. To update
+// them, run: go generate ./wasm/cmd/tab
+func TestGeneratedFilesAreCurrent(t *testing.T) {
 	code := readCode(t)
 	looking, commands, changing := code.rows(t, "calls.go", "queries"), code.rows(t, "calls.go", "commands"),
 		code.rows(t, "calls.go", "controls")
@@ -70,7 +70,7 @@ func (c code) writeInterfaces(text string) string {
 	return text
 }
 
-// between replaces what is between two lines.
+// between replaces the text between two marker lines.
 func between(t *testing.T, text, begin, end, with string) string {
 	t.Helper()
 	before, rest, found := strings.Cut(text, begin)
@@ -81,7 +81,7 @@ func between(t *testing.T, text, begin, end, with string) string {
 	return before + begin + with + end + after
 }
 
-// rewrite compares a file with what it should be, or writes it.
+// rewrite compares a file with the expected contents, or overwrites it with them.
 func rewrite(t *testing.T, name string, change func(text string) string) {
 	t.Helper()
 	text, err := os.ReadFile(name)

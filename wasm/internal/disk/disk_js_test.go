@@ -100,8 +100,7 @@ func save(l *wal.Log, s *raft.Save) error {
 	return <-done
 }
 
-// The browser fails to open its private file system, when there are servers already and when there
-// are none yet. The servers stay where they are.
+// The browser fails once to open OPFS, with or without existing servers. No server may be lost or moved.
 func TestFilesCannotBeOpenedOnce(t *testing.T) {
 	storage := js.Global().Get("navigator").Get("storage")
 	working := storage.Get("getDirectory")
@@ -130,7 +129,7 @@ func TestFilesCannotBeOpenedOnce(t *testing.T) {
 	}
 }
 
-// If another tab takes the server, it finds everything that was saved, snapshots included.
+// A tab that takes over a server finds everything that was saved, including snapshots.
 func TestServerSurvivesItsTab(t *testing.T) {
 	where := name(t)
 	const saves = 50
@@ -168,8 +167,8 @@ func TestServerSurvivesItsTab(t *testing.T) {
 	}
 }
 
-// Two tabs never write as the same server. With files, the second tab cannot open them. With
-// IndexedDB, the first tab is told, and its next save fails.
+// Two tabs never write as the same server. With files, the second tab cannot open them. With IndexedDB, the first tab
+// is notified, and its next save fails.
 func TestOneTabHasAServer(t *testing.T) {
 	where := name(t)
 	first, second := opened(t, where), opened(t, where)
@@ -184,7 +183,7 @@ func TestOneTabHasAServer(t *testing.T) {
 		t.Errorf("servers that no tab runs: %v", silent)
 	}
 	_, err := second.Take("r", Server{ID: id, ChangedAt: 1})
-	want(t, err, ErrTaken) // it has changed since
+	want(t, err, ErrTaken) // it has changed since it was listed
 	lost := make(chan error, 1)
 	first.OnLost(func(err error) { lost <- err })
 	store := &records{disk: second, id: id}
@@ -219,7 +218,7 @@ func TestServersOfARoom(t *testing.T) {
 	d := opened(t, name(t))
 	for n := range raft.ID(4) {
 		take(t, d, id+n).Close()
-		time.Sleep(2 * time.Millisecond) // they are ordered by time
+		time.Sleep(2 * time.Millisecond) // they are sorted by time
 	}
 	servers := func() (ids []raft.ID) {
 		t.Helper()
@@ -238,7 +237,7 @@ func TestServersOfARoom(t *testing.T) {
 	ok(t, err)
 	ok(t, d.Put(Server{ID: id + 2, Room: "r", ArchiveReason: "removed", LastIndex: 5}))
 	_, err = d.Take("r", listed[0])
-	want(t, err, ErrTaken) // it was put aside since it was listed
+	want(t, err, ErrTaken) // it was archived after it was listed
 	ok(t, d.run(storeServers, func(x *tx) {
 		x.put(storeServers, Server{ID: id + 1, Room: "r", ArchiveReason: "removed", LastIndex: 1,
 			ChangedAt: Now() - float64(ArchiveRetention.Milliseconds()) - 1000})
@@ -246,7 +245,7 @@ func TestServersOfARoom(t *testing.T) {
 	if got, want := servers(), []raft.ID{id}; !reflect.DeepEqual(got, want) {
 		t.Errorf("servers %v, want %v", got, want)
 	}
-	// A server that was put aside is kept for a week.
+	// An archived server is kept for a week.
 	kept := 0
 	ok(t, d.run(storeServers, func(x *tx) {
 		x.then(x.store(storeServers).Call("count"), func(v js.Value) { kept = v.Int() })
@@ -257,9 +256,9 @@ func TestServersOfARoom(t *testing.T) {
 	_, aside, err := d.Servers("r")
 	ok(t, err)
 	if len(aside) != 1 || aside[0].ID != id+2 || aside[0].ArchiveReason != "removed" || aside[0].LastIndex != 5 {
-		t.Errorf("%+v was put aside", aside)
+		t.Errorf("%+v was archived", aside)
 	}
-	// No tab takes a draft before Put removes its Why.
+	// No tab claims a draft until Put clears its Why field.
 	draft, err := d.Draft("r", id+5)
 	ok(t, err)
 	ok(t, draft.Close())
@@ -272,41 +271,41 @@ func TestServersOfARoom(t *testing.T) {
 	}
 }
 
-// If many tabs of the browser that made the room open at once, one of them founds the cluster. If
-// this tab dies before it has finished, it can try again.
-func TestOneTabFounds(t *testing.T) {
+// If the browser that created the room opens many tabs at once, exactly one bootstraps the cluster. If that tab dies
+// before it finishes, it can retry.
+func TestOnlyOneTabBootstraps(t *testing.T) {
 	where := name(t)
 	disks := []*Disk{opened(t, where), opened(t, where)}
 	used(t, disks[0], Room{ID: "made", Made: true})
 	used(t, disks[0], Room{ID: "joined"})
-	var founders []raft.ID
+	var bootstrappers []raft.ID
 	var all sync.WaitGroup
 	for n := range raft.ID(10) {
 		all.Go(func() {
-			if founds, err := disks[n%2].Bootstraps("made", id+n); err != nil {
+			if bootstraps, err := disks[n%2].Bootstraps("made", id+n); err != nil {
 				t.Error(err)
-			} else if founds {
-				founders = append(founders, id+n)
+			} else if bootstraps {
+				bootstrappers = append(bootstrappers, id+n)
 			}
 		})
 	}
 	all.Wait()
-	if len(founders) != 1 {
-		t.Fatalf("founders: %v", founders)
+	if len(bootstrappers) != 1 {
+		t.Fatalf("bootstrappers: %v", bootstrappers)
 	}
-	used(t, disks[0], Room{ID: "made"}) // by its link
-	if founds, err := disks[1].Bootstraps("made", founders[0]); !founds || err != nil {
+	used(t, disks[0], Room{ID: "made"}) // opened through its link
+	if bootstraps, err := disks[1].Bootstraps("made", bootstrappers[0]); !bootstraps || err != nil {
 		t.Errorf("it does not go on: %v", err)
 	}
 	for _, room := range []string{"joined", "unknown"} {
-		if founds, err := disks[0].Bootstraps(room, id); founds || err != nil {
-			t.Errorf("room %s: %v, %v", room, founds, err)
+		if bootstraps, err := disks[0].Bootstraps(room, id); bootstraps || err != nil {
+			t.Errorf("room %s: %v, %v", room, bootstraps, err)
 		}
 	}
 }
 
-// The plain address leads to the last used room among those made in this browser, not to a room
-// that people entered by a link.
+// The address without a link opens the most recently used room that this browser created, not one that it joined
+// through a link.
 func TestLastRoom(t *testing.T) {
 	d := opened(t, name(t))
 	a, b := Room{ID: "a", Link: "link a", Made: true, Used: 10}, Room{ID: "b", Link: "link b", Made: true, Used: 20.5}
@@ -322,9 +321,8 @@ func TestLastRoom(t *testing.T) {
 	}
 }
 
-// If somebody sends another link of a room, it does not replace the link that the cluster agreed
-// on.
-func TestDeviceIsStoredOnceAndIsNoRoom(t *testing.T) {
+// A different link for a room does not replace the link that the cluster agreed on.
+func TestDeviceIDIsStoredOnceAndNotListedAsARoom(t *testing.T) {
 	storage := name(t)
 	for _, fresh := range []raft.ID{id, other} {
 		if got, err := opened(t, storage).DeviceOr(fresh); got != id || err != nil {
@@ -373,7 +371,7 @@ func TestNewLink(t *testing.T) {
 	}
 }
 
-// used notes that a room is used, and returns the stored Room.
+// used marks a room as used, and returns the stored Room.
 func used(t *testing.T, d *Disk, room Room) Room {
 	t.Helper()
 	known, err := d.PutRoom(room)
@@ -399,8 +397,7 @@ func awaitEvent(t *testing.T, request js.Value, events ...string) string {
 	}
 }
 
-// A change of the schema keeps all data. What a version that was never released has stored is left
-// as it is.
+// A schema upgrade keeps all data. Data from a version that was never released is left untouched.
 func TestOlderVersion(t *testing.T) {
 	where := name(t)
 	d := opened(t, where)
@@ -433,8 +430,8 @@ func TestOlderVersion(t *testing.T) {
 	}
 }
 
-// A newer page changes the database. A server that has its files goes on, until somebody deletes the
-// site's data. Other servers end.
+// A newer page upgrades the database. A server that uses files keeps running until the site's data is deleted. Other
+// servers stop.
 func TestNewerVersion(t *testing.T) {
 	where := name(t)
 	d := opened(t, where)
@@ -473,7 +470,7 @@ func TestBlocked(t *testing.T) {
 	awaitEvent(t, request, "onsuccess")
 	_, err := open(where, schemaVersion+1)
 	want(t, err, ErrBusy)
-	// When the other tab has closed, the request that open gave up does not block the next one.
+	// Once the other tab has closed, the abandoned open request does not block the next one.
 	request.Get("result").Call("close")
 	again := js.Global().Get("indexedDB").Call("open", where, schemaVersion+2)
 	if event := awaitEvent(t, again, "onsuccess", "onblocked", "onerror"); event != "onsuccess" {
@@ -482,8 +479,7 @@ func TestBlocked(t *testing.T) {
 	again.Get("result").Call("close")
 }
 
-// A tab is stopped in the middle of a transaction. The other tabs return ErrBusy, and succeed when
-// that tab goes on.
+// A tab is suspended in the middle of a transaction. Other tabs get ErrBusy, and succeed once it resumes.
 func TestBusy(t *testing.T) {
 	where := name(t)
 	d, stopped := opened(t, where), opened(t, where)
@@ -527,8 +523,8 @@ func TestDamagedRecords(t *testing.T) {
 	want(t, err, ErrDamaged)
 }
 
-// When somebody deletes the site's data, the server is told. Without this it would write on into
-// deleted files, without an error.
+// The server is notified when the site's data is deleted. Otherwise it would keep writing to deleted files without an
+// error.
 func TestCleared(t *testing.T) {
 	if !*clearFlag {
 		t.Skip("it needs -clear")
@@ -556,7 +552,7 @@ func TestFull(t *testing.T) {
 	l := log(t, store)
 	data := make([]byte, 1<<20)
 	for i := range data {
-		data[i] = byte(rand.Uint32()) // browsers compress
+		data[i] = byte(rand.Uint32()) // random, because browsers compress data
 	}
 	saved, err := 0, error(nil)
 	for ; err == nil; saved++ {

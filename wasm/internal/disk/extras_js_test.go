@@ -49,8 +49,8 @@ func TestTabsTakeExtras(t *testing.T) {
 	}
 }
 
-// A page takes an extra, and has opened only the first of its two files. At this moment a tab opens. It gets that
-// server, and does not make one more.
+// A tab opens just after a page has opened the first of an extra's two files. The tab gets that server instead of
+// creating a new one.
 func TestTabOpensWhileAnExtraIsTaken(t *testing.T) {
 	where := name(t)
 	tab, page := opened(t, where), opened(t, where)

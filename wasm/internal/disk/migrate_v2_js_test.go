@@ -13,13 +13,13 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// saved2 are the saves of a server in version 2. The numbers begin with first.
+// saved2 describes a server's saves in version 2. They are numbered from first.
 type saved2 struct {
 	id    raft.ID
 	room  string
 	first int
 	saves []*raft.Save
-	last  int // what is noted of the last save
+	last  int // the recorded number of the last save
 }
 
 // makeVersion2 makes a database of version 2. Each room and server is the JSON of its value.
@@ -60,8 +60,7 @@ func room2JSON(r client.Room, cluster string, made bool) string {
 	return fmt.Sprintf(`{"token":%q,"name":%q,"key":%q,"cluster":%q,"made":%v,"used":5}`, r.Token(), r.Name, r.Fragment(), cluster, made)
 }
 
-// A browser that was last used with version 2 has its rooms again, and its servers with everything
-// that they had saved.
+// After migration from version 2, a browser still has its rooms, and its servers have all their saved state.
 func TestVersion2(t *testing.T) {
 	where, made, joined := name(t), client.RandomRoom(), client.RandomRoom()
 	snapshot := &raft.Save{HardState: raft.HardState{Term: 7, Commit: 9}, Snapshot: &raft.Snapshot{Index: 9, Term: 7,
@@ -80,14 +79,14 @@ func TestVersion2(t *testing.T) {
 	if known := used(t, d, Room{ID: joined.ID()}); known.Made || known.Link != joined.Fragment() {
 		t.Errorf("the room of others is %+v", known)
 	}
-	if founds, err := d.Bootstraps(made.ID(), id+5); founds || err != nil {
-		t.Errorf("a new server founds a second cluster (%v)", err)
+	if bootstraps, err := d.Bootstraps(made.ID(), id+5); bootstraps || err != nil {
+		t.Errorf("a new server bootstraps a second cluster (%v)", err)
 	}
 
 	own, aside, err := d.Servers(made.ID())
 	ok(t, err)
 	if len(own) != 2 || own[0].ID != id+32 || own[1].ID != id || len(aside) != 1 || aside[0].ID != id+1 || aside[0].LastIndex != 1 {
-		t.Fatalf("servers %+v, put aside %+v", own, aside)
+		t.Fatalf("servers %+v, archived %+v", own, aside)
 	}
 	for _, s := range own {
 		store, err := d.Take(made.ID(), s)
@@ -107,13 +106,12 @@ func TestVersion2(t *testing.T) {
 			t.Errorf("server %v has stored %+v, want %+v (%v)", s.ID, stored, wanted, err)
 		}
 	}
-	// A save of the server in the room of others is missing.
+	// The server in the guest room is missing a save.
 	_, err = wal.Open(&records{disk: d, id: id + 2})
 	want(t, err, ErrDamaged)
 }
 
-// A browser that was only a guest finds its last room at the page's plain address, and founds no
-// cluster in it.
+// A browser that was only ever a guest opens its last room by default, and does not bootstrap a cluster in it.
 func TestVersion2OfAGuest(t *testing.T) {
 	where, first, last := name(t), client.RandomRoom(), client.RandomRoom()
 	makeVersion2(t, where, []string{room2JSON(last, "c0ffee0123456789", false), room2JSON(first, "0000000000000000", false)}, nil)
@@ -122,14 +120,14 @@ func TestVersion2OfAGuest(t *testing.T) {
 		t.Errorf("the last room is %+v (%v)", known, err)
 	}
 	for _, room := range []client.Room{first, last} {
-		if founds, err := d.Bootstraps(room.ID(), id); founds || err != nil {
-			t.Errorf("it founds a second cluster (%v)", err)
+		if bootstraps, err := d.Bootstraps(room.ID(), id); bootstraps || err != nil {
+			t.Errorf("it bootstraps a second cluster (%v)", err)
 		}
 	}
 }
 
-// If the old data cannot be moved, or the tab crashes meanwhile, nothing has changed.
-func TestVersion2CannotBeMoved(t *testing.T) {
+// If the migration fails or the tab crashes during it, the old data is unchanged.
+func TestFailedVersion2MigrationChangesNothing(t *testing.T) {
 	where := name(t)
 	makeVersion2(t, where, []string{`{"token":5}`}, []saved2{{id: id, room: "r", first: 1, saves: []*raft.Save{entry(1, "a")}, last: 1}})
 	_, err := Open(where)

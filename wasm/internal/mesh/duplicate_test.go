@@ -10,30 +10,30 @@ import (
 	"tabraft/signaling"
 )
 
-// A copy of a browser's profile is opened while the original runs. The copy is told before it
-// connects to any other server.
+// A copy of a browser's profile is opened while the original runs. The copy finds out before it connects to any other
+// server.
 func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(keeps("secret"))
-		b.told()
+		b.takeEvents()
 		copied := w.join(1, keeps("secret"))
 		time.Sleep(startTimeout / 2)
-		if told := copied.told(); !slices.Equal(told, []string{"taken"}) {
-			t.Errorf("%q", told)
+		if takeEvents := copied.takeEvents(); !slices.Equal(takeEvents, []string{"taken"}) {
+			t.Errorf("%q", takeEvents)
 		}
 		copied.Close()
 		time.Sleep(time.Minute)
 		b.linked(a, c)
-		if told := b.told(); len(told) > 0 {
-			t.Errorf("the others noticed: %q", told)
+		if takeEvents := b.takeEvents(); len(takeEvents) > 0 {
+			t.Errorf("the others noticed: %q", takeEvents)
 		}
 	})
 }
 
-// Somebody who knows the id of a server can enter the room under this id. The real server starts a
-// moment later then, but it starts.
+// An impostor that knows a server's ID can enter the room under it. That delays the real server's start briefly, but
+// does not prevent it.
 func TestImpostorOnlyDelaysAServer(t *testing.T) {
-	for name, liar := range map[string][]how{
+	for name, liar := range map[string][]option{
 		"knows the key": {keeps("nothing")},
 		"is silent":     {func(cfg *Config) { cfg.Prove = func(string) ([]byte, error) { return nil, errors.New("no") } }},
 	} {
@@ -42,8 +42,8 @@ func TestImpostorOnlyDelaysAServer(t *testing.T) {
 				w.join(1, liar...)
 				a, b := w.join(1, keeps("secret")), w.join(2)
 				time.Sleep(startTimeout + time.Second)
-				if told := a.told(); !slices.Contains(told, "up 2") || slices.Contains(told, "taken") {
-					t.Errorf("%q", told)
+				if takeEvents := a.takeEvents(); !slices.Contains(takeEvents, "up 2") || slices.Contains(takeEvents, "taken") {
+					t.Errorf("%q", takeEvents)
 				}
 				if n := len(b.Status().Links); n != 2 {
 					t.Errorf("%d links", n)
@@ -53,23 +53,23 @@ func TestImpostorOnlyDelaysAServer(t *testing.T) {
 	}
 }
 
-// An impostor claims to be an older run, and asks the real server for a proof. It cannot use this
-// proof as its own, since a proof is valid for one run only.
-func TestProofIsOfOneRun(t *testing.T) {
+// An impostor claims to be an older incarnation, and challenges the real server. It cannot reuse the resulting proof,
+// because a proof is valid for only one incarnation.
+func TestProofIsValidForOneIncarnation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.join(1, keeps("secret"))
 		older := Peer{1, "0000000000000001", signaling.KindTab}
 		a.do(func(time.Duration) { a.challenge(older) })
-		code, _ := a.prove(a.challenges[older.Incarnation], a.self) // what it would answer if it were asked
+		code, _ := a.prove(a.challenges[older.Incarnation], a.self) // its reply to a challenge
 		a.do(func(time.Duration) { a.handleOwnSignal(older, signal{Kind: signalProof, Text: code}) })
-		if told := a.told(); len(told) > 0 {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
+			t.Errorf("%q", takeEvents)
 		}
 	})
 }
 
-// A server answers a younger run while its room gets a new key.
-func TestProofDuringAMove(t *testing.T) {
+// A server answers a younger incarnation's challenge while the room's key changes.
+func TestProofDuringAKeyChange(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.join(1, func(cfg *Config) {
 			cfg.Prove = func(string) ([]byte, error) {
@@ -84,24 +84,24 @@ func TestProofDuringAMove(t *testing.T) {
 	})
 }
 
-// The original has lost signaling, so its copy is not told. The others stay connected to the
-// original while it answers.
-func TestOthersKeepToTheOriginal(t *testing.T) {
+// The original has lost signaling, so the copy does not detect it. The others stay connected to the original as long as
+// it responds.
+func TestPeersStayWithTheOriginal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(alone, keeps("secret"))
-		b.told()
+		b.takeEvents()
 		a.leaveSignaling()
 		copied := w.join(1, alone, keeps("secret"))
 		time.Sleep(time.Minute)
 		copied.Send(3, []byte("from the copy"))
 		b.linked(a, c)
-		if told := b.told(); len(told) > 0 || slices.Contains(b.heard(), "1: from the copy") {
-			t.Errorf("%q, frames %q", told, b.heard())
+		if takeEvents := b.takeEvents(); len(takeEvents) > 0 || slices.Contains(b.heard(), "1: from the copy") {
+			t.Errorf("%q, frames %q", takeEvents, b.heard())
 		}
-		a.Retry() // the original is back in signaling
+		a.Retry() // the original reconnects to signaling
 		time.Sleep(time.Second)
-		if told := copied.told(); !slices.Contains(told, "taken") {
-			t.Errorf("the copy was told %q", told)
+		if takeEvents := copied.takeEvents(); !slices.Contains(takeEvents, "taken") {
+			t.Errorf("the copy was told %q", takeEvents)
 		}
 		a.Close()
 		time.Sleep(time.Second)
@@ -110,7 +110,7 @@ func TestOthersKeepToTheOriginal(t *testing.T) {
 }
 
 // If signaling does not answer, a server waits only for beginWithin.
-func TestTabsMeetWhileSignalingIsAway(t *testing.T) {
+func TestTabsConnectWhileSignalingIsDown(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.network.SetUnreachable(true)
 		a, b := w.join(1), w.join(2)

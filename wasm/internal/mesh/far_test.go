@@ -6,20 +6,20 @@ import (
 	"time"
 )
 
-// farTrio is a trio in browsers of their own, with a round trip between any two.
-func (w *world) farTrio(roundTrip time.Duration, options ...how) (a, b, c *guest) {
+// farTrio is like trio, but with separate browsers and the given round-trip time between them.
+func (w *world) farTrio(roundTrip time.Duration, options ...option) (a, b, c *guest) {
 	w.t.Helper()
 	a, b, c = w.trio(append(options, alone)...)
 	for _, g := range []*guest{a, b, c} {
 		g.nic.Delay(roundTrip / 2)
 	}
 	time.Sleep(time.Minute)
-	a.told()
+	a.takeEvents()
 	return a, b, c
 }
 
-// A new member far away gets 10 MB within 15 s.
-func TestMuchForAFarServer(t *testing.T) {
+// A distant new member receives 10 MB within 15 s.
+func TestBulkTransferToADistantServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.farTrio(200 * time.Millisecond)
 		frames := &ledger{t: t}
@@ -41,7 +41,7 @@ func TestMuchForAFarServer(t *testing.T) {
 	})
 }
 
-// A leader sends a far server eight parts of a snapshot before it waits. The mesh refuses none.
+// A leader sends eight snapshot chunks to a distant server before it waits for a reply. The mesh accepts them all.
 func TestFarServerIsSentManyFramesAtOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.farTrio(200 * time.Millisecond)
@@ -53,24 +53,24 @@ func TestFarServerIsSentManyFramesAtOnce(t *testing.T) {
 	})
 }
 
-// A far server has lost signaling only, and answers as soon as the network lets it.
+// A distant server that has lost only signaling stays up, although its pongs take a full round trip.
 func TestFarServerStaysUpWithoutSignaling(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.farTrio(800 * time.Millisecond)
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.linked(b, c)
-		if told := a.told(); len(told) > 0 {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
+			t.Errorf("%q", takeEvents)
 		}
 	})
 }
 
-// Answers wait behind frames on a slow network. While frames arrive, a server is given up late.
+// On a slow network, pongs queue behind frames. So a peer gets a longer timeout while its frames keep arriving.
 func TestServerWhoseFramesArriveIsAlive(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
-		a.told()
+		a.takeEvents()
 		b.mu.Lock()
 		b.stuck = make(chan struct{}) // so it does not answer pings
 		b.mu.Unlock()
@@ -79,12 +79,12 @@ func TestServerWhoseFramesArriveIsAlive(t *testing.T) {
 			b.Send(a.self.ID, []byte("y"))
 			time.Sleep(keepaliveInterval - 1)
 		}
-		if told := a.told(); len(told) > 0 {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
+			t.Errorf("%q", takeEvents)
 		}
 		time.Sleep(pingTimeout)
-		if told := a.told(); len(told) == 0 || told[0] != "down 3: no answer" {
-			t.Errorf("without frames: %q", told)
+		if takeEvents := a.takeEvents(); len(takeEvents) == 0 || takeEvents[0] != "down 3: no answer" {
+			t.Errorf("without frames: %q", takeEvents)
 		}
 		b.mu.Lock()
 		close(b.stuck)
@@ -93,7 +93,7 @@ func TestServerWhoseFramesArriveIsAlive(t *testing.T) {
 	})
 }
 
-// A heartbeat does not wait behind a large frame. A frame that must not overtake others does.
+// A heartbeat overtakes a large frame, but a frame that must stay in order waits behind it.
 func TestShortFramesOvertakeLargeOnes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		mayOvertake := func(cfg *Config) { cfg.MayOvertake = func(frame []byte) bool { return frame[0] == 'h' } }

@@ -23,13 +23,13 @@ type world struct {
 	t       *testing.T
 	room    client.Room
 	clock   node.Clock
-	air     *meshtest.Browser // the browser
+	browser *meshtest.Browser // the browser
 	network *meshtest.Network
 
 	mu     sync.Mutex
 	random *rand.Rand
 	real   bool // WebRTC connections and time are real
-	// tamper, if set, reports whether a signal is lost.
+	// tamper, if set, decides whether a signal is dropped.
 	tamper func(from signaling.Peer, kind string) (lost bool)
 }
 
@@ -38,14 +38,14 @@ func inWorld(t *testing.T, test func(w *world)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(time.Second) }) // everything is closed now, and its goroutines end
+		t.Cleanup(func() { time.Sleep(time.Second) }) // lets the goroutines exit after everything has closed
 		test(newWorld(t))
 	})
 }
 
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, random: tier.Rand(t), room: client.RandomRoom(),
-		clock: node.NewSystemClock(), air: meshtest.NewBrowser(), network: meshtest.NewNetwork()}
+		clock: node.NewSystemClock(), browser: meshtest.NewBrowser(), network: meshtest.NewNetwork()}
 	w.network.LosesSignal = func(from signaling.Peer, payload []byte) (lost bool) {
 		w.change(func() { lost = w.tamper != nil && w.tamper(from, kindOf(payload)) })
 		return lost
@@ -53,7 +53,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// change runs do with the lock.
+// change calls do with the lock held.
 func (w *world) change(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -71,39 +71,39 @@ type guest struct {
 	*Mesh
 	world *world
 	self  Peer
-	tab   *meshtest.Tab  // in the browser
-	nic   *meshtest.Host // to the network
+	tab   *meshtest.Tab  // its tab in the browser
+	nic   *meshtest.Host // its access to the network
 
-	mu     sync.Mutex
-	up     map[raft.ID]Peer
-	events []string // "up 2", "down 2: reason", "taken", "2 by broadcast"
-	frames []string // "2: text"
-	take   func(frame []byte)
-	signs  int // events Heard
-	stuck  chan struct{}
+	mu          sync.Mutex
+	up          map[raft.ID]Peer
+	events      []string // "up 2", "down 2: reason", "taken", "2 by broadcast"
+	frames      []string // "2: text"
+	take        func(frame []byte)
+	heardEvents int // the number of Heard events
+	stuck       chan struct{}
 }
 
-// how changes the Config of a guest.
-type how func(*Config)
+// option is an option that changes a guest's Config.
+type option func(*Config)
 
-func alone(cfg *Config)       { cfg.Broadcaster = nil } // no other tab in its browser
-func unsignalled(cfg *Config) { cfg.Signal = "" }
-func keeps(secret string) how {
+func alone(cfg *Config)            { cfg.Broadcaster = nil } // no other tab in its browser
+func withoutSignaling(cfg *Config) { cfg.Signal = "" }
+func keeps(secret string) option {
 	return func(cfg *Config) {
 		cfg.Prove = func(challenge string) ([]byte, error) { return []byte(secret + challenge), nil }
 	}
 }
 
 // join starts a server.
-func (w *world) join(id raft.ID, options ...how) *guest {
+func (w *world) join(id raft.ID, options ...option) *guest {
 	w.t.Helper()
-	time.Sleep(time.Millisecond) // so that one of two runs is older
+	time.Sleep(time.Millisecond) // gives incarnations distinct start times
 	return w.joinAs(Peer{id, NewIncarnation(w.draw()), signaling.KindTab}, options...)
 }
 
-func (w *world) joinAs(self Peer, options ...how) *guest {
+func (w *world) joinAs(self Peer, options ...option) *guest {
 	w.t.Helper()
-	g := &guest{world: w, self: self, tab: w.air.Tab(), nic: w.network.Host(), up: map[raft.ID]Peer{}}
+	g := &guest{world: w, self: self, tab: w.browser.Tab(), nic: w.network.Host(), up: map[raft.ID]Peer{}}
 	cfg := Config{Self: self, Room: w.room, Clock: w.clock, Broadcaster: g.tab, Signal: "yes", Network: g.nic,
 		Rand: rand.New(rand.NewPCG(w.draw(), 0))}
 	if w.real {
@@ -143,7 +143,7 @@ func (g *guest) handle(e Event) {
 			g.take(e.Frame)
 		}
 	case Progress:
-		g.signs++
+		g.heardEvents++
 	case Duplicate:
 		g.events = append(g.events, "taken")
 	case Changed:
@@ -158,8 +158,8 @@ func (g *guest) handle(e Event) {
 	}
 }
 
-// told waits until nothing happens any more, and returns the events since its last call.
-func (g *guest) told() []string {
+// takeEvents waits until the world is idle, and returns the events since the last call.
+func (g *guest) takeEvents() []string {
 	synctest.Wait()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -175,7 +175,7 @@ func (g *guest) heard() []string {
 	return slices.Clone(g.frames)
 }
 
-// linked checks that exactly these runs are up at the guest.
+// linked checks that the guest sees exactly these incarnations as up.
 func (g *guest) linked(others ...*guest) {
 	g.world.t.Helper()
 	synctest.Wait()
@@ -204,7 +204,7 @@ func (g *guest) sends(to *guest, frame string) {
 	}
 }
 
-// by returns the wire that carries frames to another guest.
+// by returns the transport that carries frames to another guest.
 func (g *guest) by(o *guest) Transport { return g.to(o).Transport }
 
 func (g *guest) to(o *guest) LinkStatus {
@@ -216,7 +216,7 @@ func (g *guest) to(o *guest) LinkStatus {
 	return LinkStatus{}
 }
 
-// kill ends a guest like the end of its process. Signaling notices it.
+// kill stops a guest as if its process had died. The signaling server notices.
 func (g *guest) kill() {
 	g.tab.Kill()
 	g.nic.Kill()
@@ -234,5 +234,5 @@ func (realWebRTC) Connect(servers []signaling.ICEServer, _ bool, r Callbacks) (C
 	return newConnection(servers, true, r)
 }
 
-// leaveSignaling makes the others see that the guest has left the signaling server. The guest is not told.
+// leaveSignaling reports to the others that the guest has left the signaling server, without notifying the guest.
 func (g *guest) leaveSignaling() { g.client.(*meshtest.Socket).Leave() }

@@ -12,7 +12,7 @@ import (
 
 func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }
 
-// crowd starts n servers in browsers of their own. Their ids are in another order than their starts.
+// crowd starts n servers in separate browsers. Their IDs are not in start order.
 func (w *world) crowd(n int) (all []*guest) {
 	for i := range n {
 		all = append(all, w.join(raft.ID(1+i*29%n), alone, fewLinks))
@@ -25,12 +25,12 @@ func except(all []*guest, one *guest) []*guest {
 	return slices.DeleteFunc(slices.Clone(all), func(g *guest) bool { return g == one })
 }
 
-func TestConnectionsGrowWithTheServers(t *testing.T) {
+func TestConnectionCountIsLinearInServers(t *testing.T) {
 	tier.Once(t)
 	inWorld(t, func(w *world) {
 		all := w.crowd(64)
 		hubs := all[:5]
-		for _, g := range hubs { // the others do not know it
+		for _, g := range hubs { // only the hubs know it
 			g.SetHubs([]raft.ID{g.self.ID})
 		}
 		time.Sleep(time.Second) // less than requestAfter
@@ -62,7 +62,7 @@ func TestOldestServersReplaceLostHubs(t *testing.T) {
 func TestOlderPageIsConnectedToAll(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := w.crowd(10)
-		older := w.join(5<<32, alone) // all others would have to offer
+		older := w.join(5<<32, alone) // its ID makes all others the offering side
 		time.Sleep(requestAfter + time.Second)
 		older.linked(all...)
 	})
@@ -103,7 +103,7 @@ func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 	})
 }
 
-// Each slow answer once caused more pings, so the hubs of a busy room never recovered.
+// Slow replies must not trigger more pings, or the hubs of a busy room would never recover.
 func TestSlowHubGetsNoMorePings(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := w.crowd(30)

@@ -23,7 +23,7 @@ func kindOf(payload []byte) string {
 }
 
 // trio joins three servers and waits until they are connected.
-func (w *world) trio(options ...how) (a, b, c *guest) {
+func (w *world) trio(options ...option) (a, b, c *guest) {
 	w.t.Helper()
 	a, b, c = w.join(1, options...), w.join(3, options...), w.join(2, options...)
 	time.Sleep(time.Second)
@@ -33,9 +33,9 @@ func (w *world) trio(options ...how) (a, b, c *guest) {
 	return a, b, c
 }
 
-func TestServersMeet(t *testing.T) {
-	for name, options := range map[string][]how{
-		"in browsers of their own": {alone}, "in one browser": nil, "without signaling": {unsignalled},
+func TestServersConnect(t *testing.T) {
+	for name, options := range map[string][]option{
+		"in browsers of their own": {alone}, "in one browser": nil, "without signaling": {withoutSignaling},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -50,24 +50,23 @@ func TestServersMeet(t *testing.T) {
 				a.sends(b, "from a")
 				c.sends(b, "from c")
 				b.sends(a, "to a")
-				a.told()
+				a.takeEvents()
 				time.Sleep(time.Hour)
 				a.linked(b, c)
-				if told := a.told(); len(told) > 0 {
-					t.Errorf("events, although nothing happened: %q", told)
+				if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
+					t.Errorf("events, although nothing happened: %q", takeEvents)
 				}
 			})
 		})
 	}
 }
 
-// A browser has no WebRTC. Its tabs are connected with one another. The servers elsewhere stop to
-// dial, and know the reason.
+// The tabs of a browser without WebRTC connect to each other. Servers elsewhere stop dialing them, and know why.
 func TestBrowserWithoutWebRTC(t *testing.T) {
 	inWorld(t, func(w *world) {
 		without := func(cfg *Config) { cfg.NoWebRTC = true }
 		a, b := w.join(2, without), w.join(4, without)
-		c, d, e := w.join(1, alone), w.join(3, alone), w.join(5, alone) // on both sides of an offer
+		c, d, e := w.join(1, alone), w.join(3, alone), w.join(5, alone) // IDs on both the offering and the answering side
 		time.Sleep(time.Minute)
 		a.linked(b)
 		b.linked(a)
@@ -133,7 +132,7 @@ func TestFramesArriveWhole(t *testing.T) {
 	})
 }
 
-// Each run of a server first gets the greeting. Frames that are sent earlier are refused.
+// Each incarnation receives the greeting first. Frames sent before it are refused.
 func TestGreetingComesFirst(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var a *guest
@@ -156,11 +155,11 @@ func TestGreetingComesFirst(t *testing.T) {
 	})
 }
 
-// A room gets a new key. Its servers move one after another, and stay connected. A server that has
-// the old key only is disconnected, and finds no member.
+// When a room's key changes, its servers switch one by one and stay connected. A server that has only the old key is
+// disconnected and finds no members.
 func TestMoveToAnotherRoom(t *testing.T) {
-	for name, options := range map[string][]how{
-		"in browsers of their own": {alone}, "in one browser": nil, "without signaling": {unsignalled},
+	for name, options := range map[string][]option{
+		"in browsers of their own": {alone}, "in one browser": nil, "without signaling": {withoutSignaling},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -168,7 +167,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				outsider := w.join(9, options...)
 				time.Sleep(time.Minute)
 				outsider.linked(a, b, c)
-				a.told()
+				a.takeEvents()
 				room := w.room.RotateKey()
 				member := func(id raft.ID) bool { return id != 9 }
 				for _, g := range []*guest{b, a, c} {
@@ -177,9 +176,9 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				}
 				outsider.linked()
 				a.linked(b, c)
-				for _, told := range a.told() {
-					if !strings.Contains(told, "9") {
-						t.Errorf("a connection between members ended: %q", told)
+				for _, takeEvents := range a.takeEvents() {
+					if !strings.Contains(takeEvents, "9") {
+						t.Errorf("a connection between members ended: %q", takeEvents)
 					}
 				}
 				late := w.join(4, options...)
@@ -205,7 +204,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 }
 
 func TestCloseIsSeenAtOnce(t *testing.T) {
-	for name, options := range map[string][]how{"by WebRTC": {alone}, "by broadcast": {unsignalled}} {
+	for name, options := range map[string][]option{"by WebRTC": {alone}, "by broadcast": {withoutSignaling}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b, c := w.trio(options...)
@@ -225,7 +224,7 @@ func TestCloseIsSeenAtOnce(t *testing.T) {
 	}
 }
 
-// A killed tab cannot close its links. The others notice its end by signaling or by its silence.
+// A killed tab cannot close its links. The others detect that through signaling or a timeout.
 func TestKilledIsDown(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
@@ -240,25 +239,25 @@ func TestKilledIsDown(t *testing.T) {
 	})
 }
 
-// The browser tells its other tabs at once that a tab has ended, also while signaling is away.
+// The browser notifies its other tabs immediately when a tab dies, even while signaling is down.
 func TestBrowserNoticesKilledTab(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.air.DetectsClosedTabs = true
+		w.browser.DetectsClosedTabs = true
 		a, b, c := w.trio()
 		w.network.SetUnreachable(true)
-		a.told()
+		a.takeEvents()
 		made := w.network.Made()
 		b.tab.Kill()
 		b.nic.Kill()
 		a.linked(c) // no time has passed
-		if told := a.told(); !slices.Equal(told, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); !slices.Equal(takeEvents, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
+			t.Errorf("%q", takeEvents)
 		}
 		time.Sleep(time.Second)
 		if w.network.Made() != made {
 			t.Error("a new connection is made to the tab that has ended")
 		}
-		c.Close() // tells the same twice
+		c.Close() // reports the same event twice
 		a.linked()
 	})
 }
@@ -267,13 +266,13 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 func TestPeerStaysUpWithoutSignaling(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
-		a.told()
+		a.takeEvents()
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.linked(b, c)
 		a.sends(b, "still here")
-		if told := a.told(); len(told) > 0 {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
+			t.Errorf("%q", takeEvents)
 		}
 	})
 }
@@ -295,7 +294,7 @@ func TestConnectionsOutliveSignaling(t *testing.T) {
 	})
 }
 
-// sendInvalid sends messages that no sound mesh sends.
+// sendInvalid sends messages that a correct mesh never sends.
 func (g *guest) sendInvalid(to *guest, messages ...[]byte) {
 	if messages == nil {
 		messages = [][]byte{{77}}
@@ -310,7 +309,7 @@ func (g *guest) sendInvalid(to *guest, messages ...[]byte) {
 	})
 }
 
-// An invalid message ends the link. A new link is made later.
+// An invalid message closes the link, which is reestablished later.
 func TestInvalidMessageClosesTheLink(t *testing.T) {
 	tooMuch := [][]byte{}
 	for range MaxFrame/maxMessage + 1 {
@@ -326,11 +325,11 @@ func TestInvalidMessageClosesTheLink(t *testing.T) {
 		t.Run(reason, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b, c := w.trio(alone)
-				b.told()
+				b.takeEvents()
 				a.sendInvalid(b, messages...)
 				time.Sleep(10 * time.Second)
-				if told := b.told(); len(told) != 2 || !strings.Contains(told[0], reason) {
-					t.Errorf("%q", told)
+				if takeEvents := b.takeEvents(); len(takeEvents) != 2 || !strings.Contains(takeEvents[0], reason) {
+					t.Errorf("%q", takeEvents)
 				}
 				b.linked(a, c)
 			})
@@ -338,8 +337,7 @@ func TestInvalidMessageClosesTheLink(t *testing.T) {
 	}
 }
 
-// A peer that sends faster than its messages are handled is disconnected. Only a limited number of
-// bytes waits.
+// A peer that sends faster than its messages are handled is disconnected. The receive buffer is bounded.
 func TestFloodClosesTheLink(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
@@ -355,8 +353,8 @@ func TestFloodClosesTheLink(t *testing.T) {
 		close(b.stuck)
 		b.stuck = nil
 		b.mu.Unlock()
-		if told := b.told(); !slices.ContainsFunc(told, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
-			t.Errorf("%q", told)
+		if takeEvents := b.takeEvents(); !slices.ContainsFunc(takeEvents, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
+			t.Errorf("%q", takeEvents)
 		}
 		if most := maxUnread/maxMessage + 2; len(b.heard()) > most {
 			t.Errorf("%d frames were kept", len(b.heard()))
@@ -364,11 +362,11 @@ func TestFloodClosesTheLink(t *testing.T) {
 	})
 }
 
-// A tab that hangs is given up. Until then, a limited number of bytes is accepted for it. It is
-// connected again when it goes on.
+// A tab that hangs is eventually disconnected, and only a limited number of bytes is queued for it until then. It is
+// reconnected when it resumes.
 func TestHangingTab(t *testing.T) {
 	inWorld(t, func(w *world) {
-		a, b, c := w.trio(unsignalled)
+		a, b, c := w.trio(withoutSignaling)
 		b.tab.Freeze()
 		sent := 0
 		for a.Send(3, make([]byte, 10_000)) {
@@ -388,9 +386,9 @@ func TestHangingTab(t *testing.T) {
 	})
 }
 
-// After a reload the old run goes down, and then the new run is up.
-func TestNewRunTakesThePlaceOfTheOld(t *testing.T) {
-	for name, options := range map[string][]how{"by WebRTC": {alone}, "by broadcast": {unsignalled}} {
+// After a reload, the old incarnation goes down before the new one comes up.
+func TestNewIncarnationReplacesTheOld(t *testing.T) {
+	for name, options := range map[string][]option{"by WebRTC": {alone}, "by broadcast": {withoutSignaling}} {
 		for _, clean := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, closed %v", name, clean), func(t *testing.T) {
 				inWorld(t, func(w *world) {
@@ -432,7 +430,7 @@ func TestLostSignals(t *testing.T) {
 	}
 }
 
-// The signaling server can repeat old signals. They must not end an open connection.
+// The signaling server can replay old signals, which must not close an open connection.
 func TestReplayedSignalsAreIgnored(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)
@@ -446,8 +444,8 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 			{b.self, a, signal{Kind: signalAnswer, Text: "connection 2"}},
 		}
 		time.Sleep(time.Second)
-		a.told()
-		b.told()
+		a.takeEvents()
+		b.takeEvents()
 		number := a.peers[b.self].offerNumber
 		for range 3 {
 			for _, s := range seen {
@@ -457,14 +455,14 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 			}
 		}
 		a.sends(b, "x")
-		if told := append(a.told(), b.told()...); len(told) > 0 {
-			t.Errorf("%q", told)
+		if takeEvents := append(a.takeEvents(), b.takeEvents()...); len(takeEvents) > 0 {
+			t.Errorf("%q", takeEvents)
 		}
 	})
 }
 
-// An offer can come after signaling has said that its server left. It ends the old connection, and so the peer is
-// forgotten. No new connection may be made then, because nothing would ever close it.
+// An offer can arrive after signaling has reported that its sender left. It closes the old connection, which removes
+// the peer. No new connection may be created then, because nothing would ever close it.
 func TestOfferOfAServerThatLeft(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)
@@ -484,12 +482,12 @@ func TestOfferOfAServerThatLeft(t *testing.T) {
 	})
 }
 
-// When the network goes away, WebRTC's connections stay open. The frames between tabs of one
-// browser go by broadcast within half a second, and by WebRTC again when the network is back.
-func TestNetworkGoesAndReturns(t *testing.T) {
+// When the network fails, WebRTC connections stay open. Tabs of one browser fall back to broadcast within half a
+// second, and return to WebRTC when the network is back.
+func TestNetworkFailsAndReturns(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
-		a.told()
+		a.takeEvents()
 		cut := func(on bool) {
 			for _, g := range []*guest{a, b, c} {
 				if on {
@@ -510,7 +508,7 @@ func TestNetworkGoesAndReturns(t *testing.T) {
 		a.sends(b, "on")
 		cut(false)
 		time.Sleep(2 * keepaliveInterval)
-		if by := a.by(b); by != WebRTC { // also if no frame is sent
+		if by := a.by(b); by != WebRTC { // even if no frame is sent
 			t.Errorf("with a network frames go by %s", by)
 		}
 		a.sends(b, "back")
@@ -524,15 +522,15 @@ func TestNetworkGoesAndReturns(t *testing.T) {
 		if by := a.by(b); by != WebRTC {
 			t.Errorf("with a network again frames go by %s", by)
 		}
-		if told := a.told(); slices.ContainsFunc(told, func(s string) bool { return strings.HasPrefix(s, "down") }) {
-			t.Errorf("%q", told)
+		if takeEvents := a.takeEvents(); slices.ContainsFunc(takeEvents, func(s string) bool { return strings.HasPrefix(s, "down") }) {
+			t.Errorf("%q", takeEvents)
 		}
 	})
 }
 
-// The network goes while a ping is under way, and a frame has arrived since the ping. The silence that follows
-// moves the frames to the other wire all the same.
-func TestNetworkGoesAfterAPing(t *testing.T) {
+// The network fails while a ping is in flight, after a later frame has arrived. The silence that follows must still
+// trigger the fallback to the other transport.
+func TestNetworkFailsAfterAPing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		for _, g := range []*guest{a, b, c} {
@@ -540,7 +538,7 @@ func TestNetworkGoesAfterAPing(t *testing.T) {
 		}
 		a.Retry() // pings
 		b.Send(a.self.ID, []byte("heartbeat"))
-		time.Sleep(30 * time.Millisecond) // the frame has arrived, and the answer has not
+		time.Sleep(30 * time.Millisecond) // the frame has arrived, but not the pong
 		for _, g := range []*guest{a, b, c} {
 			g.nic.Freeze()
 		}
@@ -554,8 +552,8 @@ func TestNetworkGoesAfterAPing(t *testing.T) {
 	})
 }
 
-// Frames to a killed tab do not move to the other wire for long: the tab is down.
-func TestKilledTabIsDownOnBothWires(t *testing.T) {
+// A killed tab is soon reported down, even though frames first fall back to the other transport.
+func TestKilledTabIsDownOnBothTransports(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		b.tab.Kill()
@@ -569,9 +567,9 @@ func TestKilledTabIsDownOnBothWires(t *testing.T) {
 }
 
 // Each Retry pings the peers. It must not give a killed tab more time to answer.
-func TestRetriesKeepNoKilledTabUp(t *testing.T) {
+func TestRetriesDoNotKeepAKilledTabUp(t *testing.T) {
 	inWorld(t, func(w *world) {
-		a, b, c := w.trio(unsignalled)
+		a, b, c := w.trio(withoutSignaling)
 		b.tab.Kill()
 		for range 40 {
 			a.Retry()
@@ -581,12 +579,12 @@ func TestRetriesKeepNoKilledTabUp(t *testing.T) {
 	})
 }
 
-// Nonsense on the channels of a browser, and runs that do not exist, change nothing.
+// Garbage on a browser's channels, and messages from nonexistent incarnations, have no effect.
 func TestNoise(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
-		a.told()
-		station, _ := w.air.Tab().Open(a.roomChannelName(), func([]byte) {})
+		a.takeEvents()
+		station, _ := w.browser.Tab().Open(a.roomChannelName(), func([]byte) {})
 		defer station.Close()
 		for _, text := range []string{"", "?", "hello", strings.Repeat("0", 32), strings.Repeat("x", 32), a.self.key(),
 			strings.Repeat("z", 1<<20)} {
@@ -603,14 +601,14 @@ func TestNoise(t *testing.T) {
 		roomHandler{a.Mesh, w.room}.Signal(signaling.Peer{ID: "x"}, nil)
 		time.Sleep(time.Minute)
 		a.linked(b, c)
-		if told := a.told(); len(told) > 0 || len(a.Status().Links) != 2 {
-			t.Errorf("%q, %d links", told, len(a.Status().Links))
+		if takeEvents := a.takeEvents(); len(takeEvents) > 0 || len(a.Status().Links) != 2 {
+			t.Errorf("%q, %d links", takeEvents, len(a.Status().Links))
 		}
 	})
 }
 
 // After any mixture of faults, all servers connect again, and stay connected.
-func TestAllIsWellAfterFaults(t *testing.T) {
+func TestMeshRecoversFromRandomFaults(t *testing.T) {
 	runs := uint64(40)
 	if testing.Short() {
 		runs = 5
@@ -623,7 +621,7 @@ func TestAllIsWellAfterFaults(t *testing.T) {
 }
 
 func randomFaults(w *world, random *rand.Rand) {
-	options := [][]how{nil, {alone}}[random.IntN(2)]
+	options := [][]option{nil, {alone}}[random.IntN(2)]
 	all := []*guest{w.join(1, options...), w.join(2, options...), w.join(3, options...)}
 	faultFree := false
 	luck := rand.New(rand.NewPCG(8, random.Uint64()))
@@ -668,12 +666,12 @@ func randomFaults(w *world, random *rand.Rand) {
 	time.Sleep(40 * time.Second)
 	for i, g := range all {
 		g.linked(all[(i+1)%3], all[(i+2)%3])
-		g.told()
+		g.takeEvents()
 	}
 	time.Sleep(time.Minute)
 	for _, g := range all {
-		if told := g.told(); len(told) > 0 {
-			w.t.Errorf("%v still reports events: %q", g.self.ID, told)
+		if takeEvents := g.takeEvents(); len(takeEvents) > 0 {
+			w.t.Errorf("%v still reports events: %q", g.self.ID, takeEvents)
 		}
 	}
 }

@@ -16,8 +16,8 @@ func TestConnectionCarriesFrames(t *testing.T) {
 	connectionCarriesFrames(t)
 }
 
-// A connection can be closed at any moment while it is being made. Then nothing of it may go on, although pion reads a
-// part of its state without the lock: see pionWithoutRace in www/dev.
+// A connection can be closed at any moment during setup. It must leave nothing running, even though pion reads some of
+// its state without locking: see pionWithoutRace in www/dev.
 func TestClosedWhileConnecting(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for round := range 40 {
@@ -51,7 +51,7 @@ func TestClosedWhileConnecting(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Duration(round) * 200 * time.Microsecond) // until another step of the connection
+		time.Sleep(time.Duration(round) * 200 * time.Microsecond) // closes at a different step of the setup each round
 		for _, end := range ends {
 			<-end.Close()
 		}

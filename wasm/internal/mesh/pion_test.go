@@ -41,14 +41,14 @@ func connectionCarriesFrames(t *testing.T) {
 	must.Eventually(t, "the other server notices the end", func() bool { return !b.isUp(1) })
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // and not by the silence
+	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // not a timeout
 		t.Errorf("%q", b.events)
 	}
 }
 
-// If a connection is closed while it is being made, the calls that make it return. In a browser the
-// promises that they wait for never settle.
-func TestConnectionClosedAtWorkStops(t *testing.T) {
+// If a connection is closed during setup, the setup calls return, even though the browser never settles the promises
+// that they await.
+func TestClosingAConnectionAbortsItsSetup(t *testing.T) {
 	for range 20 {
 		c, err := newConnection(nil, true, Callbacks{Candidate: func(string) {}, Opened: func() {},
 			Received: func([]byte) {}, State: func(string) {}, Ended: func() {}})

@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// whole_test.go: a frame arrives whole and once, or not at all.
+// reassembly_test.go: a frame arrives complete and exactly once, or not at all.
 
 // A longer search: go test ./wasm/internal/mesh -run TestFramesArriveWholeAndOnce -seeds 3000
 var seeds = flag.Uint64("seeds", 60, "how many random runs search for broken frames")
 
-// ledger notes the frames that were sent, and checks those that arrive.
+// ledger records the frames that were sent, and checks those that arrive.
 type ledger struct {
 	t     *testing.T
 	mu    sync.Mutex
-	sizes []int // by the number that a frame repeats; 0 once it has arrived
+	sizes []int // indexed by the frame's number; 0 once it has arrived
 	came  int
 }
 
@@ -55,20 +55,20 @@ func (b *ledger) take(frame []byte) {
 	b.came++
 }
 
-// takes has a ledger check the frames that the guest gets.
+// takes makes a ledger check the frames that the guest receives.
 func (g *guest) takes(b *ledger) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.take = b.take
 }
 
-// A busy tab has got half of a frame when the other one gives up their link. The next frame must not become
-// the other half.
-func TestReopenedLinkJoinsNoHalves(t *testing.T) {
-	for name, options := range map[string][]how{"from a page of today": nil, "from an older page": {old}} {
+// A busy tab has received half of a frame when its peer drops the link. The next frame must not be appended to that
+// half.
+func TestReopenedLinkDiscardsAPartialFrame(t *testing.T) {
+	for name, options := range map[string][]option{"from a page of today": nil, "from an older page": {old}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				a, b := w.join(1, append(options, unsignalled)...), w.join(2, unsignalled)
+				a, b := w.join(1, append(options, withoutSignaling)...), w.join(2, withoutSignaling)
 				frames := &ledger{t: t}
 				b.takes(frames)
 				time.Sleep(time.Second)
@@ -89,11 +89,11 @@ func TestReopenedLinkJoinsNoHalves(t *testing.T) {
 	}
 }
 
-// A tab gives up an older page that has sent half of a frame. The older page goes on, and first hears that the tab is
-// there. The other half must not arrive as a frame.
-func TestOlderPageSendsNoRestOfAFrame(t *testing.T) {
+// A tab drops its link to an older page that has sent half of a frame. The older page resumes and reconnects. The
+// second half must not be delivered as a frame.
+func TestRestOfAnOlderPagesFrameIsDropped(t *testing.T) {
 	inWorld(t, func(w *world) {
-		a, b := w.join(1, unsignalled), w.join(2, unsignalled, oldAndLate)
+		a, b := w.join(1, withoutSignaling), w.join(2, withoutSignaling, oldAndLate)
 		frames := &ledger{t: t}
 		a.takes(frames)
 		time.Sleep(time.Second)
@@ -111,15 +111,15 @@ func TestOlderPageSendsNoRestOfAFrame(t *testing.T) {
 	})
 }
 
-// Two tabs are frozen, give up their links and open them again, at any moment and on both network, while they
-// exchange frames of all sizes. With a page of an older version, this is true for what the newer one receives.
+// Two tabs exchange frames of all sizes while they are frozen and their links are dropped and reopened at random, on
+// both transports. With an older page, only the frames that the newer one receives are checked.
 func TestFramesArriveWholeAndOnce(t *testing.T) {
 	runs := *seeds
 	if testing.Short() {
 		runs = min(runs, 10)
 	}
-	for name, options := range map[string][2][]how{
-		"both network": {}, "one browser": {{unsignalled}, {unsignalled}}, "an older page": {{unsignalled}, {unsignalled,
+	for name, options := range map[string][2][]option{
+		"both network": {}, "one browser": {{withoutSignaling}, {withoutSignaling}}, "an older page": {{withoutSignaling}, {withoutSignaling,
 			old}},
 	} {
 		for seed := range runs {
@@ -130,7 +130,7 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 	}
 }
 
-func disturb(w *world, random *rand.Rand, options [2][]how) {
+func disturb(w *world, random *rand.Rand, options [2][]option) {
 	older := len(options[1]) > 1
 	pair := [2]*guest{w.join(1, options[0]...), w.join(2, options[1]...)}
 	var to [2]*ledger
@@ -186,8 +186,8 @@ func disturb(w *world, random *rand.Rand, options [2][]how) {
 	}
 }
 
-// old makes a tab speak as pages did before they knew messagePart. oldAndLate also makes it hear the messages on its
-// links later than those of the room.
+// old makes a tab use the protocol from before messagePart. oldAndLate also delivers its link messages later than the
+// room's messages.
 func old(cfg *Config) { cfg.Broadcaster = &oldPage{Broadcaster: cfg.Broadcaster, self: cfg.Self} }
 func oldAndLate(cfg *Config) {
 	cfg.Broadcaster = &oldPage{cfg.Broadcaster, cfg.Self, nil, time.Millisecond}
@@ -203,18 +203,18 @@ type oldPage struct {
 type oldChannel struct {
 	Channel
 	page  *oldPage
-	first uint32 // number of the first ping; an older page called it 1
+	first uint32 // number of the first ping, which is 1 on an older page
 }
 
 func (p *oldPage) Open(name string, hear func([]byte)) (Channel, error) {
 	c := &oldChannel{page: p}
 	channel, err := p.Broadcaster.Open(name, func(b []byte) {
-		if strings.Contains(name, "-") { // a line
+		if strings.Contains(name, "-") { // a channel between two tabs
 			time.Sleep(p.late)
 		}
 		switch {
 		case b[0] == messageFragment:
-			b[0] = 77 // unknown
+			b[0] = 77 // an unknown message type
 		case b[0] == messagePong:
 			binary.BigEndian.PutUint32(b[1:], binary.BigEndian.Uint32(b[1:])+c.first-1|version2Bit)
 		}
@@ -228,7 +228,7 @@ func (p *oldPage) Open(name string, hear func([]byte)) (Channel, error) {
 }
 
 func (c *oldChannel) Post(b []byte) error {
-	if b[0] == messageFragment { // it does not know this, and says hello instead
+	if b[0] == messageFragment { // an older page sends hello instead
 		return c.page.room.Post([]byte(c.page.self.key() + "?"))
 	}
 	b = bytes.Clone(b)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A network gets slower for good, then faster. A tab that is busy for a second changes nothing.
+// The estimate follows a lasting change in latency, in both directions, but ignores a tab that is busy for a second.
 func TestRoundTripFollowsTheNetwork(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
@@ -37,19 +37,19 @@ func TestRoundTripFollowsTheNetwork(t *testing.T) {
 	})
 }
 
-// While a large frame travels, each end hears that the other one is alive.
-func TestLargeFramesShowLife(t *testing.T) {
+// While a large frame is in transit, both ends see activity from each other.
+func TestLargeFramesCountAsActivity(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.trio(alone)
 		b.nic.Delay(100 * time.Millisecond)
 		time.Sleep(time.Minute)
-		a.signs, b.signs = 0, 0
+		a.heardEvents, b.heardEvents = 0, 0
 		a.Send(b.self.ID, make([]byte, MaxFrame))
 		time.Sleep(time.Second)
-		a.told()
-		b.told()
-		if a.signs < 3 || b.signs < 3 {
-			t.Errorf("%d and %d signs of life", a.signs, b.signs)
+		a.takeEvents()
+		b.takeEvents()
+		if a.heardEvents < 3 || b.heardEvents < 3 {
+			t.Errorf("%d and %d signs of life", a.heardEvents, b.heardEvents)
 		}
 	})
 }

@@ -13,9 +13,9 @@ import (
 	"tabraft/signaling"
 )
 
-// A STUN or TURN server, or somebody in its place, can send an address of no length. This must not
-// end the program. pion panics if such an address is at the end of the buffer that pion reads into.
-// For STUN this buffer has 1280 bytes. For TURN it is as long as the message.
+// A STUN or TURN server, or an impostor, can send a zero-length address, which must not crash the program. pion panics
+// if such an address is at the end of its read buffer. That buffer has 1280 bytes for STUN, and the message's length
+// for TURN.
 
 func TestSTUNAnswerWithoutAddressIsDropped(t *testing.T) {
 	const buffer, header, attribute = 1280, 20, 4
@@ -38,7 +38,7 @@ func TestTURNMessageWithoutAddressIsDropped(t *testing.T) {
 	again := make(chan struct{}, 100)
 	answered := map[[stun.TransactionIDSize]byte]bool{}
 	server := answerSTUN(t, func(m *stun.Message) []*stun.Message {
-		if answered[m.TransactionID] { // the program still runs, and repeats its request
+		if answered[m.TransactionID] { // the program is still running, and retries its request
 			again <- struct{}{}
 			return []*stun.Message{stun.MustBuild(m, stun.NewType(stun.MethodAllocate, stun.ClassErrorResponse), stun.CodeBadRequest)}
 		}
@@ -77,7 +77,7 @@ func answerSTUN(t *testing.T, answers func(asked *stun.Message) []*stun.Message)
 	return server.LocalAddr().String()
 }
 
-// gather makes a connection that looks for its candidates.
+// gather creates a connection that gathers ICE candidates.
 func gather(t *testing.T, server signaling.ICEServer, found func(candidate string)) {
 	t.Helper()
 	c, err := newConnection([]signaling.ICEServer{server}, true, Callbacks{

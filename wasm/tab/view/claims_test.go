@@ -15,7 +15,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// A claim is a sentence that a page says of a cluster, and what must be so when it says it.
+// A claim is a status message, together with the condition that must hold whenever a page shows it.
 type claim struct {
 	says   string // a regular expression
 	isTrue func(f *Facts) bool
@@ -103,7 +103,7 @@ var claims = []claim{
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"If the others have made a new link, ask them for it and open it in this browser.",
-		func(f *Facts) bool { // they are elsewhere, and nobody was there who would have told
+		func(f *Facts) bool { // the others are elsewhere, and no peer could have announced a new link
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
@@ -130,7 +130,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.Outdated }},
 }
 
-// slowWords480 may follow a sentence.
+// slowWords480 is an optional suffix of a message.
 const slowWords480 = `( \(slow network, 480 ms\))?`
 
 func near(k mesh.LinkStatus) bool      { return k.SameBrowser }
@@ -143,7 +143,7 @@ func (f *Facts) any(such func(mesh.LinkStatus) bool) bool {
 
 func (f *Facts) signals(s mesh.SignalingState) bool { return f.Run.Mesh.Signaling == s }
 
-// isNew reports whether no cluster has let the server in.
+// isNew reports whether the server has not been admitted to a cluster yet.
 func (f *Facts) isNew() bool { return !f.Node.Configuration.IsMember(f.ID) }
 
 // reached counts the voters that can exchange messages with this server, itself included.
@@ -162,7 +162,7 @@ func (f *Facts) commits() bool { return !f.isNew() && 2*f.reached() > len(f.Node
 
 // anyFacts returns random facts of server 1 in a room of three.
 func anyFacts(r *rand.Rand) *Facts {
-	f := well(3)
+	f := healthyFacts(3)
 	one := func(of int) bool { return r.IntN(of) == 0 }
 	f.Run.Began = f.Now - []time.Duration{time.Second, 10 * time.Second, 2 * time.Minute}[r.IntN(3)]
 	f.Run.Mesh.Signaling = []mesh.SignalingState{mesh.SignalingConnected, mesh.SignalingConnected, mesh.SignalingConnecting, mesh.SignalingOffline, mesh.SignalingNone}[r.IntN(5)]
@@ -177,14 +177,14 @@ func anyFacts(r *rand.Rand) *Facts {
 			if !f.Run.NoWebRTC && one(2) {
 				k.Transport = mesh.WebRTC
 			}
-		case f.Run.NoWebRTC || one(4): // in one without WebRTC
+		case f.Run.NoWebRTC || one(4): // in a browser without WebRTC
 			k.Transport, k.State = "", "down"
 		case one(2):
 			k.Transport, k.State = "", "connecting"
 		}
 		if one(3) {
 			f.away(id, []time.Duration{time.Second, 30 * time.Second, 90 * time.Second}[r.IntN(3)])
-			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // keeps the place of server 3
+			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // placeholder for server 3
 		}
 	}
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links,
@@ -228,8 +228,8 @@ func anyFacts(r *rand.Rand) *Facts {
 	return f
 }
 
-// Whatever a server knows, each sentence of its page is true. And each sentence is said at times.
-func TestEachSentenceIsTrue(t *testing.T) {
+// For any facts, every message that the page shows is true. Each message is also shown at least once.
+func TestEveryStatusMessageIsTrue(t *testing.T) {
 	said := make([]int, len(claims))
 	begins := make([]*regexp.Regexp, len(claims))
 	for i, c := range claims {

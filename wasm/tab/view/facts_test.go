@@ -13,9 +13,9 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// well returns the facts of server 1, a follower of server 2 in a healthy cluster of n tabs, which
-// other computers run.
-func well(n int) *Facts {
+// healthyFacts returns the facts of server 1, which follows server 2 in a healthy cluster of n tabs on different
+// computers.
+func healthyFacts(n int) *Facts {
 	f := &Facts{Now: time.Minute, ID: 1, Kind: signaling.KindTab, Room: client.RandomRoom(), Settings: DefaultSettings, Teaching: DefaultTeaching,
 		Storage: "files", Node: node.Status{Status: raft.Status{ID: 1}, Cluster: 5, Now: time.Minute},
 		Run: &Run{Mesh: mesh.Status{Signaling: mesh.SignalingConnected, Started: true}, LeaderlessSince: -1,
@@ -43,7 +43,7 @@ func (f *Facts) away(id raft.ID, ago time.Duration) {
 	}
 }
 
-// joins makes the server a new one, which no cluster has let in. The others are in the room.
+// joins makes the server a new one that has not been admitted yet. The others are in the room.
 func (f *Facts) joins() {
 	f.Node, f.Run.LeaderlessSince = node.Status{Status: raft.Status{ID: 1}, Now: f.Now}, 0
 }
@@ -57,7 +57,7 @@ func (f *Facts) inBrowser(id raft.ID) {
 	}
 }
 
-// checkWords checks that a text can be shown: complete, and on one line.
+// checkWords checks that a message is fit for display: complete, and on one line.
 func checkWords(t *testing.T, problem Problem, reason string) {
 	t.Helper()
 	if strings.Contains(reason, "%!") || strings.Contains(reason, "\n") || strings.Contains(reason, "<nil>") || len(reason) > 500 ||

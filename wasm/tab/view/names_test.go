@@ -30,7 +30,7 @@ func TestGivenNames(t *testing.T) {
 	clear(givenNames.names)
 }
 
-func TestNamesFollowFromIDs(t *testing.T) {
+func TestNamesAreDerivedFromIDs(t *testing.T) {
 	// A server must keep its name in later versions of the program.
 	if id := raft.ID(0x1234_5678_9abc_def0); Name(id) != "Quiet Lynx" {
 		t.Errorf("the name is now %s", Name(id))

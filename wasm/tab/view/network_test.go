@@ -11,14 +11,14 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// connecting has the server connect to all others, which the signaling server lists.
+// connecting makes the server dial all the others, which the signaling server lists.
 func (f *Facts) connecting() {
 	for i := range f.Run.Mesh.Links {
 		f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "connecting"
 	}
 }
 
-// lost closes all connections, also that to the signaling server.
+// lost closes all connections, including the one to the signaling server.
 func (f *Facts) lost() {
 	f.away(2, time.Second)
 	f.away(3, time.Second)
@@ -35,16 +35,16 @@ func (f *Facts) far() {
 	}
 }
 
-// newcomer makes another server a new one, too.
+// newcomer marks another server as new too.
 func (f *Facts) newcomer(id raft.ID) {
 	f.Run.Reports[id] = Report{Standing: Standing{Role: RoleJoining}}
 }
 
-// offline has the browser know that there is no network.
+// offline makes the browser report that it is offline.
 func (f *Facts) offline() { f.Run.Offline = true }
 
-// What people read while their network is slow or gone, and while the room's data comes.
-func TestWordsOfFarServers(t *testing.T) {
+// Checks the status messages for a slow or missing network, and for the download of a room's data.
+func TestMessagesForDistantServers(t *testing.T) {
 	type facts = func(*Facts)
 	const offline = "This device seems to be offline. It will reconnect automatically."
 	outside := func(f *Facts) { f.Run.JoinError = node.ErrOutside }
@@ -85,7 +85,7 @@ func TestWordsOfFarServers(t *testing.T) {
 			Joining, "Connecting to the room's other servers.", "Asking"},
 		"no connection at all": {[]facts{joins, connecting}, Joining, "no connection to them succeeds", "Asking"},
 	} {
-		f := well(3)
+		f := healthyFacts(3)
 		for _, change := range c.facts {
 			change(f)
 		}

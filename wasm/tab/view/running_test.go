@@ -17,7 +17,7 @@ import (
 func TestProblems(t *testing.T) {
 	full := &signaling.Error{Code: signaling.CodeRoomFull, Text: "the room is full: 64 peers"}
 	oneBrowser := func(f *Facts) { f.inBrowser(2); f.inBrowser(3) }
-	// Servers that only WebRTC could reach, which is missing.
+	// The other servers are reachable only by WebRTC, which this browser lacks.
 	beyond := func(f *Facts) {
 		for i := range f.Run.Mesh.Links {
 			f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "down"
@@ -49,7 +49,7 @@ func TestProblems(t *testing.T) {
 		"alone for long":    {func(f *Facts) { f.away(2, time.Minute); f.away(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
 		"extras start":      {change: func(f *Facts) { startsExtras(f); f.Run.StoredHere = []raft.ID{2} }},
 		"extras all run":    {startsExtras, NoQuorum, closedTab, ""},
-		"no quorum of five": {func(f *Facts) { *f = *well(5); f.away(2, 1); f.away(3, 1); f.away(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
+		"no quorum of five": {func(f *Facts) { *f = *healthyFacts(5); f.away(2, 1); f.away(3, 1); f.away(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
 		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
 			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
 		"no leader": {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader,
@@ -115,14 +115,14 @@ func TestProblems(t *testing.T) {
 				f.Run.Isolated = node.ErrOtherCluster, true
 		}, Isolated, "until the partition heals", ""},
 	} {
-		f := well(3)
+		f := healthyFacts(3)
 		c.change(f)
 		s := f.State()
 		if s.Problem != c.problem || (s.Reason == "") != (s.Problem == "") || !strings.Contains(s.Reason, c.contains) || c.lacks != "" && strings.Contains(s.Reason, c.lacks) {
 			t.Errorf("%s: %q: %q", name, s.Problem, s.Reason)
 		}
 		checkWords(t, s.Problem, s.Reason)
-		// In the first seconds of a run, only certain problems are shown.
+		// In the first seconds after a start, only definite problems are shown.
 		f.Run.Began = f.Now - StartupGrace + 1
 		certain := slices.Contains([]Problem{Isolated, SlowStorage, OtherCluster}, s.Problem) || len(OtherHistory(f.Node)) > 0 || f.Outdated ||
 			s.Role == RoleJoining && strings.Contains(s.Reason, "is full")

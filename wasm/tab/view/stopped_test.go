@@ -10,11 +10,11 @@ import (
 	"tabraft/signaling"
 )
 
-func TestStoppedWords(t *testing.T) {
+func TestMessagesOfAStoppedServer(t *testing.T) {
 	for _, c := range []struct {
 		problem     Problem
 		err         error
-		tab, native string // how the texts end
+		tab, native string // the expected endings of the messages
 	}{
 		{Starting, nil, "is starting.", "is starting."},
 		{Crashed, nil, "Restart it and watch it catch up.", "Restart it and watch it catch up."},
@@ -43,7 +43,7 @@ func TestStoppedWords(t *testing.T) {
 	}
 }
 
-func TestTabThatRejoinsByItselfSaysSo(t *testing.T) {
+func TestTabReportsThatItRejoinsAutomatically(t *testing.T) {
 	for _, problem := range []Problem{Removed, Replaced, Copied, Restored} {
 		f := Facts{Kind: signaling.KindTab, Stopped: Stopped{Problem: problem, Resumes: true}}
 		s := f.State()
@@ -60,7 +60,7 @@ type causeError string
 func (e causeError) Error() string        { return "the storage is " + string(e) }
 func (e causeError) StorageCause() string { return string(e) }
 
-func TestSlowWords(t *testing.T) {
+func TestMessagesForSlowNetworks(t *testing.T) {
 	for kind, part := range map[signaling.Kind]string{signaling.KindTab: "a debugger has stopped another tab", signaling.KindNative: "Check the disk"} {
 		words := explainSlowStorage(kind)
 		checkWords(t, SlowStorage, words)

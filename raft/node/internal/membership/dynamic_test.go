@@ -9,13 +9,13 @@ import (
 	"tabraft/raft"
 )
 
-// The leader is server 1. Servers that no device lists are leaving.
+// The leader is server 1. A server that belongs to no device is leaving.
 func TestDynamicVoters(t *testing.T) {
 	type ids = []raft.ID
 	for name, test := range map[string]struct {
 		voters, learners ids
 		devices          [][]raft.ID
-		silent           silence // all other members have just answered
+		silent           silence // all other members have just replied
 		want             ids
 	}{
 		"a guest does not vote": {

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft"
 )
 
-// Server 9 asks. Servers 1 to 3 are the cluster that it knows, 4 and 5 are others.
-func TestWhomToAsk(t *testing.T) {
+// Server 9 sends the requests. Servers 1 to 3 are in its last known configuration, and 4 and 5 are not.
+func TestJoinRequestTargets(t *testing.T) {
 	connected := map[raft.ID]bool{2: true, 4: true, 5: true}
 	outside, voter := raft.Configuration{}, raft.Configuration{Voters: []raft.ID{1, 2, 3, 9}}
 	learner := raft.Configuration{Voters: []raft.ID{1, 2, 3}, Learners: []raft.ID{9}}
@@ -17,7 +17,7 @@ func TestWhomToAsk(t *testing.T) {
 		asker Joiner
 		view  raft.View
 		conf  raft.Configuration
-		want  string // the server for each of five questions, and whether it knows that it was a member
+		want  string // the targets of five requests, and whether it knows that it was a member
 	}{
 		"a new server asks one after the other": {Joiner{}, raft.View{}, outside,
 			"4 5 2 4 5 false"},
@@ -33,7 +33,7 @@ func TestWhomToAsk(t *testing.T) {
 			"4 5 2 4 5 true"},
 		"a learner asks any server": {Joiner{leaderless: true}, raft.View{}, learner,
 			"4 5 2 4 5 true"},
-		"perhaps it was never let in": {Joiner{leaderless: true}, raft.View{ConfigurationIndex: 1}, learner,
+		"perhaps it was never admitted": {Joiner{leaderless: true}, raft.View{ConfigurationIndex: 1}, learner,
 			"4 5 2 4 5 false"},
 	} {
 		got, expelled := "", false

@@ -15,7 +15,7 @@ import (
 
 const removeAfter, refuseAfter, here = 10 * time.Second, 2 * time.Second, 0 * time.Second
 
-// silence has the time for which the leader has heard nothing from each member.
+// silence maps each member to the time since the leader last heard from it.
 type silence = map[raft.ID]time.Duration
 
 func newPolicy() *Policy {
@@ -41,7 +41,7 @@ func TestDecide(t *testing.T) {
 		silence          silence
 		joining, leaving []raft.ID
 		busy             bool
-		want             string // voters, learners, removed because they are away, and due for that
+		want             string // voters, learners, removed for absence, and due for such a removal
 	}{
 		"nothing to do": {voters: []raft.ID{1, 2, 3},
 			silence: silence{2: here, 3: here}, want: "-"},
@@ -55,7 +55,7 @@ func TestDecide(t *testing.T) {
 			silence: silence{2: here}, want: "[1 2] [] [] []"},
 		"a silent learner does not": {voters: []raft.ID{1}, learners: []raft.ID{2},
 			silence: silence{2: time.Second}, want: "-"},
-		"the sixth server stands by": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
+		"the sixth server is a learner": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
 			silence: silence{2: here, 3: here, 4: here, 5: here, 6: here}, want: "-"},
 		"it replaces a voter that is gone": {voters: []raft.ID{1, 2, 3, 4, 5}, learners: []raft.ID{6},
 			silence: silence{2: here, 3: here, 4: here, 5: ReplaceVoterAfter, 6: here}, want: "[1 2 3 4 6] [5] [] []"},
@@ -179,7 +179,7 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 	return p, c
 }
 
-// The numbers are those of the invariants in the package comment.
+// The numbers refer to the invariants in the package comment.
 func TestDecisionsKeepTheInvariants(t *testing.T) {
 	r := tier.Rand(t)
 	for range 10_000 {

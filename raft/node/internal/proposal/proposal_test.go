@@ -14,7 +14,7 @@ import (
 
 const timeout = 5 * time.Second
 
-// cluster stands for Raft with one shared log. Server 1 has the clients, which are numbered, and the Tracker.
+// cluster stands in for Raft, with one shared log. Server 1 has the Tracker and the numbered clients.
 type cluster struct {
 	t      *testing.T
 	now    time.Duration
@@ -22,8 +22,8 @@ type cluster struct {
 	leader raft.ID
 	log    []raft.Entry
 	commit int
-	full   bool // the leader's log takes no more
-	// servers has the servers 1 to 3.
+	full   bool // the leader's log accepts no more entries
+	// servers holds servers 1 to 3.
 	servers  map[raft.ID]*server
 	frames   []frame // in flight, in order
 	linkFull bool
@@ -129,7 +129,7 @@ func (c *cluster) deliver(client int, o Outcome) {
 	c.outcomes[client] = o
 }
 
-// pass lets time pass, and runs a round of server 1.
+// pass advances the time, and runs one round of server 1.
 func (c *cluster) pass(d time.Duration) {
 	c.now += d
 	c.tracker.Submit(c.servers[1].round())
@@ -149,7 +149,7 @@ func (c *cluster) receive(count int) {
 	c.frames = c.frames[count:]
 }
 
-// elect begins a term, whose leader has the first entries of the log. There may be no leader.
+// elect starts a new term whose leader, if there is one, has a prefix of the log.
 func (c *cluster) elect(leader raft.ID, entries int) {
 	c.term++
 	c.leader, c.log = leader, c.log[:entries]
@@ -217,7 +217,7 @@ func (c *cluster) randomStep(random *rand.Rand) {
 	}
 }
 
-func TestOutcomesAreTrueUnderRandomFaults(t *testing.T) {
+func TestOutcomesAreCorrectUnderRandomFaults(t *testing.T) {
 	seen := map[Failure]int{}
 	for seed := range uint64(80) {
 		c, random := newCluster(t, 2), rand.New(rand.NewPCG(seed, 0))
@@ -286,7 +286,7 @@ func TestLargeCommandsAreForwardedInOrderWithinTheWindow(t *testing.T) {
 	}
 }
 
-func TestResultWaitsUntilItsEntryIsAppliedHere(t *testing.T) {
+func TestResultWaitsUntilItsEntryIsAppliedLocally(t *testing.T) {
 	c := newCluster(t, 2)
 	client := c.add(0, false)
 	c.pass(0)
@@ -321,7 +321,7 @@ func TestLeaderLimitsTheCommandsOfEachServer(t *testing.T) {
 	}
 }
 
-func TestReplacedEntryFreesItsShare(t *testing.T) {
+func TestReplacedEntryReleasesItsQuota(t *testing.T) {
 	var f Forwarded
 	f.await(5, waiter{peer: 2, request: 1, size: 10, term: 1})
 	f.await(6, waiter{peer: 2, request: 2, size: 20, term: 1})

@@ -8,7 +8,8 @@ import (
 	"tabraft/raft"
 )
 
-// core answers each request with the commit index at the time of the request, which is the least that Raft allows.
+// core answers each request with the commit index at the time of the request, which is the lowest index that Raft
+// allows.
 type core struct {
 	view     raft.View
 	requests []raft.Read

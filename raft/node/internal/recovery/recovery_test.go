@@ -64,7 +64,7 @@ func TestHistoryKeepsTheLatestTerms(t *testing.T) {
 	}
 }
 
-func TestWhichSideStops(t *testing.T) {
+func TestWhichDivergedHistoryStops(t *testing.T) {
 	rival := func(id raft.ID, serves bool) Rival {
 		return Rival{ID: id, Serves: serves, Report: &Report{Log: &Log{Voters: three.Voters}}}
 	}
@@ -119,7 +119,7 @@ func TestBootstrapDecision(t *testing.T) {
 		self     raft.ID
 		majority bool
 		heard    map[raft.ID]*Report
-		want     string // the cluster, whether it is in use, and the servers waited for
+		want     string // the cluster ID, whether it is in use, and the awaited servers
 	}{
 		"the lowest id creates the cluster":  {1, false, map[raft.ID]*Report{2: empty, 3: empty}, "7 false []"},
 		"the others wait for it":             {2, false, map[raft.ID]*Report{1: empty, 3: empty}, "0 false [1]"},
@@ -141,7 +141,7 @@ func TestBootstrapDecision(t *testing.T) {
 	}
 }
 
-// The texts are what 027124a and 2fa023a send.
+// These reports are in the formats of commits 027124a and 2fa023a.
 func TestReportsOfOlderPrograms(t *testing.T) {
 	const mine = `"cluster":7,"mine":{"term":3,"vote":"","index":9,"commit":8,"commitTerm":3,"commitSum":1}`
 	r, err := DecodeReport("{" + mine + "}")

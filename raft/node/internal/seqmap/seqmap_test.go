@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A Map has the same items as a map, in whatever order they are set and removed.
+// A Map behaves like a built-in map for any order of insertions and deletions.
 func TestMapIsLikeABuiltInMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	var q Map[int]
@@ -15,7 +15,7 @@ func TestMapIsLikeABuiltInMap(t *testing.T) {
 	next := uint64(1)
 	for step := range 20000 {
 		switch rng.IntN(20) {
-		case 0: // the log was cut
+		case 0: // the log was truncated
 			next = max(1, next-min(next, uint64(rng.IntN(40))))
 		case 1:
 			next += uint64(rng.IntN(5))

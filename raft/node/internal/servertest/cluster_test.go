@@ -23,7 +23,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// tick is the step of the test's goroutine, which connects servers, notices stopped ones and plays the clients.
+// tick is the polling interval of the test's goroutine, which connects servers, detects stopped ones and acts as the
+// clients.
 const tick = 100 * time.Millisecond
 
 // cluster is one run of the test. Only the test's goroutine uses it, except for the parts that have a mutex.
@@ -31,21 +32,21 @@ type cluster struct {
 	t *testing.T
 	profile
 	random   *rand.Rand
-	root     string // has the servers' directories
+	root     string // parent of the servers' directories
 	dirs     int
 	clock    *node.SystemClock
 	network  *network
 	checker  *checker
 	configs  configurations
-	servers  []*server // in the order of their ids, without those that have left for good
+	servers  []*server // sorted by ID; excludes retired servers
 	lastID   raft.ID
-	gone     []raft.ID // servers that will never return, and are not known to be removed
+	gone     []raft.ID // retired servers whose removal is not confirmed
 	backup   *backup
 	quiet    bool // the clients send nothing
 	schedule []string
 }
 
-// server is a computer with its command line and its directory.
+// server is one machine, with its command line and its data directory.
 type server struct {
 	id           raft.ID
 	*incarnation // nil while it is down
@@ -53,16 +54,16 @@ type server struct {
 	list         []raft.ID // the servers whose addresses it has
 	join         bool
 	restore      *backup
-	proposals    map[string]uint64 // for a bootstrap, by directory
-	copies       []image           // of its directory, the oldest first
+	proposals    map[string]uint64 // its proposed cluster ID for a bootstrap, by directory
+	copies       []image           // backups of its directory, oldest first
 	// damaged is set if it has lost data since the last fault-free period, and leaving if its removal was requested.
 	damaged, leaving bool
-	// staleLength is set if a power cut may have left the stored length of its log behind.
+	// staleLength is set if the stored length of its log may be out of date after a power cut.
 	staleLength bool
-	halted      error // why it has stopped by itself; it then waits for the operator
+	halted      error // why it stopped on its own; it then waits for the operator
 }
 
-// incarnation is one run of a server.
+// incarnation is a server from one start to the next crash.
 type incarnation struct {
 	*node.Node
 	id        raft.ID
@@ -203,7 +204,7 @@ func (c *cluster) startPeer(s *server, log *wal.Log, cfg node.Config) (*node.Nod
 		meta := wal.Meta{ID: s.id}
 		if !s.join {
 			meta.Cluster = c.random.Uint64() | 1
-			log.Save(raft.Bootstrap(s.id), func(error) {}) // SetMeta reports the error
+			log.Save(raft.Bootstrap(s.id), func(error) {}) // SetMeta reports any error
 		}
 		if err := log.SetMeta(meta); err != nil {
 			return nil, err
@@ -300,13 +301,13 @@ func (c *cluster) disconnect(id raft.ID) {
 	}
 }
 
-// retire stops a server for good.
+// retire stops a server permanently.
 func (c *cluster) retire(s *server) {
 	c.crash(s, false)
 	c.servers = slices.DeleteFunc(slices.Clone(c.servers), func(other *server) bool { return other == s })
 }
 
-// replace gives up a server that is still a member, and lets a new one join.
+// replace retires a server that is still a member, and starts a new one that joins.
 func (c *cluster) replace(s *server) {
 	c.retire(s)
 	c.gone = append(c.gone, s.id)
@@ -322,13 +323,13 @@ func (c *cluster) empty(s *server) {
 		return
 	}
 	if !s.join && c.staleLists && len(s.list) == 1 {
-		c.excuse("a server whose list names only itself cannot know that its cluster exists")
+		c.suspendChecks("a server whose list names only itself cannot know that its cluster exists")
 	}
 	s.dir = c.newDir()
 	c.start(s)
 }
 
-// reap handles the servers that have stopped by themselves, or whose power has failed.
+// reap handles the servers that have stopped on their own, or whose power has failed.
 func (c *cluster) reap() {
 	for _, s := range c.running() {
 		switch err := s.Err(); {
@@ -357,10 +358,10 @@ func (c *cluster) reap() {
 	}
 }
 
-// run lets time pass.
+// run advances virtual time.
 func (c *cluster) run(d time.Duration) { c.until(d, func() bool { return false }) }
 
-// until lets time pass until a condition holds, and reports whether that happened within a limit.
+// until advances virtual time until a condition holds, and reports whether that happened within the limit.
 func (c *cluster) until(limit time.Duration, holds func() bool) bool {
 	for end := c.clock.Now() + limit; ; time.Sleep(min(tick, end-c.clock.Now())) {
 		synctest.Wait()
@@ -390,7 +391,7 @@ func (c *cluster) until(limit time.Duration, holds func() bool) bool {
 	}
 }
 
-// close stops everything, so that the bubble of synctest can end.
+// close stops all goroutines, so that the synctest bubble can exit.
 func (c *cluster) close() {
 	for _, s := range c.servers {
 		c.crash(s, true)

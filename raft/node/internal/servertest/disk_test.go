@@ -47,7 +47,7 @@ func (files image) writeTo(t *testing.T, dir string) {
 	}
 }
 
-// replace is like writeTo, but also deletes the files that the image lacks, as the snapshot of a file system does.
+// replace is like writeTo, but also deletes files that are not in the image, like restoring a file system snapshot.
 func (files image) replace(t *testing.T, dir string) {
 	for name := range readImage(dir) {
 		if _, kept := files[name]; !kept {
@@ -71,11 +71,12 @@ type disk struct {
 	path    string
 	latency time.Duration
 	random  *rand.Rand // only the log's writer uses it
-	// fuse, if positive, counts the writes up to the one that never finishes.
+	// fuse, if positive, counts down the writes until the one that the power failure interrupts.
 	fuse  atomic.Int32
 	blown atomic.Bool
 	off   chan struct{} // closed when the server crashes
-	// syncedLength is the content of lengthFile at its last fsync. remains is what the interrupted write has left.
+	// syncedLength is the content of lengthFile at its last fsync. remains holds the files as the interrupted write
+	// left them.
 	syncedLength []byte
 	remains      image
 }
@@ -114,7 +115,7 @@ func (d *disk) write(write func() error, mayTear bool) error {
 	return errPowerOff
 }
 
-// interrupt returns the files that a power cut leaves of a write: nothing of it, all of it, or a part.
+// interrupt returns the files as a power cut leaves them, with none, part or all of the write.
 func (d *disk) interrupt(before, after image, mayTear bool) image {
 	remains := image{lengthFile: before[lengthFile]}
 	if d.random.IntN(2) == 0 {
@@ -135,7 +136,7 @@ func (d *disk) interrupt(before, after image, mayTear bool) image {
 	return remains
 }
 
-// tear returns a file of which only the first of the changed bytes have reached the disk.
+// tear simulates a torn write: only a prefix of the changed bytes reaches the disk.
 func (d *disk) tear(before, after []byte) []byte {
 	first, end := 0, len(after)
 	for first < min(len(before), end) && before[first] == after[first] {
@@ -155,8 +156,7 @@ func (d *disk) tear(before, after []byte) []byte {
 	return torn
 }
 
-// touch sets the mode that a directory's files already have. Like chown to the same owner, that changes only their
-// ctime.
+// touch changes only the ctime of a directory's files, as a chown to the same owner would.
 func touch(t *testing.T, dir string) {
 	for name := range readImage(dir) {
 		must.Succeed(t, os.Chmod(filepath.Join(dir, name), 0o600))

@@ -17,7 +17,7 @@ import (
 // maxServers limits the size of a cluster.
 const maxServers = 6
 
-// pause lets a random time pass, which is often shorter than a round trip or an election.
+// pause waits for a random time, which is often shorter than a round trip or an election.
 func (c *cluster) pause() {
 	c.run(c.between(0, pick(c, []time.Duration{20 * time.Millisecond, 300 * time.Millisecond, 2 * time.Second})))
 }
@@ -40,7 +40,8 @@ func (c *cluster) begin() {
 	}
 }
 
-// resumeBootstrap checks that a majority goes on after a crash during the bootstrap, if one of it has the first entry.
+// resumeBootstrap checks that a majority makes progress after a crash during the bootstrap, provided that one of its
+// servers has the first entry.
 func (c *cluster) resumeBootstrap() {
 	all := c.shuffled()
 	stored := func(s *server) bool { return s.incarnation != nil && s.Status().DurableIndex > 0 }
@@ -59,7 +60,7 @@ func (c *cluster) resumeBootstrap() {
 	}
 }
 
-// grow lets servers join, perhaps while one is down. The directories are copied first, and may be restored afterwards.
+// grow adds servers, sometimes while one is down. The directories are copied first, and may be restored afterwards.
 func (c *cluster) grow(size int) {
 	c.copyAll()
 	if len(c.servers) >= 3 && c.chance(2) {
@@ -90,7 +91,7 @@ func (c *cluster) randomFaults() {
 	}
 }
 
-// oldCopies restores a minority from its oldest copies, while the other servers may be out of reach.
+// oldCopies restores a minority from its oldest copies, while the other servers may be unreachable.
 func (c *cluster) oldCopies() {
 	for _, s := range c.running() {
 		if len(s.copies) > 0 && c.mayDamage(s) {
@@ -119,7 +120,7 @@ func (c *cluster) interruptedRecovery() {
 	}
 }
 
-// blackout cuts the power of all servers, each at another stage of storing a write.
+// blackout cuts the power to all servers, each at a different stage of a write.
 func (c *cluster) blackout() {
 	for range 3 {
 		c.cutPower(c.running())
@@ -128,10 +129,11 @@ func (c *cluster) blackout() {
 	}
 }
 
-// minorityDown checks that a crash is no loss of data: while a minority is down, the others continue after a restart.
+// minorityDown checks that a crash is not mistaken for data loss: a restarted majority makes progress while the
+// minority is down.
 func (c *cluster) minorityDown() {
 	if c.assumeRollback {
-		return // its price is that they do not
+		return // with this option they must wait
 	}
 	for _, s := range c.shuffled() {
 		if c.hasQuorum(slices.DeleteFunc(c.running(), func(other *server) bool { return other == s })) {
@@ -160,8 +162,8 @@ func (c *cluster) minorityDown() {
 	}
 }
 
-// forcedRecovery loses more than the cluster can bear. Some servers miss the latest writes, and those that have them
-// lose their data or stay away until the operator has accepted the loss.
+// forcedRecovery loses more data than the cluster tolerates. Some servers miss the latest writes, and the others lose
+// their data or stay down until the operator has accepted the loss.
 func (c *cluster) forcedRecovery() {
 	voters := c.leader().Status().Configuration.Voters
 	if len(voters) < 3 {
@@ -196,7 +198,7 @@ func (c *cluster) forcedRecovery() {
 			continue
 		}
 		if s.damaged = true; !c.minorityLost() {
-			c.excuse("a majority loses data")
+			c.suspendChecks("a majority loses data")
 		}
 		present = append(present, s)
 		c.damage(s)
@@ -215,7 +217,7 @@ func (c *cluster) forcedRecovery() {
 	}
 }
 
-// restoreBackup starts a new cluster from a backup, with the present servers.
+// restoreBackup starts a new cluster from a backup, with the current servers.
 func (c *cluster) restoreBackup() {
 	if c.room {
 		return
@@ -258,7 +260,7 @@ func (c *cluster) powerCut() {
 	c.cutPower(hit)
 }
 
-// cutPower cuts the power of some servers, during a write if they have one to do.
+// cutPower cuts the power to some servers, in the middle of a write if there is one.
 func (c *cluster) cutPower(hit []*server) {
 	for _, s := range hit {
 		s.disk.fuse.Store(1)
@@ -292,7 +294,7 @@ func (c *cluster) restartAll() {
 // partition splits the servers into two groups. Sometimes only one direction is blocked.
 func (c *cluster) partition() {
 	all := idsOf(c.servers)
-	if c.chance(2) { // otherwise older servers are apart from newer ones
+	if c.chance(2) { // otherwise the split separates older servers from newer ones
 		all = idsOf(c.shuffled())
 	}
 	at, oneWay, reset := 1+c.random.IntN(len(all)), c.chance(4), c.chance(2)
@@ -315,7 +317,7 @@ func (c *cluster) partition() {
 
 func (c *cluster) isolateOne() { c.isolate(pick(c, c.servers)) }
 
-// isolate cuts a server off in the middle of whatever it does next.
+// isolate partitions a server from the others in the middle of its next exchange.
 func (c *cluster) isolate(s *server) {
 	frames := c.random.IntN(12)
 	c.note("%d is isolated after %d more frames", s.id, frames)
@@ -383,7 +385,7 @@ func (c *cluster) damage(s *server) {
 		name := files.longestLog()
 		size := c.random.IntN(len(files[name]) + 1)
 		c.note("the log of %d is truncated from %d to %d bytes", s.id, len(files[name]), size)
-		if s.staleLength || c.staleLists && size < 200 { // or the directory may look new
+		if s.staleLength || c.staleLists && size < 200 { // otherwise the directory may look new
 			c.undetectable()
 		}
 		if files[name] != nil {
@@ -399,14 +401,14 @@ func (c *cluster) damage(s *server) {
 
 func (c *cluster) undetectable() {
 	if !c.assumeRollback || c.staleLists {
-		c.excuse("the rollback leaves no evidence on the disk")
+		c.suspendChecks("the rollback leaves no evidence on the disk")
 	}
 }
 
 func (c *cluster) restoreCopy(s *server, files image) {
 	c.note("the directory of %d is restored from a copy with a log of %d bytes", s.id, len(files[files.longestLog()]))
 	if c.staleLists && !slices.Equal(s.list, idsOf(c.servers)) {
-		c.excuse("the list of addresses lacks members that the copy may lack, too")
+		c.suspendChecks("the list of addresses lacks members that the copy may lack, too")
 	}
 	s.dir = c.newDir()
 	files.writeTo(c.t, s.dir)

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft"
 )
 
-// configurations has the configurations that leaders have had since the last fault-free period.
+// configurations records every leader's configurations since the last fault-free period.
 type configurations struct {
 	mu  sync.Mutex
 	all []indexedConfiguration
@@ -50,8 +50,8 @@ func (cs *configurations) voterSets(from uint64) (sets [][]raft.ID) {
 	return sets
 }
 
-// intactMargin returns the fewest intact voters that any configuration in force may have, and the most servers
-// without their data that it may have. A server that is leaving counts as absent, and a learner as promoted.
+// intactMargin returns the lowest number of intact voters, and the highest number of servers that have lost data, over
+// all configurations that may be in force. It counts a leaving server as absent, and a learner as already promoted.
 func (c *cluster) intactMargin() (intact, lost int) {
 	for _, s := range c.running() {
 		if st := s.Status(); st.ConfigurationIndex <= st.CommitIndex {
@@ -91,9 +91,9 @@ func (c *cluster) hasQuorum(servers []*server) bool {
 	})
 }
 
-// excuse notes that the faults have exceeded the guarantee. Until the next fault-free period has ended, writes may be
-// lost, and the cluster may need the operator.
-func (c *cluster) excuse(why string) {
+// suspendChecks records that the faults have exceeded the guarantee. Until the end of the next fault-free period,
+// writes may be lost and the cluster may need the operator.
+func (c *cluster) suspendChecks(why string) {
 	if !c.excused() {
 		c.note("beyond the guarantee: %s", why)
 		c.checker.suspend(why)

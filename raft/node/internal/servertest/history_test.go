@@ -28,7 +28,7 @@ func (h history) encode() (data []byte) {
 	return data
 }
 
-// machine is a node.StateMachine that shows each of its states to the checker.
+// machine is a node.StateMachine that passes each of its states to the checker.
 type machine struct {
 	id      raft.ID
 	checker *checker
@@ -68,8 +68,8 @@ func (m *machine) history() history {
 // and reads that had finished when it began. For an append-only list, that is linearizability.
 type checker struct {
 	mu sync.Mutex
-	// excuse says why writes may be lost at present. While it is set, nothing is checked.
-	excuse string
+	// suspendedFor is the reason why writes may currently be lost. Nothing is checked while it is set.
+	suspendedFor string
 	// epoch counts the calls of resume. Requests of earlier epochs are not checked.
 	epoch       int
 	longest     history
@@ -77,11 +77,11 @@ type checker struct {
 	exactlyOnce bool
 	commands    uint32 // the number of the last command
 	newestAcked uint32 // the highest number of an acknowledged command
-	violation   string // the first
+	violation   string // only the first one is kept
 }
 
 func (k *checker) violate(format string, args ...any) {
-	if k.violation == "" && k.excuse == "" {
+	if k.violation == "" && k.suspendedFor == "" {
 		k.violation = fmt.Sprintf(format, args...)
 	}
 }
@@ -101,17 +101,17 @@ func (k *checker) observe(m *machine) {
 }
 
 // suspend stops the checks, because the faults have exceeded the guarantee.
-func (k *checker) suspend(excuse string) {
+func (k *checker) suspend(reason string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.excuse = excuse
+	k.suspendedFor = reason
 }
 
-// resume checks again, for a cluster that has agreed on a history.
+// resume turns the checks back on, once the cluster has agreed on a history.
 func (k *checker) resume(h history) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.excuse, k.longest, k.seen = "", slices.Clone(h), len(h)
+	k.suspendedFor, k.longest, k.seen = "", slices.Clone(h), len(h)
 	k.epoch++
 }
 
@@ -119,7 +119,7 @@ func (k *checker) resume(h history) {
 func (k *checker) state() (excused bool, commands, newestAcked uint32, violation string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.excuse != "", k.commands, k.newestAcked, k.violation
+	return k.suspendedFor != "", k.commands, k.newestAcked, k.violation
 }
 
 // write proposes a new command, padded to a size, without waiting for it.

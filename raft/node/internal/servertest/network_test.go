@@ -24,7 +24,7 @@ type network struct {
 	changed sync.Cond // signaled when a partition heals or a connection closes
 	blocked map[direction]bool
 	pipes   map[direction]*pipe
-	// fuses counts, for each server, the frames that it may still receive before it is isolated.
+	// fuses counts down, for each server, the frames that it receives before it is isolated.
 	fuses    map[raft.ID]int
 	isolated map[raft.ID]bool
 }
@@ -66,7 +66,7 @@ func (w *network) block(from, to raft.ID) {
 	w.blocked[direction{from, to}] = true
 }
 
-// isolate cuts a server off once it has received some more frames.
+// isolate partitions a server after it has received a given number of frames.
 func (w *network) isolate(id raft.ID, frames int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -205,7 +205,7 @@ func (w *network) deliver(p *pipe) {
 		if m.frame != nil {
 			p.to.Deliver(p.from.id, m.frame)
 		} else if err := p.to.HandleStorageReport(p.from.id, m.report); err != nil {
-			panic(err) // a node cannot read its own kind of report
+			panic(err) // a node must be able to parse another node's report
 		}
 	}
 }

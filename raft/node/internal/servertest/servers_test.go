@@ -25,7 +25,7 @@ var (
 
 const nightlySeeds = 1000
 
-// profile is what stays the same during a run.
+// profile holds the parameters that are fixed for a whole run.
 type profile struct {
 	// room selects the configuration of `tabraft peer` instead of that of package server.
 	room bool
@@ -36,7 +36,7 @@ type profile struct {
 	assumeRollback bool
 
 	snapshotBytes, appendBytes int
-	latency, diskLatency       time.Duration // the highest of a connection and of a disk
+	latency, diskLatency       time.Duration // maximum latency of a connection and of a disk
 }
 
 func (c *cluster) chooseProfile() {

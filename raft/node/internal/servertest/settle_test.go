@@ -45,7 +45,7 @@ func (c *cluster) requestRemoval(at *server, id raft.ID) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = n.Remove(ctx, id) // converged repeats it
+		_ = n.Remove(ctx, id) // converged retries it
 	}()
 }
 
@@ -96,13 +96,13 @@ func (c *cluster) endFaults() {
 	for _, s := range c.running() {
 		s.disk.fuse.Store(0)
 	}
-	c.run(0) // a fuse may just have blown
+	c.run(0) // a delayed isolation may just have taken effect
 	for _, s := range c.shuffled() {
 		c.start(s)
 	}
 }
 
-// settle is the fault-free period after an episode. It reports whether the cluster can go on.
+// settle runs the fault-free period after an episode, and reports whether the cluster can continue.
 func (c *cluster) settle() bool {
 	c.note("all servers are up and connected")
 	c.endFaults()
@@ -129,7 +129,7 @@ func (c *cluster) settle() bool {
 			c.fail("two histories: server %d follows server %d, but has applied other commands", s.id, leader.id)
 		}
 		if c.excused() {
-			s.copies = nil // they may have a history that was given up
+			s.copies = nil // the copies may contain a discarded history
 		}
 		s.damaged, s.restore = false, nil
 	}
@@ -141,8 +141,8 @@ func (c *cluster) settle() bool {
 	return true
 }
 
-// repair does what the manual tells an operator after faults beyond the guarantee. It reports false if so many servers
-// are gone that only a restore could help.
+// repair follows the manual's procedure for faults beyond the guarantee. It reports false if so many servers are gone
+// that only a restore would help.
 func (c *cluster) repair() bool {
 	c.run(noticeLimit)
 	for range 2*len(c.servers) + 1 {
@@ -170,7 +170,7 @@ func (c *cluster) repair() bool {
 	return true
 }
 
-// restartHalted moves away the directory of a server that has stopped by itself, and lets it join again. It reports
+// restartHalted moves aside the directory of a server that has stopped on its own, and lets it join again. It reports
 // whether there was such a server. If no running server has a log, the stopped one keeps its directory.
 func (c *cluster) restartHalted() bool {
 	for _, s := range c.servers {
@@ -188,20 +188,20 @@ func (c *cluster) restartHalted() bool {
 	return false
 }
 
-// acceptLoss calls AcceptLoss on a server that recovers, and reports whether there was one.
+// acceptLoss calls AcceptLoss on a server in recovery, and reports whether there was one.
 func (c *cluster) acceptLoss() bool {
 	all := slices.DeleteFunc(c.running(), func(s *server) bool { return s.Status().Recovery.Phase == node.PhaseNormal })
 	if len(all) == 0 {
 		return false
 	}
-	// A server that is catching up needs it least.
+	// Prefer a server that is not already catching up.
 	if waiting := slices.DeleteFunc(slices.Clone(all), func(s *server) bool {
 		return s.Status().Recovery.Phase == node.PhaseCatchUp
 	}); len(waiting) > 0 {
 		all = waiting
 	}
 	s := pick(c, all)
-	c.excuse("the operator accepts a loss")
+	c.suspendChecks("the operator accepts a loss")
 	c.note("AcceptLoss on %d", s.id)
 	s.AcceptLoss()
 	return true
@@ -239,8 +239,8 @@ func (c *cluster) checkOneHistory() {
 	}
 }
 
-// checkWaiting checks that each server that keeps waiting for others names them. A server that reaches nobody with a
-// log may not know who they are.
+// checkWaiting checks that every server that is still waiting reports which servers it waits for. It need not know them
+// if it cannot reach any server with a log.
 func (c *cluster) checkWaiting() {
 	nameless := func(s *server) bool {
 		if s.incarnation == nil {

@@ -30,7 +30,7 @@ type process struct {
 	settings
 	t     *testing.T
 	log   string // the file with the output of all runs
-	from  int64  // where the output of the present run begins
+	from  int64  // offset of the current run's output
 	old   string // an earlier copy of its directory
 	cmd   *exec.Cmd
 	ended chan struct{}
@@ -67,8 +67,8 @@ func end(signal syscall.Signal, all ...*process) {
 	}
 }
 
-// has reports whether the server's metrics have a line. If the server has ended, has follows the advice in its log, as
-// an operator would.
+// has reports whether the server's metrics contain a line. If the server has exited, it follows the advice in the
+// server's log, as an operator would.
 func (p *process) has(line string) bool {
 	select {
 	case <-p.ended:
@@ -120,7 +120,7 @@ func (c *cluster) awaitWrites() {
 	fixture.Eventually(c.t, "writes are acknowledged", func() bool { return c.history.acknowledged.Load() >= enough })
 }
 
-// A fault begins and ends with three servers that run.
+// Every fault starts and ends with all three servers running.
 type fault struct {
 	name string
 	run  func(c *cluster, leader, a, b *process)
@@ -174,7 +174,7 @@ func allFaults() []fault {
 				must.Succeed(c.t, os.Truncate(name, 20))
 			}
 			a.start()
-			end(0, a) // by itself; roles then follows its advice
+			end(0, a) // it exits on its own; roles then follows its advice
 		}},
 	}
 	for _, disk := range fixture.DiskFaults {
@@ -182,7 +182,8 @@ func allFaults() []fault {
 			if c.random.IntN(2) == 0 {
 				leader, a = a, leader
 			}
-			// Writes are acknowledged without b, and after the copy of a. Then only the third server has them.
+			// These writes come after the copy of a, and b misses them. So after the restore only the third server has
+			// them.
 			end(syscall.SIGKILL, a, b)
 			must.Succeed(c.t, os.RemoveAll(a.old))
 			must.Succeed(c.t, os.CopyFS(a.old, os.DirFS(a.Dir)))

@@ -22,7 +22,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// history_test.go: clients, what they were told, and whether one order of their operations explains it.
+// history_test.go: runs clients, records their results, and checks the history for linearizability.
 
 const (
 	clientsPerServer = 3
@@ -63,8 +63,8 @@ var model = porcupine.Model{
 // history records operations.
 type history struct {
 	began        time.Time
-	numbers      atomic.Int64 // of values, which are all different
-	acknowledged atomic.Int64 // writes
+	numbers      atomic.Int64 // counter that makes every value unique
+	acknowledged atomic.Int64 // number of acknowledged writes
 
 	mu  sync.Mutex
 	all []porcupine.Operation
@@ -101,7 +101,7 @@ func (h *history) do(ctx context.Context, client int, address, op string, key in
 			h.acknowledged.Add(1)
 		}
 	case op == "get", err == nil && status == statusNotApplied, errors.As(err, &refused) && refused.Op == "dial":
-		return false // if such a write shows in a value, no order explains that
+		return false // if this write is ever observed, the history is not linearizable
 	default:
 		o.Return = unknown
 	}
@@ -123,8 +123,8 @@ func (h *history) runClient(ctx context.Context, client int, address string, ran
 	}
 }
 
-// withoutUnseen leaves out the writes with an unknown result whose value nobody has seen. Each could take effect after
-// all other operations, so the verdict stays the same, but the search would have to try it at every step.
+// withoutUnseen drops writes that have an unknown result and were never observed. That does not change the verdict,
+// because each could be ordered last, but it shrinks the search.
 func withoutUnseen(all []porcupine.Operation) []porcupine.Operation {
 	seen := map[string]bool{}
 	for _, o := range all {

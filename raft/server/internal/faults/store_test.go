@@ -42,10 +42,10 @@ func TestMain(m *testing.M) {
 	serve(s)
 }
 
-// store is a plain key-value store. It removes no duplicates: a command that is applied twice shows in its values.
+// store is a simple key-value store without deduplication, so a command that is applied twice is visible in its values.
 type store map[string]string
 
-// Apply takes "put KEY VALUE" or "append KEY VALUE", and returns the value before.
+// Apply takes "put KEY VALUE" or "append KEY VALUE", and returns the previous value.
 func (s store) Apply(_ uint64, command []byte) []byte {
 	words := strings.Fields(string(command))
 	before := s[words[1]]
@@ -59,7 +59,7 @@ func (s store) Apply(_ uint64, command []byte) []byte {
 func (s store) Snapshot() []byte          { b, _ := json.Marshal(s); return b }
 func (s store) Restore(data []byte) error { clear(s); return json.Unmarshal(data, &s) }
 
-// statusNotApplied answers a command whose error promises that it was not applied.
+// statusNotApplied is the HTTP status for a command that definitely was not applied.
 const statusNotApplied = http.StatusConflict
 
 func serve(set settings) {

@@ -17,7 +17,7 @@ type Network struct {
 	wires *Browser // carries the messages of data channels
 
 	mu          sync.Mutex
-	unreachable bool      // the signaling server
+	unreachable bool      // whether the signaling server is unreachable
 	sockets     []*Socket // all clients that are not closed
 	present     []*Socket // those that are in a room
 	connections map[string]*connection

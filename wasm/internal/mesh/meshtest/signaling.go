@@ -46,7 +46,7 @@ func (h *Host) Signal(cfg client.Config) Signaler {
 	return s
 }
 
-// SetUnreachable decides whether clients can enter a room. Those that are in one stay there.
+// SetUnreachable sets whether clients are unable to enter a room. Clients that are already in one stay there.
 func (n *Network) SetUnreachable(unreachable bool) { n.locked(func() { n.unreachable = unreachable }) }
 
 // StopSignaling ends the signaling server, which disconnects all clients.
@@ -101,7 +101,7 @@ func (s *Socket) others() []*Socket {
 	})
 }
 
-// Close leaves the room for good.
+// Close leaves the room permanently.
 func (s *Socket) Close() {
 	s.network.locked(func() {
 		s.leave()
@@ -113,7 +113,7 @@ func (s *Socket) Close() {
 	})
 }
 
-// Leave makes the others see that the client has left the room. The client itself is not told.
+// Leave reports to the others that the client has left the room, without notifying the client itself.
 func (s *Socket) Leave() { s.network.locked(s.leave) }
 
 func (s *Socket) leave() {

@@ -1,6 +1,6 @@
-// Command stranger is a hostile peer for the browser tests. It joins a room by its link, and
-// attacks every server that connects to it, with one attack for each connection, until it is
-// killed. It prints a line when an attack begins, and another one when it is over.
+// Command hostile is a hostile peer for the browser tests. It joins a room by its link, and attacks every server that
+// connects to it, with one attack for each connection, until it is killed. It prints a line when an attack begins, and
+// another one when it is over.
 package main
 
 import (
@@ -23,8 +23,7 @@ import (
 
 const (
 	incarnation = "00000000000000ba"
-	// waitTimeout is how long the stranger waits, after an attack, for the server to end the
-	// connection.
+	// waitTimeout is how long the peer waits, after an attack, for the server to end the connection.
 	waitTimeout = 3 * time.Second
 )
 
@@ -76,7 +75,7 @@ type hostilePeer struct {
 type target struct {
 	signaling.Peer
 	pc      *webrtc.PeerConnection
-	number  uint32 // of its offer
+	number  uint32 // the number of its offer
 	attacks int
 }
 
@@ -195,7 +194,7 @@ type attack struct {
 	run  func(s *hostilePeer, to raft.ID, send func([]byte) bool)
 }
 
-// whole is a frame in one message.
+// whole encodes a frame as a single, unfragmented message.
 func whole(frame []byte) []byte { return append([]byte{0}, frame...) }
 
 // ping is a message of package mesh.
@@ -212,7 +211,7 @@ var attacks = []attack{
 		}
 	}},
 	{"4 GiB", func(_ *hostilePeer, _ raft.ID, send func([]byte) bool) {
-		for send(append([]byte{1}, make([]byte, 10_000)...)) { // a frame without an end
+		for send(append([]byte{1}, make([]byte, 10_000)...)) { // a frame that never ends
 		}
 	}},
 	{"4 GiB in a frame", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
@@ -225,7 +224,7 @@ var attacks = []attack{
 	}},
 	{"replays", func(s *hostilePeer, _ raft.ID, send func([]byte) bool) {
 		var recorded [][]byte
-		for len(recorded) == 0 && send(ping) { // a server greets a peer of which it has heard
+		for len(recorded) == 0 && send(ping) { // a server greets a peer once it has heard from it
 			time.Sleep(10 * time.Millisecond)
 			s.mu.Lock()
 			recorded = s.recorded
@@ -245,7 +244,7 @@ var attacks = []attack{
 			}
 		}
 	}},
-	// These messages are not forged: they have the own id of the stranger.
+	// These messages are not forged: they carry the hostile peer's own ID.
 	{"raises the term", func(s *hostilePeer, to raft.ID, send func([]byte) bool) {
 		id, _ := raft.ParseID(self.ID)
 		for range 20 {
