@@ -79,7 +79,7 @@ func localAddrs() (v4 []net.IP) {
 	}
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil // the server works without them
+		return nil // the server can run without knowing its addresses
 	}
 	var v6 []net.IP
 	for _, a := range addrs {

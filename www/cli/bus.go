@@ -19,7 +19,7 @@ const natsSubject = "tabraft.1."
 // natsBus connects the signaling servers of several machines over NATS.
 type natsBus struct {
 	conn     *nats.Conn
-	messages chan *nats.Msg // of both subscriptions, in the order of arrival
+	messages chan *nats.Msg // from both subscriptions, in order of arrival
 	ctx      context.Context
 	close    context.CancelFunc
 }

@@ -11,9 +11,9 @@ import (
 	"tabraft/signaling"
 )
 
-// A machine uses the NATS server that is named first, its own one. It leaves a silent server before
-// the other machines consider it dead, or its people would leave their rooms for a moment.
-func TestBusUsesTheFirstServerAndLeavesASilentOneInTime(t *testing.T) {
+// The client prefers the first NATS server in the list, which is the local one. It must fail over from a silent server
+// before the other machines time out, or this machine's peers would briefly drop out of their rooms.
+func TestBusPrefersFirstServerAndFailsOverInTime(t *testing.T) {
 	options := nats.GetDefaultOptions()
 	for _, set := range busOptions(slog.New(slog.DiscardHandler)) {
 		must.Succeed(t, set(&options))

@@ -19,7 +19,7 @@ type certificateFiles struct {
 	problem  string // the error of the last read, which is already logged; empty after a success
 }
 
-// loadCertificate checks that the files have a certificate and its key. It returns nil if neither file is named.
+// loadCertificate checks that the files contain a certificate and its key. It returns nil if neither file is named.
 func loadCertificate(cert, key string, logger *slog.Logger) (*certificateFiles, error) {
 	if cert == "" && key == "" {
 		return nil, nil

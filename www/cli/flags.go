@@ -66,8 +66,8 @@ func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stde
 	return exitOK, true
 }
 
-// severalVar defines a flag that takes a comma-separated list.
-func severalVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(string) (T, error), usage string) {
+// listVar defines a flag that takes a comma-separated list.
+func listVar[T any](flags *flag.FlagSet, to *[]T, name string, read func(string) (T, error), usage string) {
 	flags.Func(name, usage, func(text string) error {
 		for part := range strings.SplitSeq(text, ",") {
 			value, err := read(strings.TrimSpace(part))

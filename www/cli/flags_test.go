@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Values are read as people write them, and as Windows, Docker and web pages pass them on.
-func TestFlagsAsPeopleWriteThem(t *testing.T) {
+// Flags accept the forms that people type, and those that Windows, Docker and web pages produce.
+func TestFlagsAcceptLenientValues(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"addr", "127.0.0.1:8340 ", "127.0.0.1:8340"},
 		{"addr", `"127.0.0.1:8340"`, "127.0.0.1:8340"},

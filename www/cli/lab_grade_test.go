@@ -26,8 +26,8 @@ func TestFlagsReachTheAutograder(t *testing.T) {
 	}
 }
 
-// Gradescope's machines have another time zone than the teacher, and a day begins when the teacher's does.
-func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
+// Gradescope's machines are in another time zone, so disclosure dates must use the teacher's.
+func TestGradescopeDisclosesByTeachersTimeZone(t *testing.T) {
 	needLinuxProgram(t)
 	to := filepath.Join(t.TempDir(), "autograder")
 	begins := time.Date(2027, 2, 10, 0, 0, 0, 0, time.Local).Format(time.RFC3339)
@@ -46,7 +46,7 @@ func TestGradescopeOpensStepsOnTheTeachersDay(t *testing.T) {
 	}
 }
 
-// Nobody gives points to himself by a points.txt in his submission.
+// Students cannot set their own points by including a points.txt in a submission.
 func TestPointsInASubmissionDoNotCount(t *testing.T) {
 	dir := t.TempDir()
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, pointsFile), []byte("runs 1\nInitialElection 1000\n"), 0o644))
@@ -56,7 +56,7 @@ func TestPointsInASubmissionDoNotCount(t *testing.T) {
 	}
 }
 
-// classFolder returns a folder with one submission from Moodle, and more files.
+// classFolder returns a folder with one Moodle submission and the given extra files.
 func classFolder(t *testing.T, more map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -67,7 +67,7 @@ func classFolder(t *testing.T, more map[string]string) string {
 
 const worksheet = "Identifier,Full name,Grade,Maximum Grade\nParticipant 7,Jane Doe,3,50.00\n"
 
-func TestPlanSaysWhatItFoundAndWritesNothing(t *testing.T) {
+func TestPlanListsSubmissionsAndWritesNothing(t *testing.T) {
 	dir := classFolder(t, map[string]string{"table.csv": worksheet, "stray.docx": ""})
 	status, out, errs := lab(t, "grade", "-plan", "-table", filepath.Join(dir, "table.csv"), dir)
 	for _, want := range []string{

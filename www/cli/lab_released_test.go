@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// TestMain lets lab grade start this program as its sandbox, as it starts tabraft.
+// TestMain lets lab grade start the test binary as its sandbox process, in place of tabraft.
 func TestMain(m *testing.M) {
 	// These tests run before the site is built. The browser tests check the real pages of a report.
 	reportPage = func(data any) ([]byte, error) { return json.Marshal(data) }
@@ -29,13 +29,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// releasedFolders lists the kinds of folders that `lab new` of 027124a made, each with one of its tests.
+// releasedFolders lists the kinds of folders that `lab new` created at commit 027124a, each with one of its tests.
 var releasedFolders = []struct{ lab, testFile, test, pageFile, points string }{
 	{"raft", "raft_test.go", "InitialElection2A", "raft.go", "runs 1\nInitialElection 7\n"},
 	{"kvraft", "service_test.go", "Basic3A", "kvraft/server.go", "service kvraft\nyear 2023\nruns 1\nBasic3A 7\n"},
 }
 
-// releasedFolder writes such a folder around a correct Raft or service, and returns it.
+// releasedFolder writes one of releasedFolders with a correct Raft or service in it, and returns its path.
 func releasedFolder(t *testing.T, lab, testFile string) string {
 	t.Helper()
 	from, err := builder.Files(filepath.Join(sample.Checkout(t, "../..", "").Write(t), "src", lab))

@@ -167,7 +167,7 @@ func (o *labRunOptions) runBuiltin(
 		}
 	}
 	if built := (*builder.BuildError)(nil); err != nil && errors.As(notOwn, &built) {
-		return nil, notOwn // go test says the same
+		return nil, notOwn // go test would report the same error
 	}
 	if err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root
 	open := func(at string) error {
 		files, folder, err := builder.Source(at)
 		if err != nil {
-			return checkout.ErrNoTests // builder.Open explains it
+			return checkout.ErrNoTests // builder.Open reports the error
 		}
 		p, err := checkout.Open(ctx, files, folder)
 		if err != nil {

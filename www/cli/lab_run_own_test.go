@@ -51,7 +51,7 @@ func TestRunFindsTestsByTheNamesOfOtherYears(t *testing.T) {
 	}
 }
 
-// It is nightly because it compiles Go's library for the race detector.
+// This test is in the nightly tier because it compiles the standard library for the race detector.
 func TestLabRunFindsDataRaces(t *testing.T) {
 	tier.Nightly(t)
 	files := sample.Checkout(t, "../..", "")
@@ -70,7 +70,7 @@ func TestLabRunFindsDataRaces(t *testing.T) {
 	}
 }
 
-func TestLabRunSaysWhatTheRaceDetectorNeeds(t *testing.T) {
+func TestLabRunNamesRaceDetectorRequirements(t *testing.T) {
 	tier.Lab(t)
 	if runtime.GOOS == "darwin" {
 		t.Skip("it needs no C compiler on macOS")

@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-func TestLabServeRefuses(t *testing.T) {
+func TestLabServeRejectsInvalidArguments(t *testing.T) {
 	for _, c := range []struct {
 		args   []string
 		status int
@@ -36,8 +36,8 @@ func TestLabServeRefuses(t *testing.T) {
 	}
 }
 
-// The page gets the files of the package.
-func TestLabFolder(t *testing.T) {
+// The page receives the files of the student's package.
+func TestLabFolderServesPackageFiles(t *testing.T) {
 	folder := t.TempDir()
 	for _, name := range []string{"raft.go", "raft_test.go", "notes.txt"} {
 		must.Succeed(t, os.WriteFile(filepath.Join(folder, name), []byte("package raft\n\nfunc Make() {}\n"), 0o644))
@@ -68,16 +68,16 @@ func TestLabFolder(t *testing.T) {
 	get("/lab/", http.StatusFound)
 	get("/lab/elsewhere", http.StatusNotFound)
 
-	// An error contains no paths.
+	// Errors must not reveal local paths.
 	must.Succeed(t, os.Remove(filepath.Join(folder, "raft.go")))
 	if text := get("/lab/files", http.StatusOK).Body.String(); !strings.Contains(text, "Make") || strings.Contains(text, filepath.Dir(folder)) {
 		t.Errorf("without a Raft it says %s", text)
 	}
 }
 
-// The files are private. Other computers must not get them, and neither must a foreign page whose
-// host name leads to this server.
-func TestLabIsForThisComputer(t *testing.T) {
+// The student's files are private. They must not be served to other computers, or to another site whose host name
+// resolves to this server (DNS rebinding).
+func TestLabServesOnlyLocalRequests(t *testing.T) {
 	if got := runOnce("lab", "serve", "-h"); !strings.Contains(got.stdout, `(default "127.0.0.1:8080")`) {
 		t.Errorf("it listens elsewhere: %s", got.stdout)
 	}
@@ -107,8 +107,8 @@ func TestLabRefusesUnknownHosts(t *testing.T) {
 	}
 }
 
-// A page that has the newest files gets an answer when one changes, or none after a second.
-func TestLabFolderAnswersOnceItChanges(t *testing.T) {
+// A long poll returns when a file changes, or without content after a second.
+func TestLabFolderLongPollReturnsOnChange(t *testing.T) {
 	folder := t.TempDir()
 	write := func(text string) {
 		err := os.WriteFile(filepath.Join(folder, "new"), []byte("package raft\n\nfunc Make() {"+text+"}\n"), 0o600)
@@ -146,8 +146,8 @@ func TestLabFolderAnswersOnceItChanges(t *testing.T) {
 	})
 }
 
-// While git writes one file after another, the page gets the old files or the new ones, never some of each.
-func TestLabFolderMixesNoVersions(t *testing.T) {
+// While git rewrites the files one by one, the page gets either the old files or the new ones, never a mixture.
+func TestLabFolderNeverMixesVersions(t *testing.T) {
 	folder := t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
@@ -161,8 +161,8 @@ func TestLabFolderMixesNoVersions(t *testing.T) {
 		write("raft.go", fmt.Sprint(raft, "// version ", version, "\n"))
 		write("util.go", fmt.Sprint("package myraft\n\n// version ", version, "\n"))
 		err := os.Remove(lock)
-		for hang := time.Now().Add(waitTimeout); err != nil && time.Now().Before(hang); { // as git does on Windows,
-			err = os.Remove(lock) // which refuses while the file is being read
+		for hang := time.Now().Add(waitTimeout); err != nil && time.Now().Before(hang); { // retry, as git does
+			err = os.Remove(lock) // fails on Windows while the file is being read
 		}
 		if err != nil {
 			t.Error(err)
@@ -183,7 +183,7 @@ func TestLabFolderMixesNoVersions(t *testing.T) {
 			_, is, _ := strings.Cut(f.Text, "// version ")
 			versions[is] = true
 		}
-		if len(versions) > 1 && !versions[""] { // with lock.go, the page sees that the change is not complete
+		if len(versions) > 1 && !versions[""] { // lock.go marks an incomplete change
 			t.Fatalf("the page gets files of several versions: %v", found.Files)
 		}
 	}

@@ -26,8 +26,8 @@ func subcommand(name string) func(t *testing.T, args ...string) (status int, std
 
 var lab, simCommand = subcommand("lab"), subcommand("sim")
 
-// A student makes a new module, puts a Raft into it, runs its tests, and makes a mistake.
-func TestLab(t *testing.T) {
+// A student creates a module, adds a Raft, runs its tests, and then introduces a bug.
+func TestLabNewAndRun(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
 	dir := filepath.Join(t.TempDir(), "mine")
@@ -58,7 +58,7 @@ func TestLab(t *testing.T) {
 		t.Fatal(status, err, out, errs)
 	}
 
-	// A Raft prints a lot, and one of its goroutines panics.
+	// This Raft prints a lot of output, and one of its goroutines panics.
 	raft := filepath.Join(dir, "raft.go")
 	source, err := os.ReadFile(raft)
 	must.Succeed(t, err)
@@ -80,8 +80,7 @@ func TestLab(t *testing.T) {
 	}
 }
 
-// A student has a Raft in the course's checkout. It is tested there, then imported into a module,
-// then tested as one file.
+// A Raft in the course's checkout is tested in place, then after an import into a module, and then as a single file.
 func TestLabFromCheckout(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
@@ -98,7 +97,7 @@ func TestLabFromCheckout(t *testing.T) {
 	if status, _, errs := lab(t, "run", checkout); status != exitFailed || !strings.Contains(errs, "Name the folder of the one that you mean: "+earlier+", "+raft) {
 		t.Error(status, errs)
 	}
-	// An editor of Windows has saved one file, and the other is an attempt that was put aside.
+	// One file was saved by a Windows editor, and the other is an abandoned attempt.
 	text, err := os.ReadFile(filepath.Join(raft, "raft.go"))
 	if err == nil {
 		err = errors.Join(os.RemoveAll(earlier), os.WriteFile(filepath.Join(raft, "raft.go"), append([]byte("\ufeff"), text...), 0o644),
@@ -113,7 +112,7 @@ func TestLabFromCheckout(t *testing.T) {
 		t.Error(status, out, errs)
 	}
 
-	// A student's own test that needs the course's packages.
+	// A test that the student wrote, and that imports the course's packages.
 	must.Succeed(t, os.WriteFile(filepath.Join(raft, "net_test.go"),
 		[]byte("package raft\n\nimport \"../labrpc\"\n\nvar _ = labrpc.OfTheCourse\n"), 0o644))
 	mine := filepath.Join(home, "mine")
@@ -133,14 +132,14 @@ func TestLabFromCheckout(t *testing.T) {
 	one := filepath.Join(home, "myraft.txtar")
 	write := func(raft string) {
 		text := "-- raft.go --\n" + raft + "-- clock/clock.go --\npackage clock\n\nimport \"time\"\n\nconst Heartbeat = 100 * time.Millisecond\n"
-		wide := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // as PowerShell's > writes it
+		wide := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // UTF-16, as PowerShell redirects it
 		must.Succeed(t, os.WriteFile(one, []byte(wide), 0o644))
 	}
 	write(strings.Replace(string(source), "mine/clock", "myraft/clock", 1))
 	if status, out, errs := lab(t, "run", one, "-run", "BasicAgree"); status != exitOK || !strings.Contains(out, "Passed") {
 		t.Error(status, out, errs)
 	}
-	// The error must name line 3 of the student's file, although the copy has more lines before it.
+	// The error must name line 3 of the student's file, although the compiled copy has extra lines at the top.
 	write("package raft\n\nfunc Make() int { return \"one\" }\n")
 	if status, _, errs := lab(t, "run", one); status != exitFailed || !strings.Contains(errs, "raft.go:3:26: cannot use \"one\"") || !strings.Contains(errs, "A value of type int belongs here") {
 		t.Error(status, errs)

@@ -19,59 +19,58 @@ import (
 	"tabraft/signaling/relay"
 )
 
-// openListener runs a listener with most places until the test ends. Its web server answers "here".
-func openListener(t *testing.T, most int) (d *listener, log *bytes.Buffer) {
+// openListener runs a listener with a socket limit until the test ends. Its web server responds with "here".
+func openListener(t *testing.T, limit int) (l *listener, log *bytes.Buffer) {
 	t.Helper()
-	return openListenerAt(t, "127.0.0.1:0", most)
+	return openListenerAt(t, "127.0.0.1:0", limit)
 }
 
-func openListenerAt(t *testing.T, address string, most int) (d *listener, log *bytes.Buffer) {
+func openListenerAt(t *testing.T, address string, limit int) (l *listener, log *bytes.Buffer) {
 	t.Helper()
 	tcp, err := listen(address)
 	must.Succeed(t, err)
 	log = &bytes.Buffer{} // written under the listener's lock
 	stun, err := relay.New("", nil)
 	must.Succeed(t, err)
-	d = newListener(tcp, most, slog.New(slog.NewTextHandler(log, nil)), stun)
+	l = newListener(tcp, limit, slog.New(slog.NewTextHandler(log, nil)), stun)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "here") })}
-	go server.Serve(d)
-	t.Cleanup(func() { server.Close(); d.closeSockets(); stun.Close() })
-	return d, log
+	go server.Serve(l)
+	t.Cleanup(func() { server.Close(); l.closeSockets(); stun.Close() })
+	return l, log
 }
 
 // dialFrom connects to the listener from a loopback address.
-func (d *listener) dialFrom(address string) (net.Conn, error) {
-	from, to := net.ParseIP(address), *d.Addr().(*net.TCPAddr)
+func (l *listener) dialFrom(address string) (net.Conn, error) {
+	from, to := net.ParseIP(address), *l.Addr().(*net.TCPAddr)
 	if to.IP = net.IPv6loopback; from.To4() != nil {
 		to.IP = net.IPv4(127, 0, 0, 1)
 	}
 	return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}, Timeout: waitTimeout}).Dial("tcp", to.String())
 }
 
-// exchange opens a socket, and sends a text. When it returns, the listener has passed the socket on to who has answered.
-func (d *listener) exchange(t *testing.T, text string) (answered []byte) {
+// exchange opens a socket, sends a text, and returns the start of the response.
+func (l *listener) exchange(t *testing.T, text string) (response []byte) {
 	t.Helper()
-	c, err := net.Dial("tcp", d.Addr().String())
+	c, err := net.Dial("tcp", l.Addr().String())
 	must.Succeed(t, err)
 	t.Cleanup(func() { c.Close() })
 	io.WriteString(c, text)
 	c.SetReadDeadline(time.Now().Add(waitTimeout))
-	answered = make([]byte, 20)
-	_, err = io.ReadFull(c, answered)
+	response = make([]byte, 20)
+	_, err = io.ReadFull(c, response)
 	must.Succeed(t, err)
-	return answered
+	return response
 }
 
-// people returns the addresses that the open sockets count for.
-func (d *listener) people() (all []string) {
-	for _, g := range d.slots.All() {
+// clientIPs returns the client addresses to which the open sockets are attributed.
+func (l *listener) clientIPs() (all []string) {
+	for _, g := range l.slots.All() {
 		all = append(all, g.ClientIP().Unmap().String())
 	}
 	return all
 }
 
-// One computer opens far more sockets than there are places. Others can still connect, and the log
-// mentions it.
+// One computer opens far more sockets than the limit allows. Others can still connect, and a warning is logged.
 func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
 	// macOS has only one loopback address for IPv4, and many containers have none for IPv6.
 	for _, c := range []struct{ listen, quiet, flooding, newcomer string }{
@@ -90,11 +89,11 @@ func TestIdleSocketsDoNotBlockOthers(t *testing.T) {
 }
 
 func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
-	const most = 50
-	d, log := openListenerAt(t, listen, most)
+	const limit = 50
+	l, log := openListenerAt(t, listen, limit)
 	ask := func(address string) {
 		t.Helper()
-		dial := func(context.Context, string, string) (net.Conn, error) { return d.dialFrom(address) }
+		dial := func(context.Context, string, string) (net.Conn, error) { return l.dialFrom(address) }
 		client := http.Client{Timeout: waitTimeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 		answer, err := client.Get("http://localhost/")
 		if err != nil {
@@ -105,29 +104,29 @@ func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 			t.Errorf("%s gets %q", address, body)
 		}
 	}
-	single, err := d.dialFrom(quiet)
+	single, err := l.dialFrom(quiet)
 	must.Succeed(t, err)
 	defer single.Close()
-	for range 4 * most {
-		idle, err := d.dialFrom(flooding)
+	for range 4 * limit {
+		idle, err := l.dialFrom(flooding)
 		must.Succeed(t, err)
 		defer idle.Close()
 	}
 	for _, address := range []string{quiet, flooding, newcomer} {
 		ask(address)
 	}
-	if people := d.people(); len(people) > most || !slices.Contains(people, quiet) {
-		t.Errorf("%d sockets are open; an address with few sockets lost one: %v", len(people), people)
+	if clientIPs := l.clientIPs(); len(clientIPs) > limit || !slices.Contains(clientIPs, quiet) {
+		t.Errorf("%d sockets are open; an address with few sockets lost one: %v", len(clientIPs), clientIPs)
 	}
 	if !strings.Contains(log.String(), flooding) {
 		t.Errorf("the log says %q", log)
 	}
 }
 
-// Over the port of the pages, a client can ask for its address. The web server does not see its socket.
+// The HTTP port also answers STUN binding requests. The web server never sees those sockets.
 func TestSTUNSharesThePort(t *testing.T) {
-	d, _ := openListener(t, 10)
-	got := d.exchange(t, "\x00\x01\x00\x00\x21\x12\xa4\x42and so on...")
+	l, _ := openListener(t, 10)
+	got := l.exchange(t, "\x00\x01\x00\x00\x21\x12\xa4\x42and so on...")
 	if string(got[:2]) != "\x01\x01" || string(got[8:]) != "and so on..." {
 		t.Errorf("the client read %q", got)
 	}
@@ -159,11 +158,11 @@ func TestTrustedProxies(t *testing.T) {
 	}
 }
 
-// Behind a proxy, a WebSocket counts for the client that opened it.
-func TestForwardedSocketCountsForItsClient(t *testing.T) {
-	d, _ := openListener(t, 10)
-	d.exchange(t, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
-	g := d.slots.All()[0]
+// Behind a proxy, a WebSocket is attributed to the client that opened it.
+func TestForwardedSocketIsAttributedToItsClient(t *testing.T) {
+	l, _ := openListener(t, 10)
+	l.exchange(t, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	g := l.slots.All()[0]
 	trusted := networks{netip.MustParsePrefix("127.0.0.0/8")}
 	r := httptest.NewRequest("GET", "/signal", nil).WithContext(withSocket(context.Background(), g))
 	r.RemoteAddr = "127.0.0.1:5"
@@ -173,7 +172,7 @@ func TestForwardedSocketCountsForItsClient(t *testing.T) {
 			t.Errorf("the log will say %s", r.RemoteAddr)
 		}
 	})).ServeHTTP(httptest.NewRecorder(), r)
-	if people := d.people(); !slices.Equal(people, []string{"2001:db8:1:2:3::4"}) {
-		t.Errorf("the socket counts for %v", people)
+	if clientIPs := l.clientIPs(); !slices.Equal(clientIPs, []string{"2001:db8:1:2:3::4"}) {
+		t.Errorf("the socket counts for %v", clientIPs)
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"tabraft/signaling/client"
 )
 
-// /metrics has Prometheus's format, its counters count, and the manual lists all its names.
+// /metrics uses Prometheus's text format, its counters increase, and the manual lists all its names.
 func TestMetrics(t *testing.T) {
 	server := startServe(t, "-addr", "127.0.0.1:0", "-turn")
 	room := client.RandomRoom()
-	a, _, _ := server.enter(t, room, "000000000000000a")
-	_, b, _ := server.enter(t, room, "000000000000000b")
+	a, _, _ := server.join(t, room, "000000000000000a")
+	_, b, _ := server.join(t, room, "000000000000000b")
 	for _, to := range []string{"000000000000000c", "000000000000000b"} { // a missing peer, then a present one
 		must.Succeed(t, a.Send(to, []byte("hello")))
 	}

@@ -69,7 +69,7 @@ func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) erro
 	defer end()
 	go p.notifyLoop(ctx, answers)
 	for ctx.Err() == nil && lines.Scan() {
-		// PowerShell writes a byte order mark
+		// PowerShell writes a byte order mark.
 		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff")))
 		if len(line) == 0 {
 			continue

@@ -22,7 +22,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Each line is a call and its answer, as far as the answer does not depend on the log.
+// Each line has a call and the parts of its answer that do not depend on log indexes.
 func TestPeerCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := newPeerCalls()
@@ -78,29 +78,29 @@ func TestPeerCalls(t *testing.T) {
 	})
 }
 
-// A program makes a room, and watches it. Another one joins by its link, and learns that a lock is taken.
-func TestPeerMakesRoom(t *testing.T) {
+// One program creates a room and watches its keys. Another joins by its link, and finds a lock taken.
+func TestPeerCreatesRoom(t *testing.T) {
 	tier.Long(t)
 	base := startServe(t, "-addr", "127.0.0.1:0").base
 	first := startCalls(t, base+"#new", t.TempDir())
-	first.say(`["watch", "item/"]`)
-	first.hear(`{"watch":"item/","values":{}}`)
-	first.say(`["lock", "printer"]`)
-	first.hear(`"fence":`)
-	first.say(`["state"]`)
-	link := regexp.MustCompile(`"link":"([^"]+)"`).FindStringSubmatch(first.hear(`"link"`))[1]
+	first.send(`["watch", "item/"]`)
+	first.expect(`{"watch":"item/","values":{}}`)
+	first.send(`["lock", "printer"]`)
+	first.expect(`"fence":`)
+	first.send(`["state"]`)
+	link := regexp.MustCompile(`"link":"([^"]+)"`).FindStringSubmatch(first.expect(`"link"`))[1]
 
 	second := startCalls(t, link, t.TempDir())
-	second.say(`["put", "item/1", "milk"]`)
-	first.hear(`{"watch":"item/","values":{"item/1":"milk"}}`)
-	second.say(`["lock", "printer", {"waitMs": 0}]`)
-	second.hear(`"code":"taken"`)
-	second.say(`["delete", "item/1"]`)
-	first.hear(`{"watch":"item/","values":{}}`)
+	second.send(`["put", "item/1", "milk"]`)
+	first.expect(`{"watch":"item/","values":{"item/1":"milk"}}`)
+	second.send(`["lock", "printer", {"waitMs": 0}]`)
+	second.expect(`"code":"taken"`)
+	second.send(`["delete", "item/1"]`)
+	first.expect(`{"watch":"item/","values":{}}`)
 }
 
-// The same command makes a room once.
-func TestPeerMakesOneRoom(t *testing.T) {
+// Running the same command again reuses the room.
+func TestPeerCreatesRoomOnlyOnce(t *testing.T) {
 	dir := t.TempDir()
 	log := slog.New(slog.DiscardHandler)
 	room, err := tab.MakeRoom(dir, log)
@@ -110,7 +110,7 @@ func TestPeerMakesOneRoom(t *testing.T) {
 	}
 }
 
-// program is one that uses `tabraft peer -calls`.
+// A program is a client of `tabraft peer -calls`.
 type program struct {
 	t     *testing.T
 	in    io.Writer
@@ -121,34 +121,34 @@ func startCalls(t *testing.T, link, dir string) *program {
 	t.Helper()
 	o := peerOptions{link: link, dir: dir, loopback: true, calls: newPeerCalls(), settings: view.DefaultSettings}
 	must.Succeed(t, o.complete())
-	in, say := io.Pipe()
-	hear, out := io.Pipe()
-	p := &program{t, say, make(chan string, 100)}
+	in, stdin := io.Pipe()
+	stdout, out := io.Pipe()
+	p := &program{t, stdin, make(chan string, 100)}
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	all.Go(func() { _, _ = runPeer(ctx, o, io.Discard, io.Discard) })
 	all.Go(func() { _ = o.calls.serve(ctx, in, out); out.Close() })
 	all.Go(func() {
-		for lines := bufio.NewScanner(hear); lines.Scan(); {
+		for lines := bufio.NewScanner(stdout); lines.Scan(); {
 			p.lines <- lines.Text()
 		}
 	})
 	t.Cleanup(func() {
 		cancel()
-		say.Close()
+		stdin.Close()
 		all.Wait()
 	})
 	return p
 }
 
-func (p *program) say(call string) {
+func (p *program) send(call string) {
 	if _, err := io.WriteString(p.in, call+"\n"); err != nil {
 		p.t.Error(err)
 	}
 }
 
-// hear waits for a line that has a part.
-func (p *program) hear(part string) string {
+// expect waits for a line that contains a substring.
+func (p *program) expect(part string) string {
 	p.t.Helper()
 	var seen []string
 	for limit := time.After(waitTimeout); ; {
@@ -164,7 +164,7 @@ func (p *program) hear(part string) string {
 	}
 }
 
-func TestPeerCallsOfTheManual(t *testing.T) {
+func TestPeerCallsInManualWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := newPeerCalls()
 		calls.server.Store(startServer(t, client.RandomRoom(), "", true))

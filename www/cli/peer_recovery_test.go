@@ -10,11 +10,11 @@ import (
 	"tabraft/signaling/client"
 )
 
-// The only voter of a room has lost the end of its log. It says so, and goes on only when it is told to.
+// The only voter of a room has lost the end of its log. It reports the loss, and continues only with -accept-loss.
 func TestPeerWithTruncatedLogWaits(t *testing.T) {
 	tier.Long(t)
 	room, dir := client.RandomRoom(), t.TempDir()
-	found(t, dir, room)
+	bootstrapDir(t, dir, room)
 	log := filepath.Join(dir, "log-a")
 	before, err := os.Stat(log)
 	must.Succeed(t, err)

@@ -32,7 +32,8 @@ func TestPeerCommandLine(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	must.Succeed(t, os.WriteFile(file, nil, 0o600))
 	linkFile, longFile, powerShell := filepath.Join(t.TempDir(), "link"), filepath.Join(t.TempDir(), "long"), filepath.Join(t.TempDir(), "powershell")
-	wide := "\xff\xfe" + strings.Join(strings.Split("Our room: "+link+".\r\n", ""), "\x00") + "\x00" // as its > writes a text
+	// PowerShell redirects output as UTF-16.
+	wide := "\xff\xfe" + strings.Join(strings.Split("Our room: "+link+".\r\n", ""), "\x00") + "\x00"
 	must.Succeed(t, os.WriteFile(linkFile, []byte(link+"\n"), 0o600))
 	must.Succeed(t, os.WriteFile(longFile, make([]byte, 1<<20), 0o600))
 	must.Succeed(t, os.WriteFile(powerShell, []byte(wide), 0o600))
@@ -43,7 +44,7 @@ func TestPeerCommandLine(t *testing.T) {
 	for _, c := range []struct {
 		args           []string
 		status         int
-		stdout, stderr string // that must occur; empty: nothing is printed
+		stdout, stderr string // expected substrings; empty if nothing may be printed
 	}{
 		{[]string{}, 2, "", "-room is missing"},
 		{[]string{"-h"}, 0, "such as ws://localhost:8080/signal", ""},
@@ -115,7 +116,7 @@ func startPeer(t *testing.T, args ...string) *runningPeer {
 	return p
 }
 
-// expect waits for a line that matches and returns its groups.
+// expect waits for a line that matches a pattern, and returns the submatches.
 func (p *runningPeer) expect(pattern string) []string {
 	p.t.Helper()
 	re := regexp.MustCompile("^tabraft peer: " + pattern + "$")
@@ -136,7 +137,7 @@ func (p *runningPeer) expect(pattern string) []string {
 	}
 }
 
-// ended waits for the end. It returns the exit status and the remaining output.
+// ended waits for the peer to exit, and returns its exit status and remaining output.
 func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 	p.t.Helper()
 	select {
@@ -150,13 +151,13 @@ func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 	return status, stdout, p.stderr.String()
 }
 
-// startServer runs a server of the room, as a tab does. The first server founds the room's cluster. If base is empty,
-// the server has no signaling.
+// startServer runs a server of the room, as a tab does. The first server bootstraps the cluster. If base is empty, the
+// server has no signaling.
 func startServer(t *testing.T, room client.Room, base string, bootstraps bool) *tab.Server {
 	t.Helper()
 	dir := t.TempDir()
 	if bootstraps {
-		found(t, dir, room)
+		bootstrapDir(t, dir, room)
 	}
 	quiet := slog.New(slog.DiscardHandler)
 	home, err := tab.OpenDir(dir, room, quiet)
@@ -175,26 +176,26 @@ func startServer(t *testing.T, room client.Room, base string, bootstraps bool) *
 }
 
 // startTwo runs two servers of a new room.
-func startTwo(t *testing.T) (creator *tab.Server, room client.Room, link string) {
+func startTwo(t *testing.T) (first *tab.Server, room client.Room, link string) {
 	t.Helper()
 	base := startServe(t, "-addr", "127.0.0.1:0").base
 	room = client.RandomRoom()
-	creator = startServer(t, room, base, true)
+	first = startServer(t, room, base, true)
 	startServer(t, room, base, false)
-	await(t, "two voters", creator, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
-	return creator, room, room.Link(base)
+	await(t, "two voters", first, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+	return first, room, room.Link(base)
 }
 
-// expel lets a server remove another one.
-func expel(t *testing.T, creator *tab.Server, id string) {
+// removeMember removes a server from the cluster through another server.
+func removeMember(t *testing.T, first *tab.Server, id string) {
 	t.Helper()
 	gone, err := raft.ParseID(id)
 	must.Succeed(t, err)
-	must.Succeed(t, creator.Remove(t.Context(), gone))
+	must.Succeed(t, first.Remove(t.Context(), gone))
 }
 
-// found writes the state of a cluster's founder into a directory, as a browser does for its tab.
-func found(t *testing.T, dir string, room client.Room) {
+// bootstrapDir writes the initial state of a one-server cluster into a directory, as a browser does for its first tab.
+func bootstrapDir(t *testing.T, dir string, room client.Room) {
 	t.Helper()
 	store, err := wal.OpenDir(dir, slog.New(slog.DiscardHandler))
 	must.Succeed(t, err)
@@ -216,28 +217,27 @@ func found(t *testing.T, dir string, room client.Room) {
 func await(t *testing.T, what string, s *tab.Server, ok func(view.State) bool) {
 	t.Helper()
 	limit := time.After(waitTimeout)
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
+	poll := time.NewTicker(10 * time.Millisecond)
+	defer poll.Stop()
 	for !ok(s.State()) {
 		select {
-		case <-look.C:
+		case <-poll.C:
 		case <-limit:
-			t.Fatalf("waited in vain: %s: %+v", what, s.State())
+			t.Fatalf("timed out waiting for %q: %+v", what, s.State())
 		}
 	}
 }
 
-// A native peer joins two servers of a room, leaves, comes back as the same server, and ends when
-// it is removed.
-func TestPeer(t *testing.T) {
+// A native peer joins a room with two servers, leaves, rejoins with the same id, and exits when it is removed.
+func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 	tier.Long(t)
-	creator, room, link := startTwo(t)
+	first, room, link := startTwo(t)
 
 	args := []string{"-room", link, "-data", filepath.Join(t.TempDir(), "peer")}
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	await(t, "three voters", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
 
 	second := runOnce(append([]string{"peer"}, args...)...)
 	if second.status != exitFailed || second.stdout != "" || !strings.Contains(second.stderr, "in use by another server") {
@@ -249,9 +249,9 @@ func TestPeer(t *testing.T) {
 	if status != exitOK || len(lines) == 0 || lines[len(lines)-1] != "tabraft peer: left; the same command brings this server back" || stderr != "" {
 		t.Errorf("it left with status %d: %q, %s", status, lines, stderr)
 	}
-	await(t, "it is gone", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
+	await(t, "it is gone", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
 	put := make(chan *node.Failure, 1)
-	creator.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
+	first.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
 	if err := <-put; err != nil {
 		t.Error(err)
 	}
@@ -261,21 +261,21 @@ func TestPeer(t *testing.T) {
 		t.Errorf("it came back as %s, was %s", again, id)
 	}
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	await(t, "it caught up", creator, func(s view.State) bool {
+	await(t, "it caught up", first, func(s view.State) bool {
 		for _, m := range s.Members {
 			if m.ID.String() == id && m.MatchIndex != nil {
 				return *m.MatchIndex == s.LastIndex
 			}
 		}
-		return s.Role != "leader" // then it does not know
+		return s.Role != "leader" // only a leader knows matchIndex
 	})
 
-	// A server that is removed within 5 s of its return would take this for a removal
-	// because of its absence, and would join as a new server.
+	// A server that is removed within 5 s of its restart assumes that it was removed for being absent, and would rejoin as
+	// a new server.
 	time.Sleep(6 * time.Second)
-	expel(t, creator, id)
-	for life := range 2 { // the second run is a restart
-		if life > 0 {
+	removeMember(t, first, id)
+	for incarnation := range 2 { // the second run is a restart
+		if incarnation > 0 {
 			p = startPeer(t, args...)
 		}
 		status, _, stderr = p.ended()
@@ -283,13 +283,13 @@ func TestPeer(t *testing.T) {
 			t.Errorf("it was removed: status %d, %s", status, stderr)
 		}
 	}
-	await(t, "two voters again", creator, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
+	await(t, "two voters again", first, func(s view.State) bool { return s.Quorum.Voters == 2 && s.Problem == "" })
 }
 
-// The cluster removed a peer while it was away. The same command then joins as a new server.
+// A peer that was removed while it was offline rejoins as a new server.
 func TestPeerRemovedWhileAway(t *testing.T) {
 	tier.Long(t)
-	creator, room, link := startTwo(t)
+	first, room, link := startTwo(t)
 	dir := filepath.Join(t.TempDir(), "peer")
 	args := []string{"-room", link, "-data", dir, "-remove-after", "5s", "-hand-over=false"}
 	p := startPeer(t, args...)
@@ -297,7 +297,7 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
 	p.cancel()
 	p.ended()
-	expel(t, creator, id)
+	removeMember(t, first, id)
 	p = startPeer(t, args...)
 	p.expect(`this is .*\(` + id + `\).*`)
 	p.expect(`this server was removed from the cluster while it was away.*; it continues as a new server, and its old data is now in .*` + id)
@@ -308,11 +308,11 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
 		t.Errorf("its state was not kept: %v", err)
 	}
-	await(t, "three voters", creator, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
 }
 
 // Without its signaling server, a peer reports the reason and keeps trying.
-func TestPeerWithoutServer(t *testing.T) {
+func TestPeerRetriesWithoutSignalingServer(t *testing.T) {
 	server := startServe(t, "-addr", "127.0.0.1:0")
 	server.stop()
 	room := client.RandomRoom()

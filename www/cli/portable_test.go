@@ -36,14 +36,14 @@ func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
 	}
 }
 
-// needLinuxProgram skips a test that gives Gradescope the test binary itself, unless Gradescope could run that.
+// needLinuxProgram skips a test that packages the test binary for Gradescope, unless the binary can run there.
 func needLinuxProgram(t *testing.T) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("this test binary is not for linux/amd64")
 	}
 }
 
-func TestGradescopeRefusesAnotherProgram(t *testing.T) {
+func TestGradescopeRejectsUnsuitableProgram(t *testing.T) {
 	goCommand, err := exec.LookPath("go")
 	must.Succeed(t, err)
 	for _, file := range []string{goCommand, "portable_test.go", "missing"} {

@@ -32,10 +32,10 @@ const (
 	// Timeouts for slow HTTP clients. The sockets of /signal have their own limits.
 	readHeaderTimeout = 10 * time.Second
 	readTimeout       = time.Minute
-	writeTimeout      = 30 * time.Minute // enough for a class that loads the lab's compiler over a bad Wi-Fi
+	writeTimeout      = 30 * time.Minute // lets a class load the lab's compiler over slow Wi-Fi
 	idleTimeout       = 2 * time.Minute
 	maxHeaderBytes    = 16 << 10
-	// gcPercent trades some CPU time for memory: 10,000 idle tabs take 32 MB instead of 56.
+	// gcPercent trades some CPU time for memory: 10,000 idle tabs take 32 MB instead of 56 MB.
 	gcPercent = 40
 	// shutdownTimeout bounds the wait for clients after SIGINT or SIGTERM.
 	shutdownTimeout = 5 * time.Second
@@ -69,15 +69,15 @@ func (o *serveOptions) define(flags *flag.FlagSet) {
 	flags.StringVar(&o.cert, "tls-cert", "", "`file` with a certificate, to serve https; a renewed certificate needs "+
 		"no restart")
 	flags.StringVar(&o.key, "tls-key", "", "`file` with the certificate's private key")
-	severalVar(flags, &o.origins, "origin", readOrigin, "`origin` of pages that are served elsewhere and may "+
+	listVar(flags, &o.origins, "origin", readOrigin, "`origin` of pages that are served elsewhere and may "+
 		"use this server, such as https://you.github.io;\nseparate several by commas")
 	flags.BoolVar(&o.turn, "turn", true,
 		"relay between tabs that cannot connect directly (TURN), on the port of -addr, over UDP and TCP")
-	severalVar(flags, &o.ice, "ice", signaling.ParseICE, "another STUN or TURN `server` for tabs in "+
+	listVar(flags, &o.ice, "ice", signaling.ParseICE, "another STUN or TURN `server` for tabs in "+
 		"different networks: stun:host:port or turn:host:port; separate several\nby commas")
 	flags.StringVar(&o.secret, "turn-secret", "",
 		"`secret` shared with the TURN servers of -ice (coturn: static-auth-secret); better set in the environment")
-	severalVar(flags, (*[]netip.Prefix)(&o.proxies), "trusted-proxy", readNetwork,
+	listVar(flags, (*[]netip.Prefix)(&o.proxies), "trusted-proxy", readNetwork,
 		"`address` or network of a proxy whose X-Forwarded-For header is trusted, such as 127.0.0.1; separate "+
 			"several by commas")
 	flags.StringVar(&o.bus, "bus", "", "NATS `servers` that connect this server with those on other machines: "+

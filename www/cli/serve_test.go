@@ -24,7 +24,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// waitTimeout bounds every wait for an event that comes at once in a successful test.
+// waitTimeout bounds every wait for an event. In a passing test the event comes immediately.
 const waitTimeout = 20 * time.Second
 
 // result is the result of one run of the program.
@@ -35,7 +35,7 @@ type result struct {
 
 func runOnce(args ...string) result {
 	ctx, cancel := context.WithCancel(context.Background())
-	cancel() // so that a server ends at once if it starts unexpectedly
+	cancel() // a server that starts unexpectedly must exit at once
 	var stdout, stderr bytes.Buffer
 	status := Run(ctx, args, &stdout, &stderr)
 	return result{status, stdout.String(), stderr.String()}
@@ -44,7 +44,7 @@ func runOnce(args ...string) result {
 func TestCommandLine(t *testing.T) {
 	for line, want := range map[string]struct {
 		status         int
-		stdout, stderr string // that must occur; empty: nothing is printed
+		stdout, stderr string // expected substrings; empty if nothing may be printed
 	}{
 		"":                             {2, "", "Usage: tabraft COMMAND"},
 		"help":                         {0, "serve", ""},
@@ -85,7 +85,7 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-// Each flag can be set in the environment. The command line has priority.
+// Each flag can be set in the environment. The command line takes precedence.
 func TestFlagsFromTheEnvironment(t *testing.T) {
 	const link = "http://localhost:8080/#room=a"
 	for line, want := range map[string]string{
@@ -187,7 +187,7 @@ func TestAnnounce(t *testing.T) {
 	}
 }
 
-// The addresses of a container are of no use to phones, unless it shares the computer's network.
+// Phones cannot reach a container's addresses, unless it uses the host's network.
 func TestInContainer(t *testing.T) {
 	own, shared := "sys/class/net/eth0/address", "sys/class/net/wlan0/device"
 	for _, test := range []struct {
@@ -211,8 +211,7 @@ func TestInContainer(t *testing.T) {
 	}
 }
 
-// A page on localhost gets addresses for invite links that work on other computers. Other pages get
-// no addresses.
+// Only a page on localhost can fetch the machine's addresses, which it needs for invite links.
 func TestServeAddresses(t *testing.T) {
 	handler := serveAddresses(func() []string { return []string{"http://192.168.1.7:8080/"} })
 	for host, want := range map[string]string{
@@ -234,10 +233,10 @@ func TestServeAddresses(t *testing.T) {
 	}
 }
 
-// running is a `tabraft serve` in this process.
+// running is a `tabraft serve` that runs in this process.
 type running struct {
 	base string
-	stop func() // stops the server like a signal, and waits for its end
+	stop func() // stops the server as a signal would, and waits for it to exit
 }
 
 func startServe(t *testing.T, args ...string) running {
@@ -273,19 +272,19 @@ func startServe(t *testing.T, args ...string) running {
 	return running{base, stop}
 }
 
-// hearing is a handler that passes on the events that these tests need.
-type hearing struct {
+// eventSink is a signaling handler that forwards events to channels.
+type eventSink struct {
 	ice    chan []signaling.ICEServer
 	lost   chan error
 	signal chan string
 }
 
-// enter lets somebody enter a room of the server, who hears of its ICE servers.
-func (r running) enter(t *testing.T, room client.Room, id string) (*client.Client, hearing, []signaling.ICEServer) {
+// join connects a client to a room on the server, and waits for the list of ICE servers.
+func (r running) join(t *testing.T, room client.Room, id string) (*client.Client, eventSink, []signaling.ICEServer) {
 	t.Helper()
 	url, err := client.SignalURL(r.base)
 	must.Succeed(t, err)
-	h := hearing{make(chan []signaling.ICEServer, 10), make(chan error, 10), make(chan string, 10)}
+	h := eventSink{make(chan []signaling.ICEServer, 10), make(chan error, 10), make(chan string, 10)}
 	c := client.Start(client.Config{URL: url, Room: room, Handler: h,
 		ICE:  func(ice []signaling.ICEServer) { h.ice <- ice },
 		Peer: signaling.Peer{ID: id, Incarnation: id, Kind: signaling.KindNative}})
@@ -293,11 +292,11 @@ func (r running) enter(t *testing.T, room client.Room, id string) (*client.Clien
 	return c, h, wait(t, h.ice)
 }
 
-func (h hearing) Welcome([]signaling.Peer)                {}
-func (h hearing) Joined(signaling.Peer)                   {}
-func (h hearing) Left(signaling.Peer)                     {}
-func (h hearing) Signal(_ signaling.Peer, payload []byte) { h.signal <- string(payload) }
-func (h hearing) Connection(connected bool, err error) {
+func (h eventSink) Welcome([]signaling.Peer)                {}
+func (h eventSink) Joined(signaling.Peer)                   {}
+func (h eventSink) Left(signaling.Peer)                     {}
+func (h eventSink) Signal(_ signaling.Peer, payload []byte) { h.signal <- string(payload) }
+func (h eventSink) Connection(connected bool, err error) {
 	if !connected {
 		h.lost <- err
 	}
@@ -313,8 +312,7 @@ func wait[T any](t *testing.T, c <-chan T) (v T) {
 	return v
 }
 
-// The server serves the page, its health and signaling. When it is told to stop, it closes its
-// connections with a reason.
+// The server serves the page, its health check and signaling. On shutdown it closes its connections with a reason.
 func TestServe(t *testing.T) {
 	server := startServe(t, "-addr", "127.0.0.1:0", "-ice", "stun:stun.example.org:3478")
 	for path, want := range map[string]int{"": 0, "healthz": http.StatusOK, "nothing-here": http.StatusNotFound} {
@@ -339,12 +337,12 @@ func TestServe(t *testing.T) {
 	}
 
 	room := client.RandomRoom()
-	a, heardA, ice := server.enter(t, room, "000000000000000a")
+	a, heardA, ice := server.join(t, room, "000000000000000a")
 	own := "stun:" + strings.TrimSuffix(strings.TrimPrefix(server.base, "http://"), "/")
 	if len(ice) < 2 || ice[0].URLs[0] != "stun:stun.example.org:3478" || ice[1].URLs[0] != own {
 		t.Errorf("ICE servers %v", ice)
 	}
-	_, heardB, _ := server.enter(t, room, "000000000000000b")
+	_, heardB, _ := server.join(t, room, "000000000000000b")
 	must.Succeed(t, a.Send("000000000000000b", []byte("hello")))
 	if got := wait(t, heardB.signal); got != "hello" {
 		t.Errorf("got %q", got)

@@ -27,7 +27,7 @@ const (
 	simShrinks = 3
 	// simProgress is the time between two reports of progress.
 	simProgress = 2 * time.Second
-	// simGC is the GC percentage. Runs are small and short-lived, so collecting less often is a tenth faster.
+	// simGC is the GC percentage. Runs are small and short-lived, so collecting less often makes them 10% faster.
 	simGC = 800
 )
 

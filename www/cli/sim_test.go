@@ -9,15 +9,15 @@ import (
 	"tabraft/raft/util/must"
 )
 
-func TestSimRunsWorlds(t *testing.T) {
+func TestSimRunsSeeds(t *testing.T) {
 	status, out, errs := simCommand(t, "-seeds", "5", "-steps", "500", "-first", "3")
 	if status != exitOK || errs != "" || !strings.Contains(out, "5 runs") || !strings.Contains(out, "deliveries/s") {
 		t.Errorf("status %d, %s%s", status, out, errs)
 	}
 }
 
-// A failed world is shrunk and written to a file. The file shows the same failure.
-func TestSimShrinksBrokenWorlds(t *testing.T) {
+// A failed run is shrunk and written to a file. Replaying the file shows the same failure.
+func TestSimShrinksFailedRuns(t *testing.T) {
 	dir := t.TempDir()
 	status, out, errs := simCommand(t, "-seed", "1", "-steps", "3000", "-bug", "report-early", "-o", dir)
 	if status != exitFailed || errs != "" ||
@@ -30,7 +30,7 @@ func TestSimShrinksBrokenWorlds(t *testing.T) {
 	}
 }
 
-func TestSimRefusesNonsense(t *testing.T) {
+func TestSimRejectsInvalidArguments(t *testing.T) {
 	bad := filepath.Join(t.TempDir(), "bad.trace")
 	must.Succeed(t, os.WriteFile(bad, []byte("1s explode 3\n"), 0o644))
 	for want, args := range map[string][]string{

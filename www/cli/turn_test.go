@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A phone that has left the Wi-Fi does not close its TURN sockets, and nobody else does.
-func TestTURNSocketNoticesThatItsClientHasGone(t *testing.T) {
+// A phone that drops off the Wi-Fi never closes its TURN sockets, so the server needs TCP keep-alives to detect it.
+func TestTURNSocketHasKeepAlive(t *testing.T) {
 	d, _ := openListener(t, 10)
 	d.exchange(t, "\x00\x01\x00\x00\x21\x12\xa4\x42transaction.")
 	raw, err := d.slots.All()[0].TCPConn.SyscallConn()

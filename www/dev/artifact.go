@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// An artifact is a set of files that one step builds. A stamp in build/stamps records the digest of what they were
-// built from, so they are built again only if the content of an input, the settings or the version of Go has changed.
+// An artifact is a set of files that one step builds. A stamp in build/stamps records a digest of its inputs, so it is
+// rebuilt only if an input's content, the settings or the Go version has changed.
 type artifact struct {
 	name     string
 	doing    string      // printed before the step

@@ -33,7 +33,7 @@ func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
 	}
 }
 
-func TestArtifactIsBuiltAgainOnlyAfterAChange(t *testing.T) {
+func TestArtifactIsRebuiltOnlyAfterAChange(t *testing.T) {
 	t.Chdir(t.TempDir())
 	sh, built := &shell{out: io.Discard}, ""
 	copies := func(name, from string, needs ...*artifact) *artifact {
@@ -135,7 +135,7 @@ func TestMissingProgramIsAnErrorOnlyInCI(t *testing.T) {
 	}
 }
 
-func TestMistakesOnTheCommandLineAreNamed(t *testing.T) {
+func TestUsageErrorsAreReported(t *testing.T) {
 	t.Chdir("../..")
 	for args, want := range map[string]string{
 		"tset": "targets:", "test RUNN=x": "no setting RUNN", "test PKG=./raft/kvv": "is no folder",

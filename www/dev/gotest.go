@@ -26,9 +26,9 @@ type testRun struct {
 	// pattern and folder are the settings RUN and PKG, which narrow the tests down.
 	pattern, folder string
 	seed            string
-	nightly         bool      // tests take their nightly forms
+	nightly         bool      // tests run their longer, nightly variants
 	verbose         bool      // print all output, not only that of failures
-	deadline        time.Time // if set, tests that still run then are stopped
+	deadline        time.Time // if set, tests that are still running then are stopped
 
 	passed, skipped int
 	failed          []string
@@ -118,7 +118,7 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		}
 		// Many tests wait for timers and sockets, so more packages run at a time than there are processors.
 		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
-		if module != "." { // these tests depend on programs and browsers, which Go's cache of results does not see
+		if module != "." { // Go's test cache cannot see the programs and browsers that these tests use
 			common = append(common, "-count=1", "-parallel=2")
 		}
 		if !r.deadline.IsZero() {
@@ -146,7 +146,7 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 	for _, t := range tests {
 		enabled[t.tier], folders[t.pkg()], names[t.name] = true, true, true
 	}
-	// The names of the whole fast tier are too long for a command line, and it runs by default.
+	// The list of all fast tests is too long for a command line, and they run by default anyway.
 	if !enabled["fast"] || r.pattern != "" {
 		pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(names)), "|") + ")$"
 		if _, subtests, ok := strings.Cut(r.pattern, "/"); ok {
@@ -168,7 +168,7 @@ const otherTier = "not in this tier"
 func (r *testRun) report(events io.Reader, eachTest bool) {
 	type key struct{ pkg, test string }
 	output := map[key][]string{}   // of the packages and the top-level tests that have not ended
-	explained := map[string]bool{} // packages whose failure is that of tests which are already counted
+	explained := map[string]bool{} // packages that fail only because of tests that are already counted
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -227,7 +227,7 @@ func (r *testRun) testEnded(action, name string, seconds float64, output []strin
 		}
 	case !strings.Contains(text, otherTier):
 		r.skipped++
-		if n := len(output); n >= 2 { // the reason stands above "--- SKIP"
+		if n := len(output); n >= 2 { // the reason precedes "--- SKIP"
 			r.say("skip\t%s\t%s", name, strings.TrimSpace(output[n-2]))
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A test that no tier runs goes stale unnoticed.
+// A test that belongs to no tier never runs, so it could break unnoticed.
 func TestEveryTestHasATier(t *testing.T) {
 	repository := os.DirFS("../..")
 	for _, problem := range untiered(t, repository) {
@@ -52,7 +52,7 @@ func TestTestsOutsideTheTiersAreFound(t *testing.T) {
 	}
 }
 
-// untiered says for each test that no tier runs why that is.
+// untiered returns the tests that no tier runs, each with the reason.
 func untiered(t *testing.T, repository fs.FS) (problems []string) {
 	tests, err := inventory(repository)
 	must.Succeed(t, err)

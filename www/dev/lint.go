@@ -31,7 +31,7 @@ var (
 			return sh.run("go", "build", "-o", toolPath("staticcheck"), "honnef.co/go/tools/cmd/staticcheck")
 		},
 	}
-	// actionlint is not in go.mod, so that its dependencies are not those of the programs that import tabraft.
+	// actionlint is not in go.mod, so that programs that import tabraft do not inherit its dependencies.
 	actionlint = &artifact{
 		name: "actionlint", doing: "building actionlint", settings: []string{actionlintPackage},
 		outputs: []string{toolPath("actionlint")},
@@ -87,7 +87,7 @@ func lintGo(sh *shell) error {
 		sh.in("raft/bench/load").check("go", "vet", "./..."))
 }
 
-// consequences matches the lines that every analyzer prints for every package after one compile error.
+// consequences matches the follow-up errors that every analyzer prints for every package after one compile error.
 var consequences = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prerequisites).*\n`)
 
 // vetOtherSystems vets all packages and tests for the systems that this computer is not.
@@ -104,7 +104,7 @@ func vetOtherSystems(sh *shell) error {
 			sh.say("cd %s && GOOS=%s vet ./...", module, goos)
 			vet, findings := sh.in(module).with("GOOS="+goos), &strings.Builder{}
 			vet.err = findings
-			// scannererr is newer than the go vet that checks this computer's system.
+			// The native go vet does not have the analyzer scannererr yet.
 			err = errors.Join(err, vet.run(sh.abs(toolPath("vet")), "-scannererr=false", "./..."))
 			fmt.Fprint(sh.err, consequences.ReplaceAllString(findings.String(), ""))
 		}

@@ -70,7 +70,8 @@ type part struct {
 	estimate time.Duration
 }
 
-// plan divides tests into parts, and orders them: first those of every night, then the others as the seed decides.
+// plan divides tests into parts, and orders them: first the parts that run every night, then the others in an order
+// that the seed determines.
 func plan(tests []test, seed uint64) []part {
 	var everyNight, others []part
 	tests = slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
@@ -106,10 +107,10 @@ func testNightly(r *testRun) error {
 		return fmt.Errorf("MINUTES=%s is not a number of minutes", os.Getenv("MINUTES"))
 	}
 	if r.pattern != "" && os.Getenv("MINUTES") == "" {
-		minutes = 24 * 60 // whoever names a test wants it to run
+		minutes = 24 * 60 // an explicitly selected test always runs
 	}
 	r.freshSeed()
-	r.nightly, r.shell = true, r.with("MINUTES=") // TestSoak would take the budget for its own duration
+	r.nightly, r.shell = true, r.with("MINUTES=") // TestSoak reads MINUTES as its own duration
 	r.shell = r.with("BASE=" + setting("BASE", r.lastRelease()))
 	seed, _ := strconv.ParseUint(r.seed, 10, 64)
 	parts := plan(r.selectTests(func(test) bool { return true }), seed)
@@ -175,7 +176,7 @@ func (r *testRun) runParts(parts []part, budget time.Duration, run func(part) er
 	return nil
 }
 
-// repeat returns the command that repeats a failure of the nightly tier, which is named by an import path and perhaps a
+// repeat returns the command that reproduces a failure of the nightly tier, given its import path and optionally its
 // test. It returns "" for other failures, such as a missing tool.
 func (r *testRun) repeat(failure string) string {
 	pkg, name, _ := strings.Cut(failure, " ")

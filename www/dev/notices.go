@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// noticesFile is the name of the file with the licenses of other people's code, in everything that is distributed.
+// noticesFile is the name of the file with the third-party licenses, which every distribution includes.
 const noticesFile = "THIRD-PARTY-NOTICES.txt"
 
-// notices are license texts by the name of what they cover.
+// notices maps each component's name to its license text.
 type notices map[string]string
 
 // writeNpmNotices writes the notices for the npm package, whose only program is tab.wasm.

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-func TestNoticesHaveTheLicensesAboveALinkedPackage(t *testing.T) {
+func TestNoticesIncludeLicensesOfParentFolders(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "module")
 	for _, name := range []string{"../LICENSE", "LICENSE", "NOTICE", "license.go", "a/b/LICENSE.txt", "unused/LICENSE"} {
 		must.Succeed(t, writeFile(filepath.Join(root, name), name))
@@ -27,8 +27,8 @@ func TestNoticesHaveTheLicensesAboveALinkedPackage(t *testing.T) {
 	}
 }
 
-// A new dependency without a license fails here, and not only at the next release. TestRelease compares the notices
-// with the modules that the released programs name.
+// A new dependency without a license fails this test, long before the next release. TestRelease compares the notices
+// with the modules that the released programs link.
 func TestNoticesOfARelease(t *testing.T) {
 	tier.Lab(t)
 	t.Chdir("../..")

@@ -58,8 +58,8 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 			}
 			args := []string{"build", "-ldflags=-s -w", "-o", out}
 			if name == "tab" {
-				// Every visitor loads this program. It is 3 % smaller if our packages are compiled without
-				// inlining. The core keeps it, since its small functions run for every entry.
+				// Every visitor loads this program. It is 3% smaller if our packages are compiled without inlining. The core is
+				// still inlined, because its small functions run for every entry.
 				args = append(args, "-gcflags=tabraft/...=-dwarf=false -l", "-gcflags=tabraft/raft=-dwarf=false")
 			}
 			return js.run("go", append(args, pkg)...)
@@ -71,8 +71,8 @@ func compilerStep(step, out string) func(*shell) error {
 	return func(sh *shell) error { return sh.run("go", "run", "./raft/lab/tool/compiler", step, out) }
 }
 
-// forBrowser returns a shell that compiles for GOOS=js, with the stand-ins of wasm/pion in place of large parts of
-// pion: wasm/pion/ice says why. The newer encoding/json of Go 1.27 would add a sixth to what a tab loads.
+// forBrowser returns a shell that compiles for GOOS=js, with the stubs in wasm/pion replacing large parts of pion (see
+// wasm/pion/ice). It disables the newer encoding/json of Go 1.27, which would make a tab's download a sixth larger.
 func (sh *shell) forBrowser() (*shell, error) {
 	modules, err := filepath.Glob("wasm/pion/*/go.mod")
 	if err != nil {

@@ -16,14 +16,14 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// realTime are the calls with which a test sleeps, polls, measures a duration or starts a server's timers. time.After
-// and deadlines are not among them, because a test may use them to detect a hang while it waits for an event.
+// realTime lists the calls that sleep, poll, measure a duration or start a server's timers. It omits time.After and
+// deadlines, because a test may use them to detect a hang while it waits for an event.
 var realTime = []string{
 	"time.Sleep", "time.Tick", "time.NewTicker", "time.AfterFunc", "time.Since", "runtime.Gosched",
 	"NewSystemClock", "node.NewSystemClock",
 }
 
-// harmless are the tests and helpers whose use of real time cannot change a result, with the reason.
+// harmless lists the tests and helpers whose use of real time cannot affect a result, each with the reason.
 var harmless = map[string]string{
 	"raft .summary": "it only prints a duration",
 	"raft/linearizability TestCheckManyClients":    "it only prints a duration",
@@ -95,8 +95,8 @@ func (g callGraph) reach(from string, targets []string, seen map[string]bool) st
 	return ""
 }
 
-// callsInRealTime returns the calls in a package's test files. In a function that reaches synctest.Test, it takes
-// function literals to run in virtual time, except those of subtests.
+// callsInRealTime returns the call graph of a package's test files. If a function reaches synctest.Test, its function
+// literals, other than subtests, are assumed to run in virtual time.
 func callsInRealTime(t *testing.T, repository fs.FS, dir string) callGraph {
 	files, err := fs.Glob(repository, dir+"/*_test.go")
 	must.Succeed(t, err)
@@ -130,7 +130,7 @@ func callsInRealTime(t *testing.T, repository fs.FS, dir string) callGraph {
 	return real
 }
 
-// callees returns what a block calls. x.f() counts both as the function x.f and as the method .f.
+// callees returns the names that a block calls. x.f() counts both as the function x.f and as the method .f.
 func callees(block ast.Node, inLiterals bool) (names []string) {
 	ast.Inspect(block, func(n ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok {

@@ -73,7 +73,8 @@ func (sh *shell) packWithout(later []*artifact) error {
 	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(later, "-fast")...)...)
 }
 
-// buildRest builds the artifacts in later with a low priority, packs the site after each, and says what is ready.
+// buildRest builds the remaining artifacts at low priority. After each one it repacks the site and reports what is
+// ready.
 func (sh *shell) buildRest(later []*artifact) {
 	var log bytes.Buffer
 	quiet := *sh

@@ -78,7 +78,7 @@ func (sh *shell) command(name string, args ...string) *exec.Cmd {
 	return c
 }
 
-// run runs a command, whose output goes to the shell's.
+// run runs a command with the shell's standard output and error.
 func (sh *shell) run(name string, args ...string) error {
 	if err := sh.command(name, args...).Run(); err != nil {
 		return fmt.Errorf("%s %s: %w", name, strings.Join(args, " "), err)
@@ -86,7 +86,7 @@ func (sh *shell) run(name string, args ...string) error {
 	return nil
 }
 
-// output runs a command and returns its standard output, also if it fails.
+// output runs a command and returns its standard output, even if the command fails.
 func (sh shell) output(name string, args ...string) (string, error) {
 	var out bytes.Buffer
 	sh.out = &out

@@ -38,16 +38,15 @@ func (sh *shell) anySite() *artifact {
 	return quickSite
 }
 
-// askedSite returns the well compressed site, unless PACK=-fast asks for a quick one.
-func (sh *shell) askedSite() *artifact {
+// requestedSite returns the fully compressed site, or the quickly compressed one if PACK=-fast.
+func (sh *shell) requestedSite() *artifact {
 	if os.Getenv("PACK") == "-fast" {
 		return sh.anySite()
 	}
 	return bestSite
 }
 
-// packArguments returns the arguments of www/cmd/pack. The pages that need the artifacts in later say that they are
-// still being built.
+// packArguments returns the arguments of www/cmd/pack. Pages that need an unfinished artifact get a placeholder.
 func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
 		outputsOf(pageFiles), []string{sh.wasmExec(), seededScript})
@@ -99,7 +98,7 @@ var program = executable("build/tabraft", runtime.GOOS)
 // buildProgram builds tabraft, for the system that GOOS and GOARCH name.
 func buildProgram(sh *shell) error {
 	goos, goarch := setting("GOOS", runtime.GOOS), setting("GOARCH", runtime.GOARCH)
-	return sh.link(sh.askedSite(), executable("build/tabraft", goos), "GOOS="+goos, "GOARCH="+goarch)
+	return sh.link(sh.requestedSite(), executable("build/tabraft", goos), "GOOS="+goos, "GOARCH="+goarch)
 }
 
 // buildForLinux builds the program that Gradescope's machines run.
@@ -178,7 +177,7 @@ func release(sh *shell) error {
 	if err := cmp.Or(os.RemoveAll("build/release"), os.RemoveAll("build/site")); err != nil {
 		return err
 	}
-	if err := sh.build(sh.askedSite(), npmPackage); err != nil {
+	if err := sh.build(sh.requestedSite(), npmPackage); err != nil {
 		return err
 	}
 	if err := cmp.Or(sh.packPlain("build/site", ""), sh.writeSiteNotices("build", systems...)); err != nil {

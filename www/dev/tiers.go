@@ -74,7 +74,7 @@ func testFast(r *testRun) error {
 
 func testLong(r *testRun) error { return r.goTest(r.shell, r.selectTests(native("long"))) }
 
-// testLab does not use Go's cache of results, which does not see the sources that these tests compile.
+// testLab bypasses Go's test cache, which does not track the sources that these tests compile.
 func testLab(r *testRun) error { return r.goTest(r.shell, r.selectTests(native("lab")), "-count=1") }
 
 // testPages runs the pages' unit tests in Node. RUN selects files.
@@ -103,7 +103,7 @@ func testPages(r *testRun) error {
 	for _, file := range files {
 		args = append(args, out+strings.TrimSuffix(strings.TrimPrefix(file, "www"), ".ts")+".mjs")
 	}
-	// These tests need no certificates, and Node would load the extra ones again for each file.
+	// These tests need no certificates, and Node would reload the extra CA certificates for each file.
 	tap, err := r.with("NODE_EXTRA_CA_CERTS=").output("node", args...)
 	passed := len(regexp.MustCompile(`(?m)^ *ok \d+`).FindAllString(tap, -1))
 	failures := regexp.MustCompile(`(?ms)^ *not ok \d+ - ([^\n]*)\n.*?^ *\.\.\.$`).FindAllStringSubmatch(tap, -1)
@@ -124,8 +124,8 @@ func testPages(r *testRun) error {
 	return nil
 }
 
-// smoke runs the fast tier's test in a browser. It needs only the first page, which is packed beside a server of its
-// own, so that a `make run` in another terminal keeps its site.
+// smoke runs the fast tier's browser test. It packs the first page for a separate server, so that it does not overwrite
+// the site of a `make run` in another terminal.
 func smoke(r *testRun) error {
 	const part, folder = "the smoke test in a browser", "build/smoke/"
 	tests := r.selectTests(inBrowser("fast"))
@@ -146,7 +146,7 @@ func smoke(r *testRun) error {
 	return r.goTest(sh.with("TABRAFT_BIN="+sh.abs(folder+"tabraft")), tests)
 }
 
-// withChromium returns a shell that names the browser for the tests, or else says what to do.
+// withChromium returns a shell whose environment names the browser for the tests, or an error that says how to get one.
 func (r *testRun) withChromium() (_ *shell, advice string) {
 	if runtime.GOOS == "windows" {
 		return nil, "the browser tests run on Linux and macOS only"
@@ -173,7 +173,7 @@ func findChromium(named string, applications ...string) string {
 	return named
 }
 
-// inBrowsers builds a site, the program and what else the tests need, and runs them.
+// inBrowsers builds the site, the program and the other prerequisites of the browser tests, and runs the tests.
 func (r *testRun) inBrowsers(tests []test, site *artifact, env ...string) error {
 	if len(tests) == 0 {
 		return nil
@@ -261,7 +261,7 @@ func testJS(r *testRun) error {
 		"-short", fmt.Sprintf(`-exec=node --stack-size=8192 "%s"`, loader))
 }
 
-// freshSeed replaces the fixed seed, unless SEED asks for one.
+// freshSeed replaces the fixed seed with a new one, unless SEED is set.
 func (r *testRun) freshSeed() {
 	r.seed = setting("SEED", strconv.Itoa(2+rand.N(1_000_000)))
 	r.say("SEED=%s repeats the random choices of this run", r.seed)

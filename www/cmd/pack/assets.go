@@ -28,7 +28,7 @@ func (a *assets) find(name string) (*siteFile, error) {
 	if p := a.pieces[name]; p != nil {
 		return p, nil
 	}
-	return nil, fmt.Errorf("no asset %q", name) // impossible: readAssets noted all names
+	return nil, fmt.Errorf("no asset %q", name) // impossible: readAssets has seen all names
 }
 
 func (a *assets) all() []*siteFile {
@@ -55,8 +55,7 @@ func (a *assets) add(name string, raw []byte) {
 	target := "assets/" + base + "-" + hex.EncodeToString(sum[:])[:hashDigits] + ext
 	switch {
 	case strings.HasSuffix(name, ".service.ts"):
-		// A service worker controls the pages of its own folder. Browsers know it by its address,
-		// so the address has no hash.
+		// A service worker controls the pages in its own folder. Browsers identify it by its URL, so its name has no hash.
 		target = path.Join(path.Dir(name), base+ext)
 	case name == moduleSource:
 		target = "tabraft.js"
@@ -125,7 +124,7 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 		entries[i] = api.EntryPoint{InputPath: filepath.Join(src, filepath.FromSlash(name)), OutputPath: fmt.Sprint(i)}
 	}
 	options.EntryPointsAdvanced, options.Outdir, options.Bundle = entries, out, true
-	// package.json promises that importing the npm package does nothing. This is not true of pages.
+	// package.json declares that the npm package has no side effects. The pages do have them.
 	options.IgnoreAnnotations = true
 	options.Charset, options.Target, options.LogLevel = api.CharsetUTF8, api.ES2022, api.LogLevelWarning
 	options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = true, true, true

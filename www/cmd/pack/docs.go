@@ -258,7 +258,7 @@ func (c *chapter) resolve(destination string, s templateContext) (string, error)
 		address, err := c.all[file].addressOf(to.Fragment)
 		return root + address, err
 	case topLevel(c.file) && path.Ext(file) != ".png":
-		return "", nil // these documents link to so much source code that the site has no copies of it
+		return "", nil // the site omits the source files that these documents link to
 	case strings.HasPrefix(file, "../examples/") && path.Ext(file) == ".html":
 		_, err := os.Stat(filepath.Join(s.src, "../docs", file))
 		return root + strings.TrimPrefix(file, "../"), err

@@ -1,4 +1,4 @@
-// Command pack makes the site: the pages, their assets, and the manual.
+// Command pack builds the site: the pages, their assets, and the manual.
 //
 //	go run ./www/cmd/pack [-fast] [-plain] [-signal ADDRESS] [-out DIR] BUILT...
 //	go run ./www/cmd/pack -package -out DIR BUILT...
@@ -47,7 +47,7 @@ type options struct {
 	docs   string            // folder of the manual
 	out    string            // folder to write
 	cache  string            // folder that keeps compressed forms between runs
-	signal string            // address of the signaling WebSocket, relative to the top of the site or absolute; empty for none
+	signal string            // URL of the signaling WebSocket, absolute or relative to the site's root; may be empty
 	fast   bool              // compress quickly rather than well
 	npm    bool              // write the files of the npm package instead of the site
 	plain  bool              // write uncompressed files, too
@@ -151,7 +151,7 @@ type siteFile struct {
 	source string // its name in the table of sizes
 	target string // path below the output folder, "assets/tab-0123456789ab.wasm"
 	raw    []byte
-	packed map[string][]byte // by suffix; only forms that are smaller than raw
+	packed map[string][]byte // by suffix; only those that are smaller than raw
 }
 
 // write replaces the files that an earlier run wrote into the folder. It does not touch other files there, since the
@@ -163,7 +163,7 @@ func write(out string, pieces []*siteFile, plain bool) error {
 		for suffix, body := range p.packed {
 			forms[suffix] = body
 		}
-		if plain || forms[".gz"] == nil { // the server unpacks .gz for clients that accept no compression
+		if plain || forms[".gz"] == nil { // the server decompresses .gz if a client needs that
 			forms[""] = p.raw
 		}
 		for suffix, body := range forms {

@@ -23,7 +23,7 @@ var moduleWorker = []string{"wasm_exec.js", "client/server.worker.ts"}
 // addModule adds the module and its types. signal is the address of the signaling server relative to
 // the module, or empty.
 func (a *assets) addModule(src, signal string) error {
-	types, err := os.ReadFile(filepath.Join(src, "client/api.ts")) // it is its own declaration file
+	types, err := os.ReadFile(filepath.Join(src, "client/api.ts")) // api.ts serves as the declaration file
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func runPackage(o options) error {
 		return err
 	}
 	pieces := []*siteFile{a.pieces[moduleSource], a.pieces[moduleTypes], a.pieces[moduleProgram]}
-	for _, name := range []string{"react.js", "react.d.ts"} { // an example that is in the package, too
+	for _, name := range []string{"react.js", "react.d.ts"} { // an example that the package also ships
 		text, err := os.ReadFile(filepath.Join(o.docs, "../examples", name))
 		if err != nil {
 			return err

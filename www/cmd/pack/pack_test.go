@@ -41,7 +41,7 @@ func tree(t *testing.T, folder string) map[string]string {
 	return files
 }
 
-// A page's policy names the broker, but need not repeat its password.
+// A page's Content Security Policy names the broker, without its password.
 func TestPolicyForBroker(t *testing.T) {
 	if got := socketOf("mqtt+wss://mia:secret@broker:8084/mqtt#stun=x:1"); got != "wss://broker:8084/mqtt" {
 		t.Error(got)
@@ -89,8 +89,8 @@ func TestServiceWorkersStayInTheirFolder(t *testing.T) {
 	}
 }
 
-// Bundlers copy the program, since they find its address as a literal.
-func TestModuleNamesItsProgram(t *testing.T) {
+// Bundlers copy the program only if its URL appears as a literal.
+func TestModuleHasLiteralProgramURL(t *testing.T) {
 	o := sources(t)
 	for _, name := range []string{"react.js", "react.d.ts"} {
 		writeFile(t, filepath.Dir(o.src), "examples/"+name, "export {}")
@@ -108,7 +108,7 @@ func TestModuleNamesItsProgram(t *testing.T) {
 	}
 }
 
-func TestPagesNameTheirAssetsRelatively(t *testing.T) {
+func TestPagesUseRelativeAssetURLs(t *testing.T) {
 	files := pack(t, sources(t))
 	top := regexp.MustCompile(`^<title>Top</title>\./signal \./ \./(assets/main-[0-9a-f]{12}\.js)$`).FindStringSubmatch(files["index.html"])
 	room := regexp.MustCompile(`^<title>Room</title>\./\.\./\.\./signal \./\.\./\.\./ \./\.\./\.\./(\S+) \./\.\./\.\./(assets/tab-[0-9a-f]{12}\.wasm) 4000$`).
@@ -186,7 +186,7 @@ func TestMissingAssetIsAnError(t *testing.T) {
 	}
 }
 
-func TestManualLinksAsOnGitHub(t *testing.T) {
+func TestManualRewritesGitHubLinks(t *testing.T) {
 	o := sources(t)
 	writeFile(t, o.docs, "README.md", "# Manual\n\n[Tour](tour.md#two-leaders)")
 	writeFile(t, o.docs, "tour.md", "# The tour\n\n## Two leaders\n\n![ring](ring.png) [back](README.md) [here](#two-leaders) <script>x</script> [Figure 8](../../raft/testdata/figure8.txt)")
@@ -214,7 +214,7 @@ func TestManualLinksAsOnGitHub(t *testing.T) {
 	}
 }
 
-func TestManualForwardsFormerAddressesAndIsIndexed(t *testing.T) {
+func TestManualHasRedirectsAndSearchIndex(t *testing.T) {
 	o := sources(t)
 	writeFile(t, o.src, "manual/moved.html", `{{root}}{{.Target}} {{.Fragments}}`)
 	writeFile(t, o.docs, "README.md", "# Manual\n\n[Security](../../SECURITY.md)")
@@ -245,9 +245,8 @@ func TestThousands(t *testing.T) {
 	}
 }
 
-// Two files with the same content are compressed at the same time. Neither may use an incomplete
-// file of the other.
-func TestEqualFilesAreCompressedAtTheSameTime(t *testing.T) {
+// Two files with the same content are compressed concurrently. Neither may read the other's incomplete cache file.
+func TestIdenticalFilesCompressConcurrently(t *testing.T) {
 	for range 20 {
 		raw := []byte(strings.Repeat("the same ", 1000))
 		pieces := []*siteFile{{source: "a", raw: raw}, {source: "b", raw: raw}, {source: "c", raw: raw}}
@@ -255,9 +254,8 @@ func TestEqualFilesAreCompressedAtTheSameTime(t *testing.T) {
 	}
 }
 
-// The manual names the oldest browsers that work. They do not know relative colours, and paint
-// shapes black whose colour they do not understand.
-func TestStylesKeepToOldBrowsers(t *testing.T) {
+// The oldest supported browsers lack relative colors, and paint a shape black if they cannot parse its color.
+func TestStylesWorkInOldestSupportedBrowsers(t *testing.T) {
 	styles := 0
 	err := filepath.WalkDir("../../src", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".css" {
@@ -275,7 +273,7 @@ func TestStylesKeepToOldBrowsers(t *testing.T) {
 	}
 }
 
-// A page whose program is still being made says so. Other pages may name the program for later use.
+// A page whose program is still being built is replaced by a placeholder. Pages that only prefetch the program are not.
 func TestPagesWaitForTheirPrograms(t *testing.T) {
 	o := sources(t)
 	writeFile(t, o.src, "waiting/waiting.html", `{{template "head" "Wait"}}{{.Made}} of {{.All}}{{.Why}}`)

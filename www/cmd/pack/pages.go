@@ -17,7 +17,7 @@ import (
 
 // page is a page of the site. It can be rendered before the names of the assets are known.
 type page interface {
-	address() string // below the top of the site: "", "lab/room/"
+	address() string // relative to the site's root: "", "lab/room/"
 	render(s templateContext) ([]byte, error)
 }
 
@@ -63,7 +63,7 @@ func chapterAddress(file string) string {
 	return "docs/" + strings.TrimSuffix(file, ".md") + "/"
 }
 
-// rootFrom returns the relative address of the top of the site, for the page at an address.
+// rootFrom returns the relative URL of the site's root, for the page at an address.
 func rootFrom(address string) string {
 	return "./" + strings.Repeat("../", strings.Count(address, "/"))
 }

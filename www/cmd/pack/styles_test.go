@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A colour whose variable does not exist is transparent, without an error anywhere.
+// An undefined color variable makes the color transparent, and no error is reported.
 func TestStylesUseVariablesThatExist(t *testing.T) {
 	uses, sets := regexp.MustCompile(`var\((--[\w-]+)\)`), regexp.MustCompile(`(--[\w-]+)["'\x60]?\s*[:,]`)
 	used, set := map[string]string{}, map[string]bool{}

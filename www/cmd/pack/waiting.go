@@ -26,13 +26,13 @@ func (p waitingPage) Title() string {
 	return "This page is still being made"
 }
 
-// Door returns the part of the site that the page belongs to, as <tabraft-header> names it.
-func (p waitingPage) Door() string {
-	door, _, _ := strings.Cut(p.address(), "/")
-	if door == "docs" {
+// Section returns the section of the site that the page belongs to, as <tabraft-header> names it.
+func (p waitingPage) Section() string {
+	section, _, _ := strings.Cut(p.address(), "/")
+	if section == "docs" {
 		return "manual"
 	}
-	return door
+	return section
 }
 
 func (p waitingPage) render(s templateContext) ([]byte, error) {
@@ -59,13 +59,13 @@ func (o *options) leaveOutUnmade() {
 	})
 }
 
-// withWaitingPages replaces the pages that need a file that is still being made.
+// withWaitingPages substitutes placeholders for the pages that need a file that is still being built.
 func (o options) withWaitingPages(pages []page) ([]page, error) {
 	if len(o.later) == 0 {
 		return pages, nil
 	}
 	for i, p := range pages {
-		_, needs := p.(waitingPage) // the manual, in the program of live.go
+		_, needs := p.(waitingPage) // the manual, if built with live.go
 		why := ""
 		note := func(name string) (*siteFile, error) {
 			needs, why = needs || slices.Contains(o.later, name), cmp.Or(why, o.unmade[name])

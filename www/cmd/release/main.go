@@ -1,11 +1,10 @@
-// Command release makes what people download, from the current commit and the built files beside it.
+// Command release builds the downloads of a release from the current commit and its build output.
 //
 //	go run ./www/cmd/release -tag v1.0.0 -module HOST/PATH/tabraft [-notices FILE]
 //		[-site DIR] [-out DIR] [-platforms OS/ARCH,…]
 //
-// In the Git repository it writes the tag. Its commit follows the current one, and no branch has it.
-// In it the module has the path of its repository, and the built pages and the npm package are there.
-// So these work without building anything else:
+// It tags a new commit, which is a child of the current one and is on no branch. That commit uses the repository's path
+// as its module path, and contains the built pages and the npm package. So these commands need no other build step:
 //
 //	go get HOST/PATH/tabraft@v1.0.0
 //	go install HOST/PATH/tabraft/signaling/cmd/tabraft@v1.0.0
@@ -46,7 +45,7 @@ func main() {
 	check := flag.Bool("check", false, "only say whether this release is possible, before anything is built for it")
 	flag.Parse()
 	o.platforms = strings.Split(*platforms, ",")
-	o.out, _ = filepath.Abs(o.out) // an error would come again when the folder is made
+	o.out, _ = filepath.Abs(o.out) // creating the folder would report the same error
 	do := o.run
 	if *check {
 		do = o.check
@@ -100,7 +99,7 @@ func (o options) run() error {
 	if err := o.writeFiles(tree); err != nil {
 		return err
 	}
-	// The tag comes last, so a release that failed can be made again.
+	// The tag is created last, so that a failed release can be retried.
 	if err := run(".", nil, "git", "fetch", "--quiet", tree, "refs/tags/"+o.tag+":refs/tags/"+o.tag); err != nil {
 		return err
 	}
@@ -108,7 +107,7 @@ func (o options) run() error {
 	return nil
 }
 
-// commit commits the tree and tags it, in the name of whoever makes the release.
+// commit commits the tree and tags it, under the current user's name.
 func (o options) commit(tree string) error {
 	var person []string
 	for _, key := range []string{"user.name", "user.email"} {

@@ -21,8 +21,8 @@ func write(t *testing.T, folder string, files map[string]string) {
 	}
 }
 
-// line runs a line of a shell in a folder, and returns what it prints.
-func line(t *testing.T, folder, text string) string {
+// shell runs a shell command in a folder, and returns its output.
+func shell(t *testing.T, folder, text string) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", text)
 	cmd.Dir = folder
@@ -33,8 +33,8 @@ func line(t *testing.T, folder, text string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// A release of a small repository is installed from its tag, with nothing to build. TestRelease in www/e2e does
-// the same with all of tabraft.
+// A release of a small repository can be installed from its tag without a build step. TestRelease in www/e2e does the
+// same for all of tabraft.
 func TestSmallRelease(t *testing.T) {
 	tier.Lab(t)
 	if _, err := exec.LookPath("npm"); err != nil {
@@ -45,7 +45,7 @@ func TestSmallRelease(t *testing.T) {
 		"GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "url.file://" + host + "/.insteadOf",
 		"GIT_CONFIG_VALUE_0": "https://example.org/", "GIT_ALLOW_PROTOCOL": "file:https", "GOPROXY": "direct",
 		"GOSUMDB": "off", "GOMODCACHE": t.TempDir(), "GOBIN": t.TempDir(), "npm_config_offline": "true",
-		// The test can remove its cache, and shares what .ci/run has compiled.
+		// With these flags the test can delete its module cache, and shares the build cache of .ci/run.
 		"GOFLAGS": "-modcacherw -trimpath -gcflags=all=-dwarf=false",
 	} {
 		t.Setenv(name, value)
@@ -60,29 +60,29 @@ func TestSmallRelease(t *testing.T) {
 			"scripts": {"prepare": "exit 1"}}`,
 		"www/dist/page": "built", "build/npm/tabraft.js": "module.exports = 'built'", "build/notices": "BSD",
 	})
-	line(t, repository, "git init -q && git config user.name Mia && git config user.email mia@example.org")
+	shell(t, repository, "git init -q && git config user.name Mia && git config user.email mia@example.org")
 	t.Chdir(repository)
 	o := options{tag: "v1.0.0", module: "example.org/tabraft.git", out: t.TempDir(), notices: "build/notices",
 		platforms: []string{runtime.GOOS + "/" + runtime.GOARCH}}
 	if err := o.run(); err == nil || !strings.Contains(err.Error(), "go.mod") {
 		t.Errorf("a release of files that are in no commit: %v", err)
 	}
-	line(t, repository, "git add . && git commit -qm first")
+	shell(t, repository, "git add . && git commit -qm first")
 	must.Succeed(t, o.run())
-	if branches := line(t, repository, "git branch --contains v1.0.0"); branches != "" {
+	if branches := shell(t, repository, "git branch --contains v1.0.0"); branches != "" {
 		t.Errorf("the release is on the branch %s", branches)
 	}
-	if text := line(t, o.out, "tar xzfO tabraft-v1.0.0-*.tar.gz "+noticesFile); text != "BSD" {
+	if text := shell(t, o.out, "tar xzfO tabraft-v1.0.0-*.tar.gz "+noticesFile); text != "BSD" {
 		t.Errorf("the archive's notices are %q", text)
 	}
 
 	user := t.TempDir()
-	line(t, user, "go install example.org/tabraft.git/signaling/cmd/tabraft@v1.0.0")
-	if said := line(t, user, "$GOBIN/tabraft"); said != "built" {
+	shell(t, user, "go install example.org/tabraft.git/signaling/cmd/tabraft@v1.0.0")
+	if said := shell(t, user, "$GOBIN/tabraft"); said != "built" {
 		t.Errorf("the installed program says %q", said)
 	}
-	line(t, user, "npm install --allow-git=root git+https://example.org/tabraft.git#v1.0.0")
-	if said := line(t, user, `node -p 'require("tabraft")'`); said != "built" {
+	shell(t, user, "npm install --allow-git=root git+https://example.org/tabraft.git#v1.0.0")
+	if said := shell(t, user, `node -p 'require("tabraft")'`); said != "built" {
 		t.Errorf("the installed package says %q", said)
 	}
 }

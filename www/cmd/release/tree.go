@@ -50,7 +50,7 @@ func addBuiltFiles(tree string, o options) error {
 	if err := run(tree, nil, "npm", "pkg", "set", "version="+strings.TrimPrefix(o.tag, "v")); err != nil {
 		return err
 	}
-	return run(tree, nil, "npm", "pkg", "delete", "scripts") // nothing has to be built after an installation
+	return run(tree, nil, "npm", "pkg", "delete", "scripts") // installing needs no build step
 }
 
 func copyFile(to, from string) error {
@@ -61,8 +61,8 @@ func copyFile(to, from string) error {
 	return os.WriteFile(to, text, 0o644)
 }
 
-// renameModule gives the module in the tree another path, and changes its imports. Other modules in the
-// tree are left out of releases by Go, and stay as they are.
+// renameModule changes the module's path and rewrites its imports. Nested modules are unchanged, because Go leaves them
+// out of a release.
 func renameModule(tree, path string) error {
 	name := filepath.Join(tree, "go.mod")
 	text, err := os.ReadFile(name)

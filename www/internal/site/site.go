@@ -48,7 +48,7 @@ func Policy(signal string) string {
 		"base-uri 'none'; form-action 'none'"
 }
 
-// notBuilt is the answer of a server that was compiled before the page was built.
+// notBuilt is the response of a server that was compiled before the site was built.
 const notBuilt = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -90,7 +90,7 @@ type file struct {
 type form struct {
 	encoding string
 	etag     string // without quotes
-	name     string // in the tree; the content stays there, since some files are large
+	name     string // path in the tree; large files are not kept in memory
 	size     int64
 }
 
@@ -171,13 +171,13 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	name := strings.TrimPrefix(r.URL.Path, "/")
 	switch {
-	case strings.HasPrefix(name, embedPrefix): // other sites may show these pages
+	case strings.HasPrefix(name, embedPrefix): // other sites may embed these pages
 		h.Set("Content-Security-Policy", Policy(""))
 		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
-	case strings.HasPrefix(name, examplesPrefix): // the manual shows them
+	case strings.HasPrefix(name, examplesPrefix): // the manual embeds them
 		h.Set("Content-Security-Policy", Policy("")+"; frame-ancestors 'self'")
 	case strings.HasPrefix(name, framePrefix):
-		// With sandbox, the policy also holds if somebody opens the frame's address directly.
+		// The sandbox directive also applies if someone opens the frame's URL directly.
 		h.Set("Content-Security-Policy", SandboxPolicy+"; sandbox allow-scripts; frame-ancestors 'self'")
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {

@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// builtTree returns a site as www/cmd/pack writes it for the program. A file that compresses well
-// exists only in its compressed forms.
+// builtTree returns a site like the one that www/cmd/pack writes for embedding. A file that compresses well exists only
+// in compressed form.
 func builtTree() fstest.MapFS {
 	return fstest.MapFS{
 		".gitkeep":                 {},
@@ -40,7 +40,7 @@ func zipped(text string) []byte {
 	return b.Bytes()
 }
 
-func ask(t *testing.T, tree fstest.MapFS, method, target string, headers ...string) (*http.Response, string) {
+func request(t *testing.T, tree fstest.MapFS, method, target string, headers ...string) (*http.Response, string) {
 	t.Helper()
 	r := httptest.NewRequest(method, target, nil)
 	for i := 0; i < len(headers); i += 2 {
@@ -70,7 +70,7 @@ func TestEncodingFollowsAcceptEncoding(t *testing.T) {
 		{"/", "br", "br", "page as brotli"},
 		{"/index.html", "gzip", "gzip", string(zipped("<!doctype html>page"))},
 	} {
-		response, body := ask(t, builtTree(), "GET", c.target, "Accept-Encoding", c.accept)
+		response, body := request(t, builtTree(), "GET", c.target, "Accept-Encoding", c.accept)
 		if response.StatusCode != 200 || body != c.body || response.Header.Get("Content-Encoding") != c.encoding {
 			t.Errorf("GET %s accepting %q: %d, encoding %q, body %q; want encoding %q, body %q", c.target, c.accept,
 				response.StatusCode, response.Header.Get("Content-Encoding"), body, c.encoding, c.body)
@@ -88,12 +88,12 @@ func TestEncodingFollowsAcceptEncoding(t *testing.T) {
 // know.
 func TestFoldersArePages(t *testing.T) {
 	for target, want := range map[string]string{"/lab/": "the lab", "/lab/index.html": "the lab", "/lab/room/": "a room"} {
-		if response, body := ask(t, builtTree(), "GET", target); response.StatusCode != http.StatusOK || body != want {
+		if response, body := request(t, builtTree(), "GET", target); response.StatusCode != http.StatusOK || body != want {
 			t.Errorf("GET %s: %d %q", target, response.StatusCode, body)
 		}
 	}
 	for target, want := range map[string]string{"/lab": "lab/", "/lab/room": "room/"} {
-		response, _ := ask(t, builtTree(), "GET", target)
+		response, _ := request(t, builtTree(), "GET", target)
 		if response.StatusCode != http.StatusMovedPermanently || response.Header.Get("Location") != want {
 			t.Errorf("GET %s: %d to %q, want %q", target, response.StatusCode, response.Header.Get("Location"), want)
 		}
@@ -102,19 +102,18 @@ func TestFoldersArePages(t *testing.T) {
 
 func TestOnlyEmbedMayBeFramed(t *testing.T) {
 	for target, framed := range map[string]bool{"/": false, "/lab/": false, "/embed/": true} {
-		response, _ := ask(t, builtTree(), "GET", target)
+		response, _ := request(t, builtTree(), "GET", target)
 		if policy := response.Header.Get("Content-Security-Policy"); strings.Contains(policy, "frame-ancestors 'none'") == framed {
 			t.Errorf("%s has the policy %q", target, policy)
 		}
 	}
 }
 
-// The frame runs other people's programs. They must not send anything, even if somebody opens the
-// frame's address directly.
-func TestSandboxLetsNothingOut(t *testing.T) {
+// The frame runs untrusted programs. They must have no network access, even if someone opens the frame's URL directly.
+func TestSandboxBlocksNetworkAccess(t *testing.T) {
 	tree := builtTree()
 	tree["lab/frame/index.html"] = &fstest.MapFile{Data: []byte("a frame")}
-	response, _ := ask(t, tree, "GET", "/lab/frame/")
+	response, _ := request(t, tree, "GET", "/lab/frame/")
 	policy := response.Header.Get("Content-Security-Policy")
 	for _, want := range []string{"default-src 'none'", "sandbox allow-scripts", "frame-ancestors 'self'"} {
 		if !strings.Contains(policy, want) {
@@ -126,7 +125,7 @@ func TestSandboxLetsNothingOut(t *testing.T) {
 	}
 }
 
-// Code in a page must not be able to send the room's key to a foreign WebSocket.
+// Injected code must not be able to send the room's key to another site's WebSocket.
 func TestPolicyNamesOneSignalingServer(t *testing.T) {
 	for signal, want := range map[string]string{
 		"":                              "; connect-src 'self'; ",
@@ -138,13 +137,13 @@ func TestPolicyNamesOneSignalingServer(t *testing.T) {
 	}
 }
 
-// In insecure contexts, browsers ignore the header and complain on the console.
+// In insecure contexts, browsers ignore the header and log a warning.
 func TestOpenerPolicyInSecureContextsOnly(t *testing.T) {
 	for url, want := range map[string]string{
 		"http://localhost:8080/": "same-origin", "http://127.0.0.1/": "same-origin", "http://[::1]:8080/": "same-origin",
 		"https://raft.example.org/": "same-origin", "http://192.168.1.7:8080/": "",
 	} {
-		for _, mode := range []string{"", "navigate"} { // a proxy that ends TLS passes Sec-Fetch-Mode on
+		for _, mode := range []string{"", "navigate"} { // a proxy that terminates TLS forwards Sec-Fetch-Mode
 			r := httptest.NewRequest("GET", url, nil)
 			r.Header.Set("Sec-Fetch-Mode", mode)
 			w := httptest.NewRecorder()
@@ -164,7 +163,7 @@ func TestTypesAndCaching(t *testing.T) {
 		{"/assets/style-cdef.css", "text/css; charset=utf-8", cacheForever},
 		{"/assets/icon-89ab.svg", "image/svg+xml", cacheForever},
 	} {
-		response, _ := ask(t, builtTree(), "GET", c.target)
+		response, _ := request(t, builtTree(), "GET", c.target)
 		if got := response.Header.Get("Content-Type"); got != c.contentType {
 			t.Errorf("%s has type %q, want %q", c.target, got, c.contentType)
 		}
@@ -175,31 +174,31 @@ func TestTypesAndCaching(t *testing.T) {
 }
 
 func TestUnchangedPageIsNotSentAgain(t *testing.T) {
-	first, _ := ask(t, builtTree(), "GET", "/", "Accept-Encoding", "gzip")
+	first, _ := request(t, builtTree(), "GET", "/", "Accept-Encoding", "gzip")
 	etag := first.Header.Get("ETag")
-	again, body := ask(t, builtTree(), "GET", "/", "Accept-Encoding", "gzip", "If-None-Match", `"other", W/`+etag)
+	again, body := request(t, builtTree(), "GET", "/", "Accept-Encoding", "gzip", "If-None-Match", `"other", W/`+etag)
 	if again.StatusCode != http.StatusNotModified || body != "" {
 		t.Errorf("asking again with %s: %d %q, want 304 and nothing", etag, again.StatusCode, body)
 	}
 	if again.Header.Get("ETag") != etag || again.Header.Get("Vary") == "" || again.Header.Get("Cache-Control") == "" {
 		t.Errorf("a 304 must repeat ETag, Vary and Cache-Control: %v", again.Header)
 	}
-	plain, _ := ask(t, builtTree(), "GET", "/", "If-None-Match", etag)
+	plain, _ := request(t, builtTree(), "GET", "/", "If-None-Match", etag)
 	if plain.StatusCode != 200 {
 		t.Errorf("the tag of the gzip form matched the plain form: %d", plain.StatusCode)
 	}
 	changed := builtTree()
 	changed["index.html.gz"] = &fstest.MapFile{Data: zipped("new page")}
-	fresh, _ := ask(t, changed, "GET", "/", "Accept-Encoding", "gzip", "If-None-Match", etag)
+	fresh, _ := request(t, changed, "GET", "/", "Accept-Encoding", "gzip", "If-None-Match", etag)
 	if fresh.StatusCode != 200 {
 		t.Errorf("a changed page answered %d to the old tag", fresh.StatusCode)
 	}
 }
 
-func TestEveryAnswerIsHardened(t *testing.T) {
+func TestEveryResponseHasSecurityHeaders(t *testing.T) {
 	for _, tree := range []fstest.MapFS{builtTree(), {".gitkeep": {}}} {
 		for _, target := range []string{"/", "/assets/main-0123.js", "/nothing"} {
-			response, _ := ask(t, tree, "GET", target)
+			response, _ := request(t, tree, "GET", target)
 			policy := response.Header.Get("Content-Security-Policy")
 			if !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe-inline") {
 				t.Errorf("%s has the policy %q", target, policy)
@@ -216,7 +215,7 @@ func TestEveryAnswerIsHardened(t *testing.T) {
 	}
 }
 
-// Some programs write the # of a link as %23. The redirect stays on this site, below any path.
+// Some programs escape the # of a link as %23. The redirect must stay on this site, under any base path.
 func TestEscapedFragment(t *testing.T) {
 	for target, want := range map[string]string{
 		"/%23room=amber-otter-42&key=AAEC":   "./#room=amber-otter-42&key=AAEC",
@@ -227,7 +226,7 @@ func TestEscapedFragment(t *testing.T) {
 		"/https://evil.example%23room%3Da":   "./evil.example#room%3Da",
 		"/lab/room/%23room=a%20b%0d%0aX:%20": "./#room=a%20b%0d%0aX:%20",
 	} {
-		response, _ := ask(t, builtTree(), "GET", target)
+		response, _ := request(t, builtTree(), "GET", target)
 		if got := response.Header.Get("Location"); response.StatusCode != http.StatusFound || got != want || response.Header.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %d, %s, want %s", target, response.StatusCode, got, want)
 		}
@@ -236,7 +235,7 @@ func TestEscapedFragment(t *testing.T) {
 
 func TestNotFound(t *testing.T) {
 	for _, target := range []string{"/nothing", "/assets/", "/assets/main-9999.js", "/assets/main-0123.js.br", "/embed.html", "/.gitkeep", "/../www.go"} {
-		response, body := ask(t, builtTree(), "GET", target)
+		response, body := request(t, builtTree(), "GET", target)
 		if response.StatusCode != 404 || !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 			t.Errorf("GET %s: %d %s %q, want a plain 404", target, response.StatusCode, response.Header.Get("Content-Type"), body)
 		}
@@ -244,11 +243,11 @@ func TestNotFound(t *testing.T) {
 }
 
 func TestMethods(t *testing.T) {
-	head, body := ask(t, builtTree(), "HEAD", "/", "Accept-Encoding", "br")
+	head, body := request(t, builtTree(), "HEAD", "/", "Accept-Encoding", "br")
 	if head.StatusCode != 200 || body != "" || head.Header.Get("Content-Length") != "14" {
 		t.Errorf("HEAD /: %d, %q, length %s", head.StatusCode, body, head.Header.Get("Content-Length"))
 	}
-	post, _ := ask(t, builtTree(), "POST", "/")
+	post, _ := request(t, builtTree(), "POST", "/")
 	if post.StatusCode != http.StatusMethodNotAllowed || post.Header.Get("Allow") != "GET, HEAD" {
 		t.Errorf("POST /: %d, Allow %q", post.StatusCode, post.Header.Get("Allow"))
 	}
@@ -259,7 +258,7 @@ func TestUnbuiltSiteGivesInstructions(t *testing.T) {
 	if New(tree).Built() {
 		t.Error("an empty tree counts as built")
 	}
-	response, body := ask(t, tree, "GET", "/")
+	response, body := request(t, tree, "GET", "/")
 	if response.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "<code>make</code>") {
 		t.Errorf("GET / before a build: %d %q", response.StatusCode, body)
 	}
@@ -268,7 +267,7 @@ func TestUnbuiltSiteGivesInstructions(t *testing.T) {
 	}
 }
 
-// A page with all that it needs inside works from a disk. No text can end the element with the data.
+// A standalone page works from a local file. No data can close the element that contains it.
 func TestStandalone(t *testing.T) {
 	tree := builtTree()
 	tree["lab/report/index.html"] = &fstest.MapFile{Data: []byte(`<head><meta http-equiv="Content-Security-Policy" content="x">

@@ -50,7 +50,7 @@ func (s *Site) Standalone(address string, data any) ([]byte, error) {
 	return append(page, rest...), err
 }
 
-// read returns a file of the site, unpacked.
+// read returns the decompressed content of a file of the site.
 func (s *Site) read(name string) ([]byte, error) {
 	f := s.files[name]
 	if f == nil {

@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { splitPacket, openBroker, packet, type Socket } from "./broker";
 import type { Peer } from "./peer";
 
-/** What a page was told. */
-interface Told {
+/** A message that a page received. */
+interface Received {
   type: string;
   peers?: Peer[];
   peer?: Peer;
@@ -14,16 +14,16 @@ interface Told {
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** The Worker with a connection's timer. These tests end before it would fire. */
+/** A stub for the Worker that runs a connection's timer. These tests end before the timer would fire. */
 Object.assign(globalThis, {
   Worker: class {
     terminate(): void {}
   },
 });
 
-/** A small MQTT broker in place of the browser's WebSocket. */
-class Line {
-  static all = new Set<Line>();
+/** Replaces the browser's WebSocket with a connection to a minimal in-memory MQTT broker. */
+class BrokerSocket {
+  static all = new Set<BrokerSocket>();
   static passed = "";
   binaryType = "";
   onopen: (() => void) | undefined;
@@ -39,7 +39,7 @@ class Line {
     queueMicrotask(() => this.onopen?.());
   }
 
-  /** Cuts fields with their lengths. */
+  /** Splits a body into its length-prefixed fields. */
   static fields(body: Uint8Array, behind = 0): Uint8Array[] {
     const found: Uint8Array[] = [];
     for (let at = 0; at < body.length;) {
@@ -53,55 +53,55 @@ class Line {
   send(sent: Uint8Array): void {
     const { first, body } = splitPacket(sent)!;
     if (first === 0x10) {
-      const [, topic, will, user, password] = Line.fields(body.subarray(10));
+      const [, topic, will, user, password] = BrokerSocket.fields(body.subarray(10));
       assert.deepEqual([text(user!), text(password!)], ["mia", "p@ss"]);
       this.#will = [topic!, will!];
       this.answer(0x20, [0, 0]);
     } else if (first === 0x82) {
-      this.#topics = Line.fields(body.subarray(2), 1).map(text);
-      Line.all.add(this);
+      this.#topics = BrokerSocket.fields(body.subarray(2), 1).map(text);
+      BrokerSocket.all.add(this);
       this.answer(0x90, [0, 1, 0, 0]);
-    } else if (first === 0x30) Line.pass(body);
+    } else if (first === 0x30) BrokerSocket.pass(body);
     else if (first === 0xc0) this.answer(0xd0, []);
   }
 
   answer(first: number, body: number[]): void {
     const whole = packet(first, body);
     for (const part of [whole.slice(0, 1), whole.slice(1)])
-      queueMicrotask(() => this.onmessage?.({ data: part.buffer })); // packets may come in pieces
+      queueMicrotask(() => this.onmessage?.({ data: part.buffer })); // packets may be fragmented
   }
 
   static pass(body: Uint8Array): void {
     const end = 2 + ((body[0]! << 8) | body[1]!),
       topic = text(body.subarray(2, end));
-    Line.passed += `${topic} `;
-    for (const line of Line.all) if (line.#topics.includes(topic)) line.answer(0x30, [...body]);
+    BrokerSocket.passed += `${topic} `;
+    for (const socket of BrokerSocket.all) if (socket.#topics.includes(topic)) socket.answer(0x30, [...body]);
   }
 
   close(): void {
-    if (!Line.all.delete(this)) return;
+    if (!BrokerSocket.all.delete(this)) return;
     const [topic, will] = this.#will;
-    Line.pass(Uint8Array.from([0, topic!.length, ...topic!, ...will!]));
+    BrokerSocket.pass(Uint8Array.from([0, topic!.length, ...topic!, ...will!]));
     queueMicrotask(() => this.onclose?.({}));
   }
 }
 
-/** A page of a class, and the promise of the next thing that it is told. */
-function open(me: Peer): { socket: Socket; next: () => Promise<Told> } {
+/** Connects a class page. `next` resolves to the next message that it receives. */
+function open(me: Peer): { socket: Socket; next: () => Promise<Received> } {
   const socket = openBroker("mqtt+wss://mia:p%40ss@broker.example/mqtt#topic=school", "token", me);
-  const told: Told[] = [];
+  const inbox: Received[] = [];
   let wake = () => undefined as void;
   socket.onmessage = ({ data }) => {
-    const message = JSON.parse(data as string) as Told;
-    if (message.type !== "pong") told.push(message);
+    const message = JSON.parse(data as string) as Received;
+    if (message.type !== "pong") inbox.push(message);
     wake();
   };
   const next = async () => {
-    while (told.length === 0)
+    while (inbox.length === 0)
       await new Promise<void>((resolve) => {
         wake = resolve;
       });
-    return told.shift()!;
+    return inbox.shift()!;
   };
   return { socket, next };
 }
@@ -112,7 +112,7 @@ const person = (number: number, kind: "teacher" | "student"): Peer => {
 };
 
 test("a broker introduces students to their teacher, and not to one another", async () => {
-  Object.assign(globalThis, { WebSocket: Line, window: globalThis });
+  Object.assign(globalThis, { WebSocket: BrokerSocket, window: globalThis });
   const teacher = person(1, "teacher"),
     mia = person(2, "student"),
     tom = person(3, "student");
@@ -129,12 +129,12 @@ test("a broker introduces students to their teacher, and not to one another", as
   atTom.socket.close();
   assert.deepEqual(await atTeacher.next(), { type: "left", peer: tom });
   atTeacher.socket.close();
-  assert.deepEqual(await atMia.next(), { type: "left", peer: teacher }); // the first thing that Mia is told since the welcome
+  assert.deepEqual(await atMia.next(), { type: "left", peer: teacher }); // Mia never heard of Tom
   atMia.socket.close();
-  assert.match(Line.passed, /^(school\/token\/\w+ )+$/);
+  assert.match(BrokerSocket.passed, /^(school\/token\/\w+ )+$/);
 });
 
-test("packets have limits", () => {
+test("splitPacket handles every length encoding, and rejects oversized packets", () => {
   for (const size of [0, 127, 128, 70_000])
     assert.equal(splitPacket(packet(0x30, Array<number>(size).fill(1)))?.body.length, size);
   assert.equal(splitPacket(Uint8Array.of(0x30, 5, 1)), undefined);

@@ -4,7 +4,7 @@
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
 import { qrCode } from "../ui/qr";
-import { forOthers } from "../ui/site";
+import { shareableLinks } from "../ui/site";
 import type { Member } from "./member";
 import { generatedName } from "./names";
 import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
@@ -195,7 +195,7 @@ export class ClassStatus extends HTMLElement {
   }
 
   async #showDevice(link: string): Promise<void> {
-    const [address = link] = await forOthers(new URL(link));
+    const [address = link] = await shareableLinks(new URL(link));
     this.#device.replaceChildren(
       qrCode(address, "QR code for your other device"),
       h("p", {}, "Scan this with your other device. Keep it private: anyone who scans it can act as you."),

@@ -35,8 +35,8 @@ const ann = "00000000000000aa",
   cleo = "00000000000000cc";
 const page = (id: string, incarnation = "1") => ({ id, incarnation });
 
-/** The storage of a browser that has just joined. */
-function shelfOf(id: string): MembershipStorage {
+/** Returns the storage of a browser that has just joined. */
+function storageOf(id: string): MembershipStorage {
   let text = JSON.stringify(newMembership("k", "s", id));
   return {
     read: () => text,
@@ -46,31 +46,29 @@ function shelfOf(id: string): MembershipStorage {
   };
 }
 
-/** Facts that were told some minutes after noon. */
-const told = (words: Record<string, [minutes: number, word: string]>): Facts =>
-  Object.fromEntries(
-    Object.entries(words).map(([subject, [minutes, word]]) => [subject, [noon + minutes * minute, word]]),
-  );
+/** Returns facts whose timestamps are given in minutes after noon. */
+const factsAt = (values: Record<string, [minutes: number, word: string]>): Facts =>
+  Object.fromEntries(Object.entries(values).map(([key, [minutes, value]]) => [key, [noon + minutes * minute, value]]));
 
 function classOf(people: Record<string, Facts>): Roster {
-  const register = new Roster({ secret: "", said: {}, people: {} });
-  for (const [id, facts] of Object.entries(people)) register.receive(page(id), { told: facts }, noon);
-  return register;
+  const roster = new Roster({ secret: "", said: {}, people: {} });
+  for (const [id, facts] of Object.entries(people)) roster.receive(page(id), { told: facts }, noon);
+  return roster;
 }
 
-test("facts merge in any order, and again", () => {
-  const one = told({ name: [1, "Ann"], place: [5, "gap 1"], "lesson 1": [2, "done"] }),
-    other = told({ name: [3, "Bob"], place: [4, "gap 2"] }),
-    same = told({ name: [3, "Eve"] });
+test("merging facts is commutative and idempotent", () => {
+  const one = factsAt({ name: [1, "Ann"], place: [5, "gap 1"], "lesson 1": [2, "done"] }),
+    other = factsAt({ name: [3, "Bob"], place: [4, "gap 2"] }),
+    same = factsAt({ name: [3, "Eve"] });
   const all = merge(merge(one, other), same);
-  assert.deepEqual(all, told({ name: [3, "Eve"], place: [5, "gap 1"], "lesson 1": [2, "done"] }));
+  assert.deepEqual(all, factsAt({ name: [3, "Eve"], place: [5, "gap 1"], "lesson 1": [2, "done"] }));
   assert.deepEqual(merge(merge(same, one), other), all);
   assert.equal(merge(all, one), all);
   const again = put(all, "name", "Ann", noon); // this clock is behind
   assert.equal(merge(all, again)["name"]?.[1], "Ann");
 });
 
-test("facts of strangers are checked", () => {
+test("untrusted facts are validated and limited", () => {
   const given = {
     name: [5, "Ann"],
     "lesson 1": [5, 7],
@@ -82,34 +80,37 @@ test("facts of strangers are checked", () => {
     place: [1, "x".repeat(9999)],
   };
   assert.deepEqual(readFacts(given, studentKeys, 50), { name: [5, "Ann"] });
-  for (const nonsense of [null, 7, "x", [[1, 2]]]) assert.deepEqual(readFacts(nonsense, studentKeys, 50), {});
-  const register = classOf({});
-  assert.equal(register.receive(page(ann), undefined, noon), undefined);
+  for (const invalid of [null, 7, "x", [[1, 2]]]) assert.deepEqual(readFacts(invalid, studentKeys, 50), {});
+  const roster = classOf({});
+  assert.equal(roster.receive(page(ann), undefined, noon), undefined);
   for (let n = 0; n < 9; n++)
-    register.receive(
+    roster.receive(
       page(ann),
       { told: Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`test T${n}x${i}`, [5, "done"]])) },
       noon,
     );
-  assert.ok(Object.keys(register.people[ann]!).length <= 200);
+  assert.ok(Object.keys(roster.people[ann]!).length <= 200);
 });
 
-test("only teacher and student can open a letter", () => {
+test("only the teacher and the student can decrypt their messages", () => {
   const teacher = keysOf(),
     student = keysOf(),
     other = keysOf();
-  const sealed = withSender(student.publicKey, new Cipher(student.secretKey, teacher.publicKey).encrypt({ told: "é" })),
-    { publicKey, ciphertext: letter } = splitSender(sealed);
+  const encrypted = withSender(
+      student.publicKey,
+      new Cipher(student.secretKey, teacher.publicKey).encrypt({ told: "é" }),
+    ),
+    { publicKey, ciphertext } = splitSender(encrypted);
   assert.equal(idOf(publicKey), idOf(student.publicKey));
-  assert.deepEqual(new Cipher(teacher.secretKey, publicKey).decrypt(letter), { told: "é" });
-  assert.equal(new Cipher(other.secretKey, publicKey).decrypt(letter), undefined);
-  assert.equal(new Cipher(teacher.secretKey, other.publicKey).decrypt(letter), undefined);
-  letter[30]! ^= 1;
-  assert.equal(new Cipher(teacher.secretKey, publicKey).decrypt(letter), undefined);
+  assert.deepEqual(new Cipher(teacher.secretKey, publicKey).decrypt(ciphertext), { told: "é" });
+  assert.equal(new Cipher(other.secretKey, publicKey).decrypt(ciphertext), undefined);
+  assert.equal(new Cipher(teacher.secretKey, other.publicKey).decrypt(ciphertext), undefined);
+  ciphertext[30]! ^= 1;
+  assert.equal(new Cipher(teacher.secretKey, publicKey).decrypt(ciphertext), undefined);
   assert.equal(new Cipher(teacher.secretKey, publicKey).decrypt(new Uint8Array(3)), undefined);
 });
 
-test("a code is read as people type it", () => {
+test("class codes ignore case and punctuation, and malformed codes and keys are rejected", () => {
   const { publicKey } = keysOf(),
     code = codeOf(publicKey);
   assert.equal(readCode(` ${formatCode(code).toLowerCase()}. `), code);
@@ -126,7 +127,7 @@ test("a code is read as people type it", () => {
     assert.equal(readKey(damaged), undefined);
 });
 
-test("names are tidy, and rude ones are refused", () => {
+test("names are normalized, and offensive ones are rejected", () => {
   assert.equal(normalizeName("  Ann\u202e\n  Lee "), "Ann Lee");
   assert.equal(normalizeName("😀".repeat(99)), "😀".repeat(30));
   for (const rude of ["fuck", "Mr. F.u-c k", "ﬀuuuck you", "sh1t", "Sh!t head", "Arschloch", "puta"])
@@ -145,158 +146,157 @@ test("names are tidy, and rude ones are refused", () => {
   ])
     assert.ok(!isRude(fine), fine);
   for (let n = 0; n < 960; n++) assert.ok(!isRude(generatedName(ann, n)));
-  const shelf = shelfOf(ann),
-    member = new Member(shelf, () => noon);
+  const storage = storageOf(ann),
+    member = new Member(storage, () => noon);
   assert.equal(member.name, generatedName(ann));
   assert.notEqual(member.rename("fuck"), "");
   assert.equal(member.rename(" Zoë "), "");
   assert.equal(member.name, "Zoë");
   assert.equal(
-    studentsOf(classOf({ [ann]: told({ name: [0, "sh1t"] }) }), new Set(), noon)[0]!.name,
+    studentsOf(classOf({ [ann]: factsAt({ name: [0, "sh1t"] }) }), new Set(), noon)[0]!.name,
     generatedName(ann),
   );
 });
 
-test("an order of the teacher is followed once", () => {
-  const register = classOf({}),
-    shelf = shelfOf(ann);
-  const tab = new Member(shelf, () => noon),
-    other = new Member(shelf, () => noon);
-  const hear = (at = noon) => {
-    for (const one of [tab, other]) one.receive(register.receive(page(ann), one.message(), at));
+test("only one tab follows each navigation command of the teacher", () => {
+  const roster = classOf({}),
+    storage = storageOf(ann);
+  const tab = new Member(storage, () => noon),
+    other = new Member(storage, () => noon);
+  const sync = (at = noon) => {
+    for (const one of [tab, other]) one.receive(roster.receive(page(ann), one.message(), at));
   };
-  hear();
+  sync();
   assert.equal(tab.takeCommand(), undefined);
-  register.broadcast("go", "lesson 3", noon);
-  hear();
+  roster.broadcast("go", "lesson 3", noon);
+  sync();
   assert.deepEqual([tab.takeCommand(), other.takeCommand(), tab.takeCommand()], ["lesson 3", undefined, undefined]);
-  register.broadcast("go", "lesson 3", noon);
-  hear();
+  roster.broadcast("go", "lesson 3", noon);
+  sync();
   assert.equal(other.takeCommand(), "lesson 3");
-  const late = new Member(shelfOf(bob), () => noon + 61 * minute);
-  late.receive(register.messageFor(bob, noon + 61 * minute));
-  assert.equal(late.takeCommand(), undefined); // that was last week
+  const late = new Member(storageOf(bob), () => noon + 61 * minute);
+  late.receive(roster.messageFor(bob, noon + 61 * minute));
+  assert.equal(late.takeCommand(), undefined); // the command has expired
 });
 
-test("what the lab tells also counts while the teacher is away", () => {
-  const register = classOf({}),
-    shelf = shelfOf(ann),
+test("the disclosure plan still applies while the teacher is offline", () => {
+  const roster = classOf({}),
+    storage = storageOf(ann),
     plan = `[{"step":"result"}]`;
-  register.broadcast("tells", plan, noon);
-  const member = new Member(shelf, () => noon);
-  member.receive(register.receive(page(ann), member.message(), noon));
-  assert.equal(new Member(shelf, () => noon).membership?.tells, plan);
-  register.broadcast("tells", "", noon + minute);
-  member.receive(register.receive(page(ann), member.message(), noon + minute));
+  roster.broadcast("tells", plan, noon);
+  const member = new Member(storage, () => noon);
+  member.receive(roster.receive(page(ann), member.message(), noon));
+  assert.equal(new Member(storage, () => noon).membership?.tells, plan);
+  roster.broadcast("tells", "", noon + minute);
+  member.receive(roster.receive(page(ann), member.message(), noon + minute));
   assert.equal(member.membership?.tells, "");
 });
 
 test("students see the answer that the teacher shows", () => {
-  const register = classOf({}),
-    member = new Member(shelfOf(ann), () => noon);
+  const roster = classOf({}),
+    member = new Member(storageOf(ann), () => noon);
   const question = { lesson: 3, about: "", text: "Who?", choices: ["a", "b"], right: 1, why: "Since." };
-  register.broadcast("answer", JSON.stringify(question), noon);
-  member.receive(register.receive(page(ann), member.message(), noon));
+  roster.broadcast("answer", JSON.stringify(question), noon);
+  member.receive(roster.receive(page(ann), member.message(), noon));
   assert.deepEqual(readQuestion(member.said["answer"]![1]), question);
   assert.equal(readQuestion('{"lesson":3}'), undefined);
 });
 
-test("in one Raft people have the names of the board", () => {
-  const named = (name: string) => told({ name: [1, name] });
-  const register = classOf({ [ann]: named("Ann"), [bob]: named("Ann"), [cleo]: named("sh1t") });
+test("servers in the class's cluster get the students' names from the board", () => {
+  const named = (name: string) => factsAt({ name: [1, name] });
+  const roster = classOf({ [ann]: named("Ann"), [bob]: named("Ann"), [cleo]: named("sh1t") });
   assert.deepEqual(
-    [ann, bob, cleo].map((id) => nameOnBoard(register, id)),
+    [ann, bob, cleo].map((id) => nameOnBoard(roster, id)),
     ["Ann", "Ann 2", generatedName(cleo)],
   );
-  const member = new Member(shelfOf(bob), () => noon);
-  register.broadcast("go", "room room=amber-otter-42&key=k", noon);
-  member.receive({ ...register.receive(page(bob), member.message(), noon), called: "Ann 2" });
+  const member = new Member(storageOf(bob), () => noon);
+  roster.broadcast("go", "room room=amber-otter-42&key=k", noon);
+  member.receive({ ...roster.receive(page(bob), member.message(), noon), called: "Ann 2" });
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["amber-otter-42", "Ann 2"]);
-  register.broadcast("go", "lesson 3", noon);
-  member.receive(register.messageFor(bob, noon)); // an older teacher's page says no name
+  roster.broadcast("go", "lesson 3", noon);
+  member.receive(roster.messageFor(bob, noon)); // an older teacher's page sends no name
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["", "Ann 2"]);
 });
 
-test("nobody is stuck in one Raft", () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"], place: [1, inClassCluster] }) });
+test("students in the class's cluster never count as stuck", () => {
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], place: [1, inClassCluster] }) });
   const now = noon + 20 * minute,
-    [person] = studentsOf(register, register.present, now);
+    [person] = studentsOf(roster, roster.present, now);
   assert.equal(headline([person!], now), "1 student here. Nobody is stuck.");
   assert.equal(statusText(person!, now, [1]), "class cluster");
 });
 
-test("another device gets the name and the dots", () => {
-  const register = classOf({ [ann]: told({ name: [1, "Ann"], "lesson 1": [1, "done"] }) });
-  const shelf = shelfOf(ann),
-    phone = new Member(shelf, () => noon);
-  phone.receive(register.receive(page(ann, "2"), phone.message(), noon));
+test("a student's second device receives the name and the progress", () => {
+  const roster = classOf({ [ann]: factsAt({ name: [1, "Ann"], "lesson 1": [1, "done"] }) });
+  const storage = storageOf(ann),
+    phone = new Member(storage, () => noon);
+  phone.receive(roster.receive(page(ann, "2"), phone.message(), noon));
   assert.deepEqual([phone.name, phone.membership!.facts["lesson 1"]?.[1]], ["Ann", "done"]);
   assert.equal(phone.recordProgress({ place: "lesson 2" }), true);
   assert.equal(phone.recordProgress({ place: "lesson 2" }), false);
 });
 
-test("the teacher merges, renames and removes", () => {
-  const register = classOf({
-    [ann]: told({ name: [1, "Ann"], "lesson 1": [1, "done"] }),
-    [bob]: told({ name: [2, "Bob"], "lesson 2": [1, "done"] }),
-    [cleo]: told({ name: [1, "Bob"] }),
+test("the teacher can merge, rename and remove students", () => {
+  const roster = classOf({
+    [ann]: factsAt({ name: [1, "Ann"], "lesson 1": [1, "done"] }),
+    [bob]: factsAt({ name: [2, "Bob"], "lesson 2": [1, "done"] }),
+    [cleo]: factsAt({ name: [1, "Bob"] }),
   });
-  const rows = () =>
-    studentsOf(register, register.present, noon).map(({ name, lessons }) => `${name} ${lessons.join()}`);
+  const rows = () => studentsOf(roster, roster.present, noon).map(({ name, lessons }) => `${name} ${lessons.join()}`);
   assert.deepEqual(rows(), ["Ann 1", "Bob 2", "Bob 2 "]);
-  register.mergeRows(ann, bob, noon);
-  register.mergeRows(bob, ann, noon);
+  roster.mergeRows(ann, bob, noon);
+  roster.mergeRows(bob, ann, noon);
   assert.deepEqual(rows(), ["Bob 1,2", "Bob 2 "]);
-  assert.deepEqual(Object.keys(register.messageFor(ann, noon, {}).you!).sort(), ["lesson 1", "lesson 2", "name"]);
-  register.rename(cleo, "Cleo", noon);
-  register.remove(bob, true, noon);
+  assert.deepEqual(Object.keys(roster.messageFor(ann, noon, {}).you!).sort(), ["lesson 1", "lesson 2", "name"]);
+  roster.rename(cleo, "Cleo", noon);
+  roster.remove(bob, true, noon);
   assert.deepEqual(rows(), ["Cleo "]);
-  assert.deepEqual([register.messageFor(ann, noon).out, register.messageFor(cleo, noon).out], [true, undefined]);
-  register.remove(bob, false, noon);
+  assert.deepEqual([roster.messageFor(ann, noon).out, roster.messageFor(cleo, noon).out], [true, undefined]);
+  roster.remove(bob, false, noon);
   assert.deepEqual(rows(), ["Bob 1,2", "Cleo "]);
-  assert.equal(rowOf({ a: told({ ".same": [1, "b"] }), b: told({ ".same": [1, "a"] }) }, "b"), "a");
+  assert.equal(rowOf({ a: factsAt({ ".same": [1, "b"] }), b: factsAt({ ".same": [1, "a"] }) }, "b"), "a");
 });
 
-test("a full class has a place for somebody who is really there", () => {
+test("a full class admits a new student only by evicting a removed or inactive one", () => {
   const id = (n: number) => `f${n.toString(16).padStart(15, "0")}`,
-    register = classOf({});
+    roster = classOf({});
   for (let n = 1; n <= maxStudents; n++)
-    register.receive(page(id(n)), { told: told({ "lesson 1": [1, "done"] }) }, noon);
-  assert.equal(register.receive(page(ann), { told: {} }, noon), undefined);
-  register.left(page(id(8)), noon);
-  assert.equal(register.receive(page(ann), { told: {} }, noon), undefined); // the eighth has done something
-  register.remove(id(8), true, noon);
-  assert.ok(register.receive(page(ann), { told: {} }, noon));
-  assert.deepEqual([Object.keys(register.people).length, register.people[id(8)]], [maxStudents, undefined]);
+    roster.receive(page(id(n)), { told: factsAt({ "lesson 1": [1, "done"] }) }, noon);
+  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined);
+  roster.left(page(id(8)), noon);
+  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined); // student 8 has made progress
+  roster.remove(id(8), true, noon);
+  assert.ok(roster.receive(page(ann), { told: {} }, noon));
+  assert.deepEqual([Object.keys(roster.people).length, roster.people[id(8)]], [maxStudents, undefined]);
 });
 
-test("two laptops at a time load the lab", () => {
-  const laptop = told({ laptop: [1, "yes"] }),
-    register = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
-  assert.deepEqual(register.nextToLoad(noon), []); // they still load the lessons
-  assert.deepEqual(register.nextToLoad(noon + minute), [ann, bob]);
-  assert.deepEqual(register.nextToLoad(noon + minute), []);
-  assert.deepEqual([register.messageFor(ann, noon).load, register.messageFor(cleo, noon).load], [true, undefined]);
-  assert.equal(preloadText(studentsOf(register, register.present, noon)), "The lab is preloaded on 0 of 3 laptops.");
-  register.receive(page(ann), { told: told({ lab: [2, "ready"] }) }, noon);
-  assert.deepEqual(register.nextToLoad(noon + minute), [cleo]);
-  register.left(page(cleo), noon);
-  register.receive(page(bob), { told: told({ lab: [2, "ready"] }) }, noon);
-  assert.equal(preloadText(studentsOf(register, register.present, noon + minute)), "The class is ready for the lab.");
+test("at most two laptops preload the lab at a time", () => {
+  const laptop = factsAt({ laptop: [1, "yes"] }),
+    roster = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
+  assert.deepEqual(roster.nextToLoad(noon), []); // they are still loading the lessons
+  assert.deepEqual(roster.nextToLoad(noon + minute), [ann, bob]);
+  assert.deepEqual(roster.nextToLoad(noon + minute), []);
+  assert.deepEqual([roster.messageFor(ann, noon).load, roster.messageFor(cleo, noon).load], [true, undefined]);
+  assert.equal(preloadText(studentsOf(roster, roster.present, noon)), "The lab is preloaded on 0 of 3 laptops.");
+  roster.receive(page(ann), { told: factsAt({ lab: [2, "ready"] }) }, noon);
+  assert.deepEqual(roster.nextToLoad(noon + minute), [cleo]);
+  roster.left(page(cleo), noon);
+  roster.receive(page(bob), { told: factsAt({ lab: [2, "ready"] }) }, noon);
+  assert.equal(preloadText(studentsOf(roster, roster.present, noon + minute)), "The class is ready for the lab.");
 });
 
-test("the board says who is stuck, and who is away", () => {
-  const register = classOf({
-    [ann]: told({ name: [0, "Ann"], place: [1, "lesson 4"], "lesson 3": [1, "done"] }),
-    [bob]: told({ name: [0, "Bob"], place: [7, "lesson 105"] }),
-    [cleo]: told({ name: [0, "Cleo"], place: [1, "lesson 1"] }),
+test("the board shows who is stuck and who is away", () => {
+  const roster = classOf({
+    [ann]: factsAt({ name: [0, "Ann"], place: [1, "lesson 4"], "lesson 3": [1, "done"] }),
+    [bob]: factsAt({ name: [0, "Bob"], place: [7, "lesson 105"] }),
+    [cleo]: factsAt({ name: [0, "Cleo"], place: [1, "lesson 1"] }),
   });
-  register.left(page(cleo), noon + 2 * minute);
+  roster.left(page(cleo), noon + 2 * minute);
   const at = (minutes: number) => {
     const now = noon + minutes * minute,
-      people = studentsOf(register, register.present, now);
+      people = studentsOf(roster, roster.present, now);
     return [headline(people, now), ...people.map((one) => statusText(one, now, [1, 2, 105, 4]))];
   };
   assert.deepEqual(at(2.1), ["3 students here. Nobody is stuck.", "lesson 4", "lesson 3", "lesson 1"]);
@@ -306,18 +306,18 @@ test("the board says who is stuck, and who is away", () => {
     "lesson 3",
     "away for 6 min",
   ]);
-  register.lost(noon + 9 * minute);
+  roster.lost(noon + 9 * minute);
   assert.equal(
-    studentsOf(register, register.present, noon + 20 * minute, noon + 20 * minute).filter(({ here }) => here).length,
+    studentsOf(roster, roster.present, noon + 20 * minute, noon + 20 * minute).filter(({ here }) => here).length,
     3,
-  ); // the teacher's page has just come back
+  ); // the teacher's page has just reconnected
 });
 
-test("the projector says sums and common mistakes, without names", () => {
+test("the projector shows totals and common mistakes, but no names", () => {
   const at = (place: string, more: Record<string, [number, string]> = {}) =>
-      told({ name: [0, "Secret"], place: [1, place], ...more }),
+      factsAt({ name: [0, "Secret"], place: [1, place], ...more }),
     done: [number, string] = [1, "done"];
-  const register = classOf({
+  const roster = classOf({
     [ann]: at("lesson 2", {
       "lesson 1": done,
       "broken double-vote": done,
@@ -334,7 +334,7 @@ test("the projector says sums and common mistakes, without names", () => {
     }),
     [cleo]: at("lesson 1", { "guess 2": [1, "2"] }),
   });
-  const people = studentsOf(register, register.present, noon),
+  const people = studentsOf(roster, roster.present, noon),
     lessons = ["A leader appears", "A write"].map((title, i) => ({ number: i + 1, title }));
   assert.equal(commonLesson(people), 2);
   assert.deepEqual(totals(people, lessons, 28), [
@@ -350,20 +350,20 @@ test("the projector says sums and common mistakes, without names", () => {
     "2 students: “A server votes for at most one candidate in a term”",
     "1 student: “Only one”",
   ]);
-  assert.equal(projectorMistakes(all).length, 1); // one person would know who is meant
+  assert.equal(projectorMistakes(all).length, 1); // a mistake of one student could identify them
   assert.deepEqual(countVotes(people, 2, 3), [1, 0, 2]);
 });
 
-test("the teacher asks a question, then shows the answer, then ends it", async () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"], "guess 3": [1, "1"] }) });
+test("a poll advances from the question to the answer, and then closes", async () => {
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], "guess 3": [1, "1"] }) });
   const room = {
-    people: studentsOf(register, register.present, noon),
-    broadcastValue: (subject: string) => getValue(register.said, subject),
-    broadcast: (subject: string, what: string) => register.broadcast(subject, what, noon),
+    people: studentsOf(roster, roster.present, noon),
+    broadcastValue: (key: string) => getValue(roster.said, key),
+    broadcast: (key: string, what: string) => roster.broadcast(key, what, noon),
   };
   const question = { text: "Who leads?", choices: ["S1", "S2"], right: 1, why: "It has the votes." };
   const lesson = (number: number) => Promise.resolve({ number, text: ["", "S2 asks."], question } as unknown as Lesson);
-  const lead = new Activities(room as unknown as Classroom, Promise.resolve({ lesson }));
+  const activities = new Activities(room as unknown as Classroom, Promise.resolve({ lesson }));
   const asked = {
     about: "S2 asks.",
     text: "Who leads?",
@@ -372,22 +372,22 @@ test("the teacher asks a question, then shows the answer, then ends it", async (
       { text: "S2", people: 1 },
     ],
   };
-  await lead.advancePoll(3);
-  assert.deepEqual(lead.question, asked);
-  await lead.advancePoll(9); // the class has gone on, and the answer is still that of its question
-  assert.deepEqual(lead.question, { ...asked, about: "", right: 1, why: "It has the votes." });
-  await lead.advancePoll(3);
-  assert.equal(lead.question, undefined);
+  await activities.advancePoll(3);
+  assert.deepEqual(activities.question, asked);
+  await activities.advancePoll(9); // the class has moved to another lesson, but the poll still belongs to lesson 3
+  assert.deepEqual(activities.question, { ...asked, about: "", right: 1, why: "It has the votes." });
+  await activities.advancePoll(3);
+  assert.equal(activities.question, undefined);
 });
 
-test("a class opens from its file, and nothing else does", () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"], "lesson 1": [1, "done"] }) }),
-    kept = { ...newClass(), people: register.people };
-  register.remove(ann, true, noon);
+test("a class file round-trips, and other files are rejected", () => {
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"], "lesson 1": [1, "done"] }) }),
+    kept = { ...newClass(), people: roster.people };
+  roster.remove(ann, true, noon);
   assert.deepEqual(readClass(`\ufeff${writeClass(kept)}\r\n`), kept);
   assert.equal(codeOfClass(readClass(writeClass(kept))), codeOfClass(kept));
   const strange = readClass(
-    writeClass({ ...kept, people: { nobody: {}, [bob]: { ...register.people[ann], "x y": [1, "z"] } } }),
+    writeClass({ ...kept, people: { nobody: {}, [bob]: { ...roster.people[ann], "x y": [1, "z"] } } }),
   );
   assert.deepEqual([Object.keys(strange.people), strange.people[bob]!["x y"]], [[bob], undefined]);
   for (const [text, why] of [
@@ -401,9 +401,9 @@ test("a class opens from its file, and nothing else does", () => {
   }
 });
 
-test("a name is no formula in the table of marks", () => {
-  const register = classOf({
-    [ann]: told({
+test("the CSV export escapes a name that looks like a formula", () => {
+  const roster = classOf({
+    [ann]: factsAt({
       name: [0, '=HYPERLINK("x")'],
       number: [0, " 00123 "],
       "lesson 1": [1, "done"],
@@ -412,53 +412,51 @@ test("a name is no formula in the table of marks", () => {
     }),
   });
   assert.equal(
-    progressCsv(studentsOf(register, register.present, noon)).split("\r\n")[1],
+    progressCsv(studentsOf(roster, roster.present, noon)).split("\r\n")[1],
     `"'=HYPERLINK(""x"")","2","0","1","1 12","","Backup2B","","","00123"`,
   );
 });
 
-/** What a student's page tells of a test that began some minutes after noon. */
-const examOf = (minutes: number, right: boolean) =>
-  told({
+/** Returns a student's result for a quiz that started some minutes after noon. */
+const quizResult = (minutes: number, right: boolean) =>
+  factsAt({
     exam: [minutes + 1, JSON.stringify({ test: String(noon + minutes * minute), done: true, right: { votes: right } })],
   });
-const beginTest = (register: Roster, minutes: number) => {
+const startQuiz = (roster: Roster, minutes: number) => {
   const at = noon + minutes * minute;
-  register.broadcast("exam", JSON.stringify({ at, ends: at + minute }), at);
+  roster.broadcast("exam", JSON.stringify({ at, ends: at + minute }), at);
 };
-/** Returns the cells of the tests in each row of the table. */
-const testCells = (register: Roster) =>
-  progressCsv(studentsOf(register, register.present, noon), quizzesOf(register))
+/** Returns the quiz columns of each row of the CSV export. */
+const quizCells = (roster: Roster) =>
+  progressCsv(studentsOf(roster, roster.present, noon), quizzesOf(roster))
     .trim()
     .split("\r\n")
     .slice(1)
     .map((row) => row.replaceAll('"', "").split(",").slice(7, -1).join());
 
-test("each test of a class keeps its own results, also in a file", () => {
-  const register = classOf({ [ann]: told({ name: [0, "Ann"] }), [bob]: told({ name: [0, "Bob"] }) });
-  register.receive(page(cleo), { told: { ...told({ name: [0, "Cleo"] }), ...examOf(5, true) } }, noon); // of another class
-  beginTest(register, 10);
-  for (const id of [ann, bob]) register.receive(page(id), { told: examOf(10, true) }, noon);
-  beginTest(register, 20);
-  register.receive(page(ann), { told: examOf(20, false) }, noon);
+test("each quiz keeps its own results, which survive saving to a file", () => {
+  const roster = classOf({ [ann]: factsAt({ name: [0, "Ann"] }), [bob]: factsAt({ name: [0, "Bob"] }) });
+  // Cleo's result is from another class.
+  roster.receive(page(cleo), { told: { ...factsAt({ name: [0, "Cleo"] }), ...quizResult(5, true) } }, noon);
+  startQuiz(roster, 10);
+  for (const id of [ann, bob]) roster.receive(page(id), { told: quizResult(10, true) }, noon);
+  startQuiz(roster, 20);
+  roster.receive(page(ann), { told: quizResult(20, false) }, noon);
   const want = ["1,1,0,1", "1,1,,", ",,,"];
-  assert.deepEqual(testCells(register), want);
-  assert.deepEqual(
-    testCells(new Roster(readClass(writeClass({ ...register.stored, secret: newClass().secret })))),
-    want,
-  );
+  assert.deepEqual(quizCells(roster), want);
+  assert.deepEqual(quizCells(new Roster(readClass(writeClass({ ...roster.stored, secret: newClass().secret })))), want);
 });
 
-test("a class of an earlier version keeps the results that it has", () => {
-  const register = new Roster({
+test("a class stored by an earlier version keeps its quiz results", () => {
+  const roster = new Roster({
     secret: "",
-    said: told({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
+    said: factsAt({ exam: [20, JSON.stringify({ at: noon + 20 * minute, ends: noon + 21 * minute })] }),
     people: {
-      [ann]: { ...told({ name: [0, "Ann"] }), ...examOf(20, false) },
-      [bob]: { ...told({ name: [0, "Bob"] }), ...examOf(10, true) },
+      [ann]: { ...factsAt({ name: [0, "Ann"] }), ...quizResult(20, false) },
+      [bob]: { ...factsAt({ name: [0, "Bob"] }), ...quizResult(10, true) },
     },
   });
-  beginTest(register, 30);
-  for (const id of [ann, bob]) register.receive(page(id), { told: examOf(30, true) }, noon);
-  assert.deepEqual(testCells(register), [",,0,1,1,1", "1,1,,,1,1"]);
+  startQuiz(roster, 30);
+  for (const id of [ann, bob]) roster.receive(page(id), { told: quizResult(30, true) }, noon);
+  assert.deepEqual(quizCells(roster), [",,0,1,1,1", "1,1,,,1,1"]);
 });

@@ -58,7 +58,7 @@ export class Classroom {
           this.#opened = Date.now();
           this.changed.emit();
         },
-        joined: () => undefined, // a new page sends its full state unasked
+        joined: () => undefined, // a new page sends its full state by itself
         left: (peer) => {
           this.#roster.left(peer, Date.now());
           if (!this.#roster.present.has(peer.id)) this.#ciphers.delete(peer.id);

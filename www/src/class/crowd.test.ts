@@ -6,7 +6,7 @@ import { studentsOf } from "./board";
 import { Member, newMembership, progressValues, type MembershipStorage } from "./member";
 import { Roster, type StoredClass } from "./roster";
 
-/** A generator of random numbers from 0 to 1 that is the same in each run (mulberry32). */
+/** Returns a seeded generator of numbers in [0, 1), using mulberry32. */
 function random(seed: number): () => number {
   return () => {
     seed = (seed + 0x6d2b79f5) | 0;
@@ -34,19 +34,19 @@ const nothing: Progress = {
   work: "",
 };
 
-/** A browser of a student. Its storage and its progress survive a reload. */
+/** A student's browser. Its storage and progress survive a reload. */
 interface Device {
   id: string;
-  shelf: MembershipStorage;
+  storage: MembershipStorage;
   done: Progress;
   page: { incarnation: string; member: Member } | undefined;
   ahead: number;
 }
 
-// In a lesson of 45 minutes, 200 people with 250 devices do lessons, gaps and tests. Pages are reloaded,
-// sleep and change their network at any moment, and the teacher's page does so, too. Letters come late, in
-// another order, twice, or never. In the end the board has each person once, with all that was done.
-test("no row is lost or doubled, and no dot is missing", () => {
+// In a 45-minute class, 200 students with 250 devices work on lessons, gaps and tests. All pages, including the
+// teacher's, reload, sleep and change networks at random. Messages are delayed, reordered, duplicated or lost. In the
+// end the board must show each student once, with all of their progress.
+test("the board converges to one complete row per student, despite faults", () => {
   const chance = random(Number(process.env["SEED"] ?? 1)),
     pick = <T>(all: readonly T[]): T => all[Math.floor(chance() * all.length)]!;
   const people = 200,
@@ -56,7 +56,7 @@ test("no row is lost or doubled, and no dot is missing", () => {
     pages = 0;
   const clock = () => start + Math.floor(now);
   const due: { at: number; run: () => void }[] = [];
-  /** Runs something after a delay. due is ordered, the next one last. */
+  /** Schedules a function after a delay. `due` is sorted with the earliest item last. */
   const later = (delay: number, run: () => void) => {
     const at = now + delay;
     let low = 0,
@@ -70,14 +70,14 @@ test("no row is lost or doubled, and no dot is missing", () => {
   };
 
   let kept: StoredClass = { secret: "s", said: {}, people: {} },
-    register: Roster | undefined = new Roster(kept),
+    roster: Roster | undefined = new Roster(kept),
     opened = clock();
   const devices: Device[] = Array.from({ length: 250 }, (_, i) => {
     const id = (1 + (i % people)).toString(16).padStart(16, "0");
     let stored = JSON.stringify(newMembership("k", id, id));
     return {
       id,
-      shelf: {
+      storage: {
         read: () => stored,
         write: (text) => {
           stored = text;
@@ -89,33 +89,33 @@ test("no row is lost or doubled, and no dot is missing", () => {
     };
   });
 
-  // A letter travels for up to 3 seconds. One of ten comes twice, and what is on its way to a closed page is lost.
-  const travel = (run: () => void) => {
+  // A message takes up to 3 seconds. One in ten is duplicated, and messages to a closed page are lost.
+  const deliver = (run: () => void) => {
     for (let n = chance() < 0.1 ? 2 : 1; n > 0; n--) later(chance() * 3000, run);
   };
-  const tell = (device: Device) => {
+  const sendState = (device: Device) => {
     const { page, id } = device,
-      to = register;
+      to = roster;
     if (!page || !to) return;
     const letter = JSON.stringify(page.member.message());
-    travel(() => {
-      if (register !== to || device.page !== page) return;
+    deliver(() => {
+      if (roster !== to || device.page !== page) return;
       const answer = JSON.stringify(to.receive({ id, incarnation: page.incarnation }, JSON.parse(letter), clock()));
       kept = to.stored;
-      travel(() => {
+      deliver(() => {
         if (device.page === page) page.member.receive(JSON.parse(answer));
       });
     });
   };
   const close = (device: Device) => {
-    if (device.page) register?.left({ id: device.id, incarnation: device.page.incarnation }, clock());
+    if (device.page) roster?.left({ id: device.id, incarnation: device.page.incarnation }, clock());
     device.page = undefined;
   };
   const open = (device: Device) => {
     close(device);
-    device.page = { incarnation: String(++pages), member: new Member(device.shelf, () => clock() + device.ahead) };
+    device.page = { incarnation: String(++pages), member: new Member(device.storage, () => clock() + device.ahead) };
     device.page.member.recordProgress(progressValues(device.done));
-    tell(device);
+    sendState(device);
   };
   const work = (device: Device) => {
     const { done } = device,
@@ -134,7 +134,8 @@ test("no row is lost or doubled, and no dot is missing", () => {
         broken: chance() < 0.5 ? ["double-vote"] : [],
       }),
     ])();
-    if (device.page?.member.recordProgress(progressValues(device.done))) tell(device); // without a page, it is noted when one opens
+    // Without an open page, the progress is recorded when one opens.
+    if (device.page?.member.recordProgress(progressValues(device.done))) sendState(device);
   };
 
   for (const device of devices) later(chance() * 60_000, () => open(device));
@@ -151,22 +152,22 @@ test("no row is lost or doubled, and no dot is missing", () => {
   }
   for (let n = 0; n < 8; n++) {
     later(chance() * (end - 60_000), () => {
-      register = undefined;
+      roster = undefined;
       later(chance() * 30_000, () => {
-        register = new Roster(kept);
+        roster = new Roster(kept);
         opened = clock();
-        devices.forEach(tell);
+        devices.forEach(sendState);
       });
     });
   }
-  later(end, () => devices.forEach(open)); // at last, everybody has a network again
+  later(end, () => devices.forEach(open)); // finally, all devices reconnect
   while (due.length > 0) {
     const next = due.pop()!;
     now = next.at;
     next.run();
   }
 
-  const board = studentsOf(register, register.present, clock(), opened);
+  const board = studentsOf(roster, roster.present, clock(), opened);
   assert.equal(board.length, people);
   for (const row of board) {
     const mine = devices.filter(({ id }) => id === row.id),

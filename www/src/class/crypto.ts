@@ -2,7 +2,7 @@
 // from a library, because Web Crypto is unavailable on the plain HTTP addresses of a classroom, such as
 // http://192.168.1.5:8080/.
 
-import { fromText, joined, toLink } from "../ui/bytes";
+import { fromBase64, joined, toLink } from "../ui/bytes";
 import { box, hash, type Keys } from "../../vendor/tweetnacl.mjs";
 
 const keyBytes = 32;
@@ -18,7 +18,7 @@ const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 /** Decodes a key, or returns undefined if the text is malformed. */
 export function readKey(text: string | undefined): Uint8Array | undefined {
   if (!text || !/^[\w-]{43}$/.test(text)) return undefined;
-  const key = fromText(text);
+  const key = fromBase64(text);
   return key.length === keyBytes && toLink(key) === text ? key : undefined;
 }
 

@@ -4,7 +4,7 @@ import { toLink } from "../ui/bytes";
 import { copy } from "../ui/clipboard";
 import { addressParts, button, h, say } from "../ui/dom";
 import { qrCode } from "../ui/qr";
-import { at, forOthers } from "../ui/site";
+import { at, shareableLinks } from "../ui/site";
 import type { Classroom } from "./classroom";
 import { formatCode } from "./crypto";
 
@@ -65,7 +65,7 @@ export class Invitation {
 
   /** Looks up the addresses of this computer that phones can reach. */
   async #find(): Promise<void> {
-    const links = await forOthers(new URL(this.#here));
+    const links = await shareableLinks(new URL(this.#here));
     this.#addresses.replaceChildren(...links.map((one) => h("option", { value: one }, new URL(one).host)));
     this.#addresses.hidden = links.length < 2;
     this.#unreachable.hidden = links.length > 0;

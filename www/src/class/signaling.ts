@@ -2,7 +2,7 @@
 // (broker.ts). It reconnects by itself. Unsent messages are dropped, because the caller resends its whole state after
 // each reconnect.
 
-import { fromText, toBase64 } from "../ui/bytes";
+import { fromBase64, toBase64 } from "../ui/bytes";
 import { openBroker, type Socket } from "./broker";
 import type { Peer } from "./peer";
 
@@ -139,7 +139,7 @@ export class Signaling {
     } else if (type === "ping") this.#socket!.send(JSON.stringify({ type: "pong" }));
     else if (type === "joined" && peer) this.listener.joined(peer);
     else if (type === "left" && peer) this.listener.left(peer);
-    else if (type === "signal" && peer && payload) this.listener.signal(peer, fromText(payload));
+    else if (type === "signal" && peer && payload) this.listener.signal(peer, fromBase64(payload));
   }
 
   #flush(): void {

@@ -111,7 +111,7 @@ function start(): void {
     status.pause(contact() === "here" && getValue(member.said, "pause") === "on");
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
     status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => {
-      // The lesson still asks a student who does not know, so that answer is no progress.
+      // "I don't know" is only sent to the teacher, so that the lesson still asks the question.
       if (guess !== unknownGuess) noteLesson(lesson, { guess });
       else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
     });

@@ -3,24 +3,24 @@ import { test, type TestContext } from "node:test";
 import type { State } from "./api";
 import { Client } from "./client";
 
-/** A client, and the batches that it sent to the server. */
+/** Returns a client, and the batches that it sends to the server. */
 function setUp() {
   const batches: string[][] = [];
   const client = new Client(() => {});
   client.open((batch) => {
     batches.push(JSON.parse(batch));
   });
-  return { client, batches, hear: (told: object) => client.receive(JSON.stringify(told)) };
+  return { client, batches, receive: (told: object) => client.receive(JSON.stringify(told)) };
 }
 
-test("the calls of one task go in one batch, and each gets its answer", async () => {
-  const { client, batches, hear } = setUp();
+test("calls in one task are sent as one batch, and each gets its own answer", async () => {
+  const { client, batches, receive } = setUp();
   const put = client.put("k", 1);
   const get = client.get("k");
   const gone = client.delete("k");
   await Promise.resolve();
   assert.deepEqual(batches, [["1", "put", "k", "1", "", "2", "get", "k", "", "", "3", "delete", "k", "", ""]]);
-  hear({
+  receive({
     answers: [
       { id: 2, code: "timeout", message: "too late" },
       { id: 1, index: 7, term: 3 },
@@ -32,23 +32,23 @@ test("the calls of one task go in one batch, and each gets its answer", async ()
   assert.deepEqual(await gone, { value: null, index: 8, term: 3 });
 });
 
-test("when a call is answered, the state has its changes", async () => {
-  const { client, hear } = setUp();
+test("the state reflects a call by the time it resolves", async () => {
+  const { client, receive } = setUp();
   const crash = client.crash().then(() => client.state().role);
   await Promise.resolve();
-  hear({ state: { role: "stopped" } as State, answers: [{ id: 1 }] });
+  receive({ state: { role: "stopped" } as State, answers: [{ id: 1 }] });
   assert.equal(await crash, "stopped");
 });
 
-test("the newest entries come with the state, and others are asked for", async () => {
-  const { client, batches, hear } = setUp();
+test("the newest entries arrive with the state, and older ones are requested", async () => {
+  const { client, batches, receive } = setUp();
   const entry = (index: number) => ({ index, term: 1, kind: "command", text: `put k = ${index}` });
-  hear({ state: { lastIndex: 9 } as State, log: [entry(7), entry(8), entry(9)] });
+  receive({ state: { lastIndex: 9 } as State, log: [entry(7), entry(8), entry(9)] });
   assert.deepEqual(await client.entriesOf(8, 9), [entry(8), entry(9)]);
   assert.deepEqual(await client.entriesOf(10, 9), []);
   assert.deepEqual(batches, []);
   void client.entriesOf(6, 9);
-  hear({ state: { lastIndex: 10 } as State });
+  receive({ state: { lastIndex: 10 } as State });
   void client.entriesOf(8, 10);
   await Promise.resolve();
   assert.deepEqual(batches, [["1", "log", `{"from":6,"to":9}`, "", "", "2", "log", `{"from":8,"to":10}`, "", ""]]);
@@ -63,15 +63,15 @@ test("link() without a change, or with null, removes the fault", async () => {
 });
 
 test("the server sends commit events only while the page listens", async () => {
-  const { client, batches, hear } = setUp();
+  const { client, batches, receive } = setUp();
   const heard: number[] = [];
   const ends = [
     client.on("commit", ({ index }) => heard.push(index)),
     client.on("commit", ({ index }) => heard.push(-index)),
   ];
-  hear({ events: [{ kind: "commit", data: { index: 5 } }] });
+  receive({ events: [{ kind: "commit", data: { index: 5 } }] });
   for (const end of ends) end();
-  hear({ events: [{ kind: "commit", data: { index: 6 } }] });
+  receive({ events: [{ kind: "commit", data: { index: 6 } }] });
   await Promise.resolve();
   assert.deepEqual(heard, [5, -5]);
   assert.deepEqual(batches, [
@@ -79,14 +79,14 @@ test("the server sends commit events only while the page listens", async () => {
   ]);
 });
 
-test("a watch has the keys with its prefix, also when a new server takes over", async () => {
-  const { client, batches, hear } = setUp();
+test("a watch gets the keys with its prefix, even after the server is replaced", async () => {
+  const { client, batches, receive } = setUp();
   const seen: Record<string, string>[] = [];
   const end = client.watch("a/", (entries) => seen.push(entries));
   await Promise.resolve();
-  hear({ map: { of: [{ id: 1, all: true, values: { "a/2": "two", "a/1": "one" } }] }, answers: [{ id: 1 }] });
-  hear({ map: { of: [{ id: 1, values: { "a/1": null } }] } });
-  hear({ map: { of: [{ id: 2, values: { b: "of a watch that has ended" } }] } });
+  receive({ map: { of: [{ id: 1, all: true, values: { "a/2": "two", "a/1": "one" } }] }, answers: [{ id: 1 }] });
+  receive({ map: { of: [{ id: 1, values: { "a/1": null } }] } });
+  receive({ map: { of: [{ id: 2, values: { b: "of a watch that has ended" } }] } });
   assert.deepEqual(seen.map(Object.entries), [
     [
       ["a/1", "one"],
@@ -99,7 +99,7 @@ test("a watch has the keys with its prefix, also when a new server takes over", 
       batches.push(JSON.parse(batch));
     });
     await Promise.resolve();
-    hear({ map: { of: [{ id: 1, all: true, values }] } });
+    receive({ map: { of: [{ id: 1, all: true, values }] } });
   }
   assert.deepEqual(seen.slice(2), [{}]);
   end();
@@ -110,17 +110,17 @@ test("a watch has the keys with its prefix, also when a new server takes over", 
   );
 });
 
-test("watches of one prefix share its keys, and one of them gets only the changes", async () => {
-  const { client, batches, hear } = setUp();
+test("watches of one prefix share its keys, and can subscribe to changes only", async () => {
+  const { client, batches, receive } = setUp();
   const whole: object[] = [],
     changes: object[] = [],
     first = JSON.parse(`{"__proto__": "x", "a": "1"}`) as object;
   client.watch("", (entries) => whole.push(entries));
-  hear({ map: { of: [{ id: 1, all: true, values: first }] } });
+  receive({ map: { of: [{ id: 1, all: true, values: first }] } });
   client.watch("", (changed) => changes.push(changed), { changes: true });
   client.watch("", () => assert.fail("it has ended"))();
   await Promise.resolve();
-  hear({ map: { of: [{ id: 1, values: { a: null, b: "2", never: null } }] } });
+  receive({ map: { of: [{ id: 1, values: { a: null, b: "2", never: null } }] } });
   assert.deepEqual(changes, [first, { a: null, b: "2" }]);
   assert.deepEqual(whole.map(Object.keys), [
     ["__proto__", "a"],
@@ -130,10 +130,10 @@ test("watches of one prefix share its keys, and one of them gets only the change
 });
 
 test("calls work through a Proxy and when they are destructured", async () => {
-  const { client, hear } = setUp(),
+  const { client, receive } = setUp(),
     { get } = client;
   const answers = [get("k"), new Proxy(client, {}).get("k")];
-  hear({
+  receive({
     answers: [
       { id: 1, value: "v" },
       { id: 2, value: "v" },
@@ -145,8 +145,8 @@ test("calls work through a Proxy and when they are destructured", async () => {
   );
 });
 
-test("calls are rejected once the server has ended, also earlier ones without an answer", async () => {
-  const { client, batches, hear } = setUp();
+test("pending and later calls are rejected once the server has stopped", async () => {
+  const { client, batches, receive } = setUp();
   const submitted = client.put("k", "v");
   await Promise.resolve();
   const waiting = client.get("k");
@@ -155,46 +155,49 @@ test("calls are rejected once the server has ended, also earlier ones without an
     await assert.rejects(call, { code: "stopped", message: "the program ended" });
   }
   assert.equal(batches.length, 1);
-  hear({ answers: [{ id: 1, value: "v", index: 1, term: 1 }] });
+  receive({ answers: [{ id: 1, value: "v", index: 1, term: 1 }] });
 });
 
-test("a large map comes in parts, and is told when it is complete", async () => {
-  const { client, hear } = setUp();
+test("a large store arrives in parts, and is delivered only when complete", async () => {
+  const { client, receive } = setUp();
   const seen: Record<string, string>[] = [];
   client.watch("", (entries) => seen.push(entries));
   const entries = client.entries();
   await Promise.resolve();
-  hear({
+  receive({
     map: { of: [{ id: 1, all: true, values: { a: "1" } }], more: true },
     answers: [{ id: 2, result: { a: "1" }, more: true }],
   });
-  hear({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
+  receive({ map: { of: [{ id: 1, all: true, values: { b: "2" } }], more: true } });
   assert.deepEqual(seen, []);
-  hear({ map: { of: [{ id: 1, all: true, values: { c: "3" } }] }, answers: [{ id: 2, result: { b: "2", c: "3" } }] });
+  receive({
+    map: { of: [{ id: 1, all: true, values: { c: "3" } }] },
+    answers: [{ id: 2, result: { b: "2", c: "3" } }],
+  });
   assert.deepEqual(seen, [{ a: "1", b: "2", c: "3" }]);
   assert.deepEqual(await entries, { a: "1", b: "2", c: "3" });
-  hear({ map: { of: [{ id: 1, values: { a: null } }] } });
+  receive({ map: { of: [{ id: 1, values: { a: null } }] } });
   assert.deepEqual(seen[1], { b: "2", c: "3" });
 });
 
-/** A client, a function that answers its latest call, and one that lets a second pass. */
-function setUpSlowly(t: TestContext) {
+/** Returns a client with mock timers, and functions that answer its latest call and advance time by a second. */
+function setUpWithTimers(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { client, batches, hear } = setUp();
+  const { client, batches, receive } = setUp();
   const settled = () =>
     new Promise((done) => {
       setImmediate(done);
     });
   const answer = async (fields: object) => {
     await settled();
-    hear({ answers: [{ id: Number(batches.at(-1)!.at(-5)), ...fields }] });
+    receive({ answers: [{ id: Number(batches.at(-1)!.at(-5)), ...fields }] });
     await settled();
   };
   const second = async () => {
     t.mock.timers.tick(1000);
     await settled();
   };
-  /** The keys and values of the updates so far. */
+  /** Returns the keys and values of the updates sent so far. */
   const updates = () =>
     batches
       .flat()
@@ -203,8 +206,8 @@ function setUpSlowly(t: TestContext) {
   return { client, batches, answer, second, updates };
 }
 
-test("putWhileOpen() goes on asking until the cluster has the key", async (t) => {
-  const { client, answer, second, updates } = setUpSlowly(t);
+test("putWhileOpen() retries until the key is committed", async (t) => {
+  const { client, answer, second, updates } = setUpWithTimers(t);
   const here = client.putWhileOpen("here/mia", "Mia");
   for (const code of ["no-leader", "stopped", "uncertain"]) {
     await answer({ code, message: "not now" });
@@ -216,8 +219,8 @@ test("putWhileOpen() goes on asking until the cluster has the key", async (t) =>
   assert.equal(updates().length, 4);
 });
 
-test("putWhileOpen() ends when another call has changed the key, or none can work", async (t) => {
-  const { client, answer, second, updates } = setUpSlowly(t);
+test("putWhileOpen() stops retrying after another write to the key, or a permanent failure", async (t) => {
+  const { client, answer, second, updates } = setUpWithTimers(t);
   client.putWhileOpen("cursor", "1").catch(() => {});
   const ended = assert.rejects(client.putWhileOpen("cursor", "2"), { code: "no-leader" });
   await answer({ code: "no-leader", message: "not now" });
@@ -230,8 +233,8 @@ test("putWhileOpen() ends when another call has changed the key, or none can wor
   await refused;
 });
 
-test("a new server sets the keys again that end with the page, also if the cluster lets it in late", async (t) => {
-  const { client, batches, answer, second, updates } = setUpSlowly(t);
+test("a new server restores the ephemeral keys, even if it joins the cluster late", async (t) => {
+  const { client, batches, answer, second, updates } = setUpWithTimers(t);
   const here = client.putWhileOpen("here", "yes");
   await answer({ index: 1, term: 1 });
   await here;
@@ -249,8 +252,8 @@ test("a new server sets the keys again that end with the page, also if the clust
   );
 });
 
-test("a seat that cas() has taken ends with the page, and one that is taken is left alone", async (t) => {
-  const { client, batches, answer, updates } = setUpSlowly(t);
+test("cas() with whileOpen makes the key ephemeral only if it succeeds", async (t) => {
+  const { client, batches, answer, updates } = setUpWithTimers(t);
   const take = () => client.cas("seat/1", null, "mia", { whileOpen: true });
   const refused = assert.rejects(take(), { code: "mismatch" });
   await answer({ code: "mismatch", message: "the value is “tom”" });
@@ -269,8 +272,8 @@ test("a seat that cas() has taken ends with the page, and one that is taken is l
   assert.deepEqual(updates(), [update, update, update]);
 });
 
-test("lock() tells the server how long it waits", async (t) => {
-  const { client, answer, batches } = setUpSlowly(t);
+test("lock() passes its timeout to the server", async (t) => {
+  const { client, answer, batches } = setUpWithTimers(t);
   const refused = assert.rejects(
     client.lock("printer", () => assert.fail(), { waitMs: 0 }),
     { code: "taken" },

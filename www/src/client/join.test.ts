@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { State, Tabraft } from "./api";
 import { newRoom, shareCluster } from "./join";
 
-/** Starts a server of which only the state, the event "end" and leave() are needed. */
+/** Starts fake servers that have only state(), leave() and the "end" event. */
 class Servers {
   begun = 0;
   running = 0;
@@ -23,7 +23,7 @@ class Servers {
 
 const asked = (fragment = "") => ({ fragment, storage: "tabraft" });
 
-test("two parts of a page share one server, which ends when both have left", async () => {
+test("two components share one server, which stops when both have left", async () => {
   const servers = new Servers();
   const [first, second] = await Promise.all([
     shareCluster(asked(), servers.begin),
@@ -42,7 +42,7 @@ test("two parts of a page share one server, which ends when both have left", asy
   assert.deepEqual([servers.begun, servers.running], [1, 0]);
 });
 
-test("React's strict mode joins, leaves and joins again, and has one server", async () => {
+test("React's strict mode, which joins, leaves and joins again, starts only one server", async () => {
   const servers = new Servers();
   const mount = () => {
     const joined = shareCluster(asked(), servers.begin);
@@ -52,7 +52,7 @@ test("React's strict mode joins, leaves and joins again, and has one server", as
   const again = mount();
   await left;
   assert.deepEqual([servers.begun, servers.running], [1, 1]);
-  const other = again.unmount().then(() => {}); // another page of the application is shown
+  const other = again.unmount().then(() => {}); // the application navigates to another view
   const next = mount();
   await other;
   assert.equal(await next.joined, await again.joined);
@@ -69,7 +69,7 @@ test("a page that has left can join again", async () => {
   assert.deepEqual([servers.begun, servers.running], [2, 0]);
 });
 
-test("a page that could not join can try again", async () => {
+test("join() can be retried after a failure", async () => {
   const servers = new Servers();
   const failed = shareCluster(asked(), () => Promise.reject(new Error("no network")));
   await assert.rejects(failed, /no network/);
@@ -91,7 +91,7 @@ test("a second join() rejects an option that the running server would ignore", a
   assert.deepEqual([servers.begun, servers.running], [2, 0]);
 });
 
-test("every join() of a new room starts a server, and the newest is the room used last", async () => {
+test("each join() of a new room starts a server, and that room becomes the default", async () => {
   const begin = () => new Servers().begin();
   const [first, second] = [await shareCluster(asked(newRoom), begin), await shareCluster(asked(newRoom), begin)];
   assert.notEqual(first, second);
@@ -99,7 +99,7 @@ test("every join() of a new room starts a server, and the newest is the room use
   for (const cluster of [first, second, second]) await cluster.leave();
 });
 
-test("join() without a room shares the server of an own room that was opened by its link", async () => {
+test("join() without a room shares the server of a room that this browser created and opened by its link", async () => {
   const servers = new Servers();
   const cluster = await shareCluster(asked("room=1&key=k"), servers.begin);
   assert.equal(await shareCluster(asked(), servers.begin), cluster);

@@ -28,15 +28,15 @@ interface SharedServer extends JoinArguments {
 
 const all = new Set<SharedServer>();
 
-/** Resolves when the server on which leave() was called last has stopped, and so has released its storage. */
+/** Resolves when the last server that leave() stopped has released its storage. */
 let ended: Promise<unknown> = Promise.resolve();
 
 const nextTask = () => new Promise((resolve) => setTimeout(resolve));
 
-/** Resolves when the calls of leave() that were made in this task have finished, including those of React's effects. */
+/** Resolves when all leave() calls of this task have finished, including those in React's effects. */
 export async function afterLeaving(): Promise<void> {
   await nextTask();
-  await nextTask(); // leave() itself waits for one
+  await nextTask(); // leave() itself waits for one task
   await ended;
 }
 

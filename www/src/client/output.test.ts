@@ -9,14 +9,14 @@ function printed(kept: number, ...writes: string[]): LastLines {
   return output;
 }
 
-test("the last lines are kept, and the others counted", () => {
+test("the last lines are kept, and the dropped ones are counted", () => {
   const output = printed(3, "one\ntwo\nth", "ree\nfour\n");
   assert.deepEqual(output.lines(), ["two", "three", "four"]);
   assert.deepEqual(output.lastWords(), ["two", "three", "four"]);
   assert.equal(output.dropped, 1);
 });
 
-test("an unfinished line is the last one", () => {
+test("an unterminated line counts as the last line", () => {
   const output = printed(3, "one\nunfin", "ished");
   assert.deepEqual(output.lines(), ["one", "unfinished"]);
 });
@@ -28,19 +28,19 @@ test("the first lines of a panic are kept, however long it is", () => {
   assert.equal(output.dropped, 4);
 });
 
-test("the last panic counts, since a program may print the word panic", () => {
+test("the last panic wins, because a program may itself print the word panic", () => {
   const output = printed(2, "panic: not really\nx\ny\nfatal error: all goroutines are asleep\n");
   assert.deepEqual(output.lines(), ["panic: not really", "x", "fatal error: all goroutines are asleep"]);
   assert.deepEqual(output.lastWords(), ["fatal error: all goroutines are asleep"]);
 });
 
-test("a long line is cut", () => {
+test("a long line is truncated", () => {
   for (const output of [printed(3, "x".repeat(5000) + "\n"), printed(3, ...Array<string>(50).fill("x".repeat(100)))]) {
     assert.deepEqual(output.lines(), ["x".repeat(1000)]);
   }
 });
 
-test("a character may come in two writes", () => {
+test("a character may be split across two writes", () => {
   const bytes = new TextEncoder().encode("ä\n");
   const output = new LastLines(3);
   output.add(bytes.slice(0, 1));

@@ -18,7 +18,7 @@ export async function loadProgram(
   }
   if (!arrived) return WebAssembly.compileStreaming(asProgram(response));
   const copy = response.clone();
-  const timer = setTimeout(() => void countBytes(copy, arrived), after); // counting slows loading by a tenth
+  const timer = setTimeout(() => void countBytes(copy, arrived), after); // counting slows loading by 10%
   try {
     return await WebAssembly.compileStreaming(asProgram(response));
   } finally {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { Requests } from "./requests";
 
-test("each question gets its own answer, in any order", async () => {
+test("each request gets its own response, in any order", async () => {
   const questions = new Requests<string>();
   const sent: number[] = [];
   const ask = () => questions.ask((number) => sent.push(number));
@@ -19,7 +19,7 @@ test("each question gets its own answer, in any order", async () => {
   await assert.rejects(third, { message: "the Worker has ended" });
 });
 
-test("a question that cannot be sent rejects, and waits for no answer", async () => {
+test("a request that cannot be sent is rejected immediately", async () => {
   const questions = new Requests<string>();
   await assert.rejects(
     questions.ask(() => {

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { Held } from "./api";
 import { failure, lead, lock, update, updateAll, type Server } from "./store";
 
-/** A page's place in the queue for a lock. */
-interface Place {
+/** A page's entry in the queue of a lock. */
+interface QueueEntry {
   key: string;
   held: () => void;
   lost: () => void;
@@ -12,11 +12,11 @@ interface Place {
   isLost: Promise<void>;
 }
 
-/** A server with its map and one queue for each lock, as all pages see them. */
+/** A fake server with a key-value store and a queue for each lock, shared by all pages. */
 class Cluster {
   values = new Map<string, string>();
   #index = 0;
-  #queue: Place[] = [];
+  #queue: QueueEntry[] = [];
 
   set(key: string, value: string | null): void {
     if (value === null) this.values.delete(key);
@@ -48,7 +48,7 @@ class Cluster {
 
   #wait(name: string): string {
     const key = `${name} ${++this.#index}`,
-      place = { key, held() {}, lost() {} } as Place;
+      place = { key, held() {}, lost() {} } as QueueEntry;
     place.isHeld = new Promise((done) => {
       place.held = done;
     });
@@ -61,7 +61,7 @@ class Cluster {
     return key;
   }
 
-  /** Ends the place in the queue that has this key or, without one, the first. */
+  /** Removes the queue entry with this key, or by default the first one. */
   end(key = this.#queue[0]?.key): void {
     const at = this.#queue.findIndex((p) => p.key === key);
     if (at < 0) return;
@@ -71,7 +71,7 @@ class Cluster {
   }
 }
 
-test("update() calls its function again if somebody else was faster", async () => {
+test("update() calls its function again after a conflict", async () => {
   const cluster = new Cluster(),
     server = cluster.server();
   const seen: (string | null)[] = [];
@@ -87,13 +87,13 @@ test("update() calls its function again if somebody else was faster", async () =
   assert.equal(cluster.values.has("n"), false);
 });
 
-test("numbers that update() is given become text", async () => {
+test("update() converts numbers to strings", async () => {
   const cluster = new Cluster();
   const result = await update(cluster.server(), "n", (n) => (Number(n) + 1) as unknown as string);
   assert.deepEqual([result.value, cluster.values.get("n")], ["1", "1"]);
 });
 
-test("many updates at once lose none", async () => {
+test("concurrent updates are never lost", async () => {
   const cluster = new Cluster();
   await Promise.all(Array.from({ length: 20 }, () => update(cluster.server(), "n", (n) => String(Number(n) + 1))));
   assert.equal(cluster.values.get("n"), "20");
@@ -116,7 +116,7 @@ test("updateAll() writes all keys or none, and other errors reach the caller", a
   );
 });
 
-test("lock() lets one page in at a time, and gives the lock back after an error", async () => {
+test("lock() admits one page at a time, and releases the lock after an error", async () => {
   const cluster = new Cluster();
   let inside = 0;
   const fences: number[] = [];
@@ -141,7 +141,7 @@ test("lock() lets one page in at a time, and gives the lock back after an error"
   assert.equal(cluster.values.size, 0);
 });
 
-test("a page that has lost its lock learns it, and writes nothing", async () => {
+test("a page that has lost its lock is notified, and its writes fail", async () => {
   const cluster = new Cluster();
   cluster.set("job", "1");
   await assert.rejects(
@@ -160,7 +160,7 @@ test("a page that has lost its lock learns it, and writes nothing", async () => 
   assert.equal(cluster.values.get("job"), "2");
 });
 
-test("lead() works in one page at a time, and in the next one when that ends", async () => {
+test("lead() runs in one page at a time, and fails over to the next", async () => {
   const cluster = new Cluster();
   const log: string[] = [];
   let tell = (): void => {};
@@ -192,8 +192,8 @@ test("lead() works in one page at a time, and in the next one when that ends", a
   assert.equal(cluster.values.size, 0);
 });
 
-test("lead() goes on after an impossible write of its function", async (t) => {
-  const told = t.mock.method(console, "error", () => undefined);
+test("lead() logs an invalid write of its function, and calls it again", async (t) => {
+  const logged = t.mock.method(console, "error", () => undefined);
   t.mock.timers.enable({ apis: ["setTimeout"] });
   let calls = 0;
   const end = lead(new Cluster().server(), "poll", () => {
@@ -205,6 +205,6 @@ test("lead() goes on after an impossible write of its function", async (t) => {
     });
     t.mock.timers.tick(1000);
   }
-  assert.ok(told.mock.calls.some(({ arguments: [error] }) => (error as Error).message === "no key"));
+  assert.ok(logged.mock.calls.some(({ arguments: [error] }) => (error as Error).message === "no key"));
   end();
 });

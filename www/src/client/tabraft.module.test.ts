@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 
-/** A Worker that only records that it was ended. */
+/** A Worker that only records its termination. */
 class IdleWorker {
   static last: IdleWorker;
   onerror: (event: { message: string }) => void = () => {};
@@ -38,8 +38,8 @@ const settled = () =>
     setImmediate(done);
   });
 
-/** Joins while the program comes, never comes, or cannot come. */
-async function begin(t: TestContext, program: Promise<Response>) {
+/** Calls join() with mock timers and the given response for the program's download. */
+async function joinWith(t: TestContext, program: Promise<Response>) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   t.mock.method(globalThis, "fetch", () => program);
   const joined = join({ storage: t.name });
@@ -47,22 +47,22 @@ async function begin(t: TestContext, program: Promise<Response>) {
   for (let i = 0; i < 20; i++) await settled(); // the program is compiled in another thread
   return joined;
 }
-const comes = () => Promise.resolve(new Response(empty, { headers: { "Content-Type": "application/wasm" } }));
+const programResponse = () => Promise.resolve(new Response(empty, { headers: { "Content-Type": "application/wasm" } }));
 
-test("join() rejects if the page's policy forbids the Worker, also before the program has come", async (t) => {
-  const joining = begin(t, new Promise(() => {}));
+test("join() rejects if the page's policy forbids the Worker, even while the program is loading", async (t) => {
+  const joining = joinWith(t, new Promise(() => {}));
   await settled();
   IdleWorker.last.onerror({ message: "" });
   await assert.rejects(joining, /could not start.*\n.*worker-src blob:/);
 });
 
-test("join() rejects if the program does not come, and ends the Worker", async (t) => {
-  await assert.rejects(begin(t, Promise.reject(new TypeError("Failed to fetch"))), /Failed to fetch/);
+test("join() rejects and terminates the Worker if the download fails", async (t) => {
+  await assert.rejects(joinWith(t, Promise.reject(new TypeError("Failed to fetch"))), /Failed to fetch/);
   assert.equal(IdleWorker.last.ended, true);
 });
 
-test("join() rejects if the program is on its way for ever", async (t) => {
-  const refused = assert.rejects(begin(t, new Promise(() => {})), /has not loaded within 5 minutes/);
+test("join() rejects if the download hangs", async (t) => {
+  const refused = assert.rejects(joinWith(t, new Promise(() => {})), /has not loaded within 5 minutes/);
   await settled();
   t.mock.timers.tick(300_000);
   await settled();
@@ -70,14 +70,14 @@ test("join() rejects if the program is on its way for ever", async (t) => {
   await refused;
 });
 
-test("join() rejects if the storage does not answer", async (t) => {
-  const joining = begin(t, comes());
+test("join() rejects if the storage hangs", async (t) => {
+  const joining = joinWith(t, programResponse());
   for (let i = 0; i < 30; i++) await settled();
   IdleWorker.last.tell({ state: { role: "stopped", problem: "storage", storage: { cause: "busy" }, members: [] } });
   const refused = assert.rejects(joining, { code: "storage", message: /stopped another tab of this site/ });
   t.mock.timers.tick(30_000);
   await settled();
-  t.mock.timers.tick(2000); // its server does not answer either
+  t.mock.timers.tick(2000); // leave() times out, too
   await refused;
   assert.equal(IdleWorker.last.ended, true);
 });

@@ -49,7 +49,7 @@ Object.assign(globalThis, {
   matchMedia: () => ({ matches: false }),
 });
 
-const begin = () => {
+const setUp = () => {
   IdleWorker.all = [];
   const server = start(
     { script: "blob:", program: {} as WebAssembly.Module },
@@ -67,8 +67,8 @@ const begin = () => {
   return server;
 };
 
-test("after leave() no new server starts, even if the page comes back from the browser's cache", async () => {
-  const left = begin().leave();
+test("no new server starts after leave(), even if the page is restored from the back/forward cache", async () => {
+  const left = setUp().leave();
   await Promise.resolve();
   IdleWorker.all[0]!.tell({ answers: [{ id: 1 }] });
   await left;
@@ -80,8 +80,8 @@ test("after leave() no new server starts, even if the page comes back from the b
   );
 });
 
-test("a page that comes back from the browser's cache starts its server again, in the same room", () => {
-  begin();
+test("a page restored from the back/forward cache restarts its server in the same room", () => {
+  setUp();
   IdleWorker.all[0]!.tell({ events: [{ kind: "remember", data: { key: "tabraft/r", value: "id" } }] });
   page.dispatchEvent(new Event("pagehide"));
   assert.equal(IdleWorker.all[0]!.ended, true);
@@ -97,7 +97,7 @@ for (const [how, write] of Object.entries({
   put: (server: Tabraft) => server.put("k", "v"),
   "cas of a key that is not there": (server: Tabraft) => server.cas("k", null, "v"),
 })) {
-  test(`the first successful write asks the browser to keep the site's data: ${how}`, async () => {
+  test(`the first successful write requests persistent storage: ${how}`, async () => {
     let asked = 0;
     Object.defineProperty(globalThis, "navigator", {
       value: {
@@ -110,7 +110,7 @@ for (const [how, write] of Object.entries({
       },
       configurable: true,
     });
-    const server = begin();
+    const server = setUp();
     const answered = async (command: Promise<unknown>, id: number, code?: string) => {
       await Promise.resolve();
       IdleWorker.all[0]!.tell({ answers: [{ id, code }] });
@@ -125,8 +125,8 @@ for (const [how, write] of Object.entries({
   });
 }
 
-test("a server that fails to begin does not change the room or the settings of the next one", () => {
-  begin();
+test("a server that fails to start does not change the next server's room or settings", () => {
+  setUp();
   const again = (server: number) => IdleWorker.all[server]!.tell({ events: [{ kind: "again", data: null }] });
   IdleWorker.all[0]!.tell({
     state: {
@@ -145,8 +145,8 @@ test("a server that fails to begin does not change the room or the settings of t
   page.dispatchEvent(new Event("pagehide"));
 });
 
-test("a server that cannot go on is replaced by a new one", () => {
-  begin();
+test("a server that cannot continue is replaced", () => {
+  setUp();
   IdleWorker.all[0]!.tell({ events: [{ kind: "again", data: null }] });
   assert.deepEqual(
     IdleWorker.all.map(({ ended }) => ended),
@@ -155,8 +155,8 @@ test("a server that cannot go on is replaced by a new one", () => {
   page.dispatchEvent(new Event("pagehide"));
 });
 
-test("the page runs servers of closed tabs until other tabs take them", () => {
-  begin();
+test("the page runs the servers of closed tabs until other tabs take them over", () => {
+  setUp();
   const [own] = IdleWorker.all;
   own!.tell({ events: [{ kind: "extras", data: ["b", "c"] }] });
   own!.tell({ events: [{ kind: "extras", data: ["b", "c", "d", "e", "f"] }] });
@@ -179,7 +179,7 @@ test("the page runs servers of closed tabs until other tabs take them", () => {
   assert.match(String(IdleWorker.all[2]!.heard.at(-1)), /"leave"/);
 });
 
-/** A connection that tells when it is closed. */
+/** A connection that reports when it is closed. */
 class Connection extends EventTarget {
   static closed = (): void => {};
   createDataChannel() {
@@ -194,9 +194,9 @@ for (const [how, transferable, want] of [
   ["has handed its channel over", true, ["leave", "closed"]],
   ["relays its channel", false, ["closed", "failed", "leave", "closed"]],
 ] as const) {
-  test(`a page that closes lets its server say its last words if it ${how}`, (context) => {
+  test(`a closing page lets its server notify its peers if it ${how}`, (context) => {
     Object.assign(page, { RTCPeerConnection: Connection });
-    begin();
+    setUp();
     const [own] = IdleWorker.all;
     const ports: MessagePort[] = [];
     context.after(() => {

@@ -78,7 +78,7 @@ async function main(): Promise<void> {
 async function loadLanguage(reader: Reader): Promise<LanguageProgram> {
   const [script, [, program], outlines] = await Promise.all([
     loadScript(assetUrl("exec"), assetUrl("language")),
-    reader.load(), // the same program
+    reader.load(), // the reader uses the same program
     fetchFile(assetUrl("outlines")).then((response) => response.text()),
   ]);
   return { script, program, outlines };
@@ -125,7 +125,7 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   await debug.reproduce(test, seed, true);
   if (test.shown?.seed && test.shown.seed !== seed) {
     workspace.say(`Seed ${seed} passes in this version of the lab, so the following seeds were tried.`, true);
-    return; // the link's changed messages belong to the other run
+    return; // the link's message changes apply only to the original seed
   }
   const variant = readVariant(asked.get("what") ?? "");
   if (!variant) return;

@@ -43,10 +43,10 @@ const lab = {
   gaps: [["vote-refused"], ["not-committed"]],
 };
 
-/** A compiler that refuses the word "wrong", and programs whose runs end as verdict says. Its program
- * is the text of the files. */
-function begin(
-  verdict: (order: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
+/** Returns a model whose fake compiler rejects the word "wrong", and outputs the source text as the program. `verdict`
+ * decides how each run ends. */
+function setUp(
+  verdict: (request: RunRequest, program: string) => object | "loops" = () => ({ verdict: "passed" }),
   first?: Precompiled,
   help: Help[] = ["Vote once.", "Commit what a majority has.", "Ask again."].map((rule, i) => ({
     gap: i + 1,
@@ -101,14 +101,15 @@ function begin(
           program = new TextDecoder().decode(own);
           return begun;
         },
-        start: (order, hear) => {
-          runs.push(order as RunRequest);
-          const end = verdict(order as RunRequest, program);
+        start: (request, onMessage) => {
+          runs.push(request as RunRequest);
+          const end = verdict(request as RunRequest, program);
           void Promise.resolve().then(() => {
-            if ((order as RunRequest).rows) hear({ kind: "told", what: "rows", json: JSON.stringify(end) });
-            else if ((order as RunRequest).blame) hear({ kind: "told", what: "blame", json: JSON.stringify(end) });
+            if ((request as RunRequest).rows) onMessage({ kind: "told", what: "rows", json: JSON.stringify(end) });
+            else if ((request as RunRequest).blame)
+              onMessage({ kind: "told", what: "blame", json: JSON.stringify(end) });
             else
-              hear({
+              onMessage({
                 kind: "told",
                 what: "result",
                 json: JSON.stringify({
@@ -120,7 +121,7 @@ function begin(
                     : end),
                 }),
               });
-            hear({ kind: "exit", code: 0 });
+            onMessage({ kind: "exit", code: 0 });
           });
           return () => undefined;
         },
@@ -145,8 +146,8 @@ const settle = async () => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
 };
 
-test("a run gets the present files, and each text is compiled once", async () => {
-  const { model, compiled } = begin();
+test("a run uses the current files, and each version is compiled once", async () => {
+  const { model, compiled } = setUp();
   await Promise.all([model.runs.runPart(), model.builds.build()]);
   await model.runs.runPart();
   assert.equal(compiled.length, 1);
@@ -156,8 +157,8 @@ test("a run gets the present files, and each text is compiled once", async () =>
   assert.equal(compiled[1]!.startsWith("package raft\npackage raft\n"), true);
 });
 
-test("the files to begin with run before the compiler is there", async () => {
-  const { model, compiled, runs } = begin(undefined, {
+test("the starter files run before the compiler has loaded", async () => {
+  const { model, compiled, runs } = setUp(undefined, {
     text: writeArchive(given),
     load: async () => new ArrayBuffer(0),
   });
@@ -171,8 +172,8 @@ test("the files to begin with run before the compiler is there", async () => {
   assert.equal(compiled.length, 1);
 });
 
-test("the compiler does not load while somebody runs the files to begin with", async () => {
-  const { model } = begin(undefined, { text: writeArchive(given), load: async () => new ArrayBuffer(0) });
+test("the compiler does not load while tests of the starter files are running", async () => {
+  const { model } = setUp(undefined, { text: writeArchive(given), load: async () => new ArrayBuffer(0) });
   let idle = false;
   Object.defineProperty(model.runs, "idle", { get: () => idle });
   void model.warmUp();
@@ -187,8 +188,8 @@ test("the compiler does not load while somebody runs the files to begin with", a
   assert.equal(await later(), true);
 });
 
-test("files that Go does not accept do not run, and the cursor stays", async () => {
-  const { model, runs } = begin();
+test("files with compile errors do not run, and the cursor does not move", async () => {
+  const { model, runs } = setUp();
   const places: unknown[] = [],
     { open } = model.files;
   model.files.revealed.on(({ file, line }) => places.push([file, line]));
@@ -202,8 +203,8 @@ test("files that Go does not accept do not run, and the cursor stays", async () 
   assert.equal(model.builds.notRunReason, "");
 });
 
-test("types are checked when the student rests", async () => {
-  const { model, compiled } = begin();
+test("types are checked after a pause in typing", async () => {
+  const { model, compiled } = setUp();
   model.files.write("election.go", "wrong");
   await settle();
   assert.deepEqual(model.builds.problems, []);
@@ -213,13 +214,13 @@ test("types are checked when the student rests", async () => {
 });
 
 test("a missing import is added to its file", () => {
-  const { model } = begin();
+  const { model } = setUp();
   model.builds.addImport({ file: "leader.go", line: 3, column: 1, message: "", plain: "", lacks: "fmt" });
   assert.match(model.files.read("leader.go")!, /^package raft\n\nimport "fmt"\n/);
 });
 
-test("a gap is done when it was changed, its test passes, and no failure points to it", async () => {
-  const { model } = begin(({ test }, program) =>
+test("a gap is solved if it was edited, its test passes, and no failure implicates it", async () => {
+  const { model } = setUp(({ test }, program) =>
     test === "Second2A" && program.includes("grant := maybe") ? failed("vote-refused") : { verdict: "passed" },
   );
   const done = () => model.gaps.steps().map((step) => step.done);
@@ -234,7 +235,7 @@ test("a gap is done when it was changed, its test passes, and no failure points 
   assert.deepEqual(done(), [true, false]);
 });
 
-/** Rows for both gaps. The second one also needs the first. */
+/** Test cases for both gaps. The second gap depends on the first. */
 const help: Help[] = [1, 2].map((gap) => ({
   gap,
   rule: "",
@@ -244,14 +245,18 @@ const help: Help[] = [1, 2].map((gap) => ({
   answer: "yes()",
   ...(gap === 2 && { needs: [1] }),
 }));
-/** What a program does in the rows: what stands in its gaps. */
-const inRows = (program: string) => [
+/** Returns a fake program's answers to the test cases, which are the texts in its gaps. */
+const caseAnswers = (program: string) => [
   { gap: 1, rows: [{ you: /grant := (\w+)/.exec(program)![1] }] },
   { gap: 2, rows: [{ you: /commit\((\w*)\)/.exec(program)![1] }] },
 ];
 
-test("rows decide about a gap, although its test passes", async () => {
-  const { model } = begin(({ rows }, program) => (rows ? inRows(program) : { verdict: "passed" }), undefined, help);
+test("a gap's own cases decide whether it is solved, even if its test passes", async () => {
+  const { model } = setUp(
+    ({ rows }, program) => (rows ? caseAnswers(program) : { verdict: "passed" }),
+    undefined,
+    help,
+  );
   const write = async (vote: string, commit: string) => {
     model.files.write("election.go", given[0]!.text.replace("false", vote));
     model.files.write("leader.go", given[1]!.text.replace("commit()", `commit(${commit})`));
@@ -269,20 +274,24 @@ test("rows decide about a gap, although its test passes", async () => {
   assert.deepEqual(await write("yes", "yes"), [[true, true], 2, undefined]);
 });
 
-test("a gap whose rows hold is not blamed for a failed test", async () => {
-  const { model } = begin(({ rows }, program) => (rows ? inRows(program) : failed("vote-refused")), undefined, help);
+test("a gap that passes its cases is not blamed for a failed test", async () => {
+  const { model } = setUp(
+    ({ rows }, program) => (rows ? caseAnswers(program) : failed("vote-refused")),
+    undefined,
+    help,
+  );
   model.files.write("election.go", given[0]!.text.replace("false", "yes"));
   await model.runs.runPart();
   await settle();
   assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.brokenRules[0]!)], [true, undefined]);
 });
 
-test("a panic leads to the gap where it stands", async () => {
+test("a panic is attributed to the gap that contains it", async () => {
   const at = (line: number) => ({
     verdict: "failed",
     failure: { kind: "panic", message: "it panicked", code: { file: "leader.go", line, func: "gap2" } },
   });
-  const { model } = begin(({ seed }) => at(Number(seed)));
+  const { model } = setUp(({ seed }) => at(Number(seed)));
   const first = model.runs.find("First")!;
   await model.runs.run(first, 5);
   assert.equal(model.gaps.blamed(first)?.number, 2);
@@ -290,15 +299,19 @@ test("a panic leads to the gap where it stands", async () => {
   assert.equal(model.gaps.blamed(first), undefined);
 });
 
-test("a gap that is not done stays the current one, also after a reload and a new beginning", async () => {
-  const { model } = begin(({ rows }, program) => (rows ? inRows(program) : { verdict: "passed" }), undefined, help);
+test("an unsolved gap stays current across a reload, until the files are reset", async () => {
+  const { model } = setUp(
+    ({ rows }, program) => (rows ? caseAnswers(program) : { verdict: "passed" }),
+    undefined,
+    help,
+  );
   model.files.write("election.go", given[0]!.text.replace("false", "half"));
   assert.equal(model.gaps.current()?.number, 1);
   await model.runs.runPart();
   await settle();
   assert.equal(model.gaps.current()?.number, 1);
   model.gaps.go(2);
-  const { model: again } = begin(undefined, undefined, help);
+  const { model: again } = setUp(undefined, undefined, help);
   again.files.replace(model.files.list);
   again.gaps.restore(model.gaps.kept);
   assert.equal(again.gaps.current()?.number, 2);
@@ -307,8 +320,12 @@ test("a gap that is not done stays the current one, also after a reload and a ne
   assert.equal(again.gaps.current()?.number, 1);
 });
 
-test("after some tries the last hint of a gap is a right answer", async () => {
-  const { model } = begin(({ rows }, program) => (rows ? inRows(program) : { verdict: "passed" }), undefined, help);
+test("after several runs, a gap's last hint is its solution", async () => {
+  const { model } = setUp(
+    ({ rows }, program) => (rows ? caseAnswers(program) : { verdict: "passed" }),
+    undefined,
+    help,
+  );
   const gap = model.gaps.current()!;
   model.gaps.hint(gap);
   const hints = ["You have not changed this gap yet. Say yes."];
@@ -319,8 +336,8 @@ test("after some tries the last hint of a gap is a right answer", async () => {
   assert.deepEqual(model.gaps.hints(gap), { hints, answer: "yes()", more: false });
 });
 
-test("the tests of a gap run when the student is there, not before", async () => {
-  const { model } = begin(({ test }) => (test === "Third2B" ? failed("not-committed") : { verdict: "passed" }));
+test("a gap's tests run only once the student has reached the gap", async () => {
+  const { model } = setUp(({ test }) => (test === "Third2B" ? failed("not-committed") : { verdict: "passed" }));
   const states = () => model.runs.all.map(({ state }) => state);
   model.gaps.go(1);
   model.files.write("election.go", given[0]!.text.replace("false", "true"));
@@ -332,8 +349,8 @@ test("the tests of a gap run when the student is there, not before", async () =>
   assert.deepEqual(states(), ["passed", "passed", "failed"]);
 });
 
-test("the path leads from gap to gap, and shows the rule of each", async () => {
-  const { model } = begin();
+test("moving between gaps shows each gap's rule and position", async () => {
+  const { model } = setUp();
   const places: unknown[] = [];
   model.files.revealed.on(({ file, line, column, length }) => places.push([file, line, column, length]));
   const now = () => [model.gaps.current()?.rule, model.runs.part];
@@ -355,7 +372,7 @@ test("the path leads from gap to gap, and shows the rule of each", async () => {
 });
 
 test("the first failure is shown, and stays until the next gap's test has run", async () => {
-  const { model } = begin(({ test }) => (test === "Second2A" ? failed("vote-refused") : { verdict: "passed" }));
+  const { model } = setUp(({ test }) => (test === "Second2A" ? failed("vote-refused") : { verdict: "passed" }));
   assert.equal(model.runs.selected, undefined);
   await model.runs.runPart();
   assert.equal(model.runs.selected?.test.name, "Second");
@@ -365,15 +382,15 @@ test("the first failure is shown, and stays until the next gap's test has run", 
   assert.equal(model.runs.selected?.test.name, "Third");
 });
 
-test("results belong to the files that ran, also after a reload", async () => {
-  const { model } = begin();
+test("results stay tied to the files that ran, even after a reload", async () => {
+  const { model } = setUp();
   await model.runs.runPart();
   const first = model.runs.find("First")!,
     stored = model.runs.results;
   assert.deepEqual([first.state, first.filesChanged, stored.length], ["passed", false, 2]);
   model.files.write("leader.go", "package raft\n");
   assert.equal(first.filesChanged, true);
-  const { model: again } = begin();
+  const { model: again } = setUp();
   again.runs.restore(stored, "Second2A");
   assert.equal(again.runs.selected?.test.name, "Second");
   assert.deepEqual(
@@ -382,8 +399,8 @@ test("results belong to the files that ran, also after a reload", async () => {
   );
 });
 
-test("results of an older page open, which stored no seeds of passed runs", async () => {
-  const { model } = begin(() => failed("vote-refused"));
+test("stored results without the seeds of passed runs can be restored", async () => {
+  const { model } = setUp(() => failed("vote-refused"));
   await model.runs.run(model.runs.find("First")!, 7);
   const [{ ended: _, ...old }] = model.runs.results as [StoredResult];
   model.runs.restore([{ ...old, runs: 3, passed: 2, failing: [7] }]);
@@ -394,9 +411,9 @@ test("results of an older page open, which stored no seeds of passed runs", asyn
   );
 });
 
-test("of many failures the shortest one is shown, and hints stay as long as the rule", async () => {
+test("the shortest failure is shown, and hints stay revealed while the same rule is broken", async () => {
   const lengths = [3000, 1000, 2000];
-  const { model } = begin(({ seed }) =>
+  const { model } = setUp(({ seed }) =>
     failed(Number(seed) < 9 ? "vote-refused" : "not-committed", lengths[Number(seed) % 3]),
   );
   const first = model.runs.find("First")!;
@@ -410,22 +427,22 @@ test("of many failures the shortest one is shown, and hints stay as long as the 
   assert.equal(first.hints, 0);
 });
 
-test("a failure leads to the method at first, and after its replay to the recorded line", async () => {
+test("a failure points to the method first, and to the exact line after a recorded replay", async () => {
   const at = (line: number) => ({ file: "election.go", line, func: "RequestVote" });
-  const { model, compiled } = begin(({ record }) => {
+  const { model, compiled } = setUp(({ record }) => {
     const { failure } = failed("vote-refused");
     const timeline = { ...failure.story, ...(record && { recording: { rule: "vote-refused", code: at(147) } }) };
     return { verdict: "failed", failure: { ...failure, story: timeline, code: at(124) } };
   });
   const first = model.runs.find("First")!;
   await model.runs.runPart();
-  assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // nothing is instrumented for a first result
+  assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // not instrumented yet
   await model.runs.investigation(first).record();
   assert.deepEqual([first.shown?.code?.line, first.shown?.replay, first.runs], [147, undefined, 1]);
 });
 
-test("a replay that goes differently leaves the verdict as it is, and says so", async () => {
-  const { model } = begin(({ record }) => (record ? { verdict: "passed" } : failed("vote-refused")));
+test("a replay that diverges keeps the verdict, and reports that nothing was recorded", async () => {
+  const { model } = setUp(({ record }) => (record ? { verdict: "passed" } : failed("vote-refused")));
   const first = model.runs.find("First")!;
   await model.runs.runPart();
   await model.runs.investigation(first).record();
@@ -433,8 +450,8 @@ test("a replay that goes differently leaves the verdict as it is, and says so", 
   assert.match(first.shown!.replay!, /could not be recorded/);
 });
 
-test("one of many runs is repeated, and the others stay", async () => {
-  const { model, runs } = begin(({ seed }) => (Number(seed) % 2 ? failed("vote-refused") : { verdict: "passed" }));
+test("repeating one of many runs keeps the other results", async () => {
+  const { model, runs } = setUp(({ seed }) => (Number(seed) % 2 ? failed("vote-refused") : { verdict: "passed" }));
   const first = model.runs.find("First")!;
   Object.assign(model.runs, { repeats: 5, seed: 10 });
   await model.runs.many([first]);
@@ -446,15 +463,15 @@ test("one of many runs is repeated, and the others stay", async () => {
   assert.deepEqual([first.shown!.seed, first.runs], [13, 1]);
 });
 
-test("loops that never wait end the other runs", async () => {
-  const { model, runs } = begin(() => "loops");
+test("repeated busy loops cancel the remaining runs", async () => {
+  const { model, runs } = setUp(() => "loops");
   model.runs.repeats = 500;
   await model.runs.many();
   assert.deepEqual([model.runs.looped, model.runs.idle, runs.length < 10], [true, true, true]);
 });
 
-test("a new build ends the runs of the old program", async () => {
-  const { model } = begin();
+test("a new build cancels the runs of the old program", async () => {
+  const { model } = setUp();
   model.runs.repeats = 100;
   const many = model.runs.many();
   await settle();
@@ -464,8 +481,8 @@ test("a new build ends the runs of the old program", async () => {
   assert.equal(model.runs.idle, true);
 });
 
-test("a service brings a part with its own tests and gaps, and the results of the Raft stay", async () => {
-  const { model } = begin(({ test }, program) =>
+test("a service adds a part with its own tests and gaps, and keeps the Raft's results", async () => {
+  const { model } = setUp(({ test }, program) =>
     test === "Basic4A" && !program.includes("retry()")
       ? { verdict: "failed", service: true, failure: { kind: "no answer", message: "client 0 has waited" } }
       : { verdict: "passed" },
@@ -502,8 +519,8 @@ test("a service brings a part with its own tests and gaps, and the results of th
   assert.deepEqual([runs.parts, runs.part, runs.selected], [["A", "B"], "A", undefined]);
 });
 
-test("the database and shards keep their code, results and solved gaps side by side, also after a reload", async () => {
-  const { model, compiled } = begin();
+test("the database and shards each keep their code, results and solved gaps, even after a reload", async () => {
+  const { model, compiled } = setUp();
   const solve = async ({ name, text }: SourceFile, number: number) => {
     model.files.write(name, text.replace("return", `solved${number}()`));
     model.gaps.go(number);
@@ -513,7 +530,7 @@ test("the database and shards keep their code, results and solved gaps side by s
   await solve(lab.services.shardkv1.files[0]!, 4);
   const programs = compiled.map((text) => text.match(/solved\d/g));
   assert.deepEqual(programs, [["solved3"], ["solved4"]]);
-  const { model: again } = begin();
+  const { model: again } = setUp();
   again.files.replace(model.files.list, model.files.open);
   again.runs.restore(model.runs.results);
   again.gaps.restore(model.gaps.kept);
@@ -528,8 +545,8 @@ test("the database and shards keep their code, results and solved gaps side by s
   }
 });
 
-test("switching to another service stops the tests of the first, and selects none of them", async () => {
-  const { model } = begin();
+test("switching services cancels the previous service's tests, and deselects them", async () => {
+  const { model } = setUp();
   const { runs, files, gaps } = model;
   for (const service of Object.values(lab.services)) files.write(service.files[0]!.name, service.files[0]!.text);
   gaps.go(3);
@@ -553,7 +570,7 @@ test("Service or Raft? sends the program each failure in full, and runs tests on
   ];
   for (const needed of [1, 2, 3]) {
     const asked: unknown[] = [];
-    const { model, runs } = begin(({ blame, seed }, program) => {
+    const { model, runs } = setUp(({ blame, seed }, program) => {
       if (blame) return asked.push(JSON.parse(JSON.stringify(blame))) === needed ? { text: "The answer." } : {};
       if (!program.includes("on the textbook")) return fails("own");
       return seed === "3" ? fails("other") : { verdict: "passed" };
@@ -567,20 +584,20 @@ test("Service or Raft? sends the program each failure in full, and runs tests on
   }
 });
 
-test("the program keeps back what the teacher has closed, and the page forgets the seed", async (t) => {
+test("the program withholds undisclosed details, and the page discards the seed", async (t) => {
   t.after(() => servePlan([]));
   servePlan([{ step: "result" }]);
-  const { model, runs } = begin(() => ({ verdict: "failed", failure: { kind: "", message: "" } }));
+  const { model, runs } = setUp(() => ({ verdict: "failed", failure: { kind: "", message: "" } }));
   const outcome = await model.runs.run(model.runs.find("First")!, 77);
   assert.equal(runs.at(-1)?.tells, "result");
-  assert.equal(runs.at(-1)?.replay, ""); // the program would put it into the report
+  assert.equal(runs.at(-1)?.replay, ""); // otherwise the report would contain the seed
   const known = JSON.stringify([outcome, model.runs.results], (key, value) => (key === "took" ? 0 : value) as unknown);
   assert.equal(known.includes("77"), false);
   assert.equal(outcome?.line, "it fails");
 });
 
-test("the debugger opens at a failure, unless an unfilled gap explains it or the student has typed on", async () => {
-  const { model } = begin(({ seed }) => failed(seed === "1" ? "vote-refused" : "double-vote"));
+test("the debugger opens at a failure, unless an unfilled gap explains it or the code was edited since", async () => {
+  const { model } = setUp(({ seed }) => failed(seed === "1" ? "vote-refused" : "double-vote"));
   const first = model.runs.find("First")!;
   await model.runs.run(first, 1);
   assert.equal(model.debug.active, false);
@@ -595,7 +612,7 @@ test("the debugger opens at a failure, unless an unfilled gap explains it or the
 });
 
 test("the debugger opens at a service's failure only once the Raft's gaps are filled", async () => {
-  const { model } = begin(() => failed("double-vote"));
+  const { model } = setUp(() => failed("double-vote"));
   const service = lab.services.kvraft.files;
   model.files.replace([...given, ...service], service[0]!.name);
   await model.runs.run(model.runs.find("Basic4A")!, 1);
@@ -607,14 +624,14 @@ test("the debugger opens at a service's failure only once the Raft's gaps are fi
 });
 
 test("the Raft's tab opens a file of the Raft, even if a service's files come first", () => {
-  const { model } = begin();
+  const { model } = setUp();
   model.files.replace([...lab.services.kvraft.files, { name: "raft.go", text: "package raft\n" }]);
   model.gaps.resume("");
   assert.equal(model.files.open, "raft.go");
 });
 
 test("the search for a shorter failure changes neither the displayed run nor the counts", async () => {
-  const { model } = begin(({ seed, shorten }) =>
+  const { model } = setUp(({ seed, shorten }) =>
     shorten ? {} : seed === "5" ? failed("another-rule", 100) : failed("double-vote", seed === "7" ? 2000 : 9000),
   );
   const first = model.runs.find("First")!;
@@ -629,7 +646,7 @@ test("the search for a shorter failure changes neither the displayed run nor the
 });
 
 test("a what-if run repeats the displayed run with one message delayed", async () => {
-  const { model, runs } = begin(({ changes }) => (changes ? { verdict: "passed" } : failed("double-vote")));
+  const { model, runs } = setUp(({ changes }) => (changes ? { verdict: "passed" } : failed("double-vote")));
   const first = model.runs.find("First")!;
   const investigation = model.runs.investigation(first);
   await model.runs.run(first, 3);
@@ -639,7 +656,7 @@ test("a what-if run repeats the displayed run with one message delayed", async (
 });
 
 test("a finding in a run that passes the course's test is not called a failure", async () => {
-  const { model } = begin(({ seed }) => {
+  const { model } = setUp(({ seed }) => {
     const run = failed("double-vote", Number(seed) * 1000);
     return seed === "2" ? run : { verdict: "passed", beyond: run.failure };
   });
@@ -652,7 +669,7 @@ test("a finding in a run that passes the course's test is not called a failure",
 });
 
 test("a link whose run differs between releases still shows a failure", async () => {
-  const { model } = begin(({ seed }) => (Number(seed) % 100 === 50 ? failed("double-vote") : { verdict: "passed" }));
+  const { model } = setUp(({ seed }) => (Number(seed) % 100 === 50 ? failed("double-vote") : { verdict: "passed" }));
   const first = model.runs.find("First")!;
   await model.runs.reproduce(first, 1_000_001);
   assert.deepEqual([first.shown?.verdict, first.shown?.seed], ["failed", 1_000_050]);

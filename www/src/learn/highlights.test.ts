@@ -19,7 +19,7 @@ test("heartbeats that change nothing leave the trace unchanged", () => {
   assert.deepEqual(highlights.places(), []);
 });
 
-test("a heartbeat that changes a server is selected with its sending, however the events arrive", () => {
+test("a heartbeat that changes a server is selected with its send event, however events are batched", () => {
   const events = [...heartbeat(1, {}), ...heartbeat(2, { commitIndex: 3 }), ...heartbeat(3, {})];
   for (let split = 0; split <= events.length; split++) {
     const highlights = new Highlights();

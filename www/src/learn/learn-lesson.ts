@@ -2,7 +2,7 @@
 //
 // Students guess first and then experiment. The answer is revealed after the goal that demonstrates it.
 
-import { button, byHand, h, say, set } from "../ui/dom";
+import { button, adaptToTouch, h, say, set } from "../ui/dom";
 import { gapOfLesson } from "../ui/progress";
 import { at } from "../ui/site";
 import { stepTime } from "./player";
@@ -78,7 +78,7 @@ export class LearnLesson extends HTMLElement {
       "Hint",
       () => {
         const { hints } = lesson.goals[this.#reached]!;
-        say(this.#hinted, byHand(hints[this.#hints++ % hints.length]!));
+        say(this.#hinted, adaptToTouch(hints[this.#hints++ % hints.length]!));
         if (hints.length > 1) say(this.#hint, "Another hint");
       },
       { class: "quiet" },

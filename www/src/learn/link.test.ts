@@ -9,7 +9,7 @@ test("unpack returns the scenario that was packed", async () => {
   assert.equal(await unpack(packed), text);
 });
 
-test("a damaged link and a link with too long a text are refused", async () => {
+test("a link is rejected if it is damaged or decodes to too much text", async () => {
   const packed = await pack("new 1 2 3\n".repeat(10));
   await assert.rejects(unpack(packed.slice(0, -4)), /damaged/);
   await assert.rejects(unpack("%"), /damaged/);

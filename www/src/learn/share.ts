@@ -3,13 +3,13 @@
 import { copy } from "../ui/clipboard";
 import { button, dialog, h, showOnce } from "../ui/dom";
 import { qrCode } from "../ui/qr";
-import { at, forOthers } from "../ui/site";
+import { at, shareableLinks } from "../ui/site";
 
-/** Copies the link and shows it, with the HTML that embeds the stage in another page. */
+/** Copies the link and shows it, with the HTML that embeds the simulator in another page. */
 export async function share(hash: string): Promise<void> {
   const address = async (page: string) => {
     const here = at(page) + hash;
-    return (await forOthers(new URL(here)))[0] ?? here;
+    return (await shareableLinks(new URL(here)))[0] ?? here;
   };
   const [link, embedded] = await Promise.all([address("learn/"), address("embed/")]);
   const copied = await copy(link);

@@ -131,10 +131,10 @@ class LeaderTimeline {
 
   /** Returns the CSS gradient for a slider that ends at the given time. */
   gradient(end: number): string {
-    const colour = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
+    const color = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
     const stops = this.#list.map(
       ({ at, term }, i) =>
-        `${colour(term)} ${((100 * at) / end).toFixed(2)}% ` +
+        `${color(term)} ${((100 * at) / end).toFixed(2)}% ` +
         `${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
     );
     return (

@@ -1,7 +1,7 @@
 // <stage-scene> shows the main picture, which is the ring or the logs, and puts the other one beside the trace. A click
 // on a server or a message opens a menu of actions.
 
-import { button, byHand, h, onKey, say, set } from "../ui/dom";
+import { button, adaptToTouch, h, onKey, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
 import { momentOf, type Moment, type ServerNow, type TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
@@ -76,7 +76,7 @@ export class StageScene extends HTMLElement {
       this.#side.prepend(picture === "logs" ? this.#ring : this.#logs);
     }
     set(this.#logs, "hidden", lessonNumber === electionLesson);
-    // The logs name each server's role, so the smaller ring beside them needs no room for it.
+    // The logs already show each server's role, so the small ring beside them omits it.
     const servers = scene.timeline.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
     if (!this.#logs.hidden && (scene.moment.place !== this.#last || scene.from < Infinity))
@@ -131,12 +131,12 @@ export class StageScene extends HTMLElement {
     if (kept && lines.length === 0 && !timeline.events.slice(kept.place, place).some(important))
       return say(this.#said, kept.text);
     const words = lines.join(". ") || lastSentence(timeline, place, important);
-    const invite = !this.#tried && words.endsWith("leads") ? ` ${byHand("Click it.")}` : "";
+    const invite = !this.#tried && words.endsWith("leads") ? ` ${adaptToTouch("Click it.")}` : "";
     if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
-    else say(this.#said, words === "" ? byHand("Click a server, or a message in flight.") : `${words}.${invite}`);
+    else say(this.#said, words === "" ? adaptToTouch("Click a server, or a message in flight.") : `${words}.${invite}`);
   }
 
-  /** Opens the menu of a server or a message. The stage pauses until the menu is closed. */
+  /** Opens the menu of a server or a message. The simulator pauses until the menu is closed. */
   pick(what: Pick, picture = this.firstElementChild): void {
     if (!this.#scene) return;
     this.#tried = true;

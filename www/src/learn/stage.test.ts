@@ -8,7 +8,7 @@ import { Player } from "./player";
 import { Stage } from "./stage";
 import type { Call } from "./stage.worker";
 
-/** The timers of the Worker's replies and of animation frames that have not fired yet. */
+/** The pending timers of the Worker's replies and of animation frames. */
 const pending = new Set<number>();
 
 function later(run: () => void, ms: number): number {
@@ -22,13 +22,14 @@ function later(run: () => void, ms: number): number {
   return timer;
 }
 
-/** Waits until no reply and no frame is pending, however long that takes. */
-async function rest(): Promise<void> {
+/** Waits until no reply or frame is pending. */
+async function drain(): Promise<void> {
   do await new Promise((resolve) => setTimeout(resolve, 1));
   while (pending.size > 0);
 }
 
-/** A program in which each command takes 1 ms, and "play 5ms" 5 ms. It answers a little later. */
+/** A fake simulator that replies asynchronously. Each command takes 1 ms of virtual time, except that "play 5ms" takes
+ * 5. */
 class FakeWorker {
   onmessage: (event: unknown) => void = () => {};
   end = 0;
@@ -74,7 +75,7 @@ globalThis.cancelAnimationFrame = (frame) => {
   pending.delete(frame);
 };
 
-test("a lesson that waits for an act does not play before it, and then plays by itself", async () => {
+test("a lesson that waits for an action stays paused until then, and then plays", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);
   worker.stands = "Time stands.";
@@ -87,7 +88,7 @@ test("a lesson that waits for an act does not play before it, and then plays by 
   stage.pause();
 });
 
-test("lessons count servers from S0, and other scenarios only if their link says so", async () => {
+test("lessons number servers from S0, and other scenarios do so only if their link asks for it", async () => {
   const stage = new Stage(new FakeWorker() as unknown as Worker),
     names = () => stage.timeline.servers.map(({ name }) => name).join(" ");
   const link = await pack("new 1 2");
@@ -123,7 +124,7 @@ test("a lesson pauses at a caption", async () => {
   stage.pause();
 });
 
-test("a command while the stage plays runs at the end of the timeline, and makes no branch", async () => {
+test("a command during playback runs at the end of the timeline, and creates no branch", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);
   stage.play(1);
@@ -135,7 +136,7 @@ test("a command while the stage plays runs at the end of the timeline, and makes
   assert.equal(stage.now().at, stage.timeline.end);
 });
 
-test("a command after going back runs at the playhead, and makes a branch", async () => {
+test("a command after rewinding runs at the playhead, and creates a branch", async () => {
   const worker = new FakeWorker();
   const stage = new Stage(worker as unknown as Worker);
   await stage.run("crash 1\n\nrestart 1");
@@ -145,7 +146,7 @@ test("a command after going back runs at the playhead, and makes a branch", asyn
   assert.deepEqual([worker.branches, stage.now().at], [1, 2]);
 });
 
-test("the pictures follow the playhead, and ask for no frame while it stands", async () => {
+test("the pictures follow the playhead, and request no frames while it is paused", async () => {
   Object.assign(globalThis, { matchMedia: () => ({ matches: true }) });
   const worker = new FakeWorker(),
     player = new Player(new Stage(worker as unknown as Worker));
@@ -158,11 +159,11 @@ test("the pictures follow the playhead, and ask for no frame while it stands", a
     asked++;
     return ask(frame);
   };
-  await rest();
+  await drain();
   assert.equal(shown.at(-1), 2);
   assert.equal(asked, 0);
   player.stage.seek(1);
-  await rest();
+  await drain();
   assert.equal(shown.at(-1), 1);
   assert.equal(asked, 1);
   globalThis.requestAnimationFrame = ask;
@@ -183,7 +184,7 @@ test("a link opens its scenario, however it was copied", async () => {
   }
 });
 
-test("people name a lesson by its place, and links by its number", () => {
+test("a bare number selects a lesson by position, and lesson= selects it by id", () => {
   const stage = new Stage(new FakeWorker() as unknown as Worker);
   stage.numbers = [1, 2, 3, 105, 4];
   const lessons = {

@@ -227,8 +227,7 @@ export class Stage {
     return this.#frame !== undefined;
   }
 
-  /** Returns the playhead. Call it for each frame, since the playhead moves while the stage
-   * plays. */
+  /** Returns the playhead. Call it for each frame, since the playhead moves during playback. */
   now(): Playhead {
     return { at: this.#at, place: this.#place };
   }

@@ -10,12 +10,12 @@ const sections: Section[] = [
 ];
 const find = (query: string): string[] => rank(sections, patternsOf(query)).map(({ address }) => address);
 
-test("a heading ranks above a mention, and all words above some", () => {
+test("a heading ranks above body text, and a full match above a partial one", () => {
   assert.deepEqual(find("backup"), ["backups", "reads"]);
   assert.deepEqual(find("How do I read a backup?"), ["reads", "backups"]);
 });
 
-test("other forms of a word, flags and calls are found", () => {
+test("the search finds inflected words, flags and function calls", () => {
   assert.deepEqual(find("Linearizability"), ["reads"]);
   assert.deepEqual(find("-accept-loss"), ["backups"]);
   assert.deepEqual(find("restore()"), ["backups"]);

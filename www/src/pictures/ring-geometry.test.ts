@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { labelBox, layOut, meet, way } from "./ring-geometry";
 
-// With short and long names.
+// The panel sizes to test.
 const boxes = [
   [370, 320],
   [700, 240],
@@ -15,7 +15,7 @@ const boxes = [
   [1100, 800],
 ].flatMap(([width, height]) => [0, 8].map((name) => [width!, height!, name] as const));
 
-test("no label leaves the panel, and none touches another label or disc", () => {
+test("labels stay inside the panel, and touch no other label or disc", () => {
   for (const [width, height, name] of boxes) {
     for (let n = 1; n <= 40; n++) {
       const { spots, radius } = layOut(n, width, height, 16, name);
@@ -43,7 +43,7 @@ test("no label leaves the panel, and none touches another label or disc", () => 
   }
 });
 
-test("up to seven servers have their name and role beside them, on a phone too", () => {
+test("up to seven servers have room for their names and roles, even on a phone", () => {
   for (const [width, height, name] of boxes) {
     for (let n = 1; n <= 7; n++) {
       for (const spot of layOut(n, width, height, 16, name).spots) {
@@ -56,17 +56,17 @@ test("up to seven servers have their name and role beside them, on a phone too",
   }
 });
 
-test("long names have more room", () => {
+test("long names get more room", () => {
   const side = (name: number) => layOut(3, 520, 380, 16, name).spots[1]!.room / 16;
   assert.ok(side(7.5) >= 7.5 && side(2) < 6, `${side(7.5)} and ${side(2)}`);
 });
 
-test("the ring does not leave the panel", () => {
+test("the ring stays inside the panel", () => {
   for (const [width, height, name] of boxes) {
     for (let n = 1; n <= 40; n++) {
-      const { centre, rx, ry } = layOut(n, width, height, 16, name);
+      const { center, rx, ry } = layOut(n, width, height, 16, name);
       assert.ok(
-        centre.y - ry >= 0 && centre.y + ry <= height && centre.x - rx >= 0 && centre.x + rx <= width,
+        center.y - ry >= 0 && center.y + ry <= height && center.x - rx >= 0 && center.x + rx <= width,
         `${n} servers in ${width} x ${height}`,
       );
     }
@@ -85,7 +85,7 @@ test("discs do not touch one another", () => {
   }
 });
 
-test("the ways in both directions are side by side", () => {
+test("the message paths in opposite directions run side by side", () => {
   const there = way({ x: 0, y: 0 }, { x: 100, y: 0 }, 10, 5);
   const back = way({ x: 100, y: 0 }, { x: 0, y: 0 }, 10, 5);
   assert.deepEqual(there, { from: { x: 10, y: 5 }, to: { x: 90, y: 5 } });

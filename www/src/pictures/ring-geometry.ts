@@ -17,7 +17,7 @@ export interface Spot extends Point {
 
 /** The layout of a ring of servers in a box. */
 export interface Geometry {
-  centre: Point;
+  center: Point;
   /** The horizontal and vertical radius of the ring, which is an ellipse. */
   rx: number;
   ry: number;
@@ -49,8 +49,8 @@ interface Box {
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
   const beside = width >= narrowWidth * em;
   const spots = Array.from({ length: n }, (_, i) => {
-    // An odd number of servers begins at the top. An even number is turned by half a step: then two
-    // servers are side by side, and four have their labels at the sides.
+    // An odd number of servers starts at the top. An even number is rotated by half a step, so that two servers are
+    // side by side, and four have their labels at the sides.
     const angle = ((n % 2 === 0 ? i - 0.5 : i) / n) * 2 * Math.PI - Math.PI / 2;
     const spot = n === 1 ? { cos: 0, sin: 0 } : { cos: Math.cos(angle), sin: Math.sin(angle) };
     return { ...spot, side: sideOf(spot.cos, spot.sin, beside) };
@@ -74,7 +74,7 @@ export function layOut(n: number, width: number, height: number, em: number, nam
   );
   let ry = Math.max(0, (height - top - bottom) / (highest + lowest));
   const rx = n === 1 ? 0 : Math.max(0, Math.min(ry * 2.2 + radius, width / 2 - 1, ...room));
-  // The ring itself must stay in the box, too. It can go further up or down than the servers on it.
+  // The ring itself must also stay in the box, because it can extend above and below its servers.
   const lean = highest - lowest;
   ry =
     n === 1
@@ -84,11 +84,11 @@ export function layOut(n: number, width: number, height: number, em: number, nam
           Math.min(ry, rx * 1.25, (height - top + bottom - 2) / (2 + lean), (height + top - bottom - 2) / (2 - lean)),
         );
   const spare = Math.max(0, height - top - bottom - (highest + lowest) * ry);
-  const centre = { x: width / 2, y: top + highest * ry + spare / 2 };
-  const discs = spots.map((s) => ({ x: centre.x + rx * s.cos, y: centre.y + ry * s.sin, side: s.side }));
+  const center = { x: width / 2, y: top + highest * ry + spare / 2 };
+  const discs = spots.map((s) => ({ x: center.x + rx * s.cos, y: center.y + ry * s.sin, side: s.side }));
   const near = discs.map((disc, i) => Math.hypot(disc.x - discs[(i + 1) % n]!.x, disc.y - discs[(i + 1) % n]!.y));
   const size = n === 1 ? radius : Math.min(radius, 0.45 * Math.min(...near));
-  return { centre, rx, ry, radius: size, spots: label(discs, size, width, height, em) };
+  return { center, rx, ry, radius: size, spots: label(discs, size, width, height, em) };
 }
 
 function sideOf(cos: number, sin: number, beside: boolean): Side {
@@ -122,8 +122,7 @@ function label(discs: (Point & { side: Side })[], radius: number, width: number,
   return spots;
 }
 
-/** Returns the largest width of a label. It ends at the box's edge, or half way to a neighbour at
- * the same height. */
+/** Returns the maximum width of a label. It ends at the box's edge, or halfway to a neighbor at the same height. */
 function maxLabelWidth(
   disc: Point & { side: Side },
   discs: readonly (Point & { side: Side })[],
@@ -134,13 +133,13 @@ function maxLabelWidth(
   const edge = disc.side === "left" ? disc.x : width - disc.x;
   if (disc.side === "left" || disc.side === "right") return clamp(edge - radius - labelGap * em - 1, 0, widest * em);
   const away = (other: Point) => (disc.side === "above" ? disc.y - other.y : other.y - disc.y);
-  const neighbours = discs
+  const neighbors = discs
     .filter((other) => other.x !== disc.x && away(other) > -radius && away(other) < 2 * radius + 4 * em)
     .map(
       (other) =>
         (other.side === disc.side ? Math.abs(other.x - disc.x) : 2 * (Math.abs(other.x - disc.x) - radius)) - 0.8 * em,
     );
-  return clamp(Math.min(2 * disc.x - 1, 2 * (width - disc.x) - 1, ...neighbours), 0, 1.4 * widest * em);
+  return clamp(Math.min(2 * disc.x - 1, 2 * (width - disc.x) - 1, ...neighbors), 0, 1.4 * widest * em);
 }
 
 function discBox({ x, y }: Point, radius: number): Box {

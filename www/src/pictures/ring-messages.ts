@@ -1,6 +1,5 @@
-// Messages that travel across the ring. The shape tells the kind: a heartbeat is a dot, entries are
-// blocks in the colours of their terms, "?" asks for a vote and "✓" grants it. Replies are hollow.
-// A lost message ends in a cross.
+// Messages that travel across the ring. The shape shows the kind: a heartbeat is a dot, entries are blocks in the
+// colors of their terms, "?" asks for a vote and "✓" grants it. Replies are hollow. A lost message ends in a cross.
 
 import { onKey, say, set, svg } from "../ui/dom";
 import { clamp, way, type Geometry, type Point } from "./ring-geometry";
@@ -39,7 +38,7 @@ export class RingMessages {
       set(element, "transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
       set(element, "data-lost", lost);
       set(element, "data-picked", flight.message === picked);
-      set(element.firstElementChild!, "r", grip); // the phone may have been turned
+      set(element.firstElementChild!, "r", grip); // the phone may have been rotated
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
     for (const { flight, at: end } of moment.lost)

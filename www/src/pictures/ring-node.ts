@@ -26,7 +26,7 @@ export interface RingServer extends TimelineServer {
 /** A log entry on the ring, or null if the server lacks it. term is null if it is unknown. */
 export type Square = { term: number | null; state: "stored" | "committed" | "applied" } | null;
 
-/** The size of the word "term" as a share of the radius. */
+/** The font size of the word "term", as a fraction of the radius. */
 const captionShare = 0.3;
 
 /** The side of a log entry's square, and the distance between two squares, in em. */
@@ -106,7 +106,7 @@ export class RingNode {
     // The accessible name contains the visible text, so that voice control can select the server by it.
     const visible = [this.#caption, this.#term, ...this.#texts].map(({ textContent }) => textContent).filter(Boolean);
     set(this.element, "aria-label", [...visible, ...(this.#texts[0]!.textContent ? [] : [server.name])].join(" "));
-    this.#colour(server.entries ?? []);
+    this.#color(server.entries ?? []);
     this.wait(now, at);
   }
 
@@ -169,7 +169,7 @@ export class RingNode {
   }
 
   /** Colors each log entry's square by its term and state. */
-  #colour(squares: readonly Square[]): void {
+  #color(squares: readonly Square[]): void {
     const rects = this.#squares.children;
     for (let i = 0; i < rects.length; i++) {
       const square = squares[squares.length - rects.length + i];

@@ -135,8 +135,8 @@ export class ClusterRing extends HTMLElement {
     const geometry = (this.#geometry = layOut(n, width, height, em, longest * letterWidth, lines));
     set(this.#picture, "viewBox", `0 0 ${width} ${height}`);
     for (const [key, value] of Object.entries({
-      cx: geometry.centre.x,
-      cy: geometry.centre.y,
+      cx: geometry.center.x,
+      cy: geometry.center.y,
       rx: geometry.rx,
       ry: geometry.ry,
     })) {

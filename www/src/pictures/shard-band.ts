@@ -12,7 +12,7 @@ export function servedAt(changes: readonly ShardChange[], at: number): readonly 
 }
 
 /** Describes the shard map for screen readers, conflicts first. */
-export function servedInWords(groups: readonly (readonly number[])[]): string {
+export function describeShards(groups: readonly (readonly number[])[]): string {
   const twice = groups.flatMap((its, shard) =>
     its.length > 1 ? [`shard ${shard} is in groups ${its.join(" and ")}`] : [],
   );
@@ -44,7 +44,7 @@ export class ShardBand {
   draw(changes: readonly ShardChange[] | undefined, at: number): void {
     this.element.hidden = !changes?.length;
     const groups = servedAt(changes ?? [], at),
-      words = servedInWords(groups);
+      words = describeShards(groups);
     if (words === this.#drawn) return;
     this.#drawn = words;
     this.#words.textContent = `Shards: ${words}.`;

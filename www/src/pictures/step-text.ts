@@ -36,7 +36,7 @@ export function describeStep(
   const notes = events.flatMap((event) =>
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );
-  // The trace names the subject already.
+  // The trace already names the subject.
   const subject = new RegExp(
     `^(${serverName(timeline, step.lane ?? -1).replace(/\W/g, "\\$&")}|(S|[Ss]erver )${step.lane}) `,
   );
@@ -46,7 +46,7 @@ export function describeStep(
   return all.length > 1 ? `${all.slice(0, -1).join(", ")} and ${all.at(-1)}` : (all[0] ?? "");
 }
 
-/** Describes a step in which only the student's code shows what happened, or returns "" if it did nothing notable. */
+/** Describes a step that has only recorded code and no other events, or returns "" if nothing notable happened. */
 function running({ recording }: Timeline, { ran }: Step): string {
   const names = new Set(
     ran.flatMap(({ writes = [] }) => writes.map(({ variable }) => recording?.variables?.[variable]?.name)),
@@ -89,7 +89,7 @@ function stateChanges({ received, sent }: Step, before: LaneState, after: LaneSt
   const newTerm = after.term !== before.term;
   if (after.role === "leader" && (before.role !== "leader" || newTerm))
     return [link, `becomes leader of term ${after.term}`];
-  if (sent.some(({ type, reply }) => type === "RequestVote" && !reply)) return [link]; // sending describes it
+  if (sent.some(({ type, reply }) => type === "RequestVote" && !reply)) return [link]; // the sent message describes it
   if (before.role === "leader" && after.role !== "leader")
     return [link, newTerm ? `steps down in term ${after.term}` : "steps down"];
   const termIsNamed = received?.type === "RequestVote" && received.term === after.term;

@@ -27,7 +27,7 @@ const timeline: Timeline = {
   ],
 };
 
-test("a moment has the changes of all events before it", () => {
+test("a moment reflects all events before it", () => {
   const before = momentOf(timeline, 2);
   assert.deepEqual([...before.flights.keys()], [7]);
   assert.equal(before.servers[0]!.role, "follower");
@@ -44,7 +44,7 @@ test("momentOf returns the same with and without an earlier moment", () => {
   }
 });
 
-test("placeAt counts all events of the same time", () => {
+test("placeAt includes all events with the same time", () => {
   assert.deepEqual(
     [-1, 0, 19, 20, 99].map((at) => placeAt(timeline, at)),
     [0, 1, 2, 4, 6],

@@ -142,7 +142,7 @@ export function tintOf(term: number): number {
   return term % 6;
 }
 
-/** Formats a time of a timeline: "1.581 s". */
+/** Formats a time in a timeline: "1.581 s". */
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }

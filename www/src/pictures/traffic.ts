@@ -14,10 +14,10 @@ const floodGap = 2000;
 /** One round of heartbeats is drawn every pulseEvery milliseconds. A round lasts pulseWindow milliseconds. */
 const pulseEvery = 5000;
 const pulseWindow = 60;
-/** An election timeout shorter than shortTimeout is drawn full until only calmShare of it remains. Heartbeats reset it
+/** An election timeout shorter than shortTimeout is drawn full until only drainShare of it remains. Heartbeats reset it
  * so often that the arc would only flicker. */
 const shortTimeout = 1500;
-const calmShare = 0.4;
+const drainShare = 0.4;
 /** Redraws wait this many milliseconds after an arrival, so that nearby arrivals share one redraw. */
 const batchDelay = 50;
 /** A draining timer arc is redrawn every arcStep of its timeout, but at most every arcEvery milliseconds. */
@@ -98,7 +98,7 @@ export class Traffic {
       if (this.#lost.delete(message)) lost.push({ flight, at: end });
     }
     this.moment.lost = lost.filter((one) => crossEnd(one) > at);
-    for (const { timer } of servers) if (timer) timer.full = emptyFrom(timer) > at;
+    for (const { timer } of servers) if (timer) timer.full = drainStart(timer) > at;
     this.draw(at);
     this.#wait();
   }
@@ -117,7 +117,7 @@ export class Traffic {
       ...lost.map(crossEnd),
       ...servers.flatMap(({ timer }) =>
         timer?.kind === "election" && timer.to > this.#drawnAt
-          ? [Math.max(emptyFrom(timer), this.#drawnAt + Math.max(arcEvery, arcStep * (timer.to - timer.from)))]
+          ? [Math.max(drainStart(timer), this.#drawnAt + Math.max(arcEvery, arcStep * (timer.to - timer.from)))]
           : [],
       ),
     );
@@ -140,6 +140,6 @@ function crossEnd({ flight, at }: Moment["lost"][number]): number {
 }
 
 /** Returns the time at which a timer's arc starts to drain. */
-function emptyFrom({ from, to }: Timer): number {
-  return to - from < shortTimeout ? to - calmShare * (to - from) : from;
+function drainStart({ from, to }: Timer): number {
+  return to - from < shortTimeout ? to - drainShare * (to - from) : from;
 }

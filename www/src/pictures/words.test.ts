@@ -50,7 +50,7 @@ test("a sentence names the sender of a message that was sent much earlier", () =
   );
 });
 
-test("lastSentence finds the last chosen event before a place", () => {
+test("lastSentence describes the last matching event before an index", () => {
   const matters = (event: Timeline["events"][number]) => event.kind === "server";
   assert.equal(lastSentence(timeline, 6, matters), "S1 asks for votes in term 2");
   assert.equal(lastSentence(timeline, 0, matters), "");

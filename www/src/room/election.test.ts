@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { State } from "../client/api";
 import { ElectionNarrator } from "./election";
 
-/** The state of Fox after Owl has succeeded Bear. */
+/** Returns the state of the server Fox after Owl has replaced Bear as leader. */
 function state(handover: boolean, bear: object | null): State {
   const members = ["Owl", "Fox"].map((name) => ({ id: name[0], name, reachable: true }));
   return {

@@ -26,10 +26,8 @@ export class ElectionNarrator {
   #voters = 0;
   #names = new Map<string, string>();
 
-  /**
-   * Returns the summary of the last election that the server took note of, unless the ring shows a later leader, as it
-   * does behind a partition. now is in milliseconds.
-   */
+  /** Returns the summary of the last election that this server observed, unless the ring shows a later leader, as
+   * happens behind a partition. now is in milliseconds. */
   follow(state: State, now: number): ElectionSummary | undefined {
     const { election, members } = state;
     if (!election || members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;

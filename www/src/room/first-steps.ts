@@ -3,7 +3,7 @@
 
 import type { State } from "../client/api";
 import { remember, remembered } from "../client/web-storage";
-import { byHand } from "../ui/dom";
+import { adaptToTouch } from "../ui/dom";
 import { at } from "../ui/site";
 import { live } from "./live";
 
@@ -54,7 +54,7 @@ export function adviceAfter(
       help: ["Learn", () => void window.open(at("learn/"), "_blank", "noopener")],
     };
   if (completed === "failover" && alive === voters)
-    return { text: byHand("Now try a partition: click the leader, and choose “Cut off”.") };
+    return { text: adaptToTouch("Now try a partition: click the leader, and choose “Cut off”.") };
   if (completed === "begun") return { text: "Now send a command, and watch it reach every log." };
   if (alive < voters)
     return { text: "A server is down, and the others still form a quorum. Open another tab to bring it back." };

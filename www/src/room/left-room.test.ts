@@ -17,7 +17,7 @@ const room = (name: string, guest = false): State["room"] => ({
   link: `http://localhost/#room=${name}&key=k`,
 });
 
-test("a room that people leave has a way back, until they take it", () => {
+test("the previous room is remembered until the user returns to it", () => {
   openNewRoom(room("yesterday"));
   assert.equal(location.hash, "new");
   assert.equal(leftRoom(room("yesterday")), undefined);
@@ -27,14 +27,14 @@ test("a room that people leave has a way back, until they take it", () => {
   assert.equal(leftRoom(room("today")), undefined);
 });
 
-test("the room of a class leads back to the class, and no other room does", () => {
+test("only a class's room links back to the class page", () => {
   noteClassRoom(room("class"));
   assert.ok(isClassRoom(room("class", true)));
   assert.ok(!isClassRoom(room("class")));
   assert.ok(!isClassRoom(room("friends", true)));
 });
 
-test("a room with values in it gets a way back in its turn", () => {
+test("going back from a room that holds data remembers that room in turn", () => {
   openNewRoom(room("yesterday"));
   goBack(leftRoom(room("today"))!, room("today"), true);
   assert.equal(leftRoom(room("yesterday"))?.name, "today");

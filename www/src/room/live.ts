@@ -5,7 +5,7 @@
 
 import type { MessageEvent, State } from "../client/api";
 import type { Client } from "../client/client";
-import { keepNames } from "../ui/dom";
+import { registerServerNames } from "../ui/dom";
 
 /**
  * If more than floodEntries entries arrive between two frames, the next frame waits floodGap milliseconds, which leaves
@@ -93,7 +93,7 @@ class Live {
   #receive(state: State): void {
     this.state = state;
     const names = [state.name, state.room.name, ...state.members.map((member) => member.name)].join("\n");
-    if (names !== this.#names) keepNames((this.#names = names).split("\n"));
+    if (names !== this.#names) registerServerNames((this.#names = names).split("\n"));
     this.at = performance.now();
     if (!document.hidden) this.#drawLater();
     else if (!this.#drawn) void this.#draw();

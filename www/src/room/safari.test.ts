@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { evictsStorage } from "./safari";
 
-test("only Safari forgets, and not what is on the Home Screen", () => {
+test("only Safari evicts storage, except for Home Screen apps", () => {
   assert.equal(evictsStorage({ vendor: "Apple Computer, Inc." }), true); // also Chrome on an iPad
   assert.equal(evictsStorage({ vendor: "Apple Computer, Inc.", standalone: false }), true);
   assert.equal(evictsStorage({ vendor: "Apple Computer, Inc.", standalone: true }), false);

@@ -13,7 +13,7 @@ export function toLink(bytes: Uint8Array): string {
 }
 
 /** Decodes the result of toBase64 or toLink. Throws on any other text. */
-export function fromText(text: string): Uint8Array<ArrayBuffer> {
+export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (letter) => letter.charCodeAt(0));
 }
 

@@ -1,4 +1,4 @@
-// The clipboard. It also works on pages over plain http.
+// Copies text to the clipboard, even on pages served over plain HTTP.
 
 import { h } from "./dom";
 

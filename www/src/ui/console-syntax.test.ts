@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findServer, lookalike, parse, splitWords } from "./console-syntax";
+import { findServer, matchNormalized, parse, splitWords } from "./console-syntax";
 
 test("a slash before a command is ignored", () => {
   assert.deepEqual(parse("/get a"), { name: "get", key: "a" });
@@ -18,7 +18,7 @@ test("spaces separate words, but not inside quotes", () => {
   assert.throws(() => splitWords(`put a "b`), /not closed/);
 });
 
-test("every command is understood", () => {
+test("every command parses", () => {
   assert.deepEqual(parse("put k v"), { name: "put", key: "k", value: "v" });
   assert.deepEqual(parse("GET k"), { name: "get", key: "k" });
   assert.deepEqual(parse("cas k old new"), { name: "cas", key: "k", old: "old", value: "new" });
@@ -60,7 +60,7 @@ test("a server is found by name or by the start of its id", () => {
   assert.throws(() => findServer(servers, ""), /no server/);
 });
 
-test("the quotes of phones and slides are quotes", () => {
+test("typographic quotes work as quotes", () => {
   const value = (text: string) => (parse(`put k ${text}`) as { value: string }).value;
   for (const quoted of [
     "“bright green”",
@@ -94,15 +94,15 @@ test("an apostrophe is part of its word", () => {
   assert.throws(() => splitWords("put a “b"), /a quote “ is not closed/);
 });
 
-test("wide letters and spaces of a Japanese keyboard are understood", () => {
+test("full-width letters and spaces from a Japanese keyboard are accepted", () => {
   assert.deepEqual(parse("ｐｕｔ\u3000色\u3000緑"), { name: "put", key: "色", value: "緑" });
 });
 
-test("a letter with an accent is the same, however it was typed", () => {
+test("accented letters match regardless of their Unicode normalization", () => {
   const composed = "caf\u00e9",
     decomposed = "cafe\u0301";
-  assert.equal(lookalike(decomposed, []), composed);
-  assert.equal(lookalike(composed, ["a", decomposed]), decomposed);
-  assert.equal(lookalike(decomposed, [composed, decomposed]), decomposed);
-  assert.equal(lookalike("a", ["b"]), "a");
+  assert.equal(matchNormalized(decomposed, []), composed);
+  assert.equal(matchNormalized(composed, ["a", decomposed]), decomposed);
+  assert.equal(matchNormalized(decomposed, [composed, decomposed]), decomposed);
+  assert.equal(matchNormalized("a", ["b"]), "a");
 });

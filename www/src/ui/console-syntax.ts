@@ -158,7 +158,7 @@ export function findServer<S extends { id: string; name: string }>(servers: read
 
 /** Returns the string in `known` that equals `typed` after Unicode normalization, or else `typed`. Keyboards and
  * systems differ in how they encode accented letters. */
-export function lookalike(typed: string, known: Iterable<string>): string {
+export function matchNormalized(typed: string, known: Iterable<string>): string {
   const composed = typed.normalize("NFC");
   let found: string | undefined;
   for (const text of known) {

@@ -44,7 +44,7 @@ export function stepAt(plan: Plan, now: number): Step {
 }
 
 /** Tells students what they can see now, later and never. Returns "" if nothing is withheld. */
-export function planWords(plan: Plan, now: number): string {
+export function describePlan(plan: Plan, now: number): string {
   let at = steps.indexOf(stepAt(plan, now)) + 1;
   if (at === steps.length) return "";
   const gives = (from: number, to: number) =>
@@ -74,7 +74,7 @@ export function openStep(): Step {
   return stepAt(...present());
 }
 export function openWords(): string {
-  return planWords(...present());
+  return describePlan(...present());
 }
 
 /** Reports whether a level is revealed to students now. */

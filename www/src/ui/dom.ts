@@ -13,7 +13,7 @@ const untranslatableTags = new Set(["code", "kbd", "pre"]);
 let names: RegExp | undefined;
 
 /** Registers the server names, so that text written from now on protects them from translation. */
-export function keepNames(all: readonly string[]): void {
+export function registerServerNames(all: readonly string[]): void {
   const known = all.filter((name) => name !== "").map((name) => name.replace(/[^\w ]/g, "\\$&"));
   names =
     known.length > 0
@@ -186,7 +186,7 @@ export function onKey(
 }
 
 /** Returns a text with "tap" in place of "click" on a touch screen. */
-export function byHand(text: string): string {
+export function adaptToTouch(text: string): string {
   return matchMedia("(pointer: coarse)").matches
     ? text.replace(/\bClick\b/g, "Tap").replace(/\bclick\b/g, "tap")
     : text;

@@ -104,7 +104,7 @@ function state(more: Partial<State> = {}): State {
   };
 }
 
-test("a link, in words", () => {
+test("linkText describes a link's state and transport", () => {
   assert.equal(linkText(member("a", "heron")), "connected by WebRTC");
   assert.equal(
     linkText(member("a", "heron", { transport: "broadcast" })),
@@ -116,7 +116,7 @@ test("a link, in words", () => {
   assert.equal(linkText(member("a", "heron", { link: "self", transport: "" })), "this tab");
 });
 
-test("all is well, in words", () => {
+test("healthyStatus gives the number of servers and the leader", () => {
   assert.equal(healthyStatus(state()), "3 servers, heron leads.");
   assert.equal(healthyStatus(state({ leader: "b2", role: "leader" })), "3 servers, this tab leads.");
   assert.equal(healthyStatus(state({ leader: "", role: "candidate" })), "3 servers, no leader known yet.");
@@ -140,7 +140,7 @@ test("all is well, in words", () => {
   );
 });
 
-/** What the page says of a cluster, and what must be so when it says it. */
+/** The status sentences about a cluster, each with the condition that must hold when it is shown. */
 const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => boolean][] = [
   [/^Looking for the room's other servers\./, (s, reached) => s.role === "joining" || reached.length < 2],
   [/^3 servers(?=[,.])/, (_, reached) => reached.length === 3],
@@ -167,7 +167,7 @@ const claims: readonly [says: RegExp, isTrue: (s: State, reached: Member[]) => b
   [/^All changes here are committed\./, (s) => s.lastIndex === s.commitIndex],
 ];
 
-test("each sentence about a cluster is true when it is said, and each is said at times", () => {
+test("each status sentence is shown only when it is true, and is shown for some state", () => {
   const said = new Set<RegExp>();
   const each = <T>(...values: T[]) => values;
   for (const role of each<State["role"]>("joining", "learner", "standby", "follower", "leader"))
@@ -210,7 +210,7 @@ test("each sentence about a cluster is true when it is said, and each is said at
   );
 });
 
-test("servers of closed tabs run in another tab", () => {
+test("the server of a closed tab is labeled with its host tab", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const back = state({ members: [{ ...lynx, host: "b2" }, otter, { ...heron, host: "b2" }] });
   assert.deepEqual(
@@ -222,7 +222,7 @@ test("servers of closed tabs run in another tab", () => {
   assert.equal(healthyStatus(back), "3 servers, 3 in this tab, heron leads.");
 });
 
-test("people who come back hear whose servers these are", () => {
+test("a returning user is told that the servers are their own", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const now = new Date(2026, 11, 20, 9),
     lastOpened = new Date(2026, 11, 19, 17, 32).getTime();
@@ -239,7 +239,7 @@ test("people who come back hear whose servers these are", () => {
   assert.equal(welcomeBackText({ ...back, members: [lynx, otter] }, now), "", "another tab is open");
 });
 
-test("a leader on the other side of a cut does not lead here", () => {
+test("a leader across a partition is not reported as this server's leader", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   const cut = state({
     quorum: { alive: 2, needed: 2, voters: 3 },
@@ -253,12 +253,12 @@ test("a leader on the other side of a cut does not lead here", () => {
   );
 });
 
-test("a guest sees that the room was made elsewhere", () => {
+test("a guest sees that the room was created elsewhere", () => {
   assert.equal(roomText(state()), "room meadow");
   assert.equal(roomText(state({ room: { name: "meadow", link: "", guest: true } })), "guest in room meadow");
 });
 
-test("the words for a new link name the servers that are away", () => {
+test("the warning about a new link names the offline servers", () => {
   const [lynx, otter, heron] = state().members as [Member, Member, Member];
   assert.equal(
     newLinkText(state()),
@@ -271,7 +271,7 @@ test("the words for a new link name the servers that are away", () => {
   assert.match(away, /rejoin\. Away: lynx\. Send their owners the new link/);
 });
 
-test("how many servers there are", () => {
+test("serversText gives the connected voters and the quorum", () => {
   assert.equal(serversText(state()), "3 of 3 connected, 2 needed");
   assert.equal(
     serversText(state({ role: "stopped", quorum: { alive: 0, needed: 2, voters: 3 } })),
@@ -280,7 +280,7 @@ test("how many servers there are", () => {
   assert.equal(serversText(state({ role: "joining", quorum: { alive: 0, needed: 0, voters: 0 } })), "no cluster yet");
 });
 
-test("the progress of replication, in words", () => {
+test("replicationText describes the progress of replication", () => {
   assert.equal(replicationText(state()), "All changes here are committed.");
   assert.equal(replicationText(state({ lastIndex: 10 })), "1 entry not known to be committed yet.");
   assert.equal(
@@ -302,7 +302,7 @@ test("the progress of replication, in words", () => {
   );
 });
 
-test("a change of members and of the leader, in words", () => {
+test("replicationText reports membership changes and leadership transfers", () => {
   const configuration = {
     ...state().configuration,
     outgoing: ["a1", "b2"],
@@ -312,7 +312,7 @@ test("a change of members and of the leader, in words", () => {
   assert.equal(replicationText(state({ configuration, transfer: "c3" })), "Leadership is being handed to lynx.");
 });
 
-test("how a member's log is brought up to date", () => {
+test("progressText describes how a member is catching up", () => {
   const progress = {
     state: "snapshot" as const,
     inflight: 0,
@@ -340,7 +340,7 @@ test("how a member's log is brought up to date", () => {
   );
 });
 
-test("how far a member's log is, and how old that is", () => {
+test("a member's log length is shown, with the age of a stale report", () => {
   assert.equal(logText(member("c3", "lynx")), "log 9");
   assert.equal(logText(member("c3", "lynx", { lastIndex: 1200 })), "log 1,200");
   assert.equal(logText(member("c3", "lynx", { ageMs: null })), "");
@@ -352,7 +352,7 @@ test("how far a member's log is, and how old that is", () => {
   assert.equal(membersOf(state({ members: [] }))[0]!.lastIndex, 9);
 });
 
-test("removal, votes and the snapshot, in words", () => {
+test("pending removals, votes and snapshots are described", () => {
   assert.equal(removalText(member("c3", "lynx")), "");
   assert.equal(removalText(member("c3", "lynx", { removalMs: 12_001 })), "removed in 13 s");
   assert.equal(removalText(member("c3", "lynx", { removalMs: 0 })), "being removed");
@@ -378,7 +378,7 @@ test("removal, votes and the snapshot, in words", () => {
   assert.equal(formatThousands(1234567), "1,234,567");
 });
 
-test("members are in the same order on every tab, this server among them", () => {
+test("members, including this server, are in the same order in every tab", () => {
   assert.deepEqual(
     membersOf(state()).map((m) => m.id),
     ["a1", "b2", "c3"],
@@ -390,7 +390,7 @@ test("members are in the same order on every tab, this server among them", () =>
   );
 });
 
-test("a server that cannot be reached is shown as away, and an unknown server by its id", () => {
+test("an unreachable server is shown as away, and an unknown server by its id", () => {
   assert.equal(standing(member("c3", "lynx", { role: "leader", reachable: false })), "away");
   assert.equal(standing(member("b2", "otter", { role: "stopped", self: true, reachable: false })), "stopped");
   assert.equal(nameOf(state(), "a1"), "heron");
@@ -404,7 +404,7 @@ test("numbers have units and plurals", () => {
   assert.equal(count(2, "entry", "entries"), "2 entries");
 });
 
-test("what a lesson has changed, in words", () => {
+test("teachingText lists the settings that a lesson has changed", () => {
   const normal = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
   assert.equal(teachingText(normal), "");
   assert.equal(
@@ -416,7 +416,7 @@ test("what a lesson has changed, in words", () => {
   assert.equal(standing(member("a1", "fox", { role: "leader", reachable: false, blocked: true, stale: true })), "away");
 });
 
-test("the line of a working room counts those that stand by", () => {
+test("healthyStatus counts reachable standbys, and says how many servers vote", () => {
   const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
   const members = [...state().members, standby("d4", true), standby("e5", false)];
   assert.equal(healthyStatus(state({ members })), "4 servers (3 vote), heron leads.");

@@ -134,7 +134,7 @@ export function duration(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** Returns how much of a snapshot has arrived, in per cent. */
+/** Returns the percentage of a snapshot that has arrived. */
 export function snapshotShare(progress: Progress): number {
   return progress.snapshotSize > 0 ? Math.floor((100 * progress.snapshotReceived) / progress.snapshotSize) : 0;
 }
@@ -155,7 +155,7 @@ export function progressText(member: Member, state: State): string {
   }
 }
 
-/** Returns the length of a member's log in few words; empty if it is not known. */
+/** Returns a short label for the length of a member's log, or "" if it is unknown. */
 export function logText(member: Member): string {
   return member.ageMs === null ? "" : `log ${formatThousands(member.lastIndex)}`;
 }

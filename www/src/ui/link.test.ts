@@ -4,7 +4,7 @@ import { test } from "node:test";
 import forms from "../../../raft/util/input/testdata/links.json";
 import { linkFields } from "./link";
 
-test("an address has its fields, however the link was copied", () => {
+test("a link's fields are parsed, however the link was copied", () => {
   const page = "http://localhost:8080/learn/",
     fields = "lesson=3&s=ab-Cd_eF0123&at=512.345";
   const opened = forms.filter((form) => form.startsWith("{page}#"));

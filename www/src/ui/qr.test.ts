@@ -34,7 +34,7 @@ const read = `
 .............................
 .............................`;
 
-test("a text becomes its QR code, with a margin", () => {
+test("a text is encoded as a QR code with a margin", () => {
   const { path, size } = qrPath("tabraft");
   const rows = Array.from({ length: size }, () => new Array<string>(size).fill("."));
   for (const [, x, y, width] of path.matchAll(/M(\d+) (\d+)h(\d+)v1h-\3z/g))

@@ -21,7 +21,7 @@ export function signalAddress(): string {
 
 /** Returns variants of a link that other devices can open. A page on localhost asks its server for the machine's
  * network addresses, of which there may be none. */
-export async function forOthers(link: URL): Promise<string[]> {
+export async function shareableLinks(link: URL): Promise<string[]> {
   if (!/^(localhost|127\..*|\[::1\])$/.test(link.hostname)) return [link.href];
   try {
     const answer = await fetch(at("addresses"));

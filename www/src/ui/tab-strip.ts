@@ -18,11 +18,11 @@ export function showInTabStrip(state: { name: string; role: Role; term: number; 
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   if (!icon) return;
   icon.type = "image/svg+xml";
-  icon.href = `data:image/svg+xml,${encodeURIComponent(drawIcon(state.role, colourOf(state.term)))}`;
+  icon.href = `data:image/svg+xml,${encodeURIComponent(drawIcon(state.role, colorOf(state.term)))}`;
 }
 
-/** Returns a term's colour from the style sheet. */
-function colourOf(term: number): string {
+/** Returns a term's color from the style sheet. */
+function colorOf(term: number): string {
   const probe = h("i", { "data-tint": term % 6 });
   probe.style.color = "var(--term)";
   document.body.append(probe);
@@ -32,7 +32,7 @@ function colourOf(term: number): string {
 }
 
 /** Draws the icon like the server on the ring: solid for the leader, gray for a stopped server. */
-function drawIcon(role: Role, colour: string): string {
+function drawIcon(role: Role, color: string): string {
   const inside =
     role === "leader"
       ? '<path d="M16 6.5l2.9 6.2 6.6.8-4.9 4.6 1.3 6.6-5.9-3.3-5.9 3.3 1.3-6.6-4.9-4.6 6.6-.8z" fill="#fff"/>'
@@ -40,6 +40,6 @@ function drawIcon(role: Role, colour: string): string {
         ? '<path d="M10.5 10.5l11 11m0-11l-11 11" stroke="#fff" stroke-width="3.5"/>'
         : '<circle cx="16" cy="16" r="9" fill="#fff"/>';
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><circle cx="16" cy="16" r="15" fill="${
-    role === "stopped" ? "#7a8694" : colour
+    role === "stopped" ? "#7a8694" : color
   }"/>${inside}</svg>`;
 }

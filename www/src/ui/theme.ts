@@ -1,4 +1,4 @@
-// The theme: light, dark, or that of the system. This browser remembers the choice.
+// The theme: light, dark, or the system's. The browser remembers the choice.
 
 import { remember, remembered } from "../client/web-storage";
 

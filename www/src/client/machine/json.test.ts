@@ -5,7 +5,7 @@ import { findReferences, parseState } from "./references";
 
 const depth = (value: unknown): number => (isObject(value) ? 1 + Math.max(0, ...Object.values(value).map(depth)) : 0);
 
-// All pages must reject the same actions, so the measures must not depend on how a page has reached a state.
+// All pages must reject the same actions, so a state's size and depth must not depend on how a page reached it.
 test("the size and depth of a state are exact after any changes, and after loading", () => {
   let seed = 1;
   const pick = (n: number) => Math.floor(((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32) * n);

@@ -25,9 +25,9 @@ export interface Entry {
   actions: unknown[];
 }
 
-/** What a page tells the others besides its actions. With the rest of the header, they must fit into 536 bytes. */
+/** Metadata that a page sends with its actions. It must fit into 536 bytes, together with the rest of the header. */
 export interface Notes {
-  /** The actions of an earlier entry of this page that it has rejected: see rejections.ts. */
+  /** The page's own actions that it rejected in an earlier entry: see rejections.ts. */
   rejected?: Rejected | undefined;
   /** Devices that no longer have the machine open. */
   departed?: Arrival[] | undefined;
@@ -166,8 +166,8 @@ export class Log {
   }
 
   /**
-   * Returns the command that replaces a snapshot by a tombstone. Entries keep their numbers, so that no page can take
-   * the entries of a later machine with this name for those of its own. The command works in a full store, because it
+   * Returns the command that replaces a snapshot by a tombstone. Entries keep their numbers, so that no page mistakes
+   * the entries of a later machine with the same name for this one's. The command works in a full store, because it
    * also deletes a part.
    */
   tombstone(snapshot: string, at: number): Update {

@@ -22,7 +22,7 @@ interface InFlightEntry<S> {
   at?: number;
 }
 
-/** What an outbox needs from its machine. */
+/** The operations of a machine that its outbox uses. */
 export interface Sender {
   /** Adds an entry to the log, and resolves to its number. */
   append(token: string, actions: string[], notes: Notes): Promise<number>;
@@ -30,7 +30,7 @@ export interface Sender {
   notes(): Notes | undefined;
   /** Rejects if the cluster cannot execute commands. */
   probe(): Promise<unknown>;
-  /** Is called when nothing is left to send. */
+  /** Called when nothing is left to send. */
   idle(): void;
 }
 
@@ -50,7 +50,7 @@ export class Outbox<S> {
   /** The number of the last entry that the replica has applied or skipped, or -1 before it has loaded a snapshot. */
   #position = -1;
   #isProbing = false;
-  /** True for a while after a failure. Notes do not cause an entry then. */
+  /** True for a while after a failure. During that time, notes are sent only together with actions. */
   #isBackingOff = false;
 
   constructor(private sender: Sender) {}
@@ -78,7 +78,7 @@ export class Outbox<S> {
     });
   }
 
-  /** Reports whether this outbox has sent an entry. It may have given up on it. */
+  /** Reports whether this outbox has sent a given entry, even if it has stopped waiting for the result. */
   hasSent(token: string): boolean {
     return token.startsWith(this.#token);
   }
@@ -87,7 +87,7 @@ export class Outbox<S> {
     return this.#sent?.token === token;
   }
 
-  /** Settles the actions of the entry in flight. Outcomes before theirs belong to an arrival or to departures. */
+  /** Settles the actions of the entry in flight. Any earlier outcomes belong to an arrival or to departures. */
   settle(outcomes: Outcome<S>[]): void {
     const actions = this.#take();
     outcomes.forEach((outcome, i) => {

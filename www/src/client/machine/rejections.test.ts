@@ -3,14 +3,14 @@ import { test } from "node:test";
 import type { Rejected } from "./log";
 import { Rejections } from "./rejections";
 
-/** Records entry number `at`, whose outcomes have an "x" for each rejected action. */
+/** Records entry number `at`. In the outcomes, "x" marks a rejected action. */
 function record(page: Rejections<null>, at: number, outcomes: string, isOwn: boolean, rejected?: Rejected): void {
   const entry = { version: 1, by: "", token: "", actions: [], notes: { device: "", rejected } };
   const results = [...outcomes].map((letter) => (letter === "x" ? { error: new Error() } : { state: null }));
   page.record({ at: at - 1, seq: 0, state: null }, entry, results, isOwn);
 }
 
-test("a page may store its state unless it was the first to reject an action that the author applied", () => {
+test("a page may write a snapshot unless its first difference from the author is a rejection", () => {
   const all = Array.from({ length: 16 }, (_, n) => n.toString(2).padStart(4, "0").replaceAll("1", "x"));
   for (const theirs of all) {
     for (const mine of all) {
@@ -24,7 +24,7 @@ test("a page may store its state unless it was the first to reject an action tha
   }
 });
 
-test("a note stays due until an entry has carried it", () => {
+test("a note stays pending until a log entry contains it", () => {
   const author = new Rejections<null>();
   record(author, 1, "x", true); // an entry that was reported as uncertain
   const note = author.unreported!;

@@ -3,7 +3,7 @@
 //
 // So a page that rejects an action of its own says so in its next entry. Until that note confirms a rejection, the
 // other pages write no snapshot that includes it. If a page has applied an action that its author has rejected, it
-// writes a snapshot at once. Either way, the state with the action becomes the room's, and the odd page stops.
+// writes a snapshot at once. Either way, the state with the action becomes the room's, and the page that threw stops.
 
 import type { Entry, Position, Rejected } from "./log";
 import { mix, type Outcome } from "./rules";

@@ -131,10 +131,10 @@ export class Replica<S, A> {
     }
     this.#applyUpTo(Infinity);
     const { at, state } = this.now!,
-      isPaused = at < this.log.length; // by the announcement of a newer version
+      isPaused = at < this.log.length; // by a newer version's announcement
     this.outbox.advanceTo(at);
     this.owner.publish(state);
-    if (this.#isClosed) return; // by a subscriber
+    if (this.#isClosed) return; // a subscriber has closed it
     if (at > snapshot.at) this.#scheduleSnapshot(snapshot, isPaused);
     else if (!isPaused) this.#scheduler.cancel();
     else this.#scheduler.set(`withdraw ${at}`, withdrawAfter, () => this.owner.write(this.log.withdrawal()));
@@ -170,7 +170,8 @@ export class Replica<S, A> {
       mine = this.#history.get(at);
     [this.#checked, this.#stateSize, this.#tailSize, this.#seed] = [at, text.length, 0, seed];
     if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) throw this.#diverged(mine, seq);
-    // A page that cannot compare loads the snapshot, too, if its state rests on an unconfirmed rejection.
+    // A page that cannot compare the states also loads the snapshot, if its own state depends on an unconfirmed
+    // rejection.
     if (!mine && (this.rejections.beforeUnconfirmed ?? this.now ?? { at: -1 }).at < at) {
       const state = parseState(text, this.log.references(snapshot)) as S;
       if (!this.now) this.#warnOfNewFields(state);
@@ -198,12 +199,13 @@ export class Replica<S, A> {
       hasShrunk = size < this.#stateSize / 2,
       limit = Math.max(maxTail, size);
     if (rejections.beforeUnconfirmed?.at === at) {
-      // The rejection's author may have crashed before its note. The log must not grow forever, or block an upgrade.
+      // The author of the rejected action may have crashed before sending its note. That must not stop compaction or
+      // block an upgrade.
       if (!isPaused && this.#tailSize <= 2 * limit) this.#scheduler.cancel();
       else this.#scheduler.set(`unconfirmed ${at}`, takeOverAfter / 2, () => this.#store(this.now!));
       return;
     }
-    // The page that has dispatched goes first, and a page whose reducer has thrown goes last.
+    // The page that dispatched the action writes the snapshot first, and a page whose reducer threw writes it last.
     const turn = rejections.last ? 4 : this.#lastOwnEntry > at ? 1 : 3;
     const delay = Math.max(snapshotDelay, size / snapshotRate) * (turn + Math.random() / 2);
     const mustBeLatest = isPaused || rejections.contestedAt > at,

@@ -90,7 +90,7 @@ export function migrateState<S, A>(rules: Rules<S, A>, text: string, references:
   const { migrate } = rules,
     run = (old: unknown) => checkLimits(checkState("migrate", migrate(old, from)));
   if (references.length > 0) {
-    // migrate may modify its argument, and would then modify a shared object twice. Such a migrate gets plain JSON.
+    // migrate may mutate its argument, which would change a shared object twice. In that case it gets plain JSON.
     try {
       const old = parseState(text, references, () => {}),
         state = run(old);

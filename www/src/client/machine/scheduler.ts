@@ -54,6 +54,6 @@ export class Scheduler {
       }
     }
     this.#isWriting = false;
-    this.done(); // this reschedules the same write only after a failure, since the log may not show a success yet
+    this.done(); // reschedules the write only after a failure, since a success may not be in the log yet
   }
 }

@@ -113,7 +113,8 @@ class PuzzleView {
     const steps = stepsOf(timeline);
     this.#proof = (timeline.events.at(-1) as Violation).proof!.map((place) => stepAt(steps, place)!);
     const notable = steps.filter((step) => !step.routine || this.#proof.includes(step));
-    const first = Math.max(0, notable.indexOf(this.#fault) - 4 - ((3 * index) % (suspectSteps - 4))); // varies by run
+    // The fault's position among the suspects differs between puzzles.
+    const first = Math.max(0, notable.indexOf(this.#fault) - 4 - ((3 * index) % (suspectSteps - 4)));
     const suspects = notable.slice(first, first + suspectSteps);
     this.#track = { timeline, steps, visible: new Set([...this.#proof, ...suspects]), tags: new Map() };
     const run = h("section", { class: "run", "aria-label": "The run" }, this.#trace.element, legend());

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { readProblems } from "./compiler";
 
-test("a problem has its place, and the indented lines after it", () => {
+test("a problem has its position, and includes the indented lines after it", () => {
   assert.deepEqual(
     readProblems("./raft.go:12:3: first\n\tmore\nclock/log.go:7: second\n", []).map(
       ({ file, line, column, message }) => [file, line, column, message],
@@ -24,7 +24,7 @@ test("a known compiler error gets an explanation", () => {
   );
 });
 
-test("a problem outside the student's files has no place", () => {
+test("a problem outside the student's files has no position", () => {
   assert.deepEqual(
     readProblems("main.go:8:35: undefined: student.Make", []).map((p) => [p.file, p.line]),
     [["", 0]],

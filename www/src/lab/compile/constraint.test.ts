@@ -5,7 +5,7 @@ import { isUsed } from "./constraint";
 
 const uses = (text: string, name = "raft.go") => isUsed({ name, text });
 
-test("a file belongs to the program, unless Go leaves it out", () => {
+test("a file is compiled unless a build constraint excludes it", () => {
   assert.ok(uses("package raft\n\n//go:build ignore\n"));
   assert.ok(uses("/*\npackage of mine\n*/\n\n// +build ignore\npackage raft\n")); // part of the package's comment
   assert.ok(!uses("package raft\n", "raft_test.go"));
@@ -22,7 +22,7 @@ test("a file belongs to the program, unless Go leaves it out", () => {
   }
 });
 
-test("a condition can have brackets", () => {
+test("a build constraint can have parentheses", () => {
   for (const [condition, want] of Object.entries({
     "js && wasm": true,
     "!js": false,

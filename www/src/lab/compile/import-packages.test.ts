@@ -3,7 +3,7 @@ import test from "node:test";
 
 import { importPackages, serviceIn } from "./packages";
 
-test("a service with shards may have its packages where the course has them", () => {
+test("the sharded service's imports follow the course's package layout", () => {
   const at = (path: string) => ({ path, sources: [] });
   const program =
     'import (\n\t"myraft/shardkv1"\n\tof "myraft/shardkv1/kvsrv1"\n\t"tabraft/raft/lab/harness/runner"\n)';

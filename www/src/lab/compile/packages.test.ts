@@ -11,7 +11,7 @@ const files = [
   { name: "unused/unused.go", text: "package unused\n" },
 ];
 
-test("a service is compiled after the Raft below it, and only if it is there", () => {
+test("a service is compiled after its Raft, and only if it is present", () => {
   const paths = (service: string) => packagesInOrder(files, service).map(({ path }) => path);
   assert.deepEqual(paths(serviceIn(files, ["kvraft1", "kvraft"])), [
     "myraft/clock",

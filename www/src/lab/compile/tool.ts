@@ -1,6 +1,6 @@
 // Runs Go's compiler, or its linker, many times in one instance. When the program is ready for its first
-// task, its memory is copied, and every task begins with this copy. So the program does not start anew each
-// time, and the linker has read the lab's packages before.
+// task, its memory is copied, and every task begins with this copy. So tasks skip the program's startup, and the linker
+// has already read the lab's packages.
 //
 // A program opens one of these files to say that it is ready, or that its task has ended. At the address
 // END it keeps the size of the memory that it uses:

@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { joinPrograms } from "./whole-program";
 
-test("a program calls the functions that were added to it", () => {
+test("a joined program calls the functions of the added module", () => {
   const begin = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, /* type */ 1, 5, 1, 0x60, 0, 1, 0x7f];
   const base = Uint8Array.from([
     ...begin,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fixCharacters } from "./characters";
 
-test("characters of other keyboards and of word processors become those of Go", () => {
+test("typographic and full-width characters are replaced with ASCII", () => {
   for (const [typed, right] of [
     ["ｒf．term ：= max（a，b）；", "rf.term := max(a,b);"],
     ["x。y【１】、z", "x.y[1],z"],
@@ -19,7 +19,7 @@ test("characters of other keyboards and of word processors become those of Go", 
     assert.equal(fixCharacters(typed!), right);
 });
 
-test("comments, texts and names stay as they are", () => {
+test("comments, strings and identifiers are unchanged", () => {
   for (const code of ["x := 1 // früher — “so”\n/* ；\n */", "`“”\n；`", '"“\\"；" + \'；\'', "größe, 票 := 1, 2", ""])
     assert.equal(fixCharacters(code), code);
 });

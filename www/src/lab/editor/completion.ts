@@ -36,7 +36,7 @@ export function completion(language: Language, file: string): cm.Extension {
       override: [cm.ifNotIn(["LineComment", "BlockComment", "String", "Rune", "Number"], source)],
       activateOnTypingDelay: 0,
       icons: false,
-      maxRenderedOptions: 20, // the list is drawn again for every key
+      maxRenderedOptions: 20, // the list is redrawn on every keystroke
     }),
   ];
 }

@@ -16,7 +16,7 @@ const packages = packagesByName([
   "tabraft/raft/lab/suite",
 ]);
 
-test("a package is found by its name", () => {
+test("a package's import path is found by its name", () => {
   assert.deepEqual(
     ["rand", "fmt", "labgob", "suite", "v2"].map((name) => packages.get(name)),
     ["math/rand", "fmt", "tabraft/raft/lab/labgob", undefined, undefined],
@@ -55,7 +55,7 @@ function added(text: string, path: string): string {
   return text.slice(0, at) + add + text.slice(at);
 }
 
-test("an import is added where gofmt would have it", () => {
+test("an import is inserted in gofmt's order", () => {
   const group = 'package raft\n\nimport (\n\t"bytes"\n\t"sync"\n\n\t"tabraft/raft/lab/labrpc"\n)\n\nfunc f() {}\n';
   assert.equal(added(group, "fmt"), group.replace('\t"sync"\n', '\t"fmt"\n\t"sync"\n'));
   assert.equal(added(group, "time"), group.replace('\t"sync"\n', '\t"sync"\n\t"time"\n'));

@@ -4,7 +4,7 @@ import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
 import type { Language, Signature } from "./language";
 
-/** Renders a doc comment. Its paragraphs are wrapped anew, but indented lines, such as examples, stay as they are. */
+/** Renders a doc comment. Paragraphs are rewrapped, but indented lines, such as examples, are preserved. */
 export function documentation(text: string): HTMLElement {
   return h(
     "div",
@@ -14,7 +14,7 @@ export function documentation(text: string): HTMLElement {
 }
 
 function tooltip(code: (string | Node)[], doc: string): { dom: HTMLElement } {
-  // The browser may not translate code, and a screen reader announces a status.
+  // Code must not be translated, and the status role makes screen readers announce it.
   const dom = h("div", { class: "about", role: "status" }, h("code", { translate: "no" }, ...code));
   if (doc) dom.append(documentation(doc));
   return { dom };

@@ -61,7 +61,7 @@ class Exam {
       ),
       this.#print,
     );
-    noteWork(""); // during an exam, the teacher's board must not report the student as stuck in a lesson
+    noteWork(""); // the board must not show the student as stuck in a lesson during an exam
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
@@ -94,7 +94,7 @@ class Exam {
     return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
   }
 
-  /** True once the solutions may be shown: after handing in and, in a class test, after the time is up. */
+  /** True once the solutions may be shown: after submitting and, in a class test, after the time is up. */
   get #showsSolutions(): boolean {
     return this.exam.done && (this.exam.test === "" || this.#left === 0);
   }

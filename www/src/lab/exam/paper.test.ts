@@ -37,7 +37,7 @@ test("an exam has one question of each kind", () => {
   );
 });
 
-test("the seats of a class test get different questions, and different wordings first", () => {
+test("students in a class test get different questions, preferably with different wording", () => {
   const pool = [..."aabc"].flatMap((text) => [question("votes", text), question("logs", text)]);
   for (const at of [0, 1, 2, 3]) {
     const papers = [0, 1, 2, 3, 4].map((seat) => chooseForSeat(pool, seat, { at, ends: 0 }));
@@ -47,7 +47,7 @@ test("the seats of a class test get different questions, and different wordings 
   }
 });
 
-test("a student's program cannot break the page with its questions", () => {
+test("malformed questions from a student's program are dropped", () => {
   const whole = question("votes", "?");
   const wrong = [
     null,
@@ -62,7 +62,7 @@ test("a student's program cannot break the page with its questions", () => {
   assert.deepEqual(readQuestions("nonsense"), []);
 });
 
-test("the teacher learns which kinds were answered rightly, and no more", () => {
+test("the teacher receives only which kinds of questions were answered correctly", () => {
   const questions = [question("votes", "?"), question("logs", "?")];
   const result = resultOf({ test: "5", own: true, done: true, questions, given: [1, null] });
   assert.deepEqual(result, { test: "5", done: true, right: { votes: true, logs: false }, open: ["logs"] });

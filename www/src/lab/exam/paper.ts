@@ -95,7 +95,7 @@ export function chooseForSeat(pool: readonly Question[], seat: number, test: Cla
  * other, apart from its last event (the message in question, which a longer timeline may omit). */
 export function runNumbers(questions: readonly Question[]): number[] {
   const texts = questions.map(({ story: timeline }) => JSON.stringify(timeline.events.slice(0, -1)).slice(0, -1));
-  const runs: string[] = []; // the longest story of each run so far
+  const runs: string[] = []; // the longest timeline of each run so far
   return texts.map((text) => {
     const known = runs.findIndex((run) => run.startsWith(text) || text.startsWith(run));
     if (known < 0) return runs.push(text);

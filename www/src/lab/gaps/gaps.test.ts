@@ -48,7 +48,7 @@ test("a gap counts as changed only if the code below its own comment differs", (
   );
 });
 
-test("a gap stays if somebody deletes its comment with the task", () => {
+test("a gap is still found after its comment is deleted", () => {
   const tidy = file("\tgrant := true", "\treturn true", "\tif votes < 2 {").map(({ name, text }) => ({
     name,
     text: text.replace(/.*GAP 1.*\n/, ""),
@@ -66,7 +66,7 @@ test("a gap stays if somebody deletes its comment with the task", () => {
   assert.deepEqual(new GapList(own, given, rules).gaps, []);
 });
 
-test("a broken rule points to a gap that is still open, and never to one after that of the failed test", () => {
+test("a violation is attributed to an unsolved gap, never to one after the failed test's gap", () => {
   const first = list("\tgrant := true", "\treturn true", "\tif votes < 2 {");
   assert.deepEqual(suspects(first, "InitialElection", "vote-refused"), [1]);
   assert.deepEqual(suspects(first, "ReElection", "vote-refused"), [2]);

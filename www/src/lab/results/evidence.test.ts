@@ -129,7 +129,7 @@ test("a finding is called broken only if harm was observed", () => {
   assert.deepEqual(states({ ...found, course: "failed", harm: "x" }), [], "both repeat the headline");
 });
 
-test("a service's fault has its own row, also if it precedes the servers' first events", () => {
+test("a service's fault has its own row, even if it precedes the servers' first events", () => {
   const note = { kind: "note", server: 0, by: "test" } as const;
   const duplicate = outcome("failed", [
     { at: 1, kind: "asked", operation: 0, client: 0, text: "append x a" },

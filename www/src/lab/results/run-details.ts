@@ -1,4 +1,4 @@
-// The inspector's sections about a run as a whole: the report and the output.
+// The inspector's sections about a whole run: its report and its output.
 
 import { h, say } from "../../ui/dom";
 import type { Outcome } from "../run/program";

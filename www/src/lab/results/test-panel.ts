@@ -213,7 +213,7 @@ export class TestPanel extends HTMLElement {
     }
     const { finding } = outcome;
     const [headline, reason] = failureVerdict(outcome);
-    // For a service, the rule of the gap at fault says more than that of an uncertain finding.
+    // For a service, the rule of the gap at fault is more informative than the rule of an uncertain finding.
     const gapRule = this.#gap && this.#model.gaps.ruleOf(this.#gap);
     const rule = outcome.kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
     const isRaft = service && finding?.certain && !finding.service;
@@ -279,7 +279,7 @@ export class TestPanel extends HTMLElement {
     gaps.go(number);
   }
 
-  /** Asks the page to copy a link that reproduces the run on display. */
+  /** Asks the page to copy a link that reproduces the displayed run. */
   #copyLink(): void {
     const { whatIf, showsShorter, shorter } = this.#investigation;
     const variant = this.#debugging ? (showsShorter ? shorter : whatIf)?.variant : undefined;

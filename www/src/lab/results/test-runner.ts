@@ -106,7 +106,7 @@ export class TestRunner extends HTMLElement {
       const contradicts = model.gaps.wrong && runs.selected?.state === "passed" && !debug.active;
       const previous = [...panels.values()].find(({ hidden }) => !hidden);
       for (const panel of panels.values()) panel.hidden = panel !== current || Boolean(contradicts);
-      if (previous !== current) previous?.draw(); // it ends its background runs
+      if (previous !== current) previous?.draw(); // this stops its background runs
       current?.draw();
       const run = debug.active ? (runs.selected?.shown?.story ?? runs.selected) : undefined;
       const isNew = run !== undefined && run !== debugged;

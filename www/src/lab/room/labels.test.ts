@@ -20,7 +20,7 @@ test("a rejected command is redirected only to a leader that can reach a majorit
   assert.match(refusal({ seats: [seat(2, false), seat(1, true), seat(2, true)], cuts: [] }, 0), /S2 is the leader/);
 });
 
-test("roles have their names", () => {
+test("numeric roles are shown with their names", () => {
   const seats = [seat(1, true), seat(1, false), seat(1, false, { candidate: true })];
   assert.deepEqual(seats.map(status), ["leader", "follower", "candidate"]);
   const raft = seat(1, true, { variables: { role: "2", me: "2" } }).digest!.raft!;

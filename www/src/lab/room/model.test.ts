@@ -18,8 +18,8 @@ const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], 
 
 const vacant: Seat = { up: false, ageMs: 0, digest: null };
 
-/** A room whose state has these seats. Its server answers as given. */
-function begin(
+/** Returns the model of a room with these seats, whose server gives the specified answers. */
+function setUp(
   seats: Seat[],
   {
     answer = () => "",
@@ -45,7 +45,7 @@ function begin(
     webRTC: true,
     ...parts,
   });
-  const learn = (news: Partial<RoomState> = {}) =>
+  const update = (news: Partial<RoomState> = {}) =>
     model.update({
       me: 0,
       seats,
@@ -59,24 +59,24 @@ function begin(
       ended: "",
       ...news,
     });
-  learn();
-  return { model, told, learn, server };
+  update();
+  return { model, told, update, server };
 }
 
 test("the advice follows a leader that is cut off, until the network is healed", () => {
-  const { model, told, learn } = begin([seat(2, true), seat(3, false), seat(3, true)]);
+  const { model, told, update } = setUp([seat(2, true), seat(3, false), seat(3, true)]);
   advise(model).action!.run();
   assert.deepEqual(told.splice(0), [
     ["cut", 2, 0, true],
     ["cut", 2, 1, true],
   ]);
   const cuts = model.state!.cuts;
-  learn({ cuts, seats: [seat(3, false), seat(3, false), seat(3, true)] });
+  update({ cuts, seats: [seat(3, false), seat(3, false), seat(3, true)] });
   assert.equal(
     advise(model).text,
     "S2 is cut off. The majority has no leader yet. S2 can still act as leader, but cannot commit.",
   );
-  learn({ cuts, seats: [seat(4, true), seat(4, false), seat(3, true)] });
+  update({ cuts, seats: [seat(4, true), seat(4, false), seat(3, true)] });
   assert.match(advise(model).text, /^S2 is cut off. S0 leads the majority in term 4\./);
   advise(model).action!.run();
   assert.deepEqual(told.splice(0), [
@@ -97,7 +97,7 @@ test("the advice asks for exactly as many servers as a majority needs", () => {
     [3, 2, 0],
     [5, 3, 0],
   ] as const) {
-    const { model } = begin(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant)));
+    const { model } = setUp(Array.from({ length: size }, (_, n) => (n < running ? seat(1, false) : vacant)));
     const advice = advise(model);
     assert.match(advice.text, missing > 0 ? new RegExp(`needs ${missing} more for a majority`) : /which is enough/);
     assert.equal(advice.action?.label, `Open a tab for S${running}`);
@@ -107,16 +107,17 @@ test("the advice asks for exactly as many servers as a majority needs", () => {
 test("rising terms are explained, with and without a fault", () => {
   const candidate = seat(9, false);
   candidate.digest!.raft!.candidate = true;
-  assert.match(advise(begin([candidate, vacant, vacant]).model).text, /term rises because S0 cannot win an election/);
-  const { model, learn } = begin([seat(1, true), seat(1, false), seat(1, false)]);
+  assert.match(advise(setUp([candidate, vacant, vacant]).model).text, /term rises because S0 cannot win an election/);
+  const { model, update } = setUp([seat(1, true), seat(1, false), seat(1, false)]);
   const unstable = [2, 3, 4, 5].map((term) => {
-    learn({ seats: [seat(term, true), seat(term, false), seat(term, false)] });
+    update({ seats: [seat(term, true), seat(term, false), seat(term, false)] });
     return advise(model).text.includes("Terms keep rising");
   });
   assert.deepEqual(unstable, [false, false, false, true]);
 });
 
-/** The seats of two groups of three. running lists the servers that run, and second the shards of group 2. */
+/** Returns the seats of two groups of three. `running` lists the running servers, and `second` the shards of group
+ * 2. */
 function sharded(running: number[], second: number[], next?: Configuration): Seat[] {
   const shards = Array.from({ length: 12 }, (_, n) => (second.includes(n) ? 2 : 1));
   const now = { number: 1, shards, joined: second.length > 0 ? [1, 2] : [1] };
@@ -138,7 +139,7 @@ function sharded(running: number[], second: number[], next?: Configuration): Sea
 const everyone = [0, 1, 2, 3, 4, 5];
 
 test("only the shards of a group without a majority are unavailable", () => {
-  const { model, learn } = begin(sharded([0, 1, 2, 4], [0, 1, 2, 7]));
+  const { model, update } = setUp(sharded([0, 1, 2, 4], [0, 1, 2, 7]));
   const blocked = () => model.sharding!.shards.filter(({ blockedBy }) => blockedBy).map(({ number }) => number);
   assert.deepEqual(blocked(), [0, 1, 2, 7]);
   assert.deepEqual(
@@ -149,7 +150,7 @@ test("only the shards of a group without a majority are unavailable", () => {
     advise(model).text,
     /^Group 2 has 1 of 3 servers running and needs 1 more for a majority. Shards 0, 1, 2 and 7 are unavailable\..* Restart S3 in/,
   );
-  learn({
+  update({
     seats: sharded(everyone, [5]),
     cuts: [
       [3, 4],
@@ -159,31 +160,31 @@ test("only the shards of a group without a majority are unavailable", () => {
   });
   assert.match(advise(model).text, /^Group 2 is partitioned, and no side has a majority. Shard 5 is unavailable/);
   const next = { number: 2, shards: Array.from({ length: 12 }, (_, n) => (n === 3 ? 2 : 1)), joined: [1, 2] };
-  learn({ seats: sharded([0, 1, 2, 3, 4], [], next) });
+  update({ seats: sharded([0, 1, 2, 3, 4], [], next) });
   assert.deepEqual([blocked(), model.sharding!.shards[3]!.to], [[], 2]);
-  learn({ seats: sharded([0, 1, 2, 3], [], next) });
+  update({ seats: sharded([0, 1, 2, 3], [], next) });
   assert.deepEqual(blocked(), [3]);
 });
 
 test("the shards stay on the page while S0, which stores the configuration, is down", () => {
-  const { model, learn, server } = begin(sharded(everyone, []));
+  const { model, update, server } = setUp(sharded(everyone, []));
   assert.equal(advise(model).action?.label, "Add group 2");
-  learn({ seats: sharded(everyone, [1]) });
+  update({ seats: sharded(everyone, [1]) });
   assert.equal(advise(model).action?.label, "Start writing");
   Object.assign(server, { runs: false, why: { line: "you crashed it", text: "" } });
-  learn({ seats: sharded([1, 2, 3, 4, 5], [1]) });
+  update({ seats: sharded([1, 2, 3, 4, 5], [1]) });
   assert.match(advise(model).text, /which is enough.* S0 also stores the configuration/);
   assert.deepEqual([model.sharding!.shards.length, advise(model).action?.label], [12, "Restart S0"]);
 });
 
 test("the console sends a command to the leader if this tab runs it", async () => {
-  const { server } = begin([], { answer: () => "index 1, term 1" });
-  const { model } = begin([seat(1, false), seat(1, true), seat(1, false)], { extras: new Map([[1, server]]) });
+  const { server } = setUp([], { answer: () => "index 1, term 1" });
+  const { model } = setUp([seat(1, false), seat(1, true), seat(1, false)], { extras: new Map([[1, server]]) });
   assert.equal(await model.execute("hello"), "index 1, term 1, at S1");
 });
 
-test("the operations of all clients stand in the order in which they began, after those that wait", () => {
-  const { model } = begin([
+test("operations of all clients are sorted by start time, with pending ones first", () => {
+  const { model } = setUp([
     seat(1, true, [
       { kind: "put", key: "x", value: "1", ageMs: 9000, waitedMs: 20, done: true },
       { kind: "append", key: "x", value: "3", ageMs: 5000, waitedMs: 5000, done: false },
@@ -200,13 +201,13 @@ test("the operations of all clients stand in the order in which they began, afte
   );
 });
 
-test("the console asks the student's Clerk, or Start of a Raft alone", async () => {
+test("the console calls the student's Clerk, or Start if there is no service", async () => {
   const asked: string[] = [];
   const answer = (word: string, command: string) => {
     asked.push(`${word} ${command}`);
     return word === "start" ? "" : JSON.stringify({ ...(JSON.parse(command) as ClientRequest), by: 1, waitedMs: 31 });
   };
-  const { model } = begin([seat(1, false, [])], { answer });
+  const { model } = setUp([seat(1, false, [])], { answer });
   assert.equal(await model.execute('put x "a b"'), 'x = "a b"  ·  31\u00a0ms, from S1');
   assert.deepEqual(asked, ['ask {"kind":"put","key":"x","value":"a b"}']);
   for (const [line, why] of [
@@ -217,12 +218,12 @@ test("the console asks the student's Clerk, or Start of a Raft alone", async () 
   ] as const) {
     await assert.rejects(model.execute(line), why);
   }
-  const alone = begin([seat(1, false), seat(1, true)], { answer });
+  const alone = setUp([seat(1, false), seat(1, true)], { answer });
   await assert.rejects(alone.model.execute("put x 1"), /rejected: S1 is the leader/);
   assert.equal(asked.at(-1), "start put x 1");
 });
 
-test("with shards the console also changes the configuration", async () => {
+test("with shards, the console can also change the configuration", async () => {
   const seats = [0, 1, 2, 3].map((n) => seat(1, n === 0, []));
   for (const { digest } of seats) {
     digest!.raft!.database!.shards = {
@@ -234,7 +235,7 @@ test("with shards the console also changes the configuration", async () => {
       latest: [],
     };
   }
-  const { model } = begin(seats, {
+  const { model } = setUp(seats, {
     answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as ClientRequest), by: -1, waitedMs: 200 }),
   });
   assert.equal(await model.execute("move 7 2"), "shard 7 moved to group 2  ·  200\u00a0ms");
@@ -253,7 +254,7 @@ test("with shards the console also changes the configuration", async () => {
 test("the continuous writer appends to its own key until it is stopped or its server ends", async () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   const values: string[] = [];
-  const { model } = begin([seat(1, true, [])], {
+  const { model } = setUp([seat(1, true, [])], {
     answer: (_, command) => {
       const { kind, key, value } = JSON.parse(command) as ClientRequest;
       values.push(`${kind} ${key}${value}`);
@@ -280,14 +281,14 @@ test("the continuous writer appends to its own key until it is stopped or its se
   mock.timers.reset();
 });
 
-test("the continuous writer says if one of its writes is lost or there twice", async () => {
+test("the continuous writer reports a lost or duplicated write", async () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   for (const [value, said] of [
     ["1 2 3 4 5 6 7 8 9 10", /^S0 is the leader/],
     ["1 2 3 4 5 6 8 9 10", /lost a write: appending 7 to S0/],
     ["1 2 3 3 4 5 6 7 8 9 10", /duplicate: 3 was appended to S0 once, but appears 2 times/],
   ] as const) {
-    const { model } = begin([seat(1, true, [])], {
+    const { model } = setUp([seat(1, true, [])], {
       answer: (_, command) => JSON.stringify({ ...(JSON.parse(command) as ClientRequest), value }),
     });
     const writes = model.toggleWriting();
@@ -305,16 +306,16 @@ test("the continuous writer says if one of its writes is lost or there twice", a
 });
 
 test("errors take precedence over advice", () => {
-  const { model, learn, server } = begin([seat(1, true), vacant], { signaling: false });
+  const { model, update, server } = setUp([seat(1, true), vacant], { signaling: false });
   assert.match(advise(model).text, /needs 1 more .* no signaling server/);
-  learn({ problem: "S0 and S1 are both leader in term 1" });
+  update({ problem: "S0 and S1 are both leader in term 1" });
   assert.deepEqual([advise(model).text, advise(model).tone], ["S0 and S1 are both leader in term 1", "failed"]);
   Object.assign(server, { runs: false, why: { line: "panic: index out of range", text: "" } });
   assert.deepEqual(
     [advise(model).text, advise(model).action?.label],
     ["S0 has stopped: panic: index out of range.", "Restart S0"],
   );
-  learn({ ended: "it is full" });
+  update({ ended: "it is full" });
   assert.match(advise(model).text, /could not join the room: it is full/);
   model.update({ text: "Reload the tab.", tone: "failed" });
   assert.equal(advise(model).text, "Reload the tab.");

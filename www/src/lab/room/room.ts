@@ -33,7 +33,7 @@ const fields = linkFields(location.hash);
 const isNew = location.hash === "" || location.hash.startsWith("#new"),
   awaitsEditor = fields.has("wait"),
   demo = fields.has("shards");
-/** The sessionStorage key for the room that this tab hosts, so that it still does after a reload. */
+/** The sessionStorage key for the room that this tab hosts, so that hosting survives a reload. */
 const hostKey = "tabraft/lab/host";
 /** The room's address after the #. */
 const roomId = () => location.hash.slice(1);

@@ -111,7 +111,7 @@ export interface Outcome {
   code?: Code;
   /** True once the run has been replayed for a recording, or if it cannot be. */
   located?: boolean;
-  /** How that replay went, unless it simply repeated the run. */
+  /** A note about the replay, if it did not reproduce the run exactly. */
   replay?: string;
 }
 
@@ -183,7 +183,7 @@ export interface RoomHooks {
   port: MessagePort;
   /** Receives all of the program's output so far. */
   printed(output: ProgramOutput): void;
-  /** Is called as soon as the program exits, before the cause is known. */
+  /** Called as soon as the program exits, before the cause is known. */
   ended(): void;
 }
 
@@ -231,13 +231,13 @@ export class Program {
     const refused = read<string>(end, "refused");
     if (refused) return { ...outcome, verdict: "skipped", untested: true, line: `could not be tested: ${refused}` };
     outcome.course = "failed";
-    // Nothing connects an earlier finding to the end of the program, so the report lists it apart.
+    // An earlier finding is not known to have caused the exit, so the report lists it separately.
     const finding = read<TestResult>(end, "finding")?.failure?.message;
     const apart = finding
       ? `  Other findings, for which the run shows no connection to the above:\n    ${finding}\n`
       : "";
     if (end.stopped) {
-      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // advice follows
+      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // the rest is advice
       const again = isOpen("seed")
         ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n  Again:    ${replay}\n`
         : "";

@@ -16,9 +16,9 @@ export interface BrokenRule {
   rule: string;
 }
 
-/** Random seeds are small enough to read aloud. Half of them are up to seedRange, and keep Go's order of goroutines.
- * The others, from firstDelayed on, randomize that order and add delays. The seeds in between are those of old links,
- * whose recorded replay can differ (see orderSeed in raft/lab/suite). */
+/** Random seeds are small enough to read aloud. Half of them are at most seedRange, and keep Go's goroutine scheduling
+ * order. The others, from firstDelayed on, randomize that order and add delays. The seeds in between are those of old
+ * links, whose recorded replay can differ (see orderSeed in raft/lab/suite). */
 const seedRange = 1_000_000,
   firstDelayed = 2_000_001;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next

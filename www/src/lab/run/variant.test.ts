@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readVariant, writeVariant } from "./variant";
 
-test("a link has the run and its changes", () => {
+test("a link encodes a run and its changed messages", () => {
   const changes = [
     { call: 12, reply: false, late: 4e8 },
     { call: 3, reply: true, lost: true },

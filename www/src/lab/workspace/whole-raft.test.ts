@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isWholeRaft } from "./whole-raft";
 
-test("a whole Raft in one file is told from one of its files", () => {
+test("a complete Raft in one file is distinguished from a single file of a Raft", () => {
   const make = "package raft\n\nfunc Make() {}\n",
     vote = "func (rf *Raft) vote() {}\n";
   const args = "type Args struct {\n}\n\nvar votes int\n";

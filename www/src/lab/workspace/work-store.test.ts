@@ -6,7 +6,7 @@ import { displacedService, whichChanged } from "./work-store";
 const files = (text: string) => [{ name: "raft.go", text: `${text}\n` }];
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
 
-test("the text that was changed since the page last saved goes on", () => {
+test("whichChanged tells whose text has changed since the page last saved", () => {
   const stored = (text: string, page: number) => ({ files: files(text), open: "", results: [], page });
   const known = { page: 1, text: archive("old") };
   assert.equal(whichChanged(archive("new"), known, stored("old", 1)), "mine");
@@ -14,11 +14,11 @@ test("the text that was changed since the page last saved goes on", () => {
   assert.equal(whichChanged(archive("old"), known, stored("other", 2)), "theirs");
   assert.equal(whichChanged(archive("new"), known, stored("other", 2)), "both");
   assert.equal(whichChanged(archive("same"), known, stored("same", 2)), "mine");
-  // The page has saved this, but was left before it knew.
+  // This page saved the text, but was unloaded before the save was confirmed.
   assert.equal(whichChanged(archive("new"), known, stored("between", 1)), "mine");
 });
 
-test("a service that an older page set aside is found, but not one that the student chose to replace", () => {
+test("a service that an older page set aside is recovered, unless the student chose to replace it", () => {
   const version = (why: string, folder: string) => ({
     at: 0,
     why,

@@ -29,7 +29,7 @@ export interface Work {
   replaced?: { at: number; words: string };
 }
 
-/** Returns another tab's work with this tab's place in it: the open file, the cursors, the gap and the test. */
+/** Returns another tab's work combined with this tab's position: the open file, the cursors, the gap and the test. */
 export function withPlaceOf(mine: Work, theirs: Work): Work {
   const unchanged = (file: EditedFile) => mine.files.find(({ name, text }) => name === file.name && text === file.text);
   return {

@@ -5,11 +5,11 @@ import example from "../../../../raft/lab/tool/submission/testdata/saved.json";
 import { inflate } from "../../ui/bytes";
 import { pack, writeArchive } from "./work";
 
-test("a saved Raft has all lines, also those that look like the name of a file", () => {
+test("a saved Raft keeps lines that look like txtar file markers", () => {
   assert.equal(writeArchive(example.files), example.saved);
 });
 
-test("a Raft without such lines is a plain txtar archive", () => {
+test("a Raft without such lines is saved as a plain txtar archive", () => {
   const files = [
     { name: "raft.go", text: "package raft\n\n// -- not a file --\n\\-- x --\n" },
     { name: "empty.go", text: "" },
@@ -17,7 +17,7 @@ test("a Raft without such lines is a plain txtar archive", () => {
   assert.equal(writeArchive(files), "-- raft.go --\npackage raft\n\n// -- not a file --\n\\-- x --\n-- empty.go --\n");
 });
 
-test("a link has the saved text, compressed", async () => {
+test("a link contains the saved text in compressed form", async () => {
   const packed = await pack(example.files);
   assert.match(packed, /^[\w-]+$/);
   const bytes = Uint8Array.from(Buffer.from(packed, "base64url"));

@@ -424,7 +424,7 @@ export class Workspace {
       if (notes.length > 0) this.say(words);
       return;
     }
-    // A service that does not fit the new Raft would keep it from compiling.
+    // A service that is incompatible with the new Raft would break the build.
     const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
     const remove = () =>
       void this.replace(

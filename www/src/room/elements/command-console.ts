@@ -1,7 +1,7 @@
 // <tabraft-console> is the command line of this tab's server.
 
 import type { Result } from "../../client/api";
-import { findServer, lookalike, parse, type ServerCommand } from "../../ui/console-syntax";
+import { findServer, matchNormalized, parse, type ServerCommand } from "../../ui/console-syntax";
 import { h } from "../../ui/dom";
 import { completeStep } from "../first-steps";
 import { live } from "../live";
@@ -53,10 +53,10 @@ export class CommandConsole extends CommandLine {
 async function withStoredSpelling(command: ServerCommand): Promise<ServerCommand> {
   if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
   const entries = (await live.api.entries().catch(() => ({}))) as Record<string, string>,
-    key = lookalike(command.key, Object.keys(entries)),
+    key = matchNormalized(command.key, Object.keys(entries)),
     value = entries[key];
   if (command.name !== "cas" || command.old === null || value === undefined) return { ...command, key };
-  return { ...command, key, old: lookalike(command.old, [value]) };
+  return { ...command, key, old: matchNormalized(command.old, [value]) };
 }
 
 /** Executes a command, and describes the result. */

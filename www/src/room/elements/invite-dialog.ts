@@ -5,7 +5,7 @@ import { hasWebRTC } from "../../client/peer-connection-host";
 import { button, dialog, h, say } from "../../ui/dom";
 import { qrCode } from "../../ui/qr";
 import { live } from "../live";
-import { forOthers, signalAddress } from "../../ui/site";
+import { shareableLinks, signalAddress } from "../../ui/site";
 import { newLinkText } from "../../ui/labels";
 
 export class InviteDialog extends HTMLElement {
@@ -60,7 +60,7 @@ export class InviteDialog extends HTMLElement {
   /** Opens the dialog for a link, whose host may be localhost. */
   async open(own: string): Promise<void> {
     this.#renew.open = false;
-    this.#renew.hidden = own !== live.state?.room.link; // a room of the lab keeps its link
+    this.#renew.hidden = own !== live.state?.room.link; // the link of a lab room cannot be renewed
     if (live.state) say(this.#consequence, newLinkText(live.state));
     say(this.#said, "");
     await this.#load(own);
@@ -69,7 +69,7 @@ export class InviteDialog extends HTMLElement {
 
   async #load(own: string): Promise<void> {
     this.#own = own;
-    const links = await forOthers(new URL(own, location.href));
+    const links = await shareableLinks(new URL(own, location.href));
     this.#addresses.replaceChildren(...links.map((link) => h("option", { value: link }, new URL(link).host)));
     this.#addresses.hidden = links.length < 2;
     this.#show(links[0] ?? own);

@@ -72,7 +72,7 @@ export class LessonGuide extends HTMLElement {
     this.#progress.acted = true;
     const name = step.act.label;
     say(this.#answer, "");
-    // Most answers come at once. If one takes longer, the page says so.
+    // Show a pending message only if the action does not finish immediately.
     const waiting = window.setTimeout(() => say(this.#answer, `${name}: no answer yet.`), 300);
     try {
       const result = (await step.act.run(api, state)) as Result | undefined;

@@ -24,7 +24,7 @@ const explanations: Readonly<Record<string, string>> = {
   noop: "A new leader appends an empty entry. Committing it also commits all earlier entries.",
   session: "A tab opens a session before its first write, so that a retried command takes effect only once.",
 };
-/** The number of colours for terms, which repeat. */
+/** The number of term colors, after which they repeat. */
 const termTints = 6;
 
 /** A row of the table. `final` is true if the entry was already committed when it was fetched, and so cannot change. */

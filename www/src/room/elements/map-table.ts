@@ -1,5 +1,5 @@
-// <tabraft-map> shows the key-value store as this server has applied it. Of a large store it shows the first keys in
-// alphabetical order.
+// <tabraft-map> shows the key-value store as this server has applied it. For a large store it shows only the first keys
+// in alphabetical order.
 
 import type { State } from "../../client/api";
 import type { Preview } from "../../client/client";

@@ -57,7 +57,7 @@ export class TeachingPanel extends HTMLElement {
     live.watch((state) => this.#draw(state));
   }
 
-  /** Opens or closes the tools. If a server's panel has their place, that panel closes and they open. */
+  /** Opens or closes the tools. If a server's panel occupies their place, it closes that panel and opens the tools. */
   toggle(): void {
     const details = document.querySelector<HTMLElement>("tabraft-details")!;
     this.hidden = !this.hidden && details.hidden;

@@ -5,7 +5,7 @@ import { realLessons, LessonProgress } from "./real";
 
 const normal: Teaching = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
 
-/** A cluster of three in which a leads in term 2, but for some changes. */
+/** Returns the state of a three-server cluster in which a leads term 2, with the given overrides. */
 function room(
   changes: Partial<Record<"a" | "b" | "c", Partial<Member>>> = {},
   teaching: Partial<Teaching> = {},
@@ -42,9 +42,9 @@ const nothing = { entries: {}, acted: false };
 const done = (lesson: number, step: number, now: State, then = room()) =>
   realLessons[lesson]!.steps[step]!.done(now, then, nothing);
 
-test("a step with a button is not done before somebody acts", () => {
+test("a step with a button is not complete before the user acts", () => {
   for (const [number, lesson] of Object.entries(realLessons)) {
-    // The room has three servers and no cut, so the steps with these buttons are done already.
+    // The room has three servers and no partition, so the steps with these buttons are already complete.
     const asked = lesson.steps.filter(
       (step) => step.act && !["Open another tab", "Heal the partition"].includes(step.act.label),
     );
@@ -56,14 +56,14 @@ test("a step with a button is not done before somebody acts", () => {
   }
 });
 
-test("two states that come together end one step, not two", async () => {
+test("two concurrent state updates advance only one step", async () => {
   const walk = new LessonProgress(realLessons[6]!.steps),
     entries = async () => ({});
   await Promise.all([walk.follow(room(), entries), walk.follow(room(), entries)]);
   assert.equal(walk.at, 1);
 });
 
-test("lesson 6 sees two leaders, and the end of the older one", () => {
+test("lesson 6 detects two leaders, and then the older one stepping down", () => {
   const cut = { checkQuorum: false, groups: [["a"], ["b", "c"]] };
   const far = { reachable: false, blocked: true };
   const deposed = room({ a: far, c: { role: "leader", term: 3, leader: "c" } }, cut);
@@ -83,19 +83,19 @@ test("lesson 6 sees two leaders, and the end of the older one", () => {
   );
 });
 
-test("lessons go on while a member is away", () => {
+test("lessons continue while a member is offline", () => {
   const away = room({ c: { reachable: false, leader: "" } });
   assert.equal(done(4, 0, away), false, "three tabs must be there");
   assert.equal(done(4, 4, away), true, "all who are there follow the leader");
 });
 
-test("lesson 12 ends when the new server only stands by", () => {
+test("lesson 12 completes when the new server becomes a standby", () => {
   const now = room({ c: { role: "standby", voter: false } });
   assert.equal(done(12, 2, { ...now, configuration: { ...now.configuration, learners: ["c"] } }), true);
   assert.equal(done(12, 2, room({ c: { role: "learner", voter: false } })), false);
 });
 
-test("a lesson needs three tabs, and not three servers in one tab", () => {
+test("a lesson requires three tabs, not three servers in one tab", () => {
   assert.equal(done(3, 0, room()), true);
   assert.equal(done(3, 0, room({ c: { host: "b" } })), false);
 });
