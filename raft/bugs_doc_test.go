@@ -10,10 +10,9 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// shippedBugs lists mistakes that other implementations of Raft shipped. tests are the tests that
-// would fail if we made the same mistake: functions, or transcripts in testdata (without .txt).
-// breaks is the consequence. go run ./raft/internal/mutation makes each mistake in a copy of the package,
-// and checks that these tests fail.
+// shippedBugs lists bugs that other Raft implementations have shipped. For each, tests names the test functions or
+// transcripts (in testdata, without .txt) that would catch it here, and breaks is its consequence. go run
+// ./raft/internal/mutation injects each bug into a copy of the package, and checks that these tests fail.
 var shippedBugs = []struct {
 	number int
 	bug    string

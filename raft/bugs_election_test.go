@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// bugs_election_test.go: mistakes in elections and pre-votes that real implementations shipped.
-// bugs_doc_test.go lists all of them.
+// bugs_election_test.go: bugs in elections and pre-votes that real implementations shipped. bugs_doc_test.go lists all
+// of them.
 
 // Bug 3: a server that steps down within a term keeps its vote.
 func TestBug03StepDownKeepsVote(t *testing.T) {
@@ -23,7 +23,7 @@ func TestBug03StepDownKeepsVote(t *testing.T) {
 	if !reply.Reject {
 		t.Fatal("it voted twice in term 2")
 	}
-	// So does a leader that steps down since it hears from no quorum.
+	// The same holds for a leader that steps down for lack of a quorum.
 	c = newCore(t, testConfig(), storedTerms(3, 1))
 	elect(t, c, 3)
 	stepDown(t, c)
@@ -32,7 +32,7 @@ func TestBug03StepDownKeepsVote(t *testing.T) {
 	}
 }
 
-// The vote of a term survives a restart.
+// A server's vote survives a restart.
 func TestVoteSurvivesRestart(t *testing.T) {
 	st := storedTerms(3, 1)
 	st.HardState = HardState{Term: 2, Vote: 3}
@@ -47,8 +47,8 @@ func TestVoteSurvivesRestart(t *testing.T) {
 	}
 }
 
-// Bug 4 in a term that is already durable: the vote alone causes a save, and the reply waits for
-// it. It also waits if a save of the term is in flight: that save does not have the vote.
+// Bug 4, in a term that is already durable: the vote alone triggers a save, and the reply waits for it. A save of the
+// term that is already in flight is not enough, because it lacks the vote.
 func TestBug04VoteInKnownTermWaitsForItsSave(t *testing.T) {
 	vote := Message{Type: RequestVote, From: 2, Term: 5, LogIndex: 1, LogTerm: 1}
 	st := storedTerms(3, 1)
@@ -132,7 +132,7 @@ func TestBug08FormerLeaderWinsAgain(t *testing.T) {
 	}
 }
 
-// Bug 9: pre-votes that arrive after the election start no other election.
+// Bug 9: pre-votes that arrive after the election do not start another one.
 func TestBug09LatePreVotes(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	step(t, c, Message{Type: RequestPreVoteReply, From: 3, Term: 2})
@@ -171,7 +171,7 @@ func TestBug11VoteOfHigherTerm(t *testing.T) {
 	}
 }
 
-// Bug 12: a server that is cut off keeps its term.
+// Bug 12: a server that is partitioned does not increase its term.
 func TestBug12IsolatedServerKeepsItsTerm(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for range 20 {

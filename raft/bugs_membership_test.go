@@ -6,11 +6,11 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// bugs_membership_test.go: mistakes in changes of members that real implementations shipped. Some
-// are tested in membership_test.go. bugs_doc_test.go lists all of them.
+// bugs_membership_test.go: bugs in membership changes that real implementations shipped. Some are tested in
+// membership_test.go. bugs_doc_test.go lists all of them.
 
-// Bug 17: a server also votes if it has no configuration, or one without itself. It may be a voter
-// by now.
+// Bug 17: a server votes even if it has no configuration, or one that lacks it, because it may have become a voter
+// since.
 func TestBug17NonMemberVotes(t *testing.T) {
 	notMember := storedTerms(3, 1)
 	notMember.Entries[0] = configuration(1, 1, Configuration{Voters: []ID{2, 3}})
@@ -38,9 +38,8 @@ func TestBug18LearnerIgnoresTimeoutNow(t *testing.T) {
 	}
 }
 
-// Bug 22: a leader steps down with the joint configuration in its log. When it leads again, it
-// leaves the joint configuration, although that is of an earlier term. The same holds for a new
-// leader that finds it already committed.
+// Bug 22: a leader steps down with a joint configuration in its log. When it is reelected, it leaves the joint
+// configuration even though that is from an earlier term. So does a new leader that finds it already committed.
 func TestBug22JointConfigurationOfEarlierTermIsLeft(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)
@@ -168,7 +167,7 @@ func TestBug26CampaignsUnderUnappliedChange(t *testing.T) {
 	st.Entries = append(st.Entries, configuration(2, 1, Configuration{Voters: []ID{1, 4, 5}, Outgoing: []ID{1, 2, 3}}),
 		configuration(3, 1, Configuration{Voters: []ID{1, 4, 5}}))
 	st.HardState.Commit = 3
-	c := newCore(t, testConfig(), st) // Ready has not handed anything out yet
+	c := newCore(t, testConfig(), st) // Ready has not returned any entries yet
 	c.Tick(c.NextDeadline())
 	asked := map[ID]bool{}
 	for _, m := range ofType(drain(t, c), RequestPreVote) {
@@ -211,16 +210,16 @@ func TestBug28SnapshotReplacesConfiguration(t *testing.T) {
 	if got := c.Configuration().String(); got != "voters(1)" || c.configurationIndex() != 5 {
 		t.Fatalf("%s of entry %d", got, c.configurationIndex())
 	}
-	// When these entries are cut off, the snapshot's configuration is in force.
+	// When these entries are truncated, the snapshot's configuration is in force.
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 3, LogIndex: 4, LogTerm: 2, Entries: []Entry{noop(5, 3)}})
 	if got := c.Configuration().String(); got != "voters(2 3 4)" {
 		t.Fatalf("%s after the cut", got)
 	}
 }
 
-// Bug 29: a change of members is in force once it is in the log. Here, waiting until it is applied
-// would stop the cluster for ever. Servers 2 and 3 are gone for good, and 4 and 5 took their
-// places. Only a leader elected under the new configuration can commit it.
+// Bug 29: a membership change takes effect as soon as it is in the log. Here, waiting until it is applied would block
+// the cluster forever. Servers 4 and 5 have replaced the lost servers 2 and 3, and only a leader elected under the new
+// configuration can commit that change.
 func TestBug29ChangeInForceWhenAppended(t *testing.T) {
 	st := storedTerms(3, 1)
 	st.Entries = append(st.Entries, configuration(2, 1, Configuration{Voters: []ID{1, 4, 5}, Outgoing: []ID{1, 2, 3}}),
@@ -276,8 +275,8 @@ func TestLearnersOutliveJointConfiguration(t *testing.T) {
 	}
 }
 
-// LeftOut distinguishes a removed server from a server that was never a member, also if it was a
-// member only in a snapshot.
+// LeftOut distinguishes a removed server from a server that was never a member, even if it was a member only in a
+// snapshot.
 func TestLeftOut(t *testing.T) {
 	others := Configuration{Voters: []ID{2, 3}}
 	c := newCore(t, testConfig(), Stored{})
@@ -309,8 +308,8 @@ func TestLeftOut(t *testing.T) {
 	}
 }
 
-// A leader lets server 1 in, and loses the leadership before this is committed. When the next leader
-// replaces that part of the log, server 1 was never a member.
+// A leader admits server 1, but is deposed before that commits. Once the next leader overwrites that entry, server 1
+// counts as never having been a member.
 func TestUndoneAdmissionIsNoRemoval(t *testing.T) {
 	others := Configuration{Voters: []ID{2, 3}}
 	snapshot := chunkOf(5, "five")

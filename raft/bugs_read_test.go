@@ -8,8 +8,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// bugs_read_test.go: mistakes in reads without log entries that real implementations shipped.
-// bugs_doc_test.go lists all of them.
+// bugs_read_test.go: bugs in linearizable reads that real implementations shipped. bugs_doc_test.go lists all of them.
 
 // answers is like drain, and also returns the answers to reads.
 func answers(t *testing.T, c *Core) (out []Message, reads []Read) {
@@ -96,7 +95,7 @@ func TestBug15RetriedReadIsNewRequest(t *testing.T) {
 		t.Fatal("the same ticket twice")
 	}
 	if out, reads := answers(t, c); len(reads) > 0 || len(out) > 0 {
-		t.Fatalf("%v, sent %v", reads, out) // the second read waits for the end of the open round
+		t.Fatalf("%v, sent %v", reads, out) // the second read waits for the current round to finish
 	}
 	out, reads := stepReads(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 3, Round: round})
 	if len(reads) != 1 || reads[0] != (Read{first, 2}) {
@@ -147,27 +146,27 @@ func withLease(t *testing.T) *Core {
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 2})
 	timeout(t, c)
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 2, Round: c.reads.round})
-	if !servedAtOnce(t, c) {
+	if !servedLocally(t, c) {
 		t.Fatal("no lease")
 	}
 	return c
 }
 
-// servedAtOnce reports whether a read is answered without messages from other servers.
-func servedAtOnce(t *testing.T, c *Core) bool {
+// servedLocally reports whether a read is served without any messages from other servers.
+func servedLocally(t *testing.T, c *Core) bool {
 	t.Helper()
 	ticket := ask(t, c)
 	_, reads := answers(t, c)
 	return len(reads) == 1 && reads[0] == (Read{ticket, c.commitIndex})
 }
 
-// Bug 16: a transfer ends the lease, since other servers vote for the target although they hear
-// from the leader. The lease does not return if the transfer fails: TimeoutNow may still arrive.
+// Bug 16: a transfer ends the lease, because other servers vote for the target even though they hear from the leader. A
+// failed transfer does not restore the lease, because TimeoutNow may still arrive.
 func TestBug16NoLeaseDuringTransfer(t *testing.T) {
 	c := withLease(t)
 	must.Succeed(t, c.Transfer(c.now, 2))
 	only(t, drain(t, c), TimeoutNow, 2)
-	if servedAtOnce(t, c) {
+	if servedLocally(t, c) {
 		t.Fatal("the lease is used while another server campaigns")
 	}
 	for c.transfer.target != None {
@@ -176,14 +175,14 @@ func TestBug16NoLeaseDuringTransfer(t *testing.T) {
 	}
 	timeout(t, c)
 	step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: 2, Round: c.reads.round})
-	if c.role != Leader || c.reads.leaseUntil <= c.now || servedAtOnce(t, c) {
+	if c.role != Leader || c.reads.leaseUntil <= c.now || servedLocally(t, c) {
 		t.Fatalf("a %s uses its lease, TimeoutNow may be on its way still", c.role)
 	}
-	// The lease holds while the target is only brought up to date.
+	// The lease holds while the target is still catching up.
 	c = withLease(t)
 	propose(t, c, []byte("x"))
 	must.Succeed(t, c.Transfer(c.now, 3))
-	if out := drain(t, c); len(ofType(out, TimeoutNow)) > 0 || !servedAtOnce(t, c) {
+	if out := drain(t, c); len(ofType(out, TimeoutNow)) > 0 || !servedLocally(t, c) {
 		t.Fatalf("%v", out)
 	}
 	// A leader that has handed over serves no reads.
@@ -194,7 +193,7 @@ func TestBug16NoLeaseDuringTransfer(t *testing.T) {
 	}
 }
 
-// A lease begins with the round, not with its answer, and lasts nine tenths of an election timeout.
+// A lease starts when the round is sent, not when it is answered, and lasts 90% of an election timeout.
 func TestLeaseBeginsWithRound(t *testing.T) {
 	c := withLease(t)
 	c.Tick(c.now + testTimeout - 1) // the old lease has ended
@@ -206,11 +205,11 @@ func TestLeaseBeginsWithRound(t *testing.T) {
 	c.setNow(began + 100*time.Millisecond)
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 2, Round: c.reads.round})
 	c.setNow(began + testTimeout*9/10 - 1)
-	if !servedAtOnce(t, c) {
+	if !servedLocally(t, c) {
 		t.Fatal("the lease is shorter")
 	}
 	c.setNow(began + testTimeout*9/10)
-	if servedAtOnce(t, c) {
+	if servedLocally(t, c) {
 		t.Fatal("the lease is longer")
 	}
 }
@@ -242,11 +241,11 @@ func TestFollowersRespectLease(t *testing.T) {
 	}
 }
 
-// The waiting reads of each follower are limited, and answered with the round's index. The leader's
-// own reads have room besides them, and are limited too.
+// Each follower's pending reads are limited, and are answered with the round's index. The leader's own reads have a
+// separate limit.
 func TestReadsOfFollowers(t *testing.T) {
 	c := lead(t, testConfig(), 3)
-	receive(t, c, Message{Type: ReadIndex, From: 9, Term: 2, Hint: 1}) // no member
+	receive(t, c, Message{Type: ReadIndex, From: 9, Term: 2, Hint: 1}) // not a member
 	for i := range uint64(maxReads + 10) {
 		receive(t, c, Message{Type: ReadIndex, From: 3, Term: 2, Hint: i})
 	}

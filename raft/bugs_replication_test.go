@@ -6,8 +6,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// bugs_replication_test.go: mistakes in replication and commitment that real implementations
-// shipped. bugs_doc_test.go lists all of them.
+// bugs_replication_test.go: bugs in replication and commitment that real implementations shipped. bugs_doc_test.go
+// lists all of them.
 
 // Bug 1, Figure 8: entries of an earlier term on a majority do not commit before an entry of the
 // leader's own term does.
@@ -33,15 +33,15 @@ func TestBug35RefusalIsNoMatch(t *testing.T) {
 	if p := c.peer(2); p.match != 0 || p.next != 4 {
 		t.Fatalf("match %d, next %d", p.match, p.next)
 	}
-	// A refusal that comes twice changes nothing either.
+	// A duplicate refusal changes nothing either.
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 3, Reject: true, LogIndex: 4, Hint: 1, LogTerm: 1})
 	if p := c.peer(2); p.match != 0 || p.next != 4 {
 		t.Fatalf("match %d, next %d", p.match, p.next)
 	}
 }
 
-// Bug 36: a late, shorter AppendEntries does not cut a log that matches, and its answer does not
-// lower matchIndex. It commits no entries beyond its own.
+// Bug 36: a late, shorter AppendEntries does not truncate a matching log or commit entries beyond its own, and its
+// reply does not lower matchIndex.
 func TestBug36LateShorterAppend(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	all := []Entry{noop(2, 2), noop(3, 2), noop(4, 2)}
@@ -57,8 +57,7 @@ func TestBug36LateShorterAppend(t *testing.T) {
 	}
 }
 
-// A follower may not commit entries beyond those that the message has compared, even if
-// leaderCommit is higher.
+// A follower may commit only up to the last entry that the message has verified, even if leaderCommit is higher.
 func TestCommitStopsWhereTheLogsAreKnownToMatch(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1, 2, 2, 2))
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 4, LogIndex: 1, LogTerm: 1, Commit: 4})
@@ -67,7 +66,7 @@ func TestCommitStopsWhereTheLogsAreKnownToMatch(t *testing.T) {
 	}
 }
 
-// Bugs 38 and 39: the counters of bytes return to zero.
+// Bugs 38 and 39: the byte counters return to zero.
 func TestBug38And39CountersReturnToZero(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxUncommittedBytes = 10 * (entryOverhead + 10)
@@ -91,7 +90,7 @@ func TestBug38And39CountersReturnToZero(t *testing.T) {
 			t.Fatalf("%d uncommitted bytes, %d in flight", c.uncommittedBytes, c.peer(2).window.bytes)
 		}
 	}
-	// A command above the limit is accepted if no other command waits.
+	// A command above the limit is accepted if no other command is pending.
 	propose(t, c, make([]byte, 100000))
 	if _, _, err := c.Propose(c.now, nil); err != ErrOverloaded {
 		t.Fatalf("after it: %v", err)
@@ -105,8 +104,7 @@ func TestFollowerRefusesProposal(t *testing.T) {
 	}
 }
 
-// Bug 47: a restarted server hands out its log from the start, and only the entries that it knows
-// to be committed.
+// Bug 47: a restarted server applies its log from the start, but only the entries that it knows to be committed.
 func TestBug47RestartAppliesFromTheStart(t *testing.T) {
 	st := storedTerms(3, 1, 1, 1, 1)
 	st.HardState.Commit = 2
@@ -122,8 +120,8 @@ func TestBug47RestartAppliesFromTheStart(t *testing.T) {
 	}
 }
 
-// Bug 33: another leader has cut a follower's log back. An acknowledgement from before the cut no
-// longer counts, although the same server leads again with the same log.
+// Bug 33: another leader has truncated a follower's log. An acknowledgment from before the truncation no longer counts,
+// even though the same server leads again with the same log.
 func TestBug33AcknowledgementFromBeforeTheCut(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	for range 3 {
@@ -133,7 +131,7 @@ func TestBug33AcknowledgementFromBeforeTheCut(t *testing.T) {
 	late := Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 5}
 	step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: 2})
 
-	// Server 3 led term 3 and cut server 2's log back to 2.
+	// Server 3 led term 3 and truncated server 2's log at index 2.
 	step(t, c, Message{Type: RequestVoteReply, From: 3, Term: 3, Reject: true})
 	elect(t, c, 3)
 	if c.currentTerm != 4 || c.log.lastIndex() != 6 {
@@ -212,8 +210,8 @@ func TestBug39UncommittedBytesOfEarlierTerm(t *testing.T) {
 	}
 }
 
-// Bug 40: every committed entry is handed out once, without gaps, however many entries commit
-// between two calls of Ready.
+// Bug 40: every committed entry is returned by Ready exactly once, without gaps, however many entries commit between
+// two calls of Ready.
 func TestBug40NoCommittedEntryIsSkipped(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	handed := uint64(0)

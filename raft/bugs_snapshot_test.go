@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// bugs_snapshot_test.go: mistakes in snapshots and compaction that real implementations shipped.
-// bugs_doc_test.go lists all of them.
+// bugs_snapshot_test.go: bugs in snapshots and compaction that real implementations shipped. bugs_doc_test.go lists all
+// of them.
 
 // compacted returns the leader of three servers, with a log compacted up to its end. The leader
 // knows that server 3 has the entries up to 2.
@@ -25,8 +25,8 @@ func compacted(t *testing.T, cfg Config) *Core {
 	return c
 }
 
-// Bug 37: the next entry for a follower with a full window is compacted away. The next heartbeat
-// cannot name the entry before it, and must not name it with term 0.
+// Bug 37: the next entry for a follower with a full window is compacted. The next heartbeat cannot refer to the
+// preceding entry, and must not do so with term 0.
 func TestBug37ThrottledFollowerAndCompaction(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxInflightMessages, cfg.MaxAppendBytes = 1, 1
@@ -154,8 +154,8 @@ func TestBug42SnapshotReplacesEntriesBeingSaved(t *testing.T) {
 	}
 }
 
-// Bug 43: Compact refuses entries that Ready has not handed out. Entries that are handed out never
-// change, even if the log is compacted or replaced before the driver applies them.
+// Bug 43: Compact refuses entries that Ready has not returned yet. Returned entries never change, even if the log is
+// compacted or replaced before the driver applies them.
 func TestBug43CompactionBehindApply(t *testing.T) {
 	cfg := testConfig()
 	cfg.RetainedBytes = -1
@@ -193,8 +193,8 @@ func TestBug43CompactionBehindApply(t *testing.T) {
 	}
 }
 
-// Bug 43 in reverse: an installed snapshot replaces committed entries that were not handed out yet.
-// They are never handed out.
+// Bug 43 in reverse: an installed snapshot replaces committed entries that Ready has not returned yet, so it never
+// returns them.
 func TestBug43InstallOvertakesApply(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	receive(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1, Commit: 3,
@@ -229,7 +229,7 @@ func TestBug44SnapshotNamesItsConfigurationsEntry(t *testing.T) {
 	}
 }
 
-// A follower receives the leader's snapshot byte for byte, for every size of chunks.
+// A follower receives the leader's snapshot byte for byte, for every chunk size.
 func TestSnapshotArrivesWhole(t *testing.T) {
 	data := []byte("a state of some length, in chunks of several sizes")
 	for chunk := 1; chunk <= len(data)+1; chunk++ {
@@ -271,8 +271,8 @@ func TestSnapshotArrivesWhole(t *testing.T) {
 	}
 }
 
-// When the connection to a follower closes, the unanswered chunks are lost. The leader continues at
-// once after the bytes that are known to have arrived.
+// When the connection to a follower closes, unacknowledged chunks are lost. The leader immediately resumes from the
+// last acknowledged byte.
 func TestSnapshotGoesOnAfterLostConnection(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 4
@@ -312,7 +312,7 @@ func TestCompactIsSaved(t *testing.T) {
 	}
 }
 
-// The log after a snapshot that is being sent is not kept for a follower that has become silent.
+// The leader stops retaining the entries after a snapshot once its receiver has gone silent.
 func TestLogNotKeptForSilentFollower(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes = 10

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// bugs_transfer_test.go: mistakes in leadership transfer that real implementations shipped.
-// bugs_doc_test.go lists all of them.
+// bugs_transfer_test.go: bugs in leadership transfer that real implementations shipped. bugs_doc_test.go lists all of
+// them.
 
 // Bug 19: a learner that was just made a voter gets TimeoutNow only after it has saved the whole
 // log, with its promotion. Otherwise it would not know that it may campaign, or could not win.
@@ -45,7 +45,7 @@ func transferring(t *testing.T) *Core {
 	return c
 }
 
-// Bug 20: after a failed transfer, the leader takes commands again.
+// Bug 20: after a failed transfer, the leader accepts commands again.
 func TestBug20TransferCutShort(t *testing.T) {
 	for name, cut := range map[string]func(*Core){
 		"the target does not answer": func(c *Core) {
@@ -81,7 +81,7 @@ func TestBug20TransferCutShort(t *testing.T) {
 	}
 }
 
-// Bug 20: a change of members that waited for the end of a transfer continues.
+// Bug 20: a membership change that waited for the end of a transfer continues.
 func TestBug20ChangeGoesOnAfterTransfer(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)
@@ -101,8 +101,8 @@ func TestBug20ChangeGoesOnAfterTransfer(t *testing.T) {
 	}
 }
 
-// Bug 21: the leader appends nothing during a transfer: no command, no change of members, and not
-// the C_new of an earlier change.
+// Bug 21: the leader appends nothing during a transfer: no command, no membership change, and not the C_new of an
+// earlier change.
 func TestBug21NothingIsAppendedDuringTransfer(t *testing.T) {
 	c := transferring(t)
 	if _, err := c.Reconfigure([]ID{1, 2}, nil); err != ErrTransferring {
@@ -181,8 +181,7 @@ func TestTimeoutNow(t *testing.T) {
 	}
 }
 
-// A leader that leaves at once asks the voter with the longest log, but no server whose connection
-// has closed.
+// A departing leader hands over to the connected voter with the longest log.
 func TestHandOverAsksLongestLog(t *testing.T) {
 	c := lead(t, testConfig(), 5)
 	reconfigure(t, c, []ID{1, 2, 3, 4, 5}, []ID{6})

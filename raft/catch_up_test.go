@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A follower behind a slow link needs a snapshot, while clients write less than the link carries.
-// It catches up: the entries after the snapshot are not deleted before it has them.
+// A follower behind a slow link needs a snapshot, while clients write at less than the link's bandwidth. It catches up,
+// because the leader retains the entries after the snapshot until the follower has them.
 func TestFollowerCatchesUpUnderLoad(t *testing.T) {
 	const (
 		oneWay   = 50 * time.Millisecond
@@ -17,7 +17,7 @@ func TestFollowerCatchesUpUnderLoad(t *testing.T) {
 		entry    = 1000
 		snapshot = 8 << 20
 		tick     = 5 * time.Millisecond
-		// load is what clients write in a round trip. The link carries two windows.
+		// load is the bytes that clients write per round trip, in which the link carries two windows.
 		load = 1.3 * window
 	)
 	cfg := testConfig()

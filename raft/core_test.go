@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// New refuses a stored state that no server can have.
+// New rejects an impossible stored state.
 func TestNewRefusesDamagedStorage(t *testing.T) {
 	good := func() Stored { return storedTerms(3, 1, 2, 2, 3) }
 	for _, test := range []struct {

@@ -5,9 +5,8 @@ import (
 	"testing"
 )
 
-// A server whose latest configuration is uncommitted and does not include it must still campaign.
-// Here servers 2 and 3 would refuse server 4 for ever, since its log is too short (dissertation,
-// 4.2.2).
+// A server whose latest configuration is uncommitted and does not include it must still campaign. Here servers 2 and 3
+// would refuse server 4 forever, because its log is too short (dissertation, 4.2.2).
 func TestServerLeftOutStillCampaigns(t *testing.T) {
 	st := storedTerms(3, 1)
 	joint := Configuration{Voters: []ID{4}, Outgoing: []ID{1, 2, 3}}
@@ -57,7 +56,7 @@ func TestCandidateWithOldLogWaitsWholeTimeout(t *testing.T) {
 	}
 }
 
-// With pre-votes, a candidate that lost had a good log, so the vote was split. It tries again soon.
+// With pre-vote, a losing candidate must have had an up-to-date log, so the vote was split and it retries soon.
 func TestSplitVoteIsRetriedSoon(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	timeout(t, c)
@@ -111,8 +110,8 @@ func TestBug05VoteRepliesCountOnceAndForTheirTerm(t *testing.T) {
 	}
 }
 
-// A voter refuses our request of the last term, but with the present term, since it has moved on.
-// Then it grants our request of the present term. The grant counts.
+// A voter that has moved on refuses our previous term's request, with the current term in its reply. It then grants our
+// request for the current term, and that grant counts.
 func TestGrantAfterStaleRefusalCounts(t *testing.T) {
 	c := candidate(t, 3)
 	step(t, c, Message{Type: RequestVoteReply, From: 2, Term: 2, Reject: true})

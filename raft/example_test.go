@@ -26,7 +26,7 @@ func Example() {
 		servers[id] = core
 	}
 
-	// run does what the servers ask for, until they ask for nothing more.
+	// run processes the servers' output until there is none left.
 	var now time.Duration
 	run := func() {
 		for busy := true; busy; {
@@ -51,14 +51,14 @@ func Example() {
 		}
 	}
 
-	// wait lets time pass until server 1 has something to do.
+	// wait advances the time to server 1's next deadline.
 	wait := func() {
 		now = servers[1].NextDeadline()
 		servers[1].Tick(now)
 		run()
 	}
 
-	wait() // its election timeout passes
+	wait() // its election timeout expires
 	fmt.Println("server 1 is", servers[1].View().Role, "of term", servers[1].View().Term)
 	if _, _, err := servers[1].Propose(now, []byte("hello")); err != nil {
 		log.Fatal(err)

@@ -2,7 +2,7 @@ package raft
 
 import "testing"
 
-// figure2_test.go: clauses of Figure 2 that no other test checks by themselves.
+// figure2_test.go: clauses of Figure 2 that no other test checks in isolation.
 
 // AppendEntries 2: "Reply false if log doesn't contain an entry at prevLogIndex whose term matches
 // prevLogTerm". Then nothing changes.
@@ -22,8 +22,8 @@ func TestAppendEntriesChecksConsistency(t *testing.T) {
 // already in the log stay.
 func TestAppendEntriesReplacesConflictingEntries(t *testing.T) {
 	for _, test := range []struct {
-		terms []uint64 // of the entries from 3 on that the leader of term 4 sends
-		want  []uint64 // of the whole log then
+		terms []uint64 // terms of the entries from index 3 on, sent by the leader of term 4
+		want  []uint64 // the terms of the resulting log
 	}{
 		{nil, []uint64{1, 1, 2, 2, 2}},
 		{[]uint64{2}, []uint64{1, 1, 2, 2, 2}},
@@ -57,7 +57,7 @@ func TestLargeEntryGoesAlone(t *testing.T) {
 	for _, n := range []int{10, 500, 10} {
 		propose(t, c, make([]byte, n))
 	}
-	// The window has room for the large one behind the small one.
+	// The window has room for the large entry after the small one.
 	out := ofType(drain(t, c), AppendEntries)
 	if len(out) != 2 || len(out[0].Entries) != 1 || len(out[1].Entries) != 1 || len(out[1].Entries[0].Data) != 500 {
 		t.Fatalf("%v", out)
@@ -90,9 +90,9 @@ func TestProbeIsRepeated(t *testing.T) {
 	}
 }
 
-// A new commitIndex is sent soon even if there are no entries: the next heartbeat comes after a
-// fifth of its interval.
-func TestCommitIsToldSoon(t *testing.T) {
+// A new commitIndex is sent promptly even without new entries: the next heartbeat comes after a fifth of the usual
+// interval.
+func TestCommitIndexIsSentPromptly(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	drain(t, c)
 	timeout(t, c)

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Helpers for tests of one core.
+// Helpers for tests of a single core.
 
 // testConfig returns the settings of server 1, with the default times.
 func testConfig() Config {
@@ -45,21 +45,21 @@ func newCore(t *testing.T, cfg Config, st Stored) *Core {
 	return c
 }
 
-// drain calls Ready until there is nothing to do, saves at once, and returns the messages.
+// drain calls Ready until there is nothing to do, completes saves immediately, and returns the messages.
 func drain(t *testing.T, c *Core) []Message {
 	t.Helper()
 	out, _ := answers(t, c)
 	return out
 }
 
-// step gives the core a message, which must be possible, and returns the answers.
+// step passes a valid message to the core, and returns the replies.
 func step(t *testing.T, c *Core, m Message) []Message {
 	t.Helper()
 	receive(t, c, m)
 	return drain(t, c)
 }
 
-// propose gives a leader a command, and reconfigure begins a change of its members.
+// propose proposes a command at a leader, and reconfigure starts a membership change.
 func propose(t *testing.T, c *Core, command []byte) {
 	t.Helper()
 	_, _, err := c.Propose(c.now, command)
@@ -72,7 +72,7 @@ func reconfigure(t *testing.T, c *Core, voters, learners []ID) {
 	must.Succeed(t, err)
 }
 
-// acknowledge answers a leader for followers that have its log up to index.
+// acknowledge sends a leader acknowledgments up to index from the given followers.
 func acknowledge(t *testing.T, c *Core, index uint64, followers ...ID) {
 	t.Helper()
 	for _, id := range followers {
@@ -80,14 +80,14 @@ func acknowledge(t *testing.T, c *Core, index uint64, followers ...ID) {
 	}
 }
 
-// timeout lets the core's next deadline pass.
+// timeout advances the time to the core's next deadline.
 func timeout(t *testing.T, c *Core) []Message {
 	t.Helper()
 	c.Tick(c.NextDeadline())
 	return drain(t, c)
 }
 
-// candidate returns server 1 as the candidate of n servers in term 2. It asks for no pre-votes.
+// candidate returns server 1 as the candidate of n servers in term 2. Pre-vote is off.
 func candidate(t *testing.T, n int) *Core {
 	t.Helper()
 	cfg := testConfig()
@@ -108,7 +108,7 @@ func elect(t *testing.T, c *Core, n int) {
 	electAmong(t, c, others...)
 }
 
-// stepDown lets time pass without messages until the leader steps down.
+// stepDown advances the time without messages until the leader steps down.
 func stepDown(t *testing.T, c *Core) {
 	t.Helper()
 	for n := 0; c.role == Leader; n++ {

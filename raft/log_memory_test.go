@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// Each time another leader replaces the end of a long log, a new piece begins. The old piece must
-// not keep its spare room: a quiet cluster takes a snapshot after tens of thousands of entries.
-func TestCutLogKeepsNoSpareRoom(t *testing.T) {
+// Each time another leader replaces the tail of a long log, a new piece is started. The old piece must release its
+// spare capacity, because a quiet cluster takes a snapshot only after tens of thousands of entries.
+func TestTruncatedLogKeepsNoSpareCapacity(t *testing.T) {
 	heap := func() uint64 {
 		runtime.GC()
 		var m runtime.MemStats
@@ -22,9 +22,9 @@ func TestCutLogKeepsNoSpareRoom(t *testing.T) {
 	const cuts = 200
 	for term := range uint64(cuts) {
 		last := l.lastIndex()
-		l.append(noop(last+1, 2*term+2)) // of a leader that is cut off
+		l.append(noop(last+1, 2*term+2)) // from a partitioned leader
 		l.truncate(last + 1)
-		l.append(noop(last+1, 2*term+3)) // of the next leader
+		l.append(noop(last+1, 2*term+3)) // from the next leader
 	}
 	if grown := int(heap()-before) / cuts; grown > 10_000 {
 		t.Errorf("each replaced entry costs %d bytes", grown)

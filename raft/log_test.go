@@ -62,7 +62,7 @@ func TestLogLastNotAfter(t *testing.T) {
 	}
 }
 
-// Slices that the log has returned do not change when the log is cut and grows again.
+// Slices that the log has returned do not change when the log is truncated and grows again.
 func TestLogSlicesAreNeverWritten(t *testing.T) {
 	l := logOfTerms(1, 1, 1, 1, 1)
 	before := l.slice(2, 5)
@@ -82,7 +82,7 @@ func TestLogSlicesAreNeverWritten(t *testing.T) {
 
 // Both sides skip whole terms. If the logs differ in k terms, a leader needs at most k+1 probes,
 // however long the logs are (end of section 5.3).
-func TestConflictTakesOneProbeATerm(t *testing.T) {
+func TestConflictTakesOneProbePerTerm(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	for range 300 {
 		leader, follower := []uint64{1}, []uint64{1}
@@ -155,7 +155,7 @@ func TestWindow(t *testing.T) {
 }
 
 // A leader sends only as many messages as the window allows. Replies make room for more.
-func TestPipelineKeepsToItsWindow(t *testing.T) {
+func TestPipelineRespectsItsWindow(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxAppendBytes, cfg.MaxInflightMessages = 1, 4
 	c := lead(t, cfg, 2)
@@ -174,7 +174,7 @@ func TestPipelineKeepsToItsWindow(t *testing.T) {
 	}
 }
 
-// If all entries to a follower are lost, the next heartbeat shows it.
+// If all entries to a follower are lost, the next heartbeat reveals that.
 func TestLostPipelineIsNoticed(t *testing.T) {
 	c := lead(t, testConfig(), 2)
 	c.Propose(c.now, []byte("lost"))

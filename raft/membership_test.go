@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// reconfigureTo completes a change of members. Servers 2..n answer.
+// reconfigureTo completes a membership change. Servers 2..n answer.
 func reconfigureTo(t *testing.T, c *Core, n int, voters, learners []ID) []Message {
 	t.Helper()
 	reconfigure(t, c, voters, learners)
@@ -38,7 +38,7 @@ func lead(t *testing.T, cfg Config, n int) *Core {
 
 // A removed server learns that the change has committed. Only then does the leader stop sending to
 // it.
-func TestRemovedServerIsTold(t *testing.T) {
+func TestRemovedServerIsNotified(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	out := ofType(reconfigureTo(t, c, 3, []ID{1, 2}, nil), AppendEntries)
 	told := uint64(0)
@@ -213,8 +213,7 @@ func TestBug22To25JointConfigurationIsLeftOnce(t *testing.T) {
 	}
 }
 
-// Bugs 28 and 29: a configuration is in force from the time when it is added to the log until it is
-// cut off.
+// Bugs 28 and 29: a configuration is in force from when it is appended to the log until it is truncated.
 func TestBug28ConfigurationFollowsTheLog(t *testing.T) {
 	c := newCore(t, testConfig(), jointAt2())
 	before := c.Configuration().String()

@@ -2,11 +2,10 @@ package raft
 
 import "fmt"
 
-// model_check_test.go: each step must keep the properties of Figure 3 and the other promises
-// between servers.
+// model_check_test.go: checks that each step preserves the properties of Figure 3 and the protocol's other invariants.
 
-// checkQuorum checks that the entries that a leader has just committed are on the disks of a
-// quorum. The configuration before the input counts. A server that has lost data may have stored them before.
+// checkQuorum checks that the entries that a leader has just committed are on the disks of a quorum, in the
+// configuration from before the input. A server that has lost data may have stored them earlier.
 func (x *explorer) checkQuorum(st *modelState, old, s *modelServer, from int) string {
 	if int(s.core.commitIndex) <= from {
 		return ""
@@ -38,7 +37,7 @@ func (x *explorer) stores(s *modelServer, index uint64, content uint16) bool {
 // checkServer checks a server that has changed.
 func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	h := &x.histories[st.history].modelHistory
-	// State Machine Safety: the entries that it has committed are the committed ones.
+	// State Machine Safety: its committed entries match the global ones.
 	for index := s.log.base + 1; index <= s.core.commitIndex; index++ {
 		fact, _ := h.fact(index)
 		if content, _ := s.log.at(index); content != fact {

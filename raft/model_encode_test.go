@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// model_encode_test.go: the bytes of cores, messages and disks. Two canonical cores with the same
-// bytes behave in the same way from then on.
+// model_encode_test.go: encodes cores, messages and disks. Two canonical cores with the same encoding behave
+// identically from then on.
 
-// renaming has the new name of each server of the model, by id. 0 stays 0.
+// renaming is a permutation of the servers, indexed by ID. 0 maps to 0.
 type renaming [modelServers + 1]ID
 
 // encoder writes canonical bytes with the servers renamed. Lists that are ordered by id are sorted
@@ -261,7 +261,7 @@ func (a sum128) less(b sum128) bool { return a.hi < b.hi || a.hi == b.hi && a.lo
 // sums has one hash for each renaming in use.
 type sums [6]sum128
 
-// add and sub work on the first n hashes. They add or subtract each half by itself.
+// add and sub work on the first n hashes. They add or subtract each half separately.
 func (a *sums) add(b *sums, n int) {
 	for i := range n {
 		a[i].hi += b[i].hi
@@ -276,7 +276,7 @@ func (a *sums) sub(b *sums, n int) {
 	}
 }
 
-// least returns the same hash for all states that differ only in names.
+// least returns a canonical hash, which is the same for all states that differ only in server IDs.
 func (a *sums) least(n int) sum128 {
 	m := a[0]
 	for _, s := range a[1:n] {

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// model_explore_test.go: breadth-first exploration of a model. A state of the cluster is a list of
-// numbers. They stand for the states of its servers, for the messages ever sent, and for the
-// history that the checks need.
+// model_explore_test.go: breadth-first exploration of a model. A cluster state is a list of numbers, which identify its
+// servers' states, the messages sent so far, and the history that the checks need.
 
 // model describes an exploration.
 type model struct {
@@ -18,16 +17,16 @@ type model struct {
 	maxTerm uint64   // states with a later term are not explored
 	limits  limits   // how often each input may happen
 	targets []uint32 // new sets of voters for inReconfigure, as bits
-	// sync: saves take no time. lazy: Ready is an input of its own, since the driver may call it late.
-	// stale: requests of a term before the receiver's are delivered; otherwise they are lost.
+	// sync: saves take no time. lazy: Ready is a separate input, because the driver may call it late. stale: requests
+	// from a term before the receiver's are delivered instead of dropped.
 	sync, lazy, stale bool
-	// distinct: states that differ only in names are not merged. This is for leaders that step down,
-	// which choose among equal followers by id.
+	// distinct turns off symmetry reduction. That is needed for leaders that step down, because they break ties between
+	// followers by ID.
 	distinct bool
 	// listed is the list of servers for Recover. assumeRollback: every restart begins a recovery.
 	listed         []ID
 	assumeRollback bool
-	meets          string // what the exploration must meet: names from note, separated by commas
+	meets          string // events that the exploration must cover: names passed to note, comma-separated
 	fault          fault
 }
 
@@ -35,7 +34,7 @@ type model struct {
 // inDeliver and inReport, which are always possible.
 type limits [inputKinds]uint8
 
-// unlimited inputs need no count: the states that they lead to are finite.
+// Unlimited inputs need no counter, because they lead to finitely many states.
 const unlimited = 255
 
 const inputKinds = int(inHelp) + 1
@@ -57,8 +56,8 @@ type knownHistory struct {
 type modelState struct {
 	servers [modelServers]uint32
 	history uint32
-	// net are the sent messages that may still have an effect. Each may be delivered at any time, any
-	// number of times or never. So losses, delays, repetition and reordering need no inputs.
+	// net holds the sent messages that may still have an effect. Each may be delivered at any time, any number of times
+	// or never, so loss, delay, duplication and reordering need no inputs.
 	net []uint32
 }
 
@@ -81,7 +80,7 @@ type explorer struct {
 	histories []knownHistory
 	historyOf map[modelHistory]uint32
 	outcomes  []outcome
-	known     numberTable // of outcomes, by server and input
+	known     numberTable // memoized outcomes, by server and input
 
 	// Every state seen, in the order of discovery.
 	seen    sumTable
@@ -92,7 +91,7 @@ type explorer struct {
 	child       modelState // the last state that next returned
 	childTotal  sums
 	current     []uint32 // states to expand, packed
-	coming      []uint32 // and the next states after them
+	coming      []uint32 // the states of the next level
 	transitions int
 	met         map[string]int
 	// For tests: the merged hashes of distinct states, and the states without their messages.
@@ -110,14 +109,14 @@ func newExplorer(m *model) *explorer {
 	if m.distinct {
 		x.renamings = x.renamings[:1]
 	}
-	x.found()
+	x.initialize()
 	return x
 }
 
-// found makes the initial state.
-func (x *explorer) found() {
+// initialize creates the initial state.
+func (x *explorer) initialize() {
 	conf := Configuration{Voters: idsOf(1<<(x.voters+1) - 2)}
-	disk := foundingDisk(conf)
+	disk := initialDisk(conf)
 	h := modelHistory{}
 	for id := ID(1); id <= modelServers; id++ {
 		s := &modelServer{core: &Core{cfg: Config{ID: id}}}
@@ -159,7 +158,7 @@ func (x *explorer) elect() {
 	clear(x.met)
 }
 
-// do gives an input to the initial state. It reports whether that changed.
+// do applies an input to the initial state, and reports whether the state changed.
 func (x *explorer) do(in input) bool {
 	total := x.total(&x.initial)
 	what, broken := x.next(&x.initial, &total, in)
@@ -220,7 +219,7 @@ func (x *explorer) total(st *modelState) (t sums) {
 	return t
 }
 
-// violation is a broken rule, with the input and the state before it.
+// violation is a violated invariant, with the input and the state that led to it.
 type violation struct {
 	state uint32
 	in    input
@@ -229,8 +228,7 @@ type violation struct {
 
 func (v *violation) Error() string { return v.what }
 
-// explore visits all states within the bounds. It stops after most states, or when a rule is
-// broken.
+// explore visits all states within the bounds. It stops at the state limit most, or at the first violation.
 func (x *explorer) explore(most int) *violation {
 	st := modelState{}
 	for number := uint32(0); len(x.coming) > 0; x.depth++ {
@@ -306,8 +304,7 @@ func (x *explorer) inputs(st *modelState, try func(input) bool) {
 	}
 }
 
-// ofServer calls try with each possible input to one server, except for messages. It returns false
-// if try did.
+// ofServer calls try with each possible non-message input to one server. It returns false as soon as try does.
 func (x *explorer) ofServer(s *modelServer, used *[inputKinds]uint8, may func(inputKind) bool, try func(inputKind, int) bool) bool {
 	leads := s.core.role == Leader
 	ok := true

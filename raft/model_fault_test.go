@@ -8,21 +8,21 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// model_fault_test.go: does the model find mistakes? Here the servers make a mistake, and the
-// exploration must find a broken rule, in the fewest possible steps.
+// model_fault_test.go: tests the model checker itself. With each injected bug, the exploration must find a violation in
+// the fewest possible steps.
 
-// fault is a mistake that all servers of the model make.
+// fault is a bug that is injected into all servers of the model.
 type fault struct {
 	deliver     func(*Core, *Message)   // changes a message as it arrives
 	after       func(*Core)             // changes the core after each input
 	restart     func(*Stored)           // changes what a restarted server reads
 	reconfigure func(*Core, []ID) error // replaces Reconfigure
 	early       bool                    // saves are reported before they are on disk
-	// tolerant: the disk and the promises of a single server are not checked, so that the mistake
-	// shows by its consequences.
+	// tolerant skips the checks of a single server's disk and messages, so that the bug is found through its
+	// consequences.
 	tolerant bool
-	// hoards: messages that have no effect on correct servers are kept.
-	hoards bool
+	// keepDead keeps messages that would have no effect on correct servers.
+	keepDead bool
 }
 
 func (f fault) withDefaults() *fault {
@@ -53,7 +53,7 @@ func onReply(t MessageType, change func(*Core, *Message)) func(*Core, *Message) 
 	}
 }
 
-// Small models in which the mistakes must show.
+// Small models in which the bugs must be found.
 var (
 	twoElections = model{cfg: plainRaft, voters: 3, maxTerm: 3, sync: true, limits: limits{inTimeout: 3}}
 	oneElection  = model{cfg: plainRaft, voters: 3, maxTerm: 3, sync: true, elected: true, limits: limits{inTimeout: 1, inPropose: 1}}
@@ -76,7 +76,7 @@ var modelFaults = []struct {
 		deliver: onReply(RequestVoteReply, func(_ *Core, m *Message) { m.Reject = false }),
 	}), "both lead in term 2"},
 
-	{"a vote of an earlier term counts", faulty(twoElections, nil, fault{hoards: true,
+	{"a vote of an earlier term counts", faulty(twoElections, nil, fault{keepDead: true,
 		deliver: onReply(RequestVoteReply, func(c *Core, m *Message) { m.Term = max(m.Term, c.currentTerm) }),
 	}), "both lead in term 3"},
 
@@ -85,7 +85,7 @@ var modelFaults = []struct {
 	}), "both lead in term 2"},
 
 	{"a save is reported before it is on disk", faulty(twoElections, func(m *model) { m.limits[inCrash] = 1 }, fault{
-		early: true, tolerant: true, hoards: true,
+		early: true, tolerant: true, keepDead: true,
 	}), "which only"},
 
 	{"a vote does not ask for the candidate's log", faulty(oneElection, nil, fault{
@@ -116,7 +116,7 @@ var modelFaults = []struct {
 		return nil
 	}}), "leads in term 3 without entry 3"},
 
-	{"a read trusts an old acknowledgement", faulty(oneElection, func(m *model) { m.limits[inRead] = 1 }, fault{hoards: true,
+	{"a read trusts an old acknowledgement", faulty(oneElection, func(m *model) { m.limits[inRead] = 1 }, fault{keepDead: true,
 		deliver: onReply(AppendEntriesReply, func(c *Core, m *Message) { m.Round = c.reads.round }),
 	}), "when that was asked for"},
 
@@ -139,12 +139,12 @@ func commitOldTerms(c *Core) {
 	}
 }
 
-func TestModelFindsMistakes(t *testing.T) {
+func TestModelFindsInjectedBugs(t *testing.T) {
 	tier.Once(t)
 	for _, f := range modelFaults {
 		t.Run(strings.ReplaceAll(f.name, " ", "_"), func(t *testing.T) {
 			x := newExplorer(f.model)
-			v := x.explore(mostStates)
+			v := x.explore(maxStates)
 			if v == nil {
 				t.Fatalf("no broken rule in %d states", len(x.parents))
 			}
@@ -156,11 +156,11 @@ func TestModelFindsMistakes(t *testing.T) {
 	}
 }
 
-// The trace is readable for people.
+// A counterexample is printed as a readable trace.
 func TestModelTrace(t *testing.T) {
 	tier.Once(t)
 	x := newExplorer(modelFaults[0].model)
-	v := x.explore(mostStates)
+	v := x.explore(maxStates)
 	if v == nil {
 		t.Fatal("no broken rule")
 	}

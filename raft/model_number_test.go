@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// model_number_test.go: every state of a server, log and message is stored once, and has a number.
+// model_number_test.go: interns server states, logs and messages, so that each is stored once and has a number.
 
 // serverNumber returns the number of a server's state.
 func (x *explorer) serverNumber(s *modelServer) uint32 {

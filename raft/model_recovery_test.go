@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// model_recovery_test.go: models in which one disk loses its vote and any part of its log. A report arrives as soon as
-// it is made, because a surveying server does nothing that could tell a late report from an early one. Messages that
-// had no effect before the loss stay lost.
+// model_recovery_test.go: models in which one disk loses its vote and any part of its log. Reports are delivered
+// instantly, because a surveying server cannot distinguish a late report from an early one. Messages that were dead
+// before the loss stay dropped.
 
 // recoveryModels are explored in every test run.
 var recoveryModels = []*model{
@@ -27,7 +27,7 @@ var recoveryModels = []*model{
 func TestModelRecovery(t *testing.T) {
 	tier.Once(t)
 	for _, m := range recoveryModels {
-		t.Run(m.name, func(t *testing.T) { exploreAll(t, m, mostStates) })
+		t.Run(m.name, func(t *testing.T) { exploreAll(t, m, maxStates) })
 	}
 }
 
@@ -35,7 +35,7 @@ func TestModelRecoveryAfterGrowthFromOneServer(t *testing.T) {
 	tier.Long(t)
 	exploreAll(t, &model{cfg: plainRaft, voters: 1, maxTerm: 3, elected: true, sync: true, targets: []uint32{allServers},
 		limits: limits{inTimeout: 1, inReconfigure: 1, inLose: 1, inHelp: 1},
-		meets:  "recoveries,sole voters in catch-up"}, mostStates)
+		meets:  "recoveries,sole voters in catch-up"}, maxStates)
 }
 
 // ofRecovery is like ofServer, for losses and reports.
@@ -60,7 +60,7 @@ func (x *explorer) ofRecovery(
 	return ok
 }
 
-// settledOnSeveralVoters reports whether no server is a majority by itself in the last committed configuration.
+// settledOnSeveralVoters reports whether no server is a majority on its own in the last committed configuration.
 func (x *explorer) settledOnSeveralVoters(st *modelState) bool {
 	h := &x.histories[st.history].modelHistory
 	for index := h.committed(); ; index-- {

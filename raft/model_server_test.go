@@ -6,9 +6,8 @@ import (
 	"slices"
 )
 
-// model_server_test.go: one server of the model. Its actions depend only on its own state and the
-// input. So the real core runs once for each pair of state and input, and the outcome is stored for
-// all states of the cluster in which the pair occurs again.
+// model_server_test.go: one server of the model. Its actions depend only on its own state and the input, so the real
+// core runs once for each such pair, and the outcome is memoized.
 
 const modelServers = 3
 
@@ -21,10 +20,11 @@ type modelServer struct {
 	saving []savingOne
 	// machine is the state machine. It stores all applied entries.
 	machine []byte
-	// suspect is set from a loss, or a restart with assumeRollback, until the server has recovered. lost: it was a loss.
+	// suspect is set from a data loss, or a restart with assumeRollback, until the server has recovered. lost is set if
+	// data was actually lost.
 	suspect, lost bool
 
-	// For the checks of the cluster, taken from the fields above.
+	// Derived from the fields above, for the cluster-wide checks.
 	log, stored modelLog
 	sums        sums
 	report      uint32 // the number of its Report
@@ -42,17 +42,17 @@ type input uint32
 type inputKind uint8
 
 const (
-	inTimeout     inputKind = iota // the election deadline passes
+	inTimeout     inputKind = iota // the election timeout expires
 	inHeartbeat                    // a leader's heartbeat is due
 	inLapse                        // an election timeout without any message
 	inDeliver                      // the message with that number arrives
-	inReport                       // the argument-th save in flight is on disk and reported
+	inReport                       // the nth save in flight becomes durable and is reported
 	inCrash                        // a crash after this many saves reached the disk, and a restart
 	inReady                        // the driver calls Ready
 	inPropose                      // a client's command with this number
 	inReconfigure                  // a change to the voters in the argument's bits
 	inCompact                      // a snapshot of all applied entries
-	inTransfer                     // a transfer of leadership to this server
+	inTransfer                     // a leadership transfer to this server
 	inGiveUp                       // the transfer has taken an election timeout
 	inHandOver                     // the leader leaves
 	inRead                         // ReadIndex; the ticket is one more than the argument
@@ -85,7 +85,7 @@ type outcome struct {
 	out     []uint32 // messages sent
 	reads   []Read   // answered
 	refused bool     // the core refused the input, and nothing happened
-	broken  string   // a rule that this server broke by itself
+	broken  string   // an invariant that this server violated on its own
 }
 
 func (o *outcome) fail(format string, args ...any) {
@@ -141,8 +141,8 @@ func (x *explorer) run(server uint32, in input) (o outcome) {
 	return o
 }
 
-// note counts the events of a model, for different inputs to different states of a server. A model
-// shows nothing about events that it never meets.
+// note counts the events that a model covers, across distinct inputs and server states. A model proves nothing about
+// events that it never covers.
 func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	meet := func(what string, when bool) {
 		if when {
@@ -223,7 +223,7 @@ func (x *explorer) feed(s *modelServer, in input) error {
 	case inHandOver:
 		c.HandOver(0)
 	case inRead:
-		// As if the random start of the tickets were unique. The core adds one to it.
+		// Assume that the tickets' random start is unique. The core adds one to it.
 		c.lastTicket = uint64(in.arg())
 		_, err := c.ReadIndex(0)
 		return err
@@ -254,8 +254,8 @@ func (s *modelServer) write(i int) {
 	}
 }
 
-// restart is a crash after the disk has written some of the saves in flight, and a restart. The
-// time between the two makes no difference, since messages are delivered at any time or never.
+// restart simulates a crash after some of the saves in flight were written, and an immediate restart. The downtime does
+// not matter, because messages are delivered at any time or never.
 func (x *explorer) restart(s *modelServer, written int) {
 	for i := range s.saving {
 		if written > 0 && !s.saving[i].onDisk {
@@ -283,7 +283,7 @@ func (x *explorer) start(s *modelServer) {
 	}
 }
 
-// ready calls Ready and does what it returns.
+// ready calls Ready and processes its output.
 func (x *explorer) ready(s *modelServer, o *outcome) {
 	rd, _ := s.core.Ready()
 	s.core.CheckInvariants()
@@ -364,7 +364,7 @@ func (s *modelServer) check(old *modelServer, in input, o *outcome) {
 	}
 }
 
-// checkPromise checks that the sender's disk has the state that a message promises.
+// checkPromise checks that the sender's disk has the state that a message acknowledges.
 func (s *modelServer) checkPromise(m *Message, o *outcome, tolerant bool) {
 	disk := &s.disk.HardState
 	if m.From != s.id() {
@@ -399,8 +399,8 @@ func idsOf(bits uint32) (ids []ID) {
 	return ids
 }
 
-// foundingDisk returns the disk of a server at the start of a cluster with these members.
-func foundingDisk(c Configuration) Stored {
+// initialDisk returns the initial disk of a server in a new cluster with these members.
+func initialDisk(c Configuration) Stored {
 	return Stored{
 		HardState: HardState{Term: 1, Commit: 1},
 		Entries:   []Entry{{Index: 1, Term: 1, Kind: EntryConfiguration, Data: c.Encode()}},

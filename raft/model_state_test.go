@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// model_state_test.go: copies of cores, without the differences that have no effect. Only this file
-// and model_encode_test.go know all fields of a core. TestModelKnowsEveryField reports a new field.
+// model_state_test.go: copies cores and normalizes away irrelevant differences. Only this file and model_encode_test.go
+// know all fields of a core, and TestModelKnowsEveryField fails if one is added.
 
 // modelFields are the fields that these two files copy and encode.
 var modelFields = map[reflect.Type]string{
@@ -64,8 +64,8 @@ func TestModelKnowsEveryField(t *testing.T) {
 	}
 }
 
-// copyCore copies everything that a core may change. The copies of a log share its arrays, in which
-// no element is written twice, but not the spare room.
+// copyCore copies everything that a core may change. Copies of a log share its arrays, whose elements are never
+// overwritten, but not their spare capacity.
 func copyCore(c *Core) *Core {
 	d := *c
 	d.log.pieces = slices.Clone(c.log.pieces)
@@ -152,7 +152,7 @@ func canonical(c *Core) {
 	c.lastTicket, c.spare = 0, nil
 }
 
-// once deletes repeated messages.
+// once removes duplicate messages.
 func once[T any](list []T, message func(*T) *Message) []T {
 	kept := list[:0]
 	for i := range list {
@@ -164,7 +164,7 @@ func once[T any](list []T, message func(*T) *Message) []T {
 	return kept
 }
 
-// With the servers renamed, a core has the same bytes as a core whose servers have the new names.
+// Encoding a core under a renaming gives the same bytes as encoding the renamed core.
 func TestModelRenaming(t *testing.T) {
 	tier.Once(t)
 	bytesOf := func(id ID, to renaming) []byte {

@@ -11,12 +11,11 @@ import (
 type stepResult uint8
 
 const (
-	stepNothing stepResult = iota // a state without new possibilities, or outside the bounds
+	stepNothing stepResult = iota // no new behavior, or outside the bounds
 	stepNew                       // x.child is another state
 )
 
-// next sets x.child to the state after an input. It returns the rule that the input has broken, if
-// any.
+// next sets x.child to the state after an input. It returns the invariant that the input violated, if any.
 func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, string) {
 	i := in.server()
 	o := x.outcomeOf(st.servers[i], in)
@@ -43,7 +42,7 @@ func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, stri
 		x.childTotal.add(&x.servers[o.server].sums, n)
 	}
 	for _, m := range st.net {
-		// Each ReadIndex begins a new round, so a repeated one would lead to new states without end.
+		// Each ReadIndex starts a new round, so redelivering one would create infinitely many states.
 		once := in == newInput(inDeliver, i, m) && x.messages[m].Type == ReadIndex
 		if once || changed && x.dead(m, child) {
 			x.childTotal.sub(&x.messages[m].sums, n)
@@ -63,7 +62,7 @@ func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, stri
 		x.childTotal.add(&x.histories[child.history].sums, n)
 	}
 	if !changed && broken == "" {
-		// The message has no effect. The state without it can do nothing that this state cannot.
+		// The message has no effect, and the state without it has no behavior that this state lacks.
 		return stepNothing, ""
 	}
 	return stepNew, broken
@@ -72,7 +71,7 @@ func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, stri
 // dead reports whether a message can never have an effect again. States that differ only in dead
 // messages are merged.
 func (x *explorer) dead(number uint32, st *modelState) bool {
-	if x.fault.hoards {
+	if x.fault.keepDead {
 		return false
 	}
 	m := &x.messages[number].Message
@@ -91,7 +90,7 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 		// No server is a candidate twice in a term.
 		return !(now && to.core.role == Candidate)
 	case AppendEntriesReply, InstallSnapshotReply, ReadIndex:
-		// No server leads twice in a term, or gets these messages before it leads.
+		// No server leads twice in a term, or receives these messages before it leads.
 		return !now || to.core.role == Leader && x.outdated(to.core, m) || to.core.role != Leader && to.core.role != Candidate
 	case RequestPreVoteReply:
 		// The vote was granted for a later term, or refused in this term.
@@ -99,33 +98,31 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 	case TimeoutNow, ReadIndexReply:
 		return m.Term < stable
 	}
-	// The answer to a request of an earlier term tells the sender the later term. An answer in the
-	// sender's own term counts. Neither has an effect on a follower in the last term within the
-	// bounds.
-	careless := from.core.role == Follower && from.stableTerm() == x.maxTerm
+	// A reply to a request from an earlier term tells the sender the later term, and a reply in the sender's own term
+	// is counted. Neither affects a follower that is already in the model's last term.
+	unaffected := from.core.role == Follower && from.stableTerm() == x.maxTerm
 	switch {
 	case !x.stale && m.Term < to.core.currentTerm:
 		return true // a bound of the model
-	case x.stale && !careless:
+	case x.stale && !unaffected:
 		return false
 	case m.Term < stable:
 		return true
 	}
 	switch m.Type {
 	case RequestVote:
-		// The voter has given its vote in this term, and the sender is no longer a candidate that could
-		// use the answer.
+		// The voter has already voted in this term, and the sender is no longer a candidate that could use the reply.
 		vote := to.disk.HardState.Vote
 		return vote != None && (vote != m.From || x.cfg.DisablePreVote) &&
 			!(from.core.role == Candidate && from.core.currentTerm == m.Term)
 	case AppendEntries:
-		return x.familiar(st, to, from, m)
+		return x.isRedundant(st, to, from, m)
 	}
 	return false
 }
 
-// outdated reports whether a leader knows more than this reply says, for good, and the arrival of
-// the reply has no effect either.
+// outdated reports whether a reply is permanently superseded by what the leader knows, so that its arrival has no
+// effect.
 func (x *explorer) outdated(leader *Core, m *Message) bool {
 	p := leader.peer(m.From)
 	return m.Type == AppendEntriesReply && p != nil && x.silent() && m.Round <= p.round &&
@@ -136,9 +133,9 @@ func (x *explorer) silent() bool {
 	return x.cfg.DisableCheckQuorum && x.limits[inTransfer]+x.limits[inPeerDown] == 0
 }
 
-// familiar reports whether a server has all entries of this AppendEntries, cannot lose them in a
-// crash, and its answer would be outdated, too.
-func (x *explorer) familiar(st *modelState, to, from *modelServer, m *Message) bool {
+// isRedundant reports whether a server durably has all entries of this AppendEntries, and its reply would be outdated
+// too.
+func (x *explorer) isRedundant(st *modelState, to, from *modelServer, m *Message) bool {
 	// The leader that a server follows matters only for reads and transfers.
 	follows := to.core.leader == m.From || x.limits[inRead]+x.limits[inHandOver] == 0
 	mayCrash := x.histories[st.history].used[inCrash] < x.limits[inCrash]

@@ -11,33 +11,32 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// model_test.go: an exhaustive small model. It explores, breadth first, every state that three real
-// cores can reach within bounds. Any message may be delivered at any time, in any order, any number
-// of times or never. Timeouts fire at any time. Saves take any time. Servers crash with or without
-// the saves in flight. Disks lose data: see model_recovery_test.go.
+// model_test.go: a bounded model checker. It explores, breadth first, every state that three real cores can reach
+// within bounds. Any message may be delivered at any time, in any order, any number of times or never. Timeouts fire at
+// any time. Saves take any time. Servers crash with or without the saves in flight. Disks lose data: see
+// model_recovery_test.go.
 //
 // Each state is checked:
 //
 //   - Core.CheckInvariants.
 //   - Election Safety, Log Matching, Leader Completeness and State Machine Safety (Figure 3).
 //   - Committed entries are on the disks of a quorum, and stay there.
-//   - The state that a message promises is on disk when the message is sent.
+//   - The state that a message acknowledges is on disk when the message is sent.
 //   - A read sees all entries that were committed when it was requested.
 //
-// There are bounds for the terms and for the number of commands, crashes and, in some models,
-// timeouts and heartbeats. Except in the models called stale, a request is lost if its receiver is
-// in a later term. States that differ only in the servers' names are explored once. The model does
-// not cover leases, which depend on clocks, suspensions, learners, more than three servers, and a
-// ReadIndex that arrives twice.
+// The model bounds the terms and the number of commands, crashes and, in some models, timeouts and heartbeats. A
+// request is dropped if its receiver is in a later term, except in the models marked stale. States that differ only in
+// server IDs are explored once. The model does not cover leases (which depend on clocks), suspensions, learners, more
+// than three servers, or a duplicated ReadIndex.
 //
-// model_fault_test.go shows that the model finds mistakes.
+// model_fault_test.go shows that the model finds injected bugs.
 //
 //	go test ./raft -run TestModel         the small models, seconds
 //	make model                            the wide ones, minutes
 
 const (
-	mostStates     = 2_000_000  // of a small model; a larger one grows without bound
-	mostWideStates = 60_000_000 // of a wide model: about 2.5 GB
+	maxStates     = 2_000_000  // state limit of a small model; more means that it is unbounded
+	maxWideStates = 60_000_000 // state limit of a wide model: about 2.5 GB
 )
 
 // Settings of the servers. plainRaft is the paper's Raft, without the refinements.
@@ -46,7 +45,7 @@ var (
 	preVote    = Config{DisableCheckQuorum: true, DisableStickiness: true}
 	refined    = Config{}
 	compacts   = plainWith(func(c *Config) { c.RetainedBytes, c.SnapshotChunkBytes = -1, 4 })
-	smallSteps = plainWith(func(c *Config) { c.MaxAppendBytes = 1 }) // one entry a message
+	smallSteps = plainWith(func(c *Config) { c.MaxAppendBytes = 1 }) // one entry per message
 	oneFlight  = plainWith(func(c *Config) { c.MaxInflightMessages = 1 })
 	twoSaves   = plainWith(func(c *Config) { c.MaxSaves = 2 })
 )
@@ -113,7 +112,7 @@ func TestModel(t *testing.T) {
 			if slow := runtime.GOOS == "js" || raceEnabled; slow && !slices.Contains(modelsWhereSlow, m.name) {
 				t.Skip("explored natively, without the race detector")
 			}
-			exploreAll(t, m, mostStates)
+			exploreAll(t, m, maxStates)
 		})
 	}
 }
@@ -122,7 +121,7 @@ func TestModelWide(t *testing.T) {
 	tier.Nightly(t)
 	for _, m := range wideModels {
 		t.Run(m.name, func(t *testing.T) {
-			exploreAll(t, m, mostWideStates)
+			exploreAll(t, m, maxWideStates)
 			runtime.GC() // frees the tables of this model
 		})
 	}
@@ -146,7 +145,7 @@ func exploreAll(t *testing.T, m *model, most int) {
 	}
 }
 
-// summary returns the extent of the exploration.
+// summary describes the size of the exploration.
 func (x *explorer) summary() string {
 	took := time.Since(x.began)
 	met := []string{}
@@ -184,12 +183,12 @@ func (x *explorer) bounds() string {
 	return "bounds: " + strings.Join(b, ", ")
 }
 
-// Merging must leave one state of all states that differ only in names.
+// Symmetry reduction must keep exactly one of each set of states that differ only in server IDs.
 func TestModelMerging(t *testing.T) {
 	tier.Once(t)
 	merged := model{cfg: preVote, voters: 3, maxTerm: 2, sync: true, limits: limits{inTimeout: 2, inPropose: 1, inCrash: 1}}
 	x := newExplorer(&merged)
-	if v := x.explore(mostStates); v != nil || !x.complete() {
+	if v := x.explore(maxStates); v != nil || !x.complete() {
 		t.Fatal(v)
 	}
 	y := newExplorer(&merged)
@@ -198,7 +197,7 @@ func TestModelMerging(t *testing.T) {
 	y.seen = sumTable{}
 	total := y.total(&y.initial)
 	y.seen.add(total[0])
-	if v := y.explore(mostStates); v != nil || !y.complete() {
+	if v := y.explore(maxStates); v != nil || !y.complete() {
 		t.Fatal(v)
 	}
 	if len(x.parents) != len(y.orbits.sums) || len(y.parents) < 4*len(x.parents) {
@@ -206,7 +205,7 @@ func TestModelMerging(t *testing.T) {
 	}
 }
 
-// Without dead messages, the servers must reach the same states as with them.
+// Pruning dead messages must not change the reachable server states.
 func TestModelDeadMessages(t *testing.T) {
 	tier.Once(t)
 	for _, m := range []model{
@@ -221,12 +220,12 @@ func TestModelDeadMessages(t *testing.T) {
 	} {
 		var states [2]int
 		var bare [2]*sumTable
-		for i, hoards := range []bool{false, true} {
-			m.fault.hoards = hoards
+		for i, keepDead := range []bool{false, true} {
+			m.fault.keepDead = keepDead
 			x := newExplorer(&m)
 			bare[i] = &sumTable{}
 			x.bare = bare[i]
-			if v := x.explore(mostStates); v != nil || !x.complete() {
+			if v := x.explore(maxStates); v != nil || !x.complete() {
 				t.Fatal(v)
 			}
 			states[i] = len(x.parents)

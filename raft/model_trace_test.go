@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// model_trace_test.go: the inputs that led to a state, as text for people.
+// model_trace_test.go: formats the inputs that led to a state as a readable trace.
 
 func name(id ID) string { return fmt.Sprint(uint64(id)) }
 
@@ -147,7 +147,7 @@ func (x *explorer) path(state uint32) (ins []input) {
 	return ins
 }
 
-// trace returns the steps that led to a broken rule.
+// trace returns the steps that led to a violation.
 func (x *explorer) trace(v *violation) string {
 	b := strings.Builder{}
 	fmt.Fprintf(&b, "%s\n", v.what)

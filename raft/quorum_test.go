@@ -27,8 +27,8 @@ func TestBug45Majority(t *testing.T) {
 	}
 }
 
-// Every result of a vote in every configuration of up to five servers, joint or not. The vote is
-// won if both sets have a majority. It is lost if the missing votes cannot bring that about.
+// Checks every vote result in every configuration of up to five servers, joint or not. The vote is won if both sets
+// have a majority, and lost once the outstanding votes can no longer achieve that.
 func TestTallyExhaustively(t *testing.T) {
 	tier.Once(t)
 	wins := func(voters []ID, yes func(ID) bool) bool {

@@ -14,8 +14,8 @@ func part(index uint64, data string, from, to int) Message {
 	return m
 }
 
-// Parts of a snapshot may arrive twice, overlap or arrive too early. The server puts the snapshot
-// together, and each answer says how many bytes it has.
+// Snapshot chunks may be duplicated, overlap or arrive early. The server reassembles the snapshot, and each reply says
+// how many bytes it has.
 func TestPartsOfSnapshot(t *testing.T) {
 	const data = "0123456789abcdef"
 	c := newCore(t, testConfig(), storedTerms(3, 1))
@@ -42,13 +42,13 @@ func TestPartsOfSnapshot(t *testing.T) {
 	if c.incoming.Data != nil {
 		t.Error("the snapshot is kept twice")
 	}
-	// A late part is answered with an acknowledgement of the stored snapshot.
+	// A late chunk is answered with an acknowledgment of the stored snapshot.
 	if m := only(t, step(t, c, part(9, data, 4, 8)), AppendEntriesReply, 2); m.LogIndex != 9 || c.incoming.Index != 0 {
 		t.Fatalf("%+v, %+v", m, c.incoming)
 	}
 }
 
-// A part of another snapshot replaces the incomplete one. Parts of two snapshots are never mixed.
+// A chunk of another snapshot replaces the incomplete one. Chunks of two snapshots are never mixed.
 func TestPartsOfTwoSnapshots(t *testing.T) {
 	first := part(9, "0123456789", 0, 5)
 	for name, second := range map[string]Message{
@@ -77,7 +77,7 @@ func TestPartsOfTwoSnapshots(t *testing.T) {
 	}
 }
 
-// Parts that no correct leader sends change nothing.
+// Chunks that no correct leader sends change nothing.
 func TestImpossibleParts(t *testing.T) {
 	st := storedTerms(3, 1, 1)
 	st.HardState.Commit = 2

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// refinements_test.go: how long servers keep to a leader, and when the next election begins.
+// refinements_test.go: how long servers stay with a leader, and when the next election starts.
 
 // Stickiness lasts for the shortest election timeout after the last message from the leader. Until
 // then, a pre-vote is refused and a request for a vote gets no answer.
@@ -60,9 +60,8 @@ func TestVotesLookAtTheLog(t *testing.T) {
 	}
 }
 
-// A server waits a whole election timeout in each role and after each event: as a pre-candidate, as
-// a candidate, after its leadership, after its vote for another server, and after a message from
-// the leader.
+// A server waits a full election timeout after each of these: becoming a pre-candidate or a candidate, stepping down,
+// voting for another server, and hearing from the leader.
 func TestEveryAttemptHasAWholeTimeout(t *testing.T) {
 	whole := func(c *Core, what string) {
 		t.Helper()
@@ -97,7 +96,7 @@ func TestEveryAttemptHasAWholeTimeout(t *testing.T) {
 	}
 }
 
-// of returns the message as one from another leader.
+// of returns a copy of the message with another leader as its sender.
 func (m Message) of(from ID, term uint64) Message {
 	m.From, m.Term = from, term
 	return m
@@ -129,7 +128,7 @@ func TestAnswerToUnknownRound(t *testing.T) {
 	}
 }
 
-// Reads that a leader has not answered end with its leadership.
+// A leader's pending reads are dropped when it loses leadership.
 func TestReadsEndWithTheLeadership(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	waits := func() {
@@ -167,7 +166,7 @@ func TestRefusalWaitsForTerm(t *testing.T) {
 		if len(rd.Messages) > 0 || rd.Save.HardState.Term != 5 {
 			t.Fatalf("%s: %+v", m.Type, rd)
 		}
-		receive(t, c, m) // again, now that the save is under way
+		receive(t, c, m) // again, while the save is in flight
 		if rd, _ := c.Ready(); len(rd.Messages) > 0 {
 			t.Fatalf("%s: %+v", m.Type, rd)
 		}
@@ -192,7 +191,7 @@ func TestCheckQuorum(t *testing.T) {
 			t.Fatalf("a %s after %s", c.role, d)
 		}
 	}
-	// One voter of four and a learner are no quorum.
+	// One voter out of four, plus a learner, is not a quorum.
 	c = lead(t, testConfig(), 5)
 	reconfigure(t, c, []ID{1, 2, 3, 4, 5}, []ID{6})
 	drain(t, c)
@@ -235,7 +234,7 @@ func TestVoteEndsPreCandidacy(t *testing.T) {
 	}
 }
 
-// A vote holds for the whole term. A refusal that arrives after it belongs to an earlier request.
+// A vote holds for the whole term, so a refusal that arrives after it belongs to an earlier request.
 func TestVoteHoldsDespiteLateRefusal(t *testing.T) {
 	c := candidate(t, 5)
 	step(t, c, Message{Type: RequestVoteReply, From: 2, Term: 2})
@@ -262,8 +261,8 @@ func TestCandidateRetriesSoonWithoutDisconnectedVoters(t *testing.T) {
 	}
 }
 
-// While others may not know of the leader's end, a server repeats its pre-vote soon. Afterwards it waits for
-// whole election timeouts again.
+// While others may not have noticed that the leader is gone, a server retries its pre-vote quickly. After that it
+// returns to full election timeouts.
 func TestPreVoteIsRepeatedSoonAfterClosedConnection(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, Message{Type: AppendEntries, From: 3, Term: 1})
@@ -278,7 +277,7 @@ func TestPreVoteIsRepeatedSoonAfterClosedConnection(t *testing.T) {
 	}
 }
 
-// A candidate keeps no answers of servers that are not voters.
+// A candidate ignores votes from non-voters.
 func TestVotesOfNonVotersAreNotKept(t *testing.T) {
 	c := candidate(t, 3)
 	for id := ID(4); id < 1000; id++ {
@@ -289,7 +288,7 @@ func TestVotesOfNonVotersAreNotKept(t *testing.T) {
 	}
 }
 
-// The messages that wait for storage are limited. So are the answers to reads that wait for Ready.
+// The messages that wait for storage are bounded, and so are the read results that wait for Ready.
 func TestWaitingMessagesAndAnswersAreLimited(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for range maxHeld + 10 {
@@ -301,7 +300,7 @@ func TestWaitingMessagesAndAnswersAreLimited(t *testing.T) {
 	}
 }
 
-// Indexes that no log can reach are refused, since counting on from them would overflow.
+// Impossibly large indexes are rejected, because incrementing them could overflow.
 func TestImpossibleIndexIsRefused(t *testing.T) {
 	chunk := &Chunk{Configuration: Configuration{Voters: []ID{1}}.Encode()}
 	for _, index := range []uint64{maxIndex + 1, 1<<64 - 1} {
@@ -323,7 +322,7 @@ func TestImpossibleIndexIsRefused(t *testing.T) {
 	}
 }
 
-// A lesson can switch the refinements while servers run, with effect at once.
+// A lesson can toggle the refinements on running servers, with immediate effect.
 func TestRefinementsSwitchedWhileRunning(t *testing.T) {
 	follower := newCore(t, testConfig(), storedTerms(3, 1))
 	vote := Message{Type: RequestVote, From: 3, Term: 3, LogIndex: 9, LogTerm: 1}
@@ -360,7 +359,7 @@ func TestRefinementsSwitchedWhileRunning(t *testing.T) {
 	}
 }
 
-// Campaign ends the election timeout at once. On a leader it does nothing.
+// Campaign makes the election timeout expire immediately. On a leader it does nothing.
 func TestCampaignNow(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	c.Campaign(c.now)

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Empty entries count in the size of a message, too.
+// Empty entries also count toward the size of a message.
 func TestEmptyEntriesFillMessages(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxAppendBytes = 10 * entryOverhead
@@ -73,8 +73,7 @@ func TestHeartbeatOfNewTermWaitsForTerm(t *testing.T) {
 	only(t, drain(t, c), AppendEntriesReply, 2)
 }
 
-// A leader's answer to a client says which entry is committed. A follower uses this only if its log
-// has that entry.
+// A leader's reply to a client names a committed entry. A follower uses that only if its own log has the entry.
 func TestCommittedNeedsMatchingEntry(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1, 1, 2))
 	for _, answer := range []struct{ index, term, commit uint64 }{{3, 3, 0}, {4, 3, 0}, {2, 1, 2}, {1, 1, 2}, {3, 2, 3}} {
@@ -137,9 +136,9 @@ func TestIdleInterval(t *testing.T) {
 	next(cfg.IdleInterval - time.Millisecond)
 }
 
-// Learners get every fourth heartbeat of an idle leader. An unanswered one is repeated sooner, but
-// only to that learner. A learner does not miss its leader meanwhile.
-func TestLearnersHearLess(t *testing.T) {
+// Learners get every fourth heartbeat of an idle leader. An unanswered one is retried sooner, but only to that learner,
+// which must not time out meanwhile.
+func TestLearnersGetFewerHeartbeats(t *testing.T) {
 	cfg := testConfig()
 	cfg.IdleInterval = 150 * time.Millisecond
 	c := lead(t, cfg, 3)

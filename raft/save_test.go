@@ -142,7 +142,7 @@ func TestBug31AcknowledgementBeyondTheLog(t *testing.T) {
 	}
 }
 
-// A leader counts its own log as far as it is durable.
+// A leader counts itself toward a quorum only for its durable entries.
 func TestLeaderCountsItsOwnDisk(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.Propose(c.now, []byte("x"))

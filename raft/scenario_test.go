@@ -75,7 +75,7 @@ func (s *scenario) isolate(id ID) {
 	}
 }
 
-// run lets time pass.
+// run advances the time.
 func (s *scenario) run(d time.Duration) {
 	for end := s.now + d; ; {
 		next := end + 1
@@ -97,7 +97,7 @@ func (s *scenario) run(d time.Duration) {
 	}
 }
 
-// process carries out a core's output.
+// process handles a core's output.
 func (s *scenario) process(id ID, c *Core) {
 	for rd, more := c.Ready(); more; rd, more = c.Ready() {
 		for _, m := range rd.Messages {
@@ -134,7 +134,8 @@ func (s *scenario) propose(leader ID) (index uint64) {
 
 func (s *scenario) isCommitted(index uint64) bool { return s.committed[index].Index == index }
 
-// commitAmong checks that one of some servers leads, and that they all commit its next command. It returns the leader.
+// commitAmong checks that one of the given servers is the leader, and that they all commit its next command. It returns
+// the leader.
 func (s *scenario) commitAmong(ids ...ID) ID {
 	s.t.Helper()
 	at := slices.IndexFunc(ids, func(id ID) bool { return s.cores[id].role == Leader })
@@ -272,7 +273,8 @@ func TestFollowerCatchesUpAlthoughItsSnapshotIsReplacedInTransit(t *testing.T) {
 	})
 }
 
-// One leader after another is isolated, while the votes of its successor by id take longer than any election timeout.
+// Leaders are isolated one after another, while the votes of the server with the next ID take longer than any election
+// timeout.
 func TestElectionsSucceedDespiteVotesSlowerThanTheTimeout(t *testing.T) {
 	eachScenario(t, 5, 0, func(t *testing.T, s *scenario) {
 		leader, votes := ID(1), []MessageType{RequestPreVote, RequestPreVoteReply, RequestVote, RequestVoteReply}

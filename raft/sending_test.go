@@ -46,8 +46,8 @@ func TestSnapshotHasTheTermOfItsEntry(t *testing.T) {
 	}
 }
 
-// A follower that receives a snapshot answers only with receipts. They count for the leader's
-// quorum like other answers.
+// A follower that is receiving a snapshot replies only with chunk receipts, which count toward the leader's quorum like
+// other replies.
 func TestSnapshotReceiptsCountForQuorum(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes = 1
@@ -91,14 +91,14 @@ func TestUselessReceiptsAreIgnored(t *testing.T) {
 	}
 }
 
-// A follower refuses all chunks after a gap. The leader sends them again only after the first
-// refusal. Otherwise each refusal would double the chunks in flight.
+// A follower rejects all chunks after a gap. The leader resends them only after the first rejection, because otherwise
+// each one would double the chunks in flight.
 func TestChunksAreSentAgainOncePerGap(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 4
 	c := behind(t, cfg, 100)
 	s := c.peer(3).snapshot
-	step(t, c, receipt(s, 10, false)) // 10 to 50 are on their way, and the first is lost
+	step(t, c, receipt(s, 10, false)) // bytes 10 to 50 are in flight, and the first chunk is lost
 	if out := step(t, c, receipt(s, 10, true)); len(ofType(out, InstallSnapshot)) != 4 {
 		t.Fatalf("%v", out)
 	}
@@ -107,7 +107,7 @@ func TestChunksAreSentAgainOncePerGap(t *testing.T) {
 			t.Fatalf("%v", out)
 		}
 	}
-	// The leader sends again after another gap, and after the same gap once a heartbeat has passed.
+	// The leader resends after a new gap, or after the same gap once a heartbeat interval has passed.
 	if out := step(t, c, receipt(s, 20, true)); len(ofType(out, InstallSnapshot)) != 4 {
 		t.Fatalf("%v", out)
 	}
@@ -118,7 +118,7 @@ func TestChunksAreSentAgainOncePerGap(t *testing.T) {
 }
 
 // The next snapshot to the same follower starts at offset 0.
-func TestNextSnapshotBeginsAnew(t *testing.T) {
+func TestNextSnapshotStartsAtOffsetZero(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 2
 	c := behind(t, cfg, 100)

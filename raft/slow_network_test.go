@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// slow_network_test.go: a core that knows a long broadcast time (section 5.6).
+// slow_network_test.go: a core with a long broadcast time (section 5.6).
 
 const broadcast = time.Second
 
-// A candidate and a new leader wait longer than the answers take. The shortest election timeout is as configured
-// while a third of it is enough for the answers.
+// A candidate and a new leader wait longer than replies take. The configured election timeout applies as long as
+// replies take at most a third of it.
 func TestElectionTimeoutFollowsBroadcastTime(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for _, d := range []time.Duration{0, time.Millisecond, testTimeout / 3} {
@@ -32,7 +32,7 @@ func TestElectionTimeoutFollowsBroadcastTime(t *testing.T) {
 	}
 }
 
-// Two servers ask for pre-votes at the same time. Both would win, and then split the vote.
+// Two servers ask for pre-votes at the same time. Without a tie-break, both would win and then split the vote.
 func TestFarCandidatesDoNotSplitTheVote(t *testing.T) {
 	for other, role := range map[ID]Role{1: Follower, 3: PreCandidate} {
 		cfg := testConfig()
@@ -48,7 +48,8 @@ func TestFarCandidatesDoNotSplitTheVote(t *testing.T) {
 	}
 }
 
-// A heartbeat overtakes a large entry, and the follower refuses it. The entry is sent again only when it must be lost.
+// A heartbeat overtakes a large entry, and the follower refuses it. The entry is resent only once it must have been
+// lost.
 func TestHeartbeatOvertakesEntries(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetBroadcastTime(broadcast)
@@ -71,7 +72,7 @@ func TestHeartbeatOvertakesEntries(t *testing.T) {
 	}
 }
 
-// A far follower has got much, and then an entry is lost. It is sent again as early as after a short log.
+// A distant follower loses an entry after receiving many others. It is resent as promptly as with a short log.
 func TestEntryLostAfterManyOthers(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetRoundTrip(3, broadcast)

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// behind returns the leader of three servers, which has compacted entries that server 3 needs. A
-// snapshot of size bytes is on its way to server 3.
+// behind returns the leader of three servers, which has compacted entries that server 3 needs. A snapshot of size bytes
+// is in flight to server 3.
 func behind(t *testing.T, cfg Config, size int) *Core {
 	t.Helper()
 	cfg.RetainedBytes = -1

@@ -11,7 +11,7 @@ func TestMessagesOfEarlierTerms(t *testing.T) {
 	chunk := &Chunk{Size: 5, Data: []byte("state"), Configuration: Configuration{Voters: []ID{1, 2, 3}}.Encode(), ConfigurationIndex: 1}
 	messages := []struct {
 		m     Message
-		reply MessageType // that refuses; 0 if there is no reply
+		reply MessageType // the type of the refusal; 0 if there is no reply
 	}{
 		{Message{Type: RequestPreVote, LogIndex: 9, LogTerm: 3}, RequestPreVoteReply},
 		{Message{Type: RequestPreVoteReply}, 0},
@@ -62,7 +62,7 @@ func TestMessagesOfEarlierTerms(t *testing.T) {
 			c, m := server(), test.m
 			m.From, m.Term = 2, c.currentTerm-1
 			if m.Type == RequestPreVote || m.Type == RequestPreVoteReply {
-				m.Term = c.currentTerm // sent by a server of the term before
+				m.Term = c.currentTerm // sent by a server in the previous term
 				if m.Type == RequestPreVoteReply {
 					m.Term = c.currentTerm - 1
 				}

@@ -12,15 +12,15 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// For any input in any order, a core does not panic, keeps its invariants and limits, and does not
-// change if it calls a message impossible.
+// For any inputs in any order, a core does not panic, keeps its invariants and limits, and is unchanged by a message
+// that it rejects as impossible.
 func FuzzInputs(f *testing.F) {
 	f.Add([]byte("a few bytes make a whole life of a server"))
 	rng := rand.New(rand.NewPCG(3, 3))
 	for n := 10; n <= 1000; n *= 10 {
 		f.Add(randomBytes(rng, n))
 	}
-	f.Fuzz(func(t *testing.T, script []byte) { abuse(t, script) })
+	f.Fuzz(func(t *testing.T, script []byte) { fuzzCore(t, script) })
 }
 
 // The same as FuzzInputs, with a fixed set of random scripts.
@@ -29,7 +29,7 @@ func TestRandomInputs(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 4))
-		for what, n := range abuse(t, randomBytes(rng, 3000)) {
+		for what, n := range fuzzCore(t, randomBytes(rng, 3000)) {
 			seen[what] += n
 		}
 		if t.Failed() {
@@ -77,25 +77,25 @@ func (s *script) near(n uint64) uint64 {
 	}
 }
 
-// abused is a core that gets random inputs, and the state of its driver.
-type abused struct {
+// fuzzedCore is a core under fuzzing, with the state of its driver.
+type fuzzedCore struct {
 	*Core
-	t       *testing.T
-	s       script
-	flying  []uint64 // saves
-	applied uint64
-	seen    map[string]int
+	t             *testing.T
+	s             script
+	inFlightSaves []uint64 // saves in flight
+	applied       uint64
+	seen          map[string]int
 }
 
-// abuse plays a script against a core and returns counts of what happened.
-func abuse(t *testing.T, s script) map[string]int {
+// fuzzCore runs a fuzzing script against a core, and returns coverage counts.
+func fuzzCore(t *testing.T, s script) map[string]int {
 	cfg := testConfig()
 	cfg.MaxSaves = 1 + s.next(3)
-	cfg.MaxSnapshotBytes, cfg.SnapshotChunkBytes = abuseSnapshotBytes, 1+s.next(40)
+	cfg.MaxSnapshotBytes, cfg.SnapshotChunkBytes = fuzzSnapshotBytes, 1+s.next(40)
 	cfg.RetainedBytes = []int{-1, 200, 0}[s.next(3)]
 	cfg.DisablePreVote, cfg.DisableStickiness = s.next(2) == 0, s.next(2) == 0
 	cfg.LeaseReads = !cfg.DisableStickiness && s.next(2) == 0
-	x := &abused{Core: newCore(t, cfg, storedTerms(1+s.next(4), 1, 1)), t: t, s: s, seen: map[string]int{}}
+	x := &fuzzedCore{Core: newCore(t, cfg, storedTerms(1+s.next(4), 1, 1)), t: t, s: s, seen: map[string]int{}}
 	for len(x.s) > 0 && !t.Failed() {
 		term, commit, last, snapshot := x.currentTerm, x.commitIndex, x.log.lastIndex(), x.snapshot
 		x.act()
@@ -115,11 +115,11 @@ func abuse(t *testing.T, s script) map[string]int {
 	return x.seen
 }
 
-// abuseSnapshotBytes is the core's MaxSnapshotBytes.
-const abuseSnapshotBytes = 100
+// fuzzSnapshotBytes is the core's MaxSnapshotBytes.
+const fuzzSnapshotBytes = 100
 
 // act gives the core one input, or takes its output.
-func (x *abused) act() {
+func (x *fuzzedCore) act() {
 	c, s := x.Core, &x.s
 	switch s.next(16) {
 	case 0:
@@ -133,12 +133,12 @@ func (x *abused) act() {
 	case 4, 5:
 		x.ready()
 	case 6, 7:
-		if len(x.flying) > 0 {
-			i := s.next(len(x.flying))
-			if err := c.Saved(c.now, x.flying[i]); err != nil {
+		if len(x.inFlightSaves) > 0 {
+			i := s.next(len(x.inFlightSaves))
+			if err := c.Saved(c.now, x.inFlightSaves[i]); err != nil {
 				x.t.Errorf("Saved: %v", err)
 			}
-			x.flying = append(x.flying[:i], x.flying[i+1:]...)
+			x.inFlightSaves = append(x.inFlightSaves[:i], x.inFlightSaves[i+1:]...)
 		}
 		if c.Saved(c.now, c.saves.issued+1+uint64(s.next(9))) == nil {
 			x.t.Error("an unknown save is accepted")
@@ -164,10 +164,10 @@ func (x *abused) act() {
 }
 
 // ready takes the core's output, and checks that the entries to apply are consecutive.
-func (x *abused) ready() {
+func (x *fuzzedCore) ready() {
 	rd, _ := x.Ready()
 	if rd.Save != nil {
-		x.flying = append(x.flying, rd.Save.Seq)
+		x.inFlightSaves = append(x.inFlightSaves, rd.Save.Seq)
 	}
 	if rd.Snapshot != nil {
 		if rd.Snapshot.Index <= x.applied {
@@ -192,12 +192,12 @@ func (x *abused) ready() {
 	x.seen["reads answered"] += len(rd.Reads)
 }
 
-// checkLimits checks the limits of memory that other servers can use.
-func (x *abused) checkLimits() {
+// checkLimits checks the bounds on the memory that other servers can make the core use.
+func (x *fuzzedCore) checkLimits() {
 	c := x.Core
 	if n := len(c.incoming.Data); n > 0 {
 		x.seen["half snapshots"]++
-		if n > abuseSnapshotBytes || uint64(n) > c.incoming.size {
+		if n > fuzzSnapshotBytes || uint64(n) > c.incoming.size {
 			x.t.Errorf("%d bytes of a snapshot are kept, of %d", n, c.incoming.size)
 		}
 	}
@@ -221,7 +221,7 @@ func (x *abused) checkLimits() {
 }
 
 // step gives the core a message. If the message is impossible, the core must not change.
-func (x *abused) step(m Message) {
+func (x *fuzzedCore) step(m Message) {
 	state := func() string {
 		c := x.Core
 		return fmt.Sprintf("%+v %v %d/%d %d reads %d out", c.Status(), c.log.pieces, len(c.incoming.Data), c.incoming.Index,
@@ -313,7 +313,7 @@ func (s *script) chunk(m *Message, c *Core) {
 	if s.next(30) == 0 {
 		return
 	}
-	k := &Chunk{Size: uint64(s.next(abuseSnapshotBytes + 5)), ConfigurationIndex: uint64(s.next(3)), Configuration: s.configuration()}
+	k := &Chunk{Size: uint64(s.next(fuzzSnapshotBytes + 5)), ConfigurationIndex: uint64(s.next(3)), Configuration: s.configuration()}
 	if in := &c.incoming; in.Index > 0 && s.next(4) > 0 {
 		m.Term, m.LogIndex, m.LogTerm, k.Size, k.Offset = in.term, in.Index, in.Term, in.size, s.near(uint64(len(in.Data)))
 	} else if m.LogIndex += uint64(s.next(3)); s.next(4) > 0 {

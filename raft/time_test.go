@@ -44,8 +44,8 @@ func TestLeaderIgnoresSilenceDuringSuspension(t *testing.T) {
 	}
 }
 
-// Where all timers fire late, a server must not assume a suspension every time. A follower without
-// a leader must campaign, and a leader without followers must step down.
+// On a machine where all timers fire late, a server must not assume a suspension every time. A follower without a
+// leader must campaign, and a leader without followers must step down.
 func TestSlowTimersAreNotSleep(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for n := 1; c.role == Follower; n++ {
@@ -127,7 +127,7 @@ func TestPeerDown(t *testing.T) {
 	if only(t, step(t, c, Message{Type: RequestPreVote, From: 3, Term: 3, LogIndex: 1, LogTerm: 1}), RequestPreVoteReply, 3).Reject {
 		t.Fatal("it refuses, although its leader is disconnected")
 	}
-	// The leader's next message ends the effect of a wrong PeerDown.
+	// The leader's next message cancels a spurious PeerDown.
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
 	if c.leader != 2 || c.NextDeadline()-c.now < testTimeout {
 		t.Fatal("the wrong PeerDown still has an effect")

@@ -10,12 +10,12 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestTranscripts plays the files of testdata. Each file is a story: commands to a small cluster,
-// in the language of package stage, and the actions of the servers. After a change of the core,
+// TestTranscripts replays the files in testdata. Each is a scenario: commands for a small cluster, in the language of
+// package stage, and the servers' expected output. After changing the core, run
 //
 //	go test ./raft -run TestTranscripts -rewrite
 //
-// writes the new actions into the files. Read the diff with care.
+// to update the expected output, and review the diff carefully.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

@@ -22,7 +22,7 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 type bufferedConn struct {
 	net.Conn
 	raw syscall.RawConn // to watch the socket; nil if that is not possible
-	in  *bufio.Reader   // of smallReader bytes
+	in  *bufio.Reader   // buffers smallReader bytes
 
 	reading *[bufferBytes]byte
 	unread  []byte // the part of reading that was not read yet

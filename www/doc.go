@@ -1,9 +1,8 @@
 // Package www holds the site and serves it.
 //
-// `make` lets www/cmd/pack build the pages of www/src and the manual of www/docs into
-// dist, which is embedded here. dist itself is not in git. Before the first build it is
-// empty, and the site answers with instructions.
+// `make` runs www/cmd/pack to build the pages of www/src and the manual of www/docs into dist, which is embedded here.
+// dist itself is not in git. Before the first build it is empty, and the site answers with instructions.
 //
-// With the build tag live, which `make run` uses, the program reads dist instead, and again whenever
-// the site has been packed anew.
+// With the build tag live, which `make run` uses, the program reads dist instead, and reloads it whenever the site is
+// repacked.
 package www

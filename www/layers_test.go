@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// layers has the top folders. Each may import only those before it.
+// layers lists the top-level folders. Each may import only those before it.
 var layers = []string{"raft", "signaling", "wasm", "www"}
 
-// People install the command by a path in signaling, so its main function is there.
+// The command's main function is in signaling, because that is the path that users install.
 const installed = "signaling/cmd/tabraft/"
 
 func TestFoldersUseOnlyThoseBelow(t *testing.T) {

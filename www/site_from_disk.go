@@ -14,7 +14,7 @@ import (
 const dist = "www/dist"
 
 var (
-	mu     sync.Mutex // guards all below
+	mu     sync.Mutex // guards the fields below
 	packed time.Time  // when www/cmd/pack wrote the files in latest
 	latest *site.Site
 )

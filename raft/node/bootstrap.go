@@ -15,7 +15,8 @@ import (
 
 // Bootstrap describes the cluster that an empty server would bootstrap.
 type Bootstrap struct {
-	// First is the first save of every initial voter, such as the result of raft.Found. It names the initial voters.
+	// First is the first save of every initial voter, such as the result of raft.BootstrapCluster. It names the initial
+	// voters.
 	First *raft.Save
 	// Digest identifies First. Servers with different digests do not bootstrap a cluster together.
 	Digest uint64

@@ -104,8 +104,8 @@ func (l *Faults) Isolated() bool {
 	return l.isolated
 }
 
-// Blocked reports whether all frames to or from a server are lost. One direction is enough, since
-// then neither server can rely on the other.
+// Blocked reports whether all frames to or from a server are lost. One direction is enough, because then neither server
+// can rely on the other.
 func (l *Faults) Blocked(id raft.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -160,7 +160,7 @@ func (l *Faults) delay(way Way, id raft.ID, d time.Duration, then func()) bool {
 		q.timer = l.clock.Timer(func() { l.flush(q) })
 		l.late[way][id] = q
 	}
-	// A link keeps its order, also when its delay shrinks.
+	// A link keeps its order, even when its delay shrinks.
 	at := l.clock.Now() + d
 	if n := len(q.waiting); n > 0 {
 		at = max(at, q.waiting[n-1].at)

@@ -40,7 +40,7 @@ type fetch struct {
 
 type blockRequest struct {
 	from   raft.ID
-	header wire.Header // of the answer
+	header wire.Header // the header for the reply
 	wire.Block
 }
 

@@ -27,9 +27,9 @@ type Storage interface {
 // if it does not know them. When a majority of the voters recovers at once, their logs may name too few voters, so the
 // node waits for all listed servers, or else for AcceptLoss. Without that method and Config.Repair, it trusts its log.
 type Transport interface {
-	// Send queues a frame (package wire) for a peer, and reports whether it did. It never blocks. A
-	// frame may be lost, as Raft allows. Frames to one peer arrive in order. The slice must not
-	// change afterwards, since several peers may be sent the same slice.
+	// Send queues a frame (package wire) for a peer, and reports whether it did. It never blocks. A frame may be lost,
+	// as Raft allows. Frames to one peer arrive in order. The slice must not change afterwards, because several peers
+	// may be sent the same slice.
 	Send(to raft.ID, frame []byte) bool
 }
 

@@ -39,7 +39,7 @@ var ErrFull = fmt.Errorf("the cluster is full: %d servers", raft.MaxMembers)
 // memberState is this server's state for membership changes. Only the event loop uses it.
 type memberState struct {
 	joiner membership.Joiner
-	policy membership.Policy // has requests only while this server leads
+	policy membership.Policy // holds requests only while this server is the leader
 	// next is the time of the next membership review. A change of basis causes an earlier review.
 	next  time.Duration
 	basis reviewBasis

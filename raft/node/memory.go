@@ -186,7 +186,7 @@ type MemoryPort struct {
 	closed chan struct{}
 }
 
-// inFlight is a frame in the network. A nil frame stands for the end of the connection.
+// inFlight is a frame in the network. A nil frame means that the connection has closed.
 type inFlight struct {
 	frame []byte
 	until time.Time

@@ -18,7 +18,7 @@ const (
 	maxShortPasses = 4
 )
 
-// Preparer is a Storage that can write a part of a save beforehand, while other saves go on.
+// Preparer is a Storage that can write part of a save in advance, while other saves continue.
 type Preparer interface {
 	// Prepare announces that a later Save will have a snapshot and begin with some committed entries. Further calls,
 	// without a snapshot, announce the entries after these. Prepare may be slow, and must not change what Load returns,

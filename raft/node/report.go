@@ -98,7 +98,7 @@ func (n *Node) report(to raft.ID) string {
 	return report.Encode()
 }
 
-// HandleStorageReport handles the storage reports (Node.StorageReport) of a connected server. It returns an error if the report is malformed.
+// HandleStorageReport handles the storage report of a connected server. It returns an error if the report is malformed.
 func (n *Node) HandleStorageReport(from raft.ID, text string) error {
 	report, err := recovery.DecodeReport(text)
 	if err == nil {
@@ -149,7 +149,8 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 		n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
 		n.core.PeerDown(now, from)
 	}
-	// With Repair, a server with another history is no witness, or its return would stop a cluster that has moved on.
+	// With Repair, ignore the evidence of a server with a different history, or its return would stop a cluster that
+	// has moved on.
 	if ours && !(n.cfg.Repair && n.diverged(from)) || n.cluster == 0 || report.Cluster == 0 {
 		n.checkForLoss(now, report)
 	}
@@ -190,7 +191,7 @@ func (n *Node) informCore(now time.Duration, from raft.ID) {
 	n.core.TakeReport(now, report.ForCore(from, assumed))
 }
 
-// checkForLoss handles a report that may show that this server's storage has lost data. If the witness has restarted
+// checkForLoss handles a report that may show that this server's storage has lost data. If the sender has restarted
 // since it learned the watermark, the whole cluster may have restarted, and might lack a quorum to admit a replacement.
 // In that case this server recovers even without Config.Repair.
 func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {

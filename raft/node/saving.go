@@ -12,7 +12,7 @@ import (
 // it uses the storage. Such a server keeps running, but can neither acknowledge entries nor vote in a new term. So it
 // notifies the observer and, if it is the leader, transfers leadership. Everything resumes when the save completes.
 //
-// The other servers could go on committing under this leader, but a server with hanging storage may soon fail, and they
+// The other servers could keep committing under this leader, but a server with hanging storage may soon fail, and they
 // would then wait for an election. The leader transfers only if a majority of other voters has stored more than it has,
 // because otherwise no other server could be elected.
 
@@ -43,7 +43,7 @@ type saving struct {
 
 type saveInFlight struct {
 	number int
-	seq    uint64 // of the raft.Save
+	seq    uint64 // the Seq of the raft.Save
 	hard   raft.HardState
 	began  time.Duration
 }

@@ -25,7 +25,7 @@ type applyWatch struct {
 	// index is the entry that the worker was applying in the last round, or 0, and since is when that was first seen.
 	index uint64
 	since time.Duration
-	slow  bool          // that was at least slowApply ago
+	slow  bool          // the call has taken at least slowApply
 	next  time.Duration // the earliest next attempt to transfer
 	// reported has the last applied index of other servers, from their latest storage reports.
 	reported map[raft.ID]uint64

@@ -38,7 +38,7 @@ type snapshots struct {
 	due     int           // the value of applied at which the next snapshot is taken
 	took    time.Duration // duration of the last Machine.Snapshot
 	asked   uint64        // the term in which this leader tried to transfer before the next snapshot
-	size    int           // of the latest snapshot
+	size    int           // size of the latest snapshot
 	err     error         // why the last attempt failed, if it did
 	saves   []snapshotSave
 	waiting []snapshotWaiter

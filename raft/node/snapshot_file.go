@@ -67,7 +67,7 @@ func (r reference) blocks() uint64 { return (r.size + blockSize - 1) / blockSize
 
 // add extends the reference's size and hash by one block, which includes its checksum.
 func (r *reference) add(block []byte) {
-	const prime = 1099511628211 // of FNV
+	const prime = 1099511628211 // the FNV prime
 	r.size += uint64(len(block) - crcSize)
 	r.sum = (r.sum ^ uint64(binary.BigEndian.Uint32(block[len(block)-crcSize:]))) * prime
 }
@@ -126,7 +126,7 @@ func writeSnapshot(
 
 type blockWriter struct {
 	file  io.Writer
-	ref   reference // of the blocks so far
+	ref   reference // covers the blocks so far
 	block []byte
 	quit  <-chan struct{}
 	err   error
@@ -160,7 +160,7 @@ type blockReader struct {
 	file      io.ReaderAt
 	want, got reference
 	buffer    []byte
-	rest      []byte // of the present block
+	rest      []byte // unread part of the current block
 	quit      <-chan struct{}
 	err       error
 }

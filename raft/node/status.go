@@ -18,9 +18,9 @@ type Status struct {
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
-	// ApplySilent is how long the present call of Apply has taken after StartConcurrent, or 0 if it does not hang.
+	// ApplySilent is how long the current call of Apply has taken after StartConcurrent, or 0 if it does not hang.
 	ApplySilent time.Duration
-	// RemoveAfter is the present value of Config.RemoveAfter.
+	// RemoveAfter is the current value of Config.RemoveAfter.
 	RemoveAfter time.Duration
 	// Removals has the time at which this leader will remove each disconnected member.
 	Removals map[raft.ID]time.Duration

@@ -17,7 +17,7 @@ import (
 const transferSlack = 500 * time.Millisecond
 
 // ErrNotTransferred: the target did not become the leader in time. Its log may be far behind, or it may be unreachable.
-// The cluster keeps its present leader.
+// The cluster keeps its current leader.
 var ErrNotTransferred = errors.New("the server did not take over in time")
 
 // transfers holds the calls of Transfer that are still waiting for their result.
@@ -36,7 +36,7 @@ type handover struct {
 //
 //   - ErrNotMember or raft.ErrNotVoter if the server cannot lead,
 //   - ErrNoLeader if there is no leader now,
-//   - raft.ErrTransferring if another transfer is under way,
+//   - raft.ErrTransferring if another transfer is in progress,
 //   - ErrNotTransferred if the server does not take over in time.
 func (n *Node) Transfer(ctx context.Context, target raft.ID) error {
 	return await(ctx, func(done func(error)) { n.call(func() { n.beginTransfer(target, done) }, done) })

@@ -18,7 +18,7 @@ import (
 // with more than maxBacklog bytes to apply delays its acknowledgments, but still answers heartbeats.
 
 const (
-	// maxBacklog is how many bytes of committed entries a follower queues before it takes no more.
+	// maxBacklog is how many bytes of committed entries a follower queues before it applies backpressure.
 	maxBacklog = 32 << 20
 	// reportInterval is how often the worker wakes the loop while it has more to apply.
 	reportInterval = 5 * time.Millisecond
@@ -90,7 +90,7 @@ type worker struct {
 	queue     [][]raft.Entry
 	calls     []func(ReadResult, error)
 	outcomes  []outcome
-	busySince time.Duration // the value never while the worker is idle
+	busySince time.Duration // set to never while the worker is idle
 	err       error         // why the state machine gets no more calls
 
 	// Only the worker's goroutine uses these fields.
@@ -121,12 +121,12 @@ type worker struct {
 type outcome struct {
 	entry   *raft.Entry
 	result  []byte
-	server  raft.ID // of an EntrySession
+	server  raft.ID // the proposer of an EntrySession
 	stamp   Stamp
 	verdict verdict
 
 	restored *pendingRestore
-	err      error // stops the server
+	err      error // if set, stops the server
 }
 
 func entrySize(e *raft.Entry) int { return appliedOverhead + len(e.Data) }

@@ -17,7 +17,7 @@ const (
 	// snapshotPause is the shortest time between two automatic snapshots, unless leastPostponed bytes were applied. A
 	// busy server with a small state would otherwise take several per second, and each needs several fsyncs.
 	snapshotPause = 3 * time.Second
-	// retryPause is the minimum time after a failed snapshot before a follower's need may trigger another snapshot.
+	// retryPause is the minimum time after a failed snapshot before a lagging follower may trigger another one.
 	retryPause = 10 * time.Second
 	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
 	leastPostponed = 64 << 20
@@ -115,7 +115,7 @@ func (w *worker) compact(index uint64, data []byte, external bool, size, covered
 		err = n.core.Compact(index, data)
 	}
 	switch {
-	case errors.Is(err, raft.ErrCompacted): // the leader's snapshot came meanwhile
+	case errors.Is(err, raft.ErrCompacted): // a snapshot from the leader arrived meanwhile
 		s.index, w.pruned = n.core.SnapshotIndex(), 0
 		n.planSnapshot(size)
 	case err != nil:

@@ -85,7 +85,7 @@ func compress(w io.Writer, write func(io.Writer) error) error {
 	return packed.Close()
 }
 
-// captureBackup returns a function that writes the content of a backup of the present state.
+// captureBackup returns a function that writes the content of a backup of the current state.
 func captureBackup(machine node.StateMachine, at node.ReadResult) func(io.Writer) error {
 	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte(streamMagic), at.Index), at.Term)
 	if streamer, ok := machine.(node.Streamer); ok {
@@ -174,7 +174,7 @@ func openBackup(f io.Reader) (at node.ReadResult, state io.Reader, err error) {
 	}
 	r := bufio.NewReader(packed)
 	if magic, _ := r.Peek(len(streamMagic)); string(magic) == streamMagic {
-		_, _ = r.Discard(len(magic)) // they are buffered
+		_, _ = r.Discard(len(magic)) // cannot fail, because the bytes are buffered
 		var last [2]uint64
 		err := binary.Read(r, binary.BigEndian, &last)
 		return node.ReadResult{Index: last[0], Term: last[1]}, r, err

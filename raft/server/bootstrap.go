@@ -25,7 +25,7 @@ const (
 	idIsDigest = 1 << iota
 	// idRestored is set if the cluster began with a backup.
 	idRestored
-	// idNotZero is always set, since 0 stands for no cluster.
+	// idNotZero is always set, because 0 means no cluster.
 	idNotZero
 )
 

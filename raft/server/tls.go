@@ -17,11 +17,11 @@ const (
 	// warnBefore is how long before its expiry a certificate causes warnings. A short-lived certificate causes them
 	// during the last fifth of its lifetime.
 	warnBefore = 30 * 24 * time.Hour
-	// warnInterval is the time between two equal warnings about certificates.
+	// warnInterval is the time between two identical warnings about certificates.
 	warnInterval = 24 * time.Hour
 )
 
-// tlsConfig returns the TLS configuration. It reads the files anew.
+// tlsConfig returns the TLS configuration. It rereads the files.
 func (cfg *Config) tlsConfig() (*tls.Config, error) {
 	switch {
 	case cfg.TLS == nil:

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// validate.go: finds the mistakes in a Config with which a server would start, and then wait or spin forever.
+// validate.go: detects mistakes in a Config that would let a server start but then wait or spin forever.
 
 // minTimeout catches a duration whose unit was forgotten, as in ElectionTimeout: 400.
 const minTimeout = time.Millisecond

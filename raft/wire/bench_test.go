@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-func TestDecodeMakesTwoSlices(t *testing.T) {
+func TestDecodeAllocatesTwoSlices(t *testing.T) {
 	frame := AppendRaft(nil, cluster, []raft.Message{appendMessageOf(1, 64, 100), appendMessageOf(65, 64, 100)})
 	if n := testing.AllocsPerRun(100, func() { Decode(frame) }); n > 2 {
 		t.Errorf("%v allocations", n)

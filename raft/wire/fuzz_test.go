@@ -14,8 +14,8 @@ import (
 // ProposalReply of 64 from 6. The text of an error takes some more.
 func allocationBound(n int) uint64 { return uint64(n)*32 + 4096 }
 
-// allocates reports whether f allocates more than bound bytes. The counter is for the whole
-// process, where the fuzzer runs, too. So the lowest of several measurements counts.
+// allocates reports whether f allocates more than bound bytes. It takes the minimum of several measurements, because
+// the counter is process-wide and includes the fuzzer's allocations.
 func allocates(f func(), bound uint64) bool {
 	for range 20 {
 		var before, after runtime.MemStats
@@ -79,8 +79,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzReplaySave checks that ReplaySave does not panic, allocates little, and returns a sound
-// state, or an error and the unchanged state.
+// FuzzReplaySave checks that ReplaySave does not panic, allocates little, and returns a valid state, or an error and
+// the unchanged state.
 func FuzzReplaySave(f *testing.F) {
 	hs := raft.HardState{Term: 3, Vote: 9, Commit: 2}
 	f.Add(AppendSave(nil, &raft.Save{HardState: hs}))

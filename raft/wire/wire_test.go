@@ -132,7 +132,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// An earlier frame does not change what a Decoder reads next.
+// A Decoder carries no state from one frame to the next.
 func TestDecoderForgetsTheLastFrame(t *testing.T) {
 	for _, last := range samples() {
 		for _, s := range samples() {
@@ -217,8 +217,8 @@ func TestMalformedIsRefused(t *testing.T) {
 	}
 }
 
-// Indexes are not encoded. So if a core wrote entries out of order, the reader would give them
-// other indexes. It must refuse them.
+// Indexes are not encoded, so entries written out of order would be decoded with the wrong indexes. The reader must
+// reject them.
 func TestEntriesOutOfOrderAreRefused(t *testing.T) {
 	gap := append(entries(5, 2, "a"), entries(7, 2, "b")...)
 	falling := append(entries(5, 2, "a"), entries(6, 1, "b")...)

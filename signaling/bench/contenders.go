@@ -30,7 +30,7 @@ type contender struct {
 // sdp has the length of a typical offer for a data channel.
 var (
 	sdp = strings.Repeat("a=candidate:1 1 udp 1 192.0.2.1 9 typ host ", 24)[:1000]
-	// nonce and tag take 28 bytes
+	// encrypted is the SDP with 28 more bytes for the nonce and the tag.
 	encrypted = base64.StdEncoding.EncodeToString([]byte("1" + sdp + strings.Repeat(" ", 27)))
 )
 

@@ -20,7 +20,7 @@ const (
 	keyBytes    = 16
 	secretBytes = 13 // the secret part of the key; the other bytes are the room's ID and the rotation count
 	checkBytes  = 2
-	keyChars    = 24 // of base64url, for keyBytes + checkBytes
+	keyChars    = 24 // base64url characters for keyBytes + checkBytes
 )
 
 // Room is a name and a secret key; anyone who has both can join. The key can be rotated without changing the ID. The

@@ -4,7 +4,7 @@ package relay
 
 import "net"
 
-// On other systems than Linux, the kernel chooses the source address of replies.
+// On systems other than Linux, the kernel chooses the source address of replies.
 
 const pktinfoBytes = 0
 

@@ -204,8 +204,8 @@ func (p *ephemeralKeys) close() {
 	}
 }
 
-// prepareUpdate sorts the keys of a kv.Update command. If the command writes ephemeral keys, prepare also makes this
-// incarnation their owner, and creates its ownerKey if that is missing.
+// prepareUpdate sorts the keys of a kv.Update command. If the command writes ephemeral keys, prepareUpdate also makes
+// this incarnation their owner, and creates its ownerKey if that is missing.
 func (p *ephemeralKeys) prepareUpdate(c *kv.Command) {
 	c.Batch = c.Batch.Sorted()
 	if !slices.ContainsFunc(c.Batch.Writes, func(w kv.Write) bool { return w.Owned }) {

@@ -70,7 +70,7 @@ func (q *extrasSearch) status() (starts bool, stored []raft.ID) {
 }
 
 // isStuck reports whether several searches have passed without a leader. This server's configuration may then be stale,
-// so that it reaches a quorum of former voters, while the present ones are in the browser's storage.
+// so that it reaches a quorum of former voters, while the current ones are in the browser's storage.
 func (q *extrasSearch) isStuck() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

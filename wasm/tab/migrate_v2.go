@@ -30,9 +30,9 @@ import (
 // The fields check and whole, and the damage that a crash can cause, are as described in package wal.
 
 type meta2 struct {
-	Room    string  // the token of its link
-	Name    string  // of the room
-	ID      raft.ID // of the server
+	Room    string  // the token in the room's link
+	Name    string  // the room's name
+	ID      raft.ID // the server's ID
 	Cluster string  // 16 hex digits
 }
 

@@ -13,7 +13,7 @@ const (
 	cancelled              // stopped while opening
 	postponed              // the storage became busy or full while opening
 	running
-	ended // permanently
+	ended // stopped permanently
 )
 
 // event is an input of the state machine.

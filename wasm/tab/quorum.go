@@ -161,7 +161,7 @@ func (inc *incarnation) updateQuorumRule() {
 	}
 }
 
-// hostIsGone reports whether a device neither stays connected nor can have a vote.
+// hostIsGone reports whether a device is disconnected or leaving, and is known to have no vote.
 func (inc *incarnation) hostIsGone(host raft.ID, conf raft.Configuration) bool {
 	servers := inc.placements()
 	for id, p := range servers {

@@ -88,8 +88,8 @@ type Server struct {
 	phase    phase
 	inc      *incarnation // nil unless the phase is running
 	why      error        // why the server is stopped; nil while running or starting
-	number   int          // of the latest incarnation, from 1
-	last     node.Status  // of the previous incarnation, when it stopped
+	number   int          // number of the latest incarnation, from 1
+	last     node.Status  // the previous incarnation's status when it stopped
 	room     client.Room
 	settings view.Settings
 	page     view.Tab

@@ -71,7 +71,7 @@ type digest struct {
 // summary is the part of a digest that a hub forwards, along with the name and the device.
 type summary struct {
 	view.Standing
-	LastTerm uint64 `json:"lastTerm"` // of the log's last entry
+	LastTerm uint64 `json:"lastTerm"` // term of the log's last entry
 	Version  uint8  `json:"version"`  // the newest command version that the server supports; 0 from older programs
 }
 
@@ -80,7 +80,7 @@ func (d digest) frame() []byte { return jsonFrame(frameDigest, d) }
 func jsonFrame(kind byte, value any) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // our own type
+		panic(err) // this type always marshals
 	}
 	return append([]byte{kind}, text...)
 }

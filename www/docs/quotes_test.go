@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// People search for the message that they see, so the manual must have the same words.
+// Users search for the message that they see, so the manual must quote it exactly.
 func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 	source := productSource(t)
 	quotes := regexp.MustCompile(`"([^"]+)"`).FindAllStringSubmatch(prose(t, "www/docs/operate/troubleshooting.md"), -1)

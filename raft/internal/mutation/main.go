@@ -1,7 +1,6 @@
 // Mutation runs mutation tests: it removes the guards of the core one by one, and checks that a test kills each mutant.
-// Each row of its tables (of_core.go for core.go, and so on) is a patch of text that breaks one rule: a clause of
-// Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in
-// raft/bugs_doc_test.go.
+// Each row of its tables (of_core.go for core.go, and so on) is a text patch that breaks one rule: a clause of Figure 2
+// or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in raft/bugs_doc_test.go.
 //
 //	go run ./raft/internal/mutation                     all mutants: make mutate
 //	go run ./raft/internal/mutation -run 'lease|round'  mutants whose name, rule or file matches
@@ -20,7 +19,7 @@
 // A mutant that survives is printed. This is a failure, unless the table gives the reason why no test can kill it. A
 // mutant of a bug must be killed by the bug's own tests.
 //
-// The unit tests check that every patch still fits the sources of the core.
+// The unit tests check that every patch still applies to the sources of the core.
 package main
 
 import (

@@ -24,7 +24,7 @@ func theTree(t *testing.T) *tree {
 	return tree
 }
 
-// Every patch fits the present sources, and every bug has a mutant.
+// Every patch applies to the current sources, and every bug has a mutant.
 func TestPatchesFitSources(t *testing.T) {
 	tree := theTree(t)
 	bugs, err := tree.bugTests()
@@ -113,8 +113,8 @@ func TestMutantsCompile(t *testing.T) {
 	}
 }
 
-// A mutant is built with the overlay, and its own test notices it.
-func TestMutantIsNoticed(t *testing.T) {
+// A mutant is built with the overlay, and its own test kills it.
+func TestMutantIsKilled(t *testing.T) {
 	tier.Lab(t)
 	tree := theTree(t)
 	bugs, err := tree.bugTests()
@@ -178,7 +178,7 @@ func TestEveryFileHasMutants(t *testing.T) {
 	for _, m := range mutants() {
 		has[m.file] = true
 	}
-	// These files have no guards: types, words, and checks of the core's own state.
+	// These files have no guards, only types, texts and the core's own assertions.
 	for _, name := range []string{"doc.go", "message.go", "status.go", "invariant.go"} {
 		has[name] = true
 	}

@@ -118,7 +118,7 @@ func (t *Transport) Send(to raft.ID, frame []byte) bool {
 	return l != nil && l.send(frame)
 }
 
-// SendStorageReports sends the node's storage reports (Node.StorageReport) to all peers now, instead of with the next ping. Calling it after
+// SendStorageReports sends the node's storage report to all peers now, instead of with the next ping. Calling it after
 // each node.EventRecovery shortens a bootstrap or a recovery by up to a second.
 func (t *Transport) SendStorageReports() {
 	t.mu.RLock()

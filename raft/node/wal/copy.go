@@ -27,7 +27,7 @@ const (
 // identity tells a directory from its copies.
 type identity struct {
 	path string
-	// fingerprints has the present fingerprint first, and then those that it had before renew or in older versions.
+	// fingerprints has the current fingerprint, followed by those from before renew and from older versions.
 	fingerprints []uint64
 	markers      []string
 }
@@ -58,7 +58,7 @@ func (id *identity) isCopy(recorded uint64) bool {
 	return !slices.Contains(id.fingerprints, recorded) || len(id.markers) > 1
 }
 
-// renew is called once any evidence of a copy is in the log. It makes the present files the original.
+// renew is called once any evidence of a copy is in the log. It makes the current files the original.
 func (id *identity) renew(length *os.File) error {
 	origin, err := os.OpenFile(filepath.Join(id.path, originName), os.O_RDWR, 0)
 	if err != nil {

@@ -30,16 +30,15 @@
 //
 // # Versions
 //
-// Each version reads what released versions have written, from version 3 on. If anything in a log
-// gets another meaning, the version of the header or of a save changes. So a save has another version
-// if newer commands follow it (raft.EntryUpgrade). An older program then leaves the log as it is, and
-// says that it needs an update (ErrVersion).
+// Each version reads what released versions have written, from version 3 on. If anything in a log changes its meaning,
+// the version of the header or of a save changes. So a save has a different version if newer commands follow it
+// (raft.EntryUpgrade). An older program then leaves the log as it is, and says that it needs an update (ErrVersion).
 //
 // # After a crash
 //
 // A record is written only when the record before it is stored. So a crash can tear only the last record, and only
 // after the offset whole. Open truncates such a record with a warning. Any other damage means that the disk is broken,
-// or that somebody changed the file. Then Open refuses the log, and names the file and the offset. To continue without
+// or that the file was modified. Then Open refuses the log, and names the file and the offset. Continuing without
 // acknowledged entries would violate Raft's safety.
 //
 // If the damage hits the length of a record, Open must still find out whether other records follow.

@@ -29,7 +29,7 @@ type Files struct {
 	logger node.Logger
 
 	at     int    // the index of the file that has the log
-	header header // of the log
+	header header // the log's header
 	size   int64  // where the next record goes
 	intact int64  // the end of the intact records at Load
 

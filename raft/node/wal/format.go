@@ -40,7 +40,7 @@ var (
 // header is the beginning of a log.
 type header struct {
 	generation uint64 // higher in a newer log
-	whole      int64  // how much of the file was durable before it became the log
+	whole      int64  // how many bytes of the file were durable before it became the log
 	salt       [saltSize]byte
 }
 

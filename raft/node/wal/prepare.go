@@ -18,7 +18,7 @@ var _ node.Preparer = (*Log)(nil)
 
 var errNotPrepared = errors.New("wal: another snapshot has come in between")
 
-// stager is a Store that can write the next log beside the present one. stage may be called at the same time as the
+// stager is a Store that can write the next log beside the current one. stage may be called at the same time as the
 // methods of Store.
 type stager interface {
 	// stage durably writes a record of the next log. If first is set, it discards all records that were staged before.

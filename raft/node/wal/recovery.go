@@ -37,7 +37,7 @@ func (l *Log) SaveRecovery(r node.Recovery) {
 func encodeJSON(value any) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // our own types
+		panic(err) // these types always marshal
 	}
 	return text
 }

@@ -46,19 +46,19 @@ func (d *Dir) reread() func() ([]byte, error) {
 
 // eviction describes the entries that Open has evicted.
 type eviction struct {
-	// last stands for the evicted entries. It takes the place of snapshot in Log.stored, so that wire.ReplaySave checks
-	// later saves against it.
+	// last stands in for the evicted entries. It takes the place of snapshot in Log.stored, so that wire.ReplaySave
+	// checks later saves against it.
 	last, snapshot *raft.Snapshot
 	unchecked      int // bytes read since the last attempt to evict
 	records        func() ([]byte, error)
 }
 
-// inEffect reports whether entries are missing from st, which a later save with a snapshot would end.
+// inEffect reports whether st is missing evicted entries. That stops being so after a later save with a snapshot.
 func (e *eviction) inEffect(st *raft.Stored) bool { return e.last != nil && st.Snapshot == e.last }
 
-// step is called after each record, and evicts the committed entries before the tail. The last committed entry stays.
-// A log without sessions or an external snapshot stays whole, because its cluster may have an older server, which
-// could receive no snapshot of any size instead of the evicted entries.
+// step is called after each record, and evicts the committed entries before the tail. The last committed entry stays. A
+// log without sessions or an external snapshot stays whole, because its cluster may have an older server, which cannot
+// receive an arbitrarily large snapshot in place of the evicted entries.
 func (e *eviction) step(st *raft.Stored, recordSize int) error {
 	if e.unchecked += recordSize; e.unchecked < evictStep {
 		return nil

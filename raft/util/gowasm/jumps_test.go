@@ -18,7 +18,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// More of WebAssembly, for the programs of this test.
+// Additional WebAssembly opcodes for this test's programs.
 const (
 	typeSection   = 1
 	exportSection = 7
@@ -32,23 +32,23 @@ const (
 	opI32Wrap  = 0xa7
 )
 
-// A randomFunction has the form of Go's functions, and jumps at random. It adds each place that it passes to global 0,
-// also by way of its locals, and returns when global 1 has counted down to 0.
+// A randomFunction has the structure of a Go-compiled function, with random jumps. It adds each jump target that it
+// passes to global 0, partly through its locals, and returns when global 1 has counted down to 0.
 type randomFunction struct {
 	*rand.Rand
 	code   []byte
-	places int // that a jump can name
-	depth  int // of open blocks inside Go's loop
+	places int // the number of jump targets
+	depth  int // the number of open blocks inside Go's dispatch loop
 }
 
-// locals is the number of a random function's locals. The first one is the second of the function.
+// locals is the number of a random function's locals. They start at local index 1.
 const locals = 3
 
 func (f *randomFunction) add(code ...byte) { f.code = append(f.code, code...) }
 
 func (f *randomFunction) make() []byte {
 	blocks := 1 + f.IntN(6)
-	var table []byte // several places can lead to one block
+	var table []byte // several targets can lead to one block
 	for block := range blocks {
 		for range 1 + f.IntN(2) {
 			table = append(table, byte(block))
@@ -110,7 +110,7 @@ func (f *randomFunction) jump() {
 	f.add(opI32Const, byte(f.IntN(f.places)), opLocalSet, 0, opBr, byte(f.depth))
 }
 
-// walk calls the first function of a program with a first place. It returns the result, and the globals afterwards.
+// walk calls a program's first function with an initial jump target. It returns the result and the final globals.
 func walk(t *testing.T, machine wazero.Runtime, sections []section, start uint64) [3]uint64 {
 	t.Helper()
 	program := []byte(Magic)
@@ -130,7 +130,7 @@ func walk(t *testing.T, machine wazero.Runtime, sections []section, start uint64
 	return [3]uint64{append(got, 2)[0], m.ExportedGlobal("a").Get(), m.ExportedGlobal("b").Get()}
 }
 
-// alone returns a program with one function, which gets a place, and the globals 0 and 1.
+// alone returns a program with globals 0 and 1 and a single function, which takes a jump target.
 func alone(function []byte) []section {
 	return []section{
 		{typeSection, []byte("\x01\x60\x01\x7f\x01\x7f")},
@@ -141,7 +141,7 @@ func alone(function []byte) []section {
 	}
 }
 
-// With and without plain branches, a function takes the same way.
+// A function takes the same path before and after its jumps become branches.
 func TestBranchesOfRandomFunctions(t *testing.T) {
 	machine := wazero.NewRuntimeWithConfig(t.Context(), wazero.NewRuntimeConfigInterpreter())
 	defer machine.Close(context.Background())
@@ -166,7 +166,7 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 	}
 }
 
-// A function that is taken apart takes the same way, and its locals stay with it.
+// A function that is split into parts takes the same path, and keeps its locals.
 func TestPartsOfRandomFunctions(t *testing.T) {
 	machine := wazero.NewRuntimeWithConfig(t.Context(), wazero.NewRuntimeConfigInterpreter())
 	defer machine.Close(context.Background())
@@ -196,7 +196,7 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 	}
 }
 
-// The core does the same with plain branches and in parts: its transcripts have every message and every entry.
+// The core behaves the same after both rewrites, as its transcripts of every message and entry show.
 func TestCoreInParts(t *testing.T) {
 	tier.Lab(t)
 	node, err := exec.LookPath("node")
@@ -220,7 +220,7 @@ func TestCoreInParts(t *testing.T) {
 	tests := exec.CommandContext(ctx, node, "--stack-size=8192",
 		filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"),
 		program, "-test.run=^TestTranscripts$", "-test.v")
-	// a large environment is too much for the loader
+	// The loader cannot handle a large environment.
 	tests.Dir, tests.Env = "../../../raft", []string{"PATH=" + os.Getenv("PATH")}
 	if said, err := tests.CombinedOutput(); err != nil || !bytes.Contains(said, []byte("--- PASS: TestTranscripts")) {
 		t.Errorf("%v\n%s", err, said)

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// The data becomes one piece.
+// The data segments are merged into one.
 func TestJoinData(t *testing.T) {
-	const memory, data = "\x05\x03\x01\x00\x01", "\x0b\x14\x03" + // three pieces
+	const memory, data = "\x05\x03\x01\x00\x01", "\x0b\x14\x03" + // three segments
 		"\x00\x41\x02\x0b\x01x" + "\x00\x41\x06\x0b\x02yz" + "\x00\x41\x00\x0b\x01w"
 	program := Magic + memory + data
 	want := Magic + memory + "\x0b\x0e\x01" + "\x00\x41\x00\x0b\x08w\x00x\x00\x00\x00yz"
@@ -17,7 +17,7 @@ func TestJoinData(t *testing.T) {
 			t.Errorf("%q became %q, %v", from, got, err)
 		}
 	}
-	// A program that is added to another one must not touch the memory between its data.
+	// A program that is loaded beside another must not touch the memory between its segments.
 	if got, err := ForBrowser([]byte(Magic+data), false); err != nil || string(got) != Magic+data {
 		t.Errorf("%q without a memory became %q, %v", data, got, err)
 	}

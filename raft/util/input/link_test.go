@@ -25,7 +25,7 @@ func forms(t *testing.T, page, fields string) []string {
 	return all
 }
 
-func TestLinksAsPeopleCopyThem(t *testing.T) {
+func TestLinksAsUsersCopyThem(t *testing.T) {
 	const page, key = "https://raft.example/my%20class/?x=1", "AAECAwQFBgcICQoLDA0ODxdF"
 	for _, text := range forms(t, page, "room=amber-otter-42&key="+key) {
 		l := FindLink(text, "room")

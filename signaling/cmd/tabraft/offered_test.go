@@ -23,20 +23,20 @@ import (
 	"tabraft/www/cli"
 )
 
-// offeredPackages are the Go packages that others may import: see www/docs/reference/compatibility.md.
+// offeredPackages are the Go packages that users may import: see www/docs/reference/compatibility.md.
 var offeredPackages = []string{
 	"raft", "raft/kv", "raft/node", "raft/node/tlsnet", "raft/node/wal", "raft/server", "raft/stage",
 	"raft/lab/labgob", "raft/lab/labrpc", "raft/lab/raftapi", "raft/lab/tester",
 	"raft/lab/service/kvtest", "raft/lab/service/rpc",
 }
 
-// offeredList has a line for each name that others may use, with its signature.
+// offeredList has a line for each public name, with its signature.
 const offeredList = "offered.txt"
 
 var addOffered = flag.Bool("add", false, "add to "+offeredList+" what is new")
 
-// What others have written against an earlier version works with this one. So a line of the list
-// never vanishes or changes. New lines come with -add.
+// Code written against an earlier version must work with this one, so a line of the list is never removed or changed.
+// The flag -add adds new lines.
 func TestOfferedNamesStay(t *testing.T) {
 	tier.Lab(t)
 	now := make(map[string]bool)
@@ -48,7 +48,7 @@ func TestOfferedNamesStay(t *testing.T) {
 	for _, line := range slices.Concat(pageCalls(t), flagsOf(t), pages(t)) {
 		now[line] = true
 	}
-	for _, line := range exported(t, "raft/lab/suite") { // of this package a Raft's tests use one function
+	for _, line := range exported(t, "raft/lab/suite") { // a Raft's tests use only one function of this package
 		if strings.HasPrefix(line, "func Test(") {
 			now["go raft/lab/suite: "+line] = true
 		}
@@ -131,7 +131,7 @@ func declared(kind token.Token, spec ast.Spec) (lines []string) {
 				if method, ok := e.(*ast.FuncType); ok {
 					return signature(method)
 				}
-				return " " + source(e) // another interface
+				return " " + source(e) // an embedded interface
 			}
 		default:
 			return append(lines, of+" "+source(spec.Type))
@@ -166,11 +166,11 @@ func signature(f *ast.FuncType) string {
 	return strings.TrimSpace("(" + types(f.Params) + ") " + results)
 }
 
-// source returns a piece of Go in one line.
+// source formats Go syntax on one line.
 func source(e ast.Expr) string {
 	var b bytes.Buffer
 	if e != nil {
-		_ = printer.Fprint(&b, token.NewFileSet(), e) // a buffer takes everything
+		_ = printer.Fprint(&b, token.NewFileSet(), e) // writing to a buffer cannot fail
 	}
 	return strings.Join(strings.Fields(b.String()), " ")
 }
@@ -180,7 +180,7 @@ var (
 	declarations = regexp.MustCompile(`(?s)export (?:interface (\w+)([^{]*)\{(.*?)\n\}|(?:type|declare function) (\w+)(.*?);\n)`)
 )
 
-// pageCalls returns what api.ts says of window.tabraft and join(), a line for each member.
+// pageCalls returns api.ts's declarations of window.tabraft and join(), one line per member.
 func pageCalls(t *testing.T) (lines []string) {
 	text, err := os.ReadFile("../../../www/src/client/api.ts")
 	must.Succeed(t, err)
@@ -191,10 +191,10 @@ func pageCalls(t *testing.T) (lines []string) {
 		}
 	}
 	for _, d := range declarations.FindAllStringSubmatch(comments.ReplaceAllString(string(text), ""), -1) {
-		for value := range strings.SplitSeq(d[5], "|") { // a type may get more values
+		for value := range strings.SplitSeq(d[5], "|") { // a union type may gain more values
 			add(d[4], strings.TrimPrefix(value, " ="))
 		}
-		if d[1] == "Page" { // between page and server
+		if d[1] == "Page" { // internal to the page and its server
 			continue
 		}
 		add(d[1], d[2])
@@ -208,7 +208,7 @@ func pageCalls(t *testing.T) (lines []string) {
 	return lines
 }
 
-// pages returns the addresses of the pages, of the manual and of what the server answers besides.
+// pages returns the addresses of the pages, the manual and the server's other routes.
 func pages(t *testing.T) (lines []string) {
 	for _, folder := range []struct{ path, ending, above, as string }{
 		{"../../../www/src", "/index.html", "", "/"}, {"../../../www/docs", ".md", "/docs", "/"}, {"../../../www/src/client", ".module.ts", "", ".js"},
@@ -228,7 +228,7 @@ func pages(t *testing.T) (lines []string) {
 	return lines
 }
 
-// flagsOf returns the flags of every command. Each is also a variable of the environment.
+// flagsOf returns the flags of every command. Each can also be set as an environment variable.
 func flagsOf(t *testing.T) (lines []string) {
 	for _, line := range []string{"serve", "peer", "sim", "lab new", "lab run", "lab serve", "lab grade"} {
 		var help bytes.Buffer

@@ -51,7 +51,7 @@ type Room struct {
 	mu    sync.Mutex
 	own   Digest
 	share share
-	seats []Seat // of the other tabs
+	seats []Seat // the other tabs' seats
 }
 
 // NewRoom returns a Room without connections.

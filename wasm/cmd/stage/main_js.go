@@ -1,5 +1,5 @@
-// Command stage is the program of the Worker behind the page of the lessons:
-// package raft/stage, for www/src/learn/stage.worker.ts.
+// Command stage is the Worker program of the lessons page. It exposes package raft/stage to
+// www/src/learn/stage.worker.ts.
 package main
 
 import (
@@ -9,8 +9,7 @@ import (
 	"tabraft/raft/stage"
 )
 
-// main offers one function, stage(verb, at, text), which answers with JSON. It is
-// stage.Story.Call.
+// main exports one function, stage(verb, at, text), which calls stage.Story.Call and returns JSON.
 func main() {
 	story := stage.NewStory()
 	js.Global().Set("stage", js.FuncOf(func(_ js.Value, args []js.Value) (reply any) {

@@ -32,16 +32,16 @@ type call struct {
 
 // arguments is the union of the JSON arguments of all calls. Each call uses only some of the fields.
 type arguments struct {
-	ID       raft.ID   // of another server
-	IDs      []raft.ID // of several servers
+	ID       raft.ID   // another server's ID
+	IDs      []raft.ID // several servers' IDs
 	Groups   [][]raft.ID
 	From, To uint64
 	On       bool
-	Kind     string   // of events
-	Name     string   // of a lock, or for this server
+	Kind     string   // a kind of event
+	Name     string   // the name of a lock, or a new name for this server
 	WaitMs   *float64 // for a lock; nil means no timeout
 	Watch    uint64   // the page's id of a watch
-	Prefix   string   // of keys
+	Prefix   string   // a key prefix
 	// Change is a partial object: omitted fields keep their values.
 	Change json.RawMessage
 }

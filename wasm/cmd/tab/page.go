@@ -196,7 +196,7 @@ func (p *page) send(out batch) {
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
-		panic(err) // our own types
+		panic(err) // these types always marshal
 	}
 	p.post(string(text))
 }

@@ -22,7 +22,7 @@ var (
 	ErrQuota error = &storageError{"full", "the browser's storage is full"}
 	// ErrClosed: Close or the browser has closed the connection.
 	ErrClosed error = &storageError{"closed", "the storage is closed"}
-	// ErrCleared: somebody deleted the database, or is about to.
+	// ErrCleared: the database was deleted, or is about to be.
 	ErrCleared error = &storageError{"cleared", "the site's data was deleted in this browser"}
 	// ErrTaken: another tab has this server, or took it over.
 	ErrTaken error = &storageError{"taken", "another tab runs this server"}

@@ -35,7 +35,7 @@ func openFolder(name string) js.Value {
 	if err == nil {
 		folder, err = await(folder.Call("getDirectoryHandle", name, map[string]any{"create": true}))
 	}
-	if err != nil { // some private windows
+	if err != nil { // fails in some private windows
 		return js.Undefined()
 	}
 	return folder

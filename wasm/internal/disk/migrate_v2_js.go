@@ -141,14 +141,14 @@ func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 		rand.Read(meta.Secret[:]) // never fails
 		text, err := json.Marshal(meta)
 		if err != nil {
-			panic(err) // our own type
+			panic(err) // this type always marshals
 		}
 		t.putItem(meta.ID, 1, 2, text)
 		var log raft.Stored
 		for i := range count {
 			save := browser.Bytes(saves.Index(i), math.MaxInt)
 			t.putItem(meta.ID, i+2, 1, save)
-			wire.ReplaySave(&log, save) // opening the server reports an error
+			wire.ReplaySave(&log, save) // any error is reported when the server is opened
 		}
 		// saves are missing, so leave a gap that Load will report
 		if owner.IsUndefined() || !last.Equal(js.ValueOf(first+count-1)) {

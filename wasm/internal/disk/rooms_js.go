@@ -99,7 +99,7 @@ func (d *Disk) changeRoom(id string, change func(r *Room)) error {
 	return nil
 }
 
-// deviceKey is the key of the device's record in the store of rooms. Older versions take it for a room that this
+// deviceKey is the key of the device's record in the store of rooms. Older versions mistake it for a room that this
 // browser did not create, and ignore it.
 const deviceKey = "device"
 

@@ -121,7 +121,7 @@ func (t *tx) read(store string, key, to any, then func()) {
 func (t *tx) put(store string, v any) {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // our own types
+		panic(err) // these types always marshal
 	}
 	t.store(store).Call("put", jsonJS.Call("parse", string(text)))
 }

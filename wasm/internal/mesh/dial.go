@@ -37,7 +37,7 @@ const (
 type signal struct {
 	To     string `json:"to"` // the receiver's incarnation
 	Kind   string `json:"kind"`
-	Number uint32 `json:"number,omitempty"` // of the offer that the signal belongs to
+	Number uint32 `json:"number,omitempty"` // the number of the offer that it belongs to
 	Text   string `json:"text,omitempty"`
 }
 

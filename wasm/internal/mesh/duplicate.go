@@ -92,7 +92,7 @@ func (m *Mesh) handleOwnSignal(from Peer, s signal) {
 	}
 }
 
-// prove computes the response that the given incarnation owes to a challenge. It may block on storage.
+// prove computes the given incarnation's expected response to a challenge. It may block on storage.
 func (m *Mesh) prove(challenge string, responder Peer) (code string, err error) {
 	if m.cfg.Prove == nil {
 		return "", nil

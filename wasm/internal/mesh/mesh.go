@@ -26,7 +26,7 @@ type Transport string
 // The transports.
 const (
 	WebRTC    Transport = "webrtc"    // reaches every server, but needs a network
-	Broadcast Transport = "broadcast" // BroadcastChannel: reaches the other tabs of this browser, also offline
+	Broadcast Transport = "broadcast" // BroadcastChannel: reaches the other tabs of this browser, even offline
 )
 
 // Config configures a Mesh. Self, Room and Clock are required.

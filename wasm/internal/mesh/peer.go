@@ -152,7 +152,7 @@ func (m *Mesh) closeLink(now time.Duration, l *link, reason error) {
 	}
 	p := l.peer
 	if p.ended || errors.Is(reason, errTabEnded) {
-		p.listed = false // signaling will report this soon; until then, dialing would be in vain
+		p.listed = false // signaling will report this soon; until then, dialing would be pointless
 	}
 	isV1 := l == p.broadcast && l.fragmenter.version == 1
 	if isV1 {

@@ -14,7 +14,7 @@ import (
 
 // Facts is a snapshot of a server's raw internal state, from which the user-facing State is computed.
 type Facts struct {
-	// Now is the real time, also in slow motion.
+	// Now is the real time, even in slow motion.
 	Now    time.Duration
 	ID     raft.ID
 	Device raft.ID
@@ -55,7 +55,7 @@ type Run struct {
 	Cut      []raft.ID
 	// RoundTrips are the round-trip times to connected servers; 0 for tabs of the same browser.
 	RoundTrips map[raft.ID]time.Duration
-	Reports    map[raft.ID]Report // of the other servers
+	Reports    map[raft.ID]Report // from the other servers
 	// JoinError is the reason that a peer gave for not admitting this server, or nil.
 	JoinError error
 	// Refused is the sender of the last refused message, and the reason.
@@ -108,7 +108,7 @@ func (f *Facts) State() State {
 	}
 	if f.Run == nil {
 		s.Role, s.Leader = RoleStopped, raft.None
-		s.Members = f.members(s.Standing) // as last known
+		s.Members = f.members(s.Standing) // the last known members
 		s.Quorum = quorum(st, s.Members)
 		s.stop(f.Stopped, f.Kind)
 		return s

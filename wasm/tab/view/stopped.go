@@ -77,7 +77,7 @@ func explainStop(why Stopped, kind signaling.Kind) string {
 
 // The causes of a failure of the storage: StorageState.Cause.
 const (
-	CauseFull    = "full"    // the disk or the site's share of it
+	CauseFull    = "full"    // the disk or the site's quota is full
 	CauseCleared = "cleared" // the storage was deleted
 	CauseTaken   = "taken"   // another tab took the server over
 	CauseClosed  = "closed"  // the browser closed it; it may have been deleted

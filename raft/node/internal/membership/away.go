@@ -9,8 +9,8 @@ import (
 )
 
 // away.go: a server is "away" if its connection to the leader is down and the leader has not heard from it for
-// Policy.RemoveAfter. A server that is silent on an open connection is not away: somebody has blocked its link to show
-// a partition, which may last as long as the lesson.
+// Policy.RemoveAfter. A server that is silent on an open connection is not away: a user has blocked its link to
+// demonstrate a partition, which may last as long as the lesson.
 //
 // A voter that is away still counts toward the quorum size. So the leader removes it, but only if that lowers the
 // quorum: one of an even number of voters, or two of an odd number, so that an odd number is left. Four voters with a
@@ -18,7 +18,7 @@ import (
 // either, and the phone could not come back as the same server.
 //
 // With a dynamic quorum, members that are away are learners, and cost no availability. Their devices are expected back,
-// and a removed server would have to start over under a new id. So the leader keeps those that have left last.
+// and a removed server would have to start over under a new id. So the leader keeps the ones that left most recently.
 //
 // The leader removes no member while it does not hear from a majority. Time during which it was suspended does not
 // count, because the core takes it out of LastHeard. A new leader counts from its election.
@@ -26,7 +26,8 @@ import (
 const (
 	// silenceShown is how long a member must be silent before Decision.Due shows its upcoming removal.
 	silenceShown = 2 * time.Second
-	// keptAway is how many silent members a dynamic quorum keeps, as long as as many new servers would still fit.
+	// keptAway is how many absent members a dynamic quorum keeps, provided that there is still room for the same number
+	// of new servers.
 	keptAway = 16
 )
 

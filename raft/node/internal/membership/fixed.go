@@ -14,7 +14,7 @@ const (
 	// ReplaceVoterAfter is how long a voter must be disconnected before a learner replaces it. Reloading a page takes
 	// less.
 	ReplaceVoterAfter = 2 * time.Second
-	// promoteWithin is the greatest age of a learner's last message for which it is promoted.
+	// promoteWithin is how recently a learner must have answered in order to be promoted.
 	promoteWithin = 250 * time.Millisecond
 )
 

@@ -11,7 +11,7 @@ import (
 const (
 	// RetryInterval is the time between two requests to join, or to remove a server.
 	RetryInterval = 250 * time.Millisecond
-	// StrandedAfter is how long a member knows no leader before it asks whether it still is a member.
+	// StrandedAfter is how long a member goes without a leader before it asks whether it is still a member.
 	StrandedAfter = 2 * time.Second
 	// maxUnanswered is how many requests the supposed leader may leave unanswered before this server asks others.
 	maxUnanswered = 4
@@ -51,9 +51,9 @@ func (j *Joiner) Leads() { j.leaderless = false }
 // knows that it was removed.
 //
 // A member that knows no leader also sends Joins, because its log can be wrong about its membership in two ways. First,
-// it may have been removed while it was away, and cannot find that out by campaigning if it recovers or if all members
-// that it knows were replaced. Second, a learner may have been admitted by a leader that crashed before the change was
-// committed.
+// it may have been removed while it was away, and cannot find that out by campaigning if it is in recovery or if all
+// members that it knows were replaced. Second, a learner may have been admitted by a leader that crashed before the
+// change was committed.
 func (j *Joiner) NextTarget(
 	now time.Duration, self raft.ID, v raft.View, conf raft.Configuration, connected map[raft.ID]bool,
 ) (to raft.ID, expelled bool, next time.Duration) {

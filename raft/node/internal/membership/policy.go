@@ -19,7 +19,7 @@ const (
 	// A learner may be promoted when at most maxLag committed entries have not been sent to it yet. It need not have
 	// acknowledged the others.
 	maxLag = 64
-	// responsiveWithin is the greatest age of a member's last message for which the member counts as responsive.
+	// responsiveWithin is how recently a member must have answered in order to count as responsive.
 	responsiveWithin = time.Second
 )
 
@@ -37,7 +37,7 @@ type Policy struct {
 	// leaving has the time at which each member's removal was first requested. After Decide, all are members. It has
 	// at most raft.MaxMembers entries.
 	leaving map[raft.ID]time.Duration
-	// refused has the time at which each removal was last refused, until Remove finds it old.
+	// refused has the time at which each removal was last refused. Remove drops expired entries.
 	refused map[raft.ID]time.Duration
 }
 
@@ -68,7 +68,8 @@ type Decision struct {
 	Next time.Duration
 }
 
-// HasRoom reports whether a server that is not in conf fits into the cluster, besides the others that have asked.
+// HasRoom reports whether the cluster has room for a server that is not in conf, in addition to the others that have
+// asked to join.
 func (p *Policy) HasRoom(id raft.ID, conf raft.Configuration) bool {
 	return p.joining[id] || len(conf.Members())+len(p.joining) < raft.MaxMembers
 }

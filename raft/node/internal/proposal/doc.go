@@ -52,7 +52,7 @@ type Round struct {
 	Now       time.Duration
 	Log       Log
 	Transport Transport
-	Header    wire.Header // of this server's frames
+	Header    wire.Header // the header of this server's frames
 	Applied   uint64      // the last index that the state machine has applied
 	// NetworkTime is how long a command and its reply may spend in the network.
 	NetworkTime time.Duration

@@ -33,8 +33,8 @@ type Forwarded struct {
 type waiter struct {
 	peer    raft.ID
 	request uint64
-	size    int    // of the command
-	term    uint64 // of the entry
+	size    int    // size of the command
+	term    uint64 // term of the entry
 }
 
 type load struct{ commands, bytes int }

@@ -20,7 +20,7 @@ const (
 	maxUnacknowledged = 256 << 10
 )
 
-// link is the state of the way to the leader.
+// link is the state of the connection to the leader.
 type link struct {
 	// leader and term are those of the last known leader. leader is None if the connection to it has closed since.
 	leader raft.ID
@@ -36,7 +36,7 @@ type link struct {
 // scan is the progress of Submit. Between two checks of all commands, it looks only at those after done.
 type scan struct {
 	done uint64        // a request number
-	next time.Duration // of the next check of all commands
+	next time.Duration // time of the next check of all commands
 	own  []uint64      // reused buffer
 }
 
@@ -96,8 +96,8 @@ func (t *Tracker[C]) Submit(r *Round) {
 	t.forward(r, forward)
 }
 
-// lateFailure returns the failure of a command that has timed out. busy is set if other commands wait for the leader's
-// answer.
+// lateFailure returns the failure of a command that has timed out. busy is set if other commands are waiting for the
+// leader's answer.
 func (a *attempts) lateFailure(busy bool) Failure {
 	switch {
 	case a.sent > 0:

@@ -57,7 +57,7 @@ const (
 	LeaderOverloaded                    // the leader refused it
 	TooLarge                            // the leader refused its size
 	NoSessions                          // it would open a session, which a member may not understand
-	Aborted                             // by Abort
+	Aborted                             // failed by Abort
 )
 
 // After these failures, the command may have been executed.
@@ -66,7 +66,7 @@ const (
 	NotRepeated                                  // it is AtMostOnce, and the leader's answer was lost
 	ResultLost                                   // it was executed
 	SessionExpired                               // the state machine has a newer session of this server
-	AbortedInFlight                              // by Abort, after it was sent
+	AbortedInFlight                              // failed by Abort after it was sent
 )
 
 // Tracker has the commands of this server's clients, from Add to Answer.
@@ -90,7 +90,7 @@ type Tracker[C any] struct {
 	scan scan
 }
 
-// pending is a command and its copies on the way to leaders.
+// pending is a command and its copies in flight to leaders.
 type pending[C any] struct {
 	Proposal[C]
 	attempts
@@ -212,7 +212,7 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 	for _, reply := range replies {
 		p := t.pending.Get(reply.Request)
 		switch {
-		case p == nil: // it has its outcome
+		case p == nil: // it already has an outcome
 		case reply.Code == wire.CodeOK:
 			if p.sent == 1 {
 				t.link.passed = max(t.link.passed, p.order)
@@ -225,7 +225,7 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 			}
 		case reply.Code == wire.CodeTooLarge && reply.Index == 0:
 			t.fail(reply.Request, TooLarge)
-		case reply.Code == wire.CodeTooLarge: // the result is
+		case reply.Code == wire.CodeTooLarge: // the result is too large, not the command
 			r.Log.Committed(reply.Index, reply.Term)
 			p.executed = reply.Index
 			t.link.release(&p.attempts)

@@ -40,7 +40,7 @@ type Tracker[R any] struct {
 	fresh      []read[R]   // without a ticket
 	unanswered []ticket[R] // waiting for the core, in the order of their numbers
 	granted    []ticket[R] // waiting for the state machine
-	count      int         // of the reads in all three
+	count      int         // total number of reads in the three lists
 	// leader and term were current at the last request to the core, and asked is the time of that request.
 	leader  raft.ID
 	term    uint64
@@ -124,8 +124,8 @@ func (t *Tracker[R]) Serve(applied uint64, serve func(R)) {
 	}
 }
 
-// Expire removes and returns the reads whose deadline has passed by more than grace. It spares those whose read index
-// is at most applying, because they wait only for a state machine that is working its way there.
+// Expire removes and returns the reads whose deadline has passed by more than grace. It keeps those whose read index is
+// at most applying, because they only wait for the state machine to catch up.
 func (t *Tracker[R]) Expire(now, grace time.Duration, applying uint64) (late []R) {
 	if now < t.recheck {
 		return nil

@@ -72,7 +72,7 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 		return Decision{Cluster: inUse, InUse: true}
 	}
 	d := Decision{Proposals: []uint64{b.Proposal}}
-	creator := b.Self // the lowest id among the servers that would go on with those present
+	creator := b.Self // the lowest id among the servers that are willing to proceed
 	for _, id := range b.First.Configuration.Voters {
 		switch r := heard[id]; {
 		case id == b.Self, r != nil && created != 0 && r.Cluster == created && b.unused(r):
@@ -101,7 +101,7 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 	return d
 }
 
-// majorityIsDue reports whether the servers that are not missing may go on, and have waited for long enough.
+// majorityIsDue reports whether the servers that are present may proceed, and have waited long enough.
 func (b *Bootstrap) majorityIsDue(now time.Duration, missing []raft.ID) bool {
 	if !b.Majority || 2*len(missing) >= len(b.First.Configuration.Voters) {
 		b.due = 0

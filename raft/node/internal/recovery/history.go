@@ -16,7 +16,7 @@ import (
 // maxCommits is the number of terms of which a History keeps a committed entry. The manual states it.
 const maxCommits = 8
 
-// History is what a server remembers of its cluster's past, also after compaction.
+// History is what a server remembers of its cluster's past, even after compaction.
 type History struct {
 	// Commits has the earliest committed entry that this server knows in each of the latest terms, ordered by term.
 	Commits []commit `json:"commits,omitempty"`
@@ -94,7 +94,7 @@ func (h *History) add(c commit) {
 	h.Commits = h.Commits[max(0, len(h.Commits)-maxCommits):]
 }
 
-// Contradicts reports whether the sender of a report has committed different entries than the server of core.
+// Contradicts reports whether the sender of a report has committed different entries than core's server.
 func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 	own, theirs := core.Report(), r.committed()
 	if r.Apart || slices.Contains(r.Diverged, own.From) {
@@ -129,12 +129,12 @@ type Rival struct {
 	Serves bool
 }
 
-// SupersededBy returns the rivals because of which the server self, with the configuration conf, must stop, or nil.
+// SupersededBy returns the rivals that force the server self, whose configuration is conf, to stop, or nil.
 //
-// Its history has no future if the rivals are a quorum of its voters, or if they leave it no quorum and serve clients
-// themselves. Two histories that both have a quorum cannot have the same voters, so at least one side meets a rival
-// that is not among its voters, and that side stops. A sole voter does not wait for such a rival to elect a leader,
-// because it has most likely lost the configuration that the rival knows.
+// Its history must be abandoned if the rivals are a quorum of its voters, or if they leave it no quorum and serve
+// clients themselves. Two histories that both have a quorum cannot have the same voters, so at least one side meets a
+// rival that is not among its voters, and that side stops. A sole voter does not wait for such a rival to elect a
+// leader, because it has most likely lost the configuration that the rival knows.
 func SupersededBy(self raft.ID, conf *raft.Configuration, rivals []Rival) (ids []raft.ID) {
 	sole := conf.HasQuorum(func(id raft.ID) bool { return id == self })
 	serves, outside := false, false

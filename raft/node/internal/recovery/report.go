@@ -58,8 +58,8 @@ type Report struct {
 	// reported to an earlier incarnation of the sender.
 	Yours  *Durable `json:"yours,omitempty"`
 	Loaded *Durable `json:"loaded,omitempty"`
-	// Diverged lists servers that have committed different entries than the sender. Apart says so of the receiver, for
-	// older programs.
+	// Diverged lists servers that have committed different entries than the sender. Apart is set if the receiver is one
+	// of them, for older programs.
 	Diverged []raft.ID `json:"diverged,omitempty"`
 	Apart    bool      `json:"apart,omitempty"`
 	// Protocol is the version of the sender's protocol.
@@ -139,7 +139,7 @@ func (r *Report) ForCore(from raft.ID, assumed raft.Configuration) raft.Report {
 		return raft.Report{From: from, Phase: raft.Surveying, Lost: true}
 	}
 	if r.Log == nil {
-		// As a leader it would never resend the entries that a follower has lost, so its term must end.
+		// An older leader would never resend the entries that a follower has lost, so its term must end.
 		out.Term, out.Last = r.Mine.Term+1, raft.Position{Term: r.Mine.Term, Index: r.Mine.Index}
 		out.Configuration, out.MayLead, out.Outdated = assumed, true, true
 		return out
@@ -168,7 +168,7 @@ func (r *Report) HasLeader() bool { return r.Log != nil && (r.Log.Leads || r.Log
 func encodeJSON(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // our own types
+		panic(err) // these types always marshal
 	}
 	return string(text)
 }

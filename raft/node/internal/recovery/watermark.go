@@ -24,7 +24,7 @@ type Watermark struct {
 
 // covers reports whether a server can get from the state earlier to the state w without losing data.
 func (w Watermark) covers(earlier Watermark) bool {
-	// Either vote may have been forgotten by a recovery. It is enough then that the server cannot vote again.
+	// A recovery may have erased either vote. In that case it is enough that the server cannot vote again.
 	sameVote := earlier.Vote == raft.None || earlier.Vote == w.Vote ||
 		w.Vote == raft.Abstained || earlier.Vote == raft.Abstained && w.Vote != raft.None
 	return w.Term > earlier.Term || w.Term == earlier.Term && sameVote && w.Index >= earlier.Index
@@ -75,8 +75,8 @@ func (all Watermarks) of(id raft.ID) *remembered {
 	return all[id]
 }
 
-// NoteReport raises a server's watermark to that of its report. A server that catches up has made up for its loss, and
-// may never reach its old term again, so its watermark starts anew.
+// NoteReport raises a server's watermark to that of its report. The watermark of a server that is catching up is reset
+// instead, because that server has accounted for its loss and may never reach its old term again.
 func (all Watermarks) NoteReport(from raft.ID, r *Report) {
 	if m := all.of(from); r.Mine.covers(m.Watermark) || r.Phase == CatchingUp && r.Lost {
 		*m = remembered{Watermark: r.Mine.Watermark}
@@ -119,7 +119,7 @@ func (all Watermarks) Remind(to raft.ID, r *Report) {
 // EmptyVoter describes a loss. A new server becomes a voter only after it has stored a term.
 const EmptyVoter = "the storage is empty, but this server is a voter"
 
-// ShowsLoss describes the loss of data that a report proves for the server of core, or returns "". isNew says that the
+// ShowsLoss describes the loss of data that a report proves for core's server, or returns "". isNew is set if the
 // server started with empty storage.
 func (r *Report) ShowsLoss(core *raft.Core, isNew bool) string {
 	own := core.Report()
