@@ -54,7 +54,7 @@
 // These are the duties after Ready, in any order:
 //
 //   - Store Save, all of it or nothing, and report it with Saved. The driver need not wait for
-//     storage: it may go on with step 1. Saves must reach storage in the order of their numbers.
+//     storage: it may continue with step 1. Saves must reach storage in the order of their numbers.
 //   - Send Messages, in order. They may be lost, delayed, repeated or reordered. They may leave
 //     before Save is durable: a leader writes its own log while it replicates (dissertation,
 //     10.2.1). The core holds back every message that promises something (a vote, an
@@ -97,7 +97,7 @@
 //   - Stickiness (paper, end of section 6): a server that hears from a leader ignores requests for
 //     votes. Config.DisableStickiness.
 //   - Election timeouts follow the broadcast time (paper, 5.6), if the driver measures it. Of two servers that
-//     campaign at the same time on a slow network, the one with the smaller id goes on.
+//     campaign at the same time on a slow network, the one with the smaller id continues.
 //   - A rejection of AppendEntries carries the follower's conflicting term, so that both sides can
 //     skip whole terms (end of 5.3).
 //   - AppendEntries are pipelined, within Config.MaxInflightMessages and MaxInflightBytes for each
@@ -122,7 +122,7 @@
 //
 // # Transcripts
 //
-//	feature                 sentence                          transcript in testdata
+//	feature                 section                           transcript in testdata
 //	election                5.2, 5.4.1                        election_paper, election, split_vote
 //	pre-vote                dissertation 9.6                  prevote, rejoin
 //	CheckQuorum             dissertation 6.2                  check_quorum, check_quorum_off

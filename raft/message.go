@@ -151,7 +151,7 @@ func (t MessageType) String() string {
 //	AppendEntries         yes   prevLogIndex   prevLogTerm   leaderCommit                         yes
 //	AppendEntriesReply    yes   match or prev  conflictTerm                yes     conflictIndex  echoed
 //	InstallSnapshot       yes   lastIncluded-  -Term                                              yes
-//	InstallSnapshotReply  yes   the same                                   a gap   bytes come     echoed
+//	InstallSnapshotReply  yes   the same                                   a gap   bytes received echoed
 //	TimeoutNow            yes
 //	ReadIndex             yes                                                      ticket
 //	ReadIndexReply        yes   read index                                         ticket

@@ -2,18 +2,16 @@ package raft
 
 import "time"
 
-// read.go: reads that need no log entry (section 8 of the paper; dissertation, 6.4). A read is
-// linearizable if it sees everything that was committed before the request. So the leader must know
-// what is committed, and that it is still the leader. It knows what is committed once it has
-// committed an entry of its own term. It knows that it still leads once a quorum has answered a
-// round of heartbeats. One round serves all reads that were waiting when it began, of the leader
-// itself and of followers.
+// read.go: linearizable reads by ReadIndex (section 8 of the paper; dissertation, 6.4). A read is linearizable if it
+// sees everything that was committed before the request. So the leader must know what is committed, and that it is
+// still the leader. It knows what is committed once it has committed an entry of its own term. It knows that it still
+// leads once a quorum has answered a round of heartbeats. One round serves all reads that were waiting when it began,
+// of the leader itself and of followers.
 //
-// With Config.LeaseReads, the leader often needs no round. Servers that heard from a leader ignore
-// candidates for an ElectionTimeout. So if a quorum followed the leader at some time, no other
-// server leads for that long. Only these reads depend on clocks; the rest of Raft's safety does
-// not. The rates of the clocks must differ by less than a tenth, and the clocks must go on while a
-// machine sleeps.
+// With Config.LeaseReads, the leader often needs no round. Servers that heard from a leader ignore candidates for an
+// ElectionTimeout. So if a quorum followed the leader at some time, no other server leads for that long. Only these
+// reads depend on clocks; the rest of Raft's safety does not. The rates of the clocks must differ by less than a tenth,
+// and the clocks must keep running while a machine sleeps.
 
 // maxReads is how many requests may wait for a round before this server's own calls of ReadIndex fail. It also limits
 // the answers that wait for Ready. maxReadsOf limits the waiting requests of each other server, and further ones are

@@ -104,7 +104,7 @@ func (c *Core) beginSurvey() {
 	c.advanceRecovery()
 }
 
-// advanceRecovery ends the present phase if it can.
+// advanceRecovery ends the current phase if it can.
 func (c *Core) advanceRecovery() {
 	switch r := &c.recovery; {
 	case r.phase.silent():
@@ -146,7 +146,7 @@ func (c *Core) advanceCatchUp() {
 	}
 	r.forced = r.forced || slices.ContainsFunc(r.reports, func(other Report) bool { return other.Forced })
 	if _, connected := r.find(r.holder); connected || r.holder == c.cfg.ID || r.forced {
-		c.beginSurvey() // the holder had not stored those entries yet, or the operator has given it up
+		c.beginSurvey() // the holder had not stored those entries yet, or the operator has written it off
 		return
 	}
 	r.waiting = []ID{r.holder}

@@ -11,16 +11,16 @@ import "slices"
 // leader has all committed entries. A candidate that still holds a forgotten vote lacks the new entry, so it can no
 // longer win. This argument needs no configuration, and it suffices while a minority of the voters is recovering.
 //
-// Reports from everybody. If the intact servers cannot elect a leader although all are there, no new commit will come.
-// That happens if half of the voters recover, or if all restart under suspicion. Then every candidate that this server
-// voted for has reported its term, and every entry that it helped to commit is in a reported log, provided that
+// Reports from everybody. If the intact servers cannot elect a leader although all are present, no new commit will
+// come. That happens if half of the voters recover, or if all restart under suspicion. Then every candidate that this
+// server voted for has reported its term, and every entry that it helped to commit is in a reported log, provided that
 // "everybody" is complete. The logs tell who that is only if each majority of their voters includes an intact server,
 // which would know of a later configuration. Otherwise only the driver's list of servers can tell.
 //
 // Force. The operator accepts the loss, and the most up-to-date log that can win an election becomes the floor.
 
 // forcedTermGap is added to the term by a forced recovery. The absent servers may have used later terms than the
-// present ones know. If both sides had entries of one term, Log Matching would hide the difference between them.
+// connected ones know. If both sides had entries of one term, Log Matching would hide the difference between them.
 const forcedTermGap = 1000
 
 // survey is the input of the decision. It has no other state.

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// transfer.go: leadership transfer (dissertation, 3.10). The leader stops taking commands, brings
-// the target's log up to date, and tells the target to campaign without waiting. If the target does
-// not lead within an election timeout, the leader takes commands again.
+// transfer.go: leadership transfer (dissertation, 3.10). The leader stops accepting commands, brings the target's log
+// up to date, and tells the target to campaign without waiting. If the target does not lead within an election timeout,
+// the leader accepts commands again.
 
 var (
 	// ErrTransferring: the leader is handing leadership to another server. Try again with that server,
@@ -59,14 +59,14 @@ func (c *Core) sendTimeoutNow(p *progress) {
 	c.send(Message{Type: TimeoutNow, To: p.id, Term: c.currentTerm})
 }
 
-// endTransfer ends a transfer that failed. The leader takes commands again.
+// endTransfer ends a transfer that failed. The leader accepts commands again.
 func (c *Core) endTransfer() {
 	c.transfer = transfer{}
-	c.afterCommit() // a change of members may have waited
+	c.afterCommit() // a membership change may have been waiting
 }
 
-// HandOver is for a leader that leaves at once. It tells the voter with the longest log to
-// campaign, even if that log lacks entries, and becomes a follower.
+// HandOver is for a leader that must leave immediately. It tells the voter with the longest log to campaign, even if
+// that log lacks entries, and becomes a follower.
 func (c *Core) HandOver(now time.Duration) {
 	c.setNow(now)
 	if c.role == Leader {

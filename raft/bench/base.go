@@ -35,7 +35,7 @@ func oursAt(k contender, base string) contender {
 	return k
 }
 
-// withBases returns the contenders, and after ours the same from each other commit.
+// withBases returns the contenders, with a copy of ours for each other commit inserted after it.
 func (s *session) withBases(contenders []contender) (all []contender) {
 	for _, k := range contenders {
 		if all = append(all, k); k.name == ours.name {

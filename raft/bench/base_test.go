@@ -14,7 +14,7 @@ func TestRegressionMustExceedTheSpread(t *testing.T) {
 	s := &session{options: options{bases: []string{"v1"}}}
 	for _, c := range []struct {
 		name string
-		ops  []int // of this tree; 0 is a failed round
+		ops  []int // for this tree; 0 means a failed round
 	}{
 		{"slower", []int{80, 82, 78, 85, 90, 79, 81}},
 		{"noisy", []int{80, 60, 78, 85, 110, 79, 81}},

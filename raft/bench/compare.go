@@ -47,8 +47,8 @@ func (s *sample) allocs() float64 {
 	return float64(r.Allocs) / float64(r.Ops)
 }
 
-// time returns how long an operation took, in nanoseconds. This is the median of the rounds'
-// processor times or, if they are not known, time by the clock.
+// time returns how long an operation took, in nanoseconds. This is the median of the rounds' processor times or, if
+// they are not known, the wall time.
 func (s *sample) time() float64 {
 	var all []float64
 	for _, r := range s.results {

@@ -130,7 +130,7 @@ func (c *processCluster) settle() replica.Request {
 	return await
 }
 
-// join adds a fourth server, and returns how long it took until it had the state, and its peak memory.
+// join adds a fourth server, and returns the time that it took to catch up, and its peak memory.
 func (c *processCluster) join() (time.Duration, uint64) {
 	await := c.settle()
 	c.addAddress()

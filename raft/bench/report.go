@@ -30,7 +30,7 @@ func (s *session) addGoal(met bool, format string, args ...any) {
 	s.goals = append(s.goals, goal{fmt.Sprintf(format, args...), met})
 }
 
-// report prints the comparisons for other programs, the goals, and the failures.
+// report prints machine-readable ratios, then goals and failures.
 func (s *session) report() {
 	if len(s.speeds) > 0 {
 		table("Speed: the median of the rounds' ratios, and its spread (see package ratio).", s.speedRows())
@@ -68,7 +68,7 @@ func table(title string, rows [][]string) {
 	w.Flush()
 }
 
-// count formats a number of operations a second with three digits.
+// count formats a number of operations per second to three significant digits.
 func count(v float64) string {
 	switch {
 	case v >= 999.5e3:
@@ -79,7 +79,7 @@ func count(v float64) string {
 	return fmt.Sprintf("%.0f", v)
 }
 
-// duration formats nanoseconds with three digits.
+// duration formats nanoseconds to three significant digits.
 func duration(nanos int64) string {
 	d := time.Duration(nanos)
 	switch {

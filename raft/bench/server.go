@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/bench/load/replica"
 )
 
-// server.go: package server beside hashicorp/raft with raft-wal. Each server is a process, with TLS and fsync. The
-// contenders take turns, and every server must end with the leader's state.
+// server.go: package server compared with hashicorp/raft with raft-wal. Each server is a process, with TLS and fsync.
+// The contenders take turns, and every server must end with the leader's state.
 
 const (
 	megabyte = 1_000_000
@@ -158,7 +158,7 @@ func benchSnapshots(s *session) error {
 	})
 	for _, f := range fs {
 		switch f.name {
-		case "snapshot/time", "fill/time", "fill/memory": // for information
+		case "snapshot/time", "fill/time", "fill/memory": // informational only
 		case "snapshot/elections":
 			s.addGoal(slices.Max(f.rounds[0]) == 0, "server/%s: %s, to be none", f.name, f.text(0))
 		default:

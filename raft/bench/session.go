@@ -24,7 +24,7 @@ type session struct {
 	options
 	dir      string // for the built programs
 	running  map[string]*program
-	modfiles map[string]string // for each of the bases
+	modfiles map[string]string // keyed by base commit
 	speeds   []speed
 	lines    []line
 	goals    []goal

@@ -16,7 +16,7 @@ const (
 	Put
 	// Get reads a key's value, after all earlier commands in the log.
 	Get
-	// CAS sets a key's value if the present value is the expected one.
+	// CAS sets a key's value if the current value is the expected one.
 	CAS
 	// Delete removes a key.
 	Delete

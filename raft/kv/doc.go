@@ -21,8 +21,8 @@
 // # Transactions and ephemeral keys
 //
 // An Update checks the values of some keys and writes others, atomically. It can give keys to an owner, such as one
-// open page. When the owner is gone for good, one End command removes its keys: see update.go. Locks follow from both:
-// see lock.go.
+// open page. When the owner is permanently gone, one End command removes its keys: see update.go. Locks follow from
+// both: see lock.go.
 //
 // An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
 //

@@ -7,9 +7,9 @@ import (
 
 // lock.go: a lock is a queue of owned keys.
 //
-// A client that wants a lock adds a key of its own to the lock's queue, by an Update. The client whose
-// key is the first one has the lock. The key goes when the client unlocks, or when the client is gone for
-// good. Then the next client has the lock, without another command.
+// A client requests a lock with an Update that adds its own key to the lock's queue. The client with the first key
+// holds the lock. The key is removed when the client unlocks or is permanently gone, and the next client then holds the
+// lock without another command.
 //
 //	queue of "printer":  entry 12  owner A     holds the lock, with the fencing token 12
 //	                     entry 15  owner B     is next

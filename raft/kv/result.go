@@ -30,10 +30,10 @@ func (c Code) String() string {
 // Result is the result of a command.
 type Result struct {
 	Code Code
-	// Found is set if Value is valid: the present value after a Get or a Mismatch, the deleted value after a Delete, or
+	// Found is set if Value is valid: the current value after a Get or a Mismatch, the deleted value after a Delete, or
 	// the value's number after an Append. A successful Put or CAS returns no value, because the client knows it.
 	Found bool
-	// Value is the value of the key. After a Refused, it is the reason, as a text for people.
+	// Value is the value of the key. After a Refused, it is the reason, as human-readable text.
 	Value string
 }
 

@@ -10,9 +10,10 @@ import (
 
 // update.go: transactions over several keys, and ephemeral keys.
 //
-// An owner is a name for one client, such as one page. When the cluster finds that the client is gone for good, it
-// commits one End command, which removes all keys of that owner at once. So no clock decides, and every server sees the
-// keys disappear at the same log index. The latest write of a key decides who owns it, if anybody does.
+// An owner is a name for one client, such as one page. When the cluster finds that the client is permanently gone, it
+// commits one End command, which removes all keys of that owner at once. So expiry does not depend on any clock, and
+// every server sees the keys disappear at the same log index. The latest write of a key decides who owns it, if anybody
+// does.
 
 // MaxOwner is the length of the longest owner, in bytes.
 const MaxOwner = 32
@@ -24,8 +25,8 @@ type Batch struct {
 	Writes []Write
 }
 
-// NewBatch returns a batch with these values to check and to write. nil stands for no key. If owned is
-// set, the written keys are Owned.
+// NewBatch returns a batch with these values to check and to write. nil means that the key is absent. If owned is set,
+// the written keys are Owned.
 func NewBatch(checks, writes map[string]*string, owned bool) *Batch {
 	b := &Batch{}
 	for key, value := range checks {
@@ -120,7 +121,7 @@ func (m *Map) OwnedChanges() uint64 {
 	return m.ownedChanges
 }
 
-// setOwner sets the owner of a key. The zero owner stands for none.
+// setOwner sets the owner of a key. The zero owner means no owner.
 func (m *Map) setOwner(key string, o owner) {
 	if o.name != "" {
 		m.owners[key] = o

@@ -33,7 +33,7 @@ const (
 	CodeRemoved
 	// CodeOutside: the answering server is not in a cluster itself.
 	CodeOutside
-	// CodeChanging: the sender must wait until another change of members is committed.
+	// CodeChanging: the sender must wait until another membership change is committed.
 	CodeChanging
 	// CodeFull: the cluster has the largest possible number of members.
 	CodeFull
@@ -62,7 +62,7 @@ type Proposal struct {
 type ProposalReply struct {
 	Request     uint64
 	Code        Code
-	Index, Term uint64  // of the entry, if there is one
+	Index, Term uint64  // position of the entry, if there is one
 	Leader      raft.ID // the leader, as far as the sender knows
 	Result      []byte  // the state machine's result
 }

@@ -80,9 +80,9 @@ func SaveSize(s *raft.Save) int {
 // before the first record. The data of the entries and of the snapshot aliases the record, which
 // must not change afterwards.
 //
-// ReplaySave returns ErrOrder for a record that no sound core can have written after the earlier
-// ones. Such a record leaves a gap in the log, lowers the term, changes the vote within a term,
-// goes back to an earlier snapshot, or deletes a committed entry. After an error, st is unchanged.
+// ReplaySave returns ErrOrder for a record that no correct core can have written after the earlier ones. Such a record
+// leaves a gap in the log, lowers the term, changes the vote within a term, goes back to an earlier snapshot, or
+// deletes a committed entry. After an error, st is unchanged.
 func ReplaySave(st *raft.Stored, record []byte) error {
 	if err := replay(st, record); err != nil {
 		return fmt.Errorf("wire: save: %w", err)

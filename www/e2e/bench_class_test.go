@@ -24,14 +24,14 @@ import (
 )
 
 const (
-	// classSettle is how long a class works before it is measured, and classFor how long it is measured.
+	// classSettle is the warm-up time of a class, and classFor the duration of the measurement.
 	classSettle, classFor = 10 * time.Second, 40 * time.Second
-	// dotEvery is the time between two letters of a busy student: something is done, or another place.
+	// dotEvery is the interval between a busy student's messages, each of which reports progress or a change of page.
 	dotEvery = 20 * time.Second
 )
 
-// TestBenchClass measures what a class costs the teacher's laptop: the server, and the teacher's page in a
-// real Chromium. The students are sockets that send the same letters as pages do.
+// TestBenchClass measures the load that a class puts on the teacher's laptop: the server, and the teacher's page in a
+// real Chromium. The students are sockets that send the same messages as pages do.
 func TestBenchClass(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "TABRAFT_BENCH=1")
 	table := &table{title: "A class, on the teacher's computer"}
@@ -91,7 +91,7 @@ func relayedBytes(t *testing.T, s *server) float64 {
 	return bytes
 }
 
-// attend is a student in the middle of the lab, who does something now and then: see www/src/class/crypto.ts.
+// attend simulates a student working on the lab, who reports progress periodically: see www/src/class/crypto.ts.
 func attend(t *testing.T, s *server, code string, teacher [32]byte, n int, wait time.Duration, stop <-chan struct{}) {
 	public, secret, err := box.GenerateKey(rand.Reader)
 	if err != nil {
@@ -111,7 +111,7 @@ func attend(t *testing.T, s *server, code string, teacher [32]byte, n int, wait 
 	write := func(message string) {
 		writing.Lock()
 		defer writing.Unlock()
-		_ = socket.WriteMessage(websocket.TextMessage, []byte(message)) // the reader notices the end
+		_ = socket.WriteMessage(websocket.TextMessage, []byte(message)) // the reader detects a closed socket
 	}
 	go func() {
 		for {

@@ -13,8 +13,8 @@ import (
 // cloneTimeout bounds the time from `make run` to the first page.
 const cloneTimeout = 10 * time.Minute
 
-// benchClone measures how soon somebody who has just cloned the repository sees the first page. Nothing is
-// compiled then, but Go's modules are at hand.
+// benchClone measures the time from a fresh clone to the first page, with an empty build cache but downloaded Go
+// modules.
 func benchClone(t *testing.T, table *table) {
 	folder := t.TempDir()
 	clone := filepath.Join(folder, "tabraft")
@@ -25,7 +25,7 @@ func benchClone(t *testing.T, table *table) {
 		port, begun := freePort(t), time.Now()
 		run := exec.Command("make", "run", "ADDR=127.0.0.1:"+port)
 		run.Dir, run.Env = clone, append(os.Environ(), "GOCACHE="+filepath.Join(folder, "compiled"), "MAKEFLAGS=")
-		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a group with what it makes while it serves
+		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // includes its background builds
 		if err := run.Start(); err != nil {
 			t.Fatal(err)
 		}

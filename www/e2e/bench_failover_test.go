@@ -12,9 +12,8 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// watchFailover makes window.recovered resolve to the time, in milliseconds since 1970, of the
-// first answer in a later term. The page always has a command under way, and sends another one when
-// there is a new leader.
+// watchFailover makes window.recovered resolve to the Unix time, in milliseconds, of the first reply in a later term.
+// The page always has a command in flight, and sends another when there is a new leader.
 const watchFailover = `window.recovered = new Promise((resolve) => {
 	const term = tabraft.state().term;
 	let over = false;
@@ -28,18 +27,18 @@ const watchFailover = `window.recovered = new Promise((resolve) => {
 // A failover is a way to lose a leader.
 type failover struct {
 	what string
-	// end takes the leader away. again restores or replaces the tab, and returns it.
+	// end removes the leader. again restores or replaces the tab, and returns it.
 	end   func(*tab)
 	again func(*tab) *tab
 	goal  string
-	// isSeen: the browser tells others of the end.
+	// isSeen is set if the browser notifies the other tabs.
 	isSeen bool
 }
 
-// benchSights is how often benchSeen ends a page.
+// benchSights is the number of samples that benchSeen takes.
 const benchSights = 5
 
-// benchFailovers measures how soon commands are answered again after each kind of failover.
+// benchFailovers measures the failover time for each way of losing the leader.
 func benchFailovers(t *testing.T, table *table) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -62,16 +61,16 @@ func benchFailovers(t *testing.T, table *table) {
 		tabs = benchFailover(r, tabs, f, bound, table)
 	}
 	r.browser.kill()
-	// Elections are rare. So the browser compiles many of their functions just then, and optimises others. This browser
-	// has compiled all functions before, and optimises none.
+	// Elections are rare, so a browser normally compiles and optimizes their functions during the failover. This
+	// browser compiles everything in advance, and optimizes nothing.
 	r = startRoom(t, browserOptions{flags: map[string]any{"js-flags": "--liftoff-only --no-wasm-lazy-compilation"}})
 	benchFailover(r, r.openTabs(3), failover{"closing the leader's tab, if the browser compiles nothing meanwhile,", (*tab).startClose, reopened, "", true}, "", table)
 	r.browser.kill()
 	benchBrowserKilled(t, table)
 }
 
-// benchSeen measures how soon another computer can know that a page has ended, in plain JavaScript: the
-// page says so, or its socket closes. start returns a browser, and what ends a tab of it.
+// benchSeen is a plain JavaScript baseline: the time until another computer learns that a page has closed, from its
+// last message or its closed socket. start returns a browser, and a function that closes one of its tabs.
 func benchSeen(t *testing.T, start func() (*browser, func(*tab))) string {
 	begun, ended := make(chan bool, 1), make(chan time.Time, 1)
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -90,7 +89,7 @@ func benchSeen(t *testing.T, start func() (*browser, func(*tab))) string {
 		}
 		defer socket.Close()
 		begun <- true
-		_, _, _ = socket.ReadMessage() // the last word, or the end
+		_, _, _ = socket.ReadMessage() // its last message, or the close
 		ended <- time.Now()
 	}))
 	defer site.Close()
@@ -109,8 +108,8 @@ func benchSeen(t *testing.T, start func() (*browser, func(*tab))) string {
 	return millis(median(times)) + " until another computer can know it"
 }
 
-// benchSuccession measures the same without Raft, in plain JavaScript: a tab of a browser ends, another one
-// hears of it, and replicates two values one after the other: in place of a vote and of a command.
+// benchSuccession is a plain JavaScript baseline for failover. One tab closes, and another detects that and replicates
+// two values in sequence, which stand in for a vote and a command.
 func benchSuccession(t *testing.T, b *browser, end func(*tab)) string {
 	l := startLimit(t, b)
 	defer l.close()
@@ -164,8 +163,7 @@ func benchFailover(r *room, tabs []*tab, f failover, bound string, table *table)
 	return tabs
 }
 
-// benchBrowserKilled runs the leader in another browser than its two followers, and kills the leader's
-// browser.
+// benchBrowserKilled runs the leader in a different browser from its two followers, and kills the leader's browser.
 func benchBrowserKilled(t *testing.T, table *table) {
 	const what = "killing the leader's browser"
 	other := startBrowser(t, browserOptions{})
@@ -206,7 +204,7 @@ func benchBrowserKilled(t *testing.T, table *table) {
 // in a later term.
 func (r *room) timeFailover(from *tab, what string, end func()) float64 {
 	from.eval(watchFailover, nil)
-	time.Sleep(200 * time.Millisecond) // so that commands flow
+	time.Sleep(200 * time.Millisecond) // lets the commands start flowing
 	start := time.Now()
 	end()
 	var recovered float64

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// benchChanges is how many changes of a student's Raft benchLab measures, and then once more. During the first
-// ones the browser still optimises Go's compiler.
+// benchChanges is the number of edits in each of benchLab's two series. During the first series the browser is still
+// optimizing Go's compiler.
 const benchChanges = 4
 
-// labRest is longer than the page's compiler waits before it gives back its memory, and the browser after it.
+// labRest is long enough for the page's idle compiler to exit, and for the browser to release its memory.
 const labRest = 25 * time.Second
 
-// memory returns the memory of all pages of the browser in MB, under Linux. Shared pages count in parts.
+// memory returns the total proportional set size of the browser's pages in MB, on Linux.
 func (b *browser) memory() float64 {
 	sum := 0.0
 	for _, renderer := range b.renderers() {
@@ -24,8 +24,8 @@ func (b *browser) memory() float64 {
 	return sum
 }
 
-// benchLab measures how long a student waits for the results of tests: at the first visit of the lab's
-// page, after a change, and for all tests, in the page and natively. The Raft is the textbook's.
+// benchLab measures how long a student waits for test results with the textbook Raft: on the first visit, after an
+// edit, and for all tests, both in the page and natively.
 func benchLab(t *testing.T, table *table) {
 	const first = "InitialElection2A"
 	s := newStudent(t)
@@ -43,7 +43,7 @@ func benchLab(t *testing.T, table *table) {
 	begun := time.Now()
 	tb := visitor.open(startServer(t).url + "lab/")
 	tb.waitBuilt("")
-	tb.runLabTest(first) // the given Raft has gaps, so it fails
+	tb.runLabTest(first) // the starter Raft has gaps, so it fails
 	table.add("first visit of /lab/ with the given Raft, to the first test's result", fmt.Sprintf("%.1f s", time.Since(begun).Seconds()), "6 s", "")
 	benchCompletion(tb, table)
 	visitor.close()
@@ -66,7 +66,7 @@ func benchLab(t *testing.T, table *table) {
 		built, all := result(tb, begun)
 		table.add(what+" of /lab/ with a Raft of one's own, to the first test's result", fmt.Sprintf("%.1f s", all), goal, fmt.Sprintf("%.1f s until the Raft is compiled", built))
 	}
-	// A browser optimises Go's compiler while that works for the first time, and this takes the processors from it.
+	// During its first run, Go's compiler competes for the CPU with the browser that is optimizing it.
 	plain := startBrowser(t, browserOptions{flags: map[string]any{"js-flags": "--liftoff-only"}})
 	visit(plain, "first visit, in a browser that optimises no programs,", "")
 	plain.close()

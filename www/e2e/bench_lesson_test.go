@@ -2,7 +2,7 @@ package e2e
 
 import "testing"
 
-// watchRing notes when the first server of a lesson is on the screen.
+// watchRing records when a lesson's first server appears on screen.
 const watchRing = `new MutationObserver((_, observer) => {
 	if (!document.querySelector("stage-scene .server")) return;
 	observer.disconnect();

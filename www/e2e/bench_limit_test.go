@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// A limit replicates writes without Raft, in plain JavaScript: no server in a tab can be faster. A
-// page posts values to its Worker, which has the data channels and a file. The Worker sends them to
-// the Workers of two other tabs. Each of these writes them to its file and answers. When two of
-// three files have a value, the leader's page gets a message.
+// A limit is a plain JavaScript baseline that replicates writes without Raft, so no server in a tab can be faster. A
+// page posts values to its Worker, which sends them to the Workers of two other tabs. Each Worker writes them to a file
+// and replies. The leader's page is notified when two of the three files have a value.
 //
 // If a follower's page puts a value, its Worker sends the value to the leader's Worker first, as a
 // server does.
@@ -46,7 +45,7 @@ func (l *limit) put(outstanding, commands, seconds int) putTimes {
 	return l.many(outstanding, commands, seconds, 0)
 }
 
-// putCalmly puts one every benchCalm. Between two of them processors rest, so each takes longer.
+// putCalmly puts one value every benchCalm. The processors go idle in between, which raises the latency.
 func (l *limit) putCalmly() putTimes {
 	l.t.Helper()
 	return l.many(1, benchCommands, 0, benchCalm)
@@ -64,8 +63,8 @@ func (l *limit) many(outstanding, commands, seconds int, pause time.Duration) (t
 	return times
 }
 
-// putLarge puts a hundred values of 64 KB at once in a follower's page, three times. It returns the MB
-// that it replicated each second, and the processor time that each took.
+// putLarge puts 100 values of 64 KB at once from a follower's page, three times. It returns the throughput in MB/s, and
+// the CPU time per MB.
 func (l *limit) putLarge() (speed float64, cost time.Duration) {
 	l.t.Helper()
 	var posted float64
@@ -91,9 +90,9 @@ func (l *limit) close() {
 	}
 }
 
-// limitWorker makes a page's Worker; ask, which sends it a message and waits for its answer;
-// connect, which gives it a data channel to the Worker of another tab; and put, which replicates a
-// value. The values that are put in one task travel together.
+// limitWorker defines a page's Worker and three functions. ask sends the Worker a message and awaits its reply, connect
+// gives it a data channel to another tab's Worker, and put replicates a value. Values that are put in one task are
+// batched.
 const limitWorker = `(() => {
 	const worker = new Worker(URL.createObjectURL(new Blob(["(" + (() => {
 		const most = 16 << 10, ahead = 128 << 10, step = 32 << 10, channels = [];
@@ -104,8 +103,8 @@ const limitWorker = `(() => {
 			bytes.setFloat64(0, n);
 			return bytes;
 		};
-		// At most ahead bytes are on their way, as in any program that sends much. After each
-		// step bytes, the other end answers with one byte.
+		// Flow control: at most "ahead" bytes are in flight, and the receiver acknowledges every "step" bytes with one
+		// byte.
 		const send = (channel) => {
 			while (channel.waiting.length > 0 && channel.flying < ahead) {
 				channel.flying += channel.waiting[0].length;

@@ -9,14 +9,15 @@ import (
 )
 
 const (
-	// machineRounds is how often put and dispatch take turns, each for machineRound.
+	// machineRounds is the number of times that put and dispatch alternate, each running for machineRound.
 	machineRounds = 4
 	machineRound  = 1500 * time.Millisecond
 	// machineActions is how many actions a late tab has to catch up with.
 	machineActions = 100_000
 )
 
-// benchMachine measures dispatch() beside put(), from three tabs at once, and how long a late tab needs.
+// benchMachine compares dispatch() with put(), from three tabs at once, and measures how long a late tab takes to catch
+// up.
 func benchMachine(t *testing.T, table *table) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -48,7 +49,7 @@ func benchMachine(t *testing.T, table *table) {
 			}
 		}
 	}
-	for _, call := range []string{"put", "dispatch"} { // the browser optimizes both
+	for _, call := range []string{"put", "dispatch"} { // warms up both
 		callInAll(t, tabs, call, 32)
 	}
 	compare("", 1)
@@ -72,7 +73,7 @@ func benchMachine(t *testing.T, table *table) {
 	table.add(fmt.Sprintf("from opening a new tab to the state of %d actions", actions), millis(took), "2 s")
 }
 
-// callInAll has all tabs make a call for machineRound. It returns how many calls each has had answered.
+// callInAll makes all tabs repeat a call for machineRound. It returns the number of completed calls per tab.
 func callInAll(t *testing.T, tabs []*tab, call string, inFlight int) []float64 {
 	counts, begin := make([]float64, len(tabs)), time.Now().Add(100*time.Millisecond)
 	var all sync.WaitGroup

@@ -9,8 +9,7 @@ import (
 // benchMapTimeout bounds filling a map of 64 MiB and a snapshot of it.
 const benchMapTimeout = 5 * time.Minute
 
-// benchMap measures how long a snapshot keeps a leader from answering, with a tenth of a full map and with a
-// full one.
+// benchMap measures how long a snapshot blocks a leader, with the map at 10% and at 100% of its capacity.
 func benchMap(t *testing.T, table *table) {
 	for _, size := range []int{30, 1000} {
 		for _, bytes := range []int{6_400_000, 64_000_000} {

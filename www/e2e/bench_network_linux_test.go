@@ -73,8 +73,8 @@ func waitSignaling(t *testing.T, tabs []*tab, connected bool, limit time.Duratio
 	})
 }
 
-// benchFar measures the time from the end of a network outage, or from the change of an address,
-// until the far server is linked and up to date.
+// benchFar measures the time from the end of a network outage, or from the change of an address, until the distant
+// server is connected and up to date.
 func benchFar(t *testing.T, table *table) {
 	r := startFarRoom(t)
 	for what, both := range map[string]bool{"both directions": true, "one direction": false} {

@@ -19,9 +19,8 @@ const (
 	benchPhoneTimeout = 4 * time.Minute
 )
 
-// benchPhones measures how much of a processor hidden tabs need in an idle room of thirty servers, and
-// first in one of three. Five of the servers vote, and all others stand by, one of the three tabs among them. The
-// other servers have no tab.
+// benchPhones measures the CPU usage of hidden tabs in idle rooms of three and of thirty servers. In the larger room
+// five servers vote and the rest are learners, including one of the three tabs. The other servers are not in tabs.
 func benchPhones(t *testing.T, table *table) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		return // a process's time is read from /proc
@@ -78,8 +77,8 @@ func benchPhones(t *testing.T, table *table) {
 		fmt.Sprintf("%s if it is one of the four that vote; %s among three", many[1], few[1]))
 }
 
-// benchTelling measures how much of a processor a blank page needs that sends others a message as often as an
-// idle leader tells those that vote, and gets their answers.
+// benchTelling is a baseline: the CPU usage of a blank page that exchanges messages as often as an idle leader does
+// with its voters.
 func benchTelling(t *testing.T, others int) string {
 	b, url := startBrowser(t, browserOptions{}), blankPage(t)
 	answers, tells := b.open(url), b.open(url)

@@ -15,8 +15,8 @@ const (
 	benchRoomTimeout = 3 * time.Minute
 )
 
-// benchRoom measures a small room and a large one: of processes beside two tabs, and of tabs alone. About thirty tabs
-// keep two cores busy, so only the room of processes is full.
+// benchRoom measures a small and a large room, made either of two tabs plus processes or of tabs only. About thirty
+// tabs saturate two cores, so only the room with processes is filled to capacity.
 func benchRoom(t *testing.T, table *table) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		return // a process's time is read from /proc
@@ -40,7 +40,7 @@ func benchRoomOf(t *testing.T, table *table, name string, size, browsers int) {
 	for len(all) < browsers {
 		all = append(all, startBrowser(t, browserOptions{}))
 	}
-	var fronts []*tab // a page in front keeps the tabs from drawing, which is not measured here
+	var fronts []*tab // a foreground page keeps the tabs from drawing, which is not measured here
 	for _, b := range all {
 		fronts = append(fronts, b.open(blank))
 	}
@@ -75,7 +75,7 @@ func benchRoomOf(t *testing.T, table *table, name string, size, browsers int) {
 	table.add(name+": at rest, for each server", fmt.Sprintf("%.1f %% of a core, %.0f MB",
 		100*idle/float64(size), memory/float64(size)), "")
 
-	commit := func() float64 { // in milliseconds; a command that fails is repeated
+	commit := func() float64 { // in milliseconds; failed commands are retried
 		return waitFor(t, "a commit", benchTimeout, func() error {
 			return last.tryEval(`tabraft.put("time", String(Date.now()))`, nil)
 		}).Seconds() * 1000

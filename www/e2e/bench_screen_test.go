@@ -12,14 +12,14 @@ import (
 const (
 	// benchShown is how many changes benchScreen writes.
 	benchShown = 100
-	// benchFilled is how many entries the log has before: more than the page's table ever shows.
+	// benchFilled is the initial length of the log, which exceeds what the page's table ever shows.
 	benchFilled = 220
-	// benchIdle is how long it measures pages with nothing to do.
+	// benchIdle is how long idle pages are measured.
 	benchIdle = 10 * time.Second
 )
 
-// watchScreen notes when a value is on the screen: the frame after it came into the page's log has been
-// painted. Times are in milliseconds since 1970, since they are compared with those of other pages.
+// watchScreen records when a value is on screen, that is, when the first frame after it entered the page's log has been
+// painted. Times are Unix milliseconds, so that they can be compared across pages.
 const watchScreen = `document.querySelector("tabraft-welcome")?.end();
 window.e2eShown = {};
 new MutationObserver((changes) => {
@@ -29,9 +29,8 @@ new MutationObserver((changes) => {
 	}
 }).observe(document.querySelector("tabraft-log tbody"), { childList: true }), true`
 
-// benchScreen measures how much of a processor three visible tabs use with nothing to do, and how soon a
-// committed change is on their screens: with nothing else to do, and while another program keeps one
-// processor busy.
+// benchScreen measures the CPU usage of three idle visible tabs, and the time until a committed change is on their
+// screens, both on an idle machine and while another program keeps one processor busy.
 func benchScreen(t *testing.T, table *table) {
 	r := startRoom(t, browserOptions{})
 	table.name(r.browser)
@@ -64,7 +63,7 @@ func benchScreen(t *testing.T, table *table) {
 	}
 }
 
-// benchQuiet measures the processor time of tabs with nothing to do.
+// benchQuiet measures the CPU time of idle tabs.
 func benchQuiet(t *testing.T, tabs []*tab, table *table) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		return // a process's time is read from /proc
@@ -79,8 +78,7 @@ func benchQuiet(t *testing.T, tabs []*tab, table *table) {
 	table.add("processor time of a visible tab with nothing to do, the largest of three", fmt.Sprintf("%.1f %% of one core", 100*most), "at most 6 %")
 }
 
-// shown writes changes with numbers from first on, and returns how long each took from its answer to the
-// screen of each tab.
+// shown writes changes numbered from first, and returns the time from each reply until each tab displayed the change.
 func (r *room) shown(tabs []*tab, first int) []float64 {
 	r.t.Helper()
 	committed := map[string]float64{}

@@ -24,18 +24,17 @@ import (
 
 const (
 	benchStarts   = 3  // fresh browsers in which three tabs are opened
-	benchReloads  = 5  // of a tab with a warm cache
+	benchReloads  = 5  // reloads of a tab with a warm cache
 	benchFails    = 10 // failovers of each kind
 	benchCommands = 500
-	benchSeconds  = 4                     // of commands at many outstanding
-	benchCalm     = 20 * time.Millisecond // between two commands at a calm pace
+	benchSeconds  = 4                     // duration of a throughput measurement
+	benchCalm     = 20 * time.Millisecond // interval between commands at a low rate
 	benchTimeout  = time.Minute
 )
 
-// TestBench measures where people wait, and prints a table. All lines are from one run. Each hour and
-// each computer has other figures, so beside a figure stands what bounds it: the same work without our
-// programs, measured a moment before. Times in a page are by the page's clock. To run one part:
-// -run TestBench/failover.
+// TestBench measures the latencies that users notice, and prints a table from a single run. Results vary by machine and
+// over time, so each figure is shown with a baseline: the same work without our programs, measured just before. Times
+// in a page use the page's clock. To run one part: -run TestBench/failover.
 func TestBench(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "make bench")
 	table := &table{}
@@ -82,7 +81,7 @@ func (tb *table) name(b *browser) {
 	tb.title = fmt.Sprintf("Three tabs in one %s, headless, %s/%s, %d cores", chromiumVersion(b), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 }
 
-// add adds a row. bound is what bounds the measured figure, if that was measured, too.
+// add adds a row. bound is the figure's baseline, if one was measured.
 func (tb *table) add(what, measured, goal string, bound ...string) {
 	tb.rows = append(tb.rows, [4]string{what, measured, goal, strings.Join(bound, " ")})
 }
@@ -107,9 +106,8 @@ func chromiumVersion(b *browser) string {
 	return "Chromium " + version
 }
 
-// watchStart is injected before the page's scripts. It notes when the program is up, when it has a
-// role in a cluster, and when it sees a leader and three voters, in milliseconds since the
-// navigation began.
+// watchStart is injected before the page's scripts. It records when the program is up, when it has a role in a cluster,
+// and when it sees a leader and three voters, in milliseconds since the navigation began.
 const watchStart = `addEventListener("tabraft", () => {
 	window.e2eTimes = {up: performance.now()};
 	const timer = setInterval(() => {
@@ -141,8 +139,8 @@ func (tb *tab) times(three bool) startTimes {
 	return times
 }
 
-// programAlone is a page that loads tab.wasm, compiles it, and starts it in a Worker. The program finds no
-// page that it could serve, and ends. No tab can be up sooner.
+// programAlone is a baseline page that loads tab.wasm, compiles it and starts it in a Worker, where it exits for lack
+// of a client. No tab can start faster.
 const programAlone = `<!doctype html><title>program</title><script type="module">
 	const program = WebAssembly.compileStreaming(fetch(%q));
 	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), "onmessage = async ({data}) => {" +
@@ -251,7 +249,7 @@ const firstCommit = `import("../tabraft.js").then(async ({ join }) => {
 	return performance.now() - begun;
 })`
 
-// benchJoin measures how soon a page of one's own can write.
+// benchJoin measures the time until an application's page can write.
 func benchJoin(t *testing.T, s *server, table *table) {
 	var cold, warm []float64
 	for range benchStarts {
@@ -270,14 +268,14 @@ func benchJoin(t *testing.T, s *server, table *table) {
 	table.add("join() to the first commit, warm cache", millis(median(warm)), "")
 }
 
-// rawTimes are the browser's own times. No server in a tab can be faster.
+// rawTimes are the browser's baseline times. No server in a tab can be faster.
 type rawTimes struct {
-	trip      float64       // over a data channel and back, in milliseconds
-	one       putTimes      // writes without Raft, one after the other: see limit
+	trip      float64       // round trip over a data channel, in milliseconds
+	one       putTimes      // sequential writes without Raft: see limit
 	calm      putTimes      // one every benchCalm
-	many      putTimes      // 1,024 outstanding
+	many      putTimes      // 1,024 in flight
 	large     float64       // MB/s of large values from a follower
-	largeCost time.Duration // processor time of each of these MB
+	largeCost time.Duration // CPU time per MB of large values
 }
 
 func (r rawTimes) write() string {
@@ -319,9 +317,8 @@ func benchRaw(t *testing.T, b *browser, table *table) rawTimes {
 	return rawTimes{median(trips), one, calm, many, large, largeCost}
 }
 
-// benchMany makes window.many, which runs a command many times, with a given number outstanding. If
-// seconds is 0, it runs the given number of commands, otherwise as many as it can in that time. With a
-// pause, each begins at least so many milliseconds after the one before it.
+// benchMany defines window.many, which runs a command repeatedly with a given number in flight. It runs for the given
+// seconds or, if that is 0, for the given count. With a pause, commands start at least that many milliseconds apart.
 const benchMany = `window.many = async (command, outstanding, commands, seconds, pause = 0) => {
 	const times = [], failed = {}, began = performance.now();
 	let next = 0, done = 0;
@@ -352,10 +349,10 @@ type putTimes struct {
 	PerSecond float64 `json:"persecond"`
 	P50, P99  float64
 	Failed    map[string]int
-	cost      time.Duration // processor time of the whole browser for each command; 0 if not known
+	cost      time.Duration // the whole browser's CPU time per command; 0 if unknown
 }
 
-// processorTime returns how much processor time the whole browser used while f ran, where /proc tells it.
+// processorTime returns the CPU time that the whole browser used while f ran, if /proc is available.
 func (b *browser) processorTime(f func()) time.Duration {
 	b.t.Helper()
 	used := func() time.Duration {
@@ -403,8 +400,8 @@ func (r *room) many(what string, tb *tab, outstanding, commands, seconds int, pa
 	return times
 }
 
-// benchLatency measures one command after the other. Browsers optimise a program only after it has
-// worked for a while, so it matters what the tabs have done before.
+// benchLatency measures sequential commands. The result depends on warm-up, because browsers optimize a program only
+// after it has run for a while.
 func benchLatency(r *room, tabs []*tab, which string, raw rawTimes, table *table) {
 	leader := r.waitCluster(3, tabs...)
 	for _, c := range []struct {
@@ -433,7 +430,7 @@ func benchLatency(r *room, tabs []*tab, which string, raw rawTimes, table *table
 
 const commitGoal = "1.6 times; p99 2 times"
 
-// commits adds a row with the times of commands, one after the other.
+// commits adds a row with the latency of sequential commands.
 func (tb *table) commits(what string, times putTimes, goal string, raw rawTimes) {
 	tb.add(what, fmt.Sprintf("%s, %s; %.2f and %.1f times", millis(times.P50), millis(times.P99), times.P50/raw.one.P50, times.P99/raw.one.P99), goal, raw.write())
 }
@@ -449,13 +446,13 @@ func benchHidden(r *room, tabs []*tab, raw rawTimes, table *table) {
 	cover.close()
 }
 
-// throughput adds a row with many commands at the same time.
+// throughput adds a row for many concurrent commands.
 func (tb *table) throughput(what string, times putTimes, goal string, raw rawTimes) {
 	tb.add(what, fmt.Sprintf("%v; %.2f times", times, times.PerSecond/raw.many.PerSecond), goal, raw.many.String()+" without Raft")
 }
 
-// costs adds a row with the processor time of commands. All tabs, the browser and its network share the
-// processors, so no tab can commit more often than they allow.
+// costs adds a row with the CPU time per command. That bounds the throughput, because the tabs, the browser and its
+// network stack share the processors.
 func (tb *table) costs(what string, one, many putTimes, raw rawTimes) {
 	cost := func(one, many putTimes) string {
 		return fmt.Sprintf("%.1f ms, %.3f ms", one.cost.Seconds()*1000, many.cost.Seconds()*1000)
@@ -517,8 +514,7 @@ func benchLarge(r *room, tabs []*tab, raw rawTimes, table *table) {
 
 func median(values []float64) float64 { return share(values, .5) }
 
-// share returns the value below which a share of the values lies: share(values, .99) is the 99th
-// percentile.
+// share returns a quantile of the values: share(values, .99) is p99.
 func share(values []float64, of float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	return sorted[min(len(sorted)-1, int(math.Floor(of*float64(len(sorted)))))]

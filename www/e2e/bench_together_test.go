@@ -19,11 +19,11 @@ const (
 	benchBusy = 15
 )
 
-// smallChromebook makes a page see a computer with four small cores and 4 GB, of which the system takes a half.
+// smallChromebook makes a page see a computer with four slow cores and 4 GB, half of which the system uses.
 const smallChromebook = `for (const name of ["deviceMemory", "hardwareConcurrency"])
 	Object.defineProperty(Navigator.prototype, name, { get: () => 4 });`
 
-// processMemory returns the memory of a process in MB, under Linux. Shared pages count in parts.
+// processMemory returns a process's proportional set size in MB, on Linux.
 func processMemory(process int) float64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", process))
 	_, pss, _ := strings.Cut(string(text), "\nPss:")
@@ -32,8 +32,7 @@ func processMemory(process int) float64 {
 	return float64(kilobytes) / 1e3
 }
 
-// A memoryWatch has the memory of each process of a browser in MB, when it was last read and at its highest. That of
-// all processes together is under 0.
+// A memoryWatch holds the latest and the peak memory of each browser process, in MB. The total is under the key 0.
 type memoryWatch struct {
 	b         *browser
 	mu        sync.Mutex
@@ -73,7 +72,7 @@ func (w *memoryWatch) read() {
 	}
 }
 
-// of returns the memory of these processes at its highest and when it was last read.
+// of returns the peak and the latest memory of the given processes.
 func (w *memoryWatch) of(processes ...int) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -85,9 +84,9 @@ func (w *memoryWatch) of(processes ...int) string {
 	return fmt.Sprintf("%.0f and %.0f MB", most, now)
 }
 
-// benchTogether opens what a student may have open at once: three servers, a lesson, and the lab with a Raft of the
-// student's own. It measures the memory of the browser, and how soon a tab is whole again after the browser has
-// discarded it. The test fails if a page was killed or something is lost.
+// benchTogether opens everything that a student might have open at once: three servers, a lesson, and the lab. It
+// measures the browser's memory, and how quickly a discarded tab recovers. The test fails if a page is killed or data
+// is lost.
 func benchTogether(t *testing.T, table *table) {
 	r := startRoom(t, browserOptions{})
 	r.inject = smallChromebook

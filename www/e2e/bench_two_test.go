@@ -5,8 +5,8 @@ import "fmt"
 // benchTwoValues is how many values benchTwo writes.
 const benchTwoValues = 1000
 
-// benchTwo closes one of three tabs, so that each command needs both others, and puts values of 20 KB in the
-// leader's, four at a time.
+// benchTwo closes one of three tabs, so that each command needs both remaining servers. It then puts 20 KB values at
+// the leader, four at a time.
 func benchTwo(r *room, tabs []*tab, table *table) {
 	leader := r.waitCluster(3, tabs...)
 	except(tabs, leader)[0].close()

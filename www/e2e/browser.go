@@ -49,7 +49,7 @@ type browserOptions struct {
 	run func(program string, args ...string) (string, []string)
 }
 
-// plain reports whether the browser is an ordinary one.
+// plain reports whether the browser has default options.
 func (o browserOptions) plain() bool {
 	return o.display == "" && o.profile == "" && len(o.flags) == 0 && o.run == nil
 }
@@ -58,13 +58,13 @@ func (o browserOptions) plain() bool {
 // all other tabs are closed.
 type browser struct {
 	t       testing.TB
-	number  int // of the browser among those of all tests, from 1
+	number  int // counts the browsers of all tests, from 1
 	seed    uint64
 	profile string
 	options browserOptions
 	ctx     context.Context
 	cancel  context.CancelFunc
-	keeper  *tab // for quota
+	keeper  *tab // keeps a quota override in effect
 	// restarted is true after a call of again.
 	restarted bool
 
@@ -108,8 +108,7 @@ func profileDir(t testing.TB) string {
 	return dir
 }
 
-// newProfile makes a folder for a profile. t.TempDir gives up when a dying browser still writes
-// to it.
+// newProfile creates a profile folder. It avoids t.TempDir, whose cleanup fails if an exiting browser is still writing.
 func newProfile(t testing.TB) string {
 	dir, err := os.MkdirTemp("", "tabraft-profile-")
 	must.Succeed(t, err)
@@ -128,7 +127,7 @@ func (b *browser) start() {
 	b.t.Helper()
 	allocator, cancelAllocator := chromedp.NewExecAllocator(context.Background(), b.flags()...)
 	ctx, cancel := chromedp.NewContext(allocator,
-		// chromedp would report events that it does not know.
+		// Silence chromedp's errors about unknown events.
 		chromedp.WithErrorf(func(string, ...any) {}), chromedp.WithLogf(func(string, ...any) {}))
 	b.ctx = ctx
 	b.cancel = func() { cancel(); cancelAllocator() }
@@ -138,8 +137,8 @@ func (b *browser) start() {
 	}
 }
 
-// flags are the flags of a person's browser without its background requests. None of them makes
-// hidden tabs faster.
+// flags returns the flags of a normal browser without background requests. None of them disables the throttling of
+// hidden tabs.
 func (b *browser) flags() []chromedp.ExecAllocatorOption {
 	options := []chromedp.ExecAllocatorOption{
 		chromedp.NoFirstRun,
@@ -151,29 +150,28 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 		chromedp.Flag("disable-client-side-phishing-detection", true),
 		chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("disable-default-apps", true),
-		chromedp.Flag("disable-dev-shm-usage", true), // small in containers
+		chromedp.Flag("disable-dev-shm-usage", true), // /dev/shm is small in containers
 		chromedp.Flag("disable-extensions", true),
 		chromedp.Flag("disable-sync", true),
 		chromedp.Flag("force-color-profile", "srgb"),
 		chromedp.Flag("metrics-recording-only", true),
 		chromedp.Flag("no-pings", true),
 		chromedp.Flag("password-store", "basic"),
-		// MediaRouter looks for devices on the network. The popups of the address bar are pages that nobody
-		// sees, and a third of the processor time of a start. Without spare and reused renderers, each new
-		// tab starts its own process, so the process is known.
+		// MediaRouter scans the network for devices. The address bar's popups are invisible pages that take a third of
+		// the startup CPU time. Without spare and reused renderers, each new tab starts its own process, which lets the
+		// tests identify it.
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,TrackEmptyRendererProcessesForReuse"),
 	}
 	if os.Getenv("TABRAFT_BENCH") == "" {
-		// A test's tabs live for seconds. V8 would use a quarter to a third of all processor time to
-		// optimize their programs, and they would not end sooner.
+		// A test's tabs live for only seconds. V8 would spend up to a third of all CPU time optimizing their programs,
+		// without making the tests faster.
 		options = append(options, chromedp.Flag("js-flags", "--liftoff-only"))
 	}
 	if path := os.Getenv("TABRAFT_CHROMIUM"); path != "" {
 		options = append(options, chromedp.ExecPath(path))
 	}
 	if b.options.display == "" {
-		// Nobody sees the tabs and buttons around the pages. Without a graphics card, drawing them takes as much
-		// processor time as a page.
+		// Hide the browser's own UI, which takes as much CPU time to draw as a page when there is no GPU.
 		options = append(options, chromedp.Headless, chromedp.Flag("kiosk", true), chromedp.Flag("screen-info",
 			fmt.Sprintf("{%dx%d}", windowWidth, windowHeight)))
 	} else {
@@ -193,7 +191,7 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 	return options
 }
 
-// close closes the browser as a person would, with all its tabs.
+// close closes the browser as a user would, with all its tabs.
 func (b *browser) close() {
 	b.t.Helper()
 	ctx, done := context.WithTimeout(b.ctx, closeTimeout)
@@ -204,7 +202,7 @@ func (b *browser) close() {
 	b.cancel()
 }
 
-// kill ends the browser at once, like a crash.
+// kill kills the browser, simulating a crash.
 func (b *browser) kill() {
 	if p := chromedp.FromContext(b.ctx).Browser.Process(); p != nil {
 		p.Kill()
@@ -230,8 +228,8 @@ const blank = "about:blank"
 
 // openOptions are the settings of a new tab.
 type openOptions struct {
-	// window opens the tab in a new window. Otherwise it hides the other tabs of the first window,
-	// like a person's new tab.
+	// window opens the tab in a new window. Otherwise it hides the other tabs of the first window, as a new tab
+	// normally does.
 	window bool
 	// inject is JavaScript that runs before any script of the page.
 	inject string
@@ -274,7 +272,7 @@ func (b *browser) openWith(url string, options openOptions) *tab {
 		return tb
 	}
 	tb.navigate(url)
-	// The page gets another process than the blank page, whose process ends.
+	// The page gets a different process from the blank page, whose process exits.
 	for start := time.Now(); tb.renderer == 0 && time.Since(start) < processTimeout; time.Sleep(pollEvery) {
 		var there bool
 		if tb.tryEval(fmt.Sprintf("location.href !== %q", blank), &there) == nil && there {
@@ -302,7 +300,7 @@ func (b *browser) openAll(url string, n int) []*tab {
 	return tabs
 }
 
-// adopt takes over a tab that a page or openAll opened.
+// adopt attaches to a tab that a page or openAll opened.
 func (b *browser) adopt(id target.ID) *tab {
 	b.t.Helper()
 	ctx, cancel := chromedp.NewContext(b.ctx, chromedp.WithTargetID(id), chromedp.WithDetachOnCancel())

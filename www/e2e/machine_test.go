@@ -48,7 +48,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	useList(back)
 	wantList(t, "abcd", back)
 
-	// The page's own machine: a tab that only looks on reports its result, too.
+	// With the page's own machine, a tab that only observes also reports the result.
 	other := r.openTab()
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, other)
 	other.front()
@@ -60,7 +60,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
 }
 
-// Servers without a page keep a machine, although they do not know its rules.
+// Servers without a page store a machine's data, although they do not have its reducer.
 func TestPeersKeepAMachine(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -1,9 +1,9 @@
-// Returns what people would find hard to read or to hit on this page: small or pale text, small targets, words
-// that break, and texts that overlap, are cut off, half hidden or leave their box. smallest and target are in pixels.
-// If only the colours have changed since the last call, it looks at nothing else.
+// Returns the elements that are hard to read or to click: small or low-contrast text, small targets, broken words,
+// and text that overlaps, is clipped or overflows its box. smallest and target are in pixels.
+// If only the colors have changed since the last call, it checks only those.
 (smallest, target, coloursOnly) => {
 	const found = [], seen = new Set();
-	// Nothing changes meanwhile, so each box and style is asked for once.
+	// The page does not change meanwhile, so boxes and styles are cached.
 	const once = (ask) => {
 		const known = new Map();
 		return (element) => {
@@ -26,7 +26,7 @@
 	// Messages between real tabs (.flights) are left out: they appear by chance, cross texts, and fade when lost.
 	const shown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
 		!element.closest(".offscreen, [data-first] tabraft-banner, .skip, [inert], noscript, .flights");
-	// The part of a box that its scrollers show.
+	// The part of a box that is visible within its scroll containers.
 	const clipped = (box, element) => {
 		let { left, top, right, bottom } = box;
 		for (let at = element; at; at = at.parentElement) {
@@ -36,7 +36,7 @@
 		}
 		return { left, top, right, bottom };
 	};
-	// Returns a colour as red, green, blue and opacity, from 0 to 1.
+	// Returns a color as red, green, blue and opacity, from 0 to 1.
 	const pen = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true }), colours = new Map();
 	const parse = (colour) => {
 		if (!colours.has(colour)) {
@@ -49,7 +49,7 @@
 	};
 	const mix = (above, below) => [0, 1, 2].map((i) => above[i] * above[3] + below[i] * (1 - above[3]));
 	const light = (colour) => [0.2126, 0.7152, 0.0722].reduce((sum, share, i) => sum + share * (colour[i] <= 0.04045 ? colour[i] / 12.92 : ((colour[i] + 0.055) / 1.055) ** 2.4), 0);
-	// Returns the colour behind an element.
+	// Returns the color behind an element.
 	const ground = (element) => {
 		const layers = [];
 		for (let at = element; at; at = at.parentElement) {
@@ -59,7 +59,7 @@
 		}
 		return layers.reduceRight((below, layer) => mix(layer, below), matchMedia("(prefers-color-scheme: dark)").matches ? [0, 0, 0] : [1, 1, 1]);
 	};
-	// Returns the colour behind a text of a drawing: of the last shape before it that has its centre inside.
+	// Returns the color behind SVG text: that of the last preceding shape that contains its center.
 	const shapeBehind = (element) => {
 		const box = element.getBoundingClientRect(), x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
 		for (let at = element.previousElementSibling; at; at = at.previousElementSibling) {
@@ -75,7 +75,7 @@
 		const [dark, bright] = [light(mix(colour, behind)), light(behind)].sort((a, b) => a - b);
 		return (bright + 0.05) / (dark + 0.05);
 	};
-	// Returns whether a box that does not scroll cuts a line at its side.
+	// Returns whether a box that does not scroll clips a line horizontally.
 	const isCut = (line, element) => {
 		for (let at = element; at && at !== document.body; at = at.parentElement) {
 			const { overflowX, textOverflow } = styleOf(at), edge = boxOf(at);
@@ -84,14 +84,14 @@
 		}
 		return false;
 	};
-	// Returns whether the top of a list that follows its end hides a part of a line.
+	// Returns whether an auto-scrolling list clips a line at its top.
 	const isHalfHidden = (line, element) => {
 		const list = element.closest("[role=log], tabraft-log .scroller"), head = list?.querySelector("thead th"); // it stays at the top
 		if (!list || element.closest("thead")) return false;
 		const top = head ? head.getBoundingClientRect().bottom : list.getBoundingClientRect().top;
 		return line.top < top - 4 && line.bottom > top + 4;
 	};
-	// Returns whether the name of a column is not whole, or less than half of the header's title is there.
+	// Returns whether a column name is truncated, or less than half of the header's title is visible.
 	const isTooShort = (element) => {
 		if (element.localName === "th" && element.scope === "col") return element.scrollWidth > element.clientWidth + 1;
 		for (let at = element; at?.closest("tabraft-header h1"); at = at.parentElement) {

@@ -31,17 +31,17 @@ import (
 type tab struct {
 	pageAPI
 	browser  *browser
-	number   int // of the tab in its browser, from 1
+	number   int // counts the browser's tabs, from 1
 	ctx      context.Context
 	cancel   context.CancelFunc
 	id       target.ID
 	renderer int // process id of its renderer; 0 if not known
 	crashed  chan struct{}
-	over     chan struct{} // closed when a test ends the tab
+	over     chan struct{} // closed when a test closes or kills the tab
 
 	mu      sync.Mutex
 	console []chromedp.ConsoleMessage
-	workers []*target.EventAttachedToTarget // of the present page, the one of its own server first
+	workers []*target.EventAttachedToTarget // the current page's Workers, starting with its own server's
 	gone    bool
 }
 
@@ -54,8 +54,8 @@ func (b *browser) attach(ctx context.Context, cancel context.CancelFunc) (*tab, 
 	tb := &tab{browser: b, ctx: ctx, cancel: cancel, crashed: make(chan struct{}), over: make(chan struct{})}
 	tb.pageAPI = pageAPI{b.t, tb}
 	tb.id = chromedp.FromContext(ctx).Target.TargetID
-	// By default chromedp follows all changes of the document and all network traffic. Our pages
-	// redraw and send all the time, so that would slow them down.
+	// By default chromedp tracks all DOM changes and network traffic, which would slow down pages that constantly
+	// redraw and send.
 	for _, command := range []cdp.Command[cdp.Empty, cdp.Empty]{css.Disable, dom.Disable, network.Disable} {
 		if _, err := call(tb, command, cdp.Empty{}); err != nil {
 			cancel()
@@ -216,7 +216,7 @@ func newTab[T comparable](t testing.TB, ids func() ([]T, error), open func()) (o
 	return opened
 }
 
-// close closes the tab like a click on its x, so pagehide runs. It returns when the tab is gone.
+// close closes the tab as its close button would, so pagehide runs. It returns when the tab is gone.
 func (tb *tab) close() {
 	b := tb.browser
 	b.t.Helper()
@@ -263,8 +263,8 @@ func (tb *tab) waitGone() {
 	})
 }
 
-// kill ends the tab's renderer process at once, so pagehide does not run. The tab stays open and
-// shows the browser's sad face.
+// kill kills the tab's renderer process, so pagehide does not run. The tab stays open and shows the browser's crash
+// page.
 func (tb *tab) kill() {
 	t := tb.browser.t
 	t.Helper()
@@ -358,7 +358,7 @@ func (tb *tab) press(keys string) {
 	}
 }
 
-// click clicks in the middle of the first element that matches a selector, once the element rests.
+// click clicks in the middle of the first element that matches a selector, once the element has stopped moving.
 func (tb *tab) click(selector string) {
 	tb.browser.t.Helper()
 	var at struct{ X, Y float64 }

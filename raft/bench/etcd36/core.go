@@ -7,10 +7,9 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// core.go: RawNodes in one goroutine. When a sender's Ready returns a message, the receiver steps
-// it at once. Ready is called only for servers that have stepped something. These changes made it
-// no faster: queues between the servers, sending before appending, one Ready for several rounds of
-// messages.
+// core.go: RawNodes in one goroutine. When a sender's Ready returns a message, the receiver steps it at once. Ready is
+// called only for servers that have stepped something. These alternatives were no faster: queues between the servers,
+// sending before appending, one Ready for several rounds of messages.
 //
 // With 256 messages in flight, every Propose sends a separate message to every follower at once.
 // This is how the library works, and the goal of this benchmark refers to it. With one message in

@@ -16,9 +16,9 @@ import (
 // gets them in one message. All messages of a Ready for one server take its lock once. Messages are
 // passed as pointers. In the variant encoded they are encoded and decoded, as for a network.
 //
-// These changes made it slower, or no faster: a channel of messages for each server, one Propose
-// for each command, a separate goroutine for appending or applying (with memory as storage,
-// switching costs more than it saves), 64 to 4096 messages in flight.
+// These alternatives were slower or no faster: a channel of messages for each server, one Propose for each command, a
+// separate goroutine for appending or applying (with memory as storage, switching costs more than it saves), 64 to 4096
+// messages in flight.
 
 const (
 	tick         = 50 * time.Millisecond

@@ -3,7 +3,7 @@
 // has no core without goroutines, so there is only the node benchmark. Variants:
 //
 //	default  the library's default settings
-//	batched  BatchApplyCh, and 1024 entries a message, its maximum
+//	batched  BatchApplyCh, and 1024 entries per message, its maximum
 package main
 
 import (

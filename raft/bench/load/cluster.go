@@ -102,7 +102,7 @@ func (a *Answers) take(spare []int32) ([]int32, error) {
 type generator struct {
 	cluster  Cluster
 	answers  *Answers
-	commands [][]byte // clientRing for each client
+	commands [][]byte // clientRing commands for each client
 	clients  []client
 	latency  histogram
 
@@ -111,7 +111,7 @@ type generator struct {
 }
 
 type client struct {
-	next uint32 // command
+	next uint32 // the number of the next command
 	at   time.Time
 }
 

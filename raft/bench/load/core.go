@@ -34,7 +34,7 @@ const (
 	// ring is how many different commands there are. They are used again and again, so that the
 	// load itself allocates nothing. It is a power of two.
 	ring = 4096
-	// timeCheck is the number of commands between two looks at the clock.
+	// timeCheck is the number of commands between two reads of the clock.
 	timeCheck = 64
 )
 

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// histogram counts durations. The width of a bucket is a 32nd of its values, so a percentile is
-// exact to 3 %.
+// histogram counts durations. A bucket is 1/32 as wide as its values, so percentiles are accurate to 3%.
 type histogram struct {
 	count [64 * (1 << subBits)]uint32
 }
@@ -48,8 +47,7 @@ func (h *histogram) total() int {
 	return n
 }
 
-// percentile returns the duration that this share of all durations does not exceed, rounded down to
-// its bucket.
+// percentile returns the duration that the given fraction of all durations does not exceed, rounded down to its bucket.
 func (h *histogram) percentile(share float64) time.Duration {
 	need := int(share * float64(h.total()))
 	for i, c := range h.count {

@@ -36,8 +36,7 @@ func (m *Machine) Apply(command []byte) {
 // Applied returns how many commands were applied. Only the server's own goroutine may call it.
 func (m *Machine) Applied() uint64 { return m.count }
 
-// Publish makes the present count visible to other goroutines. A server calls it after a series of
-// calls of Apply.
+// Publish makes the current count visible to other goroutines. A server calls it after a series of calls of Apply.
 func (m *Machine) Publish() { m.published.Store(m.count) }
 
 // Published returns how many commands had been applied at the last call of Publish.

@@ -31,7 +31,7 @@ type coreServer struct {
 	dirty   bool // it had an input since the last Ready
 }
 
-// limits gives the core the same flow control limits as the other libraries: 1 MiB a message and 256 messages in
+// limits gives the core the same flow control limits as the other libraries: 1 MiB per message and 256 messages in
 // flight.
 var limits = raft.Config{
 	MaxAppendBytes:      1 << 20,
@@ -66,7 +66,7 @@ func openCore(variant string, machines []*load.Machine) (load.Core, error) {
 	return c, nil
 }
 
-// tickLeader lets time pass until server 0, which leads or is about to lead, wants to act.
+// tickLeader advances the time to the next deadline of server 0, which leads or is about to lead.
 func (c *core) tickLeader() {
 	leader := c.servers[0]
 	c.now = max(c.now, leader.core.NextDeadline())

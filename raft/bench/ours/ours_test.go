@@ -57,7 +57,7 @@ func TestRestartFromStore(t *testing.T) {
 	}
 }
 
-func TestStoreCutsItsTail(t *testing.T) {
+func TestStoreTruncatesItsTail(t *testing.T) {
 	entry := func(index, term uint64) raft.Entry { return raft.Entry{Index: index, Term: term} }
 	s := bootstrap(3)
 	s.save(&raft.Save{Entries: []raft.Entry{entry(2, 1), entry(3, 1), entry(4, 1)}})

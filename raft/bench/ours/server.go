@@ -23,7 +23,7 @@ const (
 type servers struct {
 	nodes []*node.Node
 	disks []*memory
-	done  []func(node.Result, error) // for each client, what ProposeFunc calls
+	done  []func(node.Result, error) // the ProposeFunc callback of each client
 }
 
 func openServers(variant string, machines []*load.Machine, answers *load.Answers) (load.Cluster, error) {

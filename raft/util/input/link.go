@@ -19,8 +19,8 @@ type Link struct {
 // FindLink finds the last link in a text that has a field of the given name. If there is none, the
 // result has no fields, and Page is the text. www/src/ui/link.ts does the same for the pages.
 //
-// Mail and chat programs, shells and people change links: they put quotes, brackets, a full stop,
-// line breaks or other text around and into them, and write some characters in another way.
+// Mail and chat programs, shells and users mangle links: they add quotes, brackets, a final period, line breaks or
+// other text, and re-encode some characters.
 func FindLink(text, field string) Link {
 	text = strings.Map(normalizeRune, ampersands.Replace(text))
 	for strings.Contains(strings.ToUpper(text), "%253A%252F") { // a link that was URL-encoded twice

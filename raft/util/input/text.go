@@ -1,5 +1,5 @@
-// Package input reads what people save, copy and type: files that Windows has written in another
-// encoding, and links that have come through mail and chat programs.
+// Package input parses what users save, copy and type: files that Windows has written in another encoding, and links
+// that have come through mail and chat programs.
 package input
 
 import (

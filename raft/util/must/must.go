@@ -15,7 +15,7 @@ func Succeed(t testing.TB, err error) {
 }
 
 // Eventually polls until ok returns true, and ends the test if that takes a minute. It is for tests with real sockets,
-// and only for a state that lasts, such as a freed resource, because polling can miss a state that passes.
+// and only for a stable state, such as a freed resource, because polling can miss a transient one.
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	for hang := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {

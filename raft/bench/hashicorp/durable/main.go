@@ -1,5 +1,5 @@
 // The program durable runs one server of hashicorp/raft with raft-wal, file snapshots, a log cache, and its network
-// transport over TLS. Batching is on, with its largest batches; all else has its default.
+// transport over TLS. Batching is on, with its largest batches; all other settings are defaults.
 package main
 
 import (

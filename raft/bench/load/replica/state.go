@@ -35,7 +35,7 @@ func (s *State) set(key int, value []byte) {
 
 func checksum(key int, value []byte) uint32 { return uint32(key+1) * crc32.ChecksumIEEE(value) }
 
-// Capture returns a function that writes the present state: the length and the bytes of each value.
+// Capture returns a function that writes the current state: the length and the bytes of each value.
 func (s *State) Capture() func(io.Writer) error {
 	values := slices.Clone(s.values)
 	return func(to io.Writer) error {

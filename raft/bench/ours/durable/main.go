@@ -52,6 +52,6 @@ func (m machine) Restore(data []byte) error             { return m.state.Restore
 
 func (m machine) Snapshot() []byte {
 	var b bytes.Buffer
-	_ = m.state.Capture()(&b) // a buffer does not fail
+	_ = m.state.Capture()(&b) // writing to a buffer cannot fail
 	return b.Bytes()
 }

@@ -1,4 +1,4 @@
-// What the tests of machine() share.
+// Shared helpers for the tests of machine().
 
 import { createRoom } from "tabraft/testing";
 

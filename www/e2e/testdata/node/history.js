@@ -1,4 +1,4 @@
-// Five members dispatch while they crash, are cut off, lose messages and take snapshots. Then the history of all
+// Five members dispatch while they crash, are partitioned, lose messages and take snapshots. Then the history of all
 // actions is checked against the final state. node_test.go runs this: node history.js SECONDS
 
 import assert from "node:assert/strict";
@@ -107,7 +107,7 @@ for (const { id, page, began, ended } of applied) {
   [latestBegin, lastOfPage[page]] = [Math.max(latestBegin, began), id];
 }
 
-// Subscribers see prefixes of the final state, and never go back.
+// Subscribers see prefixes of the final state, and never an older one.
 const lengths = [];
 for (const { page, length, last } of seen) {
   assert.ok(ids[length - 1] === last && length >= (lengths[page] ?? 0), `page ${page} saw a state that is not in the history`);

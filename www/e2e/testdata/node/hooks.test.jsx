@@ -1,5 +1,5 @@
-// tabraft/react in strict mode, on members of tabraft/testing. TestComponentsInVitest runs this. A test that waits
-// does so for a state that stays.
+// tabraft/react in strict mode, on members of tabraft/testing. TestComponentsInVitest runs this. Tests wait only
+// for stable states.
 
 import { cleanup, render, waitFor } from "@testing-library/react";
 import { StrictMode, useEffect } from "react";
@@ -40,7 +40,7 @@ test("components share one machine, and their actions keep their order", async (
   expect(late[0][3]).toMatchObject({ ready: true, waiting: null, device, present: [device], cluster: member });
 });
 
-test("the actions of effects and cleanups are applied in order and acknowledged, also the last", async () => {
+test("the actions of effects and cleanups are applied in order and acknowledged, including the last", async () => {
   const sent = [], done = [];
   function Seat({ dispatch }) {
     useEffect(() => {
@@ -67,7 +67,7 @@ test("an action long after the last unmount does not join the room again", async
   await expect(dispatch("late")).rejects.toMatchObject({ code: "stopped" });
 });
 
-test("a stopped machine reports its error, and mounting anew opens it again", async () => {
+test("a stopped machine reports its error, and remounting reopens it", async () => {
   const results = [], { rerender } = render(<Probe key="1" name="gone" results={results} />, { wrapper });
   await results.at(-1)[1]("deleted");
   await member.deleteMachine("gone");

@@ -66,7 +66,7 @@ test("bad input gets a clear error and changes nothing", async (t) => {
   }
 });
 
-test("a subscriber is called at first and after changes, also through a Proxy or destructured", async (t) => {
+test("a subscriber is called initially and after changes, also through a Proxy or destructured", async (t) => {
   const room = await roomOf(t, 1), { machine } = new Proxy(room.members[0], {});
   await machine("m", counter).dispatch(5);
   const game = new Proxy(machine("m", { ...counter, initial: { n: 100 } }), {}), { dispatch, subscribe } = game;
@@ -115,7 +115,7 @@ test("the state survives a crash of the leader, and of all members", async (t) =
   assert.deepEqual(machine.state, { n: 111 });
 });
 
-test("a member that was cut off catches up across snapshots", async (t) => {
+test("a member that was partitioned catches up across snapshots", async (t) => {
   const room = await roomOf(t), leader = await room.leader(), away = room.members.find((member) => member !== leader);
   const [here, there] = [leader, away].map((member) => member.machine("m", { initial: 0, reduce: (n) => n + 1 }));
   await there.dispatch("");
@@ -138,9 +138,9 @@ test("a reducer that is not deterministic is reported", async (t) => {
   await assert.rejects(machines.find(({ error }) => error).dispatch("roll"), { code: "diverged" });
 });
 
-test("a page whose reducer throws alone stops, and erases nothing", async (t) => {
+test("a page stops if only its own reducer throws, and erases nothing", async (t) => {
   const room = await roomOf(t, 1), [member] = room.members;
-  // The odd page also accepts an action that the others reject.
+  // The diverging page also accepts an action that the others reject.
   const rules = (thrown) => ({
     initial: [],
     reduce(all, item) {
@@ -162,7 +162,7 @@ test("a page whose reducer throws alone stops, and erases nothing", async (t) =>
       await author.dispatch("new");
       author.close();
       await odd.dispatch("if not new");
-      // A machine that takes longer for its snapshot shows that the odd page's time has passed.
+      // A machine that takes longer for its snapshot shows that the diverging page's timer has expired.
       const slower = member.machine(`${name} 2`, rules());
       await slower.dispatch("x".repeat(55_000));
       await snapshotAfter(member, 1, `${name} 2`);

@@ -38,14 +38,14 @@ test("a device arrives before its first action, and departs with its last replic
   assert.deepEqual(reloaded.state, host.state);
   assert.deepEqual(host.status, { ready: true, waiting: null, reason: "", device: m, present: [m] });
 
-  // With nobody left to notice, the next visitor reports the departure.
+  // With no page left to notice it, the next one reports the departure.
   for (const machine of [host, reloaded]) machine.close();
   await room.settled();
   assert.deepEqual((await tom.machine("m", journal).dispatch("back")).slice(5),
     [`depart ${m}`, `arrive ${o}`, `back ${o}`]);
 });
 
-test("a device that is cut off waits; one that crashes departs, and arrives again when it restarts", async (t) => {
+test("a device that is partitioned waits; one that crashes departs, and arrives again when it restarts", async (t) => {
   const room = await roomOf(t), leader = await room.leader(), away = room.members.find((member) => member !== leader);
   const [here, there] = [leader, away].map((member) => member.machine("m", journal)), { device } = there.status;
   await away.putWhileOpen("own key", "");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { counter, failureOf, list, roomOf, snapshotAfter, stored } from "./helpers.js";
 
-test("a newer version takes the state over as the older rules have left it", async (t) => {
+test("a newer version takes over the state that the older reducer left", async (t) => {
   const room = await roomOf(t, 2), [first, second] = room.members;
   const old = first.machine("m", counter), failed = failureOf(old);
   await old.dispatch(3);
@@ -67,7 +67,7 @@ test("the older pages continue if the newer one disappears after its announcemen
   assert.deepEqual(await old.dispatch(1), { n: 2 });
 });
 
-test("older rules return under a higher version, as the error says", async (t) => {
+test("an older reducer can return under a higher version, as the error says", async (t) => {
   const [member] = (await roomOf(t, 1)).members, next = member.machine("m", { ...counter, version: 2 });
   const outdated = failureOf(next);
   await next.dispatch(1);
@@ -111,7 +111,7 @@ test("a deletion stops all replicas and frees the space, and any version can sta
   assert.deepEqual([await again[0].dispatch(1), await other.dispatch("too")], [{ n: 3 }, ["kept", "too"]]);
 });
 
-test("a page that was cut off notices that its machine was deleted and created again", async (t) => {
+test("a page that was partitioned notices that its machine was deleted and created again", async (t) => {
   const room = await roomOf(t), leader = await room.leader(), away = room.members.find((member) => member !== leader);
   const old = away.machine("m", counter), failed = failureOf(old);
   await old.dispatch(5);
