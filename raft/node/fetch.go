@@ -156,7 +156,7 @@ func (w *worker) endFetch() {
 }
 
 // handleBlock handles a block of a snapshot file, or a request for one.
-func (w *worker) handleBlock(now time.Duration, frame *wire.Frame) {
+func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 	b, f := frame.Block, w.fetch
 	switch {
 	case frame.Kind == wire.KindFetch && w.n.core.Configuration().IsMember(frame.From):

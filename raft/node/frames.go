@@ -45,12 +45,12 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	}
 	switch f.Kind {
 	case wire.KindRaft:
-		n.handleMessages(now, f)
+		n.handleMessages(now, &f)
 	case wire.KindPropose, wire.KindProposeSession:
 		n.handlePropose(now, f)
 	case wire.KindFetch, wire.KindBlock:
 		if n.worker != nil {
-			n.worker.handleBlock(now, &f)
+			n.worker.handleBlock(now, f)
 		}
 	case wire.KindProposeReply:
 		n.proposals.HandleReplies(n.proposalRound(now), f.Replies)
@@ -66,11 +66,11 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	}
 }
 
-func (n *Node) handleMessages(now time.Duration, f wire.Frame) {
+func (n *Node) handleMessages(now time.Duration, f *wire.Frame) {
 	for i := range f.Messages {
 		m := &f.Messages[i]
 		m.To = n.cfg.ID
-		n.emit(Event{Kind: EventReceived, Peer: m.From, Message: m})
+		n.emitMessage(EventReceived, m.From, m)
 		if m.Type == raft.RequestPreVote || m.Type == raft.RequestVote {
 			n.checkVoterIsNotEmpty(now)
 		}

@@ -16,7 +16,7 @@ func (n *Node) processReady(now time.Duration) {
 		n.submitReads(now)
 		rd, ok := n.core.Ready()
 		if !ok {
-			if n.inbox.reports.tryIdle() {
+			if len(n.saving.inFlight) == 0 || n.inbox.reports.tryIdle() {
 				return
 			}
 			n.takeSaveResults(now)
@@ -56,7 +56,7 @@ func (n *Node) send(ms []raft.Message) {
 			if m.Type == raft.RequestPreVote || m.Type == raft.RequestVote {
 				n.noteAsked(to) // a leader may answer that this server was removed
 			}
-			n.emit(Event{Kind: EventSent, Peer: to, Message: m})
+			n.emitMessage(EventSent, to, m)
 		}
 		if !slices.EqualFunc(last, ms[:k], sameAppend) {
 			last, frames = ms[:k], frames[:0]

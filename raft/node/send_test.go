@@ -1,11 +1,13 @@
 package node
 
 import (
+	"math/rand/v2"
 	"reflect"
 	"testing"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/util/must"
 	"tabraft/raft/wire"
 )
 
@@ -18,6 +20,24 @@ type sentFrames struct {
 func (s *sentFrames) Send(to raft.ID, frame []byte) bool {
 	s.to, s.frames = append(s.to, to), append(s.frames, frame)
 	return true
+}
+
+// A value that escapes to the heap by accident costs little, but is paid for in every message, most of all in a tab.
+func TestReceivingAFrameAllocatesNothing(t *testing.T) {
+	core, err := raft.New(raft.Config{ID: 2, Rand: rand.New(rand.NewPCG(1, 1))},
+		raft.Stored{HardState: raft.HardState{Term: 1}}, 0)
+	must.Succeed(t, err)
+	n := &Node{cfg: Config{ID: 2, Observer: func(Event) {}}, cluster: testCluster, core: core}
+	heartbeat := wire.AppendRaft(nil, testCluster, []raft.Message{{Type: raft.AppendEntries, From: 1, Term: 1}})
+	allocations := testing.AllocsPerRun(100, func() {
+		n.handleFrame(0, 1, heartbeat)
+		if rd, _ := core.Ready(); len(rd.Messages) != 1 {
+			t.Fatalf("the answer is %v, with the events %v", rd.Messages, n.events)
+		}
+	})
+	if allocations > 0 {
+		t.Errorf("%v allocations per frame; `go build -gcflags=-m` shows what escapes", allocations)
+	}
 }
 
 // A leader encodes entries once for all followers that lack them. Each follower receives its own

@@ -37,7 +37,7 @@ type background interface {
 	collect(now time.Duration)
 	holdSave(seq uint64) bool
 	install(now time.Duration, m *raft.Message) error
-	handleBlock(now time.Duration, f *wire.Frame)
+	handleBlock(now time.Duration, f wire.Frame) // by value, or every frame would escape to the heap
 	stop()
 }
 
