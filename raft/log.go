@@ -101,6 +101,10 @@ func (l *raftLog) append(es ...Entry) {
 		l.pieces = append(l.pieces, make([]Entry, 0, max(room, len(es))))
 		last++
 	}
+	if len(es) == 1 {
+		l.pieces[last] = append(l.pieces[last], es[0]) // without a call of the runtime
+		return
+	}
 	l.pieces[last] = append(l.pieces[last], es...)
 }
 

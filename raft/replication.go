@@ -277,6 +277,9 @@ func (c *Core) truncateLog(index uint64) {
 func (c *Core) appendReceived(es []Entry) {
 	c.log.append(es...)
 	for _, e := range es {
+		if e.Kind != EntryConfiguration {
+			continue
+		}
 		if err := c.noteConfiguration(e); err != nil {
 			c.violated("%v", err) // check has decoded it before
 		}

@@ -35,6 +35,9 @@ var (
 // lead or campaign, because this server's log may be behind (section 6). But its replies must not raise the term: a
 // removed server replies to the last message that it got, and that reply would depose the leader. The caller holds mu.
 func (n *Node) checkTerm(m *raft.Message) error {
+	if m.Term <= n.observed.term {
+		return nil // the common case, without the cost of a View
+	}
 	switch term := n.core.View().Term; {
 	case m.Term <= term:
 		return nil

@@ -102,12 +102,13 @@ func (n *Node) checkSlowSaves(now time.Duration) {
 // changes. Without this, a restarted server would not know that its last entries are committed, and would apply them
 // only after an election.
 func (n *Node) storeCommit(now time.Duration) {
-	s, commit := &n.saving, n.core.View().CommitIndex
-	if commit <= s.stored.Commit || len(s.inFlight) > 0 || now-s.began < commitPause {
+	s := &n.saving
+	if len(s.inFlight) > 0 || now-s.began < commitPause || n.core.View().CommitIndex <= s.stored.Commit {
 		return
 	}
 	save := &raft.Save{HardState: s.stored}
-	if save.HardState.Commit = min(commit, n.core.Status().DurableIndex); save.HardState.Commit > s.stored.Commit {
+	st := n.core.Status()
+	if save.HardState.Commit = min(st.CommitIndex, st.DurableIndex); save.HardState.Commit > s.stored.Commit {
 		n.save(now, save)
 	}
 }
@@ -121,6 +122,9 @@ func (n *Node) save(now time.Duration, save *raft.Save) {
 
 // takeSaveResults tells the core which saves are durable.
 func (n *Node) takeSaveResults(now time.Duration) {
+	if len(n.saving.inFlight) == 0 {
+		return
+	}
 	n.saveResults = n.inbox.reports.take(n.saveResults)
 	for _, x := range n.saveResults {
 		if x.err != nil {

@@ -125,7 +125,7 @@ func (c *Client) send(s *session, q sessionCommand) {
 		p.Kind, p.Stamp, p.Client = c.kind, proposal.Stamp(stamp), proposer{q.done, s, stamp.Seq}
 	}
 	p.Command = q.encode(q.command, Stamp(p.Stamp))
-	c.node.submit(p)
+	c.node.submit(&p)
 }
 
 // openSession opens a session, and then sends the queued commands in order, before any later command.
@@ -144,7 +144,7 @@ func (c *Client) openSession(deadline time.Duration) {
 			}
 		}
 	}
-	c.node.submit(proposal.Proposal[proposer]{
+	c.node.submit(&proposal.Proposal[proposer]{
 		Command: c.open, Kind: c.kind, Deadline: deadline, Client: proposer{done: done},
 	})
 }

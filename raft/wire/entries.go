@@ -47,6 +47,12 @@ func (r *reader) entries(out []raft.Entry, index, term uint64, limit int) {
 		r.fail("entries", ErrMalformed, "index beyond 64 bits")
 	}
 	for i := range out {
+		if kind, data := r.shortEntry(); data != nil {
+			index++
+			e := &out[i]
+			e.Index, e.Term, e.Kind, e.Data = index, term, kind, data
+			continue
+		}
 		delta := r.uv("entry term")
 		if term+delta < term {
 			r.fail("entry term", ErrMalformed, "beyond 64 bits")
@@ -67,4 +73,19 @@ func (r *reader) entries(out []raft.Entry, index, term uint64, limit int) {
 		term += delta
 		out[i] = raft.Entry{Index: index, Term: term, Kind: kind, Data: data}
 	}
+}
+
+// shortEntry reads the usual entry without a call for each field: it is valid, has the term of its predecessor, and has
+// 1 to 127 bytes of data. For any other entry, it reads nothing and returns nil.
+func (r *reader) shortEntry() (raft.EntryKind, []byte) {
+	b := r.buf[r.pos:]
+	if len(b) <= minEntry || b[0] != 0 || raft.EntryKind(b[1]) > raft.EntrySession || b[2] == 0 || b[2] >= 0x80 {
+		return 0, nil
+	}
+	end := minEntry + int(b[2])
+	if end > len(b) {
+		return 0, nil
+	}
+	r.pos += end
+	return raft.EntryKind(b[1]), b[minEntry:end:end]
 }

@@ -101,6 +101,9 @@ func SizeRaft(messages []raft.Message) int {
 // and To, and keep to every limit. The result is at least 1 if there are messages, even if the
 // first one is too large. No message within MaxAppend is too large.
 func FitRaft(messages []raft.Message) int {
+	if len(messages) == 1 {
+		return 1
+	}
 	size, entries := HeaderSize+2*countSize, 0
 	for i := range messages {
 		m := &messages[i]

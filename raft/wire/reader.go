@@ -86,7 +86,7 @@ func (r *reader) count(what string, limit, size int) int {
 		r.pos = at
 		r.fail(what, ErrTooLarge, "%d, at most %d", n, limit)
 		return 0
-	case n > uint64(r.left()/size):
+	case int(n)*size > r.left():
 		r.pos = at
 		r.fail(what, ErrTruncated, "%d announced, %d bytes follow", n, r.left())
 		return 0

@@ -86,6 +86,9 @@ func (f *Forwarded) count(w waiter, sign int) {
 	}
 }
 
+// Waits reports whether Applied has anything to do.
+func (f *Forwarded) Waits() bool { return !f.waiters.Empty() }
+
 // Applied is called for each entry that the server self has applied. executed is false if the state machine has dropped
 // it as a duplicate.
 func (f *Forwarded) Applied(self raft.ID, e *raft.Entry, result []byte, executed bool) {

@@ -31,9 +31,9 @@ type Stamp struct{ Session, Seq, Done uint64 }
 // Proposal is a command. The Tracker returns Client with the command's Outcome.
 type Proposal[C any] struct {
 	Command []byte
-	Kind    raft.EntryKind
 	// Stamp is the command's place in its session. An EntrySession with the zero Stamp opens a session.
 	Stamp Stamp
+	Kind  raft.EntryKind
 	// AtMostOnce is set if the command must not be retried, because nothing would detect the duplicate.
 	AtMostOnce bool
 	Deadline   time.Duration // 0 for Config.Timeout from now
@@ -133,7 +133,7 @@ func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
 	}
 	t.last++
 	t.count++
-	t.pending.Set(t.last, pending[C]{Proposal: *p})
+	t.pending.Add(t.last).Proposal = *p
 	if p.Kind == raft.EntrySession && p.Stamp.Session != 0 {
 		t.stamped[p.Stamp] = t.last
 	}
@@ -142,6 +142,9 @@ func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
 
 // Idle reports whether neither Submit nor Answer has anything to do.
 func (t *Tracker[C]) Idle() bool { return t.count == 0 && len(t.finished) == 0 }
+
+// Waits reports whether Applied has anything to do.
+func (t *Tracker[C]) Waits() bool { return !t.appended.Empty() }
 
 // Deadline returns the time at which Submit must be called even without an input.
 func (t *Tracker[C]) Deadline() time.Duration {
@@ -159,9 +162,11 @@ func (t *Tracker[C]) finish(request uint64, o Outcome) {
 	}
 	t.count--
 	t.link.release(&p.attempts)
-	delete(t.stamped, p.Stamp)
+	if p.Kind == raft.EntrySession {
+		delete(t.stamped, p.Stamp)
+	}
 	t.finished = append(t.finished, finished[C]{o, p.Deadline, p.Client})
-	t.pending.Remove(request)
+	t.pending.Delete(request)
 }
 
 func (t *Tracker[C]) fail(request uint64, why Failure) { t.finish(request, Outcome{Failure: why}) }
@@ -273,6 +278,9 @@ func (t *Tracker[C]) Abort(deliver func(C, Outcome)) {
 }
 
 func (t *Tracker[C]) timedOut(r *Round, deadline time.Duration) bool {
+	if r.Now < deadline {
+		return false
+	}
 	now := r.Now - t.link.transitTime(r)
 	last := max(t.answeredAt, r.ProgressAt, r.WorkedAt)
 	return now >= deadline && (last == 0 || now-last >= t.cfg.Timeout)

@@ -1,13 +1,16 @@
 // Package seqmap has a map for nearly consecutive keys, such as log indexes and request numbers.
 package seqmap
 
-import "iter"
+import (
+	"iter"
+	"slices"
+)
 
 // Map uses a slice, because most items are removed in the order of their keys. The zero value is empty.
 type Map[T any] struct {
-	first uint64 // the key of slots[head]
-	slots []slot[T]
-	head  int // where the items begin; the slots before it are free
+	first uint64    // the key of slots[head]
+	slots []slot[T] // unused slots are zero, also those beyond the length
+	head  int       // where the items begin; the slots before it are free
 }
 
 type slot[T any] struct {
@@ -17,6 +20,9 @@ type slot[T any] struct {
 
 // From returns an empty Map whose First and End are key.
 func From[T any](key uint64) Map[T] { return Map[T]{first: key} }
+
+// Empty reports whether the map has no items.
+func (q *Map[T]) Empty() bool { return q.head == len(q.slots) }
 
 // First returns the lowest key, or End if the map is empty.
 func (q *Map[T]) First() uint64 { return q.first }
@@ -37,9 +43,12 @@ func (q *Map[T]) Get(number uint64) *T {
 }
 
 // Set stores an item under the given key.
-func (q *Map[T]) Set(number uint64, item T) {
+func (q *Map[T]) Set(number uint64, item T) { *q.Add(number) = item }
+
+// Add is like Get, but first stores the zero item if the key has none. Unlike Set, it copies no item.
+func (q *Map[T]) Add(number uint64) *T {
 	switch {
-	case q.head == len(q.slots):
+	case q.Empty():
 		q.first, q.slots, q.head = number, q.slots[:0], 0
 	case number < q.first: // the log was truncated
 		q.slots = append(make([]slot[T], q.first-number), q.slots[q.head:]...)
@@ -49,10 +58,12 @@ func (q *Map[T]) Set(number uint64, item T) {
 		clear(q.slots[rest:])
 		q.slots, q.head = q.slots[:rest], 0
 	}
-	for q.End() <= number {
-		q.slots = append(q.slots, slot[T]{})
+	at := q.head + int(number-q.first)
+	if at >= len(q.slots) {
+		q.slots = slices.Grow(q.slots, at+1-len(q.slots))[:at+1]
 	}
-	q.slots[q.head+int(number-q.first)] = slot[T]{item, true}
+	q.slots[at].used = true
+	return &q.slots[at].item
 }
 
 // Remove removes and returns the item with the given key, if there is one.
@@ -62,12 +73,17 @@ func (q *Map[T]) Remove(number uint64) (item T, found bool) {
 		return item, false
 	}
 	item = *there
+	q.Delete(number)
+	return item, true
+}
+
+// Delete removes the item with the given key, which must exist. Unlike Remove, it copies no item.
+func (q *Map[T]) Delete(number uint64) {
 	q.slots[q.head+int(number-q.first)] = slot[T]{}
 	for q.head < len(q.slots) && !q.slots[q.head].used {
 		q.head++
 		q.first++
 	}
-	return item, true
 }
 
 // RemoveUpTo removes and yields the items whose keys are at most last, in order.
