@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"maps"
@@ -159,7 +160,7 @@ func stamper(server raft.ID) func([]byte, Stamp) []byte {
 			return command
 		}
 		var stamp [wire.MaxStamp]byte
-		return slices.Concat(appendStamp(stamp[:0], server, s), command)
+		return bytes.Join([][]byte{appendStamp(stamp[:0], server, s), command}, nil) // unlike Concat, clears no memory
 	}
 }
 

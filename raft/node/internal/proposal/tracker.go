@@ -1,6 +1,7 @@
 package proposal
 
 import (
+	"maps"
 	"math"
 	"time"
 
@@ -78,8 +79,9 @@ type Tracker[C any] struct {
 	pending seqmap.Map[pending[C]]
 	count   int
 	last    uint64
-	// stamped has the request number of each pending EntrySession that does not open a session.
-	stamped map[Stamp]uint64
+	// stamped has the request number of each pending EntrySession that does not open a session, by its Session
+	// and Seq. A server has one session, unless that expires.
+	stamped map[uint64]*seqmap.Map[uint64]
 	// appended has the commands that this server has appended as the leader, by log index, until that index is applied.
 	appended seqmap.Map[appended]
 	// finished has the outcomes that Answer has not delivered yet. answeredAt is when it last delivered a result.
@@ -120,7 +122,7 @@ type finished[C any] struct {
 
 // NewTracker returns a Tracker without commands.
 func NewTracker[C any](cfg Config) *Tracker[C] {
-	return &Tracker[C]{cfg: cfg, last: cfg.FirstRequest, stamped: map[Stamp]uint64{}}
+	return &Tracker[C]{cfg: cfg, last: cfg.FirstRequest, stamped: map[uint64]*seqmap.Map[uint64]{}}
 }
 
 // Add takes a command, which the next Submit sends. It returns false if Config.MaxPending commands are pending.
@@ -135,7 +137,13 @@ func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
 	t.count++
 	t.pending.Add(t.last).Proposal = *p
 	if p.Kind == raft.EntrySession && p.Stamp.Session != 0 {
-		t.stamped[p.Stamp] = t.last
+		session := t.stamped[p.Stamp.Session]
+		if session == nil {
+			maps.DeleteFunc(t.stamped, func(_ uint64, old *seqmap.Map[uint64]) bool { return old.Empty() })
+			session = new(seqmap.Map[uint64])
+			t.stamped[p.Stamp.Session] = session
+		}
+		session.Set(p.Stamp.Seq, t.last)
 	}
 	return true
 }
@@ -162,8 +170,8 @@ func (t *Tracker[C]) finish(request uint64, o Outcome) {
 	}
 	t.count--
 	t.link.release(&p.attempts)
-	if p.Kind == raft.EntrySession {
-		delete(t.stamped, p.Stamp)
+	if p.Kind == raft.EntrySession && p.Stamp.Session != 0 {
+		t.stamped[p.Stamp.Session].Remove(p.Stamp.Seq)
 	}
 	t.finished = append(t.finished, finished[C]{o, p.Deadline, p.Client})
 	t.pending.Delete(request)
@@ -194,7 +202,11 @@ func (t *Tracker[C]) Applied(e *raft.Entry, result []byte, executed bool) {
 // FinishStamped gives the EntrySession with a Stamp its outcome, and reports whether it was pending. A server thus
 // takes the result from its own state machine, whichever server leads.
 func (t *Tracker[C]) FinishStamped(s Stamp, o Outcome) bool {
-	request, found := t.stamped[s]
+	session := t.stamped[s.Session]
+	if session == nil {
+		return false
+	}
+	request, found := session.Remove(s.Seq)
 	if found {
 		t.finish(request, o)
 	}
