@@ -131,10 +131,38 @@ func (b *browser) start() {
 		chromedp.WithErrorf(func(string, ...any) {}), chromedp.WithLogf(func(string, ...any) {}))
 	b.ctx = ctx
 	b.cancel = func() { cancel(); cancelAllocator() }
-	if err := chromedp.Do(ctx); err != nil {
+	if err := connect(ctx); err != nil {
 		b.cancel()
 		b.t.Fatalf("start Chromium: %v (TABRAFT_CHROMIUM names another browser)", err)
 	}
+}
+
+// connect starts the browser or attaches to the tab of a new context. chromedp keeps using the context of that first
+// call, so it cannot have a deadline, and a timer cancels it instead.
+func connect(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	late := time.AfterFunc(callTimeout, cancel)
+	err := chromedp.Do(ctx)
+	if !late.Stop() {
+		return explainTimeout("connecting", context.DeadlineExceeded)
+	}
+	return err
+}
+
+// callBrowser runs a DevTools command on the browser.
+func callBrowser[P, R any](b *browser, command cdp.Command[P, R], params P) (R, error) {
+	ctx, done := context.WithTimeout(b.ctx, callTimeout)
+	defer done()
+	result, err := chromedp.CallBrowser(ctx, command, params)
+	return result, explainTimeout(command.Method, err)
+}
+
+// explainTimeout adds the name of a call to the error of its deadline.
+func explainTimeout(what string, err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%s got no answer from Chromium within %v: %w", what, callTimeout, err)
+	}
+	return err
 }
 
 // flags returns the flags of a normal browser without background requests. None of them disables the throttling of
@@ -287,7 +315,7 @@ func (b *browser) openAll(url string, n int) []*tab {
 	b.t.Helper()
 	ids := make([]target.ID, n)
 	for i := range ids {
-		created, err := chromedp.CallBrowser(b.ctx, target.CreateTarget, target.CreateTargetParams{URL: url})
+		created, err := callBrowser(b, target.CreateTarget, target.CreateTargetParams{URL: url})
 		if err != nil {
 			b.t.Fatalf("open a tab: %v", err)
 		}
@@ -311,9 +339,15 @@ func (b *browser) adopt(id target.ID) *tab {
 	return tb
 }
 
+// targets returns the browser's tabs, frames and Workers.
+func (b *browser) targets() ([]*target.Info, error) {
+	result, err := callBrowser(b, target.GetTargets, target.GetTargetsParams{})
+	return result.TargetInfos, err
+}
+
 // pages returns the targets of the browser's open tabs.
 func (b *browser) pages() ([]target.ID, error) {
-	infos, err := chromedp.Targets(b.ctx)
+	infos, err := b.targets()
 	if err != nil {
 		return nil, err
 	}
@@ -329,7 +363,7 @@ func (b *browser) pages() ([]target.ID, error) {
 // renderers returns the process ids of the browser's renderers.
 func (b *browser) renderers() []int {
 	b.t.Helper()
-	info, err := chromedp.CallBrowser(b.ctx, systeminfo.GetProcessInfo, cdp.Empty{})
+	info, err := callBrowser(b, systeminfo.GetProcessInfo, cdp.Empty{})
 	if err != nil {
 		b.t.Fatalf("list the browser's processes: %v", err)
 	}

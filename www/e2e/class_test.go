@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/target"
-	"github.com/chromedp/chromedp"
 
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -20,16 +19,16 @@ import (
 // openAs opens a page in a separate browser context, which shares no stored data with other tabs.
 func (b *browser) openAs(url string) *tab {
 	b.t.Helper()
-	own, err := chromedp.CallBrowser(b.ctx, target.CreateBrowserContext, target.CreateBrowserContextParams{})
+	own, err := callBrowser(b, target.CreateBrowserContext, target.CreateBrowserContextParams{})
 	must.Succeed(b.t, err)
 	b.t.Cleanup(func() {
 		if b.t.Failed() {
 			return // keep the tab open for its artifacts; it closes with the browser
 		}
-		_, _ = chromedp.CallBrowser(b.ctx, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own)) // the browser may have ended
+		_, _ = callBrowser(b, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own)) // the browser may have ended
 	})
 	yes := true
-	created, err := chromedp.CallBrowser(b.ctx, target.CreateTarget, target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
+	created, err := callBrowser(b, target.CreateTarget, target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
 	must.Succeed(b.t, err)
 	return b.adopt(created.TargetID)
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/target"
-	"github.com/chromedp/chromedp"
 )
 
 // identityTimeout bounds the time until every tab has its own server, on a busy machine. A copy of
@@ -204,7 +203,7 @@ func TestRestoredSession(t *testing.T) {
 	defer stop()
 	var restored []target.ID
 	waitFor(t, "the browser to restore its tabs", loadTimeout, func() error {
-		infos, err := chromedp.Targets(r.ctx)
+		infos, err := r.targets()
 		restored = nil
 		for _, info := range infos {
 			if info.Type == "page" && strings.HasPrefix(info.URL, r.server.url) {

@@ -56,7 +56,7 @@ func (b *browser) leave() bool {
 		for _, id := range ids {
 			if id != first {
 				// Ignore the error from a page that has closed itself meanwhile.
-				_, _ = chromedp.CallBrowser(b.ctx, target.CloseTarget, target.CloseTargetParams{TargetID: id})
+				_, _ = callBrowser(b, target.CloseTarget, target.CloseTargetParams{TargetID: id})
 			}
 		}
 	}

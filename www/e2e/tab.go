@@ -47,9 +47,12 @@ type tab struct {
 
 // attach makes a tab from its new context.
 func (b *browser) attach(ctx context.Context, cancel context.CancelFunc) (*tab, error) {
-	if err := chromedp.Do(ctx); err != nil {
+	if err := connect(ctx); err != nil {
 		cancel()
-		return nil, err
+		if _, silent := b.targets(); silent != nil {
+			return nil, fmt.Errorf("%w; the browser itself does not answer either: %w", err, silent)
+		}
+		return nil, fmt.Errorf("%w; the browser itself answers, so the tab's process hangs or has crashed", err)
 	}
 	tb := &tab{browser: b, ctx: ctx, cancel: cancel, crashed: make(chan struct{}), over: make(chan struct{})}
 	tb.pageAPI = pageAPI{b.t, tb}
@@ -95,7 +98,8 @@ func (b *browser) attach(ctx context.Context, cancel context.CancelFunc) (*tab, 
 func call[P, R any](tb *tab, command cdp.Command[P, R], params P) (R, error) {
 	ctx, done := context.WithTimeout(tb.ctx, callTimeout)
 	defer done()
-	return chromedp.Call(ctx, command, params)
+	result, err := chromedp.Call(ctx, command, params)
+	return result, explainTimeout(command.Method, err)
 }
 
 // mustCall is call for commands that must not fail.
@@ -236,9 +240,7 @@ func (tb *tab) startClose() {
 }
 
 func (tb *tab) askToClose() error {
-	ctx, done := context.WithTimeout(tb.browser.ctx, callTimeout)
-	defer done()
-	_, err := chromedp.CallBrowser(ctx, target.CloseTarget, target.CloseTargetParams{TargetID: tb.id})
+	_, err := callBrowser(tb.browser, target.CloseTarget, target.CloseTargetParams{TargetID: tb.id})
 	return err
 }
 

@@ -44,7 +44,7 @@ func (tb *tab) server() *tab {
 	var cancel context.CancelFunc
 	for _, w := range workers { // a crashed page's Worker may still be listed
 		ctx, cancel = chromedp.NewContext(b.ctx, chromedp.WithTargetID(w.TargetInfo.TargetID), chromedp.WithDetachOnCancel())
-		if err = chromedp.Do(ctx); err == nil { // no call timeout, because the tab stays attached
+		if err = connect(ctx); err == nil {
 			break
 		}
 		cancel()
