@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"syscall"
 	"testing"
@@ -27,6 +28,39 @@ func (tb *foxTab) signal(s syscall.Signal) {
 	}
 }
 
+// databaseIsFree is JavaScript that reports whether a transaction completes within a few seconds.
+const databaseIsFree = `new Promise((resolve) => {
+	setTimeout(resolve, 3000, false);
+	indexedDB.open("tabraft").onsuccess = ({ target: { result: database } }) => {
+		const transaction = database.transaction("records", "readwrite");
+		transaction.objectStore("records").get("nothing");
+		transaction.oncomplete = () => resolve(true);
+		database.close();
+	};
+})`
+
+// stopBetweenTransactions stops the process of the leader or of a follower. All tabs of a Firefox share one database,
+// so a process that stops within a transaction blocks the others' saves until it continues. They can then only report
+// slow storage, so such a process is continued and stopped again.
+func (r *foxRoom) stopBetweenTransactions(tabs []*foxTab, leads bool) (stopped *foxTab, pid int) {
+	r.t.Helper()
+	waitFor(r.t, "a tab to stop between two transactions", loadTimeout, func() error {
+		if stopped = r.waitCluster(len(tabs), tabs...); !leads {
+			stopped = except(tabs, stopped)[0]
+		}
+		pid = stopped.process()
+		stopped.signal(syscall.SIGSTOP)
+		var free bool
+		if except(tabs, stopped)[0].eval(databaseIsFree, &free); free {
+			return nil
+		}
+		r.t.Logf("%v was stopped within a transaction", stopped)
+		must.Succeed(r.t, syscall.Kill(pid, syscall.SIGCONT))
+		return errors.New("the database is blocked")
+	})
+	return stopped, pid
+}
+
 // A tab's process is stopped and continued, first as a follower, then as the leader. The other tabs
 // commit commands meanwhile, and the woken server does not depose their leader.
 func TestFirefoxSuspended(t *testing.T) {
@@ -39,14 +73,8 @@ func TestFirefoxSuspended(t *testing.T) {
 		l.use(tb, 1)
 	}
 	for _, leads := range []bool{false, true} {
-		leader := r.waitCluster(3, tabs...)
-		asleep := leader
-		if !leads {
-			asleep = except(tabs, leader)[0]
-		}
+		asleep, pid := r.stopBetweenTransactions(tabs, leads)
 		awake := except(tabs, asleep)
-		pid := asleep.process()
-		asleep.signal(syscall.SIGSTOP)
 		began := time.Now()
 		if leads {
 			_, took := r.waitLeader(gatherTimeout, 3, awake...)
