@@ -38,6 +38,10 @@ var lookBack = map[Kind]time.Duration{
 	NoLeader: 7 * time.Second, NoAgreement: 14 * time.Second, Panicked: 50 * time.Millisecond,
 }
 
+// settleTime is how long a cluster must have had one leader, or none, for that to be the state in which a test failed.
+// The course's tests give each command 2 s.
+const settleTime = 2500 * time.Millisecond
+
 // isConnected reports whether a finding can be the cause of a failure of the given kind.
 func (o *Observer) isConnected(f Finding, kind Kind) bool {
 	if kind == RuleBroken { // the finding itself is the failure
@@ -51,16 +55,60 @@ func (o *Observer) isConnected(f Finding, kind Kind) bool {
 		i := slices.IndexFunc(o.findings, func(f Finding) bool { return f.Rule == NoBackup })
 		return i >= 0 && o.isConnected(o.findings[i], kind) && o.hadEffect(f.Rule, kind)
 	}
-	since := o.contestedSince
-	if window, ok := lookBack[kind]; ok {
-		since = o.now - window
+	return canProduce && o.occurred[f.Rule].last >= o.mattersSince(f, kind) && o.hadEffect(f.Rule, kind)
+}
+
+// mattersSince returns the earliest time at which the violation of a finding's rule can have caused a failure.
+func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
+	window, ok := lookBack[kind]
+	if !ok {
+		return o.contestedSince
 	}
-	return canProduce && o.occurred[f.Rule].last >= since && o.hadEffect(f.Rule, kind)
+	since := o.now - window
+	if kind == Panicked || f.Certain {
+		return since
+	}
+	// A suspicion that ended before the final state of a stall began does not explain that state. Under a stable leader
+	// this holds only for the rules about elections, because damage to a log lasts.
+	if led := o.lastLed(); o.now-led > settleTime {
+		return max(since, led)
+	}
+	if elected, stable := o.stableLeaderSince(); stable && catalog[f.Rule].explains[NoLeader] > 0 {
+		return max(since, elected)
+	}
+	return since
+}
+
+// lastLed returns the last time at which a majority had heard from a leader, or 0.
+func (o *Observer) lastLed() time.Duration {
+	var contacts []time.Duration
+	for _, s := range o.servers {
+		contacts = append(contacts, s.lastContact)
+	}
+	slices.Sort(contacts)
+	return contacts[(len(contacts)-1)/2]
+}
+
+// stableLeaderSince returns when the current leader took office, and whether a majority has followed it for settleTime.
+func (o *Observer) stableLeaderSince() (time.Duration, bool) {
+	for _, leader := range o.servers {
+		followers := 0
+		for _, s := range o.servers {
+			if s.up && s.heard.term == leader.leaderTerm && o.now-s.lastContact < settleTime {
+				followers++
+			}
+		}
+		if leader.up && leader.leaderTerm > 0 && leader.heard.term == leader.leaderTerm && o.isMajority(followers) {
+			return leader.leaderSince, o.now-leader.leaderSince > settleTime
+		}
+	}
+	return 0, false
 }
 
 // hadEffect reports whether the run shows the event without which a violation of the rule is harmless.
 func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
-	twoLeaders := kind == TwoLeaders || o.leaderChecker.hadRivals
+	// Wrong votes explain two leaders in a term only if both had a majority.
+	twoLeaders := o.leaderChecker.hadRivals || kind == TwoLeaders && !o.leaderChecker.hadUnelectedRival
 	restarted := slices.ContainsFunc(o.servers, func(s *server) bool {
 		return s.starts > 1 && o.occurred[rule].servers>>s.id&1 == 1
 	})
@@ -70,7 +118,7 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	case VoteNotSaved:
 		return restarted && twoLeaders
 	case TermNotSaved:
-		return restarted && (twoLeaders || o.termForgotten)
+		return restarted && (twoLeaders || o.termForgotten && kind != TwoLeaders)
 	case LogNotSaved:
 		return restarted
 	case StaleLogVote:

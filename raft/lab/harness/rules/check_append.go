@@ -20,6 +20,7 @@ type appendChecker struct {
 	newestSentAt       []time.Duration // by follower: the latest send time of any request that it has received
 
 	heartbeatsSucceed                     bool // some heartbeat was answered positively
+	candidatesReportLogs                  bool // some RequestVote has described a log with entries
 	rejectedAsCandidate, rejectedMatching int
 }
 
@@ -46,6 +47,9 @@ func (k *appendChecker) checkClaim(s *server, id entryID, rpc rpcKind) {
 func (k *appendChecker) onElection(c *call, s *server) {
 	k.checkClaim(s, c.logPosition(), requestVote)
 	promised := s.log.lastPromised()
+	if k.candidatesReportLogs = k.candidatesReportLogs || c.index > 0; !k.candidatesReportLogs && s.starts == 1 {
+		return // the student may not fill in these fields yet
+	}
 	if c.logPosition().olderThan(promised) && k.before(s.log.changedAt, k.now) && s.log.leaderTerm < c.term {
 		rule, cause := truncationRule(s.beforeAcked, s.beforeEnd), ""
 		switch {

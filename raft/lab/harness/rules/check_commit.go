@@ -80,8 +80,9 @@ func (k *commitChecker) onSent(c *call, s *server) {
 	if !c.hasCommit {
 		return
 	}
-	k.states[s.id].announced = max(k.states[s.id].announced, c.commit)
-	if age := k.now - s.appliedAt; max(c.commit, 0) < s.lastApplied && age > reactionTime {
+	state := &k.states[s.id]
+	state.announced = max(state.announced, c.commit) // this request may be the retry of an old one
+	if age := k.now - s.appliedAt; state.announced < s.lastApplied && age > reactionTime {
 		k.suspect(CommitNotSent, assumeIndexes, s.id,
 			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
 			c.commit, c.term, s.lastApplied, millis(age))

@@ -23,7 +23,9 @@ type leaderChecker struct {
 	// The request.variant and the term of the first RequestVote in the run.
 	firstVariant uint64
 	firstTerm    int
-	hadRivals    bool // two servers have acted as leaders of one term
+	// hadRivals is set if two servers have acted as leaders of one term, each with a majority. hadUnelectedRival is set
+	// if one of them had none.
+	hadRivals, hadUnelectedRival bool
 	// hasAccepted is set once any Start has accepted a command. Until then, refusedBy lists the servers whose Start
 	// refused a command in a term that they lead, once per call and up to minRefusals.
 	hasAccepted bool
@@ -59,8 +61,9 @@ type election struct {
 // A victory records when, and in which term, a candidate had received votes from a majority.
 type victory struct {
 	termAt
-	votes  int
-	denied bool // the server later said that it was not leader
+	position int // the number of events at that time
+	votes    int
+	denied   bool // the server later said that it was not leader
 }
 
 func (k *leaderChecker) onRestart(s *server) {
@@ -134,7 +137,7 @@ func (k *leaderChecker) onVoteReply(c *call, s *server) {
 	s.tallies[c.term] = t
 	term := s.campaignTerm
 	if c.reply.yes && k.isMajority(s.votesIn(term)) && s.heard.term == term && cand.won.term < term {
-		cand.won = victory{termAt: termAt{term, k.now}, votes: s.votesIn(term)}
+		cand.won = victory{termAt: termAt{term, k.now}, position: k.events.next, votes: s.votesIn(term)}
 	}
 }
 
@@ -179,8 +182,12 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		return
 	}
 	for _, other := range k.servers {
-		_, led := k.elected[voteRequest{term, other.id}]
-		k.hadRivals = k.hadRivals || led
+		rival, led := k.elected[voteRequest{term, other.id}]
+		if led && k.isMajority(min(rival.votes, s.votesIn(term))) {
+			k.hadRivals = true
+		} else if led {
+			k.hadUnelectedRival = true
+		}
 	}
 	voters, total := map[int]bool{}, cand.elections
 	for t, tally := range s.tallies {
@@ -323,9 +330,11 @@ func (k *leaderChecker) onFailure() {
 	for _, s := range k.servers {
 		k.onTermOver(s)
 		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&assumeVotes == 0 {
-			k.suspect(NotElected, assumeNothing, s.id,
+			f := k.draft(NotElected, assumeNothing, s.id,
 				"did not become leader of term %d; it had %d of %d votes, including its own",
 				v.term, v.votes, len(k.servers))
+			f.At, f.position = v.at, v.position
+			k.add(f)
 		}
 	}
 }

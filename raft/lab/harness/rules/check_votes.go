@@ -24,8 +24,18 @@ type voteChecker struct {
 	forStaleLogs  map[voteRequest]bool // the elections in which a candidate got a vote despite its stale log
 }
 
+// onTermShown is called when s shows which term it is in. It reports an earlier refusal whose term s has not adopted.
+// The refusal alone does not show that, because some Rafts reply with the term that they had before the request.
+func (k *voteChecker) onTermShown(s *server, term int) {
+	if f := s.refusal; term < s.refusedTerm && k.before(f.At+MaxDelay, k.now) {
+		f.provable, s.refusedTerm = false, 0
+		k.add(f)
+	}
+}
+
 // onGetState checks the term that GetState returns.
 func (k *voteChecker) onGetState(s *server, term int) {
+	k.onTermShown(s, term)
 	if last := s.lastState; term < last.term && k.before(last.at, k.now) && last.incarnation == s.incarnation {
 		k.violation(TermWentBack, assumeNothing, s.id, "went back to term %d; GetState had returned term %d at %s",
 			term, last.term, seconds(last.at))
@@ -43,6 +53,9 @@ func (k *voteChecker) onGetState(s *server, term int) {
 
 // checkReplyTerm checks the term with which s replies to any request.
 func (k *voteChecker) checkReplyTerm(c *call, s *server) {
+	if c.reply.term > 0 {
+		k.onTermShown(s, c.reply.term)
+	}
 	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) && s.statedTerm > c.term {
 		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
@@ -149,8 +162,9 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 	case k.refuted&assumeIndexes != 0 || !c.hasLog || c.logPosition().olderThan(s.possible.newest):
 	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
 	case c.reply.term > 0 && c.reply.term < c.term:
-		k.suspect(TermNotAdopted, assumeNothing, s.id, "refused to vote for server %d in term %d; it stayed in term %d",
-			c.from, c.term, c.reply.term)
+		s.refusedTerm = c.term
+		s.refusal = k.draft(TermNotAdopted, assumeNothing, s.id,
+			"refused to vote for server %d in term %d; it stayed in term %d", c.from, c.term, c.reply.term)
 	default:
 		k.suspect(VoteRefused, assumeNothing, s.id,
 			"refused to vote for server %d in term %d; it had not voted in that term, "+

@@ -93,6 +93,7 @@ func (o *Observer) onSent(e labrpc.Event, s, to *server) {
 // onElection is called for the first RequestVote of an election.
 func (o *Observer) onElection(c *call, s *server) {
 	o.coverage.onElection(c, s)
+	o.voteChecker.onTermShown(s, c.term-1)
 	o.leaderChecker.onElection(c, s)
 	s.possible.ownTerms[c.term] = true
 	if s.heard.term < c.term {
@@ -126,7 +127,7 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	}
 	o.appendChecker.onSent(c)
 	o.timing.onSent(c)
-	if c.hasLog {
+	if isBlank := c.count == 0 && c.index == o.events.indexShift && c.rawTerm == 0; c.hasLog && !isBlank {
 		o.appendChecker.checkClaim(s, c.logPosition(), appendEntries)
 	}
 	o.commitChecker.onSent(c, s)

@@ -65,6 +65,9 @@ type volatile struct {
 	forgotTerm    bool // it restarted in a term below termAtRestart
 	// staleReply is the last reply whose term was higher than its request's, but lower than the server's.
 	staleReply termAt
+	// refusal is the finding for the last vote that it refused with a lower term than the request's, refusedTerm.
+	refusal     Finding
+	refusedTerm int
 
 	campaignTerm int // the last term in which it asked for votes
 	electedTerm  int // the last term in which it acted as leader, which includes saying so in GetState or Start
