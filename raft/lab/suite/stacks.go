@@ -2,6 +2,7 @@ package suite
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"runtime"
 	"slices"
@@ -286,6 +287,16 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		if g.locking() && len(g.studentFrames()) > 0 {
 			lockers[g.server] = append(lockers[g.server], g)
 		}
+	}
+	// A server that waits for a reply may only be the victim of a server that is stuck for another reason.
+	stuck := maps.Clone(lockers)
+	for _, g := range s {
+		if g.server == "tester" || callsWithLock(g, lockers[g.server]) {
+			delete(stuck, g.server)
+		}
+	}
+	if len(stuck) > 0 {
+		lockers = stuck
 	}
 	for _, guess := range []struct {
 		rule  rules.Rule

@@ -1,9 +1,12 @@
 package suite
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
+
+	"tabraft/raft/lab/harness/rules"
 )
 
 func TestParseGoroutine(t *testing.T) {
@@ -95,5 +98,32 @@ func TestServiceState(t *testing.T) {
 		if _, err := decodeState(b[:n]); err == nil {
 			t.Errorf("%d of %d bytes are decoded", n, len(b))
 		}
+	}
+}
+
+// Server 1 has returned without unlocking. Server 0 has the same bug, and also a request that server 1 never answers.
+func TestServerThatWaitsForAStuckServerIsNotBlamedForItsRPC(t *testing.T) {
+	const waits = `goroutine 7 [sync.Mutex.Lock, synctest bubble 4 labels:{"lab": "1", "server": "%d"}]:
+myraft.(*Raft).replicate(0x1)
+	myraft/raft.go:120 +0x1c`
+	const calls = `goroutine 8 [chan receive, synctest bubble 4 labels:{"lab": "1", "server": "%d"}]:
+tabraft/raft/lab/labrpc.(*ClientEnd).Call(0x1)
+	labrpc/labrpc.go:50 +0x1c
+myraft.(*Raft).replicate(0x1)
+	myraft/raft.go:130 +0x1c`
+	var all stacks
+	add := func(format string, server int) {
+		g, _, _ := parseGoroutine(fmt.Sprintf(format, server))
+		all = append(all, g)
+	}
+	add(waits, 0)
+	add(calls, 0)
+	add(waits, 1)
+	if why, finding, _ := all.explainLock(); finding.Rule != rules.LockNotReleased || finding.Server != 1 {
+		t.Error(why)
+	}
+	add(calls, 1) // now each waits for the other
+	if why, finding, _ := all.explainLock(); finding.Rule != rules.RPCUnderLock {
+		t.Error(why)
 	}
 }
