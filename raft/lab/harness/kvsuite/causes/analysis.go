@@ -96,6 +96,17 @@ func (l *analysis) logIsReadable() bool {
 	return false
 }
 
+// previousWriteIsLogged reports whether the client's last write of the same kind before op, if there is one, can be
+// recognized in the log. If not, the absence of op shows nothing: some services log an Append as the whole new value.
+func (l *analysis) previousWriteIsLogged(op int) bool {
+	for i, o := range slices.Backward(l.ops[:op]) {
+		if o.Client == l.ops[op].Client && o.Kind == l.ops[op].Kind && o.Value != "" {
+			return len(l.committedOf(i)) > 0
+		}
+	}
+	return true
+}
+
 // newFinding returns a finding, which is certain only if it has a proof. server is -1 if no single server is at fault.
 func newFinding(rule rules.Rule, at time.Duration, server int, proof, format string, args ...any) *rules.Finding {
 	f := rules.NewFinding(rule, strconv.Itoa(server), fmt.Sprintf(format, args...))

@@ -147,7 +147,7 @@ func (l *analysis) acknowledgedEarly(write int, told *call) *rules.Finding {
 		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v after %s%s",
 			id, o, millis(told.handled-told.delivered), heardOf(told))
 	}
-	if readable {
+	if readable && l.previousWriteIsLogged(write) {
 		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v, which is not in the log",
 			id, o)
 	}
