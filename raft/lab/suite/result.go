@@ -121,7 +121,7 @@ func (r Result) Head() string {
 	case labs.Lines == course.Bare:
 		return fmt.Sprintf("Test (%d%c): %s ...\n", labs.Raft, c.Part, r.Title)
 	case labs.Lines == course.Counted:
-		return fmt.Sprintf("Test (3%c): %s (seed %d) ...\n", c.Part, r.Title, r.Seed)
+		return fmt.Sprintf("Test (%d%c): %s (seed %d) ...\n", labs.Raft, c.Part, r.Title, r.Seed)
 	case c.Unreliable:
 		return fmt.Sprintf("Test (3%c): %s (unreliable network)...\n", c.Part, r.Title)
 	}

@@ -15,7 +15,7 @@ func TestResultLinesOfEachYear(t *testing.T) {
 		0:    "Test (3A): initial election (seed 5) ...\n  ... Passed --   3.6  3    64     6944    11   " + limit,
 		2016: "Test: initial election ...\n  ... Passed\n      seed 5; " + limit,
 		2017: "Test (2A): initial election ...\n  ... Passed\n      seed 5; " + limit,
-		2018: "Test (3A): initial election (seed 5) ...\n  ... Passed --   3.6  3    64     6944    11   " + limit,
+		2018: "Test (2A): initial election (seed 5) ...\n  ... Passed --   3.6  3    64     6944    11   " + limit,
 		2024: "Test (3A): initial election (seed 5) ...\n  ... Passed --   3.6  3    64     6944    11   " + limit,
 		2025: "Test (3A): initial election (reliable network)...\n  ... Passed --  time  3.6s #peers 3 #RPCs    64 #Ops    0\n      seed 5; " + limit,
 		2026: "Test (3A): initial election (reliable network)...\n  ... Passed --  time  3.6s #peers 3 #RPCs    64 #Ops   10\n      seed 5; " + limit,
