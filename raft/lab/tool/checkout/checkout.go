@@ -153,7 +153,19 @@ func (p *Package) Tests() (names []string) {
 
 // IsService reports whether the package is a service, as opposed to the Raft itself.
 func (p *Package) IsService() bool {
-	return !slices.ContainsFunc(p.folders[p.Folder], func(f *file) bool { return f.function("", "Make") != nil })
+	return constructor(p.folders[p.Folder]) == nil
+}
+
+// constructor returns the function that makes a Raft, or nil if the files of a package have none.
+func constructor(files []*file) *ast.FuncDecl {
+	for _, name := range []string{"Make", "MakeRaft", "NewRaft"} { // Make may call one of the others
+		for _, f := range files {
+			if fn := f.function("", name); fn != nil {
+				return fn
+			}
+		}
+	}
+	return nil
 }
 
 // readModule reads go.mod. A checkout without one gets the language version of the installed Go release, as it does
@@ -262,7 +274,7 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 		}
 	})
 	isNetwork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "MakeNetwork") != nil })
-	isWork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "Make") != nil })
+	isWork := constructor(files) != nil
 	for _, f := range files {
 		f.tester = slices.Contains(coursePackages, path.Base(as)) || isNetwork && !isWork || f.isTest() ||
 			submission.IsTesterFile(path.Base(f.path), f.text)

@@ -67,7 +67,7 @@ func (p *Package) copyOf(f *file, fits map[string]bool) string {
 		if f.tester {
 			e.hookTester()
 		} else {
-			e.hookStudentCode(path.Dir(f.path) == p.Folder)
+			e.hookStudentCode(constructor(p.folders[path.Dir(f.path)]), path.Dir(f.path) == p.Folder)
 		}
 	}
 	if len(e.edits) > joined {
@@ -237,9 +237,10 @@ func (e *editor) hookTester() {
 	})
 }
 
-// hookStudentCode hooks the entry points of the student's code. tested is set for the package under test.
-func (e *editor) hookStudentCode(tested bool) {
-	if fn := e.function("", "Make"); fn != nil && fn.Type.Results.NumFields() == 1 {
+// hookStudentCode hooks the entry points of the student's code. fn is the constructor of the package's Raft, or nil.
+// tested is set for the package under test.
+func (e *editor) hookStudentCode(fn *ast.FuncDecl, tested bool) {
+	if fn != nil && fn == e.function("", fn.Name.Name) && fn.Type.Results.NumFields() == 1 {
 		e.begin(fn.Body, "defer _probe.Make(%s)(&%s)", strings.Join(e.names(fn.Type.Params), ", "),
 			e.names(fn.Type.Results)[0])
 		e.fits["Make"] = true

@@ -122,6 +122,6 @@ func (p *Package) read(folder string) ([]*file, error) {
 // only the tester.
 func (s *studentWork) hasRaft(folder string) bool {
 	own, _ := readFolder(s.files, s.place(folder), folder)
-	return slices.ContainsFunc(own, func(f *file) bool { return !f.tester && f.function("", "Make") != nil }) &&
+	return constructor(slices.DeleteFunc(own, func(f *file) bool { return f.tester })) != nil &&
 		strings.HasPrefix(path.Base(folder), "raft")
 }
