@@ -97,6 +97,9 @@ func (f *File) Locked() {
 func (f *File) Unlock(pointer any) {
 	hook(func(r *Recording, g *goroutine) {
 		if l, _ := r.lockOf(g, pointer); l != nil {
+			if l.holder != nil && l.holder.waitsFor == l {
+				l.taken.signals = true
+			}
 			l.release()
 		}
 	})
@@ -128,7 +131,8 @@ type Blockage struct {
 func (r *Recording) Blockages(atLeast time.Duration) (all []Blockage) {
 	for _, l := range r.locks {
 		g := l.holder
-		if g == nil || len(l.waiters) == 0 || l.owner == nil || l.owner.replaced || l.owner.server == nil {
+		if g == nil || len(l.waiters) == 0 || l.owner == nil || l.owner.replaced || l.owner.server == nil ||
+			l.taken.signals {
 			continue
 		}
 		b := Blockage{Server: l.owner.server, Taken: l.taken, Since: l.since, Holder: Line{g.top().Stack, g.step},

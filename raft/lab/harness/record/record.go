@@ -217,7 +217,7 @@ func BeginStep() (m Mark) {
 func Panicked() {
 	hook(func(r *Recording, g *goroutine) {
 		if r.Panic == nil && g.last != nil {
-			r.Panic = &Line{g.last, g.step}
+			r.Panic = &Line{cmp.Or(panicking(), g.last), g.step}
 			g.step.list()
 		}
 	})

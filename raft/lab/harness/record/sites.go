@@ -2,6 +2,7 @@ package record
 
 import (
 	"path"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +21,10 @@ type Site struct {
 	Sends, InGetter bool
 
 	writes, starts bool
-	stack          *Stack // as the outermost call
+	// signals is set if it locks a mutex that serves as a semaphore: its holder has locked it again, and another
+	// goroutine has ended that wait.
+	signals bool
+	stack   *Stack // as the outermost call
 }
 
 // Package returns the folder of the site's file.
@@ -69,6 +73,29 @@ type Stack struct {
 
 	callees []*Stack
 	ranIn   *Step // the last step that has it in Lines
+}
+
+// panicking returns the statements that were running when the calling goroutine panicked, or nil. The last statement
+// that it began may be another one: in a function that has returned since, or in a deferred call.
+func panicking() (stack *Stack) {
+	var calls [128]uintptr
+	var sites []*Site
+	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
+	for more := true; more; {
+		var frame runtime.Frame
+		if frame, more = frames.Next(); frame.Function == "runtime.gopanic" {
+			sites = nil
+		}
+		found := Sites(func(s *Site) bool {
+			return s.Line <= frame.Line && frame.Line <= s.End && path.Base(s.File) == path.Base(frame.File) &&
+				strings.Contains(frame.Function, "."+s.Func)
+		})
+		sites = append(sites, found[max(0, len(found)-1):]...)
+	}
+	for _, site := range slices.Backward(sites) {
+		stack = stackOf(stack, site)
+	}
+	return stack
 }
 
 // stackOf returns the stack of a site in a function that was called from caller, which may be nil.

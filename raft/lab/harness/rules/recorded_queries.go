@@ -96,7 +96,9 @@ func queriesOf(rule Rule) []query {
 
 	case AppliedUncommitted, CommitUnchecked:
 		return []query{lastWriteAndCallers(commitVar), applier}
-	case CommitWithoutMajority, OldTermCommit:
+	case CommitWithoutMajority:
+		return []query{initialMatchIndex, lastWriteAndCallers(commitVar), lastWrite(matchVar)}
+	case OldTermCommit:
 		return []query{lastWriteAndCallers(commitVar), lastWrite(matchVar)}
 	case NotCommitted:
 		return []query{usedInStep(commitVar), usedInStep(matchVar), handler, lastWrite(matchVar)}
@@ -207,14 +209,30 @@ func writers(name pattern) query {
 func unsavedWrite(name pattern) query {
 	return func(q *inquiry) {
 		for _, w := range q.writes(name) {
-			ran := func(call pattern) bool {
-				return slices.ContainsFunc(w.Step.Lines, func(s *record.Stack) bool { return mention(s.Site, call) != "" })
-			}
-			if ran(saveCall) || slices.ContainsFunc(w.Step.Writes, func(w *record.Write) bool { return w.Initial }) {
+			later := w.Step.Lines[max(0, slices.Index(w.Step.Lines, w.Stack)):]
+			if slices.ContainsFunc(later, func(s *record.Stack) bool { return mention(s.Site, saveCall) != "" }) ||
+				slices.ContainsFunc(w.Step.Writes, func(w *record.Write) bool { return w.Initial }) {
 				continue
 			}
 			if n := len(q.Chain); q.addWrite(w) && len(q.Chain) > n {
-				q.Chain[n].Text += ", and did not save in that step"
+				q.Chain[n].Text += ", and did not save it in that step"
+			}
+			return
+		}
+	}
+}
+
+// twoPositive matches the text of a slice or a map that has at least two positive elements.
+const twoPositive pattern = `[\[ :][1-9]\d*( .*)?[ :][1-9]\d*[ \]}]`
+
+// initialMatchIndex adds the write with which the last new leader initialized matchIndex, if that credited a follower
+// with entries. The leader may credit itself.
+func initialMatchIndex(q *inquiry) {
+	takesOffice := func(w *record.Write) bool { return roleVar.matches(shortName(w.Variable.Name)) }
+	for _, w := range q.writes(matchVar) {
+		if slices.ContainsFunc(w.Step.Writes, takesOffice) {
+			if twoPositive.matches(w.Value) {
+				q.addWrite(w)
 			}
 			return
 		}
@@ -239,7 +257,13 @@ func (q *inquiry) addSite(call pattern, text string) bool {
 	raft := q.at.Variables[i].Last.Package()
 	matches := func(s *record.Site) bool { return s.Package() == raft && mention(s, call) != "" }
 	if ran := q.lastRan(matches); len(ran) > 0 {
-		q.addPlace(ran[0], ran[0].Step.At, text)
+		n, step := len(q.Chain), ran[0].Step
+		q.addPlace(ran[0], step.At, text)
+		later := step.Lines[slices.Index(step.Lines, ran[0].Stack)+1:]
+		i := slices.IndexFunc(step.Writes, func(w *record.Write) bool { return slices.Contains(later, w.Stack) })
+		if len(q.Chain) > n && i >= 0 {
+			q.Chain[n].seq = step.Writes[i].Seq - 1 // a save does not include the writes that follow it
+		}
 		return true
 	}
 	sites := record.Sites(matches)

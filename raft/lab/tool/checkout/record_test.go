@@ -1,0 +1,93 @@
+package checkout_test
+
+import (
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// recorded is like build, for a program that records the Raft's variables.
+func recorded(t *testing.T, files sample.Files) func(test string) builder.Result {
+	t.Helper()
+	p, err := open(t, files, "raft")
+	must.Succeed(t, err)
+	p.Recorded = true
+	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
+	_, err = p.Build(t.Context(), "", program.Path)
+	must.Succeed(t, err)
+	return func(test string) builder.Result {
+		t.Helper()
+		r, err := program.Replay(t.Context(), test, 1)
+		must.Succeed(t, err)
+		return r
+	}
+}
+
+// habits has bugs that each show in one test, so that one program serves for all.
+const habits = `package raft
+
+import ("os"; "strings"; "sync"; "time")
+
+func (rf *Raft) first() int { return 0 }
+
+func (rf *Raft) misbehave() {
+	defer rf.first()
+	if in("Panics") {
+		_ = rf.log[rf.first()-1]
+	}
+}
+
+func in(test string) bool { return strings.Contains(strings.Join(os.Args, ""), test) }
+
+// pause uses a mutex as a semaphore.
+func (rf *Raft) pause() {
+	for !rf.killed() {
+		var done sync.Mutex
+		done.Lock()
+		time.AfterFunc(50*time.Millisecond, func() { done.Unlock() })
+		done.Lock()
+	}
+}
+`
+
+func TestRecordingNamesTheLinesAtFault(t *testing.T) {
+	tier.Lab(t)
+	const appends = "rf.log = append(rf.log, entries[i:]...)"
+	files := course(t, "").Replace(t,
+		"func Make(", "func MakeRaft(", "= Make(", "= MakeRaft(",
+		"\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo rf.pause()\n",
+		"rf.advanceCommit() // alone", "rf.misbehave(); rf.advanceCommit() // alone",
+		"rf.nextIndex[peer] = rf.lastIndex() + 1\n",
+		"rf.nextIndex[peer] = rf.lastIndex() + 1\n"+
+			"if in(\"Credits\") && rf.lastIndex() > 0 { rf.matchIndex[peer] = rf.nextIndex[peer] }\n",
+		"advanceCommit() {\n", "advanceCommit() {\nif rf.matchIndex[(rf.me+1)%3] > rf.lastIndex() { return }\n",
+		appends, "if in(\"Persist\") {\nrf.persist()\n"+appends+"\nreturn\n}\n"+appends)
+	files["src/raft/habits.go"] = habits
+	files["src/raft/course_test.go"] += `func TestPanics(t *testing.T) { begin(t, "").agree(1) }
+func TestCredits(t *testing.T) {
+	c := begin(t, "")
+	c.agree(1)
+	c.startAll()
+	c.leader().Start(2)
+	time.Sleep(time.Second)
+}
+func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason") }`
+	run := recorded(t, files)
+	want(t, run("Panics"), suite.Failed, "Code: habits.go:10, in (*Raft).misbehave")
+	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
+	r := run("GivesUp")
+	if want(t, r, suite.Failed, "What happened"); strings.Contains(r.Text(""), "already holds") {
+		t.Errorf("a semaphore is taken for a deadlock:\n%s", r.Text(""))
+	}
+	text := run(restart).Text("")
+	if _, after, _ := strings.Cut(text, "saves the state"); !strings.Contains(after, "did not save it in that step") {
+		t.Errorf("the save does not precede the write that it lacks:\n%s", text)
+	}
+}
