@@ -227,8 +227,8 @@ func (w *world) settle(waitTimeout time.Duration) {
 	}
 }
 
-// wrong describes the participants whose peer list is incorrect. It returns "" if all lists are correct.
-func (w *world) wrong() string {
+// wrongPeerLists describes the participants whose peer list is incorrect. It returns "" if all lists are correct.
+func (w *world) wrongPeerLists() string {
 	var all []string
 	for _, h := range w.people {
 		h.read()
@@ -297,7 +297,7 @@ func TestClusterUnderRandomFaults(t *testing.T) {
 			w.loss = 0
 			w.mu.Unlock()
 			w.settle(PongWait + 5*time.Second)
-			if wrong := w.wrong(); wrong != "" {
+			if wrong := w.wrongPeerLists(); wrong != "" {
 				t.Errorf("seed %d:\n%s", seed, wrong)
 			}
 			w.end()
@@ -352,7 +352,7 @@ func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		second.join(1)
 		time.Sleep(10 * time.Millisecond)
-		if wrong := w.wrong(); wrong != "" || len(first.present) != 1 {
+		if wrong := w.wrongPeerLists(); wrong != "" || len(first.present) != 1 {
 			t.Errorf("the first run sees %v; %s", first.present, wrong)
 		}
 		w.end()
@@ -391,7 +391,7 @@ func TestDrain(t *testing.T) {
 			t.Errorf("it ended after %v: %v", time.Since(began), err)
 		}
 		time.Sleep(10 * time.Millisecond)
-		if wrong := w.wrong(); wrong != "" {
+		if wrong := w.wrongPeerLists(); wrong != "" {
 			t.Error(wrong)
 		}
 		w.start(0)
@@ -409,7 +409,7 @@ func TestMachineDies(t *testing.T) {
 		moves.join(1)
 		goes.join(1)
 		time.Sleep(10 * time.Millisecond)
-		if wrong := w.wrong(); wrong != "" {
+		if wrong := w.wrongPeerLists(); wrong != "" {
 			t.Fatal(wrong)
 		}
 		w.kill(1)
@@ -421,7 +421,7 @@ func TestMachineDies(t *testing.T) {
 			t.Errorf("after a second there is %v, want both", stays.present)
 		}
 		time.Sleep(2*time.Second - 10*time.Millisecond)
-		if wrong := w.wrong(); wrong != "" {
+		if wrong := w.wrongPeerLists(); wrong != "" {
 			t.Error(wrong)
 		}
 		w.start(1)

@@ -13,9 +13,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// busy returns a map with entries and two sessions. One session has remembered and forgotten
+// populatedMap returns a map with entries and two sessions. One session has remembered and forgotten
 // results, the other has no commands.
-func busy(t testing.TB) *world {
+func populatedMap(t testing.TB) *world {
 	w := newWorld(t)
 	s := w.open()
 	w.do(s, Command{Op: Put, Key: "colour", Value: "red"})
@@ -34,7 +34,7 @@ func TestSnapshotBytes(t *testing.T) {
 		"\x02" +
 		"\x05\x01\x00" + // session 5, never used
 		"\x01\x03\x02\x01\x01\x01\x03red\x00\x00\x00\x00" // session 1: done 3, results of 4 and 5
-	w := busy(t)
+	w := populatedMap(t)
 	if got := w.m.Snapshot(); string(got) != want {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -44,7 +44,7 @@ func TestSnapshotBytes(t *testing.T) {
 }
 
 func TestRestore(t *testing.T) {
-	w := busy(t)
+	w := populatedMap(t)
 	snapshot := w.m.Snapshot()
 	m := NewMap()
 	m.Apply(1, encode(t, Command{Op: OpenSession}))
@@ -60,7 +60,7 @@ func TestRestore(t *testing.T) {
 }
 
 func TestDamagedSnapshotChangesNothing(t *testing.T) {
-	w := busy(t)
+	w := populatedMap(t)
 	whole := w.m.Snapshot()
 	m := NewMap()
 	must.Succeed(t, m.Restore(whole))
@@ -207,10 +207,10 @@ func TestSnapshotsStayWithinTheirLimit(t *testing.T) {
 
 func FuzzRestore(f *testing.F) {
 	f.Add(NewMap().Snapshot())
-	f.Add(busy(f).m.Snapshot())
-	f.Add(owning(f).m.Snapshot())
+	f.Add(populatedMap(f).m.Snapshot())
+	f.Add(mapWithOwners(f).m.Snapshot())
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m := busy(t).m
+		m := populatedMap(t).m
 		sum := m.Sum()
 		err := m.Restore(b)
 		if err != nil && m.Sum() != sum {

@@ -24,9 +24,9 @@ func own(owner string, keys ...string) Command {
 	return c
 }
 
-// owning returns a map of version 2 with keys of two owners.
-func owning(t testing.TB) *world {
-	w := busy(t)
+// mapWithOwners returns a map of version 2 with keys of two owners.
+func mapWithOwners(t testing.TB) *world {
+	w := populatedMap(t)
 	must.Succeed(t, w.m.Upgrade(2))
 	s := w.open()
 	w.do(s, own("mia", "a", "here/mia"))
@@ -63,7 +63,7 @@ func TestUpdateWritesAllOrNothing(t *testing.T) {
 
 // An End command deletes all keys of one owner, and no others. A key belongs to whoever wrote it last.
 func TestEndDeletesTheKeysOfAnOwner(t *testing.T) {
-	w := owning(t)
+	w := mapWithOwners(t)
 	s := w.open()
 	w.do(s, own("mia", "taken", "written"))
 	w.do(s, own("tom", "taken"))
@@ -85,7 +85,7 @@ func TestEndDeletesTheKeysOfAnOwner(t *testing.T) {
 }
 
 func TestOwnersAreInSnapshots(t *testing.T) {
-	w := owning(t)
+	w := mapWithOwners(t)
 	again := NewMap()
 	must.Succeed(t, again.Restore(w.m.Snapshot()))
 	if again.Version() != 2 || again.Sum() != w.m.Sum() || !reflect.DeepEqual(again.Owned(""), w.m.Owned("")) || len(again.Owned("")) != 3 {

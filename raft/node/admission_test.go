@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/node/internal/membership"
 )
 
-// part cuts (or heals) the links between a server and all others, in both directions.
-func (c *cluster) part(from *server, cut bool) {
+// setPartitioned cuts (or heals) the links between a server and all others, in both directions.
+func (c *cluster) setPartitioned(from *server, cut bool) {
 	for _, s := range c.others(from) {
 		c.net.Cut(from.id, s.id, cut)
 		c.net.Cut(s.id, from.id, cut)
@@ -46,7 +46,7 @@ func (c *cluster) untilRemoved(leader *server, id raft.ID) {
 func TestJoinAfterAdmittingLeaderDies(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
-		c.part(leader, true)
+		c.setPartitioned(leader, true)
 		late := c.start(4)
 		c.until("its log says that it was admitted", time.Second, func() bool {
 			st := late.Status()
@@ -61,7 +61,7 @@ func TestJoinAfterAdmittingLeaderDies(t *testing.T) {
 func TestJoinAfterAdmittingLeaderIsCutOff(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()
-		c.part(leader, true)
+		c.setPartitioned(leader, true)
 		c.start(4)
 		c.untilVoter(4)
 	})
@@ -85,7 +85,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 			c.start(4)
 			<-entering
 			time.Sleep(membership.RetryInterval)
-			c.part(leader, true)
+			c.setPartitioned(leader, true)
 			c.net.Cut(4, leader.id, false)
 			c.net.Cut(leader.id, 4, deaf)
 			c.untilVoter(4)
@@ -121,9 +121,9 @@ func TestDisconnectedLearnerEndsWithErrRemovedAway(t *testing.T) {
 		leader := c.leader()
 		away := c.start(4)
 		c.untilLearner(away)
-		c.lose(away, true)
+		c.setDisconnected(away, true)
 		c.untilRemoved(leader, 4)
-		c.lose(away, false)
+		c.setDisconnected(away, false)
 		c.until("it ends", 10*time.Second, func() bool { return away.Err() != nil })
 		if away.Err() != ErrRemovedAway {
 			t.Error(away.Err())

@@ -18,7 +18,7 @@ import (
 func TestCommandsAreAppliedOnceWhenTheLeaderStops(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		for after := range 8 { // in milliseconds; covers the time from proposal to reply
-			withWorkers(t, func(t *testing.T, c *workers) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
 				c.three()
 				leader, follower := c.leader(), c.anyFollower()
 				c.propose(follower, "first")
@@ -39,7 +39,7 @@ func TestCommandsAreAppliedOnceWhenTheLeaderStops(t *testing.T) {
 func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 	tier.Long(t)
 	for seed := range uint64(12) {
-		withWorkers(t, func(t *testing.T, c *workers) {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
 			c.stream = seed%2 == 0
 			c.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 1000, -1 }
 			c.three()
@@ -85,7 +85,7 @@ func TestCommandsAreAppliedOnceUnderRandomFaults(t *testing.T) {
 
 // The follower gets no reply, so it retries its command. By then the leader has compacted the original into a snapshot.
 func TestSnapshotRemembersAppliedCommands(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.configure = func(cfg *Config) { cfg.Raft.RetainedBytes = -1 }
 		c.three()
 		follower := c.anyFollower()
@@ -117,7 +117,7 @@ func TestSnapshotRemembersAppliedCommands(t *testing.T) {
 }
 
 func TestResultsOfAnySizeAreDelivered(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.three()
 		for _, s := range c.running() {
 			for _, size := range []int{0, wire.MaxCommand, wire.MaxCommand + 1, 300_000, 20 << 20} {
@@ -131,7 +131,7 @@ func TestResultsOfAnySizeAreDelivered(t *testing.T) {
 }
 
 func TestLargeResultIsRefusedWithoutSessions(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
 		c.three()
 		if _, err := c.anyFollower().Propose(t.Context(), []byte("answer 300000")); !errors.Is(err, ErrResultLost) {
@@ -144,7 +144,7 @@ func TestLargeResultIsRefusedWithoutSessions(t *testing.T) {
 }
 
 func TestSessionsKeepTheCommandSizeLimit(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.three()
 		c.propose(c.anyFollower(), string(slices.Repeat([]byte("x"), wire.MaxCommand)))
 		if _, err := c.anyFollower().Propose(t.Context(), make([]byte, wire.MaxCommand+1)); err != ErrTooLarge {
@@ -157,7 +157,7 @@ func TestSessionsKeepTheCommandSizeLimit(t *testing.T) {
 // A server created with Start stands in for an older version, because it too stops at a session entry or an external
 // snapshot.
 func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
 		c.three()
 		c.propose(c.leader(), "old")
@@ -165,7 +165,7 @@ func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 			s.crash()
 			c.old[s.id] = false
 			c.start(s.id)
-			c.announce()
+			c.exchangeReports()
 			for _, at := range c.running() {
 				c.propose(at, fmt.Sprint("after ", s.id, " at ", at.id))
 			}
@@ -183,7 +183,7 @@ func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 }
 
 func TestOldMemberThatIsDownCountsAsOutdated(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}
 		c.three()
 		c.propose(c.leader(), "old")
@@ -195,7 +195,7 @@ func TestOldMemberThatIsDownCountsAsOutdated(t *testing.T) {
 			for _, id := range ids {
 				c.start(id)
 			}
-			c.announce()
+			c.exchangeReports()
 			c.propose(c.servers[1], fmt.Sprint("at ", c.clock.Now()))
 			c.awaitAgreement()
 			for _, s := range c.running() {
@@ -214,10 +214,10 @@ func TestOldMemberThatIsDownCountsAsOutdated(t *testing.T) {
 func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
 	uncertain := 0
 	for after := range 8 {
-		withWorkers(t, func(t *testing.T, c *workers) {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
 			c.old = map[raft.ID]bool{3: true}
 			c.three()
-			c.announce()
+			c.exchangeReports()
 			wait := c.proposeAll(c.servers[2], "c", 64)
 			time.Sleep(time.Duration(after) * time.Millisecond)
 			c.leader().crash()

@@ -11,16 +11,16 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// distant simulates a long-distance network whose round-trip time varies by 25%. A lost packet delays its frame and all
-// later ones until it is retransmitted: after three later packets are acknowledged, or after a second if it is lost
-// again.
-type distant struct {
+// distantNetwork simulates a long-distance network whose round-trip time varies by 25%. A lost packet delays its frame
+// and all later ones until it is retransmitted: after three later packets are acknowledged, or after a second if it is
+// lost again.
+type distantNetwork struct {
 	roundTrip time.Duration
 	lost      int // packet loss in percent
 }
 
-// between installs the network in a cluster, and tunes the servers as package tab does.
-func (d distant) between(c *cluster, seed uint64) {
+// install installs the network in a cluster, and tunes the servers as package tab does.
+func (d distantNetwork) install(c *cluster, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, uint64(d.roundTrip)))
 	c.net.delay = d.roundTrip * 3 / 8
 	c.net.extra = func(_, _ raft.ID, _ []byte) time.Duration {
@@ -51,8 +51,8 @@ func (c *cluster) term() (latest uint64) {
 func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	switch how {
 	case "cut off":
-		c.part(leader, true)
-		return func() { c.part(leader, false) }
+		c.setPartitioned(leader, true)
+		return func() { c.setPartitioned(leader, false) }
 	case "crashed": // the peers are not notified
 		leader.port.Detach(false)
 		leader.storage.Crash()
@@ -70,7 +70,7 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 func TestFarApart(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
-	for _, d := range []distant{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0}, {800 * ms, 0},
+	for _, d := range []distantNetwork{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0}, {800 * ms, 0},
 		{200 * ms, 1}, {200 * ms, 5}} {
 		for seed := range uint64(3) {
 			t.Run(fmt.Sprintf("%v,lost=%d,seed=%d", d.roundTrip, d.lost, seed), func(t *testing.T) {
@@ -80,9 +80,9 @@ func TestFarApart(t *testing.T) {
 	}
 }
 
-func (d distant) test(t *testing.T, seed uint64) {
+func (d distantNetwork) test(t *testing.T, seed uint64) {
 	c := newCluster(t)
-	d.between(c, seed)
+	d.install(c, seed)
 	c.formWithin(3, 10*time.Second)
 	time.Sleep(time.Second)
 	term, entries, puts := c.term(), c.leader().Status().LastIndex, uint64(0)
@@ -123,7 +123,7 @@ func TestThreeServersBecomeVotersAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(50) {
 		withCluster(t, func(t *testing.T, c *cluster) {
-			distant{800 * time.Millisecond, 0}.between(c, seed)
+			distantNetwork{800 * time.Millisecond, 0}.install(c, seed)
 			c.formWithin(3, 10*time.Second)
 			if term := c.term(); term != 2 {
 				t.Errorf("seed %d: term %d", seed, term)

@@ -14,7 +14,7 @@ import (
 // lowBandwidthPort limits each link to a number of bytes per round trip, like the mesh's flow control window. Large
 // frames are fragmented, and each fragment counts as activity at both ends. If loose is set, short Raft messages
 // overtake large frames.
-func (d distant) lowBandwidthPort(c *cluster, window int, loose bool) {
+func (d distantNetwork) lowBandwidthPort(c *cluster, window int, loose bool) {
 	if loose {
 		c.net.unordered = wire.MayOvertake
 	}
@@ -64,8 +64,8 @@ func TestLargeValuesFarApart(t *testing.T) {
 			}
 			t.Run(fmt.Sprintf("%v,window=%d,loose=%v", line.roundTrip, line.window, loose), func(t *testing.T) {
 				withCluster(t, func(t *testing.T, c *cluster) {
-					d := distant{line.roundTrip, 0}
-					d.between(c, 1)
+					d := distantNetwork{line.roundTrip, 0}
+					d.install(c, 1)
 					d.lowBandwidthPort(c, line.window, loose)
 					c.formWithin(3, 10*time.Second)
 					time.Sleep(2 * time.Second)
@@ -95,8 +95,8 @@ func TestLargeValuesFarApart(t *testing.T) {
 func TestLargeSnapshotFarApart(t *testing.T) {
 	tier.Once(t)
 	withCluster(t, func(t *testing.T, c *cluster) {
-		d := distant{200 * time.Millisecond, 0}
-		d.between(c, 1)
+		d := distantNetwork{200 * time.Millisecond, 0}
+		d.install(c, 1)
 		d.lowBandwidthPort(c, 512<<10, true)
 		c.formWithin(3, 10*time.Second)
 		for range 80 {
@@ -125,8 +125,8 @@ func TestLargeSnapshotFarApart(t *testing.T) {
 // the leader sends those only once.
 func TestDistantMemberReceivesEachEntryOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		d := distant{200 * time.Millisecond, 0}
-		d.between(c, 1)
+		d := distantNetwork{200 * time.Millisecond, 0}
+		d.install(c, 1)
 		d.lowBandwidthPort(c, 192<<10, true)
 		line, sent := c.net.extra, 0
 		c.net.extra = func(from, to raft.ID, frame []byte) time.Duration {

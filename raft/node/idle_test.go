@@ -11,14 +11,14 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// lossy is a Transport that drops 10% of frames while loses is set.
-type lossy struct {
+// lossyTransport is a Transport that drops 10% of frames while loses is set.
+type lossyTransport struct {
 	Transport
 	loses  *atomic.Bool
 	random *rand.Rand
 }
 
-func (l lossy) Send(to raft.ID, frame []byte) bool {
+func (l lossyTransport) Send(to raft.ID, frame []byte) bool {
 	return l.loses.Load() && l.random.IntN(10) == 0 || l.Transport.Send(to, frame)
 }
 
@@ -38,7 +38,7 @@ func TestIdleCluster(t *testing.T) {
 		var heartbeats, campaigns atomic.Int64
 		c.configure = func(cfg *Config) {
 			cfg.Raft.ElectionTimeout, cfg.Raft.IdleInterval = timeout, 150*time.Millisecond
-			cfg.Transport = lossy{cfg.Transport, &loses, rand.New(rand.NewPCG(uint64(cfg.ID), 2))}
+			cfg.Transport = lossyTransport{cfg.Transport, &loses, rand.New(rand.NewPCG(uint64(cfg.ID), 2))}
 			cfg.Observer = func(e Event) {
 				switch {
 				case e.Kind != EventSent:

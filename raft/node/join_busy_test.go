@@ -16,7 +16,7 @@ func TestJoinAfterAdmittingLeaderDiesInABusyCluster(t *testing.T) {
 				c.configure = configure
 				c.three()
 				leader := c.leader()
-				c.part(leader, true)
+				c.setPartitioned(leader, true)
 				late := c.start(4)
 				c.until("its log says that it was admitted", time.Second, func() bool {
 					st := late.Status()

@@ -9,14 +9,14 @@ import (
 	"tabraft/raft"
 )
 
-// far is a transport that delays all frames to and from server 4.
-type far struct {
+// distantTransport is a transport that delays all frames to and from server 4.
+type distantTransport struct {
 	Transport
 	id     raft.ID
 	faults *Faults
 }
 
-func (f far) Send(to raft.ID, frame []byte) bool {
+func (f distantTransport) Send(to raft.ID, frame []byte) bool {
 	if f.id != 4 && to != 4 {
 		return f.Transport.Send(to, frame)
 	}
@@ -28,7 +28,7 @@ func (f far) Send(to raft.ID, frame []byte) bool {
 func TestFarLearnerBecomesVoterUnderLoad(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) {
-			cfg.Transport = far{cfg.Transport, cfg.ID, NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
+			cfg.Transport = distantTransport{cfg.Transport, cfg.ID, NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
 		}
 		c.three()
 		leader, over := c.leader().Node, make(chan struct{}) // Node is nil after the final crash

@@ -9,16 +9,16 @@ import (
 	"tabraft/raft"
 )
 
-// busy is the clock of an overloaded computer. The server is repeatedly descheduled for up to longest, which delays its
-// timers and messages.
-type busy struct {
+// overloadedClock is the clock of an overloaded computer. The server is repeatedly descheduled for up to longest, which
+// delays its timers and messages.
+type overloadedClock struct {
 	Clock
 	longest atomic.Int64 // in nanoseconds
 	seed    uint64
 }
 
 // late returns the time at which the server actually runs a task that is due at the given time.
-func (b *busy) late(due time.Duration) time.Duration {
+func (b *overloadedClock) late(due time.Duration) time.Duration {
 	longest := b.longest.Load()
 	turn := time.Duration(longest) + 30*time.Millisecond
 	began := due / turn * turn
@@ -27,23 +27,23 @@ func (b *busy) late(due time.Duration) time.Duration {
 }
 
 // wait blocks the event loop.
-func (b *busy) wait() { now := b.Now(); time.Sleep(b.late(now) - now) }
+func (b *overloadedClock) wait() { now := b.Now(); time.Sleep(b.late(now) - now) }
 
-func (b *busy) Timer(fire func()) Timer { return busyTimer{b, b.Clock.Timer(fire)} }
+func (b *overloadedClock) Timer(fire func()) Timer { return overloadedTimer{b, b.Clock.Timer(fire)} }
 
-type busyTimer struct {
-	on *busy
+type overloadedTimer struct {
+	on *overloadedClock
 	Timer
 }
 
-func (t busyTimer) Reset(at time.Duration) { t.Timer.Reset(t.on.late(max(at, t.on.Now()))) }
+func (t overloadedTimer) Reset(at time.Duration) { t.Timer.Reset(t.on.late(max(at, t.on.Now()))) }
 
 // The leader does not change even if scheduling delays reach a second. Once the load ends, failover is fast again.
 func TestBusyComputersKeepALeader(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		var computers []*busy
+		var computers []*overloadedClock
 		c.configure = func(cfg *Config) {
-			b := &busy{Clock: cfg.Clock, seed: uint64(cfg.ID)}
+			b := &overloadedClock{Clock: cfg.Clock, seed: uint64(cfg.ID)}
 			computers = append(computers, b)
 			observer := cfg.Observer
 			cfg.Clock, cfg.Observer = b, func(e Event) {
@@ -71,7 +71,7 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		leader := c.leader()
-		c.part(leader, true) // a closed connection would trigger failover sooner
+		c.setPartitioned(leader, true) // a closed connection would trigger failover sooner
 		start := c.clock.Now()
 		c.until("another leads", 2*defaults.ElectionTimeout+100*time.Millisecond, func() bool {
 			for _, s := range c.others(leader) {

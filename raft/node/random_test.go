@@ -61,12 +61,12 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 	}
 }
 
-// any returns one of the servers, which may be down.
-func (c *randomRun) any() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
+// anyServer returns one of the servers, which may be down.
+func (c *randomRun) anyServer() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
 
 // act injects or heals a fault, and then waits. Most calls only wait.
 func (c *randomRun) act() {
-	switch s, other := c.any(), c.any(); c.random.IntN(40) {
+	switch s, other := c.anyServer(), c.anyServer(); c.random.IntN(40) {
 	case 0:
 		if s.Node != nil && len(c.running()) > 3 {
 			s.crash()
@@ -86,7 +86,7 @@ func (c *randomRun) act() {
 			go n.Transfer(c.t.Context(), other.id)
 		}
 	}
-	c.sendReports(c.any(), c.any())
+	c.sendReports(c.anyServer(), c.anyServer())
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)
 }
 
@@ -163,7 +163,7 @@ func TestRepliesAreCorrectUnderRandomFaults(t *testing.T) {
 		var mu sync.Mutex
 		answers, newest, executed, number := map[string]int{}, uint64(0), map[string]bool{}, 0
 		for end := c.clock.Now() + 15*time.Second; c.clock.Now() < end; c.act() {
-			s := c.any()
+			s := c.anyServer()
 			if s.Node == nil {
 				continue
 			}
@@ -214,7 +214,7 @@ func TestRandomMembershipChanges(t *testing.T) {
 	eachSeed(t, 3*time.Second, func(t *testing.T, c *randomRun) {
 		for end := c.clock.Now() + 30*time.Second; c.clock.Now() < end; c.act() {
 			c.noteStopped()
-			s, other := c.any(), c.any()
+			s, other := c.anyServer(), c.anyServer()
 			switch c.random.IntN(40) {
 			case 0:
 				if len(c.servers) < 13 {

@@ -130,7 +130,7 @@ func TestReadWithoutQuorum(t *testing.T) {
 func TestNoStaleReadFromReplacedLeader(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		old := c.leader()
-		c.part(old, true)
+		c.setPartitioned(old, true)
 		read := make(chan bool, 1)
 		go func() {
 			_, err := old.Read(t.Context())
@@ -144,7 +144,7 @@ func TestNoStaleReadFromReplacedLeader(t *testing.T) {
 			read <- err == nil && !slices.Contains(old.machine.applied(), "new")
 		}()
 		time.Sleep(time.Second)
-		c.part(old, false)
+		c.setPartitioned(old, false)
 		for range 2 {
 			if <-read {
 				t.Error("a stale read")

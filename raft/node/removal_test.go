@@ -28,9 +28,10 @@ func (c *cluster) voters() []raft.ID {
 	return nil
 }
 
-// lose disconnects a server, so the others see its connections close. If lost is false, it reconnects the server.
-func (c *cluster) lose(s *server, lost bool) {
-	c.part(s, lost)
+// setDisconnected disconnects a server, so the others see its connections close. If lost is false, it reconnects the
+// server.
+func (c *cluster) setDisconnected(s *server, lost bool) {
+	c.setPartitioned(s, lost)
 	for _, other := range c.others(s) {
 		if lost {
 			other.PeerDown(s.id)
@@ -109,7 +110,7 @@ func TestPartitionedServersStay(t *testing.T) {
 		c.form(5)
 		leader := c.leader()
 		for _, s := range c.others(leader)[:2] {
-			c.part(s, true)
+			c.setPartitioned(s, true)
 		}
 		time.Sleep(5 * removeAfter)
 		if st := leader.Status(); len(st.Configuration.Voters) != 5 || len(st.Removals) != 0 {
@@ -346,7 +347,7 @@ func TestDeposedLeaderDoesNotStopAMember(t *testing.T) {
 		c.three()
 		old := c.leader()
 		others := c.others(old)
-		c.part(old, true)
+		c.setPartitioned(old, true)
 		c.until("the others elect", 3*time.Second, func() bool { l := c.leader(); return l != nil && l != old })
 		c.net.Cut(4, old.id, true) // otherwise the old leader, which never steps down here, may admit it
 		fresh := c.start(4)
@@ -361,13 +362,13 @@ func TestDeposedLeaderDoesNotStopAMember(t *testing.T) {
 	})
 }
 
-// recorder is a Transport that records the replies to Join requests.
-type recorder struct {
+// joinRecorder is a Transport that records the replies to Join requests.
+type joinRecorder struct {
 	Transport
 	answers chan wire.JoinReply
 }
 
-func (r recorder) Send(to raft.ID, frame []byte) bool {
+func (r joinRecorder) Send(to raft.ID, frame []byte) bool {
 	if f, err := wire.Decode(frame); err == nil && f.Kind == wire.KindJoinReply && to > 100 {
 		r.answers <- f.JoinReply
 	}
@@ -378,7 +379,7 @@ func (r recorder) Send(to raft.ID, frame []byte) bool {
 func TestEveryJoinIsAnswered(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		answers := make(chan wire.JoinReply, 100)
-		c.configure = func(cfg *Config) { cfg.Transport = recorder{cfg.Transport, answers} }
+		c.configure = func(cfg *Config) { cfg.Transport = joinRecorder{cfg.Transport, answers} }
 		ask := func(s *server, from raft.ID, cluster uint64, expelled bool) wire.JoinReply {
 			t.Helper()
 			h := wire.Header{Cluster: cluster, From: from}
@@ -410,7 +411,7 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 		check("another cluster, a follower", ask(follower, 101, 5, false), wire.CodeOtherCluster, leader.id)
 		check("expelled", ask(leader, 101, testCluster, true), wire.CodeRemoved, leader.id)
 
-		c.part(leader, true) // nothing commits
+		c.setPartitioned(leader, true) // nothing commits
 		for id := raft.ID(101); id < 101+raft.MaxMembers-3; id++ {
 			leader.PeerUp(id)
 			check("one of many", ask(leader, id, testCluster, false), map[bool]wire.Code{true: wire.CodeChanging}[id > 101], leader.id)

@@ -12,13 +12,13 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// stalling is a state machine whose Apply waits while stalled is set.
-type stalling struct {
+// stallingMachine is a state machine whose Apply waits while stalled is set.
+type stallingMachine struct {
 	StateMachine
 	stalled *atomic.Bool
 }
 
-func (m stalling) Apply(index uint64, command []byte) []byte {
+func (m stallingMachine) Apply(index uint64, command []byte) []byte {
 	for m.stalled.Load() {
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -26,13 +26,13 @@ func (m stalling) Apply(index uint64, command []byte) []byte {
 }
 
 // withStalls runs a test with a cluster whose servers exchange storage reports, and whose state machines can stall.
-func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atomic.Bool, func() []Event)) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+func withStalls(t *testing.T, size int, test func(*testing.T, *workerCluster, *[6]atomic.Bool, func() []Event)) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		var stalled [6]atomic.Bool
 		var mu sync.Mutex
 		var events []Event
 		c.launch = func(cfg Config) (*Node, error) {
-			cfg.Machine, cfg.SnapshotBytes = stalling{cfg.Machine, &stalled[cfg.ID]}, -1
+			cfg.Machine, cfg.SnapshotBytes = stallingMachine{cfg.Machine, &stalled[cfg.ID]}, -1
 			cfg.Observer = func(e Event) {
 				if e.Kind == EventSlowApply {
 					mu.Lock()
@@ -43,7 +43,7 @@ func withStalls(t *testing.T, size int, test func(*testing.T, *workers, *[6]atom
 			return StartConcurrent(cfg, &memorySnapshots{files: map[string][]byte{}})
 		}
 		c.form(size)
-		c.announce()
+		c.exchangeReports()
 		c.propose(c.leader(), "first")
 		c.awaitAgreement()
 		all := c.running()
@@ -76,7 +76,7 @@ func report(from, to *Node) {
 
 // The follower proposes more commands than the leader may queue for Apply. The third server is down.
 func TestLeaderWhoseApplyHangsHandsOver(t *testing.T) {
-	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
+	withStalls(t, 3, func(t *testing.T, c *workerCluster, stalled *[6]atomic.Bool, seen func() []Event) {
 		leader := c.leader()
 		c.anyFollower().crash()
 		follower := c.anyFollower()
@@ -96,7 +96,7 @@ func TestLeaderWhoseApplyHangsHandsOver(t *testing.T) {
 }
 
 func TestLeadershipLeavesAllServersWhoseApplyHangs(t *testing.T) {
-	withStalls(t, 5, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, _ func() []Event) {
+	withStalls(t, 5, func(t *testing.T, c *workerCluster, stalled *[6]atomic.Bool, _ func() []Event) {
 		for id := range 4 {
 			stalled[id+1].Store(true)
 		}
@@ -109,7 +109,7 @@ func TestLeadershipLeavesAllServersWhoseApplyHangs(t *testing.T) {
 }
 
 func TestApplyThatHangsEverywhereCausesNoElection(t *testing.T) {
-	withStalls(t, 3, func(t *testing.T, c *workers, stalled *[6]atomic.Bool, seen func() []Event) {
+	withStalls(t, 3, func(t *testing.T, c *workerCluster, stalled *[6]atomic.Bool, seen func() []Event) {
 		defer c.expectNoElection()()
 		for i := range stalled {
 			stalled[i].Store(true)

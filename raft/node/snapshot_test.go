@@ -201,10 +201,10 @@ func TestSnapshotTooLarge(t *testing.T) {
 	})
 }
 
-// broken is a state machine that cannot read snapshots.
-type broken struct{ *list }
+// unrestorableMachine is a state machine that cannot read snapshots.
+type unrestorableMachine struct{ *list }
 
-func (broken) Restore([]byte) error { return errors.New("unknown format") }
+func (unrestorableMachine) Restore([]byte) error { return errors.New("unknown format") }
 
 func TestRestoreFails(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
@@ -212,7 +212,7 @@ func TestRestoreFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.servers[2].crash()
-		c.configure = func(cfg *Config) { cfg.Machine = broken{cfg.Machine.(*list)} }
+		c.configure = func(cfg *Config) { cfg.Machine = unrestorableMachine{cfg.Machine.(*list)} }
 		s := c.start(2)
 		<-s.Done()
 		if err := s.Err(); err == nil || !strings.Contains(err.Error(), "restoring the snapshot up to entry") ||
@@ -309,11 +309,11 @@ func TestCommittedCommandReplacedByASnapshotIsSentAgain(t *testing.T) {
 			answered <- err
 		})
 		time.Sleep(20 * time.Millisecond)
-		c.part(old, true)
+		c.setPartitioned(old, true)
 		var leader *server
 		c.until("the others elect", 3*time.Second, func() bool { leader = c.leader(); return leader != nil && leader != old })
 		c.fill(leader, "a", 300)
-		c.part(old, false)
+		c.setPartitioned(old, false)
 		if err := <-answered; err != nil {
 			t.Error(err)
 		}

@@ -10,10 +10,10 @@ import (
 	"tabraft/raft/wire"
 )
 
-// versioned is a list whose commands have two versions.
-type versioned struct{ *list }
+// versionedMachine is a list whose commands have two versions.
+type versionedMachine struct{ *list }
 
-func (l versioned) Upgrade(version uint8) error {
+func (l versionedMachine) Upgrade(version uint8) error {
 	if version > 2 {
 		return fmt.Errorf("no version %d", version)
 	}
@@ -46,7 +46,7 @@ func TestOldServerStopsAtUpgrade(t *testing.T) {
 		c.configure = func(cfg *Config) {
 			cfg.Transport = oldVersionTransport{cfg.Transport, isOld}
 			if !isOld(cfg.ID) {
-				cfg.Machine = versioned{cfg.Machine.(*list)}
+				cfg.Machine = versionedMachine{cfg.Machine.(*list)}
 			}
 		}
 		c.three()

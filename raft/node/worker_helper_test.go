@@ -93,10 +93,10 @@ func (m *tunableMachine) Snapshot() []byte {
 	return m.list.Snapshot()
 }
 
-// streaming is a tunable Streamer.
-type streaming struct{ *tunableMachine }
+// streamingMachine is a tunable Streamer.
+type streamingMachine struct{ *tunableMachine }
 
-func (m streaming) SnapshotStream() func(io.Writer) error {
+func (m streamingMachine) SnapshotStream() func(io.Writer) error {
 	commands := m.applied()
 	return func(w io.Writer) error {
 		time.Sleep(m.pause)
@@ -104,7 +104,7 @@ func (m streaming) SnapshotStream() func(io.Writer) error {
 	}
 }
 
-func (m streaming) RestoreStream(r io.Reader) error {
+func (m streamingMachine) RestoreStream(r io.Reader) error {
 	data, err := io.ReadAll(r)
 	if err != nil {
 		return err
@@ -112,8 +112,8 @@ func (m streaming) RestoreStream(r io.Reader) error {
 	return m.Restore(data)
 }
 
-// workers is a cluster whose servers are started by StartConcurrent. Its settings apply to later starts.
-type workers struct {
+// workerCluster is a cluster whose servers are started by StartConcurrent. Its settings apply to later starts.
+type workerCluster struct {
 	*cluster
 	stores map[raft.ID]*memorySnapshots
 	stream bool
@@ -123,13 +123,13 @@ type workers struct {
 }
 
 // withWorkers runs a test in virtual time with a cluster that has no servers yet.
-func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
+func withWorkers(t *testing.T, test func(t *testing.T, c *workerCluster)) {
 	withCluster(t, func(t *testing.T, plain *cluster) {
-		c := &workers{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
+		c := &workerCluster{cluster: plain, stores: map[raft.ID]*memorySnapshots{}}
 		c.launch = func(cfg Config) (*Node, error) {
 			machine := &tunableMachine{cfg.Machine.(*list), c.delays[cfg.ID], c.pause}
 			if cfg.Machine = machine; c.stream {
-				cfg.Machine = streaming{machine}
+				cfg.Machine = streamingMachine{machine}
 			}
 			if c.old[cfg.ID] {
 				return Start(cfg)
@@ -143,8 +143,8 @@ func withWorkers(t *testing.T, test func(t *testing.T, c *workers)) {
 	})
 }
 
-// announce exchanges storage reports between all servers, as a transport does when they connect.
-func (c *workers) announce() {
+// exchangeReports exchanges storage reports between all servers, as a transport does when they connect.
+func (c *workerCluster) exchangeReports() {
 	for _, from := range c.running() {
 		for _, to := range c.running() {
 			if from == to {
@@ -157,13 +157,13 @@ func (c *workers) announce() {
 	}
 }
 
-func (c *workers) anyFollower() *server {
+func (c *workerCluster) anyFollower() *server {
 	leader := c.leader()
 	return c.running()[slices.IndexFunc(c.running(), func(s *server) bool { return s != leader })]
 }
 
 // proposeAll proposes count different commands at once. wait returns their errors.
-func (c *workers) proposeAll(s *server, prefix string, count int) (wait func() []error) {
+func (c *workerCluster) proposeAll(s *server, prefix string, count int) (wait func() []error) {
 	errs, n := make([]error, count), s.Node
 	var all sync.WaitGroup
 	for i := range count {
@@ -182,7 +182,7 @@ func (c *workers) proposeAll(s *server, prefix string, count int) (wait func() [
 	}
 }
 
-func (c *workers) mustProposeAll(s *server, prefix string, count int) {
+func (c *workerCluster) mustProposeAll(s *server, prefix string, count int) {
 	c.t.Helper()
 	if errs := c.proposeAll(s, prefix, count)(); len(errs) > 0 {
 		c.t.Fatalf("%d commands failed: %v", len(errs), errs[0])
@@ -191,7 +191,7 @@ func (c *workers) mustProposeAll(s *server, prefix string, count int) {
 
 // awaitAgreement waits until all servers have applied the same commands, checks that none was applied twice, and
 // returns them.
-func (c *workers) awaitAgreement() []string {
+func (c *workerCluster) awaitAgreement() []string {
 	c.t.Helper()
 	for _, s := range c.running() {
 		var err error
@@ -209,7 +209,7 @@ func (c *workers) awaitAgreement() []string {
 	return all
 }
 
-func (c *workers) mustSnapshot(s *server) {
+func (c *workerCluster) mustSnapshot(s *server) {
 	c.t.Helper()
 	if _, err := s.Snapshot(c.t.Context()); err != nil {
 		c.t.Fatal(err)
@@ -217,7 +217,7 @@ func (c *workers) mustSnapshot(s *server) {
 }
 
 // expectNoElection returns a function that fails the test if there was an election meanwhile.
-func (c *workers) expectNoElection() func() {
+func (c *workerCluster) expectNoElection() func() {
 	term := c.leader().Status().Term
 	return func() {
 		c.t.Helper()

@@ -15,7 +15,7 @@ import (
 
 func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
 	for command, count := range map[string]int{"sleep 50ms": 200, "sleep 20s": 2} {
-		withWorkers(t, func(t *testing.T, c *workers) {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
 			c.three()
 			defer c.expectNoElection()()
 			wait := c.proposeAll(c.anyFollower(), command, count)
@@ -32,7 +32,7 @@ func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
 func TestSlowFollowersSlowTheLeaderDown(t *testing.T) {
 	tier.Long(t)
 	tier.Once(t)
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
 		c.delays = map[raft.ID]time.Duration{2: 100 * time.Millisecond, 3: 100 * time.Millisecond}
 		c.three()
@@ -51,7 +51,7 @@ func TestSlowFollowersSlowTheLeaderDown(t *testing.T) {
 }
 
 func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream, c.pause = true, 10*time.Second
 		c.three()
 		leader, expectNoElection := c.leader(), c.expectNoElection()
@@ -79,7 +79,7 @@ func TestCommandsAreAppliedWhileAStreamIsWritten(t *testing.T) {
 
 func TestSlowNonStreamingSnapshotCausesNoElection(t *testing.T) {
 	tier.Once(t)
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.pause = 8 * time.Second
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = 500 }
 		c.three()
@@ -94,7 +94,7 @@ func TestSlowNonStreamingSnapshotCausesNoElection(t *testing.T) {
 }
 
 // large fills the state with a dozen blocks, and has all servers take a snapshot.
-func (c *workers) large() {
+func (c *workerCluster) large() {
 	c.mustProposeAll(c.leader(), strings.Repeat("x", 50_000), 30)
 	c.awaitAgreement()
 	for _, s := range c.running() {
@@ -103,7 +103,7 @@ func (c *workers) large() {
 }
 
 func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true
 		c.configure = func(cfg *Config) { cfg.Raft.MaxSnapshotBytes = 1000 }
 		c.three()
@@ -126,19 +126,19 @@ func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
 func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 	tier.Long(t)
 	full := errors.New("the disk is full")
-	for name, fault := range map[string]func(c *workers, joiner *server){
-		"lost blocks": func(c *workers, joiner *server) {
+	for name, fault := range map[string]func(c *workerCluster, joiner *server){
+		"lost blocks": func(c *workerCluster, joiner *server) {
 			c.net.Cut(c.leader().id, joiner.id, true)
 			time.Sleep(20 * time.Millisecond)
 			c.net.Cut(c.leader().id, joiner.id, false)
 		},
-		"the leader crashes":   func(c *workers, _ *server) { c.leader().crash() },
-		"the receiver crashes": func(c *workers, joiner *server) { joiner.crash(); c.start(joiner.id) },
-		"a newer snapshot": func(c *workers, _ *server) {
+		"the leader crashes":   func(c *workerCluster, _ *server) { c.leader().crash() },
+		"the receiver crashes": func(c *workerCluster, joiner *server) { joiner.crash(); c.start(joiner.id) },
+		"a newer snapshot": func(c *workerCluster, _ *server) {
 			c.propose(c.leader(), "more")
 			c.mustSnapshot(c.leader())
 		},
-		"a full disk": func(c *workers, joiner *server) {
+		"a full disk": func(c *workerCluster, joiner *server) {
 			store := c.stores[joiner.id]
 			joiner.crash()
 			store.change(func() { store.err = full })
@@ -148,7 +148,7 @@ func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withWorkers(t, func(t *testing.T, c *workers) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
 				c.three()
 				c.large()
 				joiner := c.start(4)
@@ -169,7 +169,7 @@ func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 
 // On a slow network, the leader applies enough for many snapshots during one transfer.
 func TestNewServerCatchesUpUnderLoad(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 1000, -1 }
 		c.three()
@@ -198,7 +198,7 @@ func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 	tier.Long(t)
 	tier.Once(t)
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true
 		c.configure = func(cfg *Config) { cfg.SnapshotBytes = -1 }
 		c.three()
@@ -239,7 +239,7 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 		"no file anymore": func(files map[string][]byte, name string) { delete(files, name) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			withWorkers(t, func(t *testing.T, c *workers) {
+			withWorkers(t, func(t *testing.T, c *workerCluster) {
 				c.three()
 				c.large()
 				leader := c.leader()
@@ -268,7 +268,7 @@ func TestDamagedSnapshotStopsItsServer(t *testing.T) {
 func TestFailedSnapshotIsReportedAndLosesNothing(t *testing.T) {
 	full := errors.New("the disk is full")
 	for _, want := range []error{ErrSnapshotTooLarge, full} {
-		withWorkers(t, func(t *testing.T, c *workers) {
+		withWorkers(t, func(t *testing.T, c *workerCluster) {
 			if want == ErrSnapshotTooLarge {
 				c.configure = func(cfg *Config) { cfg.Raft.MaxSnapshotBytes = 100 }
 			}
@@ -297,7 +297,7 @@ func TestSnapshotLimitHasItsDefault(t *testing.T) {
 }
 
 func TestStopWaitsForTheStateMachine(t *testing.T) {
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.three()
 		leader := c.leader()
 		wait := c.proposeAll(leader, "sleep 1s", 3)
@@ -314,7 +314,7 @@ func TestStopWaitsForTheStateMachine(t *testing.T) {
 func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
 	tier.Long(t)
 	tier.Once(t)
-	withWorkers(t, func(t *testing.T, c *workers) {
+	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.three()
 		leader := c.leader()
 		slow := c.proposeAll(leader, "sleep 1m", 1)

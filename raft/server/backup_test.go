@@ -74,7 +74,7 @@ func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
 	must.Succeed(t, errors.Join(log.Close(), dir.Close()))
 
 	var backup bytes.Buffer
-	last, err := BackupDir(&backup, path, &text{})
+	last, err := BackupDir(&backup, path, &textMachine{})
 	must.Succeed(t, err)
 	at, state, err := openBackup(&backup)
 	must.Succeed(t, err)
@@ -91,7 +91,7 @@ func TestBackupDirRefusesADirectoryWithoutALog(t *testing.T) {
 	missing := filepath.Join(empty, "missing")
 	for _, path := range []string{missing, empty, unused} {
 		var b bytes.Buffer
-		if _, err := BackupDir(&b, path, &text{}); err == nil || !strings.Contains(err.Error(), path) || b.Len() > 0 {
+		if _, err := BackupDir(&b, path, &textMachine{}); err == nil || !strings.Contains(err.Error(), path) || b.Len() > 0 {
 			t.Errorf("%s: %d bytes, %v", path, b.Len(), err)
 		}
 	}

@@ -182,11 +182,11 @@ func TestFailedBackupIsReported(t *testing.T) {
 	}
 }
 
-// owners is the example's state machine. The folders in testdata were written with it, at the commits that they are
-// named after.
-type owners map[string]string
+// registryMachine is the example's state machine. The folders in testdata were written with it, at the commits that
+// they are named after.
+type registryMachine map[string]string
 
-func (o owners) Apply(_ uint64, command []byte) []byte {
+func (o registryMachine) Apply(_ uint64, command []byte) []byte {
 	name, owner, _ := strings.Cut(string(command), " ")
 	if o[name] == "" {
 		o[name] = owner
@@ -194,8 +194,8 @@ func (o owners) Apply(_ uint64, command []byte) []byte {
 	return []byte(o[name])
 }
 
-func (o owners) Snapshot() []byte          { b, _ := json.Marshal(o); return b }
-func (o owners) Restore(data []byte) error { clear(o); return json.Unmarshal(data, &o) }
+func (o registryMachine) Snapshot() []byte          { b, _ := json.Marshal(o); return b }
+func (o registryMachine) Restore(data []byte) error { clear(o); return json.Unmarshal(data, &o) }
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
@@ -211,7 +211,7 @@ func openRelease(t *testing.T, folder string) {
 	}
 	stopped := newMembers(t, 1)[0]
 	copyDir(stopped)
-	for _, restore := range []string{"", filepath.Join(folder, "backup"), stopped.backupDir(owners{})} {
+	for _, restore := range []string{"", filepath.Join(folder, "backup"), stopped.backupDir(registryMachine{})} {
 		all := newMembers(t, 3)
 		for _, m := range all {
 			if m.cfg.Restore = restore; restore == "" {
@@ -220,12 +220,12 @@ func openRelease(t *testing.T, folder string) {
 		}
 		for run := range 2 {
 			for _, m := range all {
-				m.cfg.Machine = owners{}
+				m.cfg.Machine = registryMachine{}
 				start(m)
 			}
 			all[0].write("new Tom")
 			for _, m := range all {
-				state := m.cfg.Machine.(owners)
+				state := m.cfg.Machine.(registryMachine)
 				check := func() {
 					if len(state) != 52 || state["name1"] != "Mia" || state["name50"] != "Mia" || state["blue"] != "Zoë" {
 						t.Errorf("server %d, run %d, with the backup %q: %v", m.cfg.ID, run, restore, state)

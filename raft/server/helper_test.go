@@ -18,12 +18,15 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// text is a state machine that keeps the last command.
-type text struct{ is []byte }
+// textMachine is a state machine that keeps the last command.
+type textMachine struct{ is []byte }
 
-func (t *text) Apply(_ uint64, command []byte) []byte { t.is = bytes.Clone(command); return t.is }
-func (t *text) Snapshot() []byte                      { return t.is }
-func (t *text) Restore(data []byte) error             { t.is = bytes.Clone(data); return nil }
+func (t *textMachine) Apply(_ uint64, command []byte) []byte {
+	t.is = bytes.Clone(command)
+	return t.is
+}
+func (t *textMachine) Snapshot() []byte          { return t.is }
+func (t *textMachine) Restore(data []byte) error { t.is = bytes.Clone(data); return nil }
 
 // logBuffer keeps what a server logs.
 type logBuffer struct {
@@ -100,7 +103,7 @@ func (m *member) install(own *fixture.Credential, more ...*fixture.Credential) {
 func (m *member) tryStart() (err error) {
 	cfg := m.cfg
 	if cfg.Machine == nil {
-		cfg.Machine = &text{}
+		cfg.Machine = &textMachine{}
 	}
 	m.Server, err = Start(cfg)
 	return err
@@ -145,7 +148,7 @@ func (m *member) want(state string) {
 	m.t.Helper()
 	is := ""
 	fixture.Eventually(m.t, "a read is answered", func() bool {
-		return m.View(func() { is = string(m.machine.(*text).is) }) == nil
+		return m.View(func() { is = string(m.machine.(*textMachine).is) }) == nil
 	})
 	if is != state {
 		m.t.Errorf("server %d has %q, want %q", m.cfg.ID, is, state)

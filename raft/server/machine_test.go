@@ -129,13 +129,13 @@ func TestClosingTheLeaderRepeatsNoCommand(t *testing.T) {
 	}
 }
 
-// hanging is a store whose Apply waits for a mutex.
-type hanging struct {
+// hangingStore is a store whose Apply waits for a mutex.
+type hangingStore struct {
 	store
 	stall sync.Mutex
 }
 
-func (h *hanging) Apply(index uint64, command []byte) []byte {
+func (h *hangingStore) Apply(index uint64, command []byte) []byte {
 	h.stall.Lock()
 	defer h.stall.Unlock()
 	return h.store.Apply(index, command)
@@ -145,11 +145,11 @@ func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 3)
 	for _, m := range all {
-		m.cfg.Machine = &hanging{}
+		m.cfg.Machine = &hangingStore{}
 		start(m)
 	}
 	leader, others := leaderOf(t, all...)
-	machine := leader.cfg.Machine.(*hanging)
+	machine := leader.cfg.Machine.(*hangingStore)
 	machine.stall.Lock()
 	defer machine.stall.Unlock()
 	others[0].write("anything")
@@ -207,13 +207,13 @@ func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
 	again.Server = nil
 }
 
-// pausing is a store whose snapshots wait before they are written. They fail once resume is closed.
-type pausing struct {
+// pausingStore is a store whose snapshots wait before they are written. They fail once resume is closed.
+type pausingStore struct {
 	store
 	captured, resume chan struct{}
 }
 
-func (p *pausing) SnapshotStream() func(io.Writer) error {
+func (p *pausingStore) SnapshotStream() func(io.Writer) error {
 	write := p.store.SnapshotStream()
 	p.captured <- struct{}{}
 	return func(w io.Writer) error {
@@ -226,7 +226,7 @@ func (p *pausing) SnapshotStream() func(io.Writer) error {
 
 func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	m := newMembers(t, 1)[0]
-	machine := &pausing{captured: make(chan struct{}, 100), resume: make(chan struct{})}
+	machine := &pausingStore{captured: make(chan struct{}, 100), resume: make(chan struct{})}
 	m.cfg.Machine = machine
 	start(m)
 	m.write("before")
@@ -247,16 +247,16 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	m.wantOnce(82)
 }
 
-// huge is a state machine with a snapshot of the given size.
-type huge struct {
-	text
+// hugeMachine is a state machine with a snapshot of the given size.
+type hugeMachine struct {
+	textMachine
 	size int
 }
 
-func (h *huge) Snapshot() []byte { return make([]byte, h.size) }
+func (h *hugeMachine) Snapshot() []byte { return make([]byte, h.size) }
 
 func TestTooLargeStateShowsInLogAndMetrics(t *testing.T) {
-	m, machine := newMembers(t, 1)[0], &huge{size: 256<<20 + 1}
+	m, machine := newMembers(t, 1)[0], &hugeMachine{size: 256<<20 + 1}
 	m.cfg.Machine = machine
 	start(m)
 	for range 40 { // enough for a snapshot

@@ -26,7 +26,7 @@ func (w *world) countSent(m *raft.Message) {
 	case raft.InstallSnapshot:
 		w.stats[ChunksSent]++
 	case raft.TimeoutNow:
-		w.meet.timeoutNowTerm[m.To] = m.Term
+		w.coverage.timeoutNowTerm[m.To] = m.Term
 	}
 }
 
@@ -60,11 +60,11 @@ func (w *world) countInstall(s *server, m *raft.Message) {
 
 func (w *world) countElected(s *server) {
 	w.stats[Leaders]++
-	if w.meet.last == s {
+	if w.coverage.last == s {
 		w.stats[Reelected]++
 	}
-	w.meet.last = s
-	if term := w.meet.timeoutNowTerm[s.id]; term > 0 && term+1 == s.view.Term {
+	w.coverage.last = s
+	if term := w.coverage.timeoutNowTerm[s.id]; term > 0 && term+1 == s.view.Term {
 		w.stats[TransfersDone]++
 	}
 }
@@ -74,7 +74,7 @@ func (w *world) countCommitted(f *committedEntry) {
 	if f.Term < f.by {
 		w.stats[CommittedOlder]++
 	}
-	if w.meet.cut {
+	if w.coverage.cut {
 		w.stats[CommittedWhilePartitioned]++
 	}
 	if f.Kind != raft.EntryConfiguration {
@@ -86,7 +86,7 @@ func (w *world) countCommitted(f *committedEntry) {
 	}
 	w.checkConfiguration(f, &conf)
 	if conf.Joint() {
-		w.meet.joint[f.Index] = w.leaders[f.Term]
+		w.coverage.joint[f.Index] = w.leaders[f.Term]
 		return
 	}
 	// If the configuration before this one is joint, this entry has ended it.
@@ -94,7 +94,7 @@ func (w *world) countCommitted(f *committedEntry) {
 	for i > 0 && w.commits[i].Kind != raft.EntryConfiguration {
 		i--
 	}
-	if began, was := w.meet.joint[i]; was {
+	if began, was := w.coverage.joint[i]; was {
 		if began != w.leaders[f.Term] {
 			w.stats[JointByOther]++
 		}

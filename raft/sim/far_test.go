@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// far sets the round-trip time to 800 ms ± 25%.
-func (s *Settings) far() {
+// withHighLatency sets the round-trip time to 800 ms ± 25%.
+func (s *Settings) withHighLatency() {
 	s.DelayMin, s.DelayMax, s.BroadcastTime = 300*time.Millisecond, 500*time.Millisecond, 600*time.Millisecond
 	s.ElectionTimeout = 350 * time.Millisecond
 	s.HeartbeatInterval, s.IdleInterval = 50*time.Millisecond, 200*time.Millisecond
@@ -21,7 +21,7 @@ func TestFarApart(t *testing.T) {
 	for seed := range uint64(20) {
 		set := Settings{Seed: seed, Steps: 10000, Servers: 5, InitialVoters: 5, Clients: 5, Keys: 2, Think: 100 * time.Millisecond,
 			Reads: 500, Ordered: true, WriteMin: time.Millisecond, WriteMax: 20 * time.Millisecond}
-		set.far()
+		set.withHighLatency()
 		w, err := newWorld(set)
 		must.Succeed(t, err)
 		broken := w.guard(func() {
@@ -40,7 +40,7 @@ func TestFaultsFarApart(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(40) {
 		set := Draw(seed, 4000)
-		set.far()
+		set.withHighLatency()
 		if r, err := Run(set, nil); err != nil || r.Broken != nil {
 			t.Errorf("seed %d: %v, %v", seed, err, r.Broken)
 		}

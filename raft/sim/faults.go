@@ -167,7 +167,7 @@ func (c *scheduler) cutLinks(victim *server) {
 			}
 		}
 	}
-	c.w.meet.cut = true
+	c.w.coverage.cut = true
 	c.after(c.upTo(c.w.set.PartitionEvery+partitionTimeouts*c.w.set.ElectionTimeout),
 		scheduledItem{what: dueHeal, ref: c.partition})
 }
@@ -175,7 +175,7 @@ func (c *scheduler) cutLinks(victim *server) {
 // heal ends the partition.
 func (c *scheduler) heal() {
 	c.partition++
-	c.w.meet.cut = false
+	c.w.coverage.cut = false
 	for i := range c.links {
 		for j := range c.links[i] {
 			c.links[i][j].cut = false

@@ -27,7 +27,7 @@ func (w *world) runFaultFreePhase() {
 	if w.trace != nil {
 		w.trace.line("the fault-free phase begins")
 	}
-	w.meet.cut = false
+	w.coverage.cut = false
 	for _, s := range w.servers {
 		if s.clock.rate == 0 {
 			w.do(Event{Kind: Clock, A: uint8(s.id), N: 1000})

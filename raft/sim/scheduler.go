@@ -96,7 +96,7 @@ func (c *scheduler) run(steps int) {
 		}
 	}
 	c.w.scheduler = nil
-	c.w.meet.cut = false
+	c.w.coverage.cut = false
 }
 
 func (c *scheduler) begin() {

@@ -67,7 +67,7 @@ type world struct {
 	generation int                    // how many keys there have been
 	lastSeq    map[uint64]uint64      // by session: the sequence number of the last committed command
 
-	meet coverage
+	coverage coverage
 }
 
 // committedEntry is a committed entry, with the term of the leader that committed it and the configuration whose quorum
@@ -92,7 +92,7 @@ func newWorld(set Settings) (*world, error) {
 		set: set.withBugSettings(), bug: bugs[set.Bug], now: time.Second,
 		oracle: kv.NewMap(), history: map[string]*keyHistory{},
 		leaders: map[uint64]*server{}, votes: map[ballot]raft.ID{}, forgottenVotes: map[vote]bool{},
-		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, meet: newCoverage(),
+		lastSeq: map[uint64]uint64{}, snapshots: map[uint64][]byte{}, coverage: newCoverage(),
 	}
 	conf := raft.Configuration{}
 	for i := range set.InitialVoters {

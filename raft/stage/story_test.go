@@ -17,8 +17,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// stories returns the names of all files in raft/testdata.
-func stories(t *testing.T) []string {
+// scenarioNames returns the names of all files in raft/testdata.
+func scenarioNames(t *testing.T) []string {
 	t.Helper()
 	files, err := testdata.Stories.ReadDir(".")
 	if err != nil || len(files) < 37 {
@@ -31,7 +31,7 @@ func stories(t *testing.T) []string {
 	return names
 }
 
-func opened(t *testing.T, text string) *Story {
+func openScenario(t *testing.T, text string) *Story {
 	t.Helper()
 	s := NewStory()
 	must.Succeed(t, s.Open(text))
@@ -60,7 +60,7 @@ func read(t *testing.T, events []string) []event {
 // Every scenario opens on the page. Its events are valid JSON in time order, and every message that arrives or is lost
 // was sent earlier.
 func TestScenariosOpen(t *testing.T) {
-	for _, name := range stories(t) {
+	for _, name := range scenarioNames(t) {
 		s := NewStory()
 		if err := s.OpenNamed(name); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -90,7 +90,7 @@ func TestScenariosOpen(t *testing.T) {
 // Every scenario fits in a link. www/src/learn/link.ts compresses it in the same way.
 func TestScenariosFitInLinks(t *testing.T) {
 	var lengths []int
-	for _, name := range stories(t) {
+	for _, name := range scenarioNames(t) {
 		s := NewStory()
 		must.Succeed(t, s.OpenNamed(name))
 		var packed bytes.Buffer
@@ -117,8 +117,8 @@ func TestReplayGivesSameEvents(t *testing.T) {
 		texts = append(texts, string(text))
 	}
 	for _, text := range texts {
-		whole := opened(t, text)
-		again := opened(t, whole.Text())
+		whole := openScenario(t, text)
+		again := openScenario(t, whole.Text())
 		if w, a := commandsOnly(whole.events), commandsOnly(again.events); !slices.Equal(w, a) {
 			t.Fatalf("the text of the story gives other events: %d and %d", len(w), len(a))
 		}
@@ -127,7 +127,7 @@ func TestReplayGivesSameEvents(t *testing.T) {
 				continue
 			}
 			at := time.Duration(e.At*1000+0.5) * time.Microsecond
-			cut := opened(t, text)
+			cut := openScenario(t, text)
 			cut.saveBranch(at)
 			cut.replay(cut.upTo(at))
 			if n := len(cut.events); !slices.Equal(cut.events, whole.events[:min(n, len(whole.events))]) || n <= i {
@@ -148,8 +148,8 @@ func commandsOnly(events []string) []string {
 // One long play has the same events as many short ones.
 func TestPlayInFramesGivesSameEvents(t *testing.T) {
 	const begin = "new 1 2 3 4 5 timeout=150ms seed=2\n"
-	whole := opened(t, begin+"play 1s")
-	frames := opened(t, begin)
+	whole := openScenario(t, begin+"play 1s")
+	frames := openScenario(t, begin)
 	for end := whole.at; frames.at < end; {
 		frame := min(end-frames.at, 833*time.Microsecond)
 		if _, err := frames.Do(frames.at, "play "+frame.String()); err != nil {
@@ -163,7 +163,7 @@ func TestPlayInFramesGivesSameEvents(t *testing.T) {
 
 // A command at an earlier moment replaces the later events, which are kept as a branch.
 func TestBranches(t *testing.T) {
-	s := opened(t, "new 1 2 3 timeout=150ms\nplay 400ms\ncrash 1\nplay 100ms")
+	s := openScenario(t, "new 1 2 3 timeout=150ms\nplay 400ms\ncrash 1\nplay 100ms")
 	end, events := s.at, slices.Clone(s.events)
 	if _, err := s.Do(200*time.Millisecond, "crash 2"); err != nil {
 		t.Fatal(err)
@@ -184,7 +184,7 @@ func TestBranches(t *testing.T) {
 
 // An invalid command returns a readable error, and the scenario continues.
 func TestInvalidCommandDoesNotEndScenario(t *testing.T) {
-	s := opened(t, "new 1 2 3 timeout=150ms\nplay 400ms")
+	s := openScenario(t, "new 1 2 3 timeout=150ms\nplay 400ms")
 	before := slices.Clone(s.events)
 	for _, command := range []string{
 		"", "dance", "crash", "crash 9", "crash x", "crash 99999999999999999999", "new 1 2", "join 1", "join 12", "join 0", "play", "play x", "play -1s",
@@ -228,7 +228,7 @@ func TestRandomCommands(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		pick := func(from ...string) string { return from[rng.IntN(len(from))] }
 		id := func() string { return pick("1", "2", "3", "4", "leader") }
-		s := opened(t, fmt.Sprintf("new 1 2 3 seed=%d timeout=150ms %s\njoin 4\nplay 400ms", seed, pick("", "prevote=off", "stickiness=off checkquorum=off", "append=1 inflight=1 chunk=9", "storage=manual")))
+		s := openScenario(t, fmt.Sprintf("new 1 2 3 seed=%d timeout=150ms %s\njoin 4\nplay 400ms", seed, pick("", "prevote=off", "stickiness=off checkquorum=off", "append=1 inflight=1 chunk=9", "storage=manual")))
 		for range length {
 			command := pick("play 50ms", "play 300ms", "play 300ms", "play 500ms", "run 1s", "settle", "settle quiet @1ms",
 				"restart", "restart", "heal", "heal", "propose leader x y", "propose leader z", "propose "+id()+" x", "read "+id(), "read "+id(),
@@ -251,7 +251,7 @@ func TestRandomCommands(t *testing.T) {
 				break
 			}
 		}
-		if again := opened(t, s.Text()); !slices.Equal(again.events, s.events) {
+		if again := openScenario(t, s.Text()); !slices.Equal(again.events, s.events) {
 			t.Fatalf("seed %d: its text makes another story:\n%s", seed, s.Text())
 		}
 	}
@@ -262,7 +262,7 @@ func TestRandomCommands(t *testing.T) {
 
 // Older links and scripts use the name "flaw" for the command "bug".
 func TestFlawIsAnAliasOfBug(t *testing.T) {
-	if s := opened(t, "new 1 2 3\nflaw read-at-once"); !s.bugs[readAtOnce] {
+	if s := openScenario(t, "new 1 2 3\nflaw read-at-once"); !s.bugs[readAtOnce] {
 		t.Error("the bug was not injected")
 	}
 }

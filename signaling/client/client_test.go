@@ -47,10 +47,10 @@ func (f *fakeSocket) write(b []byte) error {
 	return nil
 }
 
-// say sends a message from the server to the client.
-func (f *fakeSocket) say(m signaling.Message) { f.sayRaw(string(m.Encode())) }
+// send sends a message from the server to the client.
+func (f *fakeSocket) send(m signaling.Message) { f.sendRaw(string(m.Encode())) }
 
-func (f *fakeSocket) sayRaw(text string) {
+func (f *fakeSocket) sendRaw(text string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.ended {
@@ -161,7 +161,7 @@ func (w *world) admit(peers ...signaling.Peer) *fakeSocket {
 	if want := "tabraft.1." + goldenToken + "." + alice + "." + aliceInc + ".tab"; w.hello != want {
 		w.t.Fatalf("hello is %s, want %s", w.hello, want)
 	}
-	s.say(signaling.Message{Type: signaling.TypeWelcome, Peers: peers, ICE: []signaling.ICEServer{}})
+	s.send(signaling.Message{Type: signaling.TypeWelcome, Peers: peers, ICE: []signaling.ICEServer{}})
 	w.expect(w.t, "connected true <nil>", "ice []", fmt.Sprintf("welcome %d", len(peers)))
 	return s
 }
@@ -182,10 +182,10 @@ func TestConversation(t *testing.T) {
 			t.Fatalf("sent %+v: %q, %v", sent, payload, err)
 		}
 		sealed, _ := golden.Encrypt(bob, bobInc, alice, []byte("answer"))
-		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
-		s.say(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
-		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
-		s.say(signaling.Message{Type: signaling.TypeError, Code: signaling.CodeNoSuchPeer, Text: "there is no such peer"})
+		s.send(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
+		s.send(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
+		s.send(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
+		s.send(signaling.Message{Type: signaling.TypeError, Code: signaling.CodeNoSuchPeer, Text: "there is no such peer"})
 		w.expect(t, "signal "+bob+" answer", "left "+bob, "joined "+bob)
 
 		if err := w.client.Send("bob", nil); !errors.Is(err, ErrBadReceiver) {
@@ -208,13 +208,13 @@ func TestForgersAreMuted(t *testing.T) {
 		mallory := bobPeer
 		mallory.Incarnation = "00000000000000ee"
 		for range 3 * MaxForged {
-			s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: make([]byte, 100)})
+			s.send(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: make([]byte, 100)})
 		}
 		// Even a correctly encrypted payload from this incarnation is ignored.
 		sealed, _ := golden.Encrypt(bob, mallory.Incarnation, alice, []byte("late"))
-		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: sealed})
+		s.send(signaling.Message{Type: signaling.TypeSignal, Peer: &mallory, Payload: sealed})
 		sealed, _ = golden.Encrypt(bob, bobInc, alice, []byte("sound"))
-		s.say(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
+		s.send(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
 		w.expect(t, "signal "+bob+" sound")
 	})
 }
@@ -237,7 +237,7 @@ func TestForgeriesAreDropped(t *testing.T) {
 			{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: []byte("short")},
 			{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: good},
 		} {
-			s.say(m)
+			s.send(m)
 		}
 		w.expect(t, "signal "+bob+" good")
 	})
@@ -257,9 +257,9 @@ func TestBadServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 0, func(t *testing.T, w *world) {
 				s := <-w.sockets
-				s.sayRaw(c.first)
+				s.sendRaw(c.first)
 				if c.second != "" {
-					s.sayRaw(c.second)
+					s.sendRaw(c.second)
 				}
 				<-w.sockets // the client has retried
 				synctest.Wait()
@@ -329,7 +329,7 @@ func TestRefusals(t *testing.T) {
 		t.Run(string(code), func(t *testing.T) {
 			inWorld(t, 0.5, func(t *testing.T, w *world) {
 				s := <-w.sockets
-				s.say(signaling.Message{Type: signaling.TypeError, Code: code, Text: "in full"})
+				s.send(signaling.Message{Type: signaling.TypeError, Code: code, Text: "in full"})
 				s.hangUp(&closeError{code.Close(), "in sh"})
 				w.expect(t, "connected false "+(&signaling.Error{Code: code, Text: "in full"}).Error())
 				before := time.Now()
@@ -357,7 +357,7 @@ func TestRefusals(t *testing.T) {
 func TestServersPingIsAnswered(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit()
-		s.say(signaling.Message{Type: signaling.TypePing})
+		s.send(signaling.Message{Type: signaling.TypePing})
 		if m := <-s.sent; m.Type != signaling.TypePong {
 			t.Errorf("it said %s", m.Type)
 		}
@@ -388,7 +388,7 @@ func TestDeadSocket(t *testing.T) {
 			if m := <-s.sent; m.Type != signaling.TypePing {
 				t.Fatalf("sent %+v", m)
 			}
-			s.say(signaling.Message{Type: signaling.TypePong})
+			s.send(signaling.Message{Type: signaling.TypePong})
 			synctest.Wait()
 		}
 		w.expect(t)
@@ -409,7 +409,7 @@ func TestRetryProbes(t *testing.T) {
 		if m := <-s.sent; m.Type != signaling.TypePing {
 			t.Fatalf("sent %+v", m)
 		}
-		s.say(signaling.Message{Type: signaling.TypePong})
+		s.send(signaling.Message{Type: signaling.TypePong})
 		time.Sleep(3 * ProbeWait)
 		w.expect(t)
 		before := time.Now()
@@ -460,9 +460,9 @@ func TestSuspensionIsNotSilence(t *testing.T) {
 		block := make(chan struct{})
 		blocking := &blockingHandler{recordingHandler: w.recordingHandler, block: block}
 		w.client.cfg.Handler = blocking
-		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
+		s.send(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
 		time.Sleep(time.Hour) // the handler blocks, which is like a suspended tab
-		s.say(signaling.Message{Type: signaling.TypePong})
+		s.send(signaling.Message{Type: signaling.TypePong})
 		close(block)
 		w.expect(t, "joined "+bob)
 		if len(w.dials) != 1 {
@@ -526,8 +526,8 @@ func TestCloseFromHandler(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit()
 		w.client.cfg.Handler = closingHandler{w.recordingHandler, w.client}
-		s.say(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
-		s.say(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
+		s.send(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
+		s.send(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
 		<-w.client.Done()
 		w.expect(t, "joined "+bob)
 		if err := w.client.Send(bob, nil); !errors.Is(err, ErrNotConnected) {

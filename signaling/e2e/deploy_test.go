@@ -67,8 +67,8 @@ func shell(t *testing.T, dir, command string, environment ...string) *process {
 	return start(t, append(environment, path), "sh", "-c", "cd "+dir+" && exec "+strings.TrimSpace(command))
 }
 
-// works checks that the page is served, and that two clients in a room are introduced.
-func works(t *testing.T, address string) {
+// checkServes checks that the page is served, and that two clients in a room are introduced.
+func checkServes(t *testing.T, address string) {
 	t.Helper()
 	dial := func(ctx context.Context, network, at string) (net.Conn, error) {
 		_, port, _ := net.SplitHostPort(at)
@@ -122,7 +122,7 @@ func works(t *testing.T, address string) {
 
 func TestOneMachineWithTLS(t *testing.T) {
 	shell(t, folder(t), doctest.Find(t, "-tls-cert cert.pem"))
-	works(t, "https://raft.example.org/")
+	checkServes(t, "https://raft.example.org/")
 }
 
 // systemd may not be running, so the test checks the unit with systemd-analyze and runs its command directly.
@@ -137,7 +137,7 @@ func TestService(t *testing.T) {
 	}
 	command := regexp.MustCompile(`(?m)^ExecStart=/usr/local/bin/(.*)$`).FindStringSubmatch(unit)
 	shell(t, dir, command[1], "CREDENTIALS_DIRECTORY="+dir)
-	works(t, "https://raft.example.org/")
+	checkServes(t, "https://raft.example.org/")
 }
 
 // Docker may be missing here. So the test imitates the last stage of the Dockerfile: it runs the
@@ -170,21 +170,21 @@ func TestDockerfile(t *testing.T) {
 	cmd.Dir, cmd.Env, cmd.Err = "/", []string{}, nil
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: root, Credential: &syscall.Credential{Uid: 65534, Gid: 65534}, Pdeathsig: syscall.SIGKILL}
 	run(t, cmd)
-	works(t, "http://localhost:8080/")
+	checkServes(t, "http://localhost:8080/")
 }
 
 func TestBehindNginx(t *testing.T) {
 	dir := folder(t)
 	shell(t, dir, "tabraft serve -trusted-proxy 127.0.0.1")
 	nginx(t, dir, "server { listen 80; "+doctest.Find(t, "location /raft/")+"}")
-	works(t, "http://raft.example.org/raft/")
+	checkServes(t, "http://raft.example.org/raft/")
 }
 
 func TestBehindCaddy(t *testing.T) {
 	dir := folder(t)
 	shell(t, dir, "tabraft serve -trusted-proxy 127.0.0.1")
 	caddy(t, dir, "http://raft.example.org {\n"+doctest.Find(t, "handle_path")+"}\n")
-	works(t, "http://raft.example.org/raft/")
+	checkServes(t, "http://raft.example.org/raft/")
 }
 
 // threeMachines starts the NATS servers and the tabraft servers of the manual.
@@ -207,11 +207,11 @@ func TestThreeMachinesBehindNginxAndCaddy(t *testing.T) {
 	threeMachines(t, dir)
 	t.Run("nginx", func(t *testing.T) {
 		nginx(t, dir, strings.ReplaceAll(doctest.Find(t, "upstream tabraft"), certificates, dir))
-		works(t, "https://raft.example.org/")
+		checkServes(t, "https://raft.example.org/")
 	})
 	t.Run("Caddy", func(t *testing.T) {
 		caddy(t, dir, doctest.Find(t, "lb_try_duration"))
-		works(t, "https://raft.example.org/")
+		checkServes(t, "https://raft.example.org/")
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 // Every State has all fields that the page reads, and its lists are never null.
 func TestStateInJSON(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		w.await("it leads", func() bool { return s.State().Problem == "" && s.State().Signaling == "connected" })
 		well := s.State()
 		s.Crash()

@@ -90,7 +90,7 @@ func TestServerFromOldBackupRejoins(t *testing.T) {
 		if state.Problem != "restored" {
 			t.Errorf("%q: %q", state.Problem, state.Reason)
 		}
-		checkWords(t, state.Problem, state.Reason)
+		checkDisplayable(t, state.Problem, state.Reason)
 		tabs[1].close()
 		tabs[1], tabs[2] = storages[1].open(), storages[2].open()
 		w.await("the new server is in", func() bool { return tabs[1].CaughtUp() })
@@ -132,7 +132,7 @@ func TestServerWithDamagedLogWaits(t *testing.T) {
 		time.Sleep(time.Minute)
 		for _, s := range tabs[1:] {
 			state := s.State()
-			checkWords(t, state.Problem, state.Reason)
+			checkDisplayable(t, state.Problem, state.Reason)
 			if state.Leader != raft.None || state.Problem != view.NoQuorum || len(state.Gone) != 1 ||
 				!strings.Contains(state.Reason, view.Name(tabs[1].id)+" may have lost changes") {
 				t.Errorf("leader %v, gone %v, %s: %s", state.Leader, state.Gone, state.Problem, state.Reason)
@@ -162,7 +162,7 @@ func TestUsersChooseBetweenTwoHistories(t *testing.T) {
 				})
 				w.await("the old side is out of service", func() bool { return tabs[0].State().Quorum.Alive == 0 })
 				state := tabs[0].State()
-				checkWords(t, state.Problem, state.Reason)
+				checkDisplayable(t, state.Problem, state.Reason)
 				must.Succeed(t, tabs[keep].ForceNewCluster(raft.None))
 				w.settle(storages, tabs)
 				first, second := a.writes, 0
@@ -181,9 +181,9 @@ func TestUsersChooseBetweenTwoHistories(t *testing.T) {
 // not rolled back, though, and must not be archived.
 func TestFrozenTabIsNotMistakenForARollback(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		w.awaitLeader(s)
-		s.home.deny(causeError(view.CauseTaken))
+		s.home.failWrites(causeError(view.CauseTaken))
 		r, _ := s.current()
 		r.node.HandleStorageReport(hostileID, `{"yours": {"term": 100}}`)
 		w.await("a new server takes its place", func() bool { return s.rejoins.Load() == 1 })

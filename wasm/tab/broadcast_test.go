@@ -25,7 +25,7 @@ func ofThree(t *testing.T, test func(t *testing.T, w *world, servers []*testServ
 // tabs starts n servers in tabs of one browser and waits until they form a cluster over one transport.
 func (w *world) tabs(n int, via string) []*testServer {
 	w.t.Helper()
-	servers := []*testServer{w.bootstrap()}
+	servers := []*testServer{w.startFirst()}
 	for len(servers) < n {
 		servers = append(servers, w.join())
 	}
@@ -154,7 +154,7 @@ func TestMoveToWebRTC(t *testing.T) {
 func TestTabsAndANativeServer(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		w.browser = meshtest.NewBrowser()
-		servers := []*testServer{w.bootstrap(), w.join()}
+		servers := []*testServer{w.startFirst(), w.join()}
 		native := w.start(signaling.KindNative, w.newHome())
 		w.awaitVia("webrtc", append(servers, native)...)
 		if native.tab != nil {

@@ -12,8 +12,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// waits reports whether the server is stopped because the storage does not answer.
-func (s *testServer) waits() bool {
+// isWaitingForStorage reports whether the server is stopped because the storage does not answer.
+func (s *testServer) isWaitingForStorage() bool {
 	state := s.State()
 	return state.Role == "stopped" && state.Problem == "storage" && state.Storage.Cause == view.CauseBusy
 }
@@ -24,22 +24,22 @@ func TestBusyStorageIsRetried(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.start(signaling.KindTab, w.creatorHome())
 		s.Crash()
-		s.home.refuse(errBusy)
-		if err := s.Restart(); !errors.Is(err, errBusy) || !s.waits() {
+		s.home.failBegin(errBusy)
+		if err := s.Restart(); !errors.Is(err, errBusy) || !s.isWaitingForStorage() {
 			t.Errorf("restarted: %v; it is %+v", err, s.State())
 		}
-		checkWords(t, s.State().Problem, s.State().Reason)
-		s.home.slowDown()
+		checkDisplayable(t, s.State().Problem, s.State().Reason)
+		s.home.blockBegin()
 		for range 3 {
-			s.home.slow <- struct{}{} // it retries
-			if !s.waits() {
+			s.home.beginGate <- struct{}{} // it retries
+			if !s.isWaitingForStorage() {
 				t.Errorf("while it tries again it is %+v", s.State())
 			}
-			s.home.slow <- struct{}{}
+			s.home.beginGate <- struct{}{}
 		}
-		s.home.slow <- struct{}{}
-		s.home.refuse(nil)
-		s.home.slow <- struct{}{}
+		s.home.beginGate <- struct{}{}
+		s.home.failBegin(nil)
+		s.home.beginGate <- struct{}{}
 		w.awaitLeader(s)
 		if n := s.count(func(e view.Event) bool { d, ok := e.Data.(view.ErrorEvent); return ok && d.Message == errBusy.Error() }); n != 1 {
 			t.Errorf("it was reported %d times", n)
@@ -52,32 +52,32 @@ func TestCrashWhileStorageIsBusy(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.start(signaling.KindTab, w.creatorHome())
 		s.Crash()
-		s.home.refuse(errBusy)
+		s.home.failBegin(errBusy)
 		s.Restart()
 		s.Crash()
 		if state := s.State(); state.Problem != "crashed" {
 			t.Errorf("%+v", state)
 		}
 		// This time the crash happens while Begin is blocked.
-		s.home.slowDown()
+		s.home.blockBegin()
 		restarted := make(chan error, 1)
 		go func() { restarted <- s.Restart() }()
-		s.home.slow <- struct{}{}
+		s.home.beginGate <- struct{}{}
 		s.Crash()
 		if err := s.Restart(); !errors.Is(err, errStarting) {
 			t.Errorf("restarted meanwhile: %v", err)
 		}
-		s.home.slow <- struct{}{}
+		s.home.beginGate <- struct{}{}
 		if err := <-restarted; !errors.Is(err, ErrCrashed) {
 			t.Errorf("restarted: %v", err)
 		}
-		s.home.refuse(nil)
+		s.home.failBegin(nil)
 		select {
-		case s.home.slow <- struct{}{}:
+		case s.home.beginGate <- struct{}{}:
 			t.Error("it comes back by itself")
 		case <-time.After(10 * retryPause):
 		}
-		close(s.home.slow)
+		close(s.home.beginGate)
 		must.Succeed(t, s.Restart())
 		w.awaitLeader(s)
 	})
@@ -88,10 +88,10 @@ func TestBusyStorageWhileJoining(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator := w.start(signaling.KindTab, w.creatorHome())
 		home := w.newHome()
-		home.deny(errBusy)
+		home.failWrites(errBusy)
 		s := w.start(signaling.KindTab, home)
-		w.await("it waits for the storage", s.waits)
-		home.deny(nil)
+		w.await("it waits for the storage", s.isWaitingForStorage)
+		home.failWrites(nil)
 		w.awaitVoters(creator, s)
 	})
 }

@@ -31,7 +31,7 @@ func TestThreeServersAnswerCommands(t *testing.T) {
 			if a := s.must(kv.Command{Op: kv.CAS, Key: key, Old: "one", Value: "two"}); a.Value != nil {
 				t.Errorf("cas answered %+v", a)
 			}
-			r := w.answered(s.ask(kv.Command{Op: kv.CAS, Key: key, Old: "one", Value: "three"}))
+			r := w.awaitReply(s.submit(kv.Command{Op: kv.CAS, Key: key, Old: "one", Value: "three"}))
 			if r.err == nil || r.err.Code != CodeMismatch ||
 				r.err.Error() != "the value is “two”, not the expected one; nothing was changed" {
 				t.Errorf("cas of an old value: %+v", r.err)
@@ -42,7 +42,7 @@ func TestThreeServersAnswerCommands(t *testing.T) {
 			if a := s.must(get(key)); a.Value != nil {
 				t.Errorf("a deleted key has the value %q", *a.Value)
 			}
-			r = w.answered(s.ask(kv.Command{Op: kv.CAS, Key: key, Old: "one", Value: "three"}))
+			r = w.awaitReply(s.submit(kv.Command{Op: kv.CAS, Key: key, Old: "one", Value: "three"}))
 			if r.err == nil || r.err.Code != CodeMismatch ||
 				!strings.HasPrefix(r.err.Message, "the key has no value, not the expected") {
 				t.Errorf("cas of an absent key: %+v", r.err)
@@ -95,14 +95,14 @@ func checkLog(t *testing.T, s *testServer) {
 // Commands sent to a server that has not joined yet wait until it is admitted.
 func TestCommandsWaitForTheSession(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator := w.bootstrap()
+		creator := w.startFirst()
 		s := w.join()
 		var replies []<-chan reply
 		for i := range 100 {
-			replies = append(replies, s.ask(put(fmt.Sprint(i), "x")))
+			replies = append(replies, s.submit(put(fmt.Sprint(i), "x")))
 		}
 		for i, ch := range replies {
-			if r := w.answered(ch); r.err != nil {
+			if r := w.awaitReply(ch); r.err != nil {
 				t.Fatalf("command %d: %v", i, r.err)
 			}
 		}
@@ -117,14 +117,14 @@ func TestCommandsWaitForTheSession(t *testing.T) {
 // opening.
 func TestCommandsKeepTheirOrder(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
-		replies := []<-chan reply{s.ask(put("k", "x"))}
+		s := w.startFirst()
+		replies := []<-chan reply{s.submit(put("k", "x"))}
 		for len(replies) < kv.MaxOutstanding/2 && len(replies[0]) == 0 {
-			replies = append(replies, s.ask(put("k", "x")))
+			replies = append(replies, s.submit(put("k", "x")))
 		}
 		var last uint64
 		for i, ch := range replies {
-			r := w.answered(ch)
+			r := w.awaitReply(ch)
 			if r.err != nil || r.Index <= last {
 				t.Fatalf("command %d: %+v %v, the previous one has index %d", i, r.Result, r.err, last)
 			}
@@ -141,12 +141,12 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 		var replies []<-chan reply
 		for i := range many {
 			// A second execution would find the key and fail.
-			replies = append(replies, follower.ask(kv.Command{Op: kv.CAS, Key: fmt.Sprintf("key%03d", i), OldAbsent: true,
+			replies = append(replies, follower.submit(kv.Command{Op: kv.CAS, Key: fmt.Sprintf("key%03d", i), OldAbsent: true,
 				Value: fmt.Sprint(i)}))
 		}
 		places := map[uint64]int{}
 		for i, ch := range replies {
-			r := w.answered(ch)
+			r := w.awaitReply(ch)
 			if r.err != nil {
 				t.Fatalf("command %d: %v", i, r.err)
 			}
@@ -177,7 +177,7 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 
 func TestCommandsOverALimitAreRefused(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		for name, c := range map[string]kv.Command{
 			"no key":          put("", "x"),
 			"a long key":      put(strings.Repeat("k", kv.MaxKey+1), "x"),
@@ -185,7 +185,7 @@ func TestCommandsOverALimitAreRefused(t *testing.T) {
 			"no text":         put("k", "\xff"),
 			"no such command": {Op: 77, Key: "k"},
 		} {
-			if r := w.answered(s.ask(c)); r.err == nil || r.err.Code != CodeInvalid || r.err.Message == "" {
+			if r := w.awaitReply(s.submit(c)); r.err == nil || r.err.Code != CodeInvalid || r.err.Message == "" {
 				t.Errorf("%s: %+v, %+v", name, r.Result, r.err)
 			}
 		}
@@ -202,15 +202,15 @@ func TestTooManyCommandsWait(t *testing.T) {
 		s := w.join() // there is no cluster to admit it
 		var replies []<-chan reply
 		for i := range kv.MaxOutstanding {
-			replies = append(replies, s.ask(put(fmt.Sprint(i), "x")))
+			replies = append(replies, s.submit(put(fmt.Sprint(i), "x")))
 		}
-		r := w.answered(s.ask(put("one more", "x")))
+		r := w.awaitReply(s.submit(put("one more", "x")))
 		if r.err == nil || r.err.Code != CodeOverloaded || !strings.Contains(r.err.Message, "try again") {
 			t.Fatalf("one command too many: %+v", r.err)
 		}
 		s.Crash()
 		for _, ch := range replies {
-			if r := w.answered(ch); r.err == nil || r.err.Code != CodeStopped {
+			if r := w.awaitReply(ch); r.err == nil || r.err.Code != CodeStopped {
 				t.Fatalf("a command that waited when the server crashed: %+v, %+v", r.Result, r.err)
 			}
 		}
@@ -220,7 +220,7 @@ func TestTooManyCommandsWait(t *testing.T) {
 func TestCommandWithoutALeaderFails(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.join()
-		r := w.answered(s.ask(put("k", "v")))
+		r := w.awaitReply(s.submit(put("k", "v")))
 		if r.err == nil || r.err.Code != CodeNoLeader || !strings.Contains(r.err.Message, "not executed") {
 			t.Errorf("%+v, %+v", r.Result, r.err)
 		}
@@ -235,7 +235,7 @@ func TestCommandWithoutALeaderFails(t *testing.T) {
 // An expired session is replaced without a restart.
 func TestSessionExpires(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.must(put("k", "1"))
 		l, _ := s.current()
 		opened := make(chan error, kv.MaxSessions)
@@ -243,7 +243,7 @@ func TestSessionExpires(t *testing.T) {
 			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
 		}
 		w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
-		r := w.answered(s.ask(put("k", "2")))
+		r := w.awaitReply(s.submit(put("k", "2")))
 		if r.err == nil || r.err.Code != CodeUncertain || !strings.Contains(r.err.Message, "session expired") {
 			t.Errorf("%+v, %+v", r.Result, r.err)
 		}
@@ -295,7 +295,7 @@ func TestFailureNamesSlowNetwork(t *testing.T) {
 			t.Error(s.Reason)
 		}
 		for _, c := range []kv.Command{put("k", "v"), get("k")} {
-			r := w.answered(all[0].ask(c))
+			r := w.awaitReply(all[0].submit(c))
 			if r.err == nil || r.err.Code != CodeNoLeader || !strings.HasSuffix(r.err.Message, " (slow network, 480 ms)") {
 				t.Errorf("%+v", r.err)
 			}

@@ -42,7 +42,7 @@ func TestGetAddsNoLogEntry(t *testing.T) {
 				t.Errorf("the log grew from %d to %d", before.LastIndex, last)
 			}
 		}
-		r := w.answered(servers[1].ask(get(strings.Repeat("k", kv.MaxKey+1))))
+		r := w.awaitReply(servers[1].submit(get(strings.Repeat("k", kv.MaxKey+1))))
 		if r.err == nil || r.err.Code != CodeInvalid {
 			t.Errorf("a key that is too long: %+v", r.err)
 		}
@@ -71,7 +71,7 @@ func TestNewServerGetsSnapshot(t *testing.T) {
 			if gone := s.Log(1, state.FirstIndex-1); len(gone) != 0 {
 				t.Errorf("compacted entries: %v", gone)
 			}
-			if !s.heard(func(e view.Event) bool {
+			if !s.hasEvent(func(e view.Event) bool {
 				x, ok := e.Data.(view.SnapshotEvent)
 				return ok && x.Index == index && x.Bytes > 8*60_000 && !x.Restored
 			}) {
@@ -82,7 +82,7 @@ func TestNewServerGetsSnapshot(t *testing.T) {
 		servers = append(servers, late)
 		w.awaitVoters(servers...)
 		w.awaitSame(servers...)
-		if !late.heard(func(e view.Event) bool {
+		if !late.hasEvent(func(e view.Event) bool {
 			x, ok := e.Data.(view.SnapshotEvent)
 			return ok && x.Restored && x.Bytes > 8*60_000
 		}) {
@@ -111,7 +111,7 @@ func TestSnapshotReplacesAWaitingCommand(t *testing.T) {
 		l, _ := old.current()
 		before := l.node.Status().LastIndex
 		old.Faults().Isolate(true)
-		replies := old.ask(kv.Command{Op: kv.CAS, Key: "k", Old: "0", Value: "1"})
+		replies := old.submit(kv.Command{Op: kv.CAS, Key: "k", Old: "0", Value: "1"})
 		w.await("it is in the old leader's log", func() bool { return l.node.Status().LastIndex > before })
 		w.awaitLeader(others...)
 		for i := range 40 {
@@ -123,11 +123,11 @@ func TestSnapshotReplacesAWaitingCommand(t *testing.T) {
 			}
 		}
 		old.Faults().Isolate(false)
-		if r := w.answered(replies); r.err != nil {
+		if r := w.awaitReply(replies); r.err != nil {
 			t.Fatalf("the command failed: %+v", r.err)
 		}
 		w.awaitSame(servers...)
-		if !old.heard(func(e view.Event) bool { x, ok := e.Data.(view.SnapshotEvent); return ok && x.Restored }) {
+		if !old.hasEvent(func(e view.Event) bool { x, ok := e.Data.(view.SnapshotEvent); return ok && x.Restored }) {
 			t.Error("the old leader got no snapshot: this test shows nothing")
 		}
 		if a := others[0].must(get("k")); a.Value == nil || *a.Value != "1" {
@@ -143,14 +143,14 @@ func TestTransferLeadership(t *testing.T) {
 		for _, c := range []struct{ by, to *testServer }{{leader, others[0]}, {others[1], others[1]}, {others[0], leader}} {
 			replies := []<-chan reply{}
 			for i, s := range servers {
-				replies = append(replies, s.ask(put(fmt.Sprint("key", i), "x")))
+				replies = append(replies, s.submit(put(fmt.Sprint("key", i), "x")))
 			}
 			if err := c.by.Transfer(t.Context(), c.to.id); err != nil {
 				t.Fatalf("from %s to %s: %v", c.by.id, c.to.id, err)
 			}
 			w.await("it leads", func() bool { return c.to.State().Role == "leader" })
 			for _, ch := range replies {
-				if r := w.answered(ch); r.err != nil {
+				if r := w.awaitReply(ch); r.err != nil {
 					t.Errorf("a command meanwhile: %v", r.err)
 				}
 			}
@@ -235,7 +235,7 @@ func TestAbsentServerIsRemoved(t *testing.T) {
 			return true
 		})
 		w.awaitVoters(left...)
-		if !leader.heard(func(e view.Event) bool {
+		if !leader.hasEvent(func(e view.Event) bool {
 			p, ok := e.Data.(view.PeerEvent)
 			return ok && p.Peer == gone.id && strings.Contains(p.Reason, "away")
 		}) {
@@ -252,7 +252,7 @@ func TestAbsentServerIsRemoved(t *testing.T) {
 
 func TestSettings(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		if got := s.State().Settings; got != view.DefaultSettings || got.RemoveAfterMs != 60_000 || !got.HandOver {
 			t.Errorf("the first settings are %+v", got)
 		}
@@ -271,7 +271,7 @@ func TestSettings(t *testing.T) {
 // A new server reports its progress while it receives a large snapshot over a slow network.
 func TestNewServerReportsSnapshotProgress(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator := w.awaitLeader(w.bootstrap())
+		creator := w.awaitLeader(w.startFirst())
 		for i := range 60 {
 			creator.must(put(fmt.Sprint("key", i), filler(i)))
 		}

@@ -70,7 +70,7 @@ func withDeviceRoom(t *testing.T, quorum view.QuorumKind, n int, test func(t *te
 	})
 }
 
-func (p *deviceRoom) intN(n int) int { return int(p.draw() >> 1 % uint64(n)) }
+func (p *deviceRoom) intN(n int) int { return int(p.nextRandom() >> 1 % uint64(n)) }
 
 // open opens a tab, which takes a stored server if one is free.
 func (d *device) open() *Server {
@@ -93,7 +93,7 @@ func (d *device) start(home *memoryHome, page raft.ID) *Server {
 	network.Delay(d.latency)
 	cfg := Config{Room: p.room, Guest: !d.created, Device: d.id, Kind: signaling.KindTab, Store: home,
 		Clock: p.clock, Broadcaster: d.browser.Tab(), network: network, Signal: "ws://" + p.addr + signaling.Path,
-		Logger: slog.New(slog.DiscardHandler), Seed: p.draw(), Settings: p.settings, isOld: d.isOld}
+		Logger: slog.New(slog.DiscardHandler), Seed: p.nextRandom(), Settings: p.settings, isOld: d.isOld}
 	if page == raft.None {
 		cfg.Extras = &Extras{Stored: d.storedIDs, Run: func(ids []raft.ID) { go d.runExtras(ids, home.id) }}
 		if !d.isOld {
@@ -185,8 +185,8 @@ func (p *deviceRoom) connect() {
 	}
 }
 
-// comeBack undoes any kind of departure.
-func (d *device) comeBack() {
+// rejoin undoes any kind of departure.
+func (d *device) rejoin() {
 	if d.moveTo(0); len(d.servers()) == 0 {
 		d.open()
 	}
@@ -304,8 +304,8 @@ func (p *deviceRoom) settle(present ...*device) {
 	})
 }
 
-// gather opens the room on all devices, in up to maxTabs tabs each.
-func (p *deviceRoom) gather(maxTabs int) {
+// openAll opens the room on all devices, in up to maxTabs tabs each.
+func (p *deviceRoom) openAll(maxTabs int) {
 	p.t.Helper()
 	for _, d := range p.devices {
 		for range 1 + p.intN(maxTabs) {

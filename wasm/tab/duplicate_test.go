@@ -40,14 +40,14 @@ func TestCopiedProfile(t *testing.T) {
 			if s := second.State(); s.Role != "stopped" {
 				t.Errorf("%+v", s)
 			}
-			checkWords(t, second.State().Problem, second.State().Reason)
+			checkDisplayable(t, second.State().Problem, second.State().Reason)
 			w.await("a new server should take its place", func() bool { return second.rejoins.Load() == 1 })
 			second.home.mu.Lock()
 			if !second.home.archived {
 				t.Errorf("the copy: archived: %v", second.home.archived)
 			}
 			second.home.mu.Unlock()
-			if second.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
+			if second.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up }) {
 				t.Error("the copy was connected")
 			}
 			if err := second.Restart(); !errors.Is(err, ErrDuplicate) {
@@ -95,7 +95,7 @@ func TestCopyIsSilentWhileItIsArchived(t *testing.T) {
 // and form a cluster, in which case the originals stop. Exactly one server of each pair keeps running.
 func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		a := w.bootstrap()
+		a := w.startFirst()
 		servers := []*testServer{a, w.join(), w.join()}
 		w.awaitVoters(servers...)
 		w.network.StopSignaling()

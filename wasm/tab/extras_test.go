@@ -129,8 +129,8 @@ func (p *testPage) requests() int {
 	return p.asked
 }
 
-// here returns the number of extras that the page's server reports.
-func (p *testPage) here() (n int) {
+// extraCount returns the number of extras that the page's server reports.
+func (p *testPage) extraCount() (n int) {
 	for _, m := range p.State().Members {
 		if m.Host == p.id && m.Reachable {
 			n++
@@ -185,13 +185,13 @@ func TestOneTabIsEnough(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		first := house.open(1, atStart)
 		first.commitsWithin(2*time.Second, "today")
-		w.await("the state to tell what runs here", func() bool { return first.here() == 2 })
+		w.await("the state to tell what runs here", func() bool { return first.extraCount() == 2 })
 		time.Sleep(2 * time.Minute) // no server is removed, because all are running
 		second := first.openLeader(0, atStart)
 		third := first.openLeader(2, atStart)
 		w.awaitVoters(first.testServer, second.testServer, third.testServer)
 		w.awaitSame(first.testServer, second.testServer, third.testServer)
-		w.await("the state to tell that each has its tab", func() bool { return first.here() == 0 })
+		w.await("the state to tell that each has its tab", func() bool { return first.extraCount() == 0 })
 		if n := len(first.Map().Entries()); n != 6 {
 			t.Errorf("%d keys of 6", n)
 		}
@@ -205,8 +205,8 @@ func TestOneTabIsEnough(t *testing.T) {
 		pages[closed].close()
 		time.Sleep(time.Minute)
 		for _, p := range slices.Delete(pages, closed, closed+1) {
-			if quorum := p.State().Quorum; quorum.Alive != 2 || first.requests() != asked || p.here() > 0 {
-				t.Errorf("after the leader's tab was closed: %+v, %d servers in another tab", quorum, p.here())
+			if quorum := p.State().Quorum; quorum.Alive != 2 || first.requests() != asked || p.extraCount() > 0 {
+				t.Errorf("after the leader's tab was closed: %+v, %d servers in another tab", quorum, p.extraCount())
 			}
 		}
 	})
@@ -253,8 +253,8 @@ func TestLateExtrasDoNotStart(t *testing.T) {
 		}
 		second.close()
 		time.Sleep(time.Minute)
-		if state := third.State(); third.here() > 0 || state.Quorum.Alive != 2 {
-			t.Errorf("%d servers of closed tabs run in the new one: %+v", third.here(), state.Quorum)
+		if state := third.State(); third.extraCount() > 0 || state.Quorum.Alive != 2 {
+			t.Errorf("%d servers of closed tabs run in the new one: %+v", third.extraCount(), state.Quorum)
 		}
 	})
 }
@@ -305,7 +305,7 @@ func TestTwoOfFiveRestored(t *testing.T) {
 		second := house.open(1, true)
 		second.commitsWithin(2*time.Second, "restored")
 		w.await("all five", func() bool { return second.State().Quorum.Alive == 5 })
-		w.await("the others to run in the older page", func() bool { return first.here() == 3 && second.here() == 0 })
+		w.await("the others to run in the older page", func() bool { return first.extraCount() == 3 && second.extraCount() == 0 })
 		first.close() // this stops its extras too
 		time.Sleep(time.Minute)
 		if second.requests() > 0 {

@@ -178,7 +178,7 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		Broadcaster: tab, NoWebRTC: w.noWebRTC && kind == signaling.KindTab,
 		Room: room, Signal: signal, Page: "http://" + w.addr + "/",
 		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
-		WantsMessages: func() bool { return true }, Seed: w.draw(),
+		WantsMessages: func() bool { return true }, Seed: w.nextRandom(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
 		version: w.version, network: network,
 	})
@@ -190,8 +190,8 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	return s
 }
 
-// bootstrap starts a server that bootstraps the room's cluster.
-func (w *world) bootstrap() *testServer {
+// startFirst starts a server that bootstraps the room's cluster.
+func (w *world) startFirst() *testServer {
 	w.t.Helper()
 	return w.start(signaling.KindTab, w.creatorHome())
 }
@@ -206,7 +206,7 @@ func (w *world) join() *testServer {
 // leader.
 func (w *world) cluster(n int) []*testServer {
 	w.t.Helper()
-	servers := []*testServer{w.bootstrap()}
+	servers := []*testServer{w.startFirst()}
 	for len(servers) < n-1 {
 		servers = append(servers, w.join())
 	}
@@ -248,8 +248,8 @@ func (s *testServer) count(such func(view.Event) bool) (n int) {
 	return n
 }
 
-// heard reports whether any reported event matches the predicate.
-func (s *testServer) heard(such func(view.Event) bool) bool { return s.count(such) > 0 }
+// hasEvent reports whether any reported event matches the predicate.
+func (s *testServer) hasEvent(such func(view.Event) bool) bool { return s.count(such) > 0 }
 
 // await waits until ok returns true. In virtual time it checks only when all goroutines are blocked, so that the
 // scheduler does not decide which states it sees.
@@ -344,8 +344,8 @@ type reply struct {
 	err *node.Failure
 }
 
-// ask submits a command without waiting for its reply.
-func (s *testServer) ask(c kv.Command) <-chan reply {
+// submit submits a command without waiting for its reply.
+func (s *testServer) submit(c kv.Command) <-chan reply {
 	replies := make(chan reply, 2)
 	s.Do(c, func(a Result, err *node.Failure) { replies <- reply{a, err} })
 	return replies
@@ -354,8 +354,8 @@ func (s *testServer) ask(c kv.Command) <-chan reply {
 func put(key, value string) kv.Command { return kv.Command{Op: kv.Put, Key: key, Value: value} }
 func get(key string) kv.Command        { return kv.Command{Op: kv.Get, Key: key} }
 
-// answered waits for the reply to a command.
-func (w *world) answered(replies <-chan reply) reply {
+// awaitReply waits for the reply to a command.
+func (w *world) awaitReply(replies <-chan reply) reply {
 	w.t.Helper()
 	select {
 	case r := <-replies:
@@ -369,7 +369,7 @@ func (w *world) answered(replies <-chan reply) reply {
 // must runs a command that has to succeed.
 func (s *testServer) must(c kv.Command) Result {
 	s.world.t.Helper()
-	r := s.world.answered(s.ask(c))
+	r := s.world.awaitReply(s.submit(c))
 	if r.err != nil {
 		s.world.t.Fatalf("%s %s on %s: %s: %s", c.Op, c.Key, s.id, r.err.Code, r.err.Message)
 	}
@@ -403,35 +403,35 @@ type memoryHome struct {
 	id      raft.ID
 	storage *node.MemoryStorage
 
-	mu       sync.Mutex
-	cluster  uint64
-	room     client.Room // the last argument of SetRoom
-	runs     int
-	failed   func(error) // the current incarnation's callback
-	archived bool
-	refuses  error // if set, Begin returns it
-	denies   error // if set, SetCluster, SetRoom and Prove return it
-	keeps    error // if set, Archive returns it
+	mu         sync.Mutex
+	cluster    uint64
+	room       client.Room // the last argument of SetRoom
+	runs       int
+	failed     func(error) // the current incarnation's callback
+	archived   bool
+	beginErr   error // if set, Begin returns it
+	writeErr   error // if set, SetCluster, SetRoom and Prove return it
+	archiveErr error // if set, Archive returns it
 	// If archiveBlocked is set, Archive blocks until it is closed, as if another tab had locked the storage.
 	archiveBlocked chan struct{}
 	failsOnOpen    error // if set, the storage fails with it as soon as it is opened
-	// If slow is set, Begin receives from it twice: on entry, and again before it continues.
-	slow  chan struct{}
-	waits time.Duration // how long Begin sleeps
-	open  atomic.Int32  // the number of incarnations that have it open
+	// If beginGate is set, Begin receives from it twice: on entry, and again before it continues.
+	beginGate  chan struct{}
+	beginDelay time.Duration // how long Begin sleeps
+	open       atomic.Int32  // the number of incarnations that have it open
 
 	outdated atomic.Bool
 }
 
-// draw returns the next random number of the test's seed, which is never 0.
-func (w *world) draw() uint64 {
+// nextRandom returns the next random number of the test's seed, which is never 0.
+func (w *world) nextRandom() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.random.Uint64() | 1
 }
 
 func (w *world) newHome() *memoryHome {
-	return &memoryHome{id: raft.ID(w.draw()), storage: node.NewMemoryStorage(0)}
+	return &memoryHome{id: raft.ID(w.nextRandom()), storage: node.NewMemoryStorage(0)}
 }
 
 // creatorHome returns the Home of the server that bootstraps a cluster.
@@ -447,7 +447,7 @@ func (h *memoryHome) ID() raft.ID { return h.id }
 func (h *memoryHome) Prove(challenge string) ([]byte, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return []byte(h.id.String() + challenge), h.denies
+	return []byte(h.id.String() + challenge), h.writeErr
 }
 func (h *memoryHome) Kind() string   { return "memory" }
 func (h *memoryHome) Outdated() bool { return h.outdated.Load() }
@@ -462,8 +462,8 @@ func (h *memoryHome) Cluster() uint64 {
 func (h *memoryHome) SetCluster(cluster uint64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.denies != nil {
-		return h.denies
+	if h.writeErr != nil {
+		return h.writeErr
 	}
 	h.cluster = cluster
 	return nil
@@ -472,8 +472,8 @@ func (h *memoryHome) SetCluster(cluster uint64) error {
 func (h *memoryHome) SetRoom(room client.Room) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.denies != nil {
-		return h.denies
+	if h.writeErr != nil {
+		return h.writeErr
 	}
 	h.room = room
 	return nil
@@ -495,8 +495,8 @@ func (h *memoryHome) Archive(view.Problem, uint64) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.archived = h.keeps == nil
-	return h.keeps
+	h.archived = h.archiveErr == nil
+	return h.archiveErr
 }
 
 func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
@@ -504,7 +504,7 @@ func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
 		failed(h.failsOnOpen)
 	}
 	h.mu.Lock()
-	slow, waits := h.slow, h.waits
+	slow, waits := h.beginGate, h.beginDelay
 	h.mu.Unlock()
 	time.Sleep(waits)
 	if slow != nil {
@@ -513,8 +513,8 @@ func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.refuses != nil {
-		return nil, h.refuses
+	if h.beginErr != nil {
+		return nil, h.beginErr
 	}
 	h.runs++
 	h.failed = failed
@@ -527,31 +527,31 @@ func (h *memoryHome) Begin(failed func(error)) (node.Storage, error) {
 func (h *memoryHome) delay(d time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.waits = d
+	h.beginDelay = d
 }
 
-// refuse makes every later Begin return why, or succeed again if why is nil.
-func (h *memoryHome) refuse(why error) {
+// failBegin makes every later Begin return why, or succeed again if why is nil.
+func (h *memoryHome) failBegin(why error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.refuses = why
+	h.beginErr = why
 }
 
 // errBusy is the error for unresponsive storage.
 var errBusy error = causeError(view.CauseBusy)
 
-// slowDown makes every later Begin wait: see memoryHome.slow.
-func (h *memoryHome) slowDown() {
+// blockBegin makes every later Begin wait: see memoryHome.beginGate.
+func (h *memoryHome) blockBegin() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.slow = make(chan struct{})
+	h.beginGate = make(chan struct{})
 }
 
-// deny makes every later SetCluster, SetRoom and Prove return why, or succeed again if why is nil.
-func (h *memoryHome) deny(why error) {
+// failWrites makes every later SetCluster, SetRoom and Prove return why, or succeed again if why is nil.
+func (h *memoryHome) failWrites(why error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.denies = why
+	h.writeErr = why
 }
 
 // failStorage reports a storage failure, such as the browser closing the database.
@@ -592,8 +592,8 @@ type causeError string
 func (e causeError) Error() string        { return "the storage is " + string(e) }
 func (e causeError) StorageCause() string { return string(e) }
 
-// checkWords checks that a message is fit for display: complete, and on one line.
-func checkWords(t *testing.T, problem view.Problem, reason string) {
+// checkDisplayable checks that a message is fit for display: complete, and on one line.
+func checkDisplayable(t *testing.T, problem view.Problem, reason string) {
 	t.Helper()
 	if strings.Contains(reason, "%!") || strings.Contains(reason, "\n") || strings.Contains(reason, "<nil>") || len(reason) > 500 ||
 		problem == "" {

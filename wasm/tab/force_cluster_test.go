@@ -125,7 +125,7 @@ func (h *crashHome) Archive(problem view.Problem, _ uint64) error {
 func (h *crashHome) ForceNewCluster(f ForceRequest, _ uint64) error {
 	h.log.Close()
 	s := h.crashStore.crashStorage
-	to := s.draft(raft.ID(s.w.draw()))
+	to := s.draft(raft.ID(s.w.nextRandom()))
 	i := slices.IndexFunc(s.stores, func(d *crashStore) bool { return d.id == f.From })
 	if err := writeForcedCluster(to, s.stores[i], to.id, f.After); err != nil {
 		return err
@@ -163,7 +163,7 @@ func (s *crashStorage) open() *testServer {
 	}
 	fresh := d == nil
 	if fresh {
-		d = s.draft(raft.ID(s.w.draw()))
+		d = s.draft(raft.ID(s.w.nextRandom()))
 		d.draft = false
 	}
 	d.taken = true
@@ -178,7 +178,7 @@ func (s *crashStorage) open() *testServer {
 		s.w.t.Fatal(err)
 	}
 	log.records.newArchive = func(uint64) (wal.Store, func() error, error) {
-		copied := s.draft(raft.ID(s.w.draw()))
+		copied := s.draft(raft.ID(s.w.nextRandom()))
 		return copied, func() error { return s.replace(copied, nil, "snapshot") }, nil
 	}
 	return s.w.start(signaling.KindTab, &crashHome{log, d})
@@ -307,7 +307,7 @@ func TestCrashWhileForcingANewCluster(t *testing.T) {
 			w.await("the end of this server", func() bool { return tabs[0].State().Problem == "founded" })
 			w.await("the end of the forced cluster", func() bool { return storages[0].crashed() || tabs[0].rejoins.Load() == 1 })
 			crashed = storages[0].crashed()
-			checkWords(t, tabs[0].State().Problem, tabs[0].State().Reason)
+			checkDisplayable(t, tabs[0].State().Problem, tabs[0].State().Reason)
 			tabs[0].close()
 			storages[0].crashAt(0)
 			tabs[0] = storages[0].open()

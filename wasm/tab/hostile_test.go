@@ -35,7 +35,7 @@ func (w *world) hostilePeer(room client.Room, id raft.ID) *hostilePeer {
 	w.t.Helper()
 	h := &hostilePeer{w: w, id: id, up: map[raft.ID]bool{}}
 	h.Mesh = mesh.Open(mesh.Config{
-		Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.draw()), Kind: signaling.KindTab},
+		Self: mesh.Peer{ID: id, Incarnation: mesh.NewIncarnation(w.nextRandom()), Kind: signaling.KindTab},
 		Rand: tier.Rand(w.t),
 		Room: room, Broadcaster: w.browser.Tab(), Clock: w.clock})
 	go h.Run(func(e mesh.Event) {
@@ -176,7 +176,7 @@ func TestPeerWithAWrongKey(t *testing.T) {
 		if slices.ContainsFunc(s.State().Members, func(m view.Member) bool { return m.ID == hostileID }) {
 			t.Error("it is a member")
 		}
-		if s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == hostileID }) {
+		if s.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == hostileID }) {
 			t.Error("it was connected")
 		}
 	}

@@ -23,8 +23,8 @@ func (w *world) largeRoom(learners int) (storages []*crashStorage, tabs []*testS
 	return storages, tabs
 }
 
-// sees returns what a server knows about a member.
-func (s *testServer) sees(other *testServer) view.Member {
+// memberView returns what a server knows about a member.
+func (s *testServer) memberView(other *testServer) view.Member {
 	members := s.State().Members
 	if i := slices.IndexFunc(members, func(m view.Member) bool { return m.ID == other.id }); i >= 0 {
 		return members[i]
@@ -40,7 +40,7 @@ func TestLearnersSeeEachOtherThroughAHub(t *testing.T) {
 		b.SetHidden(true)
 		hub := raft.None
 		w.await("the report of the other learner", func() bool {
-			m := a.sees(b)
+			m := a.memberView(b)
 			hub = m.Via
 			return m.Reachable && m.Via != raft.None && m.Hidden && m.LastIndex >= index && m.Role == view.RoleStandby
 		})
@@ -49,9 +49,9 @@ func TestLearnersSeeEachOtherThroughAHub(t *testing.T) {
 				s.Faults().Isolate(true) // its links stay open
 			}
 		}
-		w.await("another hub", func() bool { m := a.sees(b); return m.Reachable && m.Via != hub })
+		w.await("another hub", func() bool { m := a.memberView(b); return m.Reachable && m.Via != hub })
 		b.close()
-		w.await("the closed learner to be away", func() bool { return !a.sees(b).Reachable })
+		w.await("the closed learner to be away", func() bool { return !a.memberView(b).Reachable })
 	})
 }
 
@@ -61,7 +61,7 @@ func TestOlderPageForcesAFullMesh(t *testing.T) {
 		w.isOld, w.smallRoom = true, raft.MaxMembers
 		w.join()
 		w.await("a connection of the newer learners", func() bool {
-			m := tabs[5].sees(tabs[6])
+			m := tabs[5].memberView(tabs[6])
 			return m.Reachable && m.Via == raft.None
 		})
 	})
@@ -85,7 +85,7 @@ func TestForceNewClusterFromALearnerBehindAHub(t *testing.T) {
 			s.Faults().Isolate(false)
 		}
 		w.await("the voters to be gone", func() bool { return asks.gone() == 5 })
-		if m := asks.sees(longest); m.Via == raft.None {
+		if m := asks.memberView(longest); m.Via == raft.None {
 			t.Fatalf("the two learners are connected: %+v", m)
 		}
 		must.Succeed(t, asks.ForceNewCluster(raft.None))

@@ -32,9 +32,9 @@ func TestLeaderLeaves(t *testing.T) {
 		}
 		before := left[0].State().Term
 		leader.Leave()
-		replies := []<-chan reply{left[0].ask(put("during", "0")), left[1].ask(put("during it", "1"))}
+		replies := []<-chan reply{left[0].submit(put("during", "0")), left[1].submit(put("during it", "1"))}
 		for _, ch := range replies {
-			if r := w.answered(ch); r.err != nil {
+			if r := w.awaitReply(ch); r.err != nil {
 				t.Errorf("a command during the election: %v", r.err)
 			}
 		}
@@ -75,7 +75,7 @@ func TestCrashAndRestart(t *testing.T) {
 		if len(s.Map().Entries()) != 0 || len(s.Log(1, 100)) != 0 {
 			t.Error("the crash did not lose the memory")
 		}
-		r := w.answered(s.ask(put("k", "v")))
+		r := w.awaitReply(s.submit(put("k", "v")))
 		if r.err == nil || r.err.Code != CodeStopped || !strings.Contains(r.err.Message, "crashed on purpose") {
 			t.Errorf("a command to a crashed server: %+v", r.err)
 		}
@@ -143,7 +143,7 @@ func TestManyRestartsDuringCalls(t *testing.T) {
 					s.State()
 					s.Map().Entries()
 					s.Log(1, 10)
-					<-s.ask(put("k", "v"))
+					<-s.submit(put("k", "v"))
 					time.Sleep(time.Millisecond) // virtual time passes only while all goroutines wait
 				}
 			}
@@ -185,7 +185,7 @@ func TestLeave(t *testing.T) {
 		}
 		w.await("the others see that it has left", func() bool {
 			return !slices.ContainsFunc(without(servers, s), func(other *testServer) bool {
-				return other.State().Quorum.Alive != 2 || !other.heard(told)
+				return other.State().Quorum.Alive != 2 || !other.hasEvent(told)
 			})
 		})
 		if n := s.count(func(e view.Event) bool {
@@ -199,7 +199,7 @@ func TestLeave(t *testing.T) {
 // A crashed server cannot be restarted after its tab was closed.
 func TestLeaveAfterCrash(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.Crash()
 		s.Leave()
 		if err := s.Restart(); !errors.Is(err, ErrLeft) {
@@ -217,13 +217,13 @@ func TestLeaveWhileStarting(t *testing.T) {
 		home := w.creatorHome()
 		s := w.start(signaling.KindTab, home)
 		s.Crash()
-		home.slow = make(chan struct{})
+		home.beginGate = make(chan struct{})
 		restarted := make(chan error)
 		go func() { restarted <- s.Restart() }()
-		home.slow <- struct{}{} // it waits for storage
+		home.beginGate <- struct{}{} // it waits for storage
 		s.Leave()
 		s.Crash()
-		home.slow <- struct{}{}
+		home.beginGate <- struct{}{}
 		if err := <-restarted; !errors.Is(err, ErrLeft) {
 			t.Errorf("restart: %v", err)
 		}
@@ -240,7 +240,7 @@ func TestStorageFails(t *testing.T) {
 		s.must(put("before", "1"))
 		full := errors.New("the disk is full")
 		s.home.storage.Fail(full)
-		s.ask(put("k", "v"))
+		s.submit(put("k", "v"))
 		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
 		state := s.State()
 		if state.Problem != "storage" || !strings.Contains(state.Reason, full.Error()) || !strings.Contains(state.Reason, "Reload the tab") ||
@@ -271,7 +271,7 @@ func TestFullDisk(t *testing.T) {
 		s.home.storage.Fail(full)
 		servers[0].must(put("k", "v"))
 		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
-		s.home.refuse(full)
+		s.home.failBegin(full)
 		for range 100 {
 			time.Sleep(retryPause / 10)
 			if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, "resumes automatically") {
@@ -279,7 +279,7 @@ func TestFullDisk(t *testing.T) {
 			}
 		}
 		s.home.storage.Fail(nil)
-		s.home.refuse(nil)
+		s.home.failBegin(nil)
 		w.awaitVoters(servers...)
 		w.awaitSame(servers...)
 	})
@@ -288,7 +288,7 @@ func TestFullDisk(t *testing.T) {
 // A failure of the storage between two saves stops the server, too.
 func TestStorageFailsBetweenSaves(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		gone := errors.New("the browser closed the database")
 		s.home.failStorage(gone)
 		w.await("the server stops", func() bool { return s.State().Role == "stopped" })
@@ -308,7 +308,7 @@ func TestStorageFailsBetweenSaves(t *testing.T) {
 // If another tab takes over the server, this tab automatically becomes a different server and leaves the storage alone.
 func TestTakenServerRejoins(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.home.failStorage(causeError(view.CauseTaken))
 		w.await("a new server should take its place", func() bool { return s.rejoins.Load() == 1 })
 		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.archived || s.Restart() == nil {
@@ -320,14 +320,14 @@ func TestTakenServerRejoins(t *testing.T) {
 // A failure of the storage during the start stops the server.
 func TestStorageFailsDuringStart(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.Crash()
 		s.home.failsOnOpen = errors.New("the browser closed the database")
-		s.home.slow = make(chan struct{})
+		s.home.beginGate = make(chan struct{})
 		go func() {
-			s.home.slow <- struct{}{}
+			s.home.beginGate <- struct{}{}
 			time.Sleep(time.Millisecond) // the failure must be reported before an incarnation exists
-			s.home.slow <- struct{}{}
+			s.home.beginGate <- struct{}{}
 		}()
 		s.Restart()
 		w.await("the server stops", func() bool { return s.State().Problem == "storage" })
@@ -336,22 +336,22 @@ func TestStorageFailsDuringStart(t *testing.T) {
 
 func TestStorageRefusesToOpen(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.Crash()
 		taken := errors.New("another tab took this server over")
-		s.home.refuse(taken)
+		s.home.failBegin(taken)
 		if err := s.Restart(); !errors.Is(err, taken) {
 			t.Errorf("restart: %v", err)
 		}
 		if state := s.State(); state.Problem != "storage" || !strings.Contains(state.Reason, taken.Error()) {
 			t.Errorf("%+v", state)
 		}
-		if !s.heard(func(e view.Event) bool {
+		if !s.hasEvent(func(e view.Event) bool {
 			return e == view.Event{Kind: "storage", Data: view.ErrorEvent{Message: taken.Error()}}
 		}) {
 			t.Error("there was no event for the failure")
 		}
-		s.home.refuse(nil)
+		s.home.failBegin(nil)
 		if err := s.Restart(); err != nil {
 			t.Error(err)
 		}
@@ -374,7 +374,7 @@ func TestRemoveIsCancelled(t *testing.T) {
 // A server needs no Observer. Its connections may open before NewServer returns.
 func TestServerWithoutObserver(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		creator := w.bootstrap()
+		creator := w.startFirst()
 		s := &testServer{world: w, home: w.newHome()}
 		cfg := creator.cfg
 		cfg.Store, cfg.Observer = s.home, nil
@@ -397,14 +397,14 @@ func TestLifecycleEventsInAnyOrder(t *testing.T) {
 			w := newVirtualWorld(t)
 			w.network.StopSignaling()
 			w.browser = meshtest.NewBrowser()
-			s, home, random := w.bootstrap(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
+			s, home, random := w.startFirst(), (*memoryHome)(nil), rand.New(rand.NewPCG(seed, 0))
 			home = s.home
 			events := []func(){
 				s.Crash,
 				func() { go s.Restart() },
-				func() { home.refuse(errBusy) },
-				func() { home.refuse(errors.New("broken")) },
-				func() { home.refuse(nil) },
+				func() { home.failBegin(errBusy) },
+				func() { home.failBegin(errors.New("broken")) },
+				func() { home.failBegin(nil) },
 				func() { home.failStorage(errors.New("closed")) },
 				func() { home.failStorage(errBusy) },
 				func() { home.delay(time.Duration(random.IntN(6)) * time.Second) },
@@ -430,7 +430,7 @@ func TestLifecycleEventsInAnyOrder(t *testing.T) {
 					t.Fatalf("seed %d: it is %s after a crash", seed, s.State().Role)
 				}
 			}
-			home.refuse(nil)
+			home.failBegin(nil)
 			waits := classify(s.Err()).event == pause
 			time.Sleep(10 * retryPause)
 			if check(); waits && s.Err() != nil {

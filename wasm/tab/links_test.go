@@ -34,11 +34,11 @@ func TestQuorumLost(t *testing.T) {
 		if (state.Quorum != view.Quorum{Alive: 1, Needed: 2, Voters: 3}) {
 			t.Errorf("quorum %+v", state.Quorum)
 		}
-		waiting := last.ask(put("waits", "x"))
+		waiting := last.submit(put("waits", "x"))
 		must.Succeed(t, first.Restart())
 		left := without(servers, leader)
 		w.awaitLeader(left...)
-		if r := w.answered(waiting); r.err != nil && r.err.Code != CodeNoLeader { // 5 s may have been too short
+		if r := w.awaitReply(waiting); r.err != nil && r.err.Code != CodeNoLeader { // 5 s may have been too short
 			t.Errorf("the command that waited: %+v", r.err)
 		}
 		last.must(put("after", "x"))
@@ -97,9 +97,9 @@ func TestIsolateAFollower(t *testing.T) {
 		if n := len(s.Map().Entries()); n != 0 {
 			t.Errorf("%d entries came over cut links", n)
 		}
-		waiting := s.ask(put("waits", "x"))
+		waiting := s.submit(put("waits", "x"))
 		s.Faults().Isolate(false)
-		if r := w.answered(waiting); r.err != nil {
+		if r := w.awaitReply(waiting); r.err != nil {
 			t.Errorf("the command that waited: %v", r.err)
 		}
 		w.awaitVoters(servers...)
@@ -178,7 +178,7 @@ func TestDropOnALink(t *testing.T) {
 		for i := range 20 {
 			// At this loss rate a command times out in about one of several hundred runs, and its caller gets an error.
 			at, command := servers[i%3], put(fmt.Sprint(i), "x")
-			if r := w.answered(at.ask(command)); r.err != nil && r.err.Code == "uncertain" {
+			if r := w.awaitReply(at.submit(command)); r.err != nil && r.err.Code == "uncertain" {
 				at.must(command)
 			} else if r.err != nil {
 				t.Fatal(r.err)
@@ -242,7 +242,7 @@ func TestSignalingServerGone(t *testing.T) {
 func TestSignalingServerRefuses(t *testing.T) {
 	tier.Long(t)
 	w := newRealWorld(t, signaling.Limits{PeersPerRoom: 1})
-	s := w.bootstrap()
+	s := w.startFirst()
 	w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
 	late := w.join()
 	w.await("the signaling server refuses one of them", func() bool {
@@ -270,7 +270,7 @@ func TestServerWaitsAloneForACluster(t *testing.T) {
 		w.await("it sees the other server", func() bool { return s.State().Problem == "joining" })
 		other.Leave()
 		w.await("it sees that the other server has left", func() bool { return s.State().Problem == "alone" })
-		w.bootstrap()
+		w.startFirst()
 		w.await("it is admitted", func() bool { return s.State().Quorum.Voters == 2 && s.State().Problem == "" })
 	})
 }

@@ -41,8 +41,8 @@ func isClosed(ch <-chan struct{}) bool {
 	}
 }
 
-// owned writes an ephemeral key.
-func owned(key, value string) kv.Command {
+// putEphemeral writes an ephemeral key.
+func putEphemeral(key, value string) kv.Command {
 	return kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: key, Value: value, Owned: true}}}}
 }
 
@@ -87,7 +87,7 @@ func TestLockPassesOn(t *testing.T) {
 		w.closed("the suspended server doubts its lock", locks[2].Lost(), lockDoubtAfter+2*time.Second)
 		holds(3, 15*time.Second)
 		all[2].tab.Thaw()
-		if r := w.answered(all[2].ask(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()}, Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {
+		if r := w.awaitReply(all[2].submit(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()}, Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {
 			t.Errorf("a former holder writes: %+v", r)
 		}
 		all[3].must(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[3].Check()}, Writes: []kv.Write{{Key: "job", Value: "3"}}}})
@@ -103,7 +103,7 @@ func TestEphemeralKeysAreDeletedWithTheirPage(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
 		for i, s := range all {
-			s.must(owned(fmt.Sprint("here/", i), "yes"))
+			s.must(putEphemeral(fmt.Sprint("here/", i), "yes"))
 			s.must(put(fmt.Sprint("was/", i), "yes"))
 		}
 		leader := w.awaitLeader(all...)
@@ -138,7 +138,7 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 		all := w.tabs(4, "broadcast")
 		mia, tom := all[1], all[2]
 		for _, key := range []string{"here", "turn", "deleted", "kicked"} {
-			mia.must(owned(key, "mia"))
+			mia.must(putEphemeral(key, "mia"))
 		}
 		mia.must(kv.Command{Op: kv.Delete, Key: "deleted"})
 		tom.must(kv.Command{Op: kv.Delete, Key: "kicked"})
@@ -164,14 +164,14 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 		// The restarted server's copy of the store is stale, so its first attempt fails. This write lands before the
 		// retry.
 		tom.must(kv.Command{Op: kv.Delete, Key: "turn"})
-		mia.must(owned("turn", "mia"))
+		mia.must(putEphemeral("turn", "mia"))
 		mia.must(put("commit", "the entries so far"))
 		mia.must(kv.Command{Op: kv.Delete, Key: "commit"})
 		mia.Crash()
 		w.gone("here", tom, time.Second)
 		tom.must(put("turn", "tom"))
 		must.Succeed(t, mia.Restart())
-		mia.must(owned(machineKeys+"present", ""))
+		mia.must(putEphemeral(machineKeys+"present", ""))
 		check("after a crash, if the page writes another key first")
 
 		mia.Crash()
@@ -188,11 +188,11 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 // pages are no longer admitted.
 func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator, second := w.bootstrap(), w.join()
+		creator, second := w.startFirst(), w.join()
 		w.isOld = true
 		old := w.join()
 		w.awaitVoters(creator, second, old)
-		r := w.answered(second.ask(owned("here", "yes")))
+		r := w.awaitReply(second.submit(putEphemeral("here", "yes")))
 		if r.err == nil || r.err.Code != CodeOutdated || !strings.Contains(r.err.Message, "reload or close "+view.Name(old.id)+", ") {
 			t.Errorf("%+v", r)
 		}
@@ -201,7 +201,7 @@ func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 		two, three := "2", "3"
 		second.must(kv.Command{Op: kv.Update, Batch: kv.NewBatch(map[string]*string{"a": &two}, map[string]*string{"a": &three}, false)})
 		old.Leave()
-		second.must(owned("here", "yes"))
+		second.must(putEphemeral("here", "yes"))
 
 		late := w.join()
 		time.Sleep(10 * time.Second)

@@ -60,7 +60,7 @@ func TestThreeServersBecomeACluster(t *testing.T) {
 			"members": func(e view.Event) bool { return e == view.Event{Kind: "peer", Data: view.PeerEvent{Reason: "members"}} },
 			"met":     func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer != leader.id },
 		} {
-			if !leader.heard(such) {
+			if !leader.hasEvent(such) {
 				t.Errorf("there was no event on the leader for %q", kind)
 			}
 		}
@@ -176,7 +176,7 @@ func TestRemove(t *testing.T) {
 
 func TestRemoveTheLastServer(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		s.must(put("k", "v"))
 		if err := s.Remove(t.Context(), s.id); !errors.Is(err, node.ErrLastVoter) {
 			t.Errorf("the last one: %v", err)
@@ -198,7 +198,7 @@ func TestRemovedWhileItWrites(t *testing.T) {
 			gone.Faults().Set(leader.id, node.Fault{Delay: 300 * time.Millisecond, Way: node.WayIn}) // it learns of it later
 			must.Succeed(t, leader.Remove(t.Context(), gone.id))
 			for gone.State().Role != "stopped" {
-				gone.ask(put("k", "v"))
+				gone.submit(put("k", "v"))
 				time.Sleep(time.Millisecond)
 			}
 			if reason := gone.State().Reason; !strings.HasPrefix(reason, "The cluster removed this server. ") {
@@ -220,14 +220,14 @@ func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 		leader := w.awaitLeader(servers...)
 		gone := without(servers, leader)[0]
 		gone.home.mu.Lock()
-		gone.home.keeps = errors.New("the disk is read-only")
+		gone.home.archiveErr = errors.New("the disk is read-only")
 		gone.home.mu.Unlock()
 		gone.Crash()
 		must.Succeed(t, leader.Remove(t.Context(), gone.id))
 		must.Succeed(t, gone.Restart())
 		w.await("it stops", func() bool { return gone.State().Problem == "removed" })
 		w.await("it reports that its state could not be archived", func() bool {
-			return gone.heard(func(e view.Event) bool {
+			return gone.hasEvent(func(e view.Event) bool {
 				m, ok := e.Data.(view.ErrorEvent)
 				return ok && strings.Contains(m.Message, "could not be archived: the disk is read-only")
 			})
@@ -252,7 +252,7 @@ func TestServerOfAnotherCluster(t *testing.T) {
 			t.Errorf("%s: %s", state.Role, state.Reason)
 		}
 		w.await("there is an event for it", func() bool {
-			return s.heard(func(e view.Event) bool {
+			return s.hasEvent(func(e view.Event) bool {
 				m, ok := e.Data.(view.ErrorEvent)
 				return ok && m.Peer != raft.None && strings.Contains(m.Message, node.ErrOtherCluster.Error())
 			})
@@ -269,9 +269,9 @@ func TestServerOfAnotherCluster(t *testing.T) {
 // and their servers report the problem.
 func TestTwoClustersInOneRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		a, b := w.bootstrap(), w.bootstrap()
+		a, b := w.startFirst(), w.startFirst()
 		up := func(s, other *testServer) bool {
-			return s.heard(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
+			return s.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
 		}
 		w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
 		c := w.join() // it joins one of them
@@ -282,7 +282,7 @@ func TestTwoClustersInOneRoom(t *testing.T) {
 				return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) && strings.Contains(state.Reason, b.State().Cluster) &&
 					strings.Contains(state.Reason, "press the button in one of its tabs")
 			})
-			checkWords(t, s.State().Problem, s.State().Reason)
+			checkDisplayable(t, s.State().Problem, s.State().Reason)
 		}
 		a.must(put("k", "a"))
 		b.must(put("k", "b"))

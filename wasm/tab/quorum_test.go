@@ -26,7 +26,7 @@ var departures = []struct {
 // negative for a random mix. It returns the host's longest wait for a commit.
 func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait time.Duration) {
 	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
-		p.gather(2)
+		p.openAll(2)
 		host, guests := p.devices[0], slices.Clone(p.devices[1:])
 		pause := []time.Duration{100 * time.Millisecond, 1300 * time.Millisecond}[p.intN(2)] // busy, or mostly idle
 		stop := host.keepWriting(pause)
@@ -48,7 +48,7 @@ func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait 
 		}
 		p.settle(host)
 		for _, d := range p.devices {
-			d.comeBack()
+			d.rejoin()
 		}
 		p.settle(p.devices...)
 		if wait = stop(); wait > longestWait {
@@ -87,7 +87,7 @@ func TestRoomSurvivesDepartingGuestsInManyTrials(t *testing.T) {
 // never work on both sides of a partition, and must resume with every acknowledged write when all have returned.
 func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int) {
 	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
-		p.gather(2)
+		p.openAll(2)
 		var writers []func() time.Duration
 		for _, d := range p.devices {
 			writers = append(writers, d.keepWriting(400*time.Millisecond))
@@ -105,13 +105,13 @@ func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int
 			case 4:
 				p.checkPartition()
 			default:
-				d.comeBack()
+				d.rejoin()
 			}
 			time.Sleep(time.Duration(p.intN(1<<p.intN(12))) * time.Millisecond)
 		}
 		time.Sleep(resignTimeout + time.Second)
 		for _, d := range p.devices {
-			d.comeBack()
+			d.rejoin()
 		}
 		p.settle(p.devices...)
 		for _, stop := range writers {
@@ -177,7 +177,7 @@ func TestLeavingHostHandsOverItsRole(t *testing.T) {
 	t.Parallel()
 	for devices := 2; devices <= 4; devices++ {
 		withDeviceRoom(t, view.QuorumDynamic, devices, func(t *testing.T, p *deviceRoom) {
-			p.gather(2)
+			p.openAll(2)
 			creator, guests := p.devices[0], p.devices[1:]
 			creator.write()
 			creator.leave()
@@ -195,7 +195,7 @@ func TestLeavingHostHandsOverItsRole(t *testing.T) {
 				}
 			}
 			p.checkHistory(host)
-			creator.comeBack()
+			creator.rejoin()
 			p.settle(creator, host)
 			if got := host.host(); got != creator.id {
 				t.Errorf("the room's creator is back, but the host is %v", got)
@@ -209,7 +209,7 @@ func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 	t.Parallel()
 	for devices := 2; devices <= 5; devices++ {
 		withDeviceRoom(t, view.QuorumDynamic, devices, func(t *testing.T, p *deviceRoom) {
-			p.gather(1)
+			p.openAll(1)
 			var wg sync.WaitGroup
 			for _, d := range p.devices {
 				d.write()
@@ -219,7 +219,7 @@ func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 				wg.Go(d.leave)
 			}
 			wg.Wait()
-			p.devices[0].comeBack()
+			p.devices[0].rejoin()
 			p.checkHistory(p.devices[0])
 		})
 	}
@@ -228,11 +228,11 @@ func TestHostResumesAfterAllLeaveTogether(t *testing.T) {
 func TestGuestCanWriteAsSoonAsItReturns(t *testing.T) {
 	t.Parallel()
 	withDeviceRoom(t, view.QuorumDynamic, 3, func(t *testing.T, p *deviceRoom) {
-		p.gather(1)
+		p.openAll(1)
 		guest := p.devices[1]
 		guest.close()
 		time.Sleep(2 * p.settings.RemoveAfter())
-		if guest.comeBack(); !guest.write() {
+		if guest.rejoin(); !guest.write() {
 			t.Error("its first write failed")
 		}
 		p.settle(p.devices...)
@@ -244,7 +244,7 @@ func TestVoteSurvivesItsTab(t *testing.T) {
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
 		for _, orderly := range []bool{true, false} {
 			withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
-				p.gather(1)
+				p.openAll(1)
 				host := p.devices[0]
 				voter := host.servers()[0]
 				other := host.open()
@@ -270,7 +270,7 @@ func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 	t.Parallel()
 	for _, departure := range departures[:2] {
 		withDeviceRoom(t, view.QuorumHost, 3, func(t *testing.T, p *deviceRoom) {
-			p.gather(1)
+			p.openAll(1)
 			host, guest := p.devices[0], p.devices[1]
 			voter := host.servers()[0].id
 			guest.write()
@@ -287,7 +287,7 @@ func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 			}
 			guest.leave()
 			p.devices[2].close()
-			host.comeBack()
+			host.rejoin()
 			p.checkHistory(host)
 		})
 	}
@@ -298,7 +298,7 @@ func TestGuestWithAClosedTabSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
 		withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
-			p.gather(1)
+			p.openAll(1)
 			host, guest := p.devices[0], p.devices[1]
 			page, closed := guest.servers()[0], guest.open()
 			p.settle(p.devices...)
@@ -368,7 +368,7 @@ func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
 		for _, d := range guests {
 			d.isOld = true
 		}
-		p.gather(1)
+		p.openAll(1)
 		for _, d := range guests {
 			if s := d.servers()[0]; s.State().Role == "follower" {
 				s.Transfer(t.Context(), s.id) // the old page would make all four voters, but the host takes over again

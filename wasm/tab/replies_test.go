@@ -26,7 +26,7 @@ func TestLateReplyAfterARestart(t *testing.T) {
 		}
 		stall(true)
 		last := old.State().LastIndex
-		s.ask(kv.Command{Op: kv.Delete, Key: "k"})
+		s.submit(kv.Command{Op: kv.Delete, Key: "k"})
 		w.await("the others have the command", func() bool {
 			return old.State().LastIndex > last && s.State().LastIndex > last && other.State().LastIndex > last
 		})
@@ -39,12 +39,12 @@ func TestLateReplyAfterARestart(t *testing.T) {
 		w.awaitLeader(rest...)
 		s.must(put("a", "1"))
 		stall(true)
-		reply := s.ask(kv.Command{Op: kv.CAS, Key: "a", Old: "something else", Value: "2"})
+		reply := s.submit(kv.Command{Op: kv.CAS, Key: "a", Old: "something else", Value: "2"})
 		time.Sleep(100 * time.Millisecond)
 		old.Faults().Isolate(false)
 		time.Sleep(time.Second)
 		stall(false)
-		if r := w.answered(reply); r.err == nil || r.err.Code != CodeMismatch {
+		if r := w.awaitReply(reply); r.err == nil || r.err.Code != CodeMismatch {
 			t.Errorf("a cas that must fail: %+v, %v", r.Result, r.err)
 		}
 	})
@@ -65,10 +65,10 @@ func TestManyLargeCommandsOfAFollower(t *testing.T) {
 		} {
 			var replies []<-chan reply
 			for i := range n {
-				replies = append(replies, s.ask(command(fmt.Sprint("key", i))))
+				replies = append(replies, s.submit(command(fmt.Sprint("key", i))))
 			}
 			for i, r := range replies {
-				if r := w.answered(r); r.err != nil {
+				if r := w.awaitReply(r); r.err != nil {
 					t.Errorf("command %d: %v", i, r.err)
 				}
 			}

@@ -94,10 +94,10 @@ func TestNewLinkIsStoredLater(t *testing.T) {
 	linkWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
 		home := servers[0].home
-		home.deny(errBusy)
+		home.failWrites(errBusy)
 		must.Succeed(t, servers[1].NewLink())
 		w.awaitLink(servers...)
-		home.deny(nil)
+		home.failWrites(nil)
 		w.await("the link is stored", func() bool { return home.storedRoom() == w.room })
 	})
 }

@@ -25,7 +25,7 @@ func slowStorage(t *testing.T, w *world, n int) {
 	first := w.awaitLeader(servers...)
 	slow := func() bool { return first.State().Problem == "slow-storage" }
 	first.home.storage.Stall(true)
-	answer := first.ask(put("k", "v"))
+	answer := first.submit(put("k", "v"))
 	w.await("it is reported", slow)
 	if s := first.State(); s.Role == "stopped" || !strings.Contains(s.Reason, "storage is not responding") {
 		t.Errorf("%s: %s", s.Role, s.Reason)
@@ -34,8 +34,8 @@ func slowStorage(t *testing.T, w *world, n int) {
 		said, ok := e.Data.(view.ErrorEvent)
 		return ok && e.Kind == "error" && said.Message == node.ErrSlowSave.Error()
 	}
-	w.await("there is an event for it", func() bool { return first.heard(told) })
-	r := w.answered(answer)
+	w.await("there is an event for it", func() bool { return first.hasEvent(told) })
+	r := w.awaitReply(answer)
 	if n == 1 && r.err == nil || n > 1 && r.err != nil {
 		t.Errorf("a command meanwhile: %v", r.err)
 	}

@@ -83,7 +83,7 @@ func TestOpenDirFails(t *testing.T) {
 // A server in a directory restarts as the same member, with its log.
 func TestServerInADirectory(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
-		creator := w.bootstrap()
+		creator := w.startFirst()
 		dir := t.TempDir()
 		start := func() (*DirStore, *testServer) {
 			t.Helper()

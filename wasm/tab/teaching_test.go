@@ -61,7 +61,7 @@ func TestPartitionShowsTwoLeaders(t *testing.T) {
 				b.Role == "leader" && b.Term > before && !b.Reachable && b.Blocked && !b.Stale
 		})
 		next.must(put("by", "many"))
-		if r := w.answered(old.ask(put("by", "few"))); r.err == nil {
+		if r := w.awaitReply(old.submit(put("by", "few"))); r.err == nil {
 			t.Errorf("answered without a majority: %+v", r)
 		}
 		if problem := old.State().Problem; problem != "partition" {
@@ -98,13 +98,13 @@ func TestPaceChangesWhileRunning(t *testing.T) {
 		for i, slow := range []int{10, 50, 1, 50, 10, 1, 100, 1} {
 			waiting := make([]<-chan reply, 20)
 			for k := range waiting {
-				waiting[k] = servers[k%3].ask(put(fmt.Sprint(i, k), "x"))
+				waiting[k] = servers[k%3].submit(put(fmt.Sprint(i, k), "x"))
 				if k == 10 {
 					servers[i%3].teach(func(to *view.Teaching) { to.Slow = slow })
 				}
 			}
 			for k, replies := range waiting {
-				if r := w.answered(replies); r.err != nil {
+				if r := w.awaitReply(replies); r.err != nil {
 					t.Errorf("command %d at pace %d: %+v", k, slow, r.err)
 				}
 			}
@@ -222,7 +222,7 @@ func TestInvalidLessonSettingsAreRefused(t *testing.T) {
 		t.Error("a partition with more servers than a cluster may have is accepted")
 	}
 	virtualWorld(t, func(t *testing.T, w *world) {
-		s := w.bootstrap()
+		s := w.startFirst()
 		w.awaitLeader(s)
 		good := s.Teaching()
 		for says, change := range map[string]func(*view.Teaching){

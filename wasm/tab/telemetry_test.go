@@ -38,8 +38,8 @@ func (tl *telemetrySource) change(f func(*digest)) {
 	tl.changed()
 }
 
-// look returns the digests that were sent since the last reset, and how often own was called.
-func (tl *telemetrySource) look() ([]sentDigest, int) {
+// sentDigests returns the digests that were sent since the last reset, and how often own was called.
+func (tl *telemetrySource) sentDigests() ([]sentDigest, int) {
 	tl.lock.Lock()
 	defer tl.lock.Unlock()
 	return slices.Clone(tl.sent), tl.asked
@@ -102,7 +102,7 @@ func TestLargeRoomUpdatesLearnersLessOften(t *testing.T) {
 			tl.run(10 * time.Millisecond)
 		}
 		tl.run(50 * gapPerPeer)
-		sent, _ := tl.look()
+		sent, _ := tl.sentDigests()
 		toAll := slices.DeleteFunc(slices.Clone(sent), func(s sentDigest) bool { return !s.toAll })
 		if len(sent) < 30 || len(toAll) > 6 || toAll[len(toAll)-1].d.LastIndex != 600 {
 			t.Errorf("voters got %d digests, and all others these: %+v", len(sent), toAll)
@@ -111,7 +111,7 @@ func TestLargeRoomUpdatesLearnersLessOften(t *testing.T) {
 			tl.reset()
 			tl.change(func(d *digest) { d.Lesson = &lesson{Version: version} })
 			tl.run(digestGap)
-			if sent, _ := tl.look(); len(sent) != 1 || !sent[0].toAll {
+			if sent, _ := tl.sentDigests(); len(sent) != 1 || !sent[0].toAll {
 				t.Errorf("after new settings it sent %+v", sent)
 			}
 		}
@@ -125,7 +125,7 @@ func TestTelemetryIdle(t *testing.T) {
 			tl.receivers = others
 			tl.lock.Unlock()
 			tl.run(time.Minute)
-			sent, _ := tl.look()
+			sent, _ := tl.sentDigests()
 			if n, most := len(sent), int(time.Minute/idle)+1; n < most-1 || n > most {
 				t.Fatalf("%d others: %d digests in an idle minute", others, n)
 			}
@@ -149,7 +149,7 @@ func TestTelemetryBusy(t *testing.T) {
 			})
 			tl.run(time.Millisecond)
 		}
-		sent, _ := tl.look()
+		sent, _ := tl.sentDigests()
 		if first := sent[0].at - start; first > digestAfter {
 			t.Errorf("the first change was sent after %v", first)
 		}
@@ -163,17 +163,17 @@ func TestTelemetryBusy(t *testing.T) {
 		}
 		// The last change is sent, too. Then nothing is sent for digestIdle.
 		tl.run(digestGap)
-		sent, _ = tl.look()
+		sent, _ = tl.sentDigests()
 		if s := sent[len(sent)-1]; s.d.LastIndex != 10_000 {
 			t.Errorf("in the end %+v", s)
 		}
 		tl.reset()
 		tl.run(digestIdle - digestGap - time.Millisecond)
-		if sent, _ := tl.look(); len(sent) != 0 {
+		if sent, _ := tl.sentDigests(); len(sent) != 0 {
 			t.Errorf("%d digests without a change", len(sent))
 		}
 		tl.run(digestGap)
-		if sent, _ := tl.look(); len(sent) != 1 {
+		if sent, _ := tl.sentDigests(); len(sent) != 1 {
 			t.Errorf("idle again: %+v", sent)
 		}
 	})
@@ -188,7 +188,7 @@ func TestTelemetryWithoutAChange(t *testing.T) {
 			tl.changed()
 			tl.run(time.Millisecond)
 		}
-		if sent, asked := tl.look(); len(sent) != 0 || asked > 5 {
+		if sent, asked := tl.sentDigests(); len(sent) != 0 || asked > 5 {
 			t.Errorf("%d sent, asked %d times", len(sent), asked)
 		}
 	})
@@ -206,7 +206,7 @@ func TestTelemetryAfterASleep(t *testing.T) {
 		tl.report()
 		tl.report()
 		tl.run(0)
-		if sent, _ := tl.look(); len(sent) != 1 {
+		if sent, _ := tl.sentDigests(); len(sent) != 1 {
 			t.Errorf("%d digests", len(sent))
 		}
 	})
@@ -218,7 +218,7 @@ func TestTelemetryClosed(t *testing.T) {
 		tl.changed()
 		tl.report()
 		tl.run(time.Minute)
-		if sent, _ := tl.look(); len(sent) != 0 {
+		if sent, _ := tl.sentDigests(); len(sent) != 0 {
 			t.Errorf("%+v", sent)
 		}
 	})

@@ -13,20 +13,20 @@ import (
 // While a version 2 page is connected, locks work and only Append has to wait.
 func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		creator, second := w.bootstrap(), w.join()
+		creator, second := w.startFirst(), w.join()
 		w.version = 2
 		old := w.join()
 		w.awaitVoters(creator, second, old)
-		second.must(owned("here", "yes"))
+		second.must(putEphemeral("here", "yes"))
 		if v := second.Map().Version(); v != 2 {
 			t.Errorf("an Update has upgraded the room to version %d", v)
 		}
 		action := kv.Command{Op: kv.Append, Key: "log", Value: "a"}
-		r := w.answered(second.ask(action))
+		r := w.awaitReply(second.submit(action))
 		if r.err == nil || r.err.Code != CodeOutdated || !strings.Contains(r.err.Message, view.Name(old.id)) {
 			t.Errorf("%+v", r)
 		}
-		old.must(owned("old", "yes"))
+		old.must(putEphemeral("old", "yes"))
 		old.Leave()
 		if n := second.must(action).Value; n == nil || *n != "1" {
 			t.Errorf("the first value that is appended has the number %v", n)

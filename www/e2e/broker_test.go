@@ -70,7 +70,7 @@ func TestSiteOnBroker(t *testing.T) {
 	c.waitAcked(first, second)
 
 	teacher, link := b.openClass(site)
-	mia := me(t, b.openAs(link))
+	mia := studentIdentity(t, b.openAs(link))
 	waitBoard(t, teacher, "the student", spreadTimeout, func(p []boardRow) bool {
 		return len(p) == 1 && p[0].Here &&
 			p[0].ID == mia.ID

@@ -128,7 +128,8 @@ func (o *operation) possible() bool {
 
 // inHistory converts the operation for package linearizability, in which a missing key has the value "".
 func (o *operation) inHistory() linear.Op {
-	h := linear.Op{Kind: linear.Put, Key: o.key, Call: o.call, Return: o.ret, Value: o.leaves().text, Err: linear.OK}
+	h := linear.Op{Kind: linear.Put, Key: o.key, Call: o.call, Return: o.ret, Value: o.contentAfter().text,
+		Err: linear.OK}
 	switch {
 	case o.verb == verbGet:
 		h.Kind, h.Got = linear.Get, o.result.text

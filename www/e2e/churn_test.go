@@ -59,7 +59,7 @@ func TestChurn(t *testing.T) {
 	l := f.load
 	f.finish(recoverTimeout)
 	f.monitor.check()
-	if err := stuck(f.monitor.all()); err != nil {
+	if err := checkNotStuckJoining(f.monitor.all()); err != nil {
 		t.Error(err)
 	}
 	t.Logf("%d tabs opened, %d closed, at most %d at once, %d at the end", opened+3, closed, largest, len(tabs))

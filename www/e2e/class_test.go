@@ -64,8 +64,8 @@ func waitBoard(t *testing.T, teacher *tab, what string, limit time.Duration,
 	return people
 }
 
-// me returns the id and the name of a student.
-func me(t *testing.T, student *tab) (p boardRow) {
+// studentIdentity returns the id and the name of a student.
+func studentIdentity(t *testing.T, student *tab) (p boardRow) {
 	t.Helper()
 	waitFor(t, "a student to be in the class", loadTimeout, func() error { return student.tryEval("classroom.me()", &p) })
 	return p
@@ -91,7 +91,7 @@ func TestClassHasTwoTests(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
 	student, projector := b.openAs(link), b.open(s.url+"class/projector/")
-	name := me(t, student).Name
+	name := studentIdentity(t, student).Name
 	student.eval(`((field) => { field.value = "0042"; field.dispatchEvent(new Event("input")); })(
 		document.querySelector("class-status label input"))`, nil)
 	teacher.front()
@@ -149,7 +149,7 @@ func TestClass(t *testing.T) {
 	waitFor(t, "the page for the code", loadTimeout, func() error {
 		return types.tryEval(fmt.Sprintf(`(() => { document.querySelector("input").value = %q; document.querySelector("form").requestSubmit(); })()`, strings.ToLower(letters)), nil)
 	})
-	first, second := me(t, scans), me(t, types)
+	first, second := studentIdentity(t, scans), studentIdentity(t, types)
 	waitBoard(t, teacher, "both students", spreadTimeout, func(p []boardRow) bool {
 		return len(p) == 2 && p[0].Here &&
 			p[1].Here && p[0].Lesson == 1
@@ -167,7 +167,7 @@ func TestClass(t *testing.T) {
 	types.reload()
 	scans.reload()
 	teacher.reload()
-	if again := me(t, types); again.ID != second.ID || again.Name != second.Name {
+	if again := studentIdentity(t, types); again.ID != second.ID || again.Name != second.Name {
 		t.Errorf("after a reload %+v is %+v", second, again)
 	}
 	waitBoard(t, teacher, "the class after reloads", loadTimeout, func(p []boardRow) bool {
@@ -271,7 +271,7 @@ func TestClassShowsMistake(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
 	student := b.openAs(strings.Replace(link, "/learn/", "/lab/", 1))
-	who := me(t, student)
+	who := studentIdentity(t, student)
 	waitFor(t, "the lab", loadTimeout, func() error { return student.tryEval("lab.files().length", nil) })
 	var rule string
 	if err := student.evalWithin(labBuildTimeout, `(async () => {
@@ -319,7 +319,7 @@ func TestClassOfThirty(t *testing.T) {
 		}
 	}
 	for _, one := range students {
-		one.id = me(t, one.tab).ID
+		one.id = studentIdentity(t, one.tab).ID
 	}
 	all := func(p []boardRow) bool { return len(p) == browsers*each }
 	waitBoard(t, teacher, "everybody", loadTimeout, all)

@@ -209,7 +209,7 @@ func TestClosingLeaderHandsOver(t *testing.T) {
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
-	undisturbed(t, func() error {
+	retryIfDisturbed(t, func() error {
 		leader := r.waitCluster(3, tabs...)
 		left := except(tabs, leader)
 		for _, tb := range left {

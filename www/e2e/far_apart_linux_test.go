@@ -77,7 +77,7 @@ const tcpOnly = "rule add priority 100 ipproto udp blackhole"
 func TestFarMembers(t *testing.T) {
 	tier.Browser(t)
 	world := newInternet(t, 4)
-	world.keepApart(true)
+	world.restrictToFirstHost(true)
 	world.set(roundTrip(20*time.Millisecond), world.hosts[1:]...)
 	site := siteAt(t, world.hosts[0])
 	b := startBrowser(t, browserOptions{run: world.hosts[1].run})
@@ -168,7 +168,7 @@ func TestFarJoin(t *testing.T) {
 		{"only the site can be reached, over TCP", first, site, true, tcpOnly},
 	} {
 		t.Run(networks.name, func(t *testing.T) {
-			world.keepApart(networks.apart)
+			world.restrictToFirstHost(networks.apart)
 			for _, c := range world.hosts[1:] {
 				c.ip(t, networks.steps)
 			}

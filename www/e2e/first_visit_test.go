@@ -23,7 +23,7 @@ new MutationObserver(() => {
 // normal run then logs no console errors or warnings, and does not violate the content security policy.
 func TestNewTabShowsNoAlarm(t *testing.T) {
 	tier.Browser(t)
-	undisturbed(t, func() error { return alarmsOfNewTabs(t) })
+	retryIfDisturbed(t, func() error { return alarmsOfNewTabs(t) })
 }
 
 // alarmsOfNewTabs returns the transient alarms and warnings of a normal run. Errors on the console fail the test.

@@ -15,15 +15,15 @@ import (
 const (
 	// hiddenLong is how long two of three tabs are hidden in the long form.
 	hiddenLong = 10 * time.Minute
-	// beatLimit is the shortest election timeout. The p99 interval between a leader's messages must be below it.
-	beatLimit = 600 * time.Millisecond
+	// maxHeartbeatGap is the shortest election timeout. The p99 interval between a leader's messages must be below it.
+	maxHeartbeatGap = 600 * time.Millisecond
 	// Throughput is measured rateTurns times for rateSeconds each, with rateOutstanding commands in flight.
 	rateTurns       = 3
 	rateSeconds     = 3
 	rateOutstanding = 16
-	// rateShare is the minimum throughput of a hidden tab, as a fraction of a visible tab's. A throttled tab would
-	// reach 1%.
-	rateShare = 0.3
+	// minHiddenThroughput is the minimum throughput of a hidden tab, as a fraction of a visible tab's. A throttled tab
+	// would reach 1%.
+	minHiddenThroughput = 0.3
 )
 
 // intensiveAfter is the time after which Chromium runs the timers of hidden tabs only once a
@@ -81,9 +81,9 @@ func (w windowed[T]) rate(tb T) float64 {
 	return times.PerSecond
 }
 
-// watchBeats is JavaScript that records the milliseconds between the leader's messages, and counts how often a timer
-// fires.
-const watchBeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.beats = [], window.lastBeat = 0, ((leader) => tabraft.on("message", (m) => {
+// watchHeartbeats is JavaScript that records the milliseconds between the leader's messages, and counts how often a
+// timer fires.
+const watchHeartbeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.beats = [], window.lastBeat = 0, ((leader) => tabraft.on("message", (m) => {
 	if (m.dir !== "received" || m.peer !== leader) return;
 	const now = performance.now();
 	if (lastBeat) beats.push(now - lastBeat);
@@ -100,7 +100,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 	w.show(shown, tabs)
 	for _, tb := range tabs {
 		tb.eval(watchChanges, nil)
-		tb.eval(watchBeats, nil)
+		tb.eval(watchHeartbeats, nil)
 	}
 	was := leader.state()
 	time.Sleep(d) // no calls meanwhile, because every call wakes the tabs
@@ -130,7 +130,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 		}
 		t.Logf("%s follower: %d messages of the hidden leader, %s, %s and %s apart (p50, p99, max)", visibility(tb), len(beats),
 			millis(median(beats)), millis(share(beats, .99)), millis(slices.Max(beats)))
-		if p99 := share(beats, .99); d == hiddenLong && p99 >= float64(beatLimit.Milliseconds()) {
+		if p99 := share(beats, .99); d == hiddenLong && p99 >= float64(maxHeartbeatGap.Milliseconds()) {
 			t.Errorf("99 of 100 messages of the leader come within %s", millis(p99))
 		}
 	}
@@ -138,7 +138,7 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 		t.Errorf("in the end %v", err)
 	}
 	for _, tb := range tabs {
-		w.wantPrompt(tb)
+		w.wantNoTimerDelay(tb)
 	}
 	w.waitAcked(tabs...)
 	return shown, leader, tabs
@@ -164,7 +164,7 @@ func longHidden[T browserTab[T]](t *testing.T, w windowed[T]) {
 	}
 	ratio := median(hidden) / median(visible)
 	t.Logf("commits a second of the leader's tab, %d outstanding: hidden %.0f, visible %.0f; hidden to visible %.2f", rateOutstanding, hidden, visible, ratio)
-	if ratio < rateShare {
+	if ratio < minHiddenThroughput {
 		t.Errorf("a hidden tab commits %.2f of what a visible one does", ratio)
 	}
 }

@@ -15,9 +15,9 @@ const hiddenFor = 15 * time.Second
 // browsers round the timers of hidden pages.
 const hiddenCommandTimeout = 500 * time.Millisecond
 
-// wantPrompt fails the test if a tab's commands wait for a timer of a hidden page. One slow command
+// wantNoTimerDelay fails the test if a tab's commands wait for a timer of a hidden page. One slow command
 // may be the machine's fault, but such a timer would delay every command after the first.
-func (c *cluster[T]) wantPrompt(tb T) {
+func (c *cluster[T]) wantNoTimerDelay(tb T) {
 	c.t.Helper()
 	fastest := time.Hour
 	for i := range 4 {

@@ -93,8 +93,8 @@ func (o *operation) writes() bool { return o.verb != verbGet }
 // updates reports whether the operation replaces the value that it has read.
 func (o *operation) updates() bool { return o.verb == verbUpdate || o.verb == verbLocked }
 
-// leaves returns the key's content after the operation has taken effect.
-func (o *operation) leaves() content {
+// contentAfter returns the key's content after the operation has taken effect.
+func (o *operation) contentAfter() content {
 	if o.verb == verbDelete {
 		return none
 	}

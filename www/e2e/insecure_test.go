@@ -131,7 +131,7 @@ func TestPlainHTTPStoppedTab(t *testing.T) {
 		t.Errorf("the heir was server %s and is %s since the other tab woke", id, got)
 	}
 	l.finish(moveTimeout, now...)
-	if err := oneLeader(w.all()); err != nil {
+	if err := oneLeaderPerTerm(w.all()); err != nil {
 		t.Error(err)
 	}
 }

@@ -21,8 +21,8 @@ const (
 	onPlain  = "tabraft.example"         // Go requires a .git suffix on this one
 )
 
-// typed returns the distinct installation lines that begin with a command, with HOST filled in.
-func typed(t *testing.T, command string) []string {
+// documentedCommands returns the distinct installation lines that begin with a command, with HOST filled in.
+func documentedCommands(t *testing.T, command string) []string {
 	t.Helper()
 	var lines []string
 	seen := map[string]bool{}
@@ -123,7 +123,7 @@ func TestLinesForGoPrograms(t *testing.T) {
 	tier.Browser(t)
 	host(t)
 	useOwnGo(t)
-	for _, line := range typed(t, "go mod edit") {
+	for _, line := range documentedCommands(t, "go mod edit") {
 		runGoProgram(t, line, "tabraft")
 	}
 }
@@ -165,7 +165,7 @@ func installInProject(t *testing.T, lines ...string) {
 
 // installs reports whether a documented npm command installs a release or the latest commit.
 func installs(t *testing.T) (release, newest []string) {
-	for _, line := range typed(t, "npm install") {
+	for _, line := range documentedCommands(t, "npm install") {
 		switch {
 		case strings.HasSuffix(line, ".tgz"): // covered by TestPackageInVite
 		case strings.Contains(line, "#v"):

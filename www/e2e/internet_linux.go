@@ -42,7 +42,7 @@ type computer struct {
 	address string
 	pid     int // the process that holds the namespace
 	wire    *os.File
-	to      []chan flight // indexed by the receiving host
+	to      []chan packet // indexed by the receiving host
 	line    line
 }
 
@@ -53,8 +53,8 @@ type line struct {
 	loss   float64       // the fraction of packets that are dropped
 }
 
-// flight is a packet in transit.
-type flight struct {
+// packet is a packet in transit.
+type packet struct {
 	arrives time.Time
 	packet  []byte
 }
@@ -85,9 +85,9 @@ func newComputer(t testing.TB, number byte, hosts int) *computer {
 	must.Succeed(t, err)
 	t.Cleanup(holder.kill)
 	h := &computer{address: fmt.Sprint(internetPrefix, number), pid: holder.cmd.Process.Pid,
-		to: make([]chan flight, hosts)}
+		to: make([]chan packet, hosts)}
 	for i := range h.to {
-		h.to[i] = make(chan flight, internetQueue)
+		h.to[i] = make(chan packet, internetQueue)
 	}
 	waitFor(t, "a host's network", farTimeout, func() error {
 		here, _ := os.Readlink("/proc/self/ns/net")
@@ -161,9 +161,9 @@ func (world *internet) send(from *computer) {
 			continue
 		}
 		if i := int(b[19]) - 1; i >= 0 && i < len(world.hosts) {
-			if delay, lost := world.fate(from, world.hosts[i]); !lost {
+			if delay, lost := world.delayAndLoss(from, world.hosts[i]); !lost {
 				select {
-				case from.to[i] <- flight{time.Now().Add(delay), append([]byte(nil), b[:n]...)}:
+				case from.to[i] <- packet{time.Now().Add(delay), append([]byte(nil), b[:n]...)}:
 				default:
 				}
 			}
@@ -171,8 +171,8 @@ func (world *internet) send(from *computer) {
 	}
 }
 
-// fate chooses a packet's delay, and whether it is dropped.
-func (world *internet) fate(from, to *computer) (delay time.Duration, lost bool) {
+// delayAndLoss chooses a packet's delay, and whether it is dropped.
+func (world *internet) delayAndLoss(from, to *computer) (delay time.Duration, lost bool) {
 	world.mu.Lock()
 	defer world.mu.Unlock()
 	lost = world.apart && from != world.hosts[0] && to != world.hosts[0]
@@ -184,7 +184,7 @@ func (world *internet) fate(from, to *computer) (delay time.Duration, lost bool)
 }
 
 // receive delivers one host's packets to h, in order.
-func (h *computer) receive(flights <-chan flight) {
+func (h *computer) receive(flights <-chan packet) {
 	for f := range flights {
 		time.Sleep(time.Until(f.arrives))
 		if _, err := h.wire.Write(f.packet); errors.Is(err, os.ErrClosed) {
@@ -202,8 +202,8 @@ func (world *internet) set(l line, hosts ...*computer) {
 	}
 }
 
-// keepApart blocks all traffic except to and from the first host.
-func (world *internet) keepApart(apart bool) {
+// restrictToFirstHost blocks all traffic except to and from the first host.
+func (world *internet) restrictToFirstHost(apart bool) {
 	world.mu.Lock()
 	defer world.mu.Unlock()
 	world.apart = apart

@@ -30,7 +30,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	site := staticFiles(t)
 	b := startBrowser(t, browserOptions{})
 	origin, _, _ := strings.Cut(site, "/class/")
-	b.quota(origin, 4*little) // replaced data counts against the quota for a while
+	b.quota(origin, 4*smallQuota) // replaced data counts against the quota for a while
 	tb := b.openLab(site)
 	tb.eval(`(() => {
 		const state = document.querySelector(".build");

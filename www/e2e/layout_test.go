@@ -33,15 +33,15 @@ var views = []view{
 	{"hall", 1920, 1080, "light", true},
 }
 
-// viewed is a tab of any browser whose viewport can be resized.
-type viewed interface {
+// resizableTab is a tab of any browser whose viewport can be resized.
+type resizableTab interface {
 	anyTab
 	view(width, height int64, scheme string)
 	screenshot() ([]byte, error)
 }
 
 // wantReadable fails the test if any part of a page is hard to read or to click in any of the views.
-func wantReadable(t *testing.T, tb viewed, state string) {
+func wantReadable(t *testing.T, tb resizableTab, state string) {
 	t.Helper()
 	for _, v := range views {
 		tb.view(v.width, v.height, v.scheme)
@@ -164,7 +164,7 @@ const advancedProgress = `(() => {
 
 // wantInside fails the test if an element overflows the page, or is hard to read or to click. If TABRAFT_LOOK is set,
 // it saves a screenshot.
-func wantInside(t *testing.T, tb viewed, what string, v view) {
+func wantInside(t *testing.T, tb resizableTab, what string, v view) {
 	t.Helper()
 	var over struct {
 		Width int64    `json:"width"`

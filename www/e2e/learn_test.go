@@ -24,8 +24,8 @@ func stageHas(t *testing.T, tb anyTab, what, condition string) {
 	})()`, condition))
 }
 
-// moment returns the simulator's whole state.
-func (tb *tab) moment() string {
+// stageState returns the simulator's whole state.
+func (tb *tab) stageState() string {
 	var state string
 	tb.eval(`JSON.stringify(stage.state())`, &state)
 	return state
@@ -83,13 +83,13 @@ func TestLearnPage(t *testing.T) {
 		tb.press(" ")
 		stageHas(t, tb, "a pause", `!stage.playing`)
 		tb.eval(`stage.step(-1)`, nil) // moves from between two events to an event
-		now := tb.moment()
+		now := tb.stageState()
 		tb.eval(`stage.step(-12)`, nil)
-		if tb.moment() == now {
+		if tb.stageState() == now {
 			t.Fatal("12 steps back change nothing")
 		}
 		tb.eval(`stage.step(12)`, nil)
-		if again := tb.moment(); again != now {
+		if again := tb.stageState(); again != now {
 			t.Errorf("it was\n%s\nand is\n%s", now, again)
 		}
 	})
@@ -99,7 +99,7 @@ func TestLearnPage(t *testing.T) {
 		tb.eval(`stage.link()`, &link)
 		friend := b.open(s.url + "learn/" + link)
 		waitText(t, friend, ".which", "Lesson 1", spreadTimeout) // this text appears when the whole link is loaded
-		if is, was := friend.moment(), tb.moment(); is != was {
+		if is, was := friend.stageState(), tb.stageState(); is != was {
 			t.Errorf("the friend sees\n%s\ninstead of\n%s", is, was)
 		}
 	})
@@ -174,10 +174,10 @@ func TestLearnPage(t *testing.T) {
 	})
 	t.Run("a story goes on where it was when its tab was discarded", func(t *testing.T) {
 		tb.eval("stage.pause(), stage.run(`cut 2\nplay 100ms`).then(() => stage.step(-3))", nil)
-		was := tb.moment()
+		was := tb.stageState()
 		tb = tb.discard(`"tabraft/story" in sessionStorage`)
 		waitText(t, tb, ".which", "Lesson 13", spreadTimeout)
-		if is := tb.moment(); is != was {
+		if is := tb.stageState(); is != was {
 			t.Errorf("it was\n%s\nand is\n%s", was, is)
 		}
 	})

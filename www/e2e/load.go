@@ -164,12 +164,12 @@ func (l *load) do(ctx context.Context, tb user, o operation, k *loadKey) bool {
 		l.history.end(op, unknown, Result{}, whyLost(ctx, err))
 		return false
 	}
-	how, seen := l.told(op, a)
+	how, seen := l.recordReply(op, a)
 	if how == answered || how == mismatched {
 		l.mu.Lock()
 		k.last = contentOf(seen.Value)
 		if how == answered && o.writes() {
-			k.last = o.leaves()
+			k.last = o.contentAfter()
 		}
 		l.mu.Unlock()
 		return true
@@ -177,8 +177,8 @@ func (l *load) do(ctx context.Context, tb user, o operation, k *loadKey) bool {
 	return false
 }
 
-// told records an operation's reply.
-func (l *load) told(op *operation, a answer) (outcome, Result) {
+// recordReply records an operation's reply.
+func (l *load) recordReply(op *operation, a answer) (outcome, Result) {
 	how, seen, why := a.outcome()
 	l.history.end(op, how, seen, why)
 	return how, seen
@@ -206,7 +206,7 @@ func (l *load) ask(tb *tab, key string) (wait func(limit time.Duration) string) 
 		if f := a.Failure; f != nil && (f.Code == "" || f.Message == "") {
 			l.t.Errorf("%v: put %s failed without a reason: %+v", tb, key, *f)
 		}
-		how, _ := l.told(op, a)
+		how, _ := l.recordReply(op, a)
 		return strings.TrimSuffix(string(how)+" "+op.why, " ")
 	}
 }
@@ -334,7 +334,7 @@ func sameMaps[T tabLike](t testing.TB, limit time.Duration, tabs []T) (final map
 			}
 			if i == 0 {
 				final = now
-			} else if difference := different(final, now); difference != "" {
+			} else if difference := describeDifference(final, now); difference != "" {
 				return fmt.Errorf("the maps of %v and %v differ: %s", tabs[0], tb, difference)
 			}
 		}
@@ -343,8 +343,8 @@ func sameMaps[T tabLike](t testing.TB, limit time.Duration, tabs []T) (final map
 	return final
 }
 
-// different describes a key whose contents differ in two maps.
-func different(a, b map[string]string) string {
+// describeDifference describes a key whose contents differ in two maps.
+func describeDifference(a, b map[string]string) string {
 	for _, m := range []map[string]string{a, b} {
 		for key := range m {
 			va, oka := a[key]

@@ -63,10 +63,10 @@ type statusReport struct {
 
 // A monitor collects the pages' reports.
 type monitor struct {
-	t    testing.TB
-	mu   sync.Mutex
-	said []statusReport // in the order of arrival
-	bad  error          // the error for a malformed report
+	t       testing.TB
+	mu      sync.Mutex
+	reports []statusReport // in the order of arrival
+	bad     error          // the error for a malformed report
 }
 
 func newMonitor(t testing.TB) *monitor { return &monitor{t: t} }
@@ -76,7 +76,7 @@ func (w *monitor) follow(tb *tab) {
 	w.t.Helper()
 	err := chromedp.Listen(tb.ctx, func(event any) {
 		if told, ok := event.(*runtime.EventBindingCalled); ok && told.Name == "e2eTell" {
-			w.hear(told.Payload)
+			w.record(told.Payload)
 		}
 	})
 	if err != nil {
@@ -87,7 +87,7 @@ func (w *monitor) follow(tb *tab) {
 	tb.eval(monitorScript, nil)
 }
 
-func (w *monitor) hear(payload string) {
+func (w *monitor) record(payload string) {
 	var s statusReport
 	err := json.Unmarshal([]byte(payload), &s)
 	w.mu.Lock()
@@ -96,13 +96,13 @@ func (w *monitor) hear(payload string) {
 		w.bad = err
 		return
 	}
-	w.said = append(w.said, s)
+	w.reports = append(w.reports, s)
 }
 
 func (w *monitor) all() []statusReport {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.said)
+	return slices.Clone(w.reports)
 }
 
 // check fails the test if two servers led in one term, one server ran in two pages at once, or a server's term
@@ -113,7 +113,7 @@ func (w *monitor) check() {
 	if w.bad != nil {
 		w.t.Errorf("a page said what cannot be read: %v", w.bad)
 	}
-	for _, err := range []error{oneLeader(said), oneIncarnationEach(said), termsNeverDecrease(said)} {
+	for _, err := range []error{oneLeaderPerTerm(said), oneIncarnationEach(said), termsNeverDecrease(said)} {
 		if err != nil {
 			w.t.Error(err)
 		}
@@ -129,8 +129,8 @@ func (w *monitor) check() {
 	w.t.Logf("%d servers, %d leaderships, %d testimonies", len(ids), len(leaders), len(said))
 }
 
-// turns returns, as log lines, the reports that differ from their page's previous one.
-func (w *monitor) turns() (lines []soakLogLine) {
+// changeLog returns, as log lines, the reports that differ from their page's previous one.
+func (w *monitor) changeLog() (lines []soakLogLine) {
 	last := map[string]string{} // by page
 	for _, s := range w.all() {
 		what := fmt.Sprintf("server %.4s, %d members: %s in term %d", s.ID, len(s.Members), s.Role, s.Term)
@@ -145,8 +145,8 @@ func (w *monitor) turns() (lines []soakLogLine) {
 	return lines
 }
 
-// oneLeader returns an error if two servers of a cluster led in the same term.
-func oneLeader(said []statusReport) error {
+// oneLeaderPerTerm returns an error if two servers of a cluster led in the same term.
+func oneLeaderPerTerm(said []statusReport) error {
 	type office struct {
 		cluster string
 		term    uint64
@@ -227,9 +227,9 @@ func termsNeverDecrease(said []statusReport) error {
 	return nil
 }
 
-// stuck returns an error if a server was joining for longer than joiningLimit while there was a
+// checkNotStuckJoining returns an error if a server was joining for longer than joiningLimit while there was a
 // leader.
-func stuck(said []statusReport) error {
+func checkNotStuckJoining(said []statusReport) error {
 	if id, d := joins(said); d > joiningLimit {
 		return fmt.Errorf("server %s was joining for %v, and there was a leader", id, d)
 	}

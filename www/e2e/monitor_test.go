@@ -31,18 +31,18 @@ func TestMonitorRules(t *testing.T) {
 		said []statusReport
 		want string
 	}{
-		{"one leader", oneLeader, []statusReport{at(1, "p", "a", "leader", 1), led(at(2, "q", "b", "follower", 1), "a"), at(3, "q", "b", "leader", 2)}, ""},
-		{"two leaders", oneLeader, []statusReport{at(1, "p", "a", "leader", 1), at(2, "q", "b", "leader", 1)}, "two leaders"},
-		{"two leaders followed", oneLeader, []statusReport{led(at(1, "p", "a", "follower", 1), "x"), led(at(2, "q", "b", "follower", 1), "y")}, "two leaders"},
+		{"one leader", oneLeaderPerTerm, []statusReport{at(1, "p", "a", "leader", 1), led(at(2, "q", "b", "follower", 1), "a"), at(3, "q", "b", "leader", 2)}, ""},
+		{"two leaders", oneLeaderPerTerm, []statusReport{at(1, "p", "a", "leader", 1), at(2, "q", "b", "leader", 1)}, "two leaders"},
+		{"two leaders followed", oneLeaderPerTerm, []statusReport{led(at(1, "p", "a", "follower", 1), "x"), led(at(2, "q", "b", "follower", 1), "y")}, "two leaders"},
 		{"one identity after the other", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "p", "a", "follower", 1), at(501, "q", "a", "follower", 1), at(900, "q", "a", "follower", 1)}, ""},
 		{"one identity twice", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1), at(1500, "q", "a", "follower", 1)}, "ran twice"},
 		{"one identity inside the other", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(500, "q", "a", "follower", 1), at(600, "q", "a", "follower", 1), at(1000, "p", "a", "follower", 1)}, "ran twice"},
 		{"stopped meanwhile", oneIncarnationEach, []statusReport{at(0, "p", "a", "follower", 1), at(400, "p", "a", "stopped", 1), at(500, "q", "a", "follower", 1), at(900, "q", "a", "stopped", 1), at(1000, "p", "a", "follower", 1), at(2000, "p", "a", "follower", 1)}, ""},
 		{"terms rise", termsNeverDecrease, []statusReport{at(0, "p", "a", "follower", 1), at(1, "q", "a", "follower", 2)}, ""},
 		{"a term forgotten", termsNeverDecrease, []statusReport{at(0, "p", "a", "follower", 2), at(1, "q", "a", "follower", 1)}, "was in term 2"},
-		{"stuck", stuck, joins, "was joining"},
-		{"no leader to admit it", stuck, joinsUnled, ""},
-		{"asleep while it joins", stuck, joinsAsleep, ""},
+		{"stuck", checkNotStuckJoining, joins, "was joining"},
+		{"no leader to admit it", checkNotStuckJoining, joinsUnled, ""},
+		{"asleep while it joins", checkNotStuckJoining, joinsAsleep, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := c.rule(c.said)

@@ -44,8 +44,8 @@ func needFarEnd(t testing.TB) {
 	}
 }
 
-// farAway returns the program and arguments that run a program at the far end.
-func farAway(program string, args ...string) (string, []string) {
+// atFarEnd returns the program and arguments that run a program at the far end.
+func atFarEnd(program string, args ...string) (string, []string) {
 	return "nsenter", append([]string{"--net=/proc/" + strconv.Itoa(farEnd.Pid) + "/ns/net", program}, args...)
 }
 
@@ -66,7 +66,7 @@ func mustTC(t testing.TB, arguments string) {
 // mustFarIP changes the network at the far end.
 func mustFarIP(t testing.TB, arguments string) {
 	t.Helper()
-	name, args := farAway("ip", strings.Fields(arguments)...)
+	name, args := atFarEnd("ip", strings.Fields(arguments)...)
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
 		t.Fatalf("ip %s at the far end: %v: %s", arguments, err, strings.TrimSpace(string(out)))
 	}

@@ -112,10 +112,10 @@ func TestRelease(t *testing.T) {
 		}
 	})
 	t.Run("go get and go install", func(t *testing.T) {
-		for _, line := range typed(t, "go get") {
+		for _, line := range documentedCommands(t, "go get") {
 			runGoProgram(t, line, onGitHub+"/tabraft")
 		}
-		for _, line := range typed(t, "go install") {
+		for _, line := range documentedCommands(t, "go install") {
 			output(t, files, "sh", "-c", line)
 		}
 		if said := output(t, files, program, "version"); !strings.HasPrefix(said, "tabraft v1.0.0 ") {
@@ -135,7 +135,7 @@ func TestRelease(t *testing.T) {
 			}
 		}
 		useManager(t, "pnpm")
-		for _, line := range typed(t, "pnpm add") {
+		for _, line := range documentedCommands(t, "pnpm add") {
 			installInProject(t, line)
 		}
 	})

@@ -58,7 +58,7 @@ func TestScreenshot(t *testing.T) {
 		teacher, link := b.openClass(startServerAt(t, "").url)
 		for i := range 4 {
 			student := b.openAs(link)
-			me(t, student)
+			studentIdentity(t, student)
 			waitTrue(t, student, "the lesson", loadTimeout, "stage.goals().length > 0")
 			if i > 0 {
 				student.eval(firstLesson, nil)

@@ -20,13 +20,13 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// making serializes runs of make site, because they share a cache.
-var making sync.Mutex
+// siteBuildLock serializes runs of make site, because they share a cache.
+var siteBuildLock sync.Mutex
 
 // makeSite builds the static site in a folder, and adds the example todo.html and an empty page, own.html.
 func makeSite(folder, signal string) error {
-	making.Lock()
-	defer making.Unlock()
+	siteBuildLock.Lock()
+	defer siteBuildLock.Unlock()
 	if made, err := exec.Command("make", "-C", "../..", "site", "DIR="+folder, "SIGNAL="+signal, "PACK=-fast").CombinedOutput(); err != nil {
 		return fmt.Errorf("make site: %w\n%s", err, made)
 	}

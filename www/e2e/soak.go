@@ -22,12 +22,12 @@ const (
 	// lostTimeout is how long a cluster may have no leader after the last fault. Then heal opens more
 	// tabs.
 	lostTimeout = 20 * time.Second
-	// fewTabs and manyTabs bound the number of tabs.
-	fewTabs, manyTabs = 3, 7
+	// minTabs and manyTabs bound the number of tabs.
+	minTabs, maxTabs = 3, 7
 	// rareBag sets how often rare faults are included: in one of rareBag bags.
 	rareBag = 3
-	// reckless is the percentage of faults that may cost the cluster its majority.
-	reckless = 10
+	// riskyFaultPercent is the percentage of faults that may cost the cluster its majority.
+	riskyFaultPercent = 10
 )
 
 // A soak is a fleet under random faults. Only the test's goroutine changes it. pending holds the repairs of faults that
@@ -121,8 +121,8 @@ func (s *soak) note(format string, args ...any) {
 	s.journal = append(s.journal, soakLogLine{time.Now(), fmt.Sprintf(format, args...)})
 }
 
-// later adds a repair that is due after d.
-func (s *soak) later(d time.Duration, what string, do func()) {
+// scheduleRepair adds a repair that is due after d.
+func (s *soak) scheduleRepair(d time.Duration, what string, do func()) {
 	r := repair{time.Now().Add(d), what, do}
 	i, _ := slices.BinarySearchFunc(s.pending, r, func(a, b repair) int { return a.at.Compare(b.at) })
 	s.pending = slices.Insert(s.pending, i, r)
@@ -136,11 +136,11 @@ func (s *soak) repair() {
 	r.do()
 }
 
-// lasting marks a tab as having an active fault, and calls end after a random time, unless the tab is closed or killed
-// first.
-func (s *soak) lasting(tb *tab, most time.Duration, what string, end func()) {
+// startLastingFault marks a tab as having an active fault, and calls end after a random time, unless the tab is closed
+// or killed first.
+func (s *soak) startLastingFault(tb *tab, most time.Duration, what string, end func()) {
 	s.busy[tb] = true
-	s.later(most/10+s.upTo(most), fmt.Sprintf("%s of browser %d: %s", tb, tb.browser.number, what), func() {
+	s.scheduleRepair(most/10+s.upTo(most), fmt.Sprintf("%s of browser %d: %s", tb, tb.browser.number, what), func() {
 		delete(s.busy, tb)
 		if slices.Contains(s.live(), tb) {
 			end()
@@ -183,7 +183,7 @@ func (s *soak) alone(tb *tab) bool {
 // mayLose reports whether the cluster would keep its majority after losing n more servers. It also returns true at
 // random, with a probability of reckless percent.
 func (s *soak) mayLose(n int) bool {
-	if s.random.IntN(100) < reckless {
+	if s.random.IntN(100) < riskyFaultPercent {
 		return true
 	}
 	healthy := s.healthy()
@@ -213,7 +213,7 @@ func (s *soak) heal() {
 	for len(s.pending) > 0 {
 		s.repair()
 	}
-	for len(s.live()) < fewTabs {
+	for len(s.live()) < minTabs {
 		s.openIn(s.browsers[0])
 	}
 	lost := time.Now()
@@ -239,9 +239,9 @@ func (s *soak) heal() {
 	s.note("the cluster is whole, of %d", len(s.live()))
 }
 
-// written returns the soak log between two times, including the changes that pages reported.
-func (s *soak) written(from, until time.Time) string {
-	lines := append(slices.Clone(s.journal), s.monitor.turns()...)
+// logBetween returns the soak log between two times, including the changes that pages reported.
+func (s *soak) logBetween(from, until time.Time) string {
+	lines := append(slices.Clone(s.journal), s.monitor.changeLog()...)
 	slices.SortStableFunc(lines, func(a, b soakLogLine) int { return a.at.Compare(b.at) })
 	var out strings.Builder
 	for _, line := range lines {
@@ -269,6 +269,6 @@ func (s *soak) report(history *history) string {
 	a := measure(operations)
 	from := history.began.Add(a.from)
 	fmt.Fprintf(&out, "\nwhat happened in the longest outage, and in the second before:\n%s",
-		s.written(from.Add(-time.Second), from.Add(a.longest)))
+		s.logBetween(from.Add(-time.Second), from.Add(a.longest)))
 	return out.String()
 }

@@ -14,9 +14,9 @@ import (
 const (
 	// These are approximate maximum durations: longSleep for a suspended tab, longCut for a cut or slow link, and
 	// longAway for a closed tab or a killed server.
-	longSleep = 8 * time.Second
-	longCut   = 5 * time.Second
-	longAway  = 4 * time.Second
+	maxSuspension = 8 * time.Second
+	maxLinkFault  = 5 * time.Second
+	maxDowntime   = 4 * time.Second
 	// slowLink is the delay of a slow link. lossy is the fraction of messages that a lossy link drops.
 	slowLink = 200 * time.Millisecond
 	lossy    = 0.3
@@ -34,13 +34,13 @@ var faults = []fault{
 	}}},
 	{name: "browser killed", do: (*soak).faultKillBrowser},
 	{name: "all browsers killed", do: (*soak).faultKillAll, rare: true},
-	{name: "process stopped", tab: &tabFault{alone: true, away: true, lasts: longSleep,
+	{name: "process stopped", tab: &tabFault{alone: true, away: true, lasts: maxSuspension,
 		begin: func(_ *soak, tb *tab) { tb.signal(syscall.SIGSTOP) },
 		end:   func(_ *soak, tb *tab) { tb.signal(syscall.SIGCONT) }}},
-	{name: "page frozen", tab: &tabFault{away: true, lasts: longSleep,
+	{name: "page frozen", tab: &tabFault{away: true, lasts: maxSuspension,
 		begin: func(_ *soak, tb *tab) { tb.lifecycle(page.SetWebLifecycleStateStateFrozen) },
 		end:   func(_ *soak, tb *tab) { tb.lifecycle(page.SetWebLifecycleStateStateActive) }}},
-	{name: "server isolated", tab: &tabFault{away: true, lasts: longCut,
+	{name: "server isolated", tab: &tabFault{away: true, lasts: maxLinkFault,
 		begin: calls("tabraft.isolate(true)"), end: calls("tabraft.isolate(false)")}},
 	{name: "link cut", do: func(s *soak) bool { return s.faultLink("{block: true, way: %q}", "{block: false}") }},
 	{name: "link lossy", do: func(s *soak) bool {
@@ -50,7 +50,7 @@ var faults = []fault{
 		return s.faultLink(fmt.Sprintf("{delayMs: %d, way: %%q}", slowLink.Milliseconds()), "{delayMs: 0}")
 	}},
 	{name: "signaling killed", do: (*soak).faultSignaling},
-	{name: "crash() and restart()", tab: &tabFault{away: true, lasts: longAway,
+	{name: "crash() and restart()", tab: &tabFault{away: true, lasts: maxDowntime,
 		begin: calls("tabraft.crash()"), end: calls("tabraft.restart()")}},
 	// Transfers and snapshots may fail, for example without a leader. The test checks only their effect
 	// on other commands.
@@ -61,7 +61,7 @@ var faults = []fault{
 		}
 	}}},
 	{name: "snapshot taken", tab: &tabFault{begin: calls("tabraft.snapshot().catch(() => {}), true")}},
-	{name: "storage fails", tab: &tabFault{alone: true, away: true, lasts: longAway,
+	{name: "storage fails", tab: &tabFault{alone: true, away: true, lasts: maxDowntime,
 		begin: func(_ *soak, tb *tab) { tb.failSaves("AbortError") }, end: (*soak).reload}},
 	{name: "saves deleted", do: (*soak).faultDeleted, rare: true},
 	{name: "hostile peer attacks", do: (*soak).faultHostilePeer},
@@ -90,7 +90,7 @@ func (f *tabFault) cause(s *soak, name string) bool {
 	s.note("%s: %v of browser %d", name, tb, tb.browser.number)
 	f.begin(s, tb)
 	if f.lasts > 0 {
-		s.lasting(tb, f.lasts, name+" no more", func() { f.end(s, tb) })
+		s.startLastingFault(tb, f.lasts, name+" no more", func() { f.end(s, tb) })
 	}
 	return true
 }
@@ -141,7 +141,7 @@ func (s *soak) deleteSaves(b *browser) bool {
 	s.note("the data of browser %d is deleted, with %d tabs", b.number, len(tabs))
 	tabs[0].eval(deleteStored, nil)
 	for _, tb := range tabs {
-		s.lasting(tb, longAway, "it is reloaded", func() { s.reload(tb) })
+		s.startLastingFault(tb, maxDowntime, "it is reloaded", func() { s.reload(tb) })
 	}
 	return true
 }
@@ -159,12 +159,12 @@ func (s *soak) faultHostilePeer() bool {
 	s.note("a hostile peer attacks")
 	h := attack(s.t, state, hostileID, "forges", "4 GiB", "4 GiB in a frame", "answers for another", "replays",
 		"raises the term", "says it is removed")
-	s.later(longAway/2+s.upTo(longAway), "the hostile peer leaves", h.kill)
+	s.scheduleRepair(maxDowntime/2+s.upTo(maxDowntime), "the hostile peer leaves", h.kill)
 	return true
 }
 
 func (s *soak) faultOpen() bool {
-	if s.offline || len(s.live()) >= manyTabs {
+	if s.offline || len(s.live()) >= maxTabs {
 		return false
 	}
 	b := s.browsers[s.random.IntN(len(s.browsers))]
@@ -176,7 +176,7 @@ func (s *soak) faultOpen() bool {
 }
 
 func (s *soak) faultClose() bool {
-	if len(s.live()) <= fewTabs || !s.mayLose(1) {
+	if len(s.live()) <= minTabs || !s.mayLose(1) {
 		return false
 	}
 	tb := s.pick(nil)
@@ -190,7 +190,7 @@ func (s *soak) faultClose() bool {
 
 func (s *soak) faultDuplicate() bool {
 	tb := s.pick(nil)
-	if tb == nil || s.offline || len(s.live()) >= manyTabs {
+	if tb == nil || s.offline || len(s.live()) >= maxTabs {
 		return false
 	}
 	copied := tb.duplicate()
@@ -202,7 +202,7 @@ func (s *soak) faultDuplicate() bool {
 
 // openLater opens tabs in a browser after a while. It starts the browser if necessary.
 func (s *soak) openLater(b *browser, n int) {
-	s.later(s.upTo(longAway), fmt.Sprintf("%d tabs for browser %d", n, b.number), func() {
+	s.scheduleRepair(s.upTo(maxDowntime), fmt.Sprintf("%d tabs for browser %d", n, b.number), func() {
 		s.serve()
 		if !b.running() {
 			b.again()
@@ -268,7 +268,7 @@ func (s *soak) faultLink(fault, healed string) bool {
 	}
 	peer := peers[s.random.IntN(len(peers))]
 	fault = fmt.Sprintf(fault, []string{"both", "in", "out"}[s.random.IntN(3)])
-	lasts := longCut/10 + s.upTo(longCut)
+	lasts := maxLinkFault/10 + s.upTo(maxLinkFault)
 	s.note("the link of %v of browser %d to %s becomes %s for %v", tb, tb.browser.number, peer, fault,
 		lasts.Round(time.Millisecond))
 	// The page heals the link on a timer, because the tab may be suspended by then and unable to answer the test.
@@ -285,7 +285,7 @@ func (s *soak) faultSignaling() bool {
 	s.note("the server is killed")
 	s.server.kill()
 	s.offline = true
-	s.later(s.upTo(longAway), "the server starts", s.serve)
+	s.scheduleRepair(s.upTo(maxDowntime), "the server starts", s.serve)
 	return true
 }
 

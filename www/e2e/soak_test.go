@@ -37,7 +37,7 @@ func TestSoak(t *testing.T) {
 	s := newSoak(f, n)
 	t.Cleanup(func() {
 		if t.Failed() {
-			keep(t, "soak.txt", []byte(s.written(s.began, time.Now())))
+			keep(t, "soak.txt", []byte(s.logBetween(s.began, time.Now())))
 			t.Logf("to try again: make soak MINUTES=%.3g SEED=%d", d.Minutes(), n)
 		}
 	})

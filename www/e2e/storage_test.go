@@ -32,8 +32,8 @@ func waitInFlight(t testing.TB, tb anyTab) {
 	waitTrue(t, tb, "commands in flight", identityTimeout, "e2eAcked.length >= 50")
 }
 
-// little is a quota, in bytes, that a server reaches quickly.
-const little = 4 << 20
+// smallQuota is a quota, in bytes, that a server reaches quickly.
+const smallQuota = 4 << 20
 
 // A failure is a way in which storage fails.
 type failure struct {
@@ -45,7 +45,7 @@ type failure struct {
 // failures lists the storage failures that lose no data.
 var failures = []failure{
 	{name: "quota reached", cause: "full", words: "resumes automatically when there is space",
-		quota: little, fail: func(*tab) {}}, // the commands in flight fill the storage
+		quota: smallQuota, fail: func(*tab) {}}, // the commands in flight fill the storage
 	{name: "saves fail", cause: "other", words: "It acknowledged nothing that it had not stored",
 		fail: func(tb *tab) { tb.failSaves("AbortError") }},
 }

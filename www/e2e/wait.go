@@ -97,9 +97,9 @@ func contains(text, part string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(part))
 }
 
-// undisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's last
-// message. A real bug fails every attempt, so the gate allows several. The nightly tier allows one.
-func undisturbed(t *testing.T, attempt func() error) {
+// retryIfDisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's
+// last message. A real bug fails every attempt, so the gate allows several. The nightly tier allows one.
+func retryIfDisturbed(t *testing.T, attempt func() error) {
 	t.Helper()
 	attempts := 4
 	if tier.Enabled("nightly") {

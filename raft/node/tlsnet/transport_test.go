@@ -100,22 +100,25 @@ func (s *memoryNetwork) dial(ctx context.Context, address string) (net.Conn, err
 	}
 }
 
-// last is a state machine that keeps only the last command.
-type last struct{ command []byte }
+// lastCommandMachine is a state machine that keeps only the last command.
+type lastCommandMachine struct{ command []byte }
 
-func (l *last) Apply(_ uint64, command []byte) []byte {
+func (l *lastCommandMachine) Apply(_ uint64, command []byte) []byte {
 	l.command = append([]byte(nil), command...)
 	return l.command
 }
-func (l *last) Snapshot() []byte          { return l.command }
-func (l *last) Restore(data []byte) error { l.command = append([]byte(nil), data...); return nil }
+func (l *lastCommandMachine) Snapshot() []byte { return l.command }
+func (l *lastCommandMachine) Restore(data []byte) error {
+	l.command = append([]byte(nil), data...)
+	return nil
+}
 
 // run starts an initial member of a three-server cluster.
 func run(t *testing.T, id raft.ID, transport *Transport) *node.Node {
 	t.Helper()
 	storage := node.NewMemoryStorage(0)
 	storage.Put(raft.BootstrapCluster(1, 2, 3))
-	n, err := node.Start(node.Config{ID: id, Cluster: 7, Storage: storage, Transport: transport, Machine: &last{},
+	n, err := node.Start(node.Config{ID: id, Cluster: 7, Storage: storage, Transport: transport, Machine: &lastCommandMachine{},
 		Clock: node.NewSystemClock(), Rand: mrand.New(mrand.NewPCG(uint64(id), 0))})
 	must.Succeed(t, err)
 	transport.Attach(n)

@@ -11,12 +11,12 @@ import (
 	"tabraft/raft/node"
 )
 
-// echo is a state machine that answers each command with itself.
-type echo struct{}
+// echoMachine is a state machine that answers each command with itself.
+type echoMachine struct{}
 
-func (echo) Apply(_ uint64, command []byte) []byte { return command }
-func (echo) Snapshot() []byte                      { return nil }
-func (echo) Restore([]byte) error                  { return nil }
+func (echoMachine) Apply(_ uint64, command []byte) []byte { return command }
+func (echoMachine) Snapshot() []byte                      { return nil }
+func (echoMachine) Restore([]byte) error                  { return nil }
 
 // The server that bootstraps a cluster becomes its leader on the first start.
 func TestBootstrappedServerLeadsAtTheFirstStart(t *testing.T) {
@@ -31,7 +31,7 @@ func TestBootstrappedServerLeadsAtTheFirstStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		port := node.NewMemoryNetwork(time.Millisecond).Port(id)
-		n, err := node.Start(node.Config{ID: id, Cluster: l.Meta().Cluster, Storage: l, Transport: port, Machine: echo{},
+		n, err := node.Start(node.Config{ID: id, Cluster: l.Meta().Cluster, Storage: l, Transport: port, Machine: echoMachine{},
 			Clock: node.NewSystemClock(), Rand: rand.New(rand.NewPCG(1, 1))})
 		if err != nil {
 			t.Fatal(err)

@@ -5,26 +5,26 @@ import (
 	"testing"
 )
 
-// lossy is a File that, like Linux, marks dirty pages clean after a failed sync. Later reads still return them, but
-// later syncs do not write them.
-type lossy struct {
+// failedSyncFile is a File that, like Linux, marks dirty pages clean after a failed sync. Later reads still return
+// them, but later syncs do not write them.
+type failedSyncFile struct {
 	*memoryFile
 	fail bool
 	lost [][2]int // ranges that no later sync will write
 	from int      // the first byte written since the last sync
 }
 
-func (f *lossy) WriteAt(b []byte, at int64) (int, error) {
+func (f *failedSyncFile) WriteAt(b []byte, at int64) (int, error) {
 	f.from = min(f.from, int(at))
 	return f.memoryFile.WriteAt(b, at)
 }
 
-func (f *lossy) Truncate(size int64) error {
+func (f *failedSyncFile) Truncate(size int64) error {
 	f.lost = slices.DeleteFunc(f.lost, func(r [2]int) bool { return int64(r[0]) >= size })
 	return f.memoryFile.Truncate(size)
 }
 
-func (f *lossy) Sync() error {
+func (f *failedSyncFile) Sync() error {
 	from := f.from
 	f.from = 1 << 30
 	if f.fail {
@@ -42,8 +42,8 @@ func (f *lossy) Sync() error {
 // A failed save must not appear durable after a restart.
 func TestFailedSyncIsNotRead(t *testing.T) {
 	m := newMemory(nil)
-	a := &lossy{memoryFile: &m.a, from: 1 << 30}
-	files := NewFiles(a, &m.b, quiet)
+	a := &failedSyncFile{memoryFile: &m.a, from: 1 << 30}
+	files := NewFiles(a, &m.b, discardLogger)
 	l := open(t, files)
 	if err := saveNow(l, nthSave(1)); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestFailedSyncIsNotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	m.lose(0) // power failure
+	m.losePower(0) // power failure
 	again, err := Open(m.store())
 	if err != nil {
 		t.Fatalf("after a power failure: %v", err)

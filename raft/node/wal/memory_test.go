@@ -10,36 +10,36 @@ import (
 	"tabraft/raft"
 )
 
-// quiet drops all log messages.
-var quiet = slog.New(slog.DiscardHandler)
+// discardLogger drops all log messages.
+var discardLogger = slog.New(slog.DiscardHandler)
 
 var (
 	errFull  = errors.New("no space left on device")
 	errPower = errors.New("power lost")
 )
 
-// memory is a disk with the two files of a log. It can fill up, or lose power.
-type memory struct {
+// memoryDisk is a disk with the two files of a log. It can fill up, or lose power.
+type memoryDisk struct {
 	a, b  memoryFile
 	steps int // writes, syncs and truncations until power is lost; negative for never
 	room  int // free bytes; negative for no limit
 }
 
 type memoryFile struct {
-	disk    *memory
+	disk    *memoryDisk
 	name    string
 	now     []byte
 	durable []byte
 }
 
-func newMemory(log []byte) *memory {
-	m := &memory{steps: -1, room: -1}
+func newMemory(log []byte) *memoryDisk {
+	m := &memoryDisk{steps: -1, room: -1}
 	m.a = memoryFile{m, "log-a", slices.Clone(log), slices.Clone(log)}
 	m.b = memoryFile{disk: m, name: "log-b"}
 	return m
 }
 
-func (m *memory) step() error {
+func (m *memoryDisk) step() error {
 	if m.steps == 0 {
 		return errPower
 	}
@@ -49,8 +49,8 @@ func (m *memory) step() error {
 	return nil
 }
 
-// lose simulates a power failure. share is the fraction of unsynced changes that reached the disk.
-func (m *memory) lose(share float64) {
+// losePower simulates a power failure. share is the fraction of unsynced changes that reached the disk.
+func (m *memoryDisk) losePower(share float64) {
 	for _, f := range []*memoryFile{&m.a, &m.b} {
 		// A prefix of the changed bytes reaches the disk. The file has either its old length or its new one.
 		changed := int(float64(len(f.now)) * share)
@@ -63,7 +63,7 @@ func (m *memory) lose(share float64) {
 	m.steps, m.room = -1, -1
 }
 
-func (m *memory) store() *Files { return NewFiles(&m.a, &m.b, quiet) }
+func (m *memoryDisk) store() *Files { return NewFiles(&m.a, &m.b, discardLogger) }
 
 func (f *memoryFile) Name() string         { return f.name }
 func (f *memoryFile) Size() (int64, error) { return int64(len(f.now)), nil }

@@ -48,7 +48,7 @@ func TestPowerLostWhilePreparing(t *testing.T) {
 			states, acknowledged := replaceWhileSaving(l, files)
 			ended = m.steps > 0
 			l.Close()
-			m.lose(share)
+			m.losePower(share)
 			got := stored(t, m.store())
 			at := slices.IndexFunc(states, func(st raft.Stored) bool { return sameState(st, got) })
 			if at < acknowledged || at > acknowledged+1 || ended && acknowledged != 7 {

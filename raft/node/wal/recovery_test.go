@@ -46,7 +46,7 @@ func TestTornTailWithoutOtherEvidenceIsACrash(t *testing.T) {
 			if l, err := Open(m.store()); err == nil {
 				l.Close()
 			}
-			m.lose(share)
+			m.losePower(share)
 			if r := open(t, m.store()).LoadRecovery(); r != (node.Recovery{}) {
 				t.Errorf("after %d steps, with %v of the writes: %+v", steps, share, r)
 			}

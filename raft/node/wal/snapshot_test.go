@@ -170,13 +170,13 @@ func TestPowerLost(t *testing.T) {
 				l.Close()
 			}
 			ended = acknowledged == len(saves)
-			m.lose(share)
+			m.losePower(share)
 			for again := range 4 {
 				m.steps = again
 				if l, err := Open(m.store()); err == nil {
 					l.Close()
 				}
-				m.lose(share)
+				m.losePower(share)
 			}
 			got := stored(t, m.store())
 			at := slices.IndexFunc(states, func(st raft.Stored) bool { return sameState(st, got) })
@@ -250,7 +250,7 @@ func TestHasSpace(t *testing.T) {
 		if err := store.HasSpace(); (err == nil) != (steps >= 3) {
 			t.Errorf("power for %d steps: %v", steps, err)
 		}
-		m.lose(0.5)
+		m.losePower(0.5)
 		store = m.store()
 		if after := load(); after != before {
 			t.Errorf("step %d: %d records of %d", steps, after, before)
@@ -258,13 +258,13 @@ func TestHasSpace(t *testing.T) {
 	}
 }
 
-// counted counts the bytes that are written between two pauses.
-type counted struct {
+// countingFile counts the bytes that are written between two pauses.
+type countingFile struct {
 	*memoryFile
 	parts *[]int
 }
 
-func (f counted) WriteAt(b []byte, offset int64) (int, error) {
+func (f countingFile) WriteAt(b []byte, offset int64) (int, error) {
 	(*f.parts)[len(*f.parts)-1] += len(b)
 	return f.memoryFile.WriteAt(b, offset)
 }
@@ -275,7 +275,7 @@ func TestServerWorksWhileSnapshotIsWritten(t *testing.T) {
 	before := pause
 	pause = func() { parts = append(parts, 0) }
 	t.Cleanup(func() { pause = before })
-	l := open(t, NewFiles(&m.a, counted{&m.b, &parts}, quiet))
+	l := open(t, NewFiles(&m.a, countingFile{&m.b, &parts}, discardLogger))
 	defer l.Close()
 	s := nthSnapshot(1, 1)
 	s.Snapshot.Data = make([]byte, maxPart+1<<10)

@@ -120,14 +120,14 @@ func TestLogThatOlderServersMayNeedIsNotEvicted(t *testing.T) {
 	}
 }
 
-// counter is a node.Streamer that counts commands, and checks that they come in the order of writeLongLog.
-type counter struct {
+// counterMachine is a node.Streamer that counts commands, and checks that they come in the order of writeLongLog.
+type counterMachine struct {
 	t       *testing.T
 	delay   time.Duration
 	applied atomic.Uint64
 }
 
-func (c *counter) Apply(index uint64, command []byte) []byte {
+func (c *counterMachine) Apply(index uint64, command []byte) []byte {
 	time.Sleep(c.delay)
 	if c.applied.Add(1)+2 != index || binary.BigEndian.Uint64(command) != index {
 		c.t.Errorf("command %d is applied as number %d", binary.BigEndian.Uint64(command), c.applied.Load())
@@ -135,10 +135,12 @@ func (c *counter) Apply(index uint64, command []byte) []byte {
 	return nil
 }
 
-func (c *counter) Snapshot() []byte          { return binary.BigEndian.AppendUint64(nil, c.applied.Load()) }
-func (c *counter) Restore(data []byte) error { return c.RestoreStream(bytes.NewReader(data)) }
+func (c *counterMachine) Snapshot() []byte {
+	return binary.BigEndian.AppendUint64(nil, c.applied.Load())
+}
+func (c *counterMachine) Restore(data []byte) error { return c.RestoreStream(bytes.NewReader(data)) }
 
-func (c *counter) SnapshotStream() func(io.Writer) error {
+func (c *counterMachine) SnapshotStream() func(io.Writer) error {
 	data := c.Snapshot()
 	if applied := c.applied.Load(); applied < (longLogBytes-2*tailBytes)/tailEntrySize {
 		c.t.Errorf("a snapshot is taken after %d commands, where the core has no entry to compact at", applied)
@@ -146,7 +148,7 @@ func (c *counter) SnapshotStream() func(io.Writer) error {
 	return func(w io.Writer) error { _, err := w.Write(data); return err }
 }
 
-func (c *counter) RestoreStream(r io.Reader) error {
+func (c *counterMachine) RestoreStream(r io.Reader) error {
 	var applied uint64
 	defer func() { c.applied.Store(applied) }()
 	return binary.Read(r, binary.BigEndian, &applied)
@@ -167,11 +169,11 @@ func (l slowLog) LoadTail() (raft.Stored, func() ([]raft.Entry, error), error) {
 }
 
 // startCounter starts server 1 in a directory, with a state machine that takes 100 ms for a command.
-func startCounter(t *testing.T, path string, network *node.MemoryNetwork) (*node.Node, *counter) {
+func startCounter(t *testing.T, path string, network *node.MemoryNetwork) (*node.Node, *counterMachine) {
 	log, closeAll := openTestDir(t, path)
 	store, err := OpenSnapshots(path)
 	must.Succeed(t, err)
-	machine, port := &counter{t: t, delay: 100 * time.Millisecond}, network.Port(1)
+	machine, port := &counterMachine{t: t, delay: 100 * time.Millisecond}, network.Port(1)
 	storage := slowLog{log, func() { time.Sleep(2 * time.Second) }}
 	n, err := node.StartConcurrent(node.Config{
 		ID: 1, Cluster: 7, Storage: storage, Transport: port, Machine: machine, Clock: node.NewSystemClock(),
@@ -188,7 +190,7 @@ func TestRestartedServerLeadsWhileItAppliesEvictedEntries(t *testing.T) {
 	path := t.TempDir()
 	commands := uint64(len(writeLongLog(t, path, raft.EntrySession, 1).Entries) - 2)
 	log, closeAll := openTestDir(t, path)
-	replayed := &counter{t: t}
+	replayed := &counterMachine{t: t}
 	if at, err := node.Replay(log, nil, replayed); err != nil || replayed.applied.Load() != commands {
 		t.Errorf("Replay has applied %d of %d commands, up to %v: %v", replayed.applied.Load(), commands, at, err)
 	}
@@ -223,7 +225,7 @@ func TestLeadersSnapshotReplacesEntriesThatAreBeingRead(t *testing.T) {
 			Configuration: raft.Configuration{Voters: []raft.ID{1, 2}}, ConfigurationIndex: 2,
 		}})
 		leader, err := node.Start(node.Config{
-			ID: 2, Cluster: 7, Storage: storage, Transport: port, Machine: &counter{t: t}, Clock: node.NewSystemClock(),
+			ID: 2, Cluster: 7, Storage: storage, Transport: port, Machine: &counterMachine{t: t}, Clock: node.NewSystemClock(),
 			Rand: rand.New(rand.NewPCG(2, 1)),
 		})
 		must.Succeed(t, err)

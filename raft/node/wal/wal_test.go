@@ -245,7 +245,7 @@ func TestNewerVersion(t *testing.T) {
 
 func openDir(t testing.TB, path string) *Dir {
 	t.Helper()
-	d, err := OpenDir(path, quiet)
+	d, err := OpenDir(path, discardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +256,7 @@ func openDir(t testing.TB, path string) *Dir {
 func TestDirOpensOnlyOnce(t *testing.T) {
 	dir := t.TempDir()
 	d := openDir(t, dir)
-	_, err := OpenDir(dir, quiet)
+	_, err := OpenDir(dir, discardLogger)
 	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), fmt.Sprint("process ", os.Getpid())) {
 		t.Errorf("second opener: %v", err)
 	}
@@ -268,7 +268,7 @@ func TestOpenDirFailsIfThePathIsAFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	os.WriteFile(path, nil, 0o600)
 	for _, dir := range []string{path, filepath.Join(path, "below")} {
-		if _, err := OpenDir(dir, quiet); err == nil || !strings.Contains(err.Error(), path) {
+		if _, err := OpenDir(dir, discardLogger); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("%v", err)
 		}
 	}
@@ -278,7 +278,7 @@ func TestFailedOpenUnlocks(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, logNames[1])
 	os.Mkdir(path, 0o700)
-	if _, err := OpenDir(dir, quiet); err == nil || !strings.Contains(err.Error(), path) {
+	if _, err := OpenDir(dir, discardLogger); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("%v", err)
 	}
 	os.Remove(path)

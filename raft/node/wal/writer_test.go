@@ -35,7 +35,7 @@ func (s *slowStore) write(record []byte, write func([]byte) error) error {
 func (s *slowStore) Append(record []byte) error  { return s.write(record, s.Store.Append) }
 func (s *slowStore) Replace(record []byte) error { return s.write(record, s.Store.Replace) }
 
-func openSlow(t *testing.T) (*memory, *Log, *slowStore) {
+func openSlow(t *testing.T) (*memoryDisk, *Log, *slowStore) {
 	m := newMemory(nil)
 	s := &slowStore{Store: m.store(), writing: make(chan struct{}), proceed: make(chan error)}
 	return m, open(t, s), s

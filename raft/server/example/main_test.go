@@ -84,8 +84,8 @@ func (c *cluster) kill(id int) {
 	delete(c.runs, id)
 }
 
-// ask retries a request until the server answers, and returns the answer.
-func (c *cluster) ask(id int, path string, form url.Values) string {
+// request retries a request until the server answers, and returns the answer.
+func (c *cluster) request(id int, path string, form url.Values) string {
 	c.t.Helper()
 	last := ""
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -111,7 +111,7 @@ func (c *cluster) ask(id int, path string, form url.Values) string {
 // want checks the owner of a name.
 func (c *cluster) want(id int, name, owner string) {
 	c.t.Helper()
-	if got := c.ask(id, "/"+name, nil); got != owner+"\n" {
+	if got := c.request(id, "/"+name, nil); got != owner+"\n" {
 		c.t.Errorf("server %d says that %s belongs to %q, not to %q", id, name, got, owner)
 	}
 }
@@ -119,7 +119,7 @@ func (c *cluster) want(id int, name, owner string) {
 func (c *cluster) leader() int {
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); {
 		for id := range c.runs {
-			if strings.Contains(c.ask(id, "/metrics", nil), "\ntabraft_leader 1\n") {
+			if strings.Contains(c.request(id, "/metrics", nil), "\ntabraft_leader 1\n") {
 				return id
 			}
 		}
@@ -135,7 +135,7 @@ func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 		c.start(id, 3)
 	}
 	for id, name := range []string{"Mia", "Tom", "Ann"} {
-		if got := c.ask(id+1, "/blue", url.Values{"for": {name}}); got != "Mia\n" {
+		if got := c.request(id+1, "/blue", url.Values{"for": {name}}); got != "Mia\n" {
 			t.Errorf("server %d gives blue to %s", id+1, got)
 		}
 	}
@@ -150,13 +150,13 @@ func TestClusterSurvivesLosingItsLeader(t *testing.T) {
 	c.want(lost, "blue", "Mia")
 
 	backup := filepath.Join(t.TempDir(), "backup")
-	must.Succeed(t, os.WriteFile(backup, []byte(c.ask(4, "/backup", nil)), 0o600))
+	must.Succeed(t, os.WriteFile(backup, []byte(c.request(4, "/backup", nil)), 0o600))
 	other := newCluster(t, 3)
 	for id := 1; id <= 3; id++ {
 		other.start(id, 3, "-restore", backup)
 	}
 	other.want(2, "blue", "Mia")
-	if got := other.ask(3, "/green", url.Values{"for": {"Tom"}}); got != "Tom\n" {
+	if got := other.request(3, "/green", url.Values{"for": {"Tom"}}); got != "Tom\n" {
 		t.Errorf("green belongs to %s", got)
 	}
 }

@@ -124,8 +124,8 @@ func (m *manual) want(name, owner string, ids ...int) {
 	}
 }
 
-// give retries a claim for a name until it succeeds.
-func (m *manual) give(id int, name, owner string) {
+// claim retries a claim for a name until it succeeds.
+func (m *manual) claim(id int, name, owner string) {
 	m.t.Helper()
 	fixture.Eventually(m.t, name+" is given", func() bool {
 		out, _ := m.shell(fmt.Sprintf("curl -s -d for=%s %s/%s", owner, m.clients[id-1], name)).Output()
@@ -193,7 +193,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(usual, 1, 2)
 	m.await(1, "/metrics", "\ntabraft_recovering 1\n")
 	m.start(usual, 3)
-	m.give(1, "blue", "Mia")
+	m.claim(1, "blue", "Mia")
 	m.want("blue", "Mia", 1, 2, 3)
 
 	// Section "Certificates".
@@ -245,7 +245,7 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	backup := m.next("backup")
 	m.run(backup)
 	good := m.file("backup")
-	m.give(1, "red", "Tom")
+	m.claim(1, "red", "Tom")
 	m.kill(2, 3, 4)
 	if err := m.shell(backup).Run(); err == nil || !bytes.Equal(m.file("backup"), good) {
 		t.Fatalf("without a majority, the backup ends with %v, and the file has %d bytes", err, len(m.file("backup")))

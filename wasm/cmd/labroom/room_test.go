@@ -88,8 +88,8 @@ func openTabs(t *testing.T, seats, loses int) []*openTab {
 	return tabs
 }
 
-// live advances the time while the tabs send their digests.
-func live(d time.Duration, tabs ...*openTab) {
+// runFor advances the time while the tabs send their digests.
+func runFor(d time.Duration, tabs ...*openTab) {
 	for ; d > 0; d -= digestInterval {
 		for _, this := range tabs {
 			this.SendDigest()
@@ -112,10 +112,10 @@ func TestProgramReachesEveryTab(t *testing.T) {
 		}
 		first, second := program(300_000), program(200_000)
 		must.Succeed(t, tabs[1].Offer(5, first))
-		live(30*time.Second, tabs...)
+		runFor(30*time.Second, tabs...)
 		must.Succeed(t, tabs[2].Offer(6, second))
 		must.Succeed(t, tabs[0].Offer(4, program(10)))
-		live(30*time.Second, tabs...)
+		runFor(30*time.Second, tabs...)
 		for n, this := range tabs {
 			if len(this.runs) != 2 || this.runs[0] != 5 || this.runs[1] != 6 || !bytes.Equal(this.packed, second) {
 				t.Errorf("tab %d ran the programs %v", n, this.runs)
@@ -140,7 +140,7 @@ func TestProgramLostWithItsOnlyTab(t *testing.T) {
 			t.Fatalf("%v of the new program has arrived", arrived)
 		}
 		tabs[1].closed.Store(true)
-		live(time.Minute, tabs[0], tabs[2])
+		runFor(time.Minute, tabs[0], tabs[2])
 		if len(tabs[2].runs) != 1 || tabs[2].runs[0] != 5 {
 			t.Errorf("the new tab ran the programs %v", tabs[2].runs)
 		}
@@ -168,7 +168,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 			}
 		}
 		must.Succeed(t, tabs[0].Offer(1, []byte("program")))
-		live(time.Second, tabs...)
+		runFor(time.Second, tabs...)
 		ask("refused") // no server runs there
 		for _, this := range tabs {
 			this.SetStatus(`{"term": 1}`, "")
@@ -177,13 +177,13 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 
 		// Any tab can cut any link. The cut applies to all tabs until it is healed.
 		tabs[2].Cut(1, 0, true)
-		live(time.Second, tabs...)
+		runFor(time.Second, tabs...)
 		ask("refused")
 		if len(tabs[0].down) != 1 || len(tabs[1].down) != 1 || len(tabs[2].down) != 0 || len(tabs[0].View().Cuts) != 1 {
 			t.Errorf("down %v, %v, %v; cuts %v", tabs[0].down, tabs[1].down, tabs[2].down, tabs[0].View().Cuts)
 		}
 		tabs[0].Cut(0, 1, false)
-		live(time.Second, tabs...)
+		runFor(time.Second, tabs...)
 		ask("arrived")
 
 		// Another program, which tab 1 does not have yet.

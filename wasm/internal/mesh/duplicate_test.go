@@ -23,7 +23,7 @@ func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 		}
 		copied.Close()
 		time.Sleep(time.Minute)
-		b.linked(a, c)
+		b.checkLinked(a, c)
 		if takeEvents := b.takeEvents(); len(takeEvents) > 0 {
 			t.Errorf("the others noticed: %q", takeEvents)
 		}
@@ -94,9 +94,9 @@ func TestPeersStayWithTheOriginal(t *testing.T) {
 		copied := w.join(1, alone, keeps("secret"))
 		time.Sleep(time.Minute)
 		copied.Send(3, []byte("from the copy"))
-		b.linked(a, c)
-		if takeEvents := b.takeEvents(); len(takeEvents) > 0 || slices.Contains(b.heard(), "1: from the copy") {
-			t.Errorf("%q, frames %q", takeEvents, b.heard())
+		b.checkLinked(a, c)
+		if takeEvents := b.takeEvents(); len(takeEvents) > 0 || slices.Contains(b.receivedFrames(), "1: from the copy") {
+			t.Errorf("%q, frames %q", takeEvents, b.receivedFrames())
 		}
 		a.Retry() // the original reconnects to signaling
 		time.Sleep(time.Second)
@@ -105,7 +105,7 @@ func TestPeersStayWithTheOriginal(t *testing.T) {
 		}
 		a.Close()
 		time.Sleep(time.Second)
-		b.linked(copied, c)
+		b.checkLinked(copied, c)
 	})
 }
 
@@ -115,8 +115,8 @@ func TestTabsConnectWhileSignalingIsDown(t *testing.T) {
 		w.network.SetUnreachable(true)
 		a, b := w.join(1), w.join(2)
 		time.Sleep(startTimeout - 10*time.Millisecond)
-		a.linked()
+		a.checkLinked()
 		time.Sleep(time.Second)
-		a.linked(b)
+		a.checkLinked(b)
 	})
 }

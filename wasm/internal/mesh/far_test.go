@@ -7,10 +7,10 @@ import (
 )
 
 // farTrio is like trio, but with separate browsers and the given round-trip time between them.
-func (w *world) farTrio(roundTrip time.Duration, options ...option) (a, b, c *guest) {
+func (w *world) farTrio(roundTrip time.Duration, options ...option) (a, b, c *testPeer) {
 	w.t.Helper()
 	a, b, c = w.trio(append(options, alone)...)
-	for _, g := range []*guest{a, b, c} {
+	for _, g := range []*testPeer{a, b, c} {
 		g.nic.Delay(roundTrip / 2)
 	}
 	time.Sleep(time.Minute)
@@ -22,8 +22,8 @@ func (w *world) farTrio(roundTrip time.Duration, options ...option) (a, b, c *gu
 func TestBulkTransferToADistantServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.farTrio(200 * time.Millisecond)
-		frames := &ledger{t: t}
-		b.takes(frames)
+		frames := &frameChecker{t: t}
+		b.checkFramesWith(frames)
 		const count = 10_000_000 / 50_000
 		began := w.clock.Now()
 		for range count {
@@ -59,7 +59,7 @@ func TestFarServerStaysUpWithoutSignaling(t *testing.T) {
 		a, b, c := w.farTrio(800 * time.Millisecond)
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
-		a.linked(b, c)
+		a.checkLinked(b, c)
 		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
 			t.Errorf("%q", takeEvents)
 		}
@@ -102,11 +102,11 @@ func TestShortFramesOvertakeLargeOnes(t *testing.T) {
 		a.Send(b.self.ID, []byte("entries"))
 		a.Send(b.self.ID, []byte("heartbeat"))
 		time.Sleep(200 * time.Millisecond)
-		if got := b.heard(); !slices.Equal(got, []string{"1: heartbeat"}) {
+		if got := b.receivedFrames(); !slices.Equal(got, []string{"1: heartbeat"}) {
 			t.Errorf("%.50q", got)
 		}
 		time.Sleep(10 * time.Second)
-		if got := b.heard(); len(got) != 3 || got[2] != "1: entries" {
+		if got := b.receivedFrames(); len(got) != 3 || got[2] != "1: entries" {
 			t.Errorf("%.50q", got)
 		}
 	})

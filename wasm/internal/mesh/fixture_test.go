@@ -60,14 +60,14 @@ func (w *world) change(do func()) {
 	do()
 }
 
-// draw returns the next random number of the test's seed.
-func (w *world) draw() (n uint64) {
+// nextRandom returns the next random number of the test's seed.
+func (w *world) nextRandom() (n uint64) {
 	w.change(func() { n = w.random.Uint64() })
 	return n
 }
 
-// guest is a server in a world, with the events and frames that its mesh reported.
-type guest struct {
+// testPeer is a server in a world, with the events and frames that its mesh reported.
+type testPeer struct {
 	*Mesh
 	world *world
 	self  Peer
@@ -83,7 +83,7 @@ type guest struct {
 	stuck       chan struct{}
 }
 
-// option is an option that changes a guest's Config.
+// option is an option that changes a peer's Config.
 type option func(*Config)
 
 func alone(cfg *Config)            { cfg.Broadcaster = nil } // no other tab in its browser
@@ -95,17 +95,17 @@ func keeps(secret string) option {
 }
 
 // join starts a server.
-func (w *world) join(id raft.ID, options ...option) *guest {
+func (w *world) join(id raft.ID, options ...option) *testPeer {
 	w.t.Helper()
 	time.Sleep(time.Millisecond) // gives incarnations distinct start times
-	return w.joinAs(Peer{id, NewIncarnation(w.draw()), signaling.KindTab}, options...)
+	return w.joinAs(Peer{id, NewIncarnation(w.nextRandom()), signaling.KindTab}, options...)
 }
 
-func (w *world) joinAs(self Peer, options ...option) *guest {
+func (w *world) joinAs(self Peer, options ...option) *testPeer {
 	w.t.Helper()
-	g := &guest{world: w, self: self, tab: w.browser.Tab(), nic: w.network.Host(), up: map[raft.ID]Peer{}}
+	g := &testPeer{world: w, self: self, tab: w.browser.Tab(), nic: w.network.Host(), up: map[raft.ID]Peer{}}
 	cfg := Config{Self: self, Room: w.room, Clock: w.clock, Broadcaster: g.tab, Signal: "yes", Network: g.nic,
-		Rand: rand.New(rand.NewPCG(w.draw(), 0))}
+		Rand: rand.New(rand.NewPCG(w.nextRandom(), 0))}
 	if w.real {
 		cfg.Network = realWebRTC{g.nic}
 	}
@@ -118,7 +118,7 @@ func (w *world) joinAs(self Peer, options ...option) *guest {
 	return g
 }
 
-func (g *guest) handle(e Event) {
+func (g *testPeer) handle(e Event) {
 	g.mu.Lock()
 	was, known := g.up[e.Peer.ID]
 	switch e.Kind {
@@ -159,7 +159,7 @@ func (g *guest) handle(e Event) {
 }
 
 // takeEvents waits until the world is idle, and returns the events since the last call.
-func (g *guest) takeEvents() []string {
+func (g *testPeer) takeEvents() []string {
 	synctest.Wait()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -168,15 +168,15 @@ func (g *guest) takeEvents() []string {
 	return events
 }
 
-// heard returns the received frames.
-func (g *guest) heard() []string {
+// receivedFrames returns the received frames.
+func (g *testPeer) receivedFrames() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.frames)
 }
 
-// linked checks that the guest sees exactly these incarnations as up.
-func (g *guest) linked(others ...*guest) {
+// checkLinked checks that the peer sees exactly these incarnations as up.
+func (g *testPeer) checkLinked(others ...*testPeer) {
 	g.world.t.Helper()
 	synctest.Wait()
 	g.mu.Lock()
@@ -190,8 +190,8 @@ func (g *guest) linked(others ...*guest) {
 	}
 }
 
-// sends sends a frame, and checks that it arrives.
-func (g *guest) sends(to *guest, frame string) {
+// checkSend sends a frame, and checks that it arrives.
+func (g *testPeer) checkSend(to *testPeer, frame string) {
 	g.world.t.Helper()
 	if !g.Send(to.self.ID, []byte(frame)) {
 		g.world.t.Errorf("%v cannot send to %v", g.self, to.self)
@@ -204,10 +204,10 @@ func (g *guest) sends(to *guest, frame string) {
 	}
 }
 
-// by returns the transport that carries frames to another guest.
-func (g *guest) by(o *guest) Transport { return g.to(o).Transport }
+// transportTo returns the transport that carries frames to another peer.
+func (g *testPeer) transportTo(o *testPeer) Transport { return g.to(o).Transport }
 
-func (g *guest) to(o *guest) LinkStatus {
+func (g *testPeer) to(o *testPeer) LinkStatus {
 	for _, l := range g.Status().Links {
 		if l.Peer == o.self {
 			return l
@@ -216,8 +216,8 @@ func (g *guest) to(o *guest) LinkStatus {
 	return LinkStatus{}
 }
 
-// kill stops a guest as if its process had died. The signaling server notices.
-func (g *guest) kill() {
+// kill stops a peer as if its process had died. The signaling server notices.
+func (g *testPeer) kill() {
 	g.tab.Kill()
 	g.nic.Kill()
 	g.client.Close()
@@ -234,5 +234,5 @@ func (realWebRTC) Connect(servers []signaling.ICEServer, _ bool, r Callbacks) (C
 	return newConnection(servers, true, r)
 }
 
-// leaveSignaling reports to the others that the guest has left the signaling server, without notifying the guest.
-func (g *guest) leaveSignaling() { g.client.(*meshtest.Socket).Leave() }
+// leaveSignaling reports to the others that the peer has left the signaling server, without notifying the peer.
+func (g *testPeer) leaveSignaling() { g.client.(*meshtest.Socket).Leave() }

@@ -12,8 +12,8 @@ import (
 
 func fewLinks(cfg *Config) { cfg.SmallRoom = 4 }
 
-// crowd starts n servers in separate browsers. Their IDs are not in start order.
-func (w *world) crowd(n int) (all []*guest) {
+// startMany starts n servers in separate browsers. Their IDs are not in start order.
+func (w *world) startMany(n int) (all []*testPeer) {
 	for i := range n {
 		all = append(all, w.join(raft.ID(1+i*29%n), alone, fewLinks))
 	}
@@ -21,25 +21,25 @@ func (w *world) crowd(n int) (all []*guest) {
 	return all
 }
 
-func except(all []*guest, one *guest) []*guest {
-	return slices.DeleteFunc(slices.Clone(all), func(g *guest) bool { return g == one })
+func except(all []*testPeer, one *testPeer) []*testPeer {
+	return slices.DeleteFunc(slices.Clone(all), func(g *testPeer) bool { return g == one })
 }
 
 func TestConnectionCountIsLinearInServers(t *testing.T) {
 	tier.Once(t)
 	inWorld(t, func(w *world) {
-		all := w.crowd(64)
+		all := w.startMany(64)
 		hubs := all[:5]
 		for _, g := range hubs { // only the hubs know it
 			g.SetHubs([]raft.ID{g.self.ID})
 		}
 		time.Sleep(time.Second) // less than requestAfter
 		for _, g := range hubs {
-			g.linked(except(all, g)...)
+			g.checkLinked(except(all, g)...)
 		}
 		time.Sleep(time.Minute)
 		for _, g := range all[5:] {
-			g.linked(hubs...)
+			g.checkLinked(hubs...)
 		}
 		if pairs, made := 5*59+10, w.network.Made(); made != 2*pairs {
 			t.Errorf("%d ends of connections were made for %d pairs", made, pairs)
@@ -49,39 +49,39 @@ func TestConnectionCountIsLinearInServers(t *testing.T) {
 
 func TestOldestServersReplaceLostHubs(t *testing.T) {
 	inWorld(t, func(w *world) {
-		all := w.crowd(10)
-		all[9].linked(all[0], all[1])
+		all := w.startMany(10)
+		all[9].checkLinked(all[0], all[1])
 		all[0].kill()
 		all[1].kill()
 		time.Sleep(time.Second)
-		all[9].linked(all[2], all[3])
-		all[2].linked(all[3:]...)
+		all[9].checkLinked(all[2], all[3])
+		all[2].checkLinked(all[3:]...)
 	})
 }
 
 func TestOlderPageIsConnectedToAll(t *testing.T) {
 	inWorld(t, func(w *world) {
-		all := w.crowd(10)
+		all := w.startMany(10)
 		older := w.join(5<<32, alone) // its ID makes all others the offering side
 		time.Sleep(requestAfter + time.Second)
-		older.linked(all...)
+		older.checkLinked(all...)
 	})
 }
 
 func TestRoomThatShrinksConnectsAll(t *testing.T) {
 	inWorld(t, func(w *world) {
-		all := w.crowd(6)
-		all[5].linked(all[0], all[1])
+		all := w.startMany(6)
+		all[5].checkLinked(all[0], all[1])
 		all[2].kill()
 		all[3].kill()
 		time.Sleep(time.Second)
-		all[5].linked(all[0], all[1], all[4])
+		all[5].checkLinked(all[0], all[1], all[4])
 	})
 }
 
 func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 	inWorld(t, func(w *world) {
-		all := w.crowd(30)
+		all := w.startMany(30)
 		hub, calls := all[29], 0
 		w.change(func() {
 			w.tamper = func(from signaling.Peer, kind string) bool {
@@ -99,14 +99,14 @@ func TestHubMakesFewConnectionsAtATime(t *testing.T) {
 			}
 		})
 		time.Sleep(connectTimeout)
-		hub.linked(all[:29]...)
+		hub.checkLinked(all[:29]...)
 	})
 }
 
 // Slow replies must not trigger more pings, or the hubs of a busy room would never recover.
 func TestSlowHubGetsNoMorePings(t *testing.T) {
 	inWorld(t, func(w *world) {
-		all := w.crowd(30)
+		all := w.startMany(30)
 		time.Sleep(time.Minute)
 		pings := func() (n uint32) {
 			all[29].do(func(time.Duration) { n -= all[29].pings })

@@ -23,13 +23,13 @@ func kindOf(payload []byte) string {
 }
 
 // trio joins three servers and waits until they are connected.
-func (w *world) trio(options ...option) (a, b, c *guest) {
+func (w *world) trio(options ...option) (a, b, c *testPeer) {
 	w.t.Helper()
 	a, b, c = w.join(1, options...), w.join(3, options...), w.join(2, options...)
 	time.Sleep(time.Second)
-	a.linked(b, c)
-	b.linked(a, c)
-	c.linked(a, b)
+	a.checkLinked(b, c)
+	b.checkLinked(a, c)
+	c.checkLinked(a, b)
 	return a, b, c
 }
 
@@ -44,15 +44,15 @@ func TestServersConnect(t *testing.T) {
 				if name == "without signaling" {
 					want = Broadcast
 				}
-				if by := a.by(b); by != want {
+				if by := a.transportTo(b); by != want {
 					t.Errorf("frames go by %s", by)
 				}
-				a.sends(b, "from a")
-				c.sends(b, "from c")
-				b.sends(a, "to a")
+				a.checkSend(b, "from a")
+				c.checkSend(b, "from c")
+				b.checkSend(a, "to a")
 				a.takeEvents()
 				time.Sleep(time.Hour)
-				a.linked(b, c)
+				a.checkLinked(b, c)
 				if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
 					t.Errorf("events, although nothing happened: %q", takeEvents)
 				}
@@ -68,14 +68,14 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 		a, b := w.join(2, without), w.join(4, without)
 		c, d, e := w.join(1, alone), w.join(3, alone), w.join(5, alone) // IDs on both the offering and the answering side
 		time.Sleep(time.Minute)
-		a.linked(b)
-		b.linked(a)
-		c.linked(d, e)
-		d.linked(c, e)
-		e.linked(c, d)
-		a.sends(b, "inside this browser")
-		for _, here := range []*guest{a, b} {
-			for _, there := range []*guest{c, d, e} {
+		a.checkLinked(b)
+		b.checkLinked(a)
+		c.checkLinked(d, e)
+		d.checkLinked(c, e)
+		e.checkLinked(c, d)
+		a.checkSend(b, "inside this browser")
+		for _, here := range []*testPeer{a, b} {
+			for _, there := range []*testPeer{c, d, e} {
 				if k := there.to(here); !k.Listed || k.State != "down" {
 					t.Errorf("%v sees %+v", there.self.ID, k)
 				}
@@ -95,8 +95,8 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 		if now := tried(); now != before {
 			t.Errorf("%d more connections were tried", now-before)
 		}
-		a.linked(b)
-		c.linked(d, e)
+		a.checkLinked(b)
+		c.checkLinked(d, e)
 	})
 }
 
@@ -113,10 +113,10 @@ func TestFramesArriveWhole(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Second)
-		if len(b.heard()) != count {
-			t.Errorf("%d of %d frames", len(b.heard()), count)
+		if len(b.receivedFrames()) != count {
+			t.Errorf("%d of %d frames", len(b.receivedFrames()), count)
 		}
-		for i, f := range b.heard() {
+		for i, f := range b.receivedFrames() {
 			if !strings.HasPrefix(f, fmt.Sprintf("1: %010d", i)) {
 				t.Fatalf("frame %d is %q", i, f)
 			}
@@ -135,7 +135,7 @@ func TestFramesArriveWhole(t *testing.T) {
 // Each incarnation receives the greeting first. Frames sent before it are refused.
 func TestGreetingComesFirst(t *testing.T) {
 	inWorld(t, func(w *world) {
-		var a *guest
+		var a *testPeer
 		early := false
 		a = w.join(1, func(cfg *Config) {
 			cfg.Greet = func(to raft.ID) []byte {
@@ -146,8 +146,8 @@ func TestGreetingComesFirst(t *testing.T) {
 		for range 2 {
 			b := w.join(2)
 			time.Sleep(time.Second)
-			a.sends(b, "later")
-			if got := b.heard(); early || !slices.Equal(got, []string{"1: hello", "1: later"}) {
+			a.checkSend(b, "later")
+			if got := b.receivedFrames(); early || !slices.Equal(got, []string{"1: hello", "1: later"}) {
 				t.Errorf("an early frame was taken: %v; frames %q", early, got)
 			}
 			b.Close()
@@ -166,16 +166,16 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				a, b, c := w.trio(options...)
 				outsider := w.join(9, options...)
 				time.Sleep(time.Minute)
-				outsider.linked(a, b, c)
+				outsider.checkLinked(a, b, c)
 				a.takeEvents()
 				room := w.room.RotateKey()
 				member := func(id raft.ID) bool { return id != 9 }
-				for _, g := range []*guest{b, a, c} {
+				for _, g := range []*testPeer{b, a, c} {
 					g.Move(room, member)
 					time.Sleep(time.Minute)
 				}
-				outsider.linked()
-				a.linked(b, c)
+				outsider.checkLinked()
+				a.checkLinked(b, c)
 				for _, takeEvents := range a.takeEvents() {
 					if !strings.Contains(takeEvents, "9") {
 						t.Errorf("a connection between members ended: %q", takeEvents)
@@ -185,19 +185,19 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				w.room = room
 				invited := w.join(5, options...)
 				time.Sleep(time.Minute)
-				late.linked(outsider)
-				a.linked(b, c, invited)
-				invited.linked(a, b, c)
+				late.checkLinked(outsider)
+				a.checkLinked(b, c, invited)
+				invited.checkLinked(a, b, c)
 				a.do(func(now time.Duration) {
 					for _, l := range a.peers[b.self].links() {
 						a.closeLink(now, l, errors.New("it broke"))
 					}
 				})
 				time.Sleep(time.Minute)
-				a.linked(b, c, invited)
+				a.checkLinked(b, c, invited)
 				late.Move(room, member)
 				time.Sleep(time.Minute)
-				late.linked(a, b, c, invited)
+				late.checkLinked(a, b, c, invited)
 			})
 		})
 	}
@@ -212,9 +212,9 @@ func TestCloseIsSeenAtOnce(t *testing.T) {
 				b.Close()
 				b.Close()
 				time.Sleep(20 * time.Millisecond)
-				a.linked(c)
-				if !slices.Contains(a.heard(), "3: last words") {
-					t.Errorf("%q", a.heard())
+				a.checkLinked(c)
+				if !slices.Contains(a.receivedFrames(), "3: last words") {
+					t.Errorf("%q", a.receivedFrames())
 				}
 				if a.Send(3, []byte("x")) || b.Send(1, []byte("x")) {
 					t.Error("frames go to and from the closed server")
@@ -230,12 +230,12 @@ func TestKilledIsDown(t *testing.T) {
 		a, b, c := w.trio()
 		b.kill()
 		time.Sleep(leftPingTimeout + 50*time.Millisecond)
-		a.linked(c)
+		a.checkLinked(c)
 		w.network.SetUnreachable(true)
 		c.tab.Kill()
 		c.nic.Kill()
 		time.Sleep(keepaliveInterval + pingTimeout + keepaliveInterval)
-		a.linked()
+		a.checkLinked()
 	})
 }
 
@@ -249,7 +249,7 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 		made := w.network.Made()
 		b.tab.Kill()
 		b.nic.Kill()
-		a.linked(c) // no time has passed
+		a.checkLinked(c) // no time has passed
 		if takeEvents := a.takeEvents(); !slices.Equal(takeEvents, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
 			t.Errorf("%q", takeEvents)
 		}
@@ -258,7 +258,7 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 			t.Error("a new connection is made to the tab that has ended")
 		}
 		c.Close() // reports the same event twice
-		a.linked()
+		a.checkLinked()
 	})
 }
 
@@ -269,8 +269,8 @@ func TestPeerStaysUpWithoutSignaling(t *testing.T) {
 		a.takeEvents()
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
-		a.linked(b, c)
-		a.sends(b, "still here")
+		a.checkLinked(b, c)
+		a.checkSend(b, "still here")
 		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
 			t.Errorf("%q", takeEvents)
 		}
@@ -284,18 +284,18 @@ func TestConnectionsOutliveSignaling(t *testing.T) {
 		w.network.SetUnreachable(true)
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
-		a.sends(b, "x")
+		a.checkSend(b, "x")
 		a.sendInvalid(b)
 		time.Sleep(time.Minute)
 		w.network.SetUnreachable(false)
 		b.Retry()
 		time.Sleep(5 * time.Second)
-		a.sends(b, "y")
+		a.checkSend(b, "y")
 	})
 }
 
 // sendInvalid sends messages that a correct mesh never sends.
-func (g *guest) sendInvalid(to *guest, messages ...[]byte) {
+func (g *testPeer) sendInvalid(to *testPeer, messages ...[]byte) {
 	if messages == nil {
 		messages = [][]byte{{77}}
 	}
@@ -331,7 +331,7 @@ func TestInvalidMessageClosesTheLink(t *testing.T) {
 				if takeEvents := b.takeEvents(); len(takeEvents) != 2 || !strings.Contains(takeEvents[0], reason) {
 					t.Errorf("%q", takeEvents)
 				}
-				b.linked(a, c)
+				b.checkLinked(a, c)
 			})
 		})
 	}
@@ -356,8 +356,8 @@ func TestFloodClosesTheLink(t *testing.T) {
 		if takeEvents := b.takeEvents(); !slices.ContainsFunc(takeEvents, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
 			t.Errorf("%q", takeEvents)
 		}
-		if most := maxUnread/maxMessage + 2; len(b.heard()) > most {
-			t.Errorf("%d frames were kept", len(b.heard()))
+		if most := maxUnread/maxMessage + 2; len(b.receivedFrames()) > most {
+			t.Errorf("%d frames were kept", len(b.receivedFrames()))
 		}
 	})
 }
@@ -376,13 +376,13 @@ func TestHangingTab(t *testing.T) {
 			t.Errorf("%d bytes were accepted for a frozen tab", sent)
 		}
 		time.Sleep(time.Minute)
-		a.linked(c)
+		a.checkLinked(c)
 		b.tab.Thaw()
 		time.Sleep(10 * time.Second)
-		a.linked(b, c)
-		b.linked(a, c)
-		a.sends(b, "awake")
-		b.sends(a, "yes")
+		a.checkLinked(b, c)
+		b.checkLinked(a, c)
+		a.checkSend(b, "awake")
+		b.checkSend(a, "yes")
 	})
 }
 
@@ -400,9 +400,9 @@ func TestNewIncarnationReplacesTheOld(t *testing.T) {
 					}
 					b := w.join(3, options...)
 					time.Sleep(rivalPingTimeout + 500*time.Millisecond)
-					a.linked(b, c)
-					a.sends(b, "hello")
-					b.sends(a, "hello")
+					a.checkLinked(b, c)
+					a.checkSend(b, "hello")
+					b.checkSend(a, "hello")
 				})
 			})
 		}
@@ -423,8 +423,8 @@ func TestLostSignals(t *testing.T) {
 				}
 				a, b := w.join(1, alone), w.join(2, alone)
 				time.Sleep(2 * offerTimeout)
-				a.linked(b)
-				b.linked(a)
+				a.checkLinked(b)
+				b.checkLinked(a)
 			})
 		})
 	}
@@ -436,7 +436,7 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 		a, b := w.join(1, alone), w.join(2, alone)
 		type carried struct {
 			from    Peer
-			to      *guest
+			to      *testPeer
 			payload signal
 		}
 		seen := []carried{
@@ -454,7 +454,7 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 				roomHandler{s.to.Mesh, w.room}.Signal(s.from.signaling(), payload)
 			}
 		}
-		a.sends(b, "x")
+		a.checkSend(b, "x")
 		if takeEvents := append(a.takeEvents(), b.takeEvents()...); len(takeEvents) > 0 {
 			t.Errorf("%q", takeEvents)
 		}
@@ -469,7 +469,7 @@ func TestOfferOfAServerThatLeft(t *testing.T) {
 		time.Sleep(time.Second)
 		a.leaveSignaling()
 		time.Sleep(time.Second)
-		b.linked(a)
+		b.checkLinked(a)
 		var before, after int
 		before = w.network.Made()
 		offer := signal{To: b.self.Incarnation, Kind: signalOffer, Number: math.MaxUint32, Text: "connection 1"}
@@ -489,7 +489,7 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 		a, b, c := w.trio()
 		a.takeEvents()
 		cut := func(on bool) {
-			for _, g := range []*guest{a, b, c} {
+			for _, g := range []*testPeer{a, b, c} {
 				if on {
 					g.nic.Freeze()
 				} else {
@@ -502,24 +502,24 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 			a.Send(3, []byte("heartbeat"))
 			time.Sleep(100 * time.Millisecond)
 		}
-		if by := a.by(b); by != Broadcast {
+		if by := a.transportTo(b); by != Broadcast {
 			t.Errorf("after 500 ms frames go by %s", by)
 		}
-		a.sends(b, "on")
+		a.checkSend(b, "on")
 		cut(false)
 		time.Sleep(2 * keepaliveInterval)
-		if by := a.by(b); by != WebRTC { // even if no frame is sent
+		if by := a.transportTo(b); by != WebRTC { // even if no frame is sent
 			t.Errorf("with a network frames go by %s", by)
 		}
-		a.sends(b, "back")
+		a.checkSend(b, "back")
 		cut(true)
 		time.Sleep(time.Minute)
-		a.linked(b, c)
+		a.checkLinked(b, c)
 		cut(false)
 		a.Retry()
 		time.Sleep(2 * maxRetry)
-		a.sends(b, "anew")
-		if by := a.by(b); by != WebRTC {
+		a.checkSend(b, "anew")
+		if by := a.transportTo(b); by != WebRTC {
 			t.Errorf("with a network again frames go by %s", by)
 		}
 		if takeEvents := a.takeEvents(); slices.ContainsFunc(takeEvents, func(s string) bool { return strings.HasPrefix(s, "down") }) {
@@ -533,20 +533,20 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 func TestNetworkFailsAfterAPing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
-		for _, g := range []*guest{a, b, c} {
+		for _, g := range []*testPeer{a, b, c} {
 			g.nic.Delay(20 * time.Millisecond)
 		}
 		a.Retry() // pings
 		b.Send(a.self.ID, []byte("heartbeat"))
 		time.Sleep(30 * time.Millisecond) // the frame has arrived, but not the pong
-		for _, g := range []*guest{a, b, c} {
+		for _, g := range []*testPeer{a, b, c} {
 			g.nic.Freeze()
 		}
 		for range 5 {
 			a.Send(b.self.ID, []byte("heartbeat"))
 			time.Sleep(100 * time.Millisecond)
 		}
-		if by := a.by(b); by != Broadcast {
+		if by := a.transportTo(b); by != Broadcast {
 			t.Errorf("after 500 ms frames go by %s", by)
 		}
 	})
@@ -562,7 +562,7 @@ func TestKilledTabIsDownOnBothTransports(t *testing.T) {
 			a.Send(3, []byte("heartbeat"))
 			time.Sleep(100 * time.Millisecond)
 		}
-		a.linked(c)
+		a.checkLinked(c)
 	})
 }
 
@@ -575,7 +575,7 @@ func TestRetriesDoNotKeepAKilledTabUp(t *testing.T) {
 			a.Retry()
 			time.Sleep(pingTimeout / 30)
 		}
-		a.linked(c)
+		a.checkLinked(c)
 	})
 }
 
@@ -600,7 +600,7 @@ func TestNoise(t *testing.T) {
 		roomHandler{a.Mesh, w.room}.Signal(b.self.signaling(), []byte("{"))
 		roomHandler{a.Mesh, w.room}.Signal(signaling.Peer{ID: "x"}, nil)
 		time.Sleep(time.Minute)
-		a.linked(b, c)
+		a.checkLinked(b, c)
 		if takeEvents := a.takeEvents(); len(takeEvents) > 0 || len(a.Status().Links) != 2 {
 			t.Errorf("%q, %d links", takeEvents, len(a.Status().Links))
 		}
@@ -622,7 +622,7 @@ func TestMeshRecoversFromRandomFaults(t *testing.T) {
 
 func randomFaults(w *world, random *rand.Rand) {
 	options := [][]option{nil, {alone}}[random.IntN(2)]
-	all := []*guest{w.join(1, options...), w.join(2, options...), w.join(3, options...)}
+	all := []*testPeer{w.join(1, options...), w.join(2, options...), w.join(3, options...)}
 	faultFree := false
 	luck := rand.New(rand.NewPCG(8, random.Uint64()))
 	w.change(func() { w.tamper = func(signaling.Peer, string) bool { return !faultFree && luck.IntN(4) == 0 } })
@@ -665,7 +665,7 @@ func randomFaults(w *world, random *rand.Rand) {
 	}
 	time.Sleep(40 * time.Second)
 	for i, g := range all {
-		g.linked(all[(i+1)%3], all[(i+2)%3])
+		g.checkLinked(all[(i+1)%3], all[(i+2)%3])
 		g.takeEvents()
 	}
 	time.Sleep(time.Minute)

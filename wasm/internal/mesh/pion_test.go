@@ -13,7 +13,7 @@ import (
 
 // pion_test.go: real connections, in a process and in a browser.
 
-func (g *guest) isUp(id raft.ID) bool {
+func (g *testPeer) isUp(id raft.ID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	_, ok := g.up[id]
@@ -23,16 +23,16 @@ func (g *guest) isUp(id raft.ID) bool {
 func connectionCarriesFrames(t *testing.T) {
 	w := newWorld(t)
 	w.real = true
-	a, b := w.join(1, alone), w.joinAs(Peer{2, NewIncarnation(w.draw()), signaling.KindNative}, alone)
+	a, b := w.join(1, alone), w.joinAs(Peer{2, NewIncarnation(w.nextRandom()), signaling.KindNative}, alone)
 	must.Eventually(t, "a connection", func() bool { return a.isUp(2) && b.isUp(1) })
-	for way, pair := range [][2]*guest{{a, b}, {b, a}} {
+	for way, pair := range [][2]*testPeer{{a, b}, {b, a}} {
 		from, to := pair[0], pair[1]
 		sizes := []int{1, 100, maxMessage - 1, maxMessage, minWindow, MaxFrame}
 		for i, size := range sizes {
 			frame := bytes.Repeat([]byte{byte('a' + i)}, size)
 			must.Eventually(t, "room for a frame", func() bool { return from.Send(to.self.ID, frame) })
 		}
-		must.Eventually(t, "all frames", func() bool { return len(to.heard()) == len(sizes) })
+		must.Eventually(t, "all frames", func() bool { return len(to.receivedFrames()) == len(sizes) })
 		if way == 0 && a.to(b).RTT == 0 {
 			t.Error("no round-trip time is known")
 		}

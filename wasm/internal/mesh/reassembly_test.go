@@ -18,8 +18,8 @@ import (
 // A longer search: go test ./wasm/internal/mesh -run TestFramesArriveWholeAndOnce -seeds 3000
 var seeds = flag.Uint64("seeds", 60, "how many random runs search for broken frames")
 
-// ledger records the frames that were sent, and checks those that arrive.
-type ledger struct {
+// frameChecker records the frames that were sent, and checks those that arrive.
+type frameChecker struct {
 	t     *testing.T
 	mu    sync.Mutex
 	sizes []int // indexed by the frame's number; 0 once it has arrived
@@ -27,14 +27,14 @@ type ledger struct {
 }
 
 // arrived returns how many frames have arrived since its last call.
-func (b *ledger) arrived() (n int) {
+func (b *frameChecker) arrived() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n, b.came = b.came, 0
 	return n
 }
 
-func (b *ledger) frame(size int) []byte {
+func (b *frameChecker) frame(size int) []byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.sizes = append(b.sizes, size)
@@ -42,7 +42,7 @@ func (b *ledger) frame(size int) []byte {
 	return bytes.Repeat(number, size/8+1)[:size]
 }
 
-func (b *ledger) take(frame []byte) {
+func (b *frameChecker) take(frame []byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	number := binary.BigEndian.Uint64(frame)
@@ -55,8 +55,8 @@ func (b *ledger) take(frame []byte) {
 	b.came++
 }
 
-// takes makes a ledger check the frames that the guest receives.
-func (g *guest) takes(b *ledger) {
+// checkFramesWith makes a ledger check the frames that the peer receives.
+func (g *testPeer) checkFramesWith(b *frameChecker) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.take = b.take
@@ -65,17 +65,17 @@ func (g *guest) takes(b *ledger) {
 // A busy tab has received half of a frame when its peer drops the link. The next frame must not be appended to that
 // half.
 func TestReopenedLinkDiscardsAPartialFrame(t *testing.T) {
-	for name, options := range map[string][]option{"from a page of today": nil, "from an older page": {old}} {
+	for name, options := range map[string][]option{"from a page of today": nil, "from an older page": {oldProtocol}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b := w.join(1, append(options, withoutSignaling)...), w.join(2, withoutSignaling)
-				frames := &ledger{t: t}
-				b.takes(frames)
+				frames := &frameChecker{t: t}
+				b.checkFramesWith(frames)
 				time.Sleep(time.Second)
 				b.tab.Freeze()
 				a.Send(2, frames.frame(100_000))
 				time.Sleep(pingTimeout + keepaliveInterval)
-				a.linked()
+				a.checkLinked()
 				b.tab.Thaw()
 				time.Sleep(time.Second)
 				a.Send(2, frames.frame(20))
@@ -93,9 +93,9 @@ func TestReopenedLinkDiscardsAPartialFrame(t *testing.T) {
 // second half must not be delivered as a frame.
 func TestRestOfAnOlderPagesFrameIsDropped(t *testing.T) {
 	inWorld(t, func(w *world) {
-		a, b := w.join(1, withoutSignaling), w.join(2, withoutSignaling, oldAndLate)
-		frames := &ledger{t: t}
-		a.takes(frames)
+		a, b := w.join(1, withoutSignaling), w.join(2, withoutSignaling, oldProtocolDelayed)
+		frames := &frameChecker{t: t}
+		a.checkFramesWith(frames)
 		time.Sleep(time.Second)
 		b.Send(1, frames.frame(100_000))
 		b.tab.Freeze()
@@ -120,7 +120,7 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 	}
 	for name, options := range map[string][2][]option{
 		"both network": {}, "one browser": {{withoutSignaling}, {withoutSignaling}}, "an older page": {{withoutSignaling}, {withoutSignaling,
-			old}},
+			oldProtocol}},
 	} {
 		for seed := range runs {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) {
@@ -132,12 +132,12 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 
 func disturb(w *world, random *rand.Rand, options [2][]option) {
 	older := len(options[1]) > 1
-	pair := [2]*guest{w.join(1, options[0]...), w.join(2, options[1]...)}
-	var to [2]*ledger
+	pair := [2]*testPeer{w.join(1, options[0]...), w.join(2, options[1]...)}
+	var to [2]*frameChecker
 	for i, g := range pair {
-		to[i] = &ledger{t: w.t}
+		to[i] = &frameChecker{t: w.t}
 		if i == 0 || !older {
-			g.takes(to[i])
+			g.checkFramesWith(to[i])
 		}
 	}
 	time.Sleep(time.Second)
@@ -186,10 +186,12 @@ func disturb(w *world, random *rand.Rand, options [2][]option) {
 	}
 }
 
-// old makes a tab use the protocol from before messagePart. oldAndLate also delivers its link messages later than the
-// room's messages.
-func old(cfg *Config) { cfg.Broadcaster = &oldPage{Broadcaster: cfg.Broadcaster, self: cfg.Self} }
-func oldAndLate(cfg *Config) {
+// oldProtocol makes a tab use the protocol from before messagePart. oldAndLate also delivers its link messages later
+// than the room's messages.
+func oldProtocol(cfg *Config) {
+	cfg.Broadcaster = &oldPage{Broadcaster: cfg.Broadcaster, self: cfg.Self}
+}
+func oldProtocolDelayed(cfg *Config) {
 	cfg.Broadcaster = &oldPage{cfg.Broadcaster, cfg.Self, nil, time.Millisecond}
 }
 

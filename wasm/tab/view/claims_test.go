@@ -57,7 +57,7 @@ var claims = []claim{
 		}},
 	{`Asking the cluster to admit this server \(slow network, 480 ms\).`,
 		func(f *Facts) bool { return f.isNew() && len(f.Run.RoundTrips) > 0 }},
-	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` + slowWords480 + `.`,
+	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` + slowNetworkSuffix + `.`,
 		func(f *Facts) bool {
 			return f.isNew() && f.Node.Leader != raft.None && (f.Run.SnapshotSize == 10_000_000 || f.Node.LastIndex == 7)
 		}},
@@ -110,7 +110,7 @@ var claims = []claim{
 		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second &&
 			!f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
 	}},
-	{`This server knows no leader at the moment` + slowWords480 + `. Commands wait a few seconds for an election.`,
+	{`This server knows no leader at the moment` + slowNetworkSuffix + `. Commands wait a few seconds for an election.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
 	{"This room has two clusters: this server's, 0{15}5, and 0{15}6, with Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Cluster == 5 && f.Node.Foreign[2] == 6 }},
 
@@ -130,8 +130,8 @@ var claims = []claim{
 		func(f *Facts) bool { return f.Outdated }},
 }
 
-// slowWords480 is an optional suffix of a message.
-const slowWords480 = `( \(slow network, 480 ms\))?`
+// slowNetworkSuffix is an optional suffix of a message.
+const slowNetworkSuffix = `( \(slow network, 480 ms\))?`
 
 func near(k mesh.LinkStatus) bool      { return k.SameBrowser }
 func present(k mesh.LinkStatus) bool   { return k.Listed || k.Transport != "" }
@@ -160,8 +160,8 @@ func (f *Facts) reached() (n int) {
 // commits reports whether the server is in a cluster, and reaches a majority.
 func (f *Facts) commits() bool { return !f.isNew() && 2*f.reached() > len(f.Node.Configuration.Voters) }
 
-// anyFacts returns random facts of server 1 in a room of three.
-func anyFacts(r *rand.Rand) *Facts {
+// randomFacts returns random facts of server 1 in a room of three.
+func randomFacts(r *rand.Rand) *Facts {
 	f := healthyFacts(3)
 	one := func(of int) bool { return r.IntN(of) == 0 }
 	f.Run.Began = f.Now - []time.Duration{time.Second, 10 * time.Second, 2 * time.Minute}[r.IntN(3)]
@@ -183,7 +183,7 @@ func anyFacts(r *rand.Rand) *Facts {
 			k.Transport, k.State = "", "connecting"
 		}
 		if one(3) {
-			f.away(id, []time.Duration{time.Second, 30 * time.Second, 90 * time.Second}[r.IntN(3)])
+			f.closeTab(id, []time.Duration{time.Second, 30 * time.Second, 90 * time.Second}[r.IntN(3)])
 			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // placeholder for server 3
 		}
 	}
@@ -193,7 +193,7 @@ func anyFacts(r *rand.Rand) *Facts {
 		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
 	}
 	if one(4) {
-		f.joins()
+		f.makeJoining()
 		f.Run.JoinError = []error{nil, errFull, node.ErrOutside, fmt.Errorf("%w: this is 6", node.ErrOtherCluster)}[r.IntN(4)]
 		switch r.IntN(4) {
 		case 0:
@@ -201,12 +201,12 @@ func anyFacts(r *rand.Rand) *Facts {
 		case 1:
 			f.Node.LastIndex, f.Node.Leader = 7, 2
 		case 2:
-			f.newcomer(2)
-			f.newcomer(3)
+			f.markNew(2)
+			f.markNew(3)
 		}
 	}
 	if one(4) {
-		f.far()
+		f.slowNetwork()
 	}
 	f.Run.Offline, f.Run.LocalSignaling = one(5), one(4)
 	if one(6) {
@@ -236,9 +236,9 @@ func TestEveryStatusMessageIsTrue(t *testing.T) {
 		begins[i] = regexp.MustCompile("^" + c.says + " ?")
 	}
 	for seed := range uint64(50_000) {
-		f := anyFacts(rand.New(rand.NewPCG(seed, 0)))
+		f := randomFacts(rand.New(rand.NewPCG(seed, 0)))
 		s := f.State()
-		checkWords(t, s.Problem, s.Reason)
+		checkDisplayable(t, s.Problem, s.Reason)
 		for rest := s.Reason; rest != ""; {
 			i := slices.IndexFunc(begins, func(b *regexp.Regexp) bool { return b.MatchString(rest) })
 			if i < 0 {

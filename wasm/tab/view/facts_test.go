@@ -34,8 +34,8 @@ func healthyFacts(n int) *Facts {
 	return f
 }
 
-// away closes the tab of a server, which was last heard some time ago.
-func (f *Facts) away(id raft.ID, ago time.Duration) {
+// closeTab closes the tab of a server, which was last heard some time ago.
+func (f *Facts) closeTab(id raft.ID, ago time.Duration) {
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == id })
 	f.Run.Reports[id] = Report{At: f.Now - ago}
 	if f.Node.Leader == id {
@@ -43,8 +43,8 @@ func (f *Facts) away(id raft.ID, ago time.Duration) {
 	}
 }
 
-// joins makes the server a new one that has not been admitted yet. The others are in the room.
-func (f *Facts) joins() {
+// makeJoining makes the server a new one that has not been admitted yet. The others are in the room.
+func (f *Facts) makeJoining() {
 	f.Node, f.Run.LeaderlessSince = node.Status{Status: raft.Status{ID: 1}, Now: f.Now}, 0
 }
 
@@ -57,8 +57,8 @@ func (f *Facts) inBrowser(id raft.ID) {
 	}
 }
 
-// checkWords checks that a message is fit for display: complete, and on one line.
-func checkWords(t *testing.T, problem Problem, reason string) {
+// checkDisplayable checks that a message is fit for display: complete, and on one line.
+func checkDisplayable(t *testing.T, problem Problem, reason string) {
 	t.Helper()
 	if strings.Contains(reason, "%!") || strings.Contains(reason, "\n") || strings.Contains(reason, "<nil>") || len(reason) > 500 ||
 		strings.ToLower(string(problem)) != string(problem) || strings.Contains(string(problem), " ") {

@@ -11,22 +11,22 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// connecting makes the server dial all the others, which the signaling server lists.
-func (f *Facts) connecting() {
+// dialAll makes the server dial all the others, which the signaling server lists.
+func (f *Facts) dialAll() {
 	for i := range f.Run.Mesh.Links {
 		f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "connecting"
 	}
 }
 
-// lost closes all connections, including the one to the signaling server.
-func (f *Facts) lost() {
-	f.away(2, time.Second)
-	f.away(3, time.Second)
+// disconnectAll closes all connections, including the one to the signaling server.
+func (f *Facts) disconnectAll() {
+	f.closeTab(2, time.Second)
+	f.closeTab(3, time.Second)
 	f.Run.Mesh.Signaling = mesh.SignalingOffline
 }
 
-// far makes the network slow.
-func (f *Facts) far() {
+// slowNetwork makes the network slow.
+func (f *Facts) slowNetwork() {
 	f.Run.RoundTrips = map[raft.ID]time.Duration{}
 	for _, k := range f.Run.Mesh.Links {
 		if k.Transport != "" && !k.SameBrowser {
@@ -35,8 +35,8 @@ func (f *Facts) far() {
 	}
 }
 
-// newcomer marks another server as new too.
-func (f *Facts) newcomer(id raft.ID) {
+// markNew marks another server as new too.
+func (f *Facts) markNew(id raft.ID) {
 	f.Run.Reports[id] = Report{Standing: Standing{Role: RoleJoining}}
 }
 
@@ -48,8 +48,8 @@ func TestMessagesForDistantServers(t *testing.T) {
 	type facts = func(*Facts)
 	const offline = "This device seems to be offline. It will reconnect automatically."
 	outside := func(f *Facts) { f.Run.JoinError = node.ErrOutside }
-	joins, far, lost := (*Facts).joins, (*Facts).far, (*Facts).lost
-	connecting, noNetwork := (*Facts).connecting, (*Facts).offline
+	joins, far, lost := (*Facts).makeJoining, (*Facts).slowNetwork, (*Facts).disconnectAll
+	connecting, noNetwork := (*Facts).dialAll, (*Facts).offline
 	for name, c := range map[string]struct {
 		facts           []facts
 		problem         Problem
@@ -77,9 +77,9 @@ func TestMessagesForDistantServers(t *testing.T) {
 		"a log comes": {[]facts{joins, func(f *Facts) { f.Node.Leader, f.Node.LastIndex = 2, 4 }},
 			Joining, "4 of 9 log entries.", "Asking"},
 
-		"two join at once": {[]facts{joins, outside, func(f *Facts) { f.newcomer(2) }},
+		"two join at once": {[]facts{joins, outside, func(f *Facts) { f.markNew(2) }},
 			Joining, "Asking the cluster to admit this server.", "#new"},
-		"only new ones are here": {[]facts{joins, outside, func(f *Facts) { f.newcomer(2); f.newcomer(3) }},
+		"only new ones are here": {[]facts{joins, outside, func(f *Facts) { f.markNew(2); f.markNew(3) }},
 			Alone, "are also waiting to join", ""},
 		"no connection yet": {[]facts{joins, connecting, func(f *Facts) { f.Run.Began = f.Now - 5*time.Second }},
 			Joining, "Connecting to the room's other servers.", "Asking"},
@@ -94,6 +94,6 @@ func TestMessagesForDistantServers(t *testing.T) {
 		if s.Problem != c.problem || !strings.Contains(s.Reason, c.contains) || isWrong {
 			t.Errorf("%s: %q: %q", name, s.Problem, s.Reason)
 		}
-		checkWords(t, s.Problem, s.Reason)
+		checkDisplayable(t, s.Problem, s.Reason)
 	}
 }

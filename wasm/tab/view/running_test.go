@@ -29,7 +29,7 @@ func TestProblems(t *testing.T) {
 			f.Run.Mesh.Links[i].Listed = false
 		}
 	}
-	startsExtras := func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second); f.Run.StartsExtras = true }
+	startsExtras := func(f *Facts) { f.closeTab(2, time.Second); f.closeTab(3, time.Second); f.Run.StartsExtras = true }
 	const closedTab = "1 of 3 servers connected, 2 needed: nothing can commit here. " +
 		"If a tab was closed, open the room again in its browser"
 	for name, c := range map[string]struct {
@@ -45,11 +45,11 @@ func TestProblems(t *testing.T) {
 		"isolated": {func(f *Facts) { f.Run.Isolated, f.Run.Mesh.Refusal = true, full }, Isolated,
 			"until the partition heals", ""},
 		"slow storage":      {func(f *Facts) { f.Node.StorageSilent = time.Minute }, SlowStorage, "is not responding", ""},
-		"left just now":     {func(f *Facts) { f.away(2, time.Second); f.away(3, time.Second) }, NoQuorum, closedTab, "link"},
-		"alone for long":    {func(f *Facts) { f.away(2, time.Minute); f.away(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
+		"left just now":     {func(f *Facts) { f.closeTab(2, time.Second); f.closeTab(3, time.Second) }, NoQuorum, closedTab, "link"},
+		"alone for long":    {func(f *Facts) { f.closeTab(2, time.Minute); f.closeTab(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
 		"extras start":      {change: func(f *Facts) { startsExtras(f); f.Run.StoredHere = []raft.ID{2} }},
 		"extras all run":    {startsExtras, NoQuorum, closedTab, ""},
-		"no quorum of five": {func(f *Facts) { *f = *healthyFacts(5); f.away(2, 1); f.away(3, 1); f.away(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
+		"no quorum of five": {func(f *Facts) { *f = *healthyFacts(5); f.closeTab(2, 1); f.closeTab(3, 1); f.closeTab(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
 		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
 			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
 		"no leader": {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader,
@@ -58,7 +58,7 @@ func TestProblems(t *testing.T) {
 			"The cluster works, but the signaling server rejects this server, which keeps retrying: signaling: the room " +
 				"is full", ""},
 		"older than its server": {func(f *Facts) {
-			f.joins()
+			f.makeJoining()
 			f.Run.Mesh.Refusal = &signaling.Error{Code: signaling.CodeVersion, Text: "this page is older than its server: reload it"}
 		},
 			Outdated, "rejects this server: this page is older than its server: reload it", ""},
@@ -78,39 +78,42 @@ func TestProblems(t *testing.T) {
 			f.Node.Configuration = raft.Configuration{Voters: []raft.ID{2, 3}, Learners: []raft.ID{1}}
 		}},
 
-		"joining without WebRTC": {func(f *Facts) { f.joins(); beyond(f); f.Run.NoWebRTC = true }, Alone,
+		"joining without WebRTC": {func(f *Facts) { f.makeJoining(); beyond(f); f.Run.NoWebRTC = true }, Alone,
 			"open the link in another browser", ""},
-		"joining a room without WebRTC": {func(f *Facts) { f.joins(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
+		"joining a room without WebRTC": {func(f *Facts) { f.makeJoining(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
 		"joining, some without WebRTC": {func(f *Facts) {
-			f.joins()
+			f.makeJoining()
 			f.Run.Mesh.Links[0].Transport,
 				f.Run.Mesh.Links[0].State = "", "down"
 		}, Joining, "Asking the cluster", ""},
-		"joining in one browser": {func(f *Facts) { f.joins(); oneBrowser(f); offline(f) }, Joining,
+		"joining in one browser": {func(f *Facts) { f.makeJoining(); oneBrowser(f); offline(f) }, Joining,
 			"Asking the other tabs of this browser to admit this server. The signaling", ""},
 		"joining in one browser, refused": {func(f *Facts) {
-			f.joins()
+			f.makeJoining()
 			oneBrowser(f)
 			offline(f)
 			f.Run.JoinError = errors.New("no leader is known")
 		}, Joining, "Not yet: no leader is known.", ""},
-		"joining": {func(f *Facts) { f.joins() }, Joining, "Asking the cluster", ""},
-		"joining a full one": {func(f *Facts) { f.joins(); f.Run.JoinError = node.ErrFull }, Joining,
+		"joining": {func(f *Facts) { f.makeJoining() }, Joining, "Asking the cluster", ""},
+		"joining a full one": {func(f *Facts) { f.makeJoining(); f.Run.JoinError = node.ErrFull }, Joining,
 			"Not yet: the cluster is full: 64 servers", ""},
-		"alone in an application": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.InApplication = nil, true }, Alone,
+		"alone in an application": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Links, f.InApplication = nil, true }, Alone,
 			"make a new room.", "#new"},
-		"joining and alone":   {func(f *Facts) { f.joins(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
-		"joining, connecting": {func(f *Facts) { f.joins(); f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting }, Joining, "Connecting to the signaling server", ""},
-		"joining, offline":    {func(f *Facts) { f.joins(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
-		"an app, offline":     {func(f *Facts) { f.joins(); offline(f); f.InApplication = true }, Signaling, "cannot be reached", "make"},
-		"joining, refused":    {func(f *Facts) { f.joins(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
+		"joining and alone": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
+		"joining, connecting": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting
+		}, Joining, "Connecting to the signaling server", ""},
+		"joining, offline": {func(f *Facts) { f.makeJoining(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
+		"an app, offline":  {func(f *Facts) { f.makeJoining(); offline(f); f.InApplication = true }, Signaling, "cannot be reached", "make"},
+		"joining, refused": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
 		"joining another cluster": {func(f *Facts) {
-			f.joins()
+			f.makeJoining()
 			f.Run.JoinError = fmt.Errorf("%w: this is 1",
 				node.ErrOtherCluster)
 		}, OtherCluster, "open the link in another browser", ""},
 		"of another cluster, and isolated": {func(f *Facts) {
-			f.joins()
+			f.makeJoining()
 			f.Run.JoinError,
 				f.Run.Isolated = node.ErrOtherCluster, true
 		}, Isolated, "until the partition heals", ""},
@@ -121,7 +124,7 @@ func TestProblems(t *testing.T) {
 		if s.Problem != c.problem || (s.Reason == "") != (s.Problem == "") || !strings.Contains(s.Reason, c.contains) || c.lacks != "" && strings.Contains(s.Reason, c.lacks) {
 			t.Errorf("%s: %q: %q", name, s.Problem, s.Reason)
 		}
-		checkWords(t, s.Problem, s.Reason)
+		checkDisplayable(t, s.Problem, s.Reason)
 		// In the first seconds after a start, only definite problems are shown.
 		f.Run.Began = f.Now - StartupGrace + 1
 		certain := slices.Contains([]Problem{Isolated, SlowStorage, OtherCluster}, s.Problem) || len(OtherHistory(f.Node)) > 0 || f.Outdated ||

@@ -38,7 +38,7 @@ func TestMessagesOfAStoppedServer(t *testing.T) {
 			if s.Problem != c.problem || s.Role != RoleStopped || !strings.HasSuffix(s.Reason, end) {
 				t.Errorf("%v of a %s: %q: %q", c.err, kind, s.Problem, s.Reason)
 			}
-			checkWords(t, s.Problem, s.Reason)
+			checkDisplayable(t, s.Problem, s.Reason)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestTabReportsThatItRejoinsAutomatically(t *testing.T) {
 		if !strings.Contains(s.Reason, "This tab joins as a new server.") {
 			t.Errorf("%s: %q", problem, s.Reason)
 		}
-		checkWords(t, s.Problem, s.Reason)
+		checkDisplayable(t, s.Problem, s.Reason)
 	}
 }
 
@@ -63,7 +63,7 @@ func (e causeError) StorageCause() string { return string(e) }
 func TestMessagesForSlowNetworks(t *testing.T) {
 	for kind, part := range map[signaling.Kind]string{signaling.KindTab: "a debugger has stopped another tab", signaling.KindNative: "Check the disk"} {
 		words := explainSlowStorage(kind)
-		checkWords(t, SlowStorage, words)
+		checkDisplayable(t, SlowStorage, words)
 		if !strings.Contains(words, part) {
 			t.Error(words)
 		}

@@ -113,7 +113,7 @@ func (c *cluster) running() []*server {
 	return slices.DeleteFunc(slices.Clone(c.servers), func(s *server) bool { return s.incarnation == nil })
 }
 
-func (c *cluster) excused() bool {
+func (c *cluster) checksSuspended() bool {
 	excused, _, _, _ := c.checker.state()
 	return excused
 }
@@ -162,12 +162,12 @@ func (c *cluster) start(s *server) {
 			c.fail("unreadable directory: server %d: %v", s.id, err)
 		}
 		c.note("%d refuses its directory, so it gets an empty one", s.id)
-		c.empty(s)
+		c.wipe(s)
 		return
 	}
 	if c.room && s.damaged && inc.log.Meta().ID == raft.None {
 		must.Succeed(c.t, errors.Join(inc.log.Close(), dir.Close()))
-		c.empty(s)
+		c.wipe(s)
 		return
 	}
 	started := make(chan struct{})
@@ -316,8 +316,8 @@ func (c *cluster) replace(s *server) {
 	c.start(next)
 }
 
-// empty restarts a server with an empty directory. A peer's id is in its directory, so it returns as a new server.
-func (c *cluster) empty(s *server) {
+// wipe restarts a server with an empty directory. A peer's id is in its directory, so it returns as a new server.
+func (c *cluster) wipe(s *server) {
 	if c.room {
 		c.replace(s)
 		return
@@ -336,7 +336,7 @@ func (c *cluster) reap() {
 		case err == nil && s.disk.blown.Load():
 			c.note("%d loses power during a write", s.id)
 			c.crash(s, true)
-		case err == nil && c.room && c.excused() && s.Status().Recovery.Reason == node.ErrSuperseded.Error():
+		case err == nil && c.room && c.checksSuspended() && s.Status().Recovery.Reason == node.ErrSuperseded.Error():
 			c.note("%d is out of service, and its user keeps the other history", s.id)
 			c.replace(s)
 		case err == nil:
@@ -345,10 +345,10 @@ func (c *cluster) reap() {
 			c.retire(s)
 			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list it again
 			c.configs.removed = append(c.configs.removed, s.id)
-		case c.room && (errors.Is(err, node.ErrRolledBack) && s.damaged || c.excused()):
+		case c.room && (errors.Is(err, node.ErrRolledBack) && s.damaged || c.checksSuspended()):
 			c.note("%d stops: %v", s.id, err)
 			c.replace(s)
-		case c.excused():
+		case c.checksSuspended():
 			c.note("%d stops: %v", s.id, err)
 			c.crash(s, false)
 			s.halted = err

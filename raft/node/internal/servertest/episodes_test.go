@@ -22,8 +22,8 @@ func (c *cluster) pause() {
 	c.run(c.between(0, pick(c, []time.Duration{20 * time.Millisecond, 300 * time.Millisecond, 2 * time.Second})))
 }
 
-// begin starts a cluster whose servers all have empty directories. Some of them may lose power meanwhile.
-func (c *cluster) begin() {
+// startCluster starts a cluster whose servers all have empty directories. Some of them may lose power meanwhile.
+func (c *cluster) startCluster() {
 	for _, s := range c.servers {
 		s.list = idsOf(c.servers)
 	}
@@ -113,7 +113,7 @@ func (c *cluster) interruptedRecovery() {
 	}
 	c.crash(s, false)
 	c.note("%d loses its directory, and is then isolated again and again", s.id)
-	c.empty(s)
+	c.wipe(s)
 	for range 8 {
 		c.network.isolate(s.id, 1+c.random.IntN(3))
 		c.run(1500 * time.Millisecond)
@@ -237,7 +237,7 @@ func (c *cluster) restoreBackup() {
 	for _, s := range c.servers {
 		s.dir, s.join, s.restore, s.copies = c.newDir(), false, b, nil
 	}
-	c.begin()
+	c.startCluster()
 }
 
 func (c *cluster) takeBackup() {
@@ -393,7 +393,7 @@ func (c *cluster) damage(s *server) {
 		}
 	default:
 		c.note("%d loses its directory", s.id)
-		c.empty(s)
+		c.wipe(s)
 		return
 	}
 	c.start(s)

@@ -94,7 +94,7 @@ func (c *cluster) hasQuorum(servers []*server) bool {
 // suspendChecks records that the faults have exceeded the guarantee. Until the end of the next fault-free period,
 // writes may be lost and the cluster may need the operator.
 func (c *cluster) suspendChecks(why string) {
-	if !c.excused() {
+	if !c.checksSuspended() {
 		c.note("beyond the guarantee: %s", why)
 		c.checker.suspend(why)
 	}

@@ -78,7 +78,7 @@ func runSeeds(t *testing.T, first, count uint64) {
 				c.chooseProfile()
 				c.checker = &checker{exactlyOnce: !c.room}
 				defer c.close()
-				c.play()
+				c.runEpisodes()
 				if count == 1 {
 					for _, line := range c.schedule {
 						fmt.Fprintln(t.Output(), line)
@@ -89,12 +89,12 @@ func runSeeds(t *testing.T, first, count uint64) {
 	}
 }
 
-// play starts the cluster, and runs a few episodes.
-func (c *cluster) play() {
+// runEpisodes starts the cluster, and runs a few episodes.
+func (c *cluster) runEpisodes() {
 	for range c.initial {
 		c.add(false)
 	}
-	episodes := []func(){c.begin}
+	episodes := []func(){c.startCluster}
 	if c.size > c.initial {
 		episodes = append(episodes, func() { c.grow(c.size) })
 	}

@@ -107,7 +107,7 @@ func (c *cluster) settle() bool {
 	c.note("all servers are up and connected")
 	c.endFaults()
 	switch {
-	case c.excused():
+	case c.checksSuspended():
 		if !c.repair() {
 			return false
 		}
@@ -128,12 +128,12 @@ func (c *cluster) settle() bool {
 		if !s.machine.history().agrees(h) {
 			c.fail("two histories: server %d follows server %d, but has applied other commands", s.id, leader.id)
 		}
-		if c.excused() {
+		if c.checksSuspended() {
 			s.copies = nil // the copies may contain a discarded history
 		}
 		s.damaged, s.restore = false, nil
 	}
-	if c.excused() {
+	if c.checksSuspended() {
 		c.checker.resume(h)
 	}
 	c.gone = nil
