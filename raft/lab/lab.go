@@ -62,7 +62,7 @@ import (
 //
 //go:embed labgob labrpc raftapi suite tester
 //go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
-//go:embed harness/record harness/room harness/rules harness/runner harness/toolchain
+//go:embed harness/record harness/room harness/rules harness/runner all:harness/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

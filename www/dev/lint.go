@@ -78,6 +78,7 @@ func lintGo(sh *shell) error {
 		both(sh, "./..."),
 		sh.check("go", "vet", "-tags", "live", "./www", "./www/cmd/pack"),
 		vetOtherSystems(sh),
+		sh.check("go", "run", "./raft/lab/tool/compiler", "vet"),
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),

@@ -22,8 +22,8 @@ type loopWatchdog struct {
 // watchLoops starts detecting endless loops in a run, and returns a function that stops it.
 func watchLoops(l *Base, clock func() time.Duration, found func(*Failure)) (stop func()) {
 	w := &loopWatchdog{lab: l, clock: clock, found: found, ticks: -1}
-	loopcheck.Look = w.check
-	return func() { loopcheck.Look = nil }
+	loopcheck.Check = w.check
+	return func() { loopcheck.Check = nil }
 }
 
 // finalWindow is the time before SpinLimit during which check samples the stack on every call, so that it sees the

@@ -19,7 +19,7 @@ import (
 const (
 	// timeout is how long a case may take, in virtual time.
 	timeout = 10 * time.Second
-	// maxLoopChecks is the number of calls of loopcheck.Look after which a loop counts as infinite.
+	// maxLoopChecks is the number of calls of loopcheck.Check after which a loop counts as infinite.
 	maxLoopChecks = 500
 	// maxStack limits the size of the goroutine dump, in bytes.
 	maxStack = 1 << 20
@@ -57,13 +57,13 @@ func runInVirtualTime(row func() string) (a Answer, ok bool) {
 // answer runs a case, and converts a panic into an Answer.
 func answer(row func() string) (a Answer, ok bool) {
 	looks := 0
-	loopcheck.Look = func() {
+	loopcheck.Check = func() {
 		if looks++; looks > maxLoopChecks {
 			panic(endless{})
 		}
 	}
 	defer func() {
-		loopcheck.Look = nil
+		loopcheck.Check = nil
 		switch v := recover().(type) {
 		case nil:
 		case Missing:

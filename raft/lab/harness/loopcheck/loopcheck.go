@@ -1,19 +1,19 @@
 // Package loopcheck detects endless loops in a single-threaded program, where no watchdog can run during such a loop.
-// The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Turn into each loop of a student's code.
+// The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Tick into each loop of a student's code.
 package loopcheck
 
-// interval is the number of loop iterations between two calls of Look. It is prime, so that the calls do not always
+// interval is the number of loop iterations between two calls of Check. It is prime, so that the calls do not always
 // fall into the same one of several nested loops.
 const interval = 4099
 
 var count uint32
 
-// Look, if not nil, is called periodically from inside a loop. It can stop the loop by not returning.
-var Look func()
+// Check, if not nil, is called periodically from inside a loop. It can stop the loop by not returning.
+var Check func()
 
-// Turn is called at the beginning of each loop iteration.
-func Turn() {
-	if count++; count%interval == 0 && Look != nil {
-		Look()
+// Tick is called at the beginning of each loop iteration.
+func Tick() {
+	if count++; count%interval == 0 && Check != nil {
+		Check()
 	}
 }

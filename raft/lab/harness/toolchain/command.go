@@ -3,6 +3,7 @@
 //	command.go  the environment of every go command
 //	source.go   the supported Go releases, and the overlay
 //	patch.go    the patch format, and which program gets which patches
+//	vet.go      runs go vet on the patched packages
 //	patches     virtualtime for all test programs, course for a course's own tests, sandbox for grading
 package toolchain
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-//go:embed patches
+//go:embed all:patches
 var patches embed.FS
 
 // ForRafts is like Open, with a runtime whose virtual time (testing/synctest) behaves more like real time, so that a
@@ -84,16 +84,34 @@ func (s *Source) EnableRace(ctx context.Context) error {
 	return nil
 }
 
-// Apply applies the patch files in a folder, in the order of their names. A patch file is an explanation followed by
-// a unified diff against GOROOT/src. Line numbers and counts are ignored, so that one patch fits several releases:
-// the old lines of each hunk must occur exactly once in the file. A diff from /dev/null adds or replaces a whole file.
+// sourceFolder is the subfolder with the Go files that belong to a folder of patches. The go command ignores it because
+// of the underscore, since its files compile only inside GOROOT. gofmt does not.
+const sourceFolder = "_src"
+
+// Apply copies the files in folder/_src to the same paths in GOROOT/src, and then applies the patch files in folder,
+// in the order of their names. New code belongs in _src, and a patch only adds the hooks that call it.
+//
+// A patch file is an explanation followed by a unified diff against GOROOT/src. Line numbers and counts are ignored, so
+// that one patch fits several releases: the old lines of each hunk must occur exactly once in the file.
 func (s *Source) Apply(files fs.FS, folder string) error {
-	entries, err := fs.ReadDir(files, folder)
+	var patchFiles []string
+	err := fs.WalkDir(files, folder, func(name string, _ fs.DirEntry, err error) error {
+		if path.Ext(name) == ".patch" {
+			patchFiles = append(patchFiles, name)
+		}
+		if err != nil || path.Ext(name) != ".go" {
+			return err
+		}
+		text, err := fs.ReadFile(files, name)
+		if err != nil {
+			return err
+		}
+		return s.Write(strings.TrimPrefix(name, path.Join(folder, sourceFolder)+"/"), string(text))
+	})
 	if err != nil {
 		return err
 	}
-	for _, entry := range entries {
-		name := path.Join(folder, entry.Name())
+	for _, name := range patchFiles {
 		patch, err := fs.ReadFile(files, name)
 		if err != nil {
 			return err
@@ -114,7 +132,6 @@ func (s *Source) Apply(files fs.FS, folder string) error {
 // A fileDiff is the part of a patch that changes one file.
 type fileDiff struct {
 	file  string
-	isNew bool
 	hunks []hunk
 }
 
@@ -125,9 +142,6 @@ type hunk struct {
 }
 
 func (s *Source) applyDiff(patch string, d fileDiff) error {
-	if d.isNew {
-		return s.Write(d.file, d.hunks[0].new)
-	}
 	content, err := s.Read(d.file)
 	if err != nil {
 		return fmt.Errorf("%w\n%s does not apply: %w", s.Changed(d.file), patch, err)
@@ -154,12 +168,15 @@ func parsePatch(patch string) ([]fileDiff, error) {
 	lines := strings.Split(strings.TrimSuffix(strings.ReplaceAll(patch, "\r\n", "\n"), "\n"), "\n")
 	for i := 0; i < len(lines); i++ {
 		line := lines[i]
+		if line == "--- /dev/null" {
+			return nil, fmt.Errorf("line %d: a patch cannot add a file; put the file in %s", i+1, sourceFolder)
+		}
 		if strings.HasPrefix(line, "--- ") {
 			if i+2 >= len(lines) || !strings.HasPrefix(lines[i+1], "+++ b/") || !strings.HasPrefix(lines[i+2], "@@") {
 				return nil, fmt.Errorf(`line %d: "--- " must be followed by a line "+++ b/FILE" and a line "@@"`, i+1)
 			}
 			i++
-			diffs = append(diffs, fileDiff{file: lines[i][len("+++ b/"):], isNew: line == "--- /dev/null"})
+			diffs = append(diffs, fileDiff{file: lines[i][len("+++ b/"):]})
 			continue
 		}
 		if len(diffs) == 0 {

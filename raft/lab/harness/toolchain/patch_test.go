@@ -2,6 +2,9 @@ package toolchain
 
 import (
 	"errors"
+	"io/fs"
+	"os"
+	"path"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -16,7 +19,7 @@ func TestPatchesApplyByContext(t *testing.T) {
 		{"at the first line", "a\nb\n", header + "+z\n a\n", "z\na\nb\n", ""},
 		{"two hunks", "a\nb\n", header + "-a\n@@\n b\n+c\n", "b\nc\n", ""},
 		{"CRLF and trimmed context", "a\n\nb\n", header + " a\r\n\r\n-b\r\n", "a\n\n", ""},
-		{"whole file", "a\n", "--- /dev/null\n+++ b/x.go\n@@ -0,0 +1 @@\n+new\n", "new\n", ""},
+		{"whole file", "a\n", "--- /dev/null\n+++ b/x.go\n@@ -0,0 +1 @@\n+new\n", "", "put the file in _src"},
 		{"part of a line", "ab\n", header + "-b\n", "", "p/1.patch:7 does not apply, because x.go lacks these lines:\nb"},
 		{"ambiguous", "a\na\n", header + "-a\n", "", "x.go has these lines more than once"},
 		{"missing file", "", "--- a/y.go\n+++ b/y.go\n@@\n-a\n", "", "p/1.patch does not apply"},
@@ -35,6 +38,52 @@ func TestPatchesApplyByContext(t *testing.T) {
 			}
 		} else if got, _ := s.Read("x.go"); err != nil || string(got) != test.want {
 			t.Errorf("%s: %q, %v", test.name, got, err)
+		}
+	}
+}
+
+func TestSourceFilesAddOrReplaceFiles(t *testing.T) {
+	s := &Source{Replace: map[string]string{}, root: t.TempDir(), temp: t.TempDir()}
+	must.Succeed(t, WriteFiles(s.root, map[string]string{"src/x.go": "a\n"}))
+	files := fstest.MapFS{"p/_src/x.go": {Data: []byte("new\n")}, "p/_src/q/y.go": {Data: []byte("y\n")}}
+	must.Succeed(t, s.Apply(files, "p"))
+	for name, want := range map[string]string{"x.go": "new\n", "q/y.go": "y\n"} {
+		if got, err := s.Read(name); err != nil || string(got) != want {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+}
+
+// Code in a patch is hard to read, and gofmt does not check it. Assembly is exempt, because the only such hunk extends
+// a function that cannot be split.
+func TestPatchesAddOnlyHooks(t *testing.T) {
+	const maxAddedLines = 6
+	for _, folder := range []string{"patches", "../../tool/compiler/patches"} {
+		files, count := os.DirFS(folder), 0
+		must.Succeed(t, fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || path.Ext(name) != ".patch" {
+				return err
+			}
+			count++
+			text, err := fs.ReadFile(files, name)
+			file, added := "", 0
+			for i, line := range strings.Split(string(text), "\n") {
+				switch {
+				case strings.HasPrefix(line, "+++ "):
+					file = strings.TrimSpace(line)
+				case strings.HasPrefix(line, "+"):
+					if added++; added == maxAddedLines+1 && path.Ext(file) != ".s" {
+						t.Errorf("%s/%s:%d adds more than %d lines in a row; move the code to a Go file in %s",
+							folder, name, i+1, maxAddedLines, sourceFolder)
+					}
+				case !strings.HasPrefix(line, "-"):
+					added = 0
+				}
+			}
+			return err
+		}))
+		if count == 0 {
+			t.Errorf("%s has no patches", folder)
 		}
 	}
 }

@@ -107,9 +107,13 @@ func (s *Source) linkGOROOT() error {
 			return err
 		}
 	}
-	s.root, s.program = link, Executable(filepath.Join(link, "bin"), "go")
-	s.env = []string{"GOROOT=" + link, "GOTOOLCHAIN=local"}
+	s.useGOROOT(link)
 	return nil
+}
+
+func (s *Source) useGOROOT(root string) {
+	s.root, s.program = root, Executable(filepath.Join(root, "bin"), "go")
+	s.env = append(s.env, "GOROOT="+root, "GOTOOLCHAIN=local")
 }
 
 func linkFolder(from, link string) error {

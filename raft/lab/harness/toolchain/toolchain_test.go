@@ -22,7 +22,7 @@ func TestUserGoSettingsAreIgnored(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	out, err := Output(t.Context(), Command(t.Context(), ".", "list", "-f", "{{.ImportPath}} {{.GoFiles}}", "."))
-	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go patch.go source.go]") {
+	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go patch.go source.go vet.go]") {
 		t.Errorf("%s, %v", out, err)
 	}
 	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noDWARF) {

@@ -6,6 +6,7 @@
 //	                          shards; lab.json (see Lab); and outlines.json, for the editor
 //	compiler bugs FILE        recorded runs of mutants, in which students find the bug
 //	compiler exam FILE        questions about runs of the textbook Raft, for students without their own
+//	compiler vet              builds nothing, but runs go vet on the packages of Go that the lab patches
 //
 // All files must be built by one Go release, because a compiler reads only the export data of its own release.
 //
@@ -32,9 +33,15 @@ func main() {
 	steps := map[string]func(string) error{
 		"program": makeProgram, "packages": makePackages, "bugs": makeBugs, "exam": makeExam,
 	}
+	if len(os.Args) == 2 && os.Args[1] == "vet" {
+		if err := vetPatches(context.Background()); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	if len(os.Args) != 3 || steps[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr,
-			"usage: compiler program FILE | compiler packages FOLDER | compiler bugs FILE | compiler exam FILE")
+		fmt.Fprintln(os.Stderr, "usage: compiler program FILE | packages FOLDER | bugs FILE | exam FILE | vet")
 		os.Exit(2)
 	}
 	err := steps[os.Args[1]](os.Args[2])
@@ -66,6 +73,10 @@ func writePlaceholders(step, out string, why error) error {
 	return nil
 }
 
+// Browsers are slow to optimize large functions, so the compiler is built without profile-guided optimization and
+// inlining.
+const noPGO, noInlining = "-pgo=off", "-gcflags=cmd/...=-l"
+
 // makeProgram builds Go's compiler and linker as one WebAssembly program, and writes it to out.
 func makeProgram(out string) error {
 	temp, err := os.MkdirTemp("", "tabraft-compiler-")
@@ -83,9 +94,7 @@ func makeProgram(out string) error {
 	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}
-	// Browsers are slow to optimize large functions, so profile-guided optimization and inlining (-l) are turned off.
-	_, err = goForBrowser(source, "build", "-pgo=off", "-gcflags=cmd/...=-l", "-ldflags=-s -w -checklinkname=0",
-		"-o", out, "cmd/compile")
+	_, err = goForBrowser(source, "build", noPGO, noInlining, "-ldflags=-s -w -checklinkname=0", "-o", out, "cmd/compile")
 	return err
 }
 

@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-//go:embed patches
+//go:embed all:patches
 var patches embed.FS
 
 // An overlay turns Go's compiler and linker into the program that the lab's page runs. It applies the patch files,
@@ -48,7 +48,7 @@ func (o *overlay) checkModuleData() error {
 	return err
 }
 
-// addInstrumenter copies package instrument into the program: see patches/6-instrument.patch.
+// addInstrumenter copies package instrument into the program: see patches/_src/cmd/compile/instrument.go.
 func (o *overlay) addInstrumenter() error {
 	for _, name := range []string{"instrument.go", "site.go"} {
 		text, err := lab.Instrumenter.ReadFile("tool/instrument/" + name)

@@ -118,7 +118,8 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	write("config", config.String())
 	write("base.go", program.String())
 	compile("base.a", "main", "base.go")
-	run(link, "-base", "symbols", "-o", "base.wasm", "-s", "-w", "-buildmode=exe", "-importcfg", "config", "base.a")
+	run(link, "-writebase", "symbols", "-o", "base.wasm", "-s", "-w", "-buildmode=exe",
+		"-importcfg", "config", "base.a")
 
 	var names []string
 	for _, f := range files {
@@ -136,7 +137,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		write("main.go", program)
 		compile("main.a", "main", "main.go")
 		write("linked", linked.String()+own.String())
-		run(link, "-on", "symbols", "-o", out, "-s", "-w", "-buildmode=exe", "main.a")
+		run(link, "-readbase", "symbols", "-o", out, "-s", "-w", "-buildmode=exe", "main.a")
 		return read(out)
 	}
 	made.first = add("first.wasm", raftProgram, map[string]string{submission.Module: "student.a"})
@@ -146,7 +147,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 	return made, err
 }
 
-// addLoopChecks inserts a call to package loopcheck at the start of each loop body, as patches/3-loop-check.patch does
+// addLoopChecks inserts a call to package loopcheck at the start of each loop body, as patches/2-loop-check.patch does
 // in the browser. Line numbers are preserved.
 func addLoopChecks(text string) string {
 	files := token.NewFileSet()
@@ -154,7 +155,7 @@ func addLoopChecks(text string) string {
 	if err != nil {
 		return text // the compiler reports the error
 	}
-	const name = "tabraftTurns"
+	const name = "tabraftLoopcheck"
 	var loops []int
 	ast.Inspect(parsed, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -173,7 +174,7 @@ func addLoopChecks(text string) string {
 	from := files.Position(parsed.Name.End()).Offset
 	fmt.Fprintf(&counted, "%s; import %s %q", text[:from], name, "tabraft/raft/lab/harness/loopcheck")
 	for _, at := range loops {
-		fmt.Fprintf(&counted, "%s %s.Turn();", text[from:at], name)
+		fmt.Fprintf(&counted, "%s %s.Tick();", text[from:at], name)
 		from = at
 	}
 	return counted.String() + text[from:]

@@ -99,7 +99,7 @@ async function load(order: Load): Promise<void> {
   compiler = new Tool(go, files, ["compile"]);
   linker = new Tool(go, files, [
     "link",
-    "-on",
+    "-readbase",
     "/packages/symbols",
     "-o",
     program,

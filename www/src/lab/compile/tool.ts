@@ -7,7 +7,7 @@
 //
 //     /task/END    /exit/STATUS
 //
-// See raft/lab/tool/compiler/patches/2-tasks.patch.
+// See raft/lab/tool/compiler/patches/1-tasks.patch.
 
 import type { GoRuntime } from "../../client/go";
 import type { MemoryFiles } from "./memory-files";

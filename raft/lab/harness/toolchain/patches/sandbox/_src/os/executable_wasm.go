@@ -1,0 +1,5 @@
+package os
+
+func executable() (string, error) {
+	return "/tmp/raft.test", nil
+}

@@ -1,0 +1,35 @@
+// Callbacks that let package suite delay goroutines. The hooks are in 6-delays.patch.
+
+package runtime
+
+import "unsafe"
+
+//go:linkname onGo tabraft.onGo
+var onGo func(pc uintptr, function string, body func()) func()
+
+//go:linkname onLock tabraft.onLock
+var onLock func(pc uintptr, function string)
+
+// maySleep reports whether the caller is a user goroutine in a bubble that holds no runtime lock.
+func maySleep() bool {
+	gp := getg()
+	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0
+}
+
+// beforeGo returns the function that the go statement at pc starts in place of fn.
+func beforeGo(pc uintptr, fn *funcval) *funcval {
+	if hook := onGo; hook != nil && fn != nil && maySleep() {
+		body := hook(pc, funcname(findfunc(pc)), *(*func())(unsafe.Pointer(&fn)))
+		return *(**funcval)(unsafe.Pointer(&body))
+	}
+	return fn
+}
+
+// beforeLock runs before the call of Lock or RLock at pc, and may sleep.
+//
+//go:linkname beforeLock sync.runtime_beforeLock
+func beforeLock(pc uintptr) {
+	if hook := onLock; hook != nil && maySleep() {
+		hook(pc, funcname(findfunc(pc)))
+	}
+}

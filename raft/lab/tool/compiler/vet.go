@@ -1,0 +1,38 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"tabraft/raft/lab/harness/toolchain"
+)
+
+// vetPatches vets each set of patches for the platform on which it is used. The flags are those of the real builds, so
+// that they share the build cache.
+func vetPatches(ctx context.Context) error {
+	check := func(open func(context.Context, string, string) (*toolchain.Source, error), target string,
+		patch func(*toolchain.Source) error, flags ...string) error {
+		temp, err := os.MkdirTemp("", "tabraft-vet-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(temp)
+		source, err := open(ctx, ".", temp)
+		if err == nil {
+			err = source.SetTarget(target)
+		}
+		if err == nil && patch != nil {
+			err = patch(source)
+		}
+		if err != nil {
+			return err
+		}
+		return source.Vet(ctx, flags...)
+	}
+	return errors.Join(
+		check(toolchain.ForCourses, "", nil),
+		check(toolchain.ForRafts, toolchain.SandboxTarget, nil),
+		check(toolchain.ForRafts, "js/wasm", nil),
+		check(toolchain.Open, "js/wasm", patchCompiler, noPGO, noInlining))
+}
