@@ -57,8 +57,9 @@ func (f *Failure) listApart(finding rules.Finding) {
 	}
 }
 
-// ExplainByService makes the diagnosis of a service, which may be nil, the cause of f, unless f has a better one: a
-// lock that goroutines wait for, or a proven violation by the Raft against a mere suspicion. It reports whether it did.
+// ExplainByService sets a service's diagnosis, which may be nil, as the cause of f, and reports whether it did. It
+// keeps a better cause: a lock that goroutines wait for or, if the diagnosis is only a suspicion, a proven violation by
+// the Raft.
 func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	old := f.Finding
 	if old != nil && (f.Stacks != "" || old.Certain && (why == nil || !why.Certain)) {

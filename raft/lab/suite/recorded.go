@@ -44,7 +44,7 @@ func (f *Failure) rule() rules.Rule {
 	return f.Finding.Rule
 }
 
-// FirstPlace returns the line to look at first, or nil. It is Code unless a recording knows better.
+// FirstPlace returns the line to look at first, or nil. It is the recording's line if there is one, and otherwise Code.
 func (f *Failure) FirstPlace() *rules.Code {
 	if r := f.recording(); r != nil && r.Explains(f.rule()) {
 		return r.Code

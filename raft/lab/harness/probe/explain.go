@@ -167,7 +167,7 @@ func (s *service) shardKV() *causes.ShardKV {
 // knowsOwners reports whether no configuration of a sharded service is missing. The caller holds Run.mu.
 func (s *service) knowsOwners() bool { return s.newestConfig < max(1, len(s.older.Owners)) }
 
-// checkHistory makes the checks of a service that need the whole run, after the course's test has passed.
+// checkHistory runs the checks of a service that need the whole history, after the course's test has passed.
 func (r *Run) checkHistory() {
 	r.mu.Lock()
 	s, g, found := r.cluster.service, r.cluster.asked, r.cluster.found

@@ -25,8 +25,8 @@ type service struct {
 	groupOf map[int]*group  // by operation: the group that it was last sent to
 	// incomplete is set if an operation could not be recorded, in which case the history proves nothing.
 	incomplete bool
-	// newestConfig is the highest number of a configuration in any reply. older lacks it if nobody asked for an earlier
-	// one.
+	// newestConfig is the highest configuration number in any reply. The field older has it only if all earlier
+	// configurations were seen, too.
 	newestConfig int
 }
 

@@ -9,7 +9,8 @@ import (
 const (
 	// instant is the longest pause within a step. Reading the virtual clock moves it slightly.
 	instant = 10 * time.Microsecond
-	// maxPrinted is the maximum number of lines that a step keeps of its output, and maxLine their length in bytes.
+	// maxPrinted is the maximum number of output lines that a step keeps, and maxLine the maximum length of a line in
+	// bytes.
 	maxPrinted, maxLine = 20, 300
 )
 
@@ -37,7 +38,7 @@ type frame struct {
 	owner *root // the server on which it works, or nil
 }
 
-// An inheritance is what the runtime keeps for a goroutine, and copies to the goroutines that it starts.
+// An inheritance is the goroutine-local state that the runtime copies to the goroutines that a goroutine starts.
 type inheritance struct {
 	g      *goroutine
 	origin *Line // set while g executes a go statement

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// A lock is a sync.Mutex or sync.RWMutex of the student's code. Of several readers, it knows only the last.
+// A lock is a sync.Mutex or sync.RWMutex of the student's code. If it has several readers, only the last is recorded.
 type lock struct {
 	address unsafe.Pointer
 	owner   *root
@@ -20,7 +20,7 @@ type lock struct {
 }
 
 // lockOf returns the lock that a pointer leads to, or nil: a mutex, a struct that embeds one, or a condition variable.
-// A lock is forgotten while nobody holds it or waits for it.
+// A lock is tracked only while it is held or waited for.
 func (r *Recording) lockOf(g *goroutine, pointer any) (l *lock, isCond bool) {
 	for v := reflect.ValueOf(pointer); v.IsValid(); {
 		switch t := v.Type(); {

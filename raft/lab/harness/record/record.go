@@ -185,7 +185,7 @@ type Mark struct {
 	Step *Step // nil if there is none
 }
 
-// Now marks an event that is not the calling goroutine's doing.
+// Now marks an event that the calling goroutine did not cause.
 func Now() (m Mark) {
 	Inspect(func(r *Recording) {
 		r.flush()

@@ -82,8 +82,8 @@ func (k *timingChecker) onElection(c *call, s *server) {
 		case waited >= minTimeout:
 			k.checkLate(s, waited)
 		}
-		// A server that has since learned of a higher term may have a reason not to wait. One that was reset just now may
-		// have timed out before, and been delayed.
+		// A server that has since seen a higher term may legitimately start an election early. A server whose timer was
+		// reset just now may have timed out before the reset, and then been delayed.
 		if waited < minTimeout && t.cause != byRestart && t.cause != byHigherTerm && k.before(t.resetAt, k.now-2*MaxDelay) &&
 			(t.cause == byElection || s.heard.term == t.term) {
 			k.reportEarly(s, c.term, waited)

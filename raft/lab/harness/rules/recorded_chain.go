@@ -79,7 +79,7 @@ func (q *inquiry) explainPanic(line record.Line) {
 	}
 }
 
-// add adds a remark about a line, unless the chain is full or the line is in one function too many.
+// add adds a remark about a line, unless the chain is full or would then name more than maxPlaces functions.
 func (q *inquiry) add(line record.Line, at time.Duration, text string) bool {
 	isNew := !q.names(line.Site)
 	// Room is kept for one remark about each further function.

@@ -47,7 +47,7 @@ const (
 // A query adds one kind of remark to a chain.
 type query func(*inquiry)
 
-// queriesOf returns the questions that a person would ask of the recording about a rule, the most telling first.
+// queriesOf returns the queries that help to explain a violation of a rule, the most relevant first.
 func queriesOf(rule Rule) []query {
 	switch rule {
 	case DoubleVote:
@@ -136,7 +136,7 @@ func queriesOf(rule Rule) []query {
 // lastWrite adds the last change of a variable.
 func lastWrite(name pattern) query { return earlierWrite(name, 0) }
 
-// earlierWrite adds the change of a variable that n others followed.
+// earlierWrite adds the change of a variable that precedes its last n changes.
 func earlierWrite(name pattern, n int) query {
 	return func(q *inquiry) {
 		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {

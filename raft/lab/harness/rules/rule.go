@@ -37,7 +37,7 @@ const (
 )
 
 // A Rule identifies a rule of Raft or of the lab by a short code, such as "double-vote". Codes appear in JSON results
-// and stored data, so they never change. Reports show the rule's name, which may; see codes.go.
+// and stored data, so they never change. Reports show the rule's name instead, which can change: see codes.go.
 type Rule string
 
 // ruleInfo describes a rule. The code that detects a violation is in a checker.

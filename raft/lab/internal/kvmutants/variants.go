@@ -2,7 +2,7 @@ package kvmutants
 
 import "tabraft/raft/lab/tool/mutants"
 
-// Parts of the plain services that many students write in another way.
+// Fragments of the reference services that the variants replace.
 const (
 	fields = "	maxraftstate int\n\n	mu      sync.Mutex\n" // where KVServer gets more fields
 

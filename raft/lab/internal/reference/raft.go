@@ -141,7 +141,7 @@ func (rf *Raft) handleReady() (replies []raft.Message) {
 	}
 }
 
-// deliver queues messages for the service. The lock is held.
+// deliver queues messages for the service. The caller holds the lock.
 func (rf *Raft) deliver(rd raft.Ready) {
 	if s := rd.Snapshot; s != nil && rf.indexes.covers(s) {
 		// This snapshot was stored when the server started, and the service has it.
@@ -213,7 +213,7 @@ func (rf *Raft) GetState() (term int, isLeader bool) {
 	return int(v.Term), v.Role == raft.Leader
 }
 
-// Snapshot takes the service's state up to a command that it has applied.
+// Snapshot compacts the log, given the service's state up to an applied command.
 func (rf *Raft) Snapshot(index int, snapshot []byte) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()

@@ -142,7 +142,7 @@ func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	*reply = RequestVoteReply{Answered: ok, Term: int(r.Term), VoteGranted: ok && !r.Reject}
 }
 
-// AppendEntries takes entries, or a heartbeat, from the leader.
+// AppendEntries handles entries or a heartbeat from the leader.
 func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply) {
 	m := raft.Message{Type: raft.AppendEntries, From: raft.ID(args.LeaderId + 1), To: rf.id, Term: uint64(args.Term),
 		LogIndex: uint64(args.PrevLogIndex), LogTerm: uint64(args.PrevLogTerm), Commit: uint64(args.LeaderCommit)}
@@ -159,7 +159,7 @@ func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply
 	}
 }
 
-// InstallSnapshot takes a part of a snapshot from the leader.
+// InstallSnapshot handles a snapshot chunk from the leader.
 func (rf *Raft) InstallSnapshot(args *InstallSnapshotArgs, reply *InstallSnapshotReply) {
 	r, ok := rf.step(raft.Message{Type: raft.InstallSnapshot, From: raft.ID(args.LeaderId + 1), To: rf.id,
 		Term:     uint64(args.Term),

@@ -25,7 +25,8 @@ import (
 const (
 	// gramTokens is the length of the token sequences that are compared, about three lines.
 	gramTokens = 24
-	// closeShare is the share of a solution's sequences that earns a note. Public Rafts and services stay far below it.
+	// closeShare is the fraction of a solution's sequences that a submission must contain to get a note. Public Rafts
+	// and services stay far below it.
 	closeShare = 0.4
 )
 
@@ -92,7 +93,8 @@ func tokensOf(code string) (all []string) {
 	}
 }
 
-// solutionFolders lists the folders of lab.Services that solve a lab, if they are not just the one of its name.
+// solutionFolders lists the folders of lab.Services that make up a lab's solution. By default it is the folder with the
+// lab's name.
 var solutionFolders = map[course.Kind][][]string{
 	course.KVRaft: {{"kvraft"}, {"raftkv"}}, course.ShardKV: {{"shardkv", "shardctrler"}},
 	course.Lock: {{"kvsrv1/lock"}}, course.RSM: {{"kvraft1/rsm"}},

@@ -40,7 +40,7 @@ func (w *Workspace) describe(name string, offset int, edit func(before, after st
 		return nil
 	}
 	defer f.close()
-	// The name of an embedded field is also a use of its type, which is of more interest.
+	// The name of an embedded field also refers to its type, which is more useful to describe.
 	object := cmp.Or(f.info.Uses[f.name()], f.info.Defs[f.name()])
 	if object == nil {
 		return nil

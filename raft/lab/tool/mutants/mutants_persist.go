@@ -26,7 +26,7 @@ var persistMutants = []Mutant{
 		Name:    "term-not-saved",
 		Belief:  "A restarted server learns the term from the first RPC.",
 		Patches: []Patch{{"persist.go", saved, `[]any{0, rf.votedFor, rf.snapshotIndex, rf.log} {`}},
-		// a saved vote without its term is no vote
+		// A vote that is persisted without its term is lost, too.
 		Test: "Figure8Unreliable2C", Rule: rules.TermNotSaved, Also: []rules.Rule{rules.VoteNotSaved},
 	},
 	{Name: "vote-not-saved", Belief: "A vote matters too briefly to be worth persisting.",

@@ -345,8 +345,8 @@ func (r *Shards) neverArrived(shard, group int) bool {
 	})
 }
 
-// Stalled reports whether a client with the current configuration has been refused for the duration limit, during which
-// no controller has sent a request. Waiting any longer would not change the outcome.
+// Stalled reports whether a client with the current configuration has been rejected for longer than limit, while no
+// controller sent a request. Waiting longer would not change the outcome.
 func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

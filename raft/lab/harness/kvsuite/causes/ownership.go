@@ -63,7 +63,7 @@ const maxMoveNotes = 8
 
 var shardNamed = regexp.MustCompile(`\bshard (\d+)`)
 
-// AddMoves adds to a finding about one shard, as evidence, what the store and the groups last did with that shard.
+// AddMoves adds evidence to a finding about one shard: the last operations of the store and the groups on that shard.
 func (r *Shards) AddMoves(f *rules.Finding) {
 	named := shardNamed.FindStringSubmatch(f.Text)
 	if named == nil {

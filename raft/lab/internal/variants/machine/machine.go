@@ -157,7 +157,7 @@ func (n *Node) Step(m Message) {
 	}
 	switch {
 	case m.Reply && (m.Term < n.Term || m.Kind == Ballot && n.role != candidate || m.Kind != Ballot && n.role != leader):
-		// The reply is old.
+		// Ignore a stale reply.
 	case m.Reply && m.Kind == Ballot:
 		n.counts(m)
 	case m.Reply:

@@ -1,6 +1,6 @@
-// Package ticking is a Raft that does everything once in 10 ms: it handles the messages that have
-// arrived, saves, and sends replies and requests. GetState returns the state of the last tick. The
-// RPCs are the paper's, with indexes that begin at 0 and the term -1 before the first entry.
+// Package ticking is a Raft that does all its work in a tick every 10 ms: it handles the messages that have arrived,
+// persists its state, and sends replies and requests. GetState returns the state at the last tick. The RPCs are the
+// paper's, except that indexes start at 0 and the term before the first entry is -1.
 package ticking
 
 import (

@@ -3,7 +3,7 @@ package busy
 
 import "sync/atomic"
 
-// Until runs without waiting until done is set.
+// Until spins until done is set.
 func Until(done *atomic.Bool) {
 	for !done.Load() {
 	}

@@ -142,7 +142,7 @@ func reachable(files []*ast.File) map[ast.Decl]bool {
 				if !kept[d] && declares(d, f.Name.Name == "builtin", isWanted) {
 					kept[d], more = true, true
 					for name := range namesIn(d) {
-						// Package builtin also declares int and its like, which would hide the real ones.
+						// Package builtin also declares the predeclared types, which would shadow the real ones.
 						used[name] = f.Name.Name != "builtin"
 					}
 				}

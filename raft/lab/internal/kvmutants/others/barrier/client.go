@@ -29,7 +29,7 @@ func (ck *Clerk) call(method string, args any) string {
 				break
 			}
 			if reply.Err == OK {
-				// The leader is the first one to ask next time.
+				// Try this leader first next time.
 				ck.servers[0], ck.servers[i%len(ck.servers)] = server, ck.servers[0]
 				return reply.Value
 			}

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// Clerk asks all servers at once, and takes the first answer.
+// A Clerk sends each request to all servers in parallel, and uses the first result.
 type Clerk struct{ servers []*labrpc.ClientEnd }
 
 func MakeClerk(servers []*labrpc.ClientEnd) *Clerk { return &Clerk{servers} }

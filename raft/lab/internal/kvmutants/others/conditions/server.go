@@ -78,7 +78,7 @@ func (s *Store) Do(q Query, r *Result) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	if s.now.Kept[q.Who].Nth < q.Nth {
-		command, _ := json.Marshal(q) // it has nothing that JSON refuses
+		command, _ := json.Marshal(q) // a Query always marshals
 		s.lock.Unlock()
 		_, began, leads := s.raft.Start(string(command))
 		s.lock.Lock()

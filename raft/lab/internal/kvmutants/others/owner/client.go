@@ -18,7 +18,8 @@ func MakeClerk(servers []*labrpc.ClientEnd) *Clerk {
 	return &Clerk{servers: servers, op: Op{Session: strconv.Itoa(rand.Int())}}
 }
 
-// ask does not use the hint: the servers are in another order here. So it only tells whether to wait.
+// ask cannot follow the leader hint, because a client numbers the servers differently. It uses the hint only to decide
+// whether to wait.
 func (ck *Clerk) ask(method int, arg ...string) string {
 	ck.op.Serial++
 	ck.op.Method = method

@@ -18,7 +18,7 @@ type Op struct {
 	Serial  uint32
 	Method  int // Get, Put or Append
 	Arg     [2]string
-	Server  int // that was asked
+	Server  int // the server that received the request
 }
 
 const (
@@ -31,7 +31,7 @@ type Args struct{ Op Op }
 
 type Reply struct {
 	Ok     bool
-	Leader int // if Ok is not set: the server to ask next, or -1
+	Leader int // if Ok is not set: the leader hint, or -1
 	Value  string
 }
 
@@ -43,7 +43,7 @@ type entry struct {
 type image struct {
 	Data     map[string]string
 	Sessions map[string]entry
-	Last     int // the server that was asked for the last command
+	Last     int // the server that received the last command
 }
 
 type waiter struct {
@@ -59,7 +59,7 @@ type Server struct {
 	killed chan struct{}
 	msgs   chan raft.ApplyMsg
 
-	// Only the owner uses these.
+	// Only the owner goroutine accesses these fields.
 	now     image
 	waiting map[int]waiter // by index
 }
@@ -118,7 +118,7 @@ func (s *Server) Request(args *Args, reply *Reply) {
 	op := args.Op
 	op.Server = s.me
 	begin := func() {
-		// The owner applies nothing meanwhile, so the index is known before its command comes.
+		// The owner goroutine applies nothing meanwhile, so the waiter is registered before its command is applied.
 		index, _, leads := s.rf.Start(op)
 		if !leads {
 			told <- Reply{Leader: s.now.Last}

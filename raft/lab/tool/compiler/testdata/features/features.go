@@ -1,5 +1,5 @@
-// Package features uses what a student's program shares with the program to which it is added: types, tables of
-// methods, interfaces, the collector, panics. All must return the same text in every program.
+// Package features exercises everything that a module shares with the base program: types, itabs, interfaces, the
+// garbage collector and panics. The function All must return the same text however it is linked.
 package features
 
 import (
@@ -102,7 +102,7 @@ type service struct{ calls []string }
 
 func (s *service) Ask(name string, reply *place) { s.calls, reply.Name = append(s.calls, name), name }
 
-// The collector must find what only these variables refer to.
+// The garbage collector must keep the objects that only these variables refer to.
 var (
 	grid  [300][7]*place
 	trees = map[place]*tree[string, []byte]{}
@@ -119,7 +119,7 @@ var (
 	product = func() int { return len(names) * 7 }()
 )
 
-// All returns a line for each feature, or more.
+// All returns at least one line for each feature.
 func All() string {
 	var out strings.Builder
 	say := func(values ...any) { fmt.Fprintln(&out, values...) }
