@@ -56,8 +56,8 @@ func (j *Junk) Panic(args int, reply *int) { panic("ouch") }
 
 func (j *Junk) NotAnRPC(args int) int { return args }
 
-// world is a network with one server, "server", and ends that are connected to it.
-type world struct {
+// fixture is a network with one server, "server", and ends that are connected to it.
+type fixture struct {
 	*Network
 	t    *testing.T
 	junk *Junk
@@ -67,8 +67,8 @@ type world struct {
 	said []string
 }
 
-func newWorld(t *testing.T, ends int, cfg Config) *world {
-	w := &world{t: t, junk: &Junk{enter: make(chan struct{}, 1), leave: make(chan struct{})}}
+func newFixture(t *testing.T, ends int, cfg Config) *fixture {
+	w := &fixture{t: t, junk: &Junk{enter: make(chan struct{}, 1), leave: make(chan struct{})}}
 	if cfg.Observe == nil {
 		cfg.Observe = func(e Event) { w.seen = append(w.seen, e) }
 	}
@@ -88,29 +88,29 @@ func newWorld(t *testing.T, ends int, cfg Config) *world {
 	return w
 }
 
-// inWorld runs a test in virtual time with a new network, and cleans the network up afterward.
-func inWorld(t *testing.T, ends int, cfg Config, test func(t *testing.T, w *world)) {
+// withFixture runs a test in virtual time with a new network, and cleans the network up afterward.
+func withFixture(t *testing.T, ends int, cfg Config, test func(t *testing.T, w *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, ends, cfg)
+		w := newFixture(t, ends, cfg)
 		defer w.Cleanup()
 		test(t, w)
 	})
 }
 
-func (w *world) serve() {
+func (w *fixture) serve() {
 	s := MakeServer()
 	s.AddService(MakeService(w.junk))
 	w.AddServer("server", s)
 }
 
-func (w *world) call(end, x int) (string, bool) {
+func (w *fixture) call(end, x int) (string, bool) {
 	var reply JunkReply
 	ok := w.ends[end].Call("Junk.Pointer", &JunkArgs{x}, &reply)
 	return reply.X, ok
 }
 
 func TestCall(t *testing.T) {
-	inWorld(t, 1, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		if got, ok := w.call(0, 7); !ok || got != "pointer-7" {
 			t.Errorf("Pointer: %q, %v", got, ok)
 		}

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// timed makes a call and returns how long it took.
-func (w *world) timed(end int) (time.Duration, bool) {
+// timeCall makes a call and returns how long it took.
+func (w *fixture) timeCall(end int) (time.Duration, bool) {
 	from := time.Now()
 	_, ok := w.call(end, 1)
 	return time.Since(from), ok
@@ -20,22 +20,22 @@ func (w *world) timed(end int) (time.Duration, bool) {
 func TestDeadServer(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		cut   func(w *world)
+		cut   func(w *fixture)
 		long  bool
 		limit time.Duration
 	}{
-		{"disabled", func(w *world) { w.Enable(Link{To: 9}, false) }, false, deadDelay},
-		{"deleted", func(w *world) { w.DeleteServer("server") }, false, deadDelay},
-		{"unconnected", func(w *world) { w.Connect(Link{To: 9}, nil) }, false, deadDelay},
-		{"long", func(w *world) { w.Enable(Link{To: 9}, false) }, true, deadLongDelay},
+		{"disabled", func(w *fixture) { w.Enable(Link{To: 9}, false) }, false, deadDelay},
+		{"deleted", func(w *fixture) { w.DeleteServer("server") }, false, deadDelay},
+		{"unconnected", func(w *fixture) { w.Connect(Link{To: 9}, nil) }, false, deadDelay},
+		{"long", func(w *fixture) { w.Enable(Link{To: 9}, false) }, true, deadLongDelay},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inWorld(t, 1, Config{Seed: 1}, func(t *testing.T, w *world) {
+			withFixture(t, 1, Config{Seed: 1}, func(t *testing.T, w *fixture) {
 				c.cut(w)
 				w.LongDelays(c.long)
 				var longest time.Duration
 				for range 200 {
-					d, ok := w.timed(0)
+					d, ok := w.timeCall(0)
 					if ok {
 						t.Fatal("a call to a dead server succeeded")
 					}
@@ -53,13 +53,13 @@ func TestDeadServer(t *testing.T) {
 }
 
 func TestUnreliable(t *testing.T) {
-	inWorld(t, 1, Config{Seed: 2}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{Seed: 2}, func(t *testing.T, w *fixture) {
 		w.Reliable(false)
 		const calls = 4000
 		ok := 0
 		var longest time.Duration
 		for range calls {
-			d, good := w.timed(0)
+			d, good := w.timeCall(0)
 			if good {
 				ok++
 			}
@@ -82,13 +82,13 @@ func near(t *testing.T, what string, got int, want float64) {
 }
 
 func TestLongReordering(t *testing.T) {
-	inWorld(t, 1, Config{Seed: 3}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{Seed: 3}, func(t *testing.T, w *fixture) {
 		w.LongReordering(true)
 		const calls = 3000
 		var took [calls]time.Duration
 		var wg sync.WaitGroup
 		for i := range calls {
-			wg.Go(func() { took[i], _ = w.timed(0) })
+			wg.Go(func() { took[i], _ = w.timeCall(0) })
 		}
 		wg.Wait()
 		late := 0
@@ -111,7 +111,7 @@ func TestLongReordering(t *testing.T) {
 
 // Held requests are delivered in reverse order when the end is released. A request that is held too long is dropped.
 func TestHold(t *testing.T) {
-	inWorld(t, 1, Config{Jitter: time.Millisecond / 2}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{Jitter: time.Millisecond / 2}, func(t *testing.T, w *fixture) {
 		var wg sync.WaitGroup
 		for range 2 {
 			w.Hold(Link{To: 9}, true)
@@ -134,7 +134,7 @@ func TestHold(t *testing.T) {
 			w.junk.log = nil
 		}
 		w.Hold(Link{To: 9}, true)
-		if d, ok := w.timed(0); ok || d < deadLongDelay {
+		if d, ok := w.timeCall(0); ok || d < deadLongDelay {
 			t.Errorf("a request that was held for ever: %v after %v", ok, d)
 		}
 		w.Hold(Link{To: 9}, false)
@@ -144,7 +144,7 @@ func TestHold(t *testing.T) {
 
 // The method runs while its reply is held.
 func TestHoldReplies(t *testing.T) {
-	inWorld(t, 1, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		w.HoldReplies(Link{To: 9}, true)
 		go func() {
 			time.Sleep(time.Second)
@@ -153,14 +153,14 @@ func TestHoldReplies(t *testing.T) {
 			}
 			w.HoldReplies(Link{To: 9}, false)
 		}()
-		if d, ok := w.timed(0); !ok || d < time.Second {
+		if d, ok := w.timeCall(0); !ok || d < time.Second {
 			t.Errorf("the reply came after %v: %v", d, ok)
 		}
 	})
 }
 
 func TestLoseReplies(t *testing.T) {
-	inWorld(t, 1, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		for _, lost := range []bool{true, false} {
 			w.LoseReplies(Link{To: 9}, lost)
 			if _, ok := w.call(0, 1); ok == lost {
@@ -176,7 +176,7 @@ func TestLoseReplies(t *testing.T) {
 
 // If a server dies during a handler, the call returns, and its reply is never delivered.
 func TestServerDiesWhileHandling(t *testing.T) {
-	inWorld(t, 2, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 2, Config{}, func(t *testing.T, w *fixture) {
 		go func() {
 			<-w.junk.enter
 			w.serve() // the server is restarted
@@ -196,7 +196,7 @@ func TestServerDiesWhileHandling(t *testing.T) {
 }
 
 func TestCutOffWhileHandling(t *testing.T) {
-	inWorld(t, 1, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		go func() {
 			time.Sleep(time.Second)
 			w.Enable(Link{To: 9}, false)
@@ -212,7 +212,7 @@ func TestCutOffWhileHandling(t *testing.T) {
 }
 
 func TestConcurrentSlowCalls(t *testing.T) {
-	inWorld(t, 1, Config{}, func(t *testing.T, w *world) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		from := time.Now()
 		var wg sync.WaitGroup
 		for i := range 50 {
@@ -231,7 +231,7 @@ func TestConcurrentSlowCalls(t *testing.T) {
 }
 
 func TestCostBoundsWork(t *testing.T) {
-	inWorld(t, 4, Config{Cost: time.Millisecond}, func(t *testing.T, w *world) {
+	withFixture(t, 4, Config{Cost: time.Millisecond}, func(t *testing.T, w *fixture) {
 		from := time.Now()
 		var wg sync.WaitGroup
 		for i := range 100 {
@@ -246,7 +246,7 @@ func TestCostBoundsWork(t *testing.T) {
 
 func TestTooManyCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 1, Config{Observe: func(Event) {}})
+		w := newFixture(t, 1, Config{Observe: func(Event) {}})
 		w.LongDelays(true)
 		w.Enable(Link{To: 9}, false)
 		var wg sync.WaitGroup
@@ -254,7 +254,7 @@ func TestTooManyCalls(t *testing.T) {
 			wg.Go(func() { w.call(0, 1) })
 		}
 		synctest.Wait()
-		if d, ok := w.timed(0); ok || d >= deadDelay {
+		if d, ok := w.timeCall(0); ok || d >= deadDelay {
 			t.Errorf("a call too many: %v after %v", ok, d)
 		}
 		w.Cleanup()
@@ -267,7 +267,7 @@ func TestTooManyCalls(t *testing.T) {
 
 func TestCleanupEndsCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 2, Config{Cost: time.Second})
+		w := newFixture(t, 2, Config{Cost: time.Second})
 		w.LongDelays(true)
 		w.Enable(Link{From: 1, To: 9}, false)
 		var wg sync.WaitGroup
@@ -294,7 +294,7 @@ func TestCleanupEndsCalls(t *testing.T) {
 // A retry loop must let virtual time advance even after Cleanup. Otherwise Kill could not stop it.
 func TestRetriesAfterCleanupLetTimePass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 1, Config{})
+		w := newFixture(t, 1, Config{})
 		w.Cleanup()
 		from := time.Now()
 		for calls := 0; time.Since(from) < time.Second; calls++ {
@@ -307,7 +307,7 @@ func TestRetriesAfterCleanupLetTimePass(t *testing.T) {
 
 func TestCallsThatCannotBeMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 1, Config{Panicked: func(end any, method string, v any) {
+		w := newFixture(t, 1, Config{Panicked: func(end any, method string, v any) {
 			if end != (Link{To: 9}) || method != "Junk.Panic" || v != "ouch" {
 				t.Errorf("Panicked(%v, %v, %v)", end, method, v)
 			}
@@ -348,7 +348,7 @@ func TestCallsThatCannotBeMade(t *testing.T) {
 func TestSeedDeterminesEachCall(t *testing.T) {
 	run := func(seed uint64, others int) (fates []time.Duration) {
 		cfg := Config{Seed: seed, Jitter: 100 * time.Microsecond, Observe: func(Event) {}}
-		inWorld(t, 3, cfg, func(t *testing.T, w *world) {
+		withFixture(t, 3, cfg, func(t *testing.T, w *fixture) {
 			w.Reliable(false)
 			w.LongReordering(true)
 			var wg sync.WaitGroup
@@ -356,7 +356,7 @@ func TestSeedDeterminesEachCall(t *testing.T) {
 				wg.Go(func() { w.call(2, 1) })
 			}
 			for range 100 {
-				d, ok := w.timed(1)
+				d, ok := w.timeCall(1)
 				if !ok {
 					d = -d
 				}
@@ -375,10 +375,10 @@ func TestSeedDeterminesEachCall(t *testing.T) {
 	}
 }
 
-// wire is a Transport that calls its server directly.
-type wire struct{ server *Server }
+// directTransport is a Transport that calls its server directly.
+type directTransport struct{ server *Server }
 
-func (w wire) RoundTrip(req Request) ([]byte, bool) {
+func (w directTransport) RoundTrip(req Request) ([]byte, bool) {
 	reply, err := w.server.Handle(req.Method, req.Args)
 	return reply, err == nil
 }
@@ -386,7 +386,7 @@ func (w wire) RoundTrip(req Request) ([]byte, bool) {
 func TestOtherTransport(t *testing.T) {
 	s := MakeServer()
 	s.AddService(MakeService(&Junk{}))
-	end := NewClientEnd(wire{s})
+	end := NewClientEnd(directTransport{s})
 	var reply JunkReply
 	if !end.Call("Junk.Pointer", &JunkArgs{3}, &reply) || reply.X != "pointer-3" {
 		t.Errorf("reply %q", reply.X)
@@ -428,9 +428,9 @@ func BenchmarkCall(b *testing.B) {
 // A Change delays or drops one message, and does not affect the timing of any other call.
 func TestChanges(t *testing.T) {
 	times := func(changes ...Change) (all []time.Duration) {
-		inWorld(t, 1, Config{Seed: 1, Jitter: time.Millisecond, Changes: changes}, func(t *testing.T, w *world) {
+		withFixture(t, 1, Config{Seed: 1, Jitter: time.Millisecond, Changes: changes}, func(t *testing.T, w *fixture) {
 			for range 4 {
-				d, ok := w.timed(0)
+				d, ok := w.timeCall(0)
 				if !ok {
 					d = -1
 				}

@@ -105,7 +105,7 @@ func (rf *Raft) ask(peer int) bool {
 
 var bugs = []bug{
 	{
-		name: "votes for everybody", in: "ManyElections2A", kind: rules.RuleBroken, rules: []rules.Rule{rules.DoubleVote},
+		name: "grants every vote", in: "ManyElections2A", kind: rules.RuleBroken, rules: []rules.Rule{rules.DoubleVote},
 		vote: func(rf *Raft, args *textbook.RequestVoteArgs, reply *textbook.RequestVoteReply) {
 			rf.Raft.RequestVote(args, reply)
 			reply.VoteGranted = true
@@ -118,7 +118,8 @@ var bugs = []bug{
 		},
 	},
 	{
-		name: "everybody leads", in: "InitialElection2A", kind: rules.RuleBroken, rules: []rules.Rule{rules.ElectedWithoutMajority},
+		name: "every server claims leadership", in: "InitialElection2A", kind: rules.RuleBroken,
+		rules: []rules.Rule{rules.ElectedWithoutMajority},
 		state: func(rf *Raft) (int, bool) { return 1, true },
 	},
 	{
@@ -153,7 +154,7 @@ var bugs = []bug{
 		},
 	},
 	{
-		name: "leaves out an entry", in: "Count2B", kind: rules.ApplyOrder, rules: []rules.Rule{rules.AppliedGap},
+		name: "skips an entry", in: "Count2B", kind: rules.ApplyOrder, rules: []rules.Rule{rules.AppliedGap},
 		apply: func(in <-chan textbook.ApplyMsg, out chan<- textbook.ApplyMsg) {
 			for m := range in {
 				if m.CommandIndex != 2 {
@@ -163,7 +164,8 @@ var bugs = []bug{
 		},
 	},
 	{
-		name: "applies what it likes", in: "BasicAgree2B", kind: rules.ApplyDiffers, rules: []rules.Rule{rules.StateMachineSafety},
+		name: "applies wrong commands", in: "BasicAgree2B", kind: rules.ApplyDiffers,
+		rules: []rules.Rule{rules.StateMachineSafety},
 		apply: func(in <-chan textbook.ApplyMsg, out chan<- textbook.ApplyMsg) {
 			own := time.Now().UnixNano()
 			for m := range in {
@@ -177,7 +179,7 @@ var bugs = []bug{
 		start: func(rf *Raft, command any) (int, int, bool) { select {} },
 	},
 	{
-		name: "Start waits", in: "BasicAgree2B", kind: rules.NoAgreement, rules: []rules.Rule{rules.StartWaits},
+		name: "Start blocks", in: "BasicAgree2B", kind: rules.NoAgreement, rules: []rules.Rule{rules.StartWaits},
 		start: func(rf *Raft, command any) (int, int, bool) {
 			time.Sleep(3 * time.Second)
 			rf.Raft.Start("another")

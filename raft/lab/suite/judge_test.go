@@ -13,15 +13,16 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// forgetful is a Raft that saves to a private Persister instead of the tester's.
-func forgetful(peers []*labrpc.ClientEnd, me int, _ *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {
+// unpersistedRaft is a Raft that saves to a private Persister instead of the tester's.
+func unpersistedRaft(peers []*labrpc.ClientEnd, me int, _ *tester.Persister,
+	applyCh chan textbook.ApplyMsg) *textbook.Raft {
 	return textbook.Make(peers, me, tester.MakePersister(), applyCh)
 }
 
 func TestFindingDoesNotEndACompleteRun(t *testing.T) {
 	for test, want := range map[string]suite.Verdict{"UnreliableAgree": suite.Passed, "Persist1": suite.Failed} {
 		var early *suite.Failure
-		report, err := suite.Run(suite.Options{Make: forgetful, Run: test, Seed: 1, Mode: suite.Complete,
+		report, err := suite.Run(suite.Options{Make: unpersistedRaft, Run: test, Seed: 1, Mode: suite.Complete,
 			OnFinding: func(r suite.Result) { early = r.Failure }})
 		must.Succeed(t, err)
 		r := report.Results[0]

@@ -63,9 +63,9 @@ func buildPlain(name string, env ...string) (string, error) {
 	return path, err
 }
 
-// play runs a built program. It returns the program's report and standard error, and reports
+// runProgram runs a built program. It returns the program's report and standard error, and reports
 // whether it succeeded.
-func play(t *testing.T, cmd *exec.Cmd) (suite.Report, string, bool) {
+func runProgram(t *testing.T, cmd *exec.Cmd) (suite.Report, string, bool) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
@@ -82,7 +82,7 @@ func play(t *testing.T, cmd *exec.Cmd) (suite.Report, string, bool) {
 // The suite also runs in a program that is not a test.
 func TestPlainProgram(t *testing.T) {
 	tier.Lab(t)
-	r, stderr, ok := play(t, exec.Command(plain(t, "native"), "2A|BasicAgree", "11"))
+	r, stderr, ok := runProgram(t, exec.Command(plain(t, "native"), "2A|BasicAgree", "11"))
 	if !ok || len(r.Results) != 4 || !r.Passed() || r.Seed != 11 {
 		t.Errorf("%v %+v\n%s", ok, r, stderr)
 	}
@@ -92,7 +92,7 @@ func TestPlainProgram(t *testing.T) {
 // goroutine belongs to.
 func TestPanicInAGoroutine(t *testing.T) {
 	tier.Lab(t)
-	_, stderr, ok := play(t, exec.Command(plain(t, "native"), "InitialElection", "7", "panics"))
+	_, stderr, ok := runProgram(t, exec.Command(plain(t, "native"), "InitialElection", "7", "panics"))
 	if ok {
 		t.Fatal("the program ended well")
 	}
@@ -108,7 +108,7 @@ func TestPanicInAGoroutine(t *testing.T) {
 // A test with a goroutine that never blocks is stopped, and the program still reports a result.
 func TestEndlessLoop(t *testing.T) {
 	tier.Lab(t)
-	r, stderr, ok := play(t, exec.Command(plain(t, "native"), "2A", "7", "spins"))
+	r, stderr, ok := runProgram(t, exec.Command(plain(t, "native"), "2A", "7", "spins"))
 	if ok || len(r.Results) != 1 || r.Aborted == "" {
 		t.Fatalf("%v %+v\n%s", ok, r, stderr)
 	}
@@ -136,7 +136,7 @@ func TestBusyWaitForDeadlineEnds(t *testing.T) {
 func TestGoroutinesThatOutliveKill(t *testing.T) {
 	tier.Lab(t)
 	for how, state := range map[string]string{"lives on": "sleeps", "waits on": "waits: select (no cases)"} {
-		r, stderr, ok := play(t, exec.Command(plain(t, "native"), "InitialElection", "7", how))
+		r, stderr, ok := runProgram(t, exec.Command(plain(t, "native"), "InitialElection", "7", how))
 		if !ok || len(r.Results[0].Warnings) != 1 {
 			t.Fatalf("%s: %v %+v\n%s", how, ok, r, stderr)
 		}
@@ -147,8 +147,8 @@ func TestGoroutinesThatOutliveKill(t *testing.T) {
 	}
 }
 
-// playJS runs the program under GOOS=js, with seeded randomness and a deterministic clock.
-func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, stderr string) {
+// runProgramJS runs the program under GOOS=js, with seeded randomness and a deterministic clock.
+func runProgramJS(t *testing.T, run, seed string, more ...string) (r suite.Report, stderr string) {
 	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
@@ -163,7 +163,7 @@ func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, std
 	cmd := exec.Command(node, append([]string{"--stack-size=8192", "--require", seeded, loader, wasm, run, seed}, more...)...)
 	// wasm_exec_node.js fails with a large environment.
 	cmd.Env = []string{"TABRAFT_SEED=" + seed, "PATH=" + os.Getenv("PATH")}
-	r, stderr, ok := play(t, cmd)
+	r, stderr, ok := runProgram(t, cmd)
 	if !ok {
 		t.Fatalf("seed %s: %s", seed, stderr)
 	}
@@ -174,9 +174,9 @@ func playJS(t *testing.T, run, seed string, more ...string) (r suite.Report, std
 func TestSameSeedSameRunJS(t *testing.T) {
 	tier.Lab(t)
 	const run = "2A|Agree|Persist3|SnapshotInit"
-	r1, out1 := playJS(t, run, "5")
-	r2, out2 := playJS(t, run, "5")
-	other, _ := playJS(t, run, "6")
+	r1, out1 := runProgramJS(t, run, "5")
+	r2, out2 := runProgramJS(t, run, "5")
+	other, _ := runProgramJS(t, run, "6")
 	if out1 != out2 {
 		t.Errorf("two runs of a seed differ:\n%s\n%s", out1, out2)
 	}
@@ -193,7 +193,7 @@ func TestSameSeedSameRunJS(t *testing.T) {
 // Under GOOS=js, too, a Raft may busy-wait for a deadline, and may sleep while it holds a lock.
 func TestClockAdvancesJS(t *testing.T) {
 	tier.Lab(t)
-	if r, stderr := playJS(t, "InitialElection", "7", "waits for the clock"); !r.Passed() {
+	if r, stderr := runProgramJS(t, "InitialElection", "7", "waits for the clock"); !r.Passed() {
 		t.Errorf("%+v\n%s", r, stderr)
 	}
 }
@@ -201,15 +201,15 @@ func TestClockAdvancesJS(t *testing.T) {
 // Printing takes no virtual time, so a Raft may log any amount during a test.
 func TestRaftThatPrintsPassesJS(t *testing.T) {
 	tier.Lab(t)
-	silent, _ := playJS(t, "InitialElection", "7")
-	prints, stderr := playJS(t, "InitialElection", "7", "prints")
+	silent, _ := runProgramJS(t, "InitialElection", "7")
+	prints, stderr := runProgramJS(t, "InitialElection", "7", "prints")
 	if prints.Results[0].Digest != silent.Results[0].Digest {
 		t.Errorf("the run becomes another one: %+v and %+v", silent.Results[0], prints.Results[0])
 	}
 	if lines := strings.Count(stderr, "server 2 prints"); lines != 5_000 {
 		t.Errorf("%d lines of 5,000 were printed", lines)
 	}
-	if _, stderr = playJS(t, "InitialElection", "7", "logs"); !strings.Contains(stderr, "server 2 logs") {
+	if _, stderr = runProgramJS(t, "InitialElection", "7", "logs"); !strings.Contains(stderr, "server 2 logs") {
 		t.Errorf("it logs nothing:\n%s", stderr)
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// wrapping is a Raft that adds its own header to each snapshot that it saves.
-type wrapping struct{ to *tester.Persister }
+// headerStore is a Store that adds a header to each snapshot that it saves.
+type headerStore struct{ to *tester.Persister }
 
 const wrap = "up to index 9: "
 
-func (w wrapping) Save(raftstate, snapshot []byte) {
+func (w headerStore) Save(raftstate, snapshot []byte) {
 	w.to.Save(raftstate, append([]byte(wrap), snapshot...))
 }
 
@@ -24,7 +24,7 @@ func (w wrapping) Save(raftstate, snapshot []byte) {
 func TestSavedSnapshotWithCustomHeader(t *testing.T) {
 	mk := func(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {
 		snapshot := strings.TrimPrefix(string(persister.ReadSnapshot()), wrap)
-		return textbook.Make(peers, me, tester.NewPersister(persister.ReadRaftState(), []byte(snapshot), wrapping{persister}), applyCh)
+		return textbook.Make(peers, me, tester.NewPersister(persister.ReadRaftState(), []byte(snapshot), headerStore{persister}), applyCh)
 	}
 	r, err := suite.Run(suite.Options{Make: mk, Run: "SnapshotInit", Seed: 1})
 	must.Succeed(t, err)

@@ -115,7 +115,7 @@ func chaos(t *testing.T, seed uint64) {
 		case rng.IntN(3) == 0:
 			c.LongReordering(rng.IntN(2) == 0)
 		case rng.IntN(2) == 0:
-			c.cut(i, rng.IntN(4) == 0)
+			c.setPartitioned(i, rng.IntN(4) == 0)
 		case !up[i]:
 			start(i)
 		case rng.IntN(3) == 0:
@@ -130,7 +130,7 @@ func chaos(t *testing.T, seed uint64) {
 		if !up[i] {
 			start(i)
 		}
-		c.cut(i, false)
+		c.setPartitioned(i, false)
 	}
 	time.Sleep(5 * time.Second)
 	index, _, _ := c.leader().Start("the last")
@@ -143,8 +143,8 @@ func chaos(t *testing.T, seed uint64) {
 	}
 }
 
-// cut disconnects a server from the others, or reconnects it.
-func (c *cluster) cut(i int, off bool) {
+// setPartitioned disconnects a server from the others, or reconnects it.
+func (c *cluster) setPartitioned(i int, off bool) {
 	for life := 1; life <= c.life; life++ {
 		for j := range c.rafts {
 			c.Enable(labrpc.Link{From: i, To: j, Life: life}, !off)

@@ -104,9 +104,9 @@ func TestLeaderMayPause(t *testing.T) {
 		leader := c.leader()
 		before, _ := leader.GetState()
 		for range 20 {
-			c.cut(leader.me, true)
+			c.setPartitioned(leader.me, true)
 			time.Sleep(450 * time.Millisecond)
-			c.cut(leader.me, false)
+			c.setPartitioned(leader.me, false)
 			time.Sleep(time.Second)
 		}
 		if term, leads := leader.GetState(); term != before || !leads {

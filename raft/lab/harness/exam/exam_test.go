@@ -15,9 +15,9 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// truths derives the correct choice for each kind of question from the rest of the run, or from the program itself. It
-// is independent of the code that generates the questions.
-var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string{
+// expectedAnswers derives the correct choice for each kind of question from the rest of the run, or from the program
+// itself. It is independent of the code that generates the questions.
+var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Question) string{
 	"term of a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events[q.place:] {
 			if e["type"] == "RequestVote" && e["kind"] == "sent" && e["from"] == subject(q) {
@@ -27,10 +27,10 @@ var truths = map[string]func(t *testing.T, s *rules.Timeline, q Question) string
 		return "no request"
 	},
 	"answer to a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		return answerTo(s, q, "RequestVote")
+		return replyTo(s, q, "RequestVote")
 	},
 	"answer to a leader": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		return answerTo(s, q, "AppendEntries")
+		return replyTo(s, q, "AppendEntries")
 	},
 	"deciding vote": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		missing := 0
@@ -109,8 +109,8 @@ func isVoteFor(s *rules.Timeline, e rules.TimelineEvent, candidate, term int) bo
 	})
 }
 
-// answerTo returns a server's reply to the request that has just arrived.
-func answerTo(s *rules.Timeline, q Question, method string) string {
+// replyTo returns a server's reply to the request that has just arrived.
+func replyTo(s *rules.Timeline, q Question, method string) string {
 	request := s.Events[q.place-1]["message"].(uint64)
 	sent := func(message uint64) rules.TimelineEvent {
 		return s.Events[slices.IndexFunc(s.Events, func(e rules.TimelineEvent) bool {
@@ -162,7 +162,7 @@ func TestAnswersMatchTheRun(t *testing.T) {
 			for _, story := range stories {
 				for _, q := range questions(k, story) {
 					asked++
-					truth, right := truths[k.name](t, story, q), 0
+					truth, right := expectedAnswers[k.name](t, story, q), 0
 					for _, c := range q.Choices {
 						if c == truth {
 							right++

@@ -14,7 +14,7 @@ import (
 // solvers answer each kind of question about Raft's rules as a student would, from the text and the diagram.
 var solvers = map[string]func(t *testing.T, q Question) string{
 	"term of a candidate": func(_ *testing.T, q Question) string {
-		s := drawn(q)[subject(q)]
+		s := replayDiagram(q)[subject(q)]
 		if s.fields["role"] == "leader" {
 			return "a leader has no election timeout"
 		}
@@ -51,17 +51,17 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 	"deciding vote": func(_ *testing.T, q Question) string {
 		missing := len(q.Story.Servers) / 2
 		for _, e := range q.Story.Events {
-			if isVoteFor(q.Story, e, subject(q), drawn(q)[subject(q)].term()) {
+			if isVoteFor(q.Story, e, subject(q), replayDiagram(q)[subject(q)].term()) {
 				missing--
 			}
 		}
-		if drawn(q)[subject(q)].fields["role"] != "candidate" {
+		if replayDiagram(q)[subject(q)].fields["role"] != "candidate" {
 			return "the picture shows the answer"
 		}
 		return q.Choices[missing]
 	},
 	"two leaders": func(_ *testing.T, q Question) string {
-		servers, named := drawn(q), numbersIn(q.Text)
+		servers, named := replayDiagram(q), numbersIn(q.Text)
 		a, b := servers[named[0]], servers[named[1]]
 		if a.fields["role"] != "leader" || b.fields["role"] != "leader" {
 			return "the picture does not show two leaders"
@@ -74,11 +74,11 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 	"log after a message": func(t *testing.T, q Question) string {
 		m, s := lastMessage(t, q)
 		from := number(m, "index")
-		sent := drawn(q)[number(m, "from")].log[from : from+len(m["entries"].([]int))]
+		sent := replayDiagram(q)[number(m, "from")].log[from : from+len(m["entries"].([]int))]
 		return terms(slices.Concat(s.log[:from], sent))
 	},
 	"what can be committed": func(_ *testing.T, q Question) string {
-		leader := drawn(q)[subject(q)]
+		leader := replayDiagram(q)[subject(q)]
 		match := []int{len(leader.log)}
 		for _, found := range regexp.MustCompile(`(\d+) for S`).FindAllStringSubmatch(q.Text, -1) {
 			match = append(match, numbersIn(found[1])...)
@@ -91,7 +91,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 	},
 	"which command wins": func(_ *testing.T, q Question) string {
 		index, copies := numbersIn(q.Text)[0], map[string]int{}
-		for _, s := range drawn(q) {
+		for _, s := range replayDiagram(q) {
 			if len(s.log) < index {
 				continue
 			}
@@ -112,8 +112,8 @@ type drawnServer struct {
 
 func (s drawnServer) term() int { return number(s.fields, "term") }
 
-// drawn replays a question's story as momentOf in www/src/pictures/timeline.ts does.
-func drawn(q Question) []drawnServer {
+// replayDiagram replays a question's story as momentOf in www/src/pictures/timeline.ts does.
+func replayDiagram(q Question) []drawnServer {
 	servers := make([]drawnServer, len(q.Story.Servers))
 	for i := range servers {
 		servers[i].fields = rules.TimelineEvent{}
@@ -140,7 +140,7 @@ func lastMessage(t *testing.T, q Question) (rules.TimelineEvent, drawnServer) {
 	last := q.Story.Events[len(q.Story.Events)-1]
 	for _, e := range q.Story.Events {
 		if e["kind"] == "sent" && e["message"] == last["message"] {
-			return e, drawn(q)[number(e, "to")]
+			return e, replayDiagram(q)[number(e, "to")]
 		}
 	}
 	t.Fatalf("%s\nthe picture does not show the message", q.Text)

@@ -77,8 +77,8 @@ type cluster struct {
 	service kv.Lab // nil for a bare Raft
 	mu      sync.Mutex
 	seats   []*seat
-	// loses, if not nil, reports whether to drop a frame.
-	loses func(from, to int, f Frame) bool
+	// drops, if not nil, reports whether to drop a frame.
+	drops func(from, to int, f Frame) bool
 }
 
 // seat is a server and its disk.
@@ -122,21 +122,21 @@ func (c *cluster) running(n int) *Server {
 	return c.seats[n].Server
 }
 
-// lose sets the filter that drops frames.
-func (c *cluster) lose(loses func(from, to int, f Frame) bool) {
+// setDropFilter sets the filter that drops frames.
+func (c *cluster) setDropFilter(drops func(from, to int, f Frame) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.loses = loses
+	c.drops = drops
 }
 
-func (c *cluster) isLost(from, to int, frame []byte) bool {
+func (c *cluster) isDropped(from, to int, frame []byte) bool {
 	f, err := Decode(frame)
 	if err != nil {
 		c.t.Error(err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.loses != nil && c.loses(from, to, f)
+	return c.drops != nil && c.drops(from, to, f)
 }
 
 func (c *cluster) open(n int) {
@@ -152,7 +152,7 @@ func (c *cluster) open(n int) {
 		Send: func(to int, frame []byte) {
 			go func() {
 				time.Sleep(time.Millisecond)
-				if c.isLost(n, to, frame) {
+				if c.isDropped(n, to, frame) {
 					return
 				}
 				if s := c.running(to); s != nil {
@@ -283,7 +283,7 @@ func testDatabase(t *testing.T, c *cluster) {
 	ask(third, "get", "", "12")
 
 	// The leader executes a write, and fails before it can reply.
-	c.lose(func(from, _ int, f Frame) bool {
+	c.setDropFilter(func(from, _ int, f Frame) bool {
 		return from == first && f.Kind == Reply && (f.Method == "KVServer.PutAppend" || f.Method == "KVServer.Put")
 	})
 	wrote := make(chan error)
@@ -425,12 +425,12 @@ func TestService(t *testing.T) {
 // GetState cannot tell a candidate from a follower, so the digest infers the role from the server's messages.
 func TestDigestTellsCandidatesFromFollowers(t *testing.T) {
 	inRoom(t, 3, nil, func(t *testing.T, c *cluster) {
-		c.lose(func(from, to int, _ Frame) bool { return from == 0 || to == 0 })
+		c.setDropFilter(func(from, to int, _ Frame) bool { return from == 0 || to == 0 })
 		time.Sleep(10 * time.Second)
 		if !c.digest(0).Candidate || c.digest(1).Candidate || c.digest(2).Candidate {
 			t.Error("the server that is cut off is not the only candidate")
 		}
-		c.lose(nil)
+		c.setDropFilter(nil)
 		time.Sleep(20 * time.Second)
 		for n := range 3 {
 			if c.digest(n).Candidate {

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// unsure returns a scenario in which no assumption has been confirmed.
-func unsure() *scenario {
+// unconfirmedScenario returns a scenario in which no assumption has been confirmed.
+func unconfirmedScenario() *scenario {
 	p := newScenario()
 	p.confirmed = assumeNothing
 	return p
@@ -25,7 +25,7 @@ func (p *scenario) twoVotes() {
 // certain.
 func TestVotesAreCertainOnceTheyMadeALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := unsure()
+		p := unconfirmedScenario()
 		p.twoVotes()
 		p.expect(t, "")
 		if e := p.Explain(TwoLeaders); e.Finding == nil || e.Finding.Rule != DoubleVote || e.Finding.Certain {
@@ -44,7 +44,7 @@ func TestPreVotesAreNotVotes(t *testing.T) {
 		Trial                                        bool
 	}
 	synctest.Test(t, func(t *testing.T) {
-		p := unsure()
+		p := unconfirmedScenario()
 		p.rpc(0, 1, "RequestVote", trialArgs{1, 0, 0, 0, true}, &voteReply{0, true})
 		p.rpc(2, 1, "RequestVote", trialArgs{1, 2, 0, 0, true}, &voteReply{0, true})
 		p.save(2)
@@ -67,7 +67,7 @@ func TestIndexesAreConfirmedByCommands(t *testing.T) {
 	}
 	for shift, want := range map[int]assumptions{0: assumeIndexes, 1: assumeNothing} {
 		synctest.Test(t, func(t *testing.T) {
-			p := unsure()
+			p := unconfirmedScenario()
 			p.elect(0, 1)
 			p.start(0, 1, 1)
 			p.rpc(0, 1, "AppendEntries", args{Term: 1, PrevLogIndex: shift, Entries: []entry{{1, 101}}}, &appendReply{1, true})

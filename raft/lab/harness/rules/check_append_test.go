@@ -19,38 +19,38 @@ func TestLogScenarios(t *testing.T) {
 		want Rule
 		run  func(p *scenario)
 	}{
-		"an entry out of nothing": {LogMisstated, func(p *scenario) {
+		"advertised entry was never received": {LogMisstated, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.save(1)
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 3, 1}, &voteReply{2, true})
 		}},
-		"a request with an older term than the entry has": {"", func(p *scenario) {
+		"entry term above the request's term": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.save(1)
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 2, 1}, &voteReply{2, true})
 			p.rpc(1, 2, "AppendEntries", appendArgs{Term: 2, LeaderId: 1, PrevLogIndex: 1, PrevLogTerm: 0, Entries: one}, &appendReply{2, false})
 		}},
-		"prevLogIndex that is not there": {LogNotChecked, func(p *scenario) {
+		"missing entry at prevLogIndex": {LogNotChecked, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: one}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1}, &appendReply{1, true})
 		}},
-		"a yes that the leader does not take for one": {"", func(p *scenario) {
+		"positive reply that the leader treats as a rejection": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: one}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 		}},
-		"refused, and then sent from the beginning": {"", func(p *scenario) {
+		"rejected, then resent from the start": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: one}, &appendReply{1, false})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 		}},
-		"entries behind a snapshot": {"", func(p *scenario) {
+		"entries after a snapshot": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.SnapshotTaken(0, 2)
@@ -60,7 +60,7 @@ func TestLogScenarios(t *testing.T) {
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 3, 1}, &voteReply{2, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 2, LeaderId: 2, PrevLogIndex: 2, PrevLogTerm: 1, Entries: one}, &appendReply{2, true})
 		}},
-		"a commit index beyond what was checked": {CommitUnchecked, func(p *scenario) {
+		"commit index past the verified entries": {CommitUnchecked, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
@@ -69,14 +69,14 @@ func TestLogScenarios(t *testing.T) {
 			p.Applied(2, 1, 1, 101)
 			p.Applied(2, 1, 2, 102)
 		}},
-		"a commit index beyond the request, but not beyond what the leader has checked": {"", func(p *scenario) {
+		"commit index past the request, within the verified entries": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, LeaderCommit: 2}, &appendReply{1, true})
 			p.Applied(2, 1, 2, 102)
 		}},
-		"carried out, and refused as a later term came before the reply": {"", func(p *scenario) {
+		"appended, then rejected because of a higher term": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two, LeaderCommit: 2}, &appendReply{2, false})
@@ -84,14 +84,14 @@ func TestLogScenarios(t *testing.T) {
 			p.Applied(2, 1, 2, 102)
 			p.rpc(2, 1, "RequestVote", voteArgs{3, 2, 2, 1}, &voteReply{3, true})
 		}},
-		"refused in a later term, and applied": {CommitUnchecked, func(p *scenario) {
+		"rejected in a later term, but applied": {CommitUnchecked, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: two}, &appendReply{1, true})
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 2, 1}, &voteReply{2, true})
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: two, LeaderCommit: 2}, &appendReply{2, false})
 			p.Applied(2, 1, 1, 101)
 		}},
-		"an own copy that is not saved": {LogNotSaved, func(p *scenario) {
+		"leader's own copy not persisted": {LogNotSaved, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			time.Sleep(time.Millisecond)
@@ -99,13 +99,13 @@ func TestLogScenarios(t *testing.T) {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, true})
 			p.Applied(0, 1, 1, 101)
 		}},
-		"a leader that is carried over into a new term": {StaysLeader, func(p *scenario) {
+		"leader stays leader in a new term": {StaysLeader, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.save(0)
 			p.GetStateReturned(0, 1, 2, true)
 		}},
-		"a snapshot that is saved once only": {SnapshotLost, func(p *scenario) {
+		"snapshot saved only once": {SnapshotLost, func(p *scenario) {
 			p.SnapshotTaken(0, 4)
 			p.Saved(0, 1, []byte("state"), []byte("snapshot"))
 			p.Saved(0, 1, []byte("new state"), nil)
@@ -113,7 +113,7 @@ func TestLogScenarios(t *testing.T) {
 			p.ServerStarted(0, 2, 0)
 			p.BadApply(0, ApplyOrder, 5, 0)
 		}},
-		"a log that is saved from the beginning, without the snapshot": {"", func(p *scenario) {
+		"whole log saved without the snapshot": {"", func(p *scenario) {
 			p.Saved(0, 1, []byte("state"), []byte("snapshot"))
 			p.Saved(0, 1, []byte("new state"), nil)
 			p.ServerCrashed(0)
@@ -135,7 +135,7 @@ func TestLogScenarios(t *testing.T) {
 			p.GetStateReturned(1, 2, 0, false)
 			p.rpc(0, 1, "RequestVote", voteArgs{3, 0, 0, 0}, &voteReply{3, true})
 		}},
-		"a leader that has not saved its own vote": {TermNotSaved, func(p *scenario) {
+		"leader's own vote not persisted": {TermNotSaved, func(p *scenario) {
 			p.elect(0, 1)
 			p.lazy = true
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
@@ -143,14 +143,14 @@ func TestLogScenarios(t *testing.T) {
 			p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 0, 0}, &voteReply{2, true})
 			p.GetStateReturned(1, 1, 2, true)
 		}},
-		"an entry that is refused once more, and the leader goes on": {"", func(p *scenario) {
+		"entry rejected once, then accepted": {"", func(p *scenario) {
 			p.elect(0, 1)
 			for _, yes := range []bool{true, false, true} { // the follower is busy in the second round
 				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: one}, &appendReply{1, yes})
 				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: one}, &appendReply{1, yes})
 			}
 		}},
-		"an entry that all servers have, of an old term": {"", func(p *scenario) {
+		"old term's entry on all servers": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.start(0, 1, 1)
 			p.save(0)

@@ -130,7 +130,7 @@ func TestScenarios(t *testing.T) {
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 		}},
-		"a candidate that steps back and votes for another": {"", func(p *scenario) {
+		"a candidate that steps down and votes for another": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.GetStateReturned(2, 1, 1, true)
@@ -140,7 +140,7 @@ func TestScenarios(t *testing.T) {
 			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		}},
-		"a vote for the leader that is there": {"", func(p *scenario) {
+		"a vote for the current leader": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 0, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 1, LeaderId: 2}, &appendReply{1, true})
@@ -155,25 +155,25 @@ func TestScenarios(t *testing.T) {
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 		}},
-		"a first leader on whom all have agreed": {"", func(p *scenario) {
+		"a predetermined first leader": {"", func(p *scenario) {
 			p.save(0)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.GetStateReturned(0, 1, 1, true)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
 			p.GetStateReturned(2, 1, 2, true)
 		}},
-		"a leader that goes on after a restart": {"", func(p *scenario) {
+		"a leader that stays leader after a restart": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.GetStateReturned(0, 1, 1, true)
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
 		}},
-		"an election that goes on after a restart": {"", func(p *scenario) {
+		"an election that resumes after a restart": {"", func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
 		}},
-		"a server that leads after a restart, and did not before": {ElectedWithoutMajority, func(p *scenario) {
+		"a follower that restarts as leader": {ElectedWithoutMajority, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, false})
 			p.restart(0)
 			p.GetStateReturned(0, 2, 1, true)
@@ -182,7 +182,7 @@ func TestScenarios(t *testing.T) {
 			p.rpc(0, 1, "RequestVote", voteArgs{0, 0, 0, 0}, &voteReply{0, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{0, 2, 0, 0}, &voteReply{0, true})
 		}},
-		"a commit that nobody has": {CommitWithoutMajority, func(p *scenario) {
+		"a commit of an unreplicated entry": {CommitWithoutMajority, func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
 			p.start(0, 1, 1)
@@ -203,7 +203,7 @@ func TestScenarios(t *testing.T) {
 			p.save(2)
 			p.rpc(2, 1, "RequestVote", voteArgs{2, 2, 0, 0}, &voteReply{2, true})
 		}},
-		"a yes to a leader whose log is another": {"", func(p *scenario) {
+		"success despite a log mismatch": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}}}, &appendReply{1, true})
 			p.rpc(2, 1, "AppendEntries", appendArgs{Term: 2, LeaderId: 2, Entries: []entry{{2}}}, &appendReply{2, true})
@@ -229,16 +229,16 @@ func TestScenarios(t *testing.T) {
 			p.save(1)
 			p.rpc(1, 0, "RequestVote", voteArgs{3, 1, 2, 2}, &voteReply{3, true})
 		}},
-		"a vote that is repeated": {"", func(p *scenario) {
+		"a repeated vote": {"", func(p *scenario) {
 			p.elect(0, 1)
 			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
 			p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		}},
-		"a vote without the term": {TermNotAdopted, func(p *scenario) {
+		"a vote without adopting the term": {TermNotAdopted, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{5, 0, 0, 0}, &voteReply{4, true})
 			p.rpc(2, 1, "RequestVote", voteArgs{5, 2, 0, 0}, &voteReply{4, true})
 		}},
-		"an election in a term that was voted in": {TermNotAdopted, func(p *scenario) {
+		"an election in a term with an earlier vote": {TermNotAdopted, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{5, 0, 0, 0}, &voteReply{4, true})
 			p.save(1)
 			p.rpc(1, 2, "RequestVote", voteArgs{5, 1, 0, 0}, &voteReply{5, true})
@@ -251,7 +251,7 @@ func TestScenarios(t *testing.T) {
 			p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{3, false})
 			p.GetStateReturned(0, 1, 3, true)
 		}},
-		"a term that a delayed reply sets back": {TermWentBack, func(p *scenario) {
+		"a term decreased by a delayed reply": {TermWentBack, func(p *scenario) {
 			p.rpc(0, 1, "RequestVote", voteArgs{9, 0, 0, 0}, &voteReply{5, true}) // it fills in the reply first
 			p.rpc(1, 2, "AppendEntries", appendArgs{Term: 2, LeaderId: 1}, &appendReply{5, false})
 			time.Sleep(time.Second)
@@ -265,7 +265,7 @@ func TestScenarios(t *testing.T) {
 			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
 			p.Applied(2, 1, 1, 101)
 		}},
-		"a term that goes back": {TermWentBack, func(p *scenario) {
+		"a term that decreases": {TermWentBack, func(p *scenario) {
 			p.GetStateReturned(1, 1, 4, false)
 			time.Sleep(time.Millisecond)
 			p.GetStateReturned(1, 1, 3, false)

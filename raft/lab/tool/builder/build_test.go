@@ -23,15 +23,16 @@ func write(t *testing.T, dir, name, content string) {
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644))
 }
 
-// shared lets these tests' modules share the build cache for the lab's packages, regardless of their location.
-const shared = "-trimpath -gcflags=all=-dwarf=false"
+// sharedCacheFlags lets these tests' modules share the build cache for the lab's packages, regardless of their
+// location.
+const sharedCacheFlags = "-trimpath -gcflags=all=-dwarf=false"
 
 // A new module compiles without this repository's go.sum and without a network. Its tests fail in
 // the same way as for an empty Raft.
 func TestNewModuleBuildsAndRuns(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
-	t.Setenv("GOFLAGS", "-mod=mod "+shared)
+	t.Setenv("GOFLAGS", "-mod=mod "+sharedCacheFlags)
 	dir := filepath.Join(t.TempDir(), "My Raft")
 	must.Succeed(t, New(dir))
 	p, err := Open(t.Context(), dir)
@@ -137,7 +138,7 @@ func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 // If the go command cannot test a folder in place, a copy is tested. If Go is missing, the error says so.
 func TestOpenFoldersAsTheyAre(t *testing.T) {
 	tier.Lab(t)
-	t.Setenv("GOFLAGS", "-mod=mod "+shared)
+	t.Setenv("GOFLAGS", "-mod=mod "+sharedCacheFlags)
 	for name, c := range map[string]struct {
 		file, text string
 		copied     bool
@@ -197,7 +198,7 @@ func TestOpenRefusesAModuleWithoutTheLab(t *testing.T) {
 func TestNewFromAdvises(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
-	t.Setenv("GOFLAGS", shared)
+	t.Setenv("GOFLAGS", sharedCacheFlags)
 	textbook, err := Files("../../textbook")
 	must.Succeed(t, err)
 	for change, want := range map[string]string{

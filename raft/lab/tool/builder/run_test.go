@@ -15,15 +15,15 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// standIn names an environment variable that makes this program imitate a student's test program. It prints one result,
-// and then acts as the variable's value says.
-const standIn = "TABRAFT_STAND_IN"
+// fakeProgramEnv names an environment variable that makes this program imitate a student's test program. It prints one
+// result, and then acts as the variable's value says.
+const fakeProgramEnv = "TABRAFT_STAND_IN"
 
-// endsBy names the environment variable with the text that the program prints before it exits.
-const endsBy = "TABRAFT_STAND_IN_ENDS_BY"
+// exitTextEnv names the environment variable with the text that the program prints before it exits.
+const exitTextEnv = "TABRAFT_STAND_IN_ENDS_BY"
 
 func TestMain(m *testing.M) {
-	how := os.Getenv(standIn)
+	how := os.Getenv(fakeProgramEnv)
 	if how == "" {
 		os.Exit(m.Run())
 	}
@@ -42,16 +42,16 @@ func TestMain(m *testing.M) {
 	switch {
 	case how == "loops":
 		os.Exit(0)
-	case os.Getenv(endsBy) != "":
-		fmt.Fprintln(os.Stderr, os.Getenv(endsBy))
+	case os.Getenv(exitTextEnv) != "":
+		fmt.Fprintln(os.Stderr, os.Getenv(exitTextEnv))
 		os.Exit(2)
 	}
 	select {} // until the program is killed
 }
 
-func runStandIn(t *testing.T, how string, o Options) *Report {
+func runFakeProgram(t *testing.T, how string, o Options) *Report {
 	t.Helper()
-	t.Setenv(standIn, how)
+	t.Setenv(fakeProgramEnv, how)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	o.Seed, o.Parallel = 5, 1
 	o.Done = func(suite.Result, int, int) {
@@ -66,7 +66,7 @@ func runStandIn(t *testing.T, how string, o Options) *Report {
 
 // If Run is interrupted, its report has the results so far.
 func TestInterruptedRunKeepsItsResults(t *testing.T) {
-	r := runStandIn(t, "passed", Options{Run: "2A", Count: 100})
+	r := runFakeProgram(t, "passed", Options{Run: "2A", Count: 100})
 	if len(r.Results) != 1 || r.Passed() {
 		t.Fatalf("%+v", r)
 	}
@@ -78,7 +78,7 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 // A busy loop fails every run in the same way, and slowly, so Run stops early.
 func TestRunStopsAfterAFewEndlessLoops(t *testing.T) {
 	const source = "package raft\n\nfunc (rf *Raft) killed() bool { return false }\n\nfunc (rf *Raft) ticker() {\n\tfor {\n\t\trf.killed()\n\t}\n}\n"
-	r := runStandIn(t, "loops", Options{Count: 100, Source: func(string) []byte { return []byte(source) }})
+	r := runFakeProgram(t, "loops", Options{Count: 100, Source: func(string) []byte { return []byte(source) }})
 	if len(r.Results) != maxLoops || r.Stopped != ErrLoops.Error() {
 		t.Fatalf("%d results, %s", len(r.Results), r.Stopped)
 	}
@@ -105,7 +105,7 @@ func TestSkippedTestsHaveNotFailed(t *testing.T) {
 
 // A Raft that calls log.Fatal fails only the current test, like one that panics. The remaining tests still run.
 func TestFatalFailsItsTestOnly(t *testing.T) {
-	t.Setenv(standIn, "fatal")
+	t.Setenv(fakeProgramEnv, "fatal")
 	r, err := Run(t.Context(), os.Args[0], Options{Run: "2A", Seed: 5, Count: 2, Parallel: 1})
 	must.Succeed(t, err)
 	if len(r.Results) != r.Of || r.Stopped != "" || r.Passed() {
@@ -122,8 +122,8 @@ func TestFatalFailsItsTestOnly(t *testing.T) {
 // A package variable may keep a channel from an earlier run, which synctest forbids. The next run then starts in a new
 // process.
 func TestChannelOfAnEarlierRun(t *testing.T) {
-	t.Setenv(standIn, string(suite.Passed))
-	t.Setenv(endsBy, "fatal error: send on synctest channel from outside bubble")
+	t.Setenv(fakeProgramEnv, string(suite.Passed))
+	t.Setenv(exitTextEnv, "fatal error: send on synctest channel from outside bubble")
 	r, err := Run(t.Context(), os.Args[0], Options{Run: "InitialElection", Seed: 5, Count: 3, Parallel: 1})
 	if err != nil || len(r.Results) != 3 || !r.Passed() {
 		t.Errorf("%+v, %v", r, err)

@@ -120,10 +120,10 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	for n := range len(gaps) + 1 {
 		all = append(all, kvmutants.Service{Name: filled(n), Patches: ServicePatches(n), Of: Plain})
 	}
-	ask := runServices(t, all)
+	runService := runServices(t, all)
 	names := strings.NewReplacer("4A", "3A", "4B", "3B") // kvmutants.Build uses the names of 2023 for the same tests
 	run := func(n int, test string, seeds int) []builder.Result {
-		return ask(filled(n), only(names.Replace(test)), 1, seeds)
+		return runService(filled(n), only(names.Replace(test)), 1, seeds)
 	}
 	for i, g := range gaps {
 		failed := run(i, g.Test, *seeds)
@@ -168,7 +168,7 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 		kinds := append(g.Kinds, rules.Panicked, rules.Timeout, "")
 		for _, a := range serviceAnswers[i] {
 			if a.rules == nil {
-				for _, r := range run(a.name, rightServices, 1, 1) {
+				for _, r := range run(a.name, serviceTestsToPass, 1, 1) {
 					if r.Verdict != suite.Passed {
 						t.Errorf("%s fails in %s (seed %d):\n%s", a.name, r.Test, r.Seed, r.Text(""))
 					}
@@ -191,8 +191,8 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 	}
 }
 
-// rightServices matches the tests that correct answers to the service's gaps must pass.
-const rightServices = "^Test(OnePartition3A|PersistConcurrentUnreliable3A|SnapshotRPC3B|SnapshotUnreliableRecoverConcurrentPartition3B)$"
+// serviceTestsToPass matches the tests that correct answers to the service's gaps must pass.
+const serviceTestsToPass = "^Test(OnePartition3A|PersistConcurrentUnreliable3A|SnapshotRPC3B|SnapshotUnreliableRecoverConcurrentPartition3B)$"
 
 func passes(t *testing.T, raft, in string, seeds int) {
 	t.Helper()
@@ -210,7 +210,7 @@ func TestNoWrongAnswerPasses(t *testing.T) {
 	for i, g := range All() {
 		for _, a := range answers[i] {
 			if a.rules == nil {
-				passes(t, a.name, rightIn[g.Test[len(g.Test)-1]], 1)
+				passes(t, a.name, fastTestsByPart[g.Test[len(g.Test)-1]], 1)
 				continue
 			}
 			for _, r := range run(t, a.name, only(a.in), *seeds) {
@@ -233,5 +233,5 @@ func named(r builder.Result) rules.Rule {
 	return ""
 }
 
-// rightIn matches the fast tests of each part, which correct answers must pass.
-var rightIn = map[byte]string{'A': "2A", 'B': "2B", 'C': "Persist|Figure82C|UnreliableAgree"}
+// fastTestsByPart matches the fast tests of each part, which correct answers must pass.
+var fastTestsByPart = map[byte]string{'A': "2A", 'B': "2B", 'C': "Persist|Figure82C|UnreliableAgree"}

@@ -205,8 +205,8 @@ func init() {
 	})
 }
 
-// answered returns the textbook or the service with the given answers in some gaps.
-func answered(name string, answers map[int]string) mutants.Mutant {
+// withAnswers returns the textbook or the service with the given answers in some gaps.
+func withAnswers(name string, answers map[int]string) mutants.Mutant {
 	b := mutants.Mutant{Name: name}
 	for gap, answer := range answers {
 		b.Patches = append(b.Patches, mutants.Patch{File: gapOf(gap).File, Old: gapOf(gap).Text, New: answer})
@@ -218,7 +218,7 @@ func answered(name string, answers map[int]string) mutants.Mutant {
 func TestRightAnswersAreRightInAllRows(t *testing.T) {
 	tier.Lab(t)
 	tried := 0
-	for folder, gaps := range inFolder {
+	for folder, gaps := range gapsByFolder {
 		var variants []mutants.Mutant
 		all := func(i int) map[int]string {
 			answers := map[int]string{}
@@ -230,13 +230,13 @@ func TestRightAnswersAreRightInAllRows(t *testing.T) {
 			return answers
 		}
 		for i := 0; len(all(i)) > 0; i++ {
-			variants = append(variants, answered(fmt.Sprint("right-", i), all(i)))
+			variants = append(variants, withAnswers(fmt.Sprint("right-", i), all(i)))
 		}
-		programs := compiled(t, folder, variants)
+		programs := buildVariants(t, folder, variants)
 		for i, v := range variants {
-			answers := ask(t, programs[v.Name], gaps...)
+			answers := runCases(t, programs[v.Name], gaps...)
 			for _, gap := range gaps {
-				if why := refused(gap, answers); why != "" {
+				if why := whyWrong(gap, answers); why != "" {
 					t.Errorf("gap %d in %s: %s", gap, v.Name, why)
 				}
 			}
@@ -307,20 +307,20 @@ var mistakes = []map[int]string{
 // A wrong answer is detected even in combination with another one, and no other gap is blamed.
 func TestOnlyWrongGapsAreBlamed(t *testing.T) {
 	tier.Lab(t)
-	for folder, gaps := range inFolder {
+	for folder, gaps := range gapsByFolder {
 		var variants []mutants.Mutant
 		for i, pair := range mistakes {
 			if slices.Contains(gaps, slices.Max(slices.Collect(maps.Keys(pair)))) {
-				variants = append(variants, answered(fmt.Sprint("mistake-", i), pair))
+				variants = append(variants, withAnswers(fmt.Sprint("mistake-", i), pair))
 			}
 		}
-		programs := compiled(t, folder, variants)
+		programs := buildVariants(t, folder, variants)
 		for _, v := range variants {
 			var i int
 			fmt.Sscan(strings.TrimPrefix(v.Name, "mistake-"), &i)
-			answers := ask(t, programs[v.Name], gaps...)
+			answers := runCases(t, programs[v.Name], gaps...)
 			for _, gap := range gaps {
-				why, wrong := refused(gap, answers), mistakes[i][gap] != ""
+				why, wrong := whyWrong(gap, answers), mistakes[i][gap] != ""
 				if wrong && why == "" {
 					t.Errorf("%s: the answer to gap %d is right in all rows", v.Name, gap)
 				}

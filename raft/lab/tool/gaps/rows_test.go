@@ -22,8 +22,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// aRaft is a package with the textbook Raft. A variant of the service is placed in a subfolder of it.
-const aRaft = `package raft
+// raftPackage is a package with the textbook Raft. A variant of the service is placed in a subfolder of it.
+const raftPackage = `package raft
 
 import (
 	"tabraft/raft/lab/labrpc"
@@ -47,9 +47,9 @@ func filesOf(t *testing.T, folder string) map[string]string {
 	return files
 }
 
-// compiled builds a program for each variant of the textbook or, if a folder is given, of the service. Each program
-// registers its functions for the gaps' test cases.
-func compiled(t *testing.T, folder string, variants []mutants.Mutant) map[string]string {
+// buildVariants builds a program for each variant of the textbook or, if a folder is given, of the service. Each
+// program registers its functions for the gaps' test cases.
+func buildVariants(t *testing.T, folder string, variants []mutants.Mutant) map[string]string {
 	t.Helper()
 	source, names := map[string]string{}, []string{}
 	var imports, makes strings.Builder
@@ -57,7 +57,7 @@ func compiled(t *testing.T, folder string, variants []mutants.Mutant) map[string
 		files, err := v.Patch(filesOf(t, folder))
 		must.Succeed(t, err)
 		if folder != "" {
-			source[v.Name+"/raft.go"] = aRaft
+			source[v.Name+"/raft.go"] = raftPackage
 			fmt.Fprintf(&imports, "\t_ %q\n", mutants.ImportPrefix+path.Join(v.Name, folder))
 		}
 		texts := map[string][]string{} // by folder
@@ -96,27 +96,27 @@ func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "t
 	return programs
 }
 
-// ask returns a program's results for the test cases of some gaps. If the program crashes or hangs, ask retries each
-// gap separately, and the gap that causes it has no results.
-func ask(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
+// runCases returns a program's results for the test cases of some gaps. If the program crashes or hangs, it retries
+// each gap separately, and the gap that causes it has no results.
+func runCases(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	answers := answersOf(ctx, t, program, gaps...)
+	answers := resultsOf(ctx, t, program, gaps...)
 	all := map[int]gapcases.Answers{}
 	for _, a := range answers {
 		all[a.Gap] = a
 	}
 	for _, gap := range gaps {
-		if _, answered := all[gap]; !answered && len(gaps) > 1 {
-			maps.Copy(all, ask(t, program, gap))
+		if _, ok := all[gap]; !ok && len(gaps) > 1 {
+			maps.Copy(all, runCases(t, program, gap))
 		}
 	}
 	return all
 }
 
-// answersOf returns the results that a program prints before it exits.
-func answersOf(ctx context.Context, t *testing.T, program string, gaps ...int) (all []gapcases.Answers) {
+// resultsOf returns the results that a program prints before it exits.
+func resultsOf(ctx context.Context, t *testing.T, program string, gaps ...int) (all []gapcases.Answers) {
 	err := (&builder.Process{Path: program}).Run(ctx, runner.Request{Gaps: gaps}, func(_ string, value []byte) error {
 		all = nil
 		return json.Unmarshal(value, &all)
@@ -133,31 +133,32 @@ func tableOf(gap int) gapcases.Table {
 	return all[slices.IndexFunc(all, func(t gapcases.Table) bool { return t.Gap == gap })]
 }
 
-// refused returns why the results for a gap are wrong, or "".
-func refused(gap int, answers map[int]gapcases.Answers) string {
+// whyWrong returns why the results for a gap are wrong, or "".
+func whyWrong(gap int, answers map[int]gapcases.Answers) string {
 	if a, ok := answers[gap]; ok {
 		return a.Wrong()
 	}
 	return "the program has ended, or never does"
 }
 
-// inFolder groups the gaps by their package's folder: the Raft, the service, and the packages of the sharded service.
-var inFolder = map[string][]int{
+// gapsByFolder groups the gaps by their package's folder: the Raft, the service, and the packages of the sharded
+// service.
+var gapsByFolder = map[string][]int{
 	"": {1, 2, 3, 4, 5, 6, 7, 8, 9}, Plain: {10, 11, 12, 13, 14, 15}, Sharded: {16, 17, 18, 19, 20},
 }
 
 // A panic in one of the student's goroutines terminates the program, but the earlier results are kept.
 func TestPanicLeavesEarlierRows(t *testing.T) {
 	tier.Lab(t)
-	program := compiled(t, "", []mutants.Mutant{answered("panics",
+	program := buildVariants(t, "", []mutants.Mutant{withAnswers("panics",
 		map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
-	if answers := answersOf(t.Context(), t, program, 7, 8, 9); len(answers) != 2 {
+	if answers := resultsOf(t.Context(), t, program, 7, 8, 9); len(answers) != 2 {
 		t.Errorf("%d gaps have answers: %+v", len(answers), answers)
 	}
 }
 
-// together groups gaps that share no test case, so that one program can test a wrong answer to each of them.
-var together = []struct {
+// independentGaps groups gaps that share no test case, so that one program can test a wrong answer to each of them.
+var independentGaps = []struct {
 	folder string
 	gaps   []int
 }{{"", []int{1, 2, 3, 4, 9}}, {"", []int{5, 6, 7, 8}}, {Plain, []int{10, 11}}, {Plain, []int{12, 14}},
@@ -168,7 +169,7 @@ var together = []struct {
 func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
 	tier.Nightly(t)
 	tried, equal := 0, 0
-	for _, group := range together {
+	for _, group := range independentGaps {
 		wrong := map[int][]string{}
 		for _, gap := range group.gaps {
 			wrong[gap] = wrongAnswersTo(t, group.folder, gapOf(gap))
@@ -191,17 +192,17 @@ func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
 			}
 			variants = append(variants, v)
 		}
-		programs := compiled(t, group.folder, variants)
+		programs := buildVariants(t, group.folder, variants)
 		for i, v := range variants {
-			answers := ask(t, programs[v.Name], group.gaps...)
+			answers := runCases(t, programs[v.Name], group.gaps...)
 			for _, gap := range group.gaps {
 				if i >= len(wrong[gap]) {
 					continue
 				}
 				tried++
-				why, change := refused(gap, answers), changed(gapOf(gap).Text, wrong[gap][i])
+				why, change := whyWrong(gap, answers), changed(gapOf(gap).Text, wrong[gap][i])
 				switch reason := equivalent(gap, change); {
-				case why != "" && reason != "" && reason != onlyAHint:
+				case why != "" && reason != "" && reason != backtrackingHint:
 					t.Errorf("gap %d: %s is as right as the textbook (%s), and refused: %s", gap, change, reason, why)
 				case why == "" && reason == "":
 					t.Errorf("gap %d: all rows take this for right: %s", gap, change)
@@ -231,11 +232,11 @@ func changed(right, answer string) string {
 	return fmt.Sprintf("%q in place of %q", text(b), text(a))
 }
 
-// onlyAHint is the reason for accepting changes to the backtracking hints. Such an answer is correct if each rejection
-// decreases nextIndex, because the logs then match eventually. That holds if XTerm is 0 or the follower's term at
-// prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The last case checks
-// this.
-const onlyAHint = "it says only where the leader tries next"
+// backtrackingHint is the reason for accepting changes to the backtracking hints. Such an answer is correct if each
+// rejection decreases nextIndex, because the logs then match eventually. That holds if XTerm is 0 or the follower's
+// term at prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The last case
+// checks this.
+const backtrackingHint = "it says only where the leader tries next"
 
 // equivalents lists mutations of the textbook's lines that are still correct, each with the reason. The first string is
 // a substring of the result of changed.
@@ -249,7 +250,7 @@ var equivalents = map[int][][2]string{
 		{"rf.role = Follower rf.votedFor = nobody", "the caller holds the lock, so nobody sees the order"},
 	},
 	3: {{`"if votes <= len(rf.peers)/2 {"`, "a killed server does nothing as a leader: heartbeats and Start end at once"}},
-	5: {{"reply.X", onlyAHint}},
+	5: {{"reply.X", backtrackingHint}},
 	6: {{"|| lastTerm>=ours && lastIndex", "a later term has won before"}},
 	7: {
 		{"n>=rf.commitIndex", "to set commitIndex to itself changes nothing"},

@@ -75,17 +75,17 @@ var literal = map[int]string{
 // The reference solutions pass all cases, and so does code that follows each gap's Rule literally.
 func TestReferenceAndLiteralAnswersPassAllCases(t *testing.T) {
 	tier.Lab(t)
-	for folder, gaps := range inFolder {
+	for folder, gaps := range gapsByFolder {
 		followed := mutants.Mutant{Name: "literal"}
 		for _, gap := range gaps {
 			g := gapOf(gap)
 			followed.Patches = append(followed.Patches, mutants.Patch{File: g.File, Old: g.Text, New: literal[gap]})
 		}
-		programs := compiled(t, folder, []mutants.Mutant{{Name: "reference"}, followed})
+		programs := buildVariants(t, folder, []mutants.Mutant{{Name: "reference"}, followed})
 		for _, name := range []string{"reference", "literal"} {
-			answers := ask(t, programs[name], gaps...)
+			answers := runCases(t, programs[name], gaps...)
 			for _, gap := range gaps {
-				if why := refused(gap, answers); why != "" {
+				if why := whyWrong(gap, answers); why != "" {
 					t.Errorf("%s answer to gap %d: %s", name, gap, why)
 				}
 			}

@@ -298,7 +298,7 @@ func TestSubmissions(t *testing.T) {
 	if mistakes := Mistakes(all); len(mistakes) == 0 || mistakes[0].People < 2 || !strings.Contains(mistakes[0].Rule, "vote") {
 		t.Errorf("what people got wrong: %+v", mistakes)
 	}
-	written(t, dir, submissions, all, o)
+	checkOutputs(t, dir, submissions, all, o)
 	vera := all[slices.IndexFunc(all, func(m *Scorecard) bool { return m.Name == "vera" })]
 	if code := vera.Tests[0].Failure.Failure.Code; code == nil ||
 		!strings.Contains(vera.Lines[fmt.Sprintf("%s:%d", code.File, code.Line)], "RequestVote") {
@@ -310,8 +310,8 @@ func TestSubmissions(t *testing.T) {
 	}
 }
 
-// written checks the output files.
-func written(t *testing.T, dir string, submissions []*Submission, all []*Scorecard, o Options) {
+// checkOutputs checks the output files.
+func checkOutputs(t *testing.T, dir string, submissions []*Submission, all []*Scorecard, o Options) {
 	t.Helper()
 	page := func(data any) ([]byte, error) { return json.Marshal(data) }
 	must.Succeed(t, Write(dir, submissions, all, o, page))

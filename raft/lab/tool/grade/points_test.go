@@ -58,7 +58,7 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		"reliable 90 %\nTestFigure8\u00a07.5 points # f\u00fcr alle\n",
 		"Points for the Raft lab\r\n\r\nTest;Points\r\nreliable;0,9\r\nTestFigure8;7,5;;\r\n# f\xfcr alle\r\n",
 		"sep=,\n\"reliable\",\"90%\"\nTestFigure8,7.5\n",
-		wide("90%\treliable\n7.5\tFigure8\n"),
+		encodeUTF16("90%\treliable\n7.5\tFigure8\n"),
 		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
 	} {
 		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.ByTest) != 1 ||

@@ -28,8 +28,8 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 		{"two failures settle a test", "", 5000, [3]string{always}, [3]int{2, 3, 3}, 2},
 		{"one failure in 20 is allowed", "", 5000, [3]string{".X"}, [3]int{20, 10, 3}, 3},
 		{"a flaky test exposes its part", "", 5000, [3]string{"..X.X", ".......X...X"}, [3]int{5, 12, 3}, 1},
-		{"a close call", "", 5000, [3]string{2: ".o....X..X"}, [3]int{3, 3, 10}, 2},
-		{"shares need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3}, 1.75},
+		{"a run near its deadline", "", 5000, [3]string{2: ".o....X..X"}, [3]int{3, 3, 10}, 2},
+		{"proportional points need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3}, 1.75},
 		{"an explicit number", "runs 20", 5000, [3]string{always}, [3]int{20, 20, 20}, 2},
 	} {
 		p, err := ParsePoints([]byte(test.settings + "\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))

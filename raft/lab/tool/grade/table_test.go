@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// wide encodes a text in UTF-16, as Excel does.
-func wide(text string) string {
+// encodeUTF16 encodes a text in UTF-16, as Excel does.
+func encodeUTF16(text string) string {
 	b := []byte("\xff\xfe")
 	for _, u := range utf16.Encode([]rune(text)) {
 		b = append(b, byte(u), byte(u>>8))
@@ -118,7 +118,7 @@ Jane,Doe,<7>
 Rita,Roe,<7>
 Max,Moe,
 `}, {
-	name: "a list of one's own", marks: "Ju\u0308rgen Mu\u0308ller, , 12",
+	name: "a teacher's own list", marks: "Ju\u0308rgen Mu\u0308ller, , 12",
 	table: "name,grade\r\nMüller Jürgen,<12>\r\n",
 }, {
 	name: "logins that look like Moodle's identifiers", marks: "Jane Doe, , 20\nRita Roe, , 10",
@@ -182,7 +182,7 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 		"Teilnehmer/in101;\"García López, Ana\";%;100,00\r\n"
 	const want = "Bezeichnung,Name,Bewertung,Bestwertung\nTeilnehmer/in101,\"García López, Ana\",87.5,\"100,00\"\n"
 	table := strings.Replace(saved, "%", "", 1)
-	for _, file := range []string{table, "\xef\xbb\xbf" + table, wide(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
+	for _, file := range []string{table, "\xef\xbb\xbf" + table, encodeUTF16(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
 		got, err := FillTable([]byte(file), TableOptions{},
 			[]*Scorecard{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, MaxPoints: 50}})
 		if err != nil || string(got.Table) != want {
@@ -258,9 +258,9 @@ Participant 1,Jane Doe,,100.00
 Participant 2,Rita Roe,,100.00
 `
 	for _, test := range []struct{ name, table, marks, says string }{
-		{"two of one name", list, "Jane Doe, 1, 0\nDoe Jane, 2, 0", "Jane Doe (perhaps Jane Doe or Doe Jane)"},
-		{"two of exactly one name", list, "Jane Doe, 1, 0\nJane Doe, 2, 0", "Jane Doe (perhaps Jane Doe 1 or Jane Doe 2)"},
-		{"two rows of one name", list + "Jane Doe,\n", "Jane Doe, , 0",
+		{"two students with similar names", list, "Jane Doe, 1, 0\nDoe Jane, 2, 0", "Jane Doe (perhaps Jane Doe or Doe Jane)"},
+		{"two students with identical names", list, "Jane Doe, 1, 0\nJane Doe, 2, 0", "Jane Doe (perhaps Jane Doe 1 or Jane Doe 2)"},
+		{"two rows with the same name", list + "Jane Doe,\n", "Jane Doe, , 0",
 			"Jane Doe (perhaps Jane Doe), Jane Doe (perhaps Jane Doe)"},
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},
 		{"another name", worksheet, "Team A, 1, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Team A)"},

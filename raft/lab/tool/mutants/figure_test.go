@@ -28,8 +28,8 @@ func TestFigure2IsComplete(t *testing.T) {
 	}
 }
 
-// checkTrials checks that the tests that Figure2 names do exercise each statement in a correct Raft.
-func checkTrials(t *testing.T, program string) {
+// checkCoverage checks that the tests that Figure2 names do exercise each statement in a correct Raft.
+func checkCoverage(t *testing.T, program string) {
 	t.Helper()
 	results := map[string][]builder.Result{}
 	for _, s := range Figure2() {

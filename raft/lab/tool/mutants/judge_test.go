@@ -33,7 +33,7 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 		{"log-not-saved", "Persist12C", suite.Failed, "Broken:"},
 	} {
 		i := slices.IndexFunc(All(), func(m Mutant) bool { return m.Name == c.bug })
-		r := judged(t, buildThese(t, All()[i:i+1])[c.bug], c.test, 1)[0]
+		r := judged(t, buildMutants(t, All()[i:i+1])[c.bug], c.test, 1)[0]
 		text, found := r.Text(""), r.Failure
 		if c.course == suite.Passed {
 			found = r.Beyond
@@ -48,7 +48,7 @@ func TestCourseAndFindingsStayApart(t *testing.T) {
 // Each mutant is reported, either as a failure of the course's test or as a finding.
 func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	tier.Nightly(t)
-	programs, counts := buildThese(t, All()), map[string]int{}
+	programs, counts := buildMutants(t, All()), map[string]int{}
 	for _, m := range All() {
 		as := ""
 		for seed := uint64(1); as == "" && seed <= DefaultSeeds; seed++ {

@@ -47,8 +47,8 @@ var sample = []string{
 	"start-not-implemented", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
 }
 
-// buildThese compiles some mutants.
-func buildThese(t *testing.T, mutants []Mutant) map[string]string {
+// buildMutants compiles some mutants.
+func buildMutants(t *testing.T, mutants []Mutant) map[string]string {
 	t.Helper()
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), mutants)
 	must.Succeed(t, err)
@@ -128,12 +128,12 @@ func TestSample(t *testing.T) {
 	mutants := All()
 	for _, m := range All() {
 		if slices.Contains(sample, m.Name) {
-			mutants = append(mutants, m.livesOn())
+			mutants = append(mutants, m.withEmptyKill())
 		}
 	}
-	programs, textbook := buildThese(t, mutants), sources(t)
+	programs, textbook := buildMutants(t, mutants), sources(t)
 	checkPuzzles(t, programs, textbook)
-	checkTrials(t, programs[Textbook])
+	checkCoverage(t, programs[Textbook])
 	leads, recorded := 0, buildRecorded(t, slices.DeleteFunc(All(), func(m Mutant) bool {
 		return !slices.Contains(sample, m.Name)
 	}))
@@ -154,7 +154,7 @@ func TestSample(t *testing.T) {
 			leads++
 		}
 		if m.Seeds == 0 {
-			m.livesOn().checkCause(t, run(t, programs[m.livesOn().Name], only(m.Test), 1))
+			m.withEmptyKill().checkCause(t, run(t, programs[m.withEmptyKill().Name], only(m.Test), 1))
 		}
 		pass(t, Textbook, run(t, programs[Textbook], only(m.Test), seeds))
 	}
@@ -188,7 +188,7 @@ func pass(t *testing.T, name string, results []builder.Result) {
 // Every mutant is detected about as often as table.md says.
 func TestAll(t *testing.T) {
 	tier.Nightly(t)
-	programs, recorded := buildThese(t, All()), buildRecorded(t, All())
+	programs, recorded := buildMutants(t, All()), buildRecorded(t, All())
 	rows := make([]row, len(All()))
 	judge := func(t *testing.T, i int, m Mutant) {
 		seeds := DefaultSeeds
@@ -214,16 +214,16 @@ func TestAll(t *testing.T) {
 		}
 	})
 	got := table(rows)
-	named, open := got.count(row.isNamed), got.count(row.doesOpen)
+	named, open := got.count(row.isNamed), got.count(row.opensAtViolation)
 	t.Logf("%d mutants: the rule of %d is named, the page of %d opens where it was broken, and that of %d leads to "+
-		"the bug", len(got), named, open, got.count(row.doesLead))
+		"the bug", len(got), named, open, got.count(row.namesFaultyFunc))
 	if named < wantedNamed {
 		t.Errorf("the reports name the rule of %d bugs only", named)
 	}
 	if open < wantedOpen {
 		t.Errorf("the page opens at the right event for %d bugs only", open)
 	}
-	if leads := got.count(row.doesLead); leads < wantedLeads {
+	if leads := got.count(row.namesFaultyFunc); leads < wantedLeads {
 		t.Errorf("the report leads to the bug for %d bugs only", leads)
 	}
 	if *seedsFlag > 0 && !*updateFlag {
@@ -248,7 +248,7 @@ func TestSome(t *testing.T) {
 	pattern, err := regexp.Compile(*bugFlag)
 	must.Succeed(t, err)
 	some := slices.DeleteFunc(All(), func(m Mutant) bool { return !pattern.MatchString(m.Name) })
-	programs, recorded := buildThese(t, some), buildRecorded(t, some)
+	programs, recorded := buildMutants(t, some), buildRecorded(t, some)
 	if pattern.MatchString(Textbook) {
 		some = append(some, Mutant{Name: Textbook})
 	}

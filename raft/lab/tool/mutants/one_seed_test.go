@@ -12,20 +12,20 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// maxUnnoticed is the maximum number of mutants that pass all tests with one seed.
-const maxUnnoticed = 3
+// maxUndetected is the maximum number of mutants that pass all tests with one seed.
+const maxUndetected = 3
 
-// livesOn returns the same mutant with an empty Kill, which the course allows. The actions of killed servers must not
-// be reported as the cause of a failure.
-func (m Mutant) livesOn() Mutant {
+// withEmptyKill returns the same mutant with an empty Kill, which the course allows. The actions of killed servers must
+// not be reported as the cause of a failure.
+func (m Mutant) withEmptyKill() Mutant {
 	if m.Package == "" && !slices.Contains(m.Patches, emptyKill) {
-		m.Name += livesOnSuffix
+		m.Name += emptyKillSuffix
 		m.Patches = append(slices.Clip(m.Patches), emptyKill)
 	}
 	return m
 }
 
-const livesOnSuffix = "-and-lives-on"
+const emptyKillSuffix = "-and-lives-on"
 
 // Every mutant runs the tests once with an empty Kill, and the slow tests only if the others detect nothing. Nearly
 // every mutant fails a test, and the report names the right rule or none. The page never shows a violated rule as
@@ -34,9 +34,9 @@ func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
 	var mutants []Mutant
 	for _, m := range All() {
-		mutants = append(mutants, m.livesOn())
+		mutants = append(mutants, m.withEmptyKill())
 	}
-	programs := buildThese(t, mutants)
+	programs := buildMutants(t, mutants)
 	unnoticed := 0
 	for _, m := range mutants {
 		tests := "2A|2B|Persist|SnapshotBasic|SnapshotInstall2D|SnapshotInit"
@@ -44,25 +44,25 @@ func TestOneSeed(t *testing.T) {
 			tests = only(m.Test) // each failure takes seconds of real time
 		}
 		results := run(t, programs[m.Name], tests, 1)
-		if !noticed(results) {
+		if !isDetected(results) {
 			results = append(results, run(t, programs[m.Name], "Figure8|Unreliable|Crash", 1)...)
 		}
 		m.checkCause(t, results)
-		if text := m.trusted(results); text != "" {
+		if text := m.falselySatisfied(results); text != "" {
 			t.Errorf("%s: the page says that it keeps this: %s", m.Name, text)
 		}
-		if !noticed(results) {
+		if !isDetected(results) {
 			t.Logf("%s passes all tests", m.Name)
 			unnoticed++
 		}
 	}
-	if unnoticed > maxUnnoticed {
+	if unnoticed > maxUndetected {
 		t.Errorf("%d mutants pass all tests with one seed", unnoticed)
 	}
 }
 
-// noticed reports whether any test detected the bug. It ignores the warning about goroutines that outlive Kill.
-func noticed(results []builder.Result) bool {
+// isDetected reports whether any test detected the bug. It ignores the warning about goroutines that outlive Kill.
+func isDetected(results []builder.Result) bool {
 	return slices.ContainsFunc(results, func(r builder.Result) bool {
 		return r.Verdict == suite.Failed || slices.ContainsFunc(r.Warnings, func(text string) bool {
 			return !strings.Contains(text, "after Kill")
@@ -70,8 +70,8 @@ func noticed(results []builder.Result) bool {
 	})
 }
 
-// effects lists the rules that describe a symptom, not a cause.
-var effects = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
+// symptomRules lists the rules that describe a symptom, not a cause.
+var symptomRules = []rules.Rule{rules.StateMachineSafety, rules.TwoLeadersInTerm}
 
 // checkCause checks that the reports name a rule that the bug breaks, or no cause.
 func (m Mutant) checkCause(t *testing.T, results []builder.Result) {
@@ -81,23 +81,23 @@ func (m Mutant) checkCause(t *testing.T, results []builder.Result) {
 			continue
 		}
 		if named := r.Failure.Finding.Rule; named != m.Rule && !slices.Contains(m.Also, named) &&
-			!slices.Contains(effects, named) {
+			!slices.Contains(symptomRules, named) {
 			t.Errorf("%s breaks the rule %q; %s with seed %d names another one:\n%s",
 				m.Name, m.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
 		}
 	}
 }
 
-// trusted returns a statement of Figure 2 that the page would show as satisfied after these runs, although the mutant
-// violates it. It returns "" if there is none.
-func (m Mutant) trusted(results []builder.Result) string {
+// falselySatisfied returns a statement of Figure 2 that the page would show as satisfied after these runs, although the
+// mutant violates it. It returns "" if there is none.
+func (m Mutant) falselySatisfied(results []builder.Result) string {
 	seen := map[rules.CoveragePoint]bool{}
 	for _, r := range results {
 		for _, trial := range r.Trials {
 			seen[trial] = true
 		}
 	}
-	name := strings.TrimSuffix(m.Name, livesOnSuffix)
+	name := strings.TrimSuffix(m.Name, emptyKillSuffix)
 	if name == "start-on-followers" ||
 		slices.ContainsFunc(snapshotMutants, func(s Mutant) bool { return s.Name == name }) {
 		return "" // the rule holds until Start is called or a snapshot is taken

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// after is the minimum number of events that follow the violation.
-const after = 10
+// minEventsAfter is the minimum number of events that follow the violation.
+const minEventsAfter = 10
 
 // checkPuzzles checks each puzzle: the timeline shows the event that broke the rule and its server,
 // the event is not at the end, and the code differs from the textbook's.
@@ -17,13 +17,13 @@ func checkPuzzles(t *testing.T, programs, textbook map[string]string) {
 	all, err := record(t.Context(), programs, textbook)
 	must.Succeed(t, err)
 	for i, p := range all {
-		if why := opensRight(p.Finding.Rule, p.Story); why != "" {
+		if why := checkOpeningEvent(p.Finding.Rule, p.Story); why != "" {
 			t.Errorf("puzzle %d, %s: %s", i+1, puzzles[i][0], why)
 			continue
 		}
 		events := p.Story.Events
 		proof := events[len(events)-1]["proof"].([]any)
-		if left := len(events) - 1 - int(proof[len(proof)-1].(float64)); left < after {
+		if left := len(events) - 1 - int(proof[len(proof)-1].(float64)); left < minEventsAfter {
 			t.Errorf("puzzle %d, %s: it ends %d events after the one to be found", i+1, puzzles[i][0], left)
 		}
 		if wrong := p.Code.Lines[p.Code.From:p.Code.To]; fmt.Sprint(wrong) == fmt.Sprint(p.Code.Right) {

@@ -42,7 +42,7 @@ func (m Mutant) judge(results []builder.Result) outcome {
 				report = f.Finding.Text
 				if m.Rule != "" && f.Finding.Rule == m.Rule {
 					named = true
-					if why := opensRight(m.Rule, f.Story); why == "" {
+					if why := checkOpeningEvent(m.Rule, f.Story); why == "" {
 						o.opens++
 					} else {
 						o.odd = why
@@ -77,9 +77,9 @@ func (m Mutant) row(o outcome) row {
 // isNamed reports whether most reports about the bug name its rule.
 func (r row) isNamed() bool { return r.rule != "" && r.caught > 0 && 2*r.named > r.caught }
 
-// doesOpen reports whether the page opens at the right event and names the right rule, in most
+// opensAtViolation reports whether the page opens at the right event and names the right rule, in most
 // runs.
-func (r row) doesOpen() bool { return r.isNamed() && 2*r.opens > r.caught }
+func (r row) opensAtViolation() bool { return r.isNamed() && 2*r.opens > r.caught }
 
 // maxReport is the maximum length of a report in the table, in characters.
 const maxReport = 260
@@ -112,7 +112,7 @@ func (t table) count(is func(row) bool) int {
 	return n
 }
 
-func (r row) doesLead() bool { return 2*r.leads > r.replayed }
+func (r row) namesFaultyFunc() bool { return 2*r.leads > r.replayed }
 
 func (t table) String() string {
 	var b strings.Builder
@@ -130,7 +130,7 @@ that use it count.
 
 | bug | what the student thought | test | caught | rule | named | opens | leads | what the report said |
 |---|---|---|---|---|---|---|---|---|
-`, len(t), t.count(row.isNamed), t.count(row.doesOpen), t.count(row.doesLead))
+`, len(t), t.count(row.isNamed), t.count(row.opensAtViolation), t.count(row.namesFaultyFunc))
 	for _, r := range t {
 		b.WriteString(r.line() + "\n")
 	}

@@ -9,9 +9,9 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// deeds maps each rule to a pattern for the events that violate it, as formatted by deed. The page of a failed test
-// must open at such an event.
-var deeds = map[rules.Rule]string{
+// violatingEvents maps each rule to a pattern for the events that violate it, as formatted by describeEvent. The page
+// of a failed test must open at such an event.
+var violatingEvents = map[rules.Rule]string{
 	rules.DoubleVote: "(answers|asks) RequestVote", rules.VoteNotSaved: "answers RequestVote",
 	rules.StaleLogVote: "answers RequestVote",
 	rules.OldTermVote:  "answers RequestVote", rules.VoteRefused: "answers RequestVote",
@@ -50,12 +50,12 @@ var deeds = map[rules.Rule]string{
 	rules.StartUnwritten: "Start",
 }
 
-// byAnother lists the rules whose violation shows at a different server than the offending one.
-var byAnother = []rules.Rule{rules.NoHeartbeats}
+// seenAtOtherServer lists the rules whose violation shows at a different server than the offending one.
+var seenAtOtherServer = []rules.Rule{rules.NoHeartbeats}
 
-// opensRight returns an error message unless the page of a failed run opens at the violating event, on the offending
-// server. Rules about locks have no such event, so their timeline ends at the deadlock.
-func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
+// checkOpeningEvent returns an error message unless the page of a failed run opens at the violating event, on the
+// offending server. Rules about locks have no such event, so their timeline ends at the deadlock.
+func checkOpeningEvent(rule rules.Rule, timeline *rules.Timeline) string {
 	if timeline == nil || len(timeline.Events) == 0 {
 		return "there is no timeline"
 	}
@@ -64,7 +64,7 @@ func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
 		return fmt.Sprintf("the timeline ends with %v", last)
 	}
 	proof, _ := last["proof"].([]any)
-	want, known := deeds[rule]
+	want, known := violatingEvents[rule]
 	if !known && len(proof) == 0 {
 		return ""
 	}
@@ -76,16 +76,16 @@ func opensRight(rule rules.Rule, timeline *rules.Timeline) string {
 			return fmt.Sprintf("the proof is %v of %d events", proof, len(timeline.Events))
 		}
 	}
-	what, server := deed(timeline, int(proof[len(proof)-1].(float64)))
+	what, server := describeEvent(timeline, int(proof[len(proof)-1].(float64)))
 	guilty, _ := last["server"].(float64)
-	if !regexp.MustCompile("^("+want+")").MatchString(what) || server != int(guilty) && !slices.Contains(byAnother, rule) {
+	if !regexp.MustCompile("^("+want+")").MatchString(what) || server != int(guilty) && !slices.Contains(seenAtOtherServer, rule) {
 		return fmt.Sprintf("it opens where server %d %s; server %v broke the rule", server, what, last["server"])
 	}
 	return ""
 }
 
-// deed describes the event at an index of a timeline, and returns its server.
-func deed(timeline *rules.Timeline, place int) (what string, server int) {
+// describeEvent describes the event at an index of a timeline, and returns its server.
+func describeEvent(timeline *rules.Timeline, place int) (what string, server int) {
 	e := timeline.Events[place]
 	number := func(key string) int {
 		n, ok := e[key].(float64)

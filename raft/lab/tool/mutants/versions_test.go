@@ -34,7 +34,7 @@ func TestOtherVersionsOfGo(t *testing.T) {
 				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
 			mutants := slices.DeleteFunc(All(), func(m Mutant) bool { return reports[m.Name] == nil })
-			programs := buildThese(t, mutants)
+			programs := buildMutants(t, mutants)
 			pass(t, Textbook, run(t, programs[Textbook], allTests(), 1))
 			for _, m := range mutants {
 				r := run(t, programs[m.Name], only(m.Test), 1)[0]

@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// says is added to package features, so that it can replace a student's Raft.
-const says = `package features
+// printFeatures is added to package features, so that it can replace a student's Raft.
+const printFeatures = `package features
 
 import (
 	"os"
@@ -34,8 +34,8 @@ func init() {
 }
 `
 
-// runAdded instantiates a base program and a module, as suite.worker.ts does.
-const runAdded = `
+// runModule instantiates a base program and a module, as suite.worker.ts does.
+const runModule = `
 const fs = require("fs"), [, , exec, base, added] = process.argv;
 Object.assign(globalThis, { require, fs, path: require("path") });
 require(exec);
@@ -49,7 +49,7 @@ require(exec);
 
 // With each supported Go version, a module that is linked against the base program behaves like a normally linked
 // program.
-func TestAddedProgram(t *testing.T) {
+func TestLinkedModule(t *testing.T) {
 	tier.Lab(t)
 	node, err := exec.LookPath("node")
 	if err != nil {
@@ -64,12 +64,12 @@ func TestAddedProgram(t *testing.T) {
 			if _, err := goEnv("GOVERSION"); err != nil {
 				tier.Missing(t, "a network to fetch "+release+": "+err.Error())
 			}
-			testAddedProgram(t, node)
+			testLinkedModule(t, node)
 		})
 	}
 }
 
-func testAddedProgram(t *testing.T, node string) {
+func testLinkedModule(t *testing.T, node string) {
 	temp := t.TempDir()
 	source, err := toolchain.ForRafts(t.Context(), ".", temp)
 	must.Succeed(t, err)
@@ -81,12 +81,12 @@ func testAddedProgram(t *testing.T, node string) {
 	must.Succeed(t, err)
 	version, err := goEnv("GOVERSION")
 	must.Succeed(t, err)
-	files := []File{{Name: "features.go", Text: string(text)}, {Name: "says.go", Text: says}}
+	files := []File{{Name: "features.go", Text: string(text)}, {Name: "print.go", Text: printFeatures}}
 	if _, err := makePrograms(files, language(version), archives, plain, temp); err != nil {
 		t.Fatal(err)
 	}
 	script := filepath.Join(temp, "run.js")
-	must.Succeed(t, os.WriteFile(script, []byte(runAdded), 0o644))
+	must.Succeed(t, os.WriteFile(script, []byte(runModule), 0o644))
 	goroot, err := goEnv("GOROOT")
 	must.Succeed(t, err)
 	loader := filepath.Join(goroot, "lib", "wasm", "wasm_exec.js")
@@ -100,6 +100,6 @@ func testAddedProgram(t *testing.T, node string) {
 	said, err := exec.Command(node, "--stack-size=8192", script, loader,
 		filepath.Join(temp, "base.wasm"), filepath.Join(temp, "first.wasm")).CombinedOutput()
 	if want := features.All(); err != nil || string(said) != want {
-		t.Errorf("it says (%v)\n%s\nand not\n%s", err, said, want)
+		t.Errorf("got (error: %v)\n%s\nwant\n%s", err, said, want)
 	}
 }
