@@ -108,8 +108,8 @@ func TestFailureOfAServiceGetsItsRule(t *testing.T) {
 	files["src/kvraft/careless_test.go"] = strings.NewReplacer("TestBusyClient", "TestCareless", "got != want",
 		`got == ""`).Replace(files["src/kvraft/course_test.go"])
 	run := build(t, files, "kvraft")
-	want(t, run("BusyClient"), suite.Failed, "appends\n", "Harm:", string(causes.NewRequestSkipped))
-	want(t, run("Careless"), suite.Passed, "Beyond the course's test", string(causes.NewRequestSkipped))
+	want(t, run("BusyClient"), suite.Failed, "appends\n", "Harm:", causes.NewRequestSkipped.String())
+	want(t, run("Careless"), suite.Passed, "Beyond the course's test", causes.NewRequestSkipped.String())
 }
 
 func TestUnrelatedFindingDoesNotHideAPanicOrAHeldLock(t *testing.T) {
@@ -121,7 +121,7 @@ func TestUnrelatedFindingDoesNotHideAPanicOrAHeldLock(t *testing.T) {
 	files["src/raft/course_test.go"] += `func TestPersistThirteen(t *testing.T) { begin(t, "13").agree(13) }`
 	run := build(t, files, "raft")
 	r := run("PersistThirteen")
-	want(t, r, suite.Failed, "panic: thirteen", "Stacks:", "Other findings", string(rules.VoteNotSaved))
+	want(t, r, suite.Failed, "panic: thirteen", "Stacks:", "Other findings", rules.VoteNotSaved.String())
 	if r.Failure.Finding != nil {
 		t.Errorf("the panic has a cause:\n%s", r.Text(""))
 	}
@@ -145,7 +145,7 @@ func TestServersThatAreProcessesRunInVirtualTime(t *testing.T) {
 func TestFailureGetsItsRuleLineAndDiagram(t *testing.T) {
 	tier.Lab(t)
 	r := build(t, course(t, "log-not-saved"), "raft")(restart)
-	want(t, r, suite.Failed, "commit index=1 has 1 and 2", "Broken:", "["+string(rules.LogNotSaved)+"]", "Code: ",
+	want(t, r, suite.Failed, "commit index=1 has 1 and 2", "Broken:", "["+rules.LogNotSaved.String()+"]", "Code: ",
 		"server 2")
 	if r.Beyond != nil || strings.Contains(r.Failure.Code.File, "config.go") {
 		t.Errorf("%+v, %+v", r.Beyond, r.Failure.Code)
