@@ -25,7 +25,7 @@ func TestNightlyPlanHasEveryTestOnce(t *testing.T) {
 	names := map[string]bool{}
 	for _, x := range tests {
 		names[path.Dir(x.file)+" "+x.name] = true
-		if x.tier != "manual" && x.name != "TestSmoke" && planned[x] != 1 {
+		if x.tier != "manual" && x.file != "www/e2e/smoke_test.go" && planned[x] != 1 {
 			t.Errorf("%s %s is planned %d times", x.file, x.name, planned[x])
 		}
 	}

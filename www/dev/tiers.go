@@ -124,8 +124,8 @@ func testPages(r *testRun) error {
 	return nil
 }
 
-// smoke runs the fast tier's browser test. It packs the first page for a separate server, so that it does not overwrite
-// the site of a `make run` in another terminal.
+// smoke runs the fast tier's browser tests. It packs the first page for a separate server, so that it does not
+// overwrite the site of a `make run` in another terminal.
 func smoke(r *testRun) error {
 	const part, folder = "the smoke test in a browser", "build/smoke/"
 	tests := r.selectTests(inBrowser("fast"))

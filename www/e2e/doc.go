@@ -35,8 +35,8 @@
 // Tests call t.Parallel, and two run at a time. A test that changes the network, or checks how fast
 // something is, runs alone instead.
 //
-// Each test declares its tier (tabraft/raft/util/tier), except the smoke test of `make test`. Tests need the built program,
-// so run them from the repository's root:
+// Each test declares its tier (tabraft/raft/util/tier), except the smoke tests of `make test`. Tests need the built
+// program, so run them from the repository's root:
 //
 //	make test-browser RUN=TestThreeTabs
 //	make test-nightly RUN=TestChurn

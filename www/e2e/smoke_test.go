@@ -1,8 +1,16 @@
 package e2e
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
 
-// TestSmoke is the fast tier's only test in a browser, so it needs no more than the first page.
+	"tabraft/raft/util/must"
+	"tabraft/www/internal/site"
+)
+
+// The fast tier's tests in a browser need no more than the first page.
 func TestSmoke(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -16,4 +24,34 @@ func TestSmoke(t *testing.T) {
 			t.Errorf("after the leader's tab was closed, %v reads %s", tb, got)
 		}
 	}
+}
+
+// The fast tier's program and site are those with which `make run` starts: all pages but the first are placeholders.
+func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
+	packed := filepath.Join(filepath.Dir(program(t)), "www", "dist")
+	if _, err := os.Stat(packed); err != nil {
+		t.Skip("this program has the complete site; make test runs one with placeholders")
+	}
+	folder := t.TempDir()
+	dist := filepath.Join(folder, "www", "dist")
+	must.Succeed(t, os.CopyFS(dist, os.DirFS(packed)))
+	must.Succeed(t, os.Symlink(program(t), filepath.Join(folder, "tabraft")))
+	t.Setenv("TABRAFT_BIN", filepath.Join(folder, "tabraft"))
+
+	r := startRoom(t, browserOptions{})
+	var tb *tab
+	for _, page := range []string{"docs/", "lab/", "learn/"} {
+		tb = r.browser.open(r.server.url + page)
+		waitText(t, tb, "main h1", "This page is still being built", loadTimeout)
+		waitText(t, tb, "tabraft-header", "Manual", loadTimeout)
+	}
+	waitTrue(t, tb, "the placeholder to fetch its own version", loadTimeout,
+		`performance.getEntriesByType("resource").some(({ initiatorType }) => initiatorType === "fetch")`)
+
+	// As www/cmd/pack does, replace the page and then update the manifest.
+	page := filepath.Join(dist, "learn", "index.html")
+	must.Succeed(t, os.Remove(page+".gz"))
+	must.Succeed(t, os.WriteFile(page, []byte("<main><h1>The lessons</h1></main>"), 0o644))
+	must.Succeed(t, os.Chtimes(filepath.Join(dist, site.Written), time.Time{}, time.Unix(1, 0)))
+	waitText(t, tb, "main h1", "The lessons", loadTimeout)
 }

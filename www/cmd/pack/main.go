@@ -7,7 +7,7 @@
 // www/src/lab/index.html is served at /lab/. It is a template, in which
 //
 //	{{asset "lab/lab.ts"}}  is the relative address of a file
-//	{{made "tab.wasm"}}     is the same, or nothing while the file is still being made: waiting.go
+//	{{made "tab.wasm"}}     is the same, or nothing while the file is still being built: waiting.go
 //	{{size "tab.wasm"}}     is its size in bytes, uncompressed
 //	{{root}}                is the relative address of the top of the site
 //	{{template "head" "A title"}}  is what all pages have in their heads: www/src/head.html
@@ -67,7 +67,7 @@ func main() {
 	flag.BoolVar(&o.fast, "fast", false, "compress quickly rather than well")
 	flag.BoolVar(&o.plain, "plain", false, "write uncompressed files, too, for a plain file server")
 	flag.BoolVar(&o.npm, "package", false, "write the files of the npm package instead of the site")
-	later := flag.String("later", "", "BUILT `files` that are still being made; separate several by spaces")
+	later := flag.String("later", "", "BUILT `files` that are still being built; separate several by spaces")
 	flag.Parse()
 	for name := range strings.FieldsSeq(*later) {
 		o.later = append(o.later, filepath.Base(name))

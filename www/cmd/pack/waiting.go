@@ -23,7 +23,7 @@ func (p waitingPage) Title() string {
 	if p.Why != "" {
 		return "This page needs another Go"
 	}
-	return "This page is still being made"
+	return "This page is still being built"
 }
 
 // Section returns the section of the site that the page belongs to, as <tabraft-header> names it.
