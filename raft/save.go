@@ -3,7 +3,8 @@ package raft
 import "fmt"
 
 // saves tracks which state is durable. Saves have sequence numbers, and storage may report them in any order. A save
-// counts once it and all earlier saves are reported.
+// counts once it and all earlier saves are reported. Term and index could not identify a save, because an entry can be
+// truncated and appended again.
 type saves struct {
 	issued  uint64 // number of the last Save handed out
 	durable uint64 // every Save up to this one is durable
