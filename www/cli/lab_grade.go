@@ -267,7 +267,7 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 	if err != nil {
 		return nil, nil, err
 	}
-	points, err := grade.ParsePointsOf(f.tests, text)
+	points, err := grade.ParsePoints(f.tests, text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}

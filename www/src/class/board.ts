@@ -120,7 +120,7 @@ export function nameOnBoard(kept: Pick<StoredClass, "people">, id: string): stri
 }
 
 /** Formats a duration: "now", "3 min", "2 h". */
-export function formatDuration(ms: number): string {
+function formatDuration(ms: number): string {
   const minutes = Math.floor(ms / 60_000);
   return minutes < 1
     ? "now"

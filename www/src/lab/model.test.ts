@@ -422,7 +422,7 @@ test("the shortest failure is shown, and hints stay revealed while the same rule
   model.runs.repeats = 3;
   model.runs.seed = 3;
   await model.runs.many([first]);
-  assert.deepEqual([first.failureTime, first.failing, first.hints], [1000, [3, 4, 5], 1]);
+  assert.deepEqual([first.shown?.story?.end, first.failing, first.hints], [1000, [3, 4, 5], 1]);
   await model.runs.run(first, 9);
   assert.equal(first.hints, 0);
 });

@@ -144,7 +144,7 @@ interface Reply {
 }
 
 /** The default speed, at which one can see votes travel and election timers run down. */
-export const defaultSpeed = 1 / 20;
+const defaultSpeed = 1 / 20;
 const slowest = 1 / 1000;
 const fastest = 10;
 /** The cap on real time per frame, in milliseconds, so that the page does not fast-forward after being hidden. */

@@ -26,11 +26,11 @@ func TestPointsNameTheCoursesTests(t *testing.T) {
 	tier.Lab(t)
 	c := sampleCourse(t)
 	for text, most := range map[string]float64{c.Example(): 3, "1A 10\nTestPersistAll1C 5\n": 15} {
-		if p, err := ParsePointsOf(c, []byte(text)); err != nil || p.Total() != most {
+		if p, err := ParsePoints(c, []byte(text)); err != nil || p.Total() != most {
 			t.Errorf("%s: %+v, %v", text, p, err)
 		}
 	}
-	if _, err := ParsePointsOf(c, []byte("1A 1\nTestBackup3B 5\n")); err == nil {
+	if _, err := ParsePoints(c, []byte("1A 1\nTestBackup3B 5\n")); err == nil {
 		t.Error("a test that the course does not have has points")
 	}
 }
@@ -67,7 +67,7 @@ func TestNoGradeComesFromTheTeachersSolution(t *testing.T) {
 	} {
 		c, err := OpenCourse(t.Context(), files.Write(t))
 		must.Succeed(t, err)
-		points, err := ParsePointsOf(c, []byte("1A 1"))
+		points, err := ParsePoints(c, []byte("1A 1"))
 		must.Succeed(t, err)
 		got := fmt.Sprint(c.CheckClean(t.Context(), points))
 		if got == "<nil>" {
@@ -120,7 +120,7 @@ func init() {
 	must.Succeed(t, (&Autograder{Course: original}).writeCourse(autograder))
 	copied, err := OpenCourse(t.Context(), filepath.Join(autograder, "course", original.Folder))
 	must.Succeed(t, err)
-	points, err := ParsePointsOf(copied, []byte("runs 1\n1A 1\n1C 2\n"))
+	points, err := ParsePoints(copied, []byte("runs 1\n1A 1\n1C 2\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: os.Args[:1], Parallel: 2}
 	all, err := Grade(t.Context(), found(t, dir), o)

@@ -259,7 +259,7 @@ func TestSubmissions(t *testing.T) {
 	want := writeSubmissions(t, dir)
 	submissions := found(t, dir)
 	must.Succeed(t, ReadChoices([]byte("sam: second.zip\n"), submissions))
-	points, err := ParsePoints([]byte("runs 1\nreliable 100\nInitialElection 5\nReElection 5\n"))
+	points, err := ParsePoints(nil, []byte("runs 1\nreliable 100\nInitialElection 5\nReElection 5\n"))
 	must.Succeed(t, err)
 	o := Options{Points: points, Folder: filepath.Join(dir, OutFolder), Host: []string{os.Args[0]}, Parallel: 2, Lab: "http://localhost:8080/lab/"}
 	endless := slices.IndexFunc(submissions, func(h *Submission) bool { return h.Name == "Übül" })

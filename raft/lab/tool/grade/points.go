@@ -146,11 +146,8 @@ func Example(of string) (string, error) {
 	return "", fmt.Errorf("there is no example for %q, only for %s", of, strings.Join(names, ", "))
 }
 
-// ParsePoints reads points.txt. Its errors name the line.
-func ParsePoints(file []byte) (*Points, error) { return ParsePointsOf(nil, file) }
-
-// ParsePointsOf is like ParsePoints, but if c is not nil, the test names refer to that course's tests.
-func ParsePointsOf(c *Course, file []byte) (*Points, error) {
+// ParsePoints reads points.txt. If c is not nil, the test names refer to that course's tests. Errors name the line.
+func ParsePoints(c *Course, file []byte) (*Points, error) {
 	lines, err := readPointsLines(file)
 	if err != nil {
 		return nil, err

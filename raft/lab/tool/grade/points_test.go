@@ -14,7 +14,7 @@ func TestPoints(t *testing.T) {
 	for _, e := range examples {
 		text, err := Example(e.name)
 		must.Succeed(t, err)
-		p, err := ParsePoints([]byte(text))
+		p, err := ParsePoints(nil, []byte(text))
 		if err != nil || p.Runs != 20 || p.Reliable != 0.95 || p.Service != e.service || p.Year != e.year ||
 			p.UseTextbook != (e.raft == "ours") || p.Total() != 100 && e.name != "COS-418" && e.name != "shardkv" {
 			t.Errorf("%s: %+v, %v", e.name, p, err)
@@ -23,7 +23,7 @@ func TestPoints(t *testing.T) {
 			t.Errorf("%s: %d of %d tests have points", e.name, len(p.ByTest), len(p.Cases()))
 		}
 	}
-	p, err := ParsePoints([]byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
+	p, err := ParsePoints(nil, []byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
 	must.Succeed(t, err)
 	if p.Runs != 10 || p.Reliable != 0.9 || p.ByTest["InitialElection2A"] != 10 || p.ByTest["ManyElections2A"] != 5.5 ||
 		p.Total() != 27.5 {
@@ -47,7 +47,7 @@ func TestPoints(t *testing.T) {
 		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
 		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",
 	} {
-		if _, err := ParsePoints([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParsePoints(nil, []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
@@ -61,7 +61,7 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		encodeUTF16("90%\treliable\n7.5\tFigure8\n"),
 		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
 	} {
-		if p, err := ParsePoints([]byte(file)); err != nil || p.Reliable != 0.9 || len(p.ByTest) != 1 ||
+		if p, err := ParsePoints(nil, []byte(file)); err != nil || p.Reliable != 0.9 || len(p.ByTest) != 1 ||
 			p.ByTest["Figure82C"] != 7.5 {
 			t.Errorf("%.80q: %+v, %v", file, p, err)
 		}
@@ -70,7 +70,7 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 
 func TestFindingsCostPointsOnlyIfAsked(t *testing.T) {
 	for setting, want := range map[string]float64{"": 1, "findings count": 0} {
-		p, err := ParsePoints([]byte(setting + "\nReElection 1"))
+		p, err := ParsePoints(nil, []byte(setting+"\nReElection 1"))
 		must.Succeed(t, err)
 		m := &Scorecard{Tests: p.tests(nil)}
 		m.Tests[0].add(builder.Result{Result: suite.Result{Verdict: suite.Passed, Beyond: &suite.Failure{Message: "odd"}}})

@@ -32,7 +32,7 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 		{"proportional points need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3}, 1.75},
 		{"an explicit number", "runs 20", 5000, [3]string{always}, [3]int{20, 20, 20}, 2},
 	} {
-		p, err := ParsePoints([]byte(test.settings + "\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))
+		p, err := ParsePoints(nil, []byte(test.settings+"\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))
 		must.Succeed(t, err)
 		m := &Scorecard{Tests: p.tests(nil)}
 		var runs [3]int

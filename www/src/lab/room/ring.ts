@@ -2,7 +2,7 @@
 // tab's servers send and receive.
 
 import type { Pick, RingServer, ClusterRing } from "../../pictures/ring";
-import type { ServerNow } from "../../pictures/timeline";
+import { newServer, type ServerNow } from "../../pictures/timeline";
 import { Traffic } from "../../pictures/traffic";
 import type { RoomState } from "./api";
 import { latestChange, roleOf, status } from "./labels";
@@ -55,18 +55,12 @@ export class RoomRing {
         ? seats.findIndex((other) => other.up && other.digest?.raft?.leader && other.digest.raft.term === raft.term)
         : -1;
       return {
+        ...newServer(),
         up: Boolean(raft),
         cut: isolated.includes(members[i]!),
         role: raft ? roleOf(raft) : "follower",
         term: raft?.term ?? 0,
-        votedFor: null,
         leader: leader < 0 ? null : leader,
-        votes: [],
-        commitIndex: 0,
-        lastApplied: 0,
-        firstIndex: 1,
-        timer: null,
-        log: [],
       } satisfies ServerNow;
     });
     this.#traffic.show();

@@ -123,10 +123,6 @@ export class TestRuns {
   get sign(): string {
     return this.onlyFindings ? "!" : signs[this.state];
   }
-  /** The virtual time at which the displayed run failed, in milliseconds. */
-  get failureTime(): number {
-    return this.shown ? length(this.shown) : Infinity;
-  }
 
   /** The results, to be stored; undefined if there are none. */
   get stored(): StoredResult | undefined {
