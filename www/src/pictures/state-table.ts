@@ -19,7 +19,7 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
   const servers = momentOf(timeline, place).servers.filter((_, i) => !timeline.servers[i]!.notRaft);
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));
-  // A service calls Start directly, so the tester sees neither its commands nor its leader's log.
+  // A service calls Start directly, so the tester cannot observe the service's commands or the leader's log.
   const unknown = longest > 0 && servers.every(({ log }) => log.every(({ text }) => text === ""));
   const shown = unknown ? 0 : Math.min(columns, last);
   const indexes = Array.from({ length: shown }, (_, i) => last - shown + 1 + i);

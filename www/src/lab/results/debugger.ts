@@ -275,7 +275,7 @@ export class Debugger {
       ...list(isDeadlock ? "Who holds the lock" : "What led to the failure", chain),
       ...list(isDeadlock ? "Who waits" : "Locks", timeline.recording?.locks),
     );
-    // In a deadlock, the locks say more than the variables.
+    // In a deadlock, the locks are more informative than the variables.
     if (isDeadlock) this.inspector.prepend(this.#chain);
     else this.inspector.append(this.#chain);
   }
