@@ -56,13 +56,7 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 			if err != nil {
 				return err
 			}
-			args := []string{"build", "-ldflags=-s -w", "-o", out}
-			if name == "tab" {
-				// Every visitor loads this program. It is 3% smaller if our packages are compiled without inlining. The core is
-				// still inlined, because its small functions run for every entry.
-				args = append(args, "-gcflags=tabraft/...=-dwarf=false -l", "-gcflags=tabraft/raft=-dwarf=false")
-			}
-			return js.run("go", append(args, pkg)...)
+			return js.run("go", "build", "-ldflags=-s -w", "-o", out, pkg)
 		},
 	}
 }
