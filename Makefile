@@ -79,11 +79,9 @@ test-deploy: ## run what the hosting guide says: TLS, nginx, Caddy, three machin
 	$(DEV)
 
 ## Measure
-bench: ## measure tabs in a real Chromium; RUN=room selects a part
+bench: ## measure tabs in a real Chromium; RUN=start selects a part, BASE=commit compares, ROUNDS=7
 	$(DEV)
-bench-weak: ## the same with a half and a quarter of a core; needs root on Linux
-	$(DEV)
-bench-network: ## measure how soon links and signaling recover; needs root on Linux
+bench-weak: ## measure lessons and the lab on half a core; needs root on Linux
 	$(DEV)
 bench-core: ## measure beside the Rafts of etcd and hashicorp, and the commits BASE=a,b; BENCH=-short for a rough run
 	@cd raft/bench && $(GO) run . -base '$(BASE)' $(BENCH)

@@ -3,8 +3,10 @@ package main
 // This file has the targets that run a part of the nightly tier, or a measurement, and print all output.
 
 import (
+	"fmt"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 )
 
@@ -44,22 +46,57 @@ func soak(r *testRun) error {
 }
 
 func bench(r *testRun) error {
-	return r.inBrowsers(r.selectByName("TestBench", ""), bestSite, "TABRAFT_BENCH=1")
+	return r.benchmark(r.selectByName("TestBench", ""), bestSite, os.Getenv("BASE"))
 }
 
-// benchWeak simulates slow computers: it measures with Chromium limited to a half and to a quarter of a core.
+// benchWeak measures with Chromium limited to half a core.
 func benchWeak(r *testRun) error {
-	tests := r.selectByName("TestBench", "^(start|join|lesson|lab|together)$")
-	for _, percent := range []string{"50", "25"} {
-		if err := r.inBrowsers(tests, bestSite, "TABRAFT_BENCH=1", "TABRAFT_PROCESSOR="+percent); err != nil {
-			return err
+	r.shell = r.with("TABRAFT_HALF_CORE=1")
+	return r.benchmark(r.selectByName("TestBench", "^(lesson|lab)$"), r.requestedSite(), os.Getenv("BASE"))
+}
+
+// benchmark runs benchmarks in browsers, beside the builds of the commits in bases, which commas separate.
+func (r *testRun) benchmark(tests []test, site *artifact, bases string) error {
+	programs := ""
+	for name := range strings.FieldsFuncSeq(bases, func(c rune) bool { return c == ',' || c == ' ' }) {
+		program, err := r.buildCommit(name, strings.Join(site.settings, " "))
+		if err != nil {
+			return fmt.Errorf("BASE=%s: %w", name, err)
+		}
+		programs += name + "=" + program + "\n"
+	}
+	return r.inBrowsers(tests, site, "TABRAFT_BENCH=1", "TABRAFT_BASES="+programs)
+}
+
+// buildCommit builds the tabraft of another commit with that commit's Makefile, and returns the program's path. The
+// program is kept for later runs.
+func (sh *shell) buildCommit(name, pack string) (string, error) {
+	commit, err := sh.output("git", "rev-parse", "--verify", "--end-of-options", name+"^{commit}")
+	if err != nil {
+		return "", fmt.Errorf("this clone has no such commit; a shallow one needs `git fetch --unshallow`: %w", err)
+	}
+	kept := sh.abs(filepath.Join("build", "bases", commit+pack))
+	if exists(kept) {
+		return kept, nil
+	}
+	sh.say("building %s, which takes some minutes, once", name)
+	clone, err := os.MkdirTemp("", "tabraft-base")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(clone)
+	for _, command := range [][]string{
+		{"git", "clone", "--quiet", "--shared", "--no-checkout", sh.root, "."},
+		{"git", "checkout", "--quiet", commit},
+		{"make", "build", "PACK=" + pack},
+		{"mkdir", "-p", filepath.Dir(kept)},
+		{"cp", "build/tabraft", kept + ".new"},
+	} {
+		if err := sh.in(clone).with("MAKEFLAGS=").run(command[0], command[1:]...); err != nil {
+			return "", err
 		}
 	}
-	return nil
-}
-
-func benchNetwork(r *testRun) error {
-	return r.inBrowsers(r.selectByName("TestBenchNetwork", ""), bestSite, "TABRAFT_BENCH=1")
+	return kept, os.Rename(kept+".new", kept)
 }
 
 func screenshot(r *testRun) error {

@@ -64,10 +64,9 @@ var targets = map[string]func(*shell) error{
 	"model":        tierTarget("model", testModels),
 	"soak":         tierTarget("soak", soak),
 
-	"bench":         tierTarget("bench", bench),
-	"bench-weak":    tierTarget("bench", benchWeak),
-	"bench-network": tierTarget("bench", benchNetwork),
-	"screenshot":    tierTarget("screenshot", screenshot),
+	"bench":      tierTarget("bench", bench),
+	"bench-weak": tierTarget("bench", benchWeak),
+	"screenshot": tierTarget("screenshot", screenshot),
 }
 
 var settings = strings.Fields(

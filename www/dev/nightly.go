@@ -55,6 +55,8 @@ var quickParts = []struct {
 	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 2 * time.Second, true},
 	{"Go's speed against the last release", func(t test) bool { return t.name == "TestNoSlowerThanBase" },
 		3 * time.Minute, true},
+	{"the tabs' speed against the last release", func(t test) bool { return t.name == tabsBenchmark },
+		8 * time.Minute, true},
 	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, true},
 	{"native nightly tests", native("nightly"), 15 * time.Second, true},
 	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, false},
@@ -62,6 +64,9 @@ var quickParts = []struct {
 	{"the lab tier", native("lab"), 4 * time.Second, false},
 	{"the browser tier", inBrowser("browser"), 5 * time.Second, false},
 }
+
+// tabsBenchmark is the nightly test that needs a build of the last release.
+const tabsBenchmark = "TestTabsAreNoSlowerThanBase"
 
 // A part is a set of tests that runs as a whole or not at all.
 type part struct {
@@ -132,6 +137,9 @@ func (sh shell) lastRelease() string {
 func (r *testRun) runPart(p part) error {
 	switch p.tests[0].module {
 	case browserModule:
+		if p.tests[0].name == tabsBenchmark {
+			return r.benchmark(p.tests, r.anySite(), setting("BASE", r.lastRelease()))
+		}
 		return r.inBrowsers(p.tests, r.anySite())
 	case deployModule:
 		return testDeploy(r)

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,9 +12,9 @@ import (
 // cloneTimeout bounds the time from `make run` to the first page.
 const cloneTimeout = 10 * time.Minute
 
-// benchClone measures the time from a fresh clone to the first page, with an empty build cache but downloaded Go
-// modules.
-func benchClone(t *testing.T, table *table) {
+// benchClone measures how soon somebody who has just cloned the repository sees the first page. Nothing is
+// compiled then, but Go's modules are at hand.
+func benchClone(t *testing.T) {
 	folder := t.TempDir()
 	clone := filepath.Join(folder, "tabraft")
 	if said, err := exec.Command("git", "clone", "--quiet", filepath.Join("..", ".."), clone).CombinedOutput(); err != nil {
@@ -25,7 +24,7 @@ func benchClone(t *testing.T, table *table) {
 		port, begun := freePort(t), time.Now()
 		run := exec.Command("make", "run", "ADDR=127.0.0.1:"+port)
 		run.Dir, run.Env = clone, append(os.Environ(), "GOCACHE="+filepath.Join(folder, "compiled"), "MAKEFLAGS=")
-		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // includes its background builds
+		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a group with what it makes while it serves
 		if err := run.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -36,6 +35,6 @@ func benchClone(t *testing.T, table *table) {
 		waitFor(t, "the first page", cloneTimeout, func() error { return tryGet("http://127.0.0.1:" + port + "/") })
 		return time.Since(begun).Seconds()
 	}
-	cold, warm := firstPage(), firstPage()
-	table.add("`make run` in a fresh clone to the first page", fmt.Sprintf("%.0f s", cold), "60 s", fmt.Sprintf("%.1f s once all is compiled", warm))
+	printFigure("`make run` in a fresh clone to the first page", firstPage(), "s")
+	printFigure("the same once all is compiled", firstPage(), "s")
 }

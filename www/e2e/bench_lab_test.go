@@ -3,98 +3,66 @@ package e2e
 import (
 	"fmt"
 	"os/exec"
-	"slices"
 	"testing"
 	"time"
 )
 
-// benchChanges is the number of edits in each of benchLab's two series. During the first series the browser is still
-// optimizing Go's compiler.
+// benchChanges is how many changes of a student's Raft benchLab measures, and then once more. During the first
+// ones the browser still optimises Go's compiler.
 const benchChanges = 4
 
-// labRest is long enough for the page's idle compiler to exit, and for the browser to release its memory.
-const labRest = 25 * time.Second
-
-// memory returns the total proportional set size of the browser's pages in MB, on Linux.
-func (b *browser) memory() float64 {
-	sum := 0.0
-	for _, renderer := range b.renderers() {
-		sum += processMemory(renderer)
-	}
-	return sum
-}
-
-// benchLab measures how long a student waits for test results with the textbook Raft: on the first visit, after an
-// edit, and for all tests, both in the page and natively.
-func benchLab(t *testing.T, table *table) {
+// benchLab measures how long a student waits for the results of tests: at the first visit of the lab's
+// page, after a change, and for all tests, in the page and natively. The Raft is the textbook's.
+func benchLab(t *testing.T) {
 	const first = "InitialElection2A"
 	s := newStudent(t)
-	natively := func(flags ...string) (seconds, processor float64) {
+	natively := func(flags ...string) float64 {
 		begun, run := time.Now(), exec.Command(program(t), append([]string{"lab", "run", s.folder}, flags...)...)
 		if said, err := run.CombinedOutput(); err != nil {
 			t.Fatalf("tabraft lab run: %v\n%s", err, said)
 		}
-		return time.Since(begun).Seconds(), (run.ProcessState.UserTime() + run.ProcessState.SystemTime()).Seconds()
+		return time.Since(begun).Seconds()
 	}
 	natively("-run", first) // so that Go's cache has the lab's packages
-	native, processor := natively()
-	table.add("all 28 tests natively, with the build", fmt.Sprintf("%.1f s", native), "2 s", fmt.Sprintf("%.1f s of processor time", processor))
+	printFigure("all 28 tests with `tabraft lab run`", natively(), "s")
 	visitor := startBrowser(t, browserOptions{})
 	begun := time.Now()
 	tb := visitor.open(startServer(t).url + "lab/")
 	tb.waitBuilt("")
-	tb.runLabTest(first) // the starter Raft has gaps, so it fails
-	table.add("first visit of /lab/ with the given Raft, to the first test's result", fmt.Sprintf("%.1f s", time.Since(begun).Seconds()), "6 s", "")
-	benchCompletion(tb, table)
+	tb.runLabTest(first) // the given Raft has gaps, so it fails
+	printFigure("first visit to the first result, with the given Raft", time.Since(begun).Seconds(), "s")
+	benchCompletion(tb)
 	visitor.close()
+
 	url, _ := startLab(t, s.folder)
-	b := startBrowser(t, browserOptions{})
+	b, built := startBrowser(t, browserOptions{}), ""
 	// result waits for a new program, and runs the first test.
-	at := ""
-	result := func(tb *tab, begun time.Time) (built, all float64) {
-		at = tb.waitBuilt(at)
-		built = time.Since(begun).Seconds()
+	result := func(begun time.Time) float64 {
+		built = tb.waitBuilt(built)
 		if r := tb.runLabTest(first); r.State != "passed" {
 			t.Fatalf("%s %s: %s", first, r.State, r.Line)
 		}
-		return built, time.Since(begun).Seconds()
+		return time.Since(begun).Seconds()
 	}
-	visit := func(b *browser, what, goal string) {
-		at = ""
-		begun := time.Now()
-		tb = b.open(url + "lab/")
-		built, all := result(tb, begun)
-		table.add(what+" of /lab/ with a Raft of one's own, to the first test's result", fmt.Sprintf("%.1f s", all), goal, fmt.Sprintf("%.1f s until the Raft is compiled", built))
-	}
-	// During its first run, Go's compiler competes for the CPU with the browser that is optimizing it.
-	plain := startBrowser(t, browserOptions{flags: map[string]any{"js-flags": "--liftoff-only"}})
-	visit(plain, "first visit, in a browser that optimises no programs,", "")
-	plain.close()
-	visit(b, "first visit", "6 s")
-	var builds, results []float64
+	begun = time.Now()
+	tb = b.open(url + "lab/")
+	printFigure("first visit to the first result, with one's own Raft", result(begun), "s")
+	var results []float64
 	for i := range 2 * benchChanges {
 		begun := time.Now()
 		s.patch("election.go", "rf.role = Candidate\n", fmt.Sprintf("rf.role = Candidate\n\t_ = %d\n", i))
-		built, all := result(tb, begun)
-		builds, results = append(builds, built), append(results, all)
+		results = append(results, result(begun))
 	}
-	for i, which := range []string{"first", "next"} {
-		from, to := i*benchChanges, (i+1)*benchChanges
-		table.add(fmt.Sprintf("a change to the first test's result, median of the %s %d", which, benchChanges),
-			fmt.Sprintf("%.1f s", median(results[from:to])), "1.5 s", fmt.Sprintf("%.1f s until the Raft is compiled", median(builds[from:to])))
-	}
-	building := b.memory()
-	time.Sleep(labRest)
-	table.add("memory of /lab/ after a change, and after a rest", fmt.Sprintf("%.0f and %.0f MB", building, b.memory()), "400 MB at rest", "")
+	printFigure("an edit to the first result, during the first edits", median(results[:benchChanges]), "s")
+	printFigure("an edit to the first result, later", median(results[benchChanges:]), "s")
 	begun = time.Now()
 	tb.labPress("section.controls", "All 28")
 	waitText(t, tb, "section.controls", "28 of 28 tests passed", labRunTimeout)
-	table.add("all 28 tests in a tab", fmt.Sprintf("%.1f s", time.Since(begun).Seconds()), "10 s", fmt.Sprintf("%.1f s natively", native))
-	visit(b, "a later visit", "")
+	printFigure("all 28 tests in the browser", time.Since(begun).Seconds(), "s")
 }
 
 // benchCompletion measures the time from typing a dot to the list of completions.
-func benchCompletion(tb *tab, table *table) {
+func benchCompletion(tb *tab) {
 	waitText(tb.t, tb, ".build", "No compile errors", labBuildTimeout)
 	tb.edit("func (rf *Raft) edited() {\n\t‸\n}")
 	tb.shortcut(ctrl, " ", "Space", 32)
@@ -118,6 +86,5 @@ func benchCompletion(tb *tab, table *table) {
 		tb.press("me++; ")
 		time.Sleep(time.Second) // the compiler checks the file
 	}
-	table.add("a dot to the list of completions, median of 20", fmt.Sprintf("%.0f ms", median(times)), "100 ms",
-		fmt.Sprintf("at most %.0f ms", slices.Max(times)))
+	printFigure("a dot to the list of completions, median of 20", median(times), "ms")
 }

@@ -9,21 +9,26 @@ const watchRing = `new MutationObserver((_, observer) => {
 	requestAnimationFrame(() => setTimeout(() => { window.e2eRing = performance.now(); }));
 }).observe(document, { childList: true, subtree: true })`
 
-// benchLesson measures how soon a lesson shows its picture, in fresh browsers and with a warm cache.
-func benchLesson(t *testing.T, table *table) {
-	s := startServer(t)
-	var cold, warm []float64
-	for range benchStarts {
-		b := startBrowser(t, browserOptions{})
-		for _, times := range []*[]float64{&cold, &warm} {
-			tb := b.openWith(s.url+"learn/", openOptions{inject: watchRing})
-			var took float64
-			waitFor(t, "the lesson's picture", loadTimeout, func() error { return tb.tryEval("window.e2eRing", &took) })
-			*times = append(*times, took)
-			tb.close()
-		}
-		b.kill()
+// countFrames plays the lesson for five seconds, and resolves with the frames per second.
+const countFrames = `new Promise((resolve) => {
+	stage.play();
+	const began = performance.now();
+	let frames = 0;
+	requestAnimationFrame(function frame(now) {
+		if (++frames, now - began < 5000) requestAnimationFrame(frame);
+		else resolve(frames / (now - began) * 1000);
+	});
+})`
+
+// measureLesson measures how soon a lesson shows its picture in a new browser, and how smoothly it plays.
+func measureLesson(t *testing.T, record func(figure, float64)) {
+	tb := startBrowser(t, browserOptions{}).openWith(startServer(t).url+"learn/", openOptions{inject: watchRing})
+	var value float64
+	waitFor(t, "the lesson's picture", loadTimeout, func() error { return tb.tryEval("window.e2eRing", &value) })
+	record(figure{name: "navigation to a lesson's first picture", unit: "ms"}, value)
+	stageHas(t, tb, "a first leader", stageLeads)
+	if err := tb.evalWithin(benchTimeout, countFrames, &value); err != nil {
+		t.Fatal(err)
 	}
-	table.add("navigation to a lesson's first picture, cold and warm cache",
-		millis(median(cold))+", "+millis(median(warm)), "1 s")
+	record(figure{name: "frames of a playing lesson", unit: "/s"}, value)
 }

@@ -78,8 +78,8 @@ var browsers atomic.Int32
 // startBrowser starts a browser for this test, or takes a spare one.
 func startBrowser(t testing.TB, options browserOptions) *browser {
 	t.Helper()
-	if weakPart > 0 && options.run == nil {
-		options.run = runWeak
+	if allOnHalfCore && options.run == nil {
+		options.run = onHalfCore
 	}
 	b := &browser{t: t, number: int(browsers.Add(1)), seed: tier.Seed(t), options: options, profile: options.profile}
 	artifactFolder(t)

@@ -54,14 +54,10 @@ func TestMillionCommands(t *testing.T) {
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
 	leader.front()
-	leader.eval(benchPuts, nil)
 	var early int
 	for done := 0; done < enduranceCommands; done += enduranceStep {
-		var times putTimes
-		must.Succeed(t, leader.evalWithin(enduranceTimeout, fmt.Sprintf("putMany(1024, %d, 0)", enduranceStep), &times))
-		if len(times.Failed) > 0 {
-			t.Fatalf("failed commands: %v", times.Failed)
-		}
+		var times loadResult
+		must.Succeed(t, leader.evalWithin(enduranceTimeout, loadCall(smallPut, 1024, enduranceStep, 0), &times))
 		var kept int
 		leader.eval(stored, &kept)
 		held := leader.memory()

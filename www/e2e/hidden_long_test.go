@@ -73,10 +73,10 @@ func onlyShown[T tabLike](shown T, tabs []T) error {
 // rate returns a tab's throughput in commits per second.
 func (w windowed[T]) rate(tb T) float64 {
 	w.t.Helper()
-	tb.eval(benchPuts, nil)
-	var times putTimes
-	if err := tb.evalWithin(benchTimeout, fmt.Sprintf("putMany(%d, 0, %d)", rateOutstanding, rateSeconds), &times); err != nil || len(times.Failed) > 0 {
-		w.t.Fatalf("%v: commands failed: %v, %v", tb, times.Failed, err)
+	var times loadResult
+	call := loadCall(smallPut, rateOutstanding, 0, rateSeconds*time.Second)
+	if err := tb.evalWithin(benchTimeout, call, &times); err != nil {
+		w.t.Fatalf("%v: commands failed: %v", tb, err)
 	}
 	return times.PerSecond
 }
@@ -129,8 +129,8 @@ func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader 
 			t.Fatalf("%v heard nothing of the leader", tb)
 		}
 		t.Logf("%s follower: %d messages of the hidden leader, %s, %s and %s apart (p50, p99, max)", visibility(tb), len(beats),
-			millis(median(beats)), millis(share(beats, .99)), millis(slices.Max(beats)))
-		if p99 := share(beats, .99); d == hiddenLong && p99 >= float64(maxHeartbeatGap.Milliseconds()) {
+			millis(median(beats)), millis(quantile(beats, .99)), millis(slices.Max(beats)))
+		if p99 := quantile(beats, .99); d == hiddenLong && p99 >= float64(maxHeartbeatGap.Milliseconds()) {
 			t.Errorf("99 of 100 messages of the leader come within %s", millis(p99))
 		}
 	}

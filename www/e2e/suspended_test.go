@@ -141,7 +141,7 @@ func TestStoppedLeaders(t *testing.T) {
 	for range rounds {
 		leader := r.waitCluster(3, tabs...)
 		stop := suspensions[0]
-		times = append(times, r.timeFailover(except(tabs, leader)[0], "the leader is stopped", func() { stop.begin(leader) }))
+		times = append(times, r.timeFailover(except(tabs, leader)[0], func() { stop.begin(leader) }))
 		stop.wake(leader)
 	}
 	t.Logf("%d times, commands answered again after %s (median), %s (max)", rounds, millis(median(times)), millis(slices.Max(times)))

@@ -3,97 +3,33 @@ package e2e
 import (
 	"fmt"
 	"testing"
-	"time"
 )
 
-// A limit is a plain JavaScript baseline that replicates writes without Raft, so no server in a tab can be faster. A
-// page posts values to its Worker, which sends them to the Workers of two other tabs. Each Worker writes them to a file
-// and replies. The leader's page is notified when two of the three files have a value.
-//
-// If a follower's page puts a value, its Worker sends the value to the leader's Worker first, as a
-// server does.
-type limit struct {
-	t         *testing.T
-	leader    *tab
-	followers []*tab
-}
-
-func startLimit(t *testing.T, b *browser) *limit {
-	url := blankPage(t)
-	l := &limit{t, nil, []*tab{b.open(url), b.open(url)}}
-	l.leader = b.open(url)
-	for i, tb := range l.tabs() {
-		tb.eval(limitWorker, nil)
-		tb.eval(fmt.Sprintf("ask({file: %q, leads: %v})", fmt.Sprint("limit-", i), tb == l.leader), nil)
-		tb.eval(benchMany, nil)
+// startPlainReplicas opens three tabs that replicate writes without Raft, in plain JavaScript. No server in a tab can
+// be faster. A page posts values to its Worker, which has the data channels and a file. The leader's Worker sends them
+// to the other two, each of which writes and flushes them, and answers. A write is done when two of the three files
+// have it. A follower's Worker forwards its page's values to the leader, as a server does.
+func startPlainReplicas(t *testing.T) (leader, follower *tab) {
+	b, url := startBrowser(t, browserOptions{}), blankPage(t)
+	followers := []*tab{b.open(url), b.open(url)}
+	leader = b.open(url)
+	for i, tb := range append(followers, leader) {
+		tb.eval(plainReplica, nil)
+		tb.eval(fmt.Sprintf(`ask({file: "plain-%d", leads: %v})`, i, tb == leader), nil)
 	}
-	for i, tb := range l.followers {
-		tb.eval(fmt.Sprintf(`connect("limit-%d", false), true`, i), nil)
-		if err := l.leader.evalWithin(benchTimeout, fmt.Sprintf(`connect("limit-%d", true)`, i), nil); err != nil {
+	for i, tb := range followers {
+		tb.eval(fmt.Sprintf(`connect("plain-%d", false), true`, i), nil)
+		if err := leader.evalWithin(benchTimeout, fmt.Sprintf(`connect("plain-%d", true)`, i), nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	l.leader.front()
-	return l
+	return leader, followers[0]
 }
 
-func (l *limit) tabs() []*tab { return append([]*tab{l.leader}, l.followers...) }
-
-// put puts values of 100 bytes in the leader's page.
-func (l *limit) put(outstanding, commands, seconds int) putTimes {
-	l.t.Helper()
-	return l.many(outstanding, commands, seconds, 0)
-}
-
-// putCalmly puts one value every benchCalm. The processors go idle in between, which raises the latency.
-func (l *limit) putCalmly() putTimes {
-	l.t.Helper()
-	return l.many(1, benchCommands, 0, benchCalm)
-}
-
-func (l *limit) many(outstanding, commands, seconds int, pause time.Duration) (times putTimes) {
-	l.t.Helper()
-	expression := fmt.Sprintf(`many(() => put("v".repeat(100)), %d, %d, %d, %d)`, outstanding, commands, seconds, pause.Milliseconds())
-	used := l.leader.browser.processorTime(func() {
-		if err := l.leader.evalWithin(benchTimeout, expression, &times); err != nil {
-			l.t.Fatal(err)
-		}
-	})
-	times.cost = used / time.Duration(max(times.Done, 1))
-	return times
-}
-
-// putLarge puts 100 values of 64 KB at once from a follower's page, three times. It returns the throughput in MB/s, and
-// the CPU time per MB.
-func (l *limit) putLarge() (speed float64, cost time.Duration) {
-	l.t.Helper()
-	var posted float64
-	l.leader.eval("posted", &posted)
-	from := l.followers[0]
-	from.front()
-	began := time.Now()
-	used := from.browser.processorTime(func() {
-		err := from.evalWithin(benchTimeout, fmt.Sprintf(`(async () => {
-			window.posted = %.0f;
-			for (let i = 0; i < 3; i++) await Promise.all(Array.from({length: 100}, () => put("v".repeat(65000))));
-		})()`, posted), nil)
-		if err != nil {
-			l.t.Fatal(err)
-		}
-	})
-	return largeMB / time.Since(began).Seconds(), time.Duration(float64(used) / largeMB)
-}
-
-func (l *limit) close() {
-	for _, tb := range l.tabs() {
-		tb.close()
-	}
-}
-
-// limitWorker defines a page's Worker and three functions. ask sends the Worker a message and awaits its reply, connect
-// gives it a data channel to another tab's Worker, and put replicates a value. Values that are put in one task are
-// batched.
-const limitWorker = `(() => {
+// plainReplica makes a page's Worker; ask, which sends it a message and waits for its answer;
+// connect, which gives it a data channel to the Worker of another tab; and put, which replicates a
+// value. The values that are put in one task travel together.
+const plainReplica = `(() => {
 	const worker = new Worker(URL.createObjectURL(new Blob(["(" + (() => {
 		const most = 16 << 10, ahead = 128 << 10, step = 32 << 10, channels = [];
 		let file, leads, end = 0, told = 0;
@@ -103,8 +39,8 @@ const limitWorker = `(() => {
 			bytes.setFloat64(0, n);
 			return bytes;
 		};
-		// Flow control: at most "ahead" bytes are in flight, and the receiver acknowledges every "step" bytes with one
-		// byte.
+		// At most ahead bytes are on their way, as in any program that sends much. After each
+		// step bytes, the other end answers with one byte.
 		const send = (channel) => {
 			while (channel.waiting.length > 0 && channel.flying < ahead) {
 				channel.flying += channel.waiting[0].length;
@@ -174,7 +110,7 @@ const limitWorker = `(() => {
 	window.connect = (name, offers) => {
 		const signals = new BroadcastChannel(name), pc = new RTCPeerConnection();
 		const send = (m) => signals.postMessage(JSON.stringify({offers, ...m}));
-		const channel = pc.createDataChannel("limit", {negotiated: true, id: 0});
+		const channel = pc.createDataChannel("plain", {negotiated: true, id: 0});
 		const opened = ask({channel}, [channel]);
 		pc.onicecandidate = ({candidate}) => candidate && send({candidate});
 		signals.onmessage = async ({data}) => {

@@ -1,0 +1,150 @@
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"regexp"
+	"sync"
+	"testing"
+	"time"
+
+	"tabraft/raft/util/must"
+)
+
+// watchFirstCommit runs before the page's scripts. It sets window.ended to the time from navigation to the first
+// acknowledged write, and window.shown to the time of the first state.
+const watchFirstCommit = `addEventListener("tabraft", async () => {
+	window.shown = performance.now();
+	await tabraft.put("color", "green");
+	window.ended = performance.now();
+}, {once: true})`
+
+// programAlone is a page that loads tab.wasm, compiles it, and starts it in a Worker. The program finds no
+// page that it could serve, and ends. No tab can be up sooner.
+const programAlone = `<!doctype html><title>program</title><script type="module">
+	const program = WebAssembly.compileStreaming(fetch(%q));
+	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), "onmessage = async ({data}) => {" +
+		"const go = new Go(); go.exit = () => {}; await go.run(await WebAssembly.instantiate(data, go.importObject)); postMessage(0); }"])));
+	worker.onmessage = () => { window.ended = performance.now(); };
+	worker.postMessage(await program);
+</script>`
+
+// measureStart measures the time from navigation to the first acknowledged write, beside the time to load, compile and
+// start the program alone.
+func measureStart(t *testing.T, record func(figure, float64)) {
+	s := startServer(t)
+	_, _, brotli := tabProgram(t, s)
+	record(figure{name: "tab.wasm with Brotli", unit: "MB"}, brotli)
+	for _, c := range []struct {
+		name               string
+		cached, slow, weak bool
+	}{{name: "cached", cached: true}, {name: "at 9 Mbit/s", slow: true}, {name: "on half a core", weak: true}} {
+		options, settle := browserOptions{}, time.Second
+		if c.weak {
+			if os.Geteuid() != 0 {
+				continue // a control group needs root
+			}
+			options.run, settle = onHalfCore, 3*time.Second
+		}
+		visit := func(alone bool) *tab {
+			b, address := startBrowser(t, options), startProxy(t, s, alone, c.slow)
+			time.Sleep(settle) // until the browser has started
+			open := func() *tab {
+				tb := b.openWith(address, openOptions{inject: watchFirstCommit})
+				waitTrue(t, tb, "the page to start", gatherTimeout, "window.ended > 0")
+				return tb
+			}
+			tb := open()
+			if c.cached {
+				time.Sleep(3 * time.Second) // the page is stored for offline use
+				tb.close()
+				tb = open()
+			}
+			return tb
+		}
+		read := func(tb *tab, name string) (ms float64) {
+			tb.eval(name, &ms)
+			return ms
+		}
+		baseline := "program alone, " + c.name
+		tb := visit(true)
+		record(figure{name: baseline, unit: "ms"}, read(tb, "ended"))
+		tb.browser.kill()
+		tb = visit(false)
+		if c.cached {
+			record(figure{"stored state shown, cached", "ms", baseline}, read(tb, "shown"))
+		}
+		record(figure{"first commit, " + c.name, "ms", baseline}, read(tb, "ended"))
+		tb.browser.kill()
+	}
+}
+
+// startProxy starts a proxy for a server, and returns its address. If alone is set, its first page is programAlone. If
+// slow is set, it sends 9 Mbit/s.
+func startProxy(t *testing.T, s *server, alone, slow bool) string {
+	site, err := url.Parse(s.url)
+	must.Succeed(t, err)
+	mux := http.NewServeMux()
+	mux.Handle("/", httputil.NewSingleHostReverseProxy(site))
+	if alone {
+		page := fmt.Sprintf(programAlone, assetOf(t, s, "wasm"), assetOf(t, s, "exec"))
+		mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) })
+	}
+	proxy := httptest.NewUnstartedServer(mux)
+	if slow {
+		proxy.Listener = &slowListener{Listener: proxy.Listener}
+	}
+	proxy.Start()
+	t.Cleanup(proxy.Close)
+	return proxy.URL
+}
+
+// assetOf returns the address of a file that the first page names in a meta element.
+func assetOf(t *testing.T, s *server, name string) string {
+	answer, err := http.Get(s.url)
+	must.Succeed(t, err)
+	defer answer.Body.Close()
+	index, err := io.ReadAll(answer.Body)
+	must.Succeed(t, err)
+	found := regexp.MustCompile(`name="tabraft-` + name + `" content="([^"]+)"`).FindSubmatch(index)
+	if found == nil {
+		t.Fatalf("the page does not name %s", name)
+	}
+	return string(found[1])
+}
+
+// slowListener limits what all its connections send together to 9 Mbit/s.
+type slowListener struct {
+	net.Listener
+	mu   sync.Mutex
+	free time.Time // when everything that was written has been sent
+}
+
+func (l *slowListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return slowConn{conn, l}, err
+}
+
+type slowConn struct {
+	net.Conn
+	link *slowListener
+}
+
+func (c slowConn) Write(b []byte) (int, error) {
+	l := c.link
+	l.mu.Lock()
+	if idle := time.Now().Add(-5 * time.Millisecond); l.free.Before(idle) { // a late wake-up is not idle time
+		l.free = idle
+	}
+	l.free = l.free.Add(time.Duration(len(b)) * 8 * time.Second / 9e6)
+	sent := l.free
+	l.mu.Unlock()
+	time.Sleep(time.Until(sent))
+	return c.Conn.Write(b)
+}
