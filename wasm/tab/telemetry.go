@@ -105,6 +105,8 @@ type telemetry struct {
 	idle     time.Duration // maximum time from sentAt to the next broadcast
 	firedAt  time.Duration // when the timer last fired
 	dueAt    time.Duration // when the timer is to fire; 0 if it is not set
+	// isChanged is set if changed has set the timer since it last fired.
+	isChanged bool
 }
 
 // peerReport is the latest digest of another server.
@@ -134,7 +136,10 @@ func (t *telemetry) open() {
 func (t *telemetry) changed() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.arm(max(t.firedAt+digestGap, t.clock.Now()+digestAfter))
+	if t.opened && !t.isChanged { // every commit comes here several times, and reading a browser's clock is slow
+		t.isChanged = true
+		t.arm(max(t.firedAt+digestGap, t.clock.Now()+digestAfter))
+	}
 }
 
 // close stops sending digests.
@@ -159,7 +164,7 @@ func (t *telemetry) report() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
-	t.firedAt, t.dueAt = now, 0
+	t.firedAt, t.dueAt, t.isChanged = now, 0, false
 	switch since := now - t.sentAt; {
 	case !t.opened:
 	case since >= t.idle || d != t.toAll && since >= t.gap || d.Lesson != t.toAll.Lesson:

@@ -35,10 +35,11 @@ func (p *page) handleBatch(batch string) {
 // parseStringArray parses an array of strings as JSON.stringify writes it. Strings without escapes are sliced from the
 // input, which is much faster than encoding/json.
 func parseStringArray(list string) (texts []string, err error) {
+	texts = make([]string, 0, stringsPerCall)
 	for rest := list[1:]; rest != "" && rest != "]"; rest = strings.TrimPrefix(rest, ",") {
-		end := 1 + strings.IndexAny(rest[1:], `"\\`)
+		end := 1 + strings.IndexByte(rest[1:], '"')
 		text := rest[1:end]
-		if rest[end] == '\\' {
+		if strings.IndexByte(text, '\\') >= 0 {
 			decoder := json.NewDecoder(strings.NewReader(rest))
 			if err := decoder.Decode(&text); err != nil {
 				return nil, err

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -9,7 +8,6 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/node"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )
@@ -27,6 +25,7 @@ type page struct {
 	isExtra   bool
 	watches   watches
 	midRound  bool        // the last message had an incomplete round of watches; used only by run
+	encoded   []byte      // the last message; used only by run
 	throttled atomic.Bool // set for changesGap after sending changes
 
 	mu        sync.Mutex
@@ -44,29 +43,7 @@ type page struct {
 	due       time.Time   // when the next update is due if nothing changes
 	logged    logMark     // identifies the log tail that the page has; used only by run
 	timer     *time.Timer // for the next update
-}
-
-// batch is one message to the page.
-type batch struct {
-	Events  []event         `json:"events,omitempty"`
-	State   *view.State     `json:"state,omitempty"`
-	Log     []view.LogEntry `json:"log,omitempty"` // the newest entries, if the log has changed
-	Map     *changes        `json:"map,omitempty"`
-	Answers []answer        `json:"answers,omitempty"`
-}
-
-type event struct {
-	Kind string `json:"kind"`
-	Data any    `json:"data"`
-}
-
-// answer is the answer to a call: a Result for a command, Returned for other calls, or a Failure.
-type answer struct {
-	ID uint64 `json:"id"`
-	tab.Result
-	Returned any  `json:"result,omitempty"`
-	More     bool `json:"more,omitempty"` // another part of Returned follows
-	*node.Failure
+	armedAt   time.Time   // when timer fires
 }
 
 // logMark is a fingerprint of the log's newest entries. It changes whenever the page may have to display them
@@ -194,11 +171,8 @@ func (p *page) send(out batch) {
 	if out.State == nil && out.Map == nil && out.Events == nil && out.Answers == nil {
 		return // the previous message had everything
 	}
-	text, err := json.Marshal(out)
-	if err != nil {
-		panic(err) // these types always marshal
-	}
-	p.post(string(text))
+	p.encoded = out.appendTo(p.encoded[:0])
+	p.post(string(p.encoded))
 }
 
 // requestUpdate includes a state update in the next message.
@@ -224,7 +198,10 @@ func (p *page) updateDue() bool {
 	case !now.Before(p.due):
 		p.due = now.Add(updateIdle)
 	case p.changed:
-		p.timer.Reset(wait)
+		if at := p.updatedAt.Add(gap); at != p.armedAt {
+			p.armedAt = at
+			p.timer.Reset(wait)
+		}
 		return false
 	default:
 		return false
@@ -233,6 +210,7 @@ func (p *page) updateDue() bool {
 		p.due = now.Add(time.Hour)
 	}
 	p.changed, p.urgent, p.electing = false, false, false
+	p.armedAt = p.due
 	p.timer.Reset(p.due.Sub(now))
 	return true
 }
@@ -254,13 +232,14 @@ func (p *page) observe(e view.Event) {
 		return
 	}
 	p.mu.Lock()
+	isPlanned := p.changed // so run has set the timer for an update, or is about to
 	p.changed = true
 	p.mu.Unlock()
-	if frequent[e.Kind] && !p.wants(e.Kind) {
+	if !frequent[e.Kind] || p.wants(e.Kind) {
+		p.event(e.Kind, e.Data)
+	} else if !isPlanned || e.Kind == "apply" && !p.throttled.Load() && p.watches.any() {
 		p.wake()
-		return
 	}
-	p.event(e.Kind, e.Data)
 }
 
 // handleRole handles a role event, and derives the term and leader events from it.

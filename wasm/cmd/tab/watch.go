@@ -89,6 +89,13 @@ func (ws *watches) recordSnapshot(index uint64) {
 	}
 }
 
+// any reports whether the page watches any keys.
+func (ws *watches) any() bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return len(ws.byID) > 0
+}
+
 // needMap reports whether a watch is waiting for all of its keys.
 func (ws *watches) needMap() bool {
 	ws.mu.Lock()

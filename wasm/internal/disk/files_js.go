@@ -136,10 +136,10 @@ func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
 		for n < len(b) {
 			f.at.Set("at", float64(offset)+float64(n))
 			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
-			js.CopyBytesToJS(part, b[n:])
+			size := js.CopyBytesToJS(part, b[n:])
 			wrote := f.handle.Call("write", part, f.at).Int()
 			n += wrote
-			if wrote < part.Length() {
+			if wrote < size {
 				return
 			}
 		}
