@@ -35,10 +35,18 @@ const programAlone = `<!doctype html><title>program</title><script type="module"
 	worker.postMessage(await program);
 </script>`
 
-// measureStart measures the time from navigation to the first acknowledged write, beside the time to load, compile and
-// start the program alone.
+// joinPage is a page of an application, which does nothing but join a room and write.
+const joinPage = `<!doctype html><title>join</title><script type="module">
+	import { join } from "./tabraft.js";
+	await (await join()).put("color", "green");
+	window.ended = performance.now();
+</script>`
+
+// measureStart measures the time from navigation to the first acknowledged write, in joinPage and in the site's first
+// page. The baseline is the time to load, compile and start the program alone.
 func measureStart(t *testing.T, record func(figure, float64)) {
 	s := startServer(t)
+	alone := fmt.Sprintf(programAlone, assetOf(t, s, "wasm"), assetOf(t, s, "exec"))
 	_, _, brotli := tabProgram(t, s)
 	record(figure{name: "tab.wasm with Brotli", unit: "MB"}, brotli)
 	for _, c := range []struct {
@@ -52,8 +60,8 @@ func measureStart(t *testing.T, record func(figure, float64)) {
 			}
 			options.run, settle = onHalfCore, 3*time.Second
 		}
-		visit := func(alone bool) *tab {
-			b, address := startBrowser(t, options), startProxy(t, s, alone, c.slow)
+		visit := func(page string) *tab {
+			b, address := startBrowser(t, options), startProxy(t, s, page, c.slow)
 			time.Sleep(settle) // until the browser has started
 			open := func() *tab {
 				tb := b.openWith(address, openOptions{inject: watchFirstCommit})
@@ -73,27 +81,29 @@ func measureStart(t *testing.T, record func(figure, float64)) {
 			return ms
 		}
 		baseline := "program alone, " + c.name
-		tb := visit(true)
+		tb := visit(alone)
 		record(figure{name: baseline, unit: "ms"}, read(tb, "ended"))
 		tb.browser.kill()
-		tb = visit(false)
+		tb = visit(joinPage)
+		record(figure{"first commit with join(), " + c.name, "ms", baseline}, read(tb, "ended"))
+		tb.browser.kill()
+		tb = visit("")
 		if c.cached {
-			record(figure{"stored state shown, cached", "ms", baseline}, read(tb, "shown"))
+			record(figure{"stored state in the first page, cached", "ms", baseline}, read(tb, "shown"))
 		}
-		record(figure{"first commit, " + c.name, "ms", baseline}, read(tb, "ended"))
+		record(figure{"first commit in the first page, " + c.name, "ms", baseline}, read(tb, "ended"))
 		tb.browser.kill()
 	}
 }
 
-// startProxy starts a proxy for a server, and returns its address. If alone is set, its first page is programAlone. If
-// slow is set, it sends 9 Mbit/s.
-func startProxy(t *testing.T, s *server, alone, slow bool) string {
+// startProxy starts a proxy for a server, and returns its address. Unless page is empty, it replaces the first page.
+// If slow is set, the proxy sends 9 Mbit/s.
+func startProxy(t *testing.T, s *server, page string, slow bool) string {
 	site, err := url.Parse(s.url)
 	must.Succeed(t, err)
 	mux := http.NewServeMux()
 	mux.Handle("/", httputil.NewSingleHostReverseProxy(site))
-	if alone {
-		page := fmt.Sprintf(programAlone, assetOf(t, s, "wasm"), assetOf(t, s, "exec"))
+	if page != "" {
 		mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) })
 	}
 	proxy := httptest.NewUnstartedServer(mux)
