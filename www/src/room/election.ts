@@ -1,7 +1,7 @@
 // Describes a change of leader in two sentences: what happened to the old leader, and how the new one was elected.
 
 import type { Election, State } from "../client/api";
-import { duration, nameOf } from "../ui/labels";
+import { duration, formatList, nameOf } from "../ui/labels";
 
 /**
  * If the previous leader disconnects more than this many milliseconds after an election, its disconnection is not
@@ -52,7 +52,7 @@ export class ElectionNarrator {
           ? `${name(leader)} was re-elected in term ${term}.`
           : `${name(previous)} ${fate}. ${name(leader)} was elected in term ${term}.`,
       details:
-        `Votes: ${new Intl.ListFormat("en").format(votes.map(name))} (${votes.length} of ${this.#voters}). ` +
+        `Votes: ${formatList(votes.map(name))} (${votes.length} of ${this.#voters}). ` +
         (handover
           ? `The handover took ${duration(durationMs)}.`
           : `Failover took ${duration(durationMs)}, counted from the old leader's last message.`),

@@ -7,6 +7,7 @@ import {
   compactedText,
   count,
   duration,
+  formatList,
   formatThousands,
   hostText,
   linkText,
@@ -420,4 +421,10 @@ test("healthyStatus counts reachable standbys, and says how many servers vote", 
   const standby = (id: string, reachable: boolean) => member(id, id, { role: "standby", voter: false, reachable });
   const members = [...state().members, standby("d4", true), standby("e5", false)];
   assert.equal(healthyStatus(state({ members })), "4 servers (3 vote), heron leads.");
+});
+
+test("numbers and lists are formatted as Intl formats them in English", () => {
+  for (const n of [0, 999, 1000, 123456, 1234567]) assert.equal(formatThousands(n), n.toLocaleString("en"));
+  for (const names of [[], ["A"], ["A", "B"], ["A", "B", "C", "D"]])
+    assert.equal(formatList(names), new Intl.ListFormat("en").format(names));
 });

@@ -110,9 +110,16 @@ export function teachingText({ slow, preVote, checkQuorum, stickiness }: Teachin
     .join(" · ");
 }
 
-/** Formats a number with thousands separators: 12345 as "12,345". */
+// The next two functions do not use Intl, whose first call takes 20 ms: during the page's start, or a failover.
+
+/** Joins names for a sentence: "A and B", or "A, B, and C". */
+export function formatList(names: readonly string[]): string {
+  return names.length < 3 ? names.join(" and ") : `${names.slice(0, -1).join(", ")}, and ${names.at(-1)}`;
+}
+
+/** Formats an integer with thousands separators: 12345 as "12,345". */
 export function formatThousands(n: number): string {
-  return n.toLocaleString("en");
+  return String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 }
 
 /** Formats a size in bytes: 12345 as "12 KB". 1 KB is 1000 bytes. */

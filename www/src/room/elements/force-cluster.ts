@@ -5,7 +5,7 @@ import type { Kept, State } from "../../client/api";
 import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
-import { count, nameOf } from "../../ui/labels";
+import { count, formatList, nameOf } from "../../ui/labels";
 
 /** The localStorage key for the id of the newest archived server whose notice was dismissed. */
 const key = "tabraft.kept";
@@ -99,7 +99,7 @@ export class ForceCluster extends HTMLElement {
   /** Asks whether to continue with only the connected servers. */
   ask(): void {
     const state = live.state!;
-    const gone = new Intl.ListFormat("en").format(state.gone.map((id) => nameOf(state, id)));
+    const gone = formatList(state.gone.map((id) => nameOf(state, id)));
     if (gone === "") {
       this.#show(undefined, "Keep this cluster?", "Keep this one", [
         "A new cluster is started from this side's data.",
