@@ -143,7 +143,7 @@ func TestBug09LatePreVotes(t *testing.T) {
 }
 
 // Bug 10: a pre-vote does not count as a vote.
-func TestBug10PreVoteIsNoVote(t *testing.T) {
+func TestBug10PreVoteIsNotAVote(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(5, 1))
 	timeout(t, c)
 	for id := ID(2); id <= 3; id++ {

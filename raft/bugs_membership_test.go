@@ -310,7 +310,7 @@ func TestLeftOut(t *testing.T) {
 
 // A leader admits server 1, but is deposed before that commits. Once the next leader overwrites that entry, server 1
 // counts as never having been a member.
-func TestUndoneAdmissionIsNoRemoval(t *testing.T) {
+func TestUndoneAdmissionIsNotARemoval(t *testing.T) {
 	others := Configuration{Voters: []ID{2, 3}}
 	snapshot := chunkOf(5, "five")
 	snapshot.Term, snapshot.Chunk.Configuration = 3, others.Encode()

@@ -26,7 +26,7 @@ func TestBug01OldTermCommitsWithOwn(t *testing.T) {
 }
 
 // Bug 35: the index of a refused probe does not become matchIndex.
-func TestBug35RefusalIsNoMatch(t *testing.T) {
+func TestBug35RefusalIsNotAMatch(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1, 2, 2, 2))
 	elect(t, c, 3)
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 3, Reject: true, LogIndex: 4, Hint: 3, LogTerm: 2})
@@ -122,7 +122,7 @@ func TestBug47RestartAppliesFromTheStart(t *testing.T) {
 
 // Bug 33: another leader has truncated a follower's log. An acknowledgment from before the truncation no longer counts,
 // even though the same server leads again with the same log.
-func TestBug33AcknowledgementFromBeforeTheCut(t *testing.T) {
+func TestBug33AcknowledgmentFromBeforeTruncation(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	for range 3 {
 		c.Propose(c.now, []byte("x"))

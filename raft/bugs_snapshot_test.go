@@ -273,7 +273,7 @@ func TestSnapshotArrivesWhole(t *testing.T) {
 
 // When the connection to a follower closes, unacknowledged chunks are lost. The leader immediately resumes from the
 // last acknowledged byte.
-func TestSnapshotGoesOnAfterLostConnection(t *testing.T) {
+func TestSnapshotResumesAfterLostConnection(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 4
 	c := behind(t, cfg, 100)

@@ -82,7 +82,7 @@ func TestBug20TransferCutShort(t *testing.T) {
 }
 
 // Bug 20: a membership change that waited for the end of a transfer continues.
-func TestBug20ChangeGoesOnAfterTransfer(t *testing.T) {
+func TestBug20ChangeResumesAfterTransfer(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)
 	must.Succeed(t, c.Transfer(c.now, 4))

@@ -50,7 +50,7 @@ func TestAppendEntriesReplacesConflictingEntries(t *testing.T) {
 
 // Leaders: "if command received from client: append entry to local log". An entry that is larger
 // than MaxAppendBytes is sent alone.
-func TestLargeEntryGoesAlone(t *testing.T) {
+func TestLargeEntryIsSentAlone(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxAppendBytes, cfg.MaxInflightBytes = 100, 100
 	c := lead(t, cfg, 2)

@@ -16,7 +16,7 @@ func part(index uint64, data string, from, to int) Message {
 
 // Snapshot chunks may be duplicated, overlap or arrive early. The server reassembles the snapshot, and each reply says
 // how many bytes it has.
-func TestPartsOfSnapshot(t *testing.T) {
+func TestSnapshotChunksAreReassembled(t *testing.T) {
 	const data = "0123456789abcdef"
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for _, test := range []struct {
@@ -49,7 +49,7 @@ func TestPartsOfSnapshot(t *testing.T) {
 }
 
 // A chunk of another snapshot replaces the incomplete one. Chunks of two snapshots are never mixed.
-func TestPartsOfTwoSnapshots(t *testing.T) {
+func TestChunksOfTwoSnapshotsAreNotMixed(t *testing.T) {
 	first := part(9, "0123456789", 0, 5)
 	for name, second := range map[string]Message{
 		"a later snapshot":         part(12, "0123456789", 5, 10),
@@ -78,7 +78,7 @@ func TestPartsOfTwoSnapshots(t *testing.T) {
 }
 
 // Chunks that no correct leader sends change nothing.
-func TestImpossibleParts(t *testing.T) {
+func TestImpossibleChunksAreRejected(t *testing.T) {
 	st := storedTerms(3, 1, 1)
 	st.HardState.Commit = 2
 	for name, spoil := range map[string]func(*Message){

@@ -184,7 +184,7 @@ func TestRecoveryEndsOnlyWhenTheAbstentionIsDurable(t *testing.T) {
 	wantRecovery(t, c, CatchingUp)
 }
 
-func TestCatchUpStartsOverIfNobodyHasTheFloor(t *testing.T) {
+func TestCatchUpRestartsIfNoPeerHasTheFloor(t *testing.T) {
 	c := catchingUp(t)
 	c.TakeReport(0, reportOf(2, 2, 3)) // it has restarted without its last entries
 	wantRecovery(t, c, Surveying, 3)

@@ -35,7 +35,7 @@ func TestStickinessEnds(t *testing.T) {
 }
 
 // Votes and pre-votes depend on the log, too (5.4.1). Both requests carry the last index and term.
-func TestVotesLookAtTheLog(t *testing.T) {
+func TestVotesDependOnTheLog(t *testing.T) {
 	for _, test := range []struct {
 		index, term uint64
 		granted     bool
@@ -62,7 +62,7 @@ func TestVotesLookAtTheLog(t *testing.T) {
 
 // A server waits a full election timeout after each of these: becoming a pre-candidate or a candidate, stepping down,
 // voting for another server, and hearing from the leader.
-func TestEveryAttemptHasAWholeTimeout(t *testing.T) {
+func TestEveryEventRestartsTheElectionTimeout(t *testing.T) {
 	whole := func(c *Core, what string) {
 		t.Helper()
 		if d := c.NextDeadline() - c.now; d < testTimeout || d >= 2*testTimeout {

@@ -33,7 +33,7 @@ func commitOne(t *testing.T, c *Core) {
 
 // If a follower has received nothing of an old snapshot, the leader sends the latest snapshot
 // instead.
-func TestLatestSnapshotReplacesUnusedOne(t *testing.T) {
+func TestLatestSnapshotReplacesUnstartedOne(t *testing.T) {
 	c := behind(t, testConfig(), 100)
 	old := c.peer(3).snapshot
 	commitOne(t, c)

@@ -46,7 +46,7 @@ func TestLeaderIgnoresSilenceDuringSuspension(t *testing.T) {
 
 // On a machine where all timers fire late, a server must not assume a suspension every time. A follower without a
 // leader must campaign, and a leader without followers must step down.
-func TestSlowTimersAreNotSleep(t *testing.T) {
+func TestSlowTimersAreNotMistakenForSuspension(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for n := 1; c.role == Follower; n++ {
 		c.Tick(c.now + time.Minute)

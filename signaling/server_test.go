@@ -591,7 +591,7 @@ func classPeer(n, life int, kind Kind) Peer {
 
 // In a class, students see only the teacher's pages, which see everyone, and signals pass only between students and the
 // teacher. A room with the same token is unaffected.
-func TestClassIsAStar(t *testing.T) {
+func TestClassHasAStarTopology(t *testing.T) {
 	_, web := start(t, Config{})
 	ann, bob, teacher := classPeer(1, 1, KindStudent), classPeer(2, 1, KindStudent), classPeer(9, 1, KindTeacher)
 	a := join(t, web, tokenA, ann)

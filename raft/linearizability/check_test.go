@@ -231,7 +231,7 @@ func (p *play) getVersion(client int, value string, version uint64) *play {
 	return p.add(Op{Client: client, Kind: Get, Got: value, GotVersion: version})
 }
 
-func TestContradictionInOneSentence(t *testing.T) {
+func TestViolationIsDescribedInOneSentence(t *testing.T) {
 	for _, c := range []struct {
 		play *play
 		want string
@@ -262,7 +262,7 @@ func TestContradictionInOneSentence(t *testing.T) {
 
 // Minimization lets each append take effect at any time, including before the put, where it is invisible. It must not
 // try every such subset.
-func TestOneOfManyAppendsTwice(t *testing.T) {
+func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 	p, value := new(play).put(0, "0"), "0"
 	for i := range 40 {
 		text := fmt.Sprintf("x 10 %d y", i)

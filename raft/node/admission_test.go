@@ -114,7 +114,7 @@ func TestLearnerRemovedWhileAway(t *testing.T) {
 }
 
 // A learner that was only disconnected remembers its membership, so it learns that it was removed.
-func TestDisconnectedLearnerEndsWithErrRemovedAway(t *testing.T) {
+func TestDisconnectedLearnerStopsWithErrRemovedAway(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
 		c.three()
@@ -133,7 +133,7 @@ func TestDisconnectedLearnerEndsWithErrRemovedAway(t *testing.T) {
 
 // While a joining server saves its cluster ID, that cluster disappears and a member of another cluster greets the
 // server. The server must still notice the other cluster, or it would wait forever.
-func TestClusterEndsWhileServerJoins(t *testing.T) {
+func TestClusterDisappearsWhileServerJoins(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.form(1)
 		c.configure = func(cfg *Config) {

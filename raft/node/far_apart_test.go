@@ -67,7 +67,7 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 // At any latency, the leader stays in office for a minute, both idle and under load. Every server can read and write,
 // and each command is logged once. Failover takes about 2.5 round trips after a clean close. Otherwise it takes about
 // three round trips plus an election timeout, or two timeouts after a split vote.
-func TestFarApart(t *testing.T) {
+func TestStableLeaderAndFastFailoverAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
 	for _, d := range []distantNetwork{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0}, {800 * ms, 0},

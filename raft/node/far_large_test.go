@@ -51,7 +51,7 @@ func (d distantNetwork) lowBandwidthPort(c *cluster, window int, loose bool) {
 
 // Three members each write three 64 KB values at once. All writes succeed and are logged once, and the leader does not
 // change, even if votes and heartbeats queue behind the values. The smallest window corresponds to 5% packet loss.
-func TestLargeValuesFarApart(t *testing.T) {
+func TestLargeValuesOverHighLatencyLinks(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
 	for _, line := range []struct {
@@ -92,7 +92,7 @@ func TestLargeValuesFarApart(t *testing.T) {
 }
 
 // A new member gets 10 MB within 15 s over a round trip of 200 ms. Meanwhile the others write as fast as before.
-func TestLargeSnapshotFarApart(t *testing.T) {
+func TestLargeSnapshotOverAHighLatencyLink(t *testing.T) {
 	tier.Once(t)
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distantNetwork{200 * time.Millisecond, 0}

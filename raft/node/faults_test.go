@@ -124,7 +124,7 @@ func TestPeerDownComesAfterDelayedFrames(t *testing.T) {
 }
 
 // After calls its function even if the queue of delayed frames is full.
-func TestAfterManyDelayedFrames(t *testing.T) {
+func TestAfterRunsWhenTheDelayQueueIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewFaults(NewSystemClock(), rand.New(rand.NewPCG(1, 1)))
 		l.Set(2, Fault{Delay: 10 * time.Second})

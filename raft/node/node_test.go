@@ -247,7 +247,7 @@ func TestClusterOfThreeForms(t *testing.T) {
 	})
 }
 
-func TestProposeAnywhere(t *testing.T) {
+func TestProposeAtAnyServer(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		for i, s := range c.running() {
 			command := fmt.Sprint("c", i)
@@ -392,7 +392,7 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-func TestJoinMany(t *testing.T) {
+func TestManyServersJoinAtOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Voters = 9 }
 		c.form(9)
@@ -486,7 +486,7 @@ func TestProposeCancelled(t *testing.T) {
 }
 
 // A call still gets a reply if it arrives in the event loop's final iteration.
-func TestCallInTheLastRound(t *testing.T) {
+func TestCallInTheLastLoopIterationGetsAReply(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		s := c.start(1)
 		c.until("it leads", 5*time.Second, func() bool { return s.Status().Role == raft.Leader })

@@ -63,7 +63,7 @@ func TestLeadershipMovesNearTheMajority(t *testing.T) {
 }
 
 // A transfer at least halves the leader's latency to a majority, so leadership never moves back.
-func TestNearerIsNeverMutual(t *testing.T) {
+func TestLeadershipNeverMovesBackAndForth(t *testing.T) {
 	for toLeader := time.Duration(0); toLeader < time.Second; toLeader += 10 * time.Millisecond {
 		for own := 10 * time.Millisecond; own < time.Second; own += 10 * time.Millisecond {
 			if leaders := toLeader - own; isNearer(toLeader, own) && (leaders <= 2*own || isNearer(toLeader, leaders)) {

@@ -29,7 +29,7 @@ func (c *cluster) seen(s *server, command string) bool {
 	return slices.Contains(s.machine.applied(), command)
 }
 
-func TestReadsEverywhere(t *testing.T) {
+func TestReadsAtEveryServer(t *testing.T) {
 	for _, lease := range []bool{false, true} {
 		t.Run(fmt.Sprint("lease=", lease), func(t *testing.T) {
 			withCluster(t, func(t *testing.T, c *cluster) {

@@ -83,7 +83,7 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 }
 
 // A leader that removes itself is not among the new voters, but still counts the acknowledgment that was lost.
-func TestSurveyDoesNotOverlookALeavingLeader(t *testing.T) {
+func TestSurveyWaitsForALeaderThatRemovesItself(t *testing.T) {
 	withBootstrapCluster(t, 4, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3, 4)
 		f.settle()

@@ -301,7 +301,7 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 
 // The storage shows no sign of the rollback, and all servers have restarted. The only evidence is server 2's watermark,
 // which server 3 has saved.
-func TestStoredWatermarkShowsARollback(t *testing.T) {
+func TestStoredWatermarkRevealsARollback(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)
 		f.settle()
@@ -363,7 +363,7 @@ func TestSecondRecoveryInATermIsFinal(t *testing.T) {
 	})
 }
 
-func TestEmptyServerThatHadJoinedRecovers(t *testing.T) {
+func TestWipedServerThatHadJoinedRecovers(t *testing.T) {
 	withBootstrapCluster(t, 2, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2)
 		f.settle()

@@ -104,7 +104,7 @@ func TestRemovalOnlyIfTheQuorumShrinks(t *testing.T) {
 
 // Five servers are partitioned into three and two. Their connections stay open, so none counts as absent, however long
 // the partition lasts.
-func TestPartitionedServersStay(t *testing.T) {
+func TestPartitionedServersAreNotRemoved(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
 		c.form(5)
@@ -145,7 +145,7 @@ func TestNewServerReplacesAbsentServer(t *testing.T) {
 // A server is removed while it is suspended, and finds the notification in its inbox when it resumes. It must stop with
 // ErrRemovedAway, so that its tab rejoins as a new server. A server that is removed while running stops with ErrRemoved
 // instead.
-func TestSuspendedServerEndsWithErrRemovedAway(t *testing.T) {
+func TestSuspendedServerStopsWithErrRemovedAway(t *testing.T) {
 	for _, after := range []time.Duration{removeAfter, 3 * time.Second} {
 		t.Run(after.String(), func(t *testing.T) { stopUntilRemoved(t, after) })
 	}
@@ -180,7 +180,7 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 
 // A server restarts just as it is being removed for absence. It sees the removal in its log, and must still stop with
 // ErrRemovedAway. A later removal counts as deliberate.
-func TestRestartedServerEndsWithErrRemovedAway(t *testing.T) {
+func TestRestartedServerStopsWithErrRemovedAway(t *testing.T) {
 	for _, after := range []time.Duration{0, awayAfter + time.Second} {
 		ofThree(t, func(t *testing.T, c *cluster) {
 			leader := c.leader()

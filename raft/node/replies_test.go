@@ -69,7 +69,7 @@ func TestOverloadedMeansNotExecuted(t *testing.T) {
 
 // A leader that has reached its limit of uncommitted bytes names that limit in the error, for local and forwarded
 // commands alike.
-func TestUncommittedLimitIsNamed(t *testing.T) {
+func TestErrorNamesTheUncommittedLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.configure = func(cfg *Config) { cfg.Raft.MaxUncommittedBytes = 1000 }

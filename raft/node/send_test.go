@@ -79,7 +79,7 @@ func TestFollowersShareAFrame(t *testing.T) {
 }
 
 // Followers also share entries that need several frames.
-func TestFollowersShareFrames(t *testing.T) {
+func TestFollowersShareMultiFrameEntries(t *testing.T) {
 	var messages []raft.Message
 	for _, to := range []raft.ID{2, 3} {
 		for i := range uint64(3) {

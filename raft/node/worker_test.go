@@ -102,7 +102,7 @@ func (c *workerCluster) large() {
 	}
 }
 
-func TestStreamIsNotLimitedAndReachesNewServers(t *testing.T) {
+func TestStreamedSnapshotHasNoSizeLimitAndReachesNewServers(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true
 		c.configure = func(cfg *Config) { cfg.Raft.MaxSnapshotBytes = 1000 }

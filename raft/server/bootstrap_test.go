@@ -45,7 +45,7 @@ func TestRestoredServerStartsFromItsDirectory(t *testing.T) {
 }
 
 // Start fails instead of silently ignoring a backup that it cannot restore.
-func TestStartRefuses(t *testing.T) {
+func TestStartRefusesABackupThatItCannotRestore(t *testing.T) {
 	used := startMembers(t, 1)[0]
 	good := used.backup()
 	used.stop()
@@ -108,7 +108,7 @@ func TestInitialMembersMustAgree(t *testing.T) {
 	})
 }
 
-func TestRestoreBesideTheOldClusterStops(t *testing.T) {
+func TestRestoredServerStopsIfTheOldClusterIsRunning(t *testing.T) {
 	tier.Long(t)
 	all := startMembers(t, 3)
 	all[2].cfg.Restore = all[0].backup()

@@ -115,7 +115,7 @@ func TestLeaderChangesAreReportedAndLogged(t *testing.T) {
 	}
 }
 
-func TestSlowLeaderCallbackGetsTheLatest(t *testing.T) {
+func TestSlowLeaderCallbackGetsTheLatestChange(t *testing.T) {
 	q, done := make(leaderChanges, maxLeaderChanges), make(chan struct{})
 	for term := range uint64(1000) {
 		q.put(Leadership{Term: term})

@@ -163,7 +163,7 @@ func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
 }
 
 // The results are larger than a frame, too.
-func TestStreamedStateIsRestartedJoinedAndRestored(t *testing.T) {
+func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 4)
 	initialMembers, joiner := all[:3], all[3]

@@ -179,7 +179,7 @@ func TestMajorityRestoresAfterAServerWasReplaced(t *testing.T) {
 	all[1].want("green")
 }
 
-func TestProposalSurvivesARestartUntilTheClusterExists(t *testing.T) {
+func TestClusterIDProposalSurvivesARestartDuringBootstrap(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 2)
 	proposal := func() string {

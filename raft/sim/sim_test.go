@@ -98,7 +98,7 @@ func report(t *testing.T, set Settings, broken *Broken) {
 }
 
 // The replay of a recorded run has the same transcript, byte for byte.
-func TestReplayIsTheSame(t *testing.T) {
+func TestReplayIsDeterministic(t *testing.T) {
 	for seed := uint64(1); seed <= 20; seed++ {
 		set := Draw(seed, 2000)
 		_, events, err := Record(set)

@@ -133,7 +133,7 @@ func TestGolden(t *testing.T) {
 }
 
 // A Decoder carries no state from one frame to the next.
-func TestDecoderForgetsTheLastFrame(t *testing.T) {
+func TestDecoderKeepsNoStateBetweenFrames(t *testing.T) {
 	for _, last := range samples() {
 		for _, s := range samples() {
 			var d Decoder

@@ -166,7 +166,7 @@ func (w *world) admit(peers ...signaling.Peer) *fakeSocket {
 	return s
 }
 
-func TestConversation(t *testing.T) {
+func TestClientProtocol(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		if err := w.client.Send(bob, []byte("early")); !errors.Is(err, ErrNotConnected) || w.client.Connected() {
 			t.Fatalf("sent before the welcome: %v", err)
@@ -202,7 +202,7 @@ func TestConversation(t *testing.T) {
 
 // If an incarnation keeps sending forged payloads, the client stops trying to decrypt them. It still receives signals
 // from other incarnations.
-func TestForgersAreMuted(t *testing.T) {
+func TestClientStopsDecryptingForgedPayloads(t *testing.T) {
 	inWorld(t, 0.5, func(t *testing.T, w *world) {
 		s := w.admit(bobPeer)
 		mallory := bobPeer

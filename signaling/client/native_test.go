@@ -139,7 +139,7 @@ func TestServerRestart(t *testing.T) {
 }
 
 // A client that knows the token but not the key can join the room, but cannot send a valid signal.
-func TestTokenIsNotEnough(t *testing.T) {
+func TestTokenAloneCannotSignal(t *testing.T) {
 	addr, stop := serveAt(t, "127.0.0.1:0")
 	defer stop()
 	url := "ws://" + addr + signaling.Path

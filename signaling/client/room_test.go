@@ -261,7 +261,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-func TestRenew(t *testing.T) {
+func TestKeyRotation(t *testing.T) {
 	first := RandomRoom()
 	seen := map[[16]byte]bool{first.Key: true}
 	for before, i := first, 0; i < 300; i++ { // enough to overflow the key's counter

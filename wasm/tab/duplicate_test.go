@@ -124,7 +124,7 @@ func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
 }
 
 // A server that crashes and restarts at once is not mistaken for a copy of itself.
-func TestQuickRestartIsNoCopy(t *testing.T) {
+func TestQuickRestartIsNotMistakenForACopy(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		servers := w.cluster(3)
 		for range 10 {

@@ -177,7 +177,7 @@ func (p *testPage) openLeader(number int, atStart bool) *testPage {
 // All three tabs of a browser are closed, and one is reopened. It has all the data and can commit. The other tabs are
 // then reopened one by one and reclaim their servers. On tabraft's own page, a server whose tab is closed after that
 // stays down.
-func TestOneTabIsEnough(t *testing.T) {
+func TestOneTabRestoresTheQuorum(t *testing.T) {
 	withPages(t, func(t *testing.T, w *world, atStart bool) {
 		servers := w.tabs(3, "broadcast")
 		servers[0].must(put("yesterday", "1"))
@@ -296,7 +296,7 @@ func TestNoExtrasDuringInjectedFaults(t *testing.T) {
 
 // A browser restores two of five tabs at the same time. The older page runs the other servers,
 // each of them once.
-func TestTwoOfFiveRestored(t *testing.T) {
+func TestTwoRestoredTabsRunAllFiveServers(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""
 		house := w.closeAll(w.tabs(5, "broadcast")...)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestLockPassesOnWhenItsLeaseIsNotRenewed(t *testing.T) {
+func TestLockIsReleasedWhenItsLeaseIsNotRenewed(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
 		held := all[0].lock("job")
 		held.Lease()

@@ -57,7 +57,7 @@ func (w *world) gone(key string, on *testServer, within time.Duration) {
 
 // The lock passes to the next server when its holder unlocks it, is closed, crashes or is suspended. Fencing tokens
 // increase.
-func TestLockPassesOn(t *testing.T) {
+func TestLockPassesToTheNextWaiter(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
 		locks := make([]*Lock, len(all))

@@ -88,7 +88,7 @@ func checkMembers(t *testing.T, state view.State, leads bool) {
 }
 
 // Two more servers join while the first three execute commands.
-func TestFourthAndFifthServer(t *testing.T) {
+func TestServersJoinUnderLoad(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		servers = append(servers, w.join(), w.join())
 		for i := range 50 {
@@ -190,7 +190,7 @@ func TestRemoveTheLastServer(t *testing.T) {
 
 // A server is removed while it is writing. No page may report its messages as rejected, and its own page must not blame
 // the removal on absence.
-func TestRemovedWhileItWrites(t *testing.T) {
+func TestServerRemovedWhileWriting(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(4, "broadcast")
 		leader := w.awaitLeader(servers...)

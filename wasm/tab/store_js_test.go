@@ -44,7 +44,7 @@ func home(t *testing.T, d *disk.Disk, room client.Room) *browserStore {
 
 // Each open tab is a different server. A new tab claims the server of a closed tab, and a reloaded tab keeps its
 // server. Only the first server bootstraps a cluster.
-func TestTabsTakeIdentities(t *testing.T) {
+func TestEachTabClaimsItsOwnServer(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	first := open()
 	if _, err := first.PutRoom(disk.Room{ID: room.ID(), Made: true}); err != nil {

@@ -126,7 +126,7 @@ func TestServerInADirectory(t *testing.T) {
 
 // The answer to a challenge depends on the storage of the server. It is the same after a restart,
 // and different for another server.
-func TestProve(t *testing.T) {
+func TestProofDependsOnTheServersStorage(t *testing.T) {
 	dir, room := t.TempDir(), client.RandomRoom()
 	var answers []string
 	for _, path := range []string{dir, dir, t.TempDir()} {

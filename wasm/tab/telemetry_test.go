@@ -195,7 +195,7 @@ func TestTelemetryWithoutAChange(t *testing.T) {
 }
 
 // A tab that was suspended sends one digest when it wakes, not one for each that it missed.
-func TestTelemetryAfterASleep(t *testing.T) {
+func TestTelemetryAfterASuspension(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
 		tl.reset()
@@ -301,7 +301,7 @@ func memberOf(s, o *testServer) view.Member {
 
 // Link faults also block digests. An isolated server and its peers see each other as stale, although all connections
 // stay open.
-func TestIsolatedIsStale(t *testing.T) {
+func TestIsolatedServerIsShownAsStale(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		s := without(servers, w.awaitLeader(servers...))[0]
 		rest := without(servers, s)
@@ -328,7 +328,7 @@ func TestIsolatedIsStale(t *testing.T) {
 }
 
 // Digests are only for display, so forged ones cannot affect the cluster.
-func TestTelemetryChangesNothing(t *testing.T) {
+func TestForgedDigestsChangeNothing(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)
 		s := without(servers, leader)[0]

@@ -84,7 +84,7 @@ func pressInClass(t *testing.T, teacher *tab, text string) {
 }
 
 // During a quiz, the projector shows the time and the count. A second quiz keeps the results of the first.
-func TestClassHasTwoTests(t *testing.T) {
+func TestClassRunsTwoQuizzes(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	s := startServer(t)
@@ -223,7 +223,7 @@ func TestClass(t *testing.T) {
 
 // The students' browsers preload the lab during the lessons. Then the teacher moves the class into one room, in which
 // each page is a server.
-func TestClassAsOneRaft(t *testing.T) {
+func TestClassFormsOneCluster(t *testing.T) {
 	tier.Nightly(t)
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})

@@ -119,7 +119,7 @@ func main() { println(new(kv.Map).Len()) }
 	}
 }
 
-func TestLinesForGoPrograms(t *testing.T) {
+func TestInstallCommandsForGoPrograms(t *testing.T) {
 	tier.Browser(t)
 	host(t)
 	useOwnGo(t)

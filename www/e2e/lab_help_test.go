@@ -26,7 +26,7 @@ const everySystemCall = "testdata/system.go.txt"
 
 // The lab page adds a missing import, returns errors for unavailable OS features, names the line of an infinite loop,
 // and displays a passing run.
-func TestLabPageHelps(t *testing.T) {
+func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
@@ -138,7 +138,7 @@ func continueWithDatabase(t *testing.T, tb *tab) {
 }
 
 // everySystemCall must call every function of the packages that expose the operating system.
-func TestEverySystemCallIsTried(t *testing.T) {
+func TestEverySystemCallIsCovered(t *testing.T) {
 	tier.Browser(t)
 	text, err := os.ReadFile(everySystemCall)
 	must.Succeed(t, err)

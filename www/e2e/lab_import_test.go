@@ -12,7 +12,7 @@ import (
 
 // The lab copes with common habits: pressing Ctrl-S, pasting code from documents, and dropping the course's raft.go
 // onto a lab with nine gaps.
-func TestHabitsInTheLab(t *testing.T) {
+func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))

@@ -292,7 +292,7 @@ const delaySignaling = `if (name !== "reload") {
 }`
 
 // Two browsers take the same seat at the same time. The second one gets another seat.
-func TestLabSeatTakenTwice(t *testing.T) {
+func TestTwoBrowsersClaimTheSameLabSeat(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	url := startServer(t).url

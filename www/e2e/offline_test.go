@@ -95,7 +95,7 @@ func wantVersion(t *testing.T, tb *tab, updated bool) {
 
 // The front page reloads even if the server is down or unresponsive, and never mixes versions before, during or after
 // an update.
-func TestFirstPageOffline(t *testing.T) {
+func TestFrontPageOffline(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	host := startStaticHost(t)

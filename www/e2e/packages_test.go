@@ -12,15 +12,15 @@ func TestBrowserPackages(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	t.Run("wasm/tab", func(t *testing.T) { runGoTest(t, "page", "./wasm/tab", 0) })
-	t.Run("wasm/internal/mesh, connections at work", func(t *testing.T) {
-		runGoTest(t, "page", "./wasm/internal/mesh", 0, "-test.run=Connection(Carries|ClosedAtWork)")
+	t.Run("wasm/internal/mesh, real connections", func(t *testing.T) {
+		runGoTest(t, "page", "./wasm/internal/mesh", 0, "-test.run=^Test(ConnectionCarries|ClosingAConnection)")
 	})
 	// A page keeps servers in IndexedDB, a Worker in files.
 	for _, where := range []string{"page", "worker"} {
 		t.Run("wasm/internal/disk in a "+where, func(t *testing.T) {
 			const quota = 8 << 20
 			runGoTest(t, where, "./wasm/internal/disk", quota, fmt.Sprintf("-quota=%d", quota))
-			runGoTest(t, where, "./wasm/internal/disk", 0, "-test.run=^TestCleared$", "-clear")
+			runGoTest(t, where, "./wasm/internal/disk", 0, "-test.run=^TestServerIsNotifiedWhenSiteDataIsCleared$", "-clear")
 		})
 	}
 }

@@ -41,7 +41,7 @@ func TestRepeatedFailureIsLoggedOncePerMinute(t *testing.T) {
 	})
 }
 
-func TestFailuresDifferByHostAndCauseOnly(t *testing.T) {
+func TestFailuresAreGroupedByHostAndCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var f failures
 		for attempt := range 3 {

@@ -40,7 +40,7 @@ func (f *failedSyncFile) Sync() error {
 }
 
 // A failed save must not appear durable after a restart.
-func TestFailedSyncIsNotRead(t *testing.T) {
+func TestDataOfAFailedSyncIsNotLoaded(t *testing.T) {
 	m := newMemory(nil)
 	a := &failedSyncFile{memoryFile: &m.a, from: 1 << 30}
 	files := NewFiles(a, &m.b, discardLogger)

@@ -94,7 +94,7 @@ func (f killedFile) WriteAt(b []byte, offset int64) (int, error) {
 	return 0, nil
 }
 
-func TestKillDuringAWriteIsNoDamage(t *testing.T) {
+func TestKillDuringAWriteIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	ends := fillDir(t, path)
 	dir := openDir(t, path)
@@ -113,7 +113,7 @@ func TestKillDuringAWriteIsNoDamage(t *testing.T) {
 	}
 }
 
-func TestNewOwnerOrModeIsNoDamage(t *testing.T) {
+func TestNewOwnerOrModeIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	fillDir(t, path)
 	files, err := filepath.Glob(filepath.Join(path, "*"))
@@ -127,7 +127,7 @@ func TestNewOwnerOrModeIsNoDamage(t *testing.T) {
 	}
 }
 
-func TestFingerprintOfAnOlderVersionIsNoDamage(t *testing.T) {
+func TestFingerprintOfAnOlderVersionIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	fillDir(t, path)
 	dir := openDir(t, path)
@@ -211,7 +211,7 @@ func TestDirNoticesACopyOfTheLogAlone(t *testing.T) {
 }
 
 // A power failure can lose the unsynced writes to the file "length", and older versions have no such file.
-func TestStaleLengthIsNoDamage(t *testing.T) {
+func TestStaleLengthIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	recoveryOf(t, path)
 	stale, err := os.ReadFile(filepath.Join(path, lengthName))

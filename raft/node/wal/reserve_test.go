@@ -20,7 +20,7 @@ func (c warningLog) Warn(message string, pairs ...any) { c.t.Error(message, pair
 
 // The process dies after records of various sizes, so that the log ends at each byte of the padding pattern, at the end
 // of the padding, and beyond it.
-func TestPaddingIsNoDamage(t *testing.T) {
+func TestPaddingIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	file := filepath.Join(path, logNames[0])
 	var records [][]byte

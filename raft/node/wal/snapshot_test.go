@@ -140,7 +140,7 @@ func TestDamagedSnapshotIsNotTruncated(t *testing.T) {
 
 // Power can fail at any step: during a save, while a snapshot replaces the log, and again while the
 // log is opened.
-func TestPowerLost(t *testing.T) {
+func TestPowerLossAtEveryStep(t *testing.T) {
 	saves := []raft.Save{nthSave(1), nthSave(2), nthSnapshot(3, 2), nthSnapshot(4, 4), nthSave(5)}
 	var states []raft.Stored // indexed by the number of saves
 	var all raft.Stored

@@ -286,7 +286,7 @@ func TestFailedOpenUnlocks(t *testing.T) {
 }
 
 // The Meta of a log survives crashes and snapshots.
-func TestMeta(t *testing.T) {
+func TestMetaSurvivesCrashesAndSnapshots(t *testing.T) {
 	disk := newMemory(nil)
 	l := open(t, disk.store())
 	if m := l.Meta(); m != (Meta{}) {

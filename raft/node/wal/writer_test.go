@@ -164,7 +164,7 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-func TestTooMuchPending(t *testing.T) {
+func TestSavesFailBeyondMaxPending(t *testing.T) {
 	_, l, f := openSlow(t)
 	load(t, l)
 	var r reports
@@ -184,9 +184,9 @@ func TestTooMuchPending(t *testing.T) {
 
 const killedDir = "TABRAFT_WAL_TEST_DIR"
 
-// TestKilled kills a process that saves continuously, with a snapshot in every twentieth save. It checks that every
-// completed save is in the log.
-func TestKilled(t *testing.T) {
+// TestCompletedSavesSurviveAKill kills a process that saves continuously, with a snapshot in every twentieth save. It
+// checks that every completed save is in the log.
+func TestCompletedSavesSurviveAKill(t *testing.T) {
 	if dir := os.Getenv(killedDir); dir != "" {
 		l := open(t, openDir(t, dir))
 		slots := make(chan struct{}, 16)
@@ -207,7 +207,7 @@ func TestKilled(t *testing.T) {
 	dir := t.TempDir()
 	acknowledged := uint64(0)
 	for range 3 {
-		child := exec.Command(os.Args[0], "-test.run=^TestKilled$")
+		child := exec.Command(os.Args[0], "-test.run=^TestCompletedSavesSurviveAKill$")
 		child.Env = append(os.Environ(), killedDir+"="+dir)
 		out, err := child.StdoutPipe()
 		if err != nil {

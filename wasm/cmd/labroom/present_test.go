@@ -16,7 +16,7 @@ import (
 )
 
 // Before it joins a room, a tab learns from signaling who is present. Without signaling it learns nothing.
-func TestPresent(t *testing.T) {
+func TestListPeersBeforeJoining(t *testing.T) {
 	server, err := signaling.New(signaling.Config{})
 	must.Succeed(t, err)
 	web := httptest.NewServer(server)

@@ -213,7 +213,7 @@ func TestBadMessages(t *testing.T) {
 	})
 }
 
-func TestDisagreement(t *testing.T) {
+func TestSafetyViolationsAreReported(t *testing.T) {
 	a := room.Digest{Term: 3, Leader: true, Index: 2, Hash: 5, Recent: []room.Applied{{Index: 1, Text: "x"}, {Index: 2, Text: "y"}}}
 	for _, c := range []struct {
 		want   string

@@ -9,7 +9,7 @@ import (
 )
 
 // A restarted server finds its last saved state, but not that of another program.
-func TestSaved(t *testing.T) {
+func TestSavedStateSurvivesARestart(t *testing.T) {
 	path := t.TempDir()
 	open := func() (*saved, *wal.Dir) {
 		t.Helper()

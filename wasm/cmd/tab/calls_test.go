@@ -13,7 +13,7 @@ import (
 )
 
 // Each call has exactly one handler, and each name is in only one of queries, controls and commands.
-func TestRows(t *testing.T) {
+func TestEachCallHasOneHandler(t *testing.T) {
 	for name, c := range queries {
 		if _, twice := controls[name]; twice || c.blocks {
 			t.Errorf("%s: a query must not block, or be a control as well", name)

@@ -124,7 +124,7 @@ func TestElectionIsReportedInOneUpdate(t *testing.T) {
 }
 
 // Splitting the store into messages never splits an entry or loses one.
-func TestParts(t *testing.T) {
+func TestStoreIsSplitIntoMessagesBetweenEntries(t *testing.T) {
 	var all []kv.Entry
 	for i := range 50 {
 		all = append(all, kv.Entry{Key: fmt.Sprint(i), Value: strings.Repeat("x", i*1000)})

@@ -108,7 +108,7 @@ func TestRoundNeverHasPartOfACommand(t *testing.T) {
 	m.expect(all("z"), func() {})
 }
 
-func TestWatchDoesNotGoBackWhileTheLogIsAppliedAgain(t *testing.T) {
+func TestWatchShowsNoOldValuesDuringLogReplay(t *testing.T) {
 	m := newWatchedMap(t)
 	m.write("1", "a")
 	m.write("2", "a")

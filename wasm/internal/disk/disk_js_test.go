@@ -169,7 +169,7 @@ func TestServerSurvivesItsTab(t *testing.T) {
 
 // Two tabs never write as the same server. With files, the second tab cannot open them. With IndexedDB, the first tab
 // is notified, and its next save fails.
-func TestOneTabHasAServer(t *testing.T) {
+func TestOnlyOneTabWritesAsAServer(t *testing.T) {
 	where := name(t)
 	first, second := opened(t, where), opened(t, where)
 	l := log(t, take(t, first, id))
@@ -464,7 +464,7 @@ func TestNewerVersion(t *testing.T) {
 }
 
 // Another tab may ignore the request to close for a newer version. Then open returns ErrBusy.
-func TestBlocked(t *testing.T) {
+func TestBlockedUpgradeReturnsErrBusy(t *testing.T) {
 	where := name(t)
 	request := js.Global().Get("indexedDB").Call("open", where, schemaVersion)
 	awaitEvent(t, request, "onsuccess")
@@ -480,7 +480,7 @@ func TestBlocked(t *testing.T) {
 }
 
 // A tab is suspended in the middle of a transaction. Other tabs get ErrBusy, and succeed once it resumes.
-func TestBusy(t *testing.T) {
+func TestSuspendedTransactionCausesErrBusy(t *testing.T) {
 	where := name(t)
 	d, stopped := opened(t, where), opened(t, where)
 	woken, begun, over := false, make(chan struct{}, 1), make(chan error, 1)
@@ -525,7 +525,7 @@ func TestDamagedRecords(t *testing.T) {
 
 // The server is notified when the site's data is deleted. Otherwise it would keep writing to deleted files without an
 // error.
-func TestCleared(t *testing.T) {
+func TestServerIsNotifiedWhenSiteDataIsCleared(t *testing.T) {
 	if !*clearFlag {
 		t.Skip("it needs -clear")
 	}
@@ -543,7 +543,7 @@ func TestCleared(t *testing.T) {
 }
 
 // A full disk leads to an error. Everything that was saved before is still there.
-func TestFull(t *testing.T) {
+func TestFullDiskLosesNoSavedData(t *testing.T) {
 	if *quotaFlag == 0 {
 		t.Skip("it needs -quota")
 	}

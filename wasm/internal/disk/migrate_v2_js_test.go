@@ -61,7 +61,7 @@ func room2JSON(r client.Room, cluster string, made bool) string {
 }
 
 // After migration from version 2, a browser still has its rooms, and its servers have all their saved state.
-func TestVersion2(t *testing.T) {
+func TestMigrationFromVersion2(t *testing.T) {
 	where, made, joined := name(t), client.RandomRoom(), client.RandomRoom()
 	snapshot := &raft.Save{HardState: raft.HardState{Term: 7, Commit: 9}, Snapshot: &raft.Snapshot{Index: 9, Term: 7,
 		Configuration: raft.Configuration{Voters: []raft.ID{id}}, ConfigurationIndex: 1, Data: []byte("all")}}
@@ -112,7 +112,7 @@ func TestVersion2(t *testing.T) {
 }
 
 // A browser that was only ever a guest opens its last room by default, and does not bootstrap a cluster in it.
-func TestVersion2OfAGuest(t *testing.T) {
+func TestMigrationOfAGuestFromVersion2(t *testing.T) {
 	where, first, last := name(t), client.RandomRoom(), client.RandomRoom()
 	makeVersion2(t, where, []string{room2JSON(last, "c0ffee0123456789", false), room2JSON(first, "0000000000000000", false)}, nil)
 	d := opened(t, where)

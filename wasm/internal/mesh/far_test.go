@@ -42,7 +42,7 @@ func TestBulkTransferToADistantServer(t *testing.T) {
 }
 
 // A leader sends eight snapshot chunks to a distant server before it waits for a reply. The mesh accepts them all.
-func TestFarServerIsSentManyFramesAtOnce(t *testing.T) {
+func TestDistantServerIsSentManyFramesAtOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, _ := w.farTrio(200 * time.Millisecond)
 		for i := range 8 {

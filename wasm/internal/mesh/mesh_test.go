@@ -203,7 +203,7 @@ func TestMoveToAnotherRoom(t *testing.T) {
 	}
 }
 
-func TestCloseIsSeenAtOnce(t *testing.T) {
+func TestCloseIsDetectedImmediately(t *testing.T) {
 	for name, options := range map[string][]option{"by WebRTC": {alone}, "by broadcast": {withoutSignaling}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -225,7 +225,7 @@ func TestCloseIsSeenAtOnce(t *testing.T) {
 }
 
 // A killed tab cannot close its links. The others detect that through signaling or a timeout.
-func TestKilledIsDown(t *testing.T) {
+func TestKilledTabIsReportedDown(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		b.kill()
@@ -463,7 +463,7 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 
 // An offer can arrive after signaling has reported that its sender left. It closes the old connection, which removes
 // the peer. No new connection may be created then, because nothing would ever close it.
-func TestOfferOfAServerThatLeft(t *testing.T) {
+func TestLateOfferFromAServerThatLeft(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)
 		time.Sleep(time.Second)
@@ -580,7 +580,7 @@ func TestRetriesDoNotKeepAKilledTabUp(t *testing.T) {
 }
 
 // Garbage on a browser's channels, and messages from nonexistent incarnations, have no effect.
-func TestNoise(t *testing.T) {
+func TestGarbageOnBroadcastChannelsIsIgnored(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio()
 		a.takeEvents()
