@@ -311,3 +311,11 @@ func TestSimultaneousDial(t *testing.T) {
 		commit(t, nodes[1], "y")
 	})
 }
+
+func TestSendTracesIsAnAliasOfSendStorageReports(t *testing.T) {
+	l := newLink(2, 1, nil)
+	(&Transport{links: map[raft.ID]*link{2: l}}).SendTraces()
+	if len(l.pingNow) != 1 {
+		t.Error("no early ping was requested")
+	}
+}
