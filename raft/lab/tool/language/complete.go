@@ -38,6 +38,9 @@ const placeholder = "tabraftCursor"
 var keywords = strings.Fields(`break case chan const continue default defer else fallthrough for func go goto if
 	interface map range return select struct switch type var`)
 
+// typeKeywords are the keywords with which a type can begin.
+var typeKeywords = strings.Fields("chan func interface map struct")
+
 // Complete returns all names that can replace the word at an offset of a file. The editor filters them.
 func (w *Workspace) Complete(name string, offset int) []Completion {
 	f := w.focusOnWord(name, offset)
@@ -45,7 +48,31 @@ func (w *Workspace) Complete(name string, offset int) []Completion {
 		return nil
 	}
 	defer f.close()
-	return f.completions()
+	all := f.completions()
+	if f.wantsType() {
+		all = slices.DeleteFunc(all, func(c Completion) bool {
+			return c.Kind != "type" && c.Kind != "namespace" && !slices.Contains(typeKeywords, c.Name)
+		})
+	}
+	return all
+}
+
+// wantsType reports whether only a type can stand at the cursor.
+func (f *focus) wantsType() bool {
+	for i := 1; i < len(f.path); i++ {
+		switch child := f.path[i-1]; parent := f.path[i].(type) {
+		case *ast.SelectorExpr, *ast.StarExpr:
+			continue
+		case *ast.Field, *ast.MapType, *ast.ChanType, *ast.TypeSpec:
+			return true
+		case *ast.ArrayType:
+			return parent.Elt == child
+		case *ast.ValueSpec:
+			return parent.Type == child
+		}
+		break
+	}
+	return false
 }
 
 // focusOnWord checks the declaration at an offset up to the word there, which it replaces by the placeholder.

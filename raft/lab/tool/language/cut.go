@@ -24,6 +24,8 @@ func openLevels(text string) []level {
 		case token.LPAREN, token.LBRACK, token.LBRACE:
 			if l.token == token.LBRACE && (hasHeader || top.keyword == token.RANGE) {
 				top.keyword = token.ILLEGAL
+			} else if l.token == token.LBRACE && top.keyword == token.FUNC {
+				top.keyword = token.GO // only the call is missing now
 			}
 			levels = append(levels, level{bracket: l})
 		case token.RPAREN, token.RBRACK, token.RBRACE:
@@ -32,6 +34,10 @@ func openLevels(text string) []level {
 			top.commas++
 		case token.IF, token.FOR, token.RANGE, token.SWITCH, token.CASE, token.GO, token.DEFER:
 			top.keyword, top.semicolons = l.token, 0
+		case token.FUNC:
+			if top.keyword == token.GO || top.keyword == token.DEFER {
+				top.keyword = token.FUNC
+			}
 		case token.COLON:
 			if top.keyword == token.CASE {
 				top.keyword = token.ILLEGAL
@@ -66,6 +72,8 @@ func closed(text string) string {
 			ends.WriteString(" {}")
 		case token.CASE:
 			ends.WriteString(":")
+		case token.FUNC:
+			ends.WriteString(" {}()")
 		case token.GO, token.DEFER:
 			ends.WriteString("()")
 		}

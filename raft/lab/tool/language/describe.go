@@ -26,7 +26,6 @@ func (w *Workspace) Describe(name string, offset int) *Description {
 	if start == end {
 		return nil
 	}
-	whole := func(before, after string) string { return before + after }
 	upToName := func(before, after string) string { return closed(before + after[:end-start]) }
 	if d := w.describe(name, start, whole); d != nil {
 		return d
@@ -40,8 +39,14 @@ func (w *Workspace) describe(name string, offset int, edit func(before, after st
 		return nil
 	}
 	defer f.close()
-	// The name of an embedded field also refers to its type, which is more useful to describe.
-	object := cmp.Or(f.info.Uses[f.name()], f.info.Defs[f.name()])
+	if f.name() == nil {
+		return nil
+	}
+	var named ast.Expr = f.name()
+	if selector, ok := f.path[1].(*ast.SelectorExpr); ok && selector.Sel == named {
+		named = selector
+	}
+	object := f.objectOf(named)
 	if object == nil {
 		return nil
 	}
@@ -62,6 +67,21 @@ func (w *Workspace) describe(name string, offset int, edit func(before, after st
 		}
 	}
 	return d
+}
+
+// objectOf returns the object that a name or a selector denotes, or nil. Its package need not be imported yet.
+func (f *focus) objectOf(e ast.Expr) types.Object {
+	switch e := e.(type) {
+	case *ast.Ident:
+		// The name of an embedded field also refers to its type, which is more useful to describe.
+		return cmp.Or(f.info.Uses[e], f.info.Defs[e])
+	case *ast.SelectorExpr:
+		if pkg, _ := f.packageNamed(e.X); pkg != nil {
+			return pkg.Scope().Lookup(e.Sel.Name)
+		}
+		return f.objectOf(e.Sel)
+	}
+	return nil
 }
 
 // treeOf returns the tree that declares an object, or nil if the object is predeclared.
@@ -171,14 +191,9 @@ func (w *Workspace) signature(name string, offset, argument int) *Signature {
 	if !ok {
 		return nil
 	}
-	called := call.Fun
-	s, t := &Signature{Name: "func", Parameters: []string{}, Active: argument}, f.typeOf(called)
-	if selector, ok := called.(*ast.SelectorExpr); ok {
-		called = selector.Sel
-	}
-	if name, ok := called.(*ast.Ident); ok && f.info.Uses[name] != nil {
-		object := f.documented(f.info.Uses[name])
-		s.Name, s.Doc, t = name.Name, f.doc(object), object.Type()
+	s, t := &Signature{Name: "func", Parameters: []string{}, Active: argument}, f.typeOf(call.Fun)
+	if object := f.documented(f.objectOf(call.Fun)); object != nil {
+		s.Name, s.Doc, t = object.Name(), f.doc(object), object.Type()
 	}
 	if t == nil {
 		return nil

@@ -1,5 +1,5 @@
 // Package language answers an editor's questions about a student's Go files: completions, descriptions of names,
-// signatures of calls, and corrections of misspelled names. It runs in the lab's page (wasm/cmd/labfiles).
+// signatures of calls, corrections of misspelled names, and formatting. It runs in the lab's page (wasm/cmd/labfiles).
 //
 // Code that is being typed rarely parses, and an answer must arrive between two keystrokes. So every top-level
 // declaration is parsed as a file of its own, behind a copy of the imports (split.go). A syntax error then damages only
@@ -226,6 +226,9 @@ func (w *Workspace) focusOn(name string, offset int, edit func(before, after str
 	pkg := w.check(packageOf(name), append(w.withoutBodies(packageOf(name), d), t.File), info)
 	return &focus{w, t, pkg, info, pos, pathTo(t.File, pos)}
 }
+
+// whole is the edit that leaves a declaration as it is.
+func whole(before, after string) string { return before + after }
 
 func (f *focus) close() { f.forget(f.tree) }
 

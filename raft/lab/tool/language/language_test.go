@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os/exec"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -127,6 +128,13 @@ func TestCompletionInUnfinishedCode(t *testing.T) {
 		"type T struct {\n\t\tne‸":                     "",
 		"type T struct {\n\t\tn ‸":                     "int Raft",
 		"missing.‸":                                    "",
+		"type T struct {\n\t\tat time.‸":               "Time -Tick -Second",
+		"var m map[int][]*‸":                           "Raft int time -rf -len -nobody",
+		"var c chan ‸":                                 "struct ApplyMsg -return -true",
+		"go func(at time.‸":                            "Time -Now",
+		"var n = ‸":                                    "rf len",
+		"var a [‸":                                     "nobody",
+		"_ = *‸":                                       "rf",
 	} {
 		checkNames(t, code, ask[[]Completion](t, w, "complete", "edited.go", method+code+another), want)
 	}
@@ -190,6 +198,7 @@ func TestDescribe(t *testing.T) {
 		"time.‸Sleep(1)":                   "func time.Sleep(d time.Duration) | Sleep pauses",
 		"_ = ‸len(rf.log)":                 "func len(v Type) int | The len built-in",
 		"‸time.Sleep(1)":                   "package time",
+		"rand.‸Intn(1)":                    "func rand.Intn(n int) int | Intn returns",
 		"‸missing()":                       "nothing",
 		"// ‸rf":                           "nothing",
 	} {
@@ -215,6 +224,7 @@ func TestSignature(t *testing.T) {
 		"rf.later(len(‸":                "len(v Type) int at 0",
 		"rf.peers[0].Call(\"\", ‸":      "Call(svcMeth string, args any, reply any) bool at 1",
 		"x := 1; time.Sleep(‸":          "Sleep(d time.Duration)  at 0",
+		"log.Printf(\"\", ‸":            "Printf(format string, v ...any)  at 1",
 		"rf.later(1)‸":                  "nothing",
 		"time.AfterFunc(1, func() {‸":   "nothing",
 	} {
@@ -255,8 +265,38 @@ func TestFormat(t *testing.T) {
 		"package raft\nfunc f( ){\nx:=1}": {Text: "package raft\n\nfunc f() {\n\tx := 1\n}\n"},
 		"package raft\nfunc f() {\nx:=}":  {Error: "line 3: expected operand, found '}'"},
 	} {
-		if got := ask[formatted](t, w, "format", "edited.go", text); got != want {
+		if got := ask[formatted](t, w, "format", "edited.go", text); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %+v, want %+v", text, got, want)
+		}
+	}
+}
+
+func TestFormatOrganizesImports(t *testing.T) {
+	w := textbook(t)
+	w.SetFile("other.go", "package raft\n\nvar sort struct{ Ints int }\n")
+	const clause = "package raft\n\n"
+	for _, c := range []struct{ imports, code, kept, missing string }{
+		{"", "var _, _, _ = time.Now, log.Printf, time.Hour", "", "log time"},
+		{"", "func f(log Entry) { _ = log.Printf }", "", ""},
+		{"", "var _, _, _ = sort.Ints, log.Missing, missing.X", "", ""},
+		{"import \"fmt\"\n\n", "var _ = 1", "", ""},
+		{"import (\n\t\"fmt\"\n\tl \"log\"\n)\n\n", "var _ = log.Printf", "", "log"},
+		{"import (\"fmt\"; \"time\")\n", "var _ time.Time", "import (\n\t\"time\"\n)\n\n", ""},
+		{"import _ \"fmt\"\n\n", "var _ = 1", "import _ \"fmt\"\n\n", ""},
+		{"import \"unknown/v2\"\n\n", "var _ = 1", "import \"unknown/v2\"\n\n", ""},
+	} {
+		got := ask[formatted](t, w, "format", "edited.go", clause+c.imports+c.code)
+		if got.Text != clause+c.kept+c.code+"\n" || strings.Join(got.Missing, " ") != c.missing {
+			t.Errorf("%q: got %+v", c.imports+c.code, got)
+		}
+	}
+}
+
+func TestFormatLeavesTheTextbookAlone(t *testing.T) {
+	w := textbook(t)
+	for name, f := range w.files {
+		if got := w.format(name); got.Text != f.text || got.Missing != nil {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }

@@ -1,10 +1,6 @@
 package language
 
 import (
-	"errors"
-	"fmt"
-	"go/format"
-	"go/scanner"
 	"strings"
 	"unicode/utf16"
 )
@@ -37,12 +33,6 @@ type position struct {
 	Column int    `json:"column"`
 }
 
-// formatted is the answer to a request of kind format: the new text, or the first syntax error.
-type formatted struct {
-	Text  string `json:"text"`
-	Error string `json:"error,omitempty"`
-}
-
 // Answer applies the changes of a request, and returns its answer, to be encoded as JSON.
 func (w *Workspace) Answer(r Request) any {
 	for name, text := range r.Changed {
@@ -64,7 +54,7 @@ func (w *Workspace) Answer(r Request) any {
 	case "correct":
 		return w.Correct(r.File, offset)
 	case "format":
-		return gofmt(f.text)
+		return w.format(r.File)
 	case "describe":
 		if d := w.Describe(r.File, offset); d != nil {
 			return described{d.Declaration, d.Doc, w.position(d.File, d.Offset)}
@@ -91,15 +81,4 @@ func (w *Workspace) position(name string, offset int) *position {
 	}
 	before := []rune(f.text[lineStart(f.text, offset):offset])
 	return &position{name, 1 + strings.Count(f.text[:offset], "\n"), 1 + len(utf16.Encode(before))}
-}
-
-func gofmt(text string) formatted {
-	result, err := format.Source([]byte(text))
-	if list, ok := errors.AsType[scanner.ErrorList](err); ok {
-		err = fmt.Errorf("line %d: %s", list[0].Pos.Line, list[0].Msg)
-	}
-	if err != nil {
-		return formatted{Error: err.Error()}
-	}
-	return formatted{Text: string(result)}
 }
