@@ -105,11 +105,16 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.press(" = 1; time.Slee")
 	tb.waitInEditor(".cm-completionInfo", "Sleep pauses")
 	tb.accept("Sleep", "Tab", 9)
-	tb.press("(")
-	tb.waitInEditor(".about b", "d time.Duration")
+	tb.waitInEditor(".about b", "d time.Duration") // the call has its parentheses
 	tb.press("1); return")
 	tb.accept("return", "Enter", 13) // the word is complete, so Enter starts a new line
 	tb.waitEdited("import \"time\"\n\n" + method + "rf.votedFor = 1; time.Sleep(1); return\n\t\n")
+
+	// Brackets close themselves, but a student may also type the closing ones.
+	tb.edit(method + "‸\n}")
+	tb.press("go func() {\rprintln(\"(\")\r}()\rrf.mu.Lo")
+	tb.accept("Lock", "Tab", 9)
+	tb.waitEdited(method + "go func() {\n\t\tprintln(\"(\")\n\t}()\n\trf.mu.Lock()\n}\n")
 
 	// Hover, and go to definition by mouse and by keyboard.
 	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
@@ -126,6 +131,8 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
 	tb.shortcut(0, "F12", "F12", 123)
 	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) lastIndex()")
+	tb.shortcut(alt, "ArrowLeft", "ArrowLeft", 37)
+	tb.waitInEditor(".cm-activeLine", "rf.votedFor = rf.lastIndex()")
 
 	// gofmt keeps the cursor position, and is a single undo step.
 	tb.edit("func f( ){\nx:=1\n_=x+1‸0\n      }")
@@ -142,10 +149,19 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.labPress(".compiler", "Format")
 	waitText(t, tb, ".notice-line", "edited.go cannot be formatted because of a syntax error in line 5", loadTimeout)
 
-	tb.edit(method + "rf.votedfor = 1‸\n}")
-	waitText(t, tb, ".problems", "Did you mean rf.votedFor?", labRunTimeout)
+	tb.edit("import \"fmt\"\n\nvar _ = time.Now‸")
+	tb.shortcut(ctrl, "s", "KeyS", 83)
+	tb.waitEdited(editedHeader + "import \"time\"\n\nvar _ = time.Now\n")
+
+	tb.edit(method + "rf.votedfor = 1\n\trf.curentTerm = 1‸\n}")
+	waitText(t, tb, ".problems", "Did you mean rf.currentTerm?", labRunTimeout)
+	tb.shortcut(ctrl, ".", "Period", 190)
 	tb.labPress(".problems", "Correct it")
-	tb.waitEdited("rf.votedFor = 1")
+	tb.waitEdited("rf.votedFor = 1\n\trf.currentTerm = 1")
+
+	tb.shortcut(0, "F1", "F1", 112)
+	waitText(t, tb, ".editor-keys", "Go to the definition", loadTimeout)
+	tb.labPress(".editor-keys", "✕")
 
 	tb.shortcut(ctrl|shift, "F", "KeyF", 70)
 	tb.press("func (rf *raft) upto")

@@ -213,12 +213,6 @@ test("types are checked after a pause in typing", async () => {
   assert.deepEqual([model.builds.problems.length, model.builds.status, compiled.length], [1, "1 compile error", 0]);
 });
 
-test("a missing import is added to its file", () => {
-  const { model } = setUp();
-  model.builds.addImport({ file: "leader.go", line: 3, column: 1, message: "", plain: "", lacks: "fmt" });
-  assert.match(model.files.read("leader.go")!, /^package raft\n\nimport "fmt"\n/);
-});
-
 test("a gap is solved if it was edited, its test passes, and no failure implicates it", async () => {
   const { model } = setUp(({ test }, program) =>
     test === "Second2A" && program.includes("grant := maybe") ? failed("vote-refused") : { verdict: "passed" },

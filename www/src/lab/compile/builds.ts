@@ -4,7 +4,6 @@ import { Emitter } from "../../ui/emitter";
 import { count } from "../../ui/labels";
 import type { Result } from "./compiler";
 import type { Files } from "../editor/files";
-import { placeOfImport } from "../editor/imports";
 import { type Change, notRecorded, type Outcome, Program } from "../run/program";
 import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
@@ -168,14 +167,6 @@ export class Builds {
       return notRecorded(`the code does not compile with the recorder's calls in it: ${problems[0]?.message}`);
     const replay = new Program(this.sandbox, text);
     return this.sandbox.withProgram(program, built.bytes, () => replay.record(outcome, changes, signal));
-  }
-
-  /** Adds the import that a file lacks. */
-  addImport({ file, lacks }: Problem): void {
-    const text = this.files.read(file);
-    if (text === undefined || !lacks) return;
-    const { at, add } = placeOfImport(text, lacks);
-    this.files.write(file, text.slice(0, at) + add + text.slice(at));
   }
 
   async #build(): Promise<Problem[]> {

@@ -4,9 +4,12 @@
 import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h, set } from "../../ui/dom";
 import { Emitter } from "../../ui/emitter";
+import { brackets } from "./brackets";
 import { completion } from "./completion";
 import { offsetOf } from "./corrections";
 import type { EditedFile, Files, Position } from "./files";
+import { withImport } from "./imports";
+import { type Commands, keys } from "./keys";
 import type { Language } from "./language";
 import { SearchPanel } from "./search";
 import type { Problem } from "./source";
@@ -22,11 +25,21 @@ const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 /** After this many milliseconds, the changes of gofmt are computed less precisely, which can move the cursor. */
 const maxDiffTime = 500;
 
+/** The cursor stays this many pixels away from the edges, so that the lines around it are visible. */
+const cursorMargin = { x: 5, y: 45 };
+
+/** A compile error, and the change that corrects it, if one is known. */
+export interface Marked extends Problem {
+  fix: { name: string; apply(): void } | undefined;
+}
+
 const fields = { history: cm.historyField };
 
-export class CodeEditor extends HTMLElement {
+export class CodeEditor extends HTMLElement implements Commands {
   /** Emitted with the reason why a command has failed. */
   readonly failed = new Emitter<string>();
+  /** Emitted for each edit of the open file. */
+  readonly typed = new Emitter();
   language!: Language;
   #files!: Files;
   #search!: SearchPanel;
@@ -36,6 +49,9 @@ export class CodeEditor extends HTMLElement {
   #view!: cm.EditorView;
   #open = "";
   #overlayHeight = 0;
+  #marked: readonly Marked[] = [];
+  /** The positions from which the student has gone to a definition, the latest last. */
+  #origins: Position[] = [];
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
   /** Connects the editor to the files. The files in each folder of `parts` are listed apart from all others. */
@@ -52,6 +68,7 @@ export class CodeEditor extends HTMLElement {
     files.replaced.on(() => {
       this.#states = new Map(files.loaded.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
       this.#open = "";
+      this.#origins = [];
     });
     files.changed.on(() => this.#draw());
     files.revealed.on((position) => this.#show(position));
@@ -75,13 +92,16 @@ export class CodeEditor extends HTMLElement {
     return [...this.#states].map(([name, { state, text }]) => ({ name, text, editor: state.toJSON(fields) }));
   }
 
-  /** Opens the search in all files, for the selected text if there is any. */
+  /** Opens the search in all files, for the selected text or else for the name at the cursor. */
   search(): void {
-    const { doc, selection } = this.#view.state;
-    this.#search.open(doc.sliceString(selection.main.from, selection.main.to).split("\n")[0]!);
+    const { state } = this.#view,
+      { main } = state.selection,
+      { from, to } = (main.from === main.to && state.wordAt(main.head)) || main;
+    this.#search.open(state.doc.sliceString(from, to).split("\n")[0]!);
   }
 
-  /** Runs gofmt on the open file, as one step of its undo history. If quiet is true, a syntax error is not reported. */
+  /** Runs gofmt on the open file and organizes its imports, as one step of its undo history. If quiet is true, a syntax
+   * error is not reported. */
   async format(quiet = false): Promise<void> {
     const file = this.#open,
       text = this.#files.read(file)!;
@@ -89,21 +109,41 @@ export class CodeEditor extends HTMLElement {
     const result = await this.#command("format");
     if (result?.error && !quiet)
       this.failed.emit(`${file} cannot be formatted because of a syntax error in ${result.error}.`);
-    if (!result || result.error || result.text === text || this.#files.read(file) !== text) return;
+    if (!result || result.error || this.#files.read(file) !== text) return;
+    const formatted = (result.missing ?? []).reduce(withImport, result.text);
     const changes = cm
-      .diff(text, result.text, { timeout: maxDiffTime })
-      .map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: result.text.slice(fromB, toB) }));
+      .diff(text, formatted, { timeout: maxDiffTime })
+      .map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: formatted.slice(fromB, toB) }));
     if (file === this.#open) this.#view.dispatch({ changes, annotations: cm.isolateHistory.of("full") });
-    else this.#files.write(file, result.text);
+    else this.#files.write(file, formatted);
   }
 
   /** Goes to the declaration of the name at the cursor. That of an imported name is shown in a tooltip. */
-  async #goToDefinition(): Promise<void> {
+  async goToDefinition(): Promise<void> {
     const { doc, selection } = this.#view.state,
       found = await this.#command("describe");
     if (!found || this.#view.state.doc !== doc || this.#view.state.selection.main.head !== selection.main.head) return;
-    if (found.position) this.#files.reveal(found.position);
-    else showHover(this.#view);
+    if (!found.position) return showHover(this.#view);
+    this.#origins.push(this.#cursor);
+    this.#files.reveal(found.position);
+  }
+
+  /** Returns to where the student was before going to a definition. */
+  goBack(): void {
+    const origin = this.#origins.pop();
+    if (origin) this.#files.reveal(origin);
+  }
+
+  /** Applies the correction of a compile error in the line of the cursor. */
+  quickFix(): void {
+    const { file, line } = this.#cursor;
+    this.#marked.find((each) => each.fix && each.file === file && each.line === line)?.fix?.apply();
+  }
+
+  get #cursor(): Position {
+    const { doc, selection } = this.#view.state,
+      { number, from } = doc.lineAt(selection.main.head);
+    return { file: this.#open, line: number, column: selection.main.head - from + 1 };
   }
 
   /** Asks the language service about the cursor, for a command that the student is waiting for. */
@@ -185,7 +225,8 @@ export class CodeEditor extends HTMLElement {
   }
 
   /** Underlines compile errors, and marks the tabs of their files. */
-  mark(problems: readonly Problem[]): void {
+  mark(problems: readonly Marked[]): void {
+    this.#marked = problems;
     for (const [name, { text }] of this.#states) {
       const found = problems
         .filter((problem) => problem.file === name)
@@ -196,6 +237,7 @@ export class CodeEditor extends HTMLElement {
             to: from + /^(?:\w+|.?)/u.exec(text.slice(from))![0].length,
             severity: "error",
             message: problem.plain ? `${problem.plain}\n\n${problem.message}` : problem.message,
+            actions: problem.fix ? [problem.fix] : [],
           };
         });
       this.#update(name, (state) => cm.setDiagnostics(state, found));
@@ -232,6 +274,7 @@ export class CodeEditor extends HTMLElement {
   #typed(text: string): void {
     this.#states.get(this.#open)!.text = text;
     this.#files.write(this.#open, text);
+    this.typed.emit();
   }
 
   #drawTabs(): void {
@@ -268,28 +311,6 @@ export class CodeEditor extends HTMLElement {
       this.#tabs.scrollLeft = left - (clientWidth - offsetWidth) / 2;
   }
 
-  /** Binds the commands to the keys of VS Code. */
-  #commands(): cm.Extension {
-    return cm.EditorView.domEventHandlers({
-      keydown: ({ key, code, altKey, shiftKey, ctrlKey, metaKey }) => {
-        if (ctrlKey || metaKey) return false;
-        // On a Mac, Shift-Alt-F has the key Ï.
-        if (altKey && shiftKey && (key > "~" ? code === "KeyF" : key.toLowerCase() === "f")) void this.format();
-        else if (key === "F12" && !altKey && !shiftKey) void this.#goToDefinition();
-        else return false;
-        return true;
-      },
-      mousedown: (event, view) => {
-        const anchor = (event.ctrlKey || event.metaKey) && event.button === 0 ? view.posAtCoords(event) : null;
-        if (anchor === null) return false;
-        view.dispatch({ selection: { anchor } });
-        view.focus();
-        void this.#goToDefinition();
-        return true;
-      },
-    });
-  }
-
   #state(file: EditedFile): cm.EditorState {
     const extensions: cm.Extension = [
       // This listener comes first, because later ones ask the language service about the new text.
@@ -304,9 +325,12 @@ export class CodeEditor extends HTMLElement {
       cm.highlightSpecialChars(),
       cm.drawSelection(),
       cm.EditorView.scrollMargins.of(() => ({ bottom: this.#overlayHeight })),
+      cm.EditorView.cursorScrollMargin.of(cursorMargin),
+      cm.EditorState.allowMultipleSelections.of(true),
+      cm.highlightSelectionMatches(),
       cm.history(),
       cm.indentOnInput(),
-      cm.bracketMatching(),
+      brackets,
       cm.search({ top: true }),
       cm.lintGutter(),
       cm.goLanguage,
@@ -316,8 +340,7 @@ export class CodeEditor extends HTMLElement {
       theme,
       this.readOnly ? [] : [completion(this.language, file.name), signatureHelp(this.language, file.name)],
       hover(this.language, file.name),
-      this.#commands(),
-      cm.keymap.of([...cm.defaultKeymap, ...cm.historyKeymap, ...cm.searchKeymap, ...cm.lintKeymap, cm.indentWithTab]),
+      keys(this),
       cm.EditorView.contentAttributes.of({
         "aria-label": label,
         tabindex: "0",

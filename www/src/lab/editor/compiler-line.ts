@@ -2,19 +2,25 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { fixCharacters } from "./characters";
-import type { CodeEditor } from "./code-editor";
+import type { CodeEditor, Marked } from "./code-editor";
 import { applyCorrection, withCorrection } from "./corrections";
+import { withImport } from "./imports";
+import { showKeys, withMacKeys } from "./keys";
 import type { Model } from "../model";
 import type { Problem } from "./source";
 
 /** The maximum number of errors listed. */
 const maxProblems = 10;
 
+/** The list of errors opens only after typing has paused for this many milliseconds, because it covers code, and an
+ * unfinished line is always wrong. */
+const typingPause = 1500;
+
 export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTMLElement {
   const status = h("p", { class: "build", role: "status" });
   const bar = h("progress", { max: 1, value: 0, "aria-label": "Compiler download" });
   const list = h("ol", { class: "problems", hidden: true, "aria-label": "Compile errors" });
-  const line = (problem: Problem) =>
+  const line = (problem: Marked) =>
     h(
       "li",
       {},
@@ -22,24 +28,42 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
         class: "quiet",
       }),
       h("span", {}, problem.plain || problem.message),
-      fix(problem) ?? (problem.plain ? h("code", {}, problem.message) : ""),
+      problem.fix
+        ? button(problem.fix.name, problem.fix.apply, { title: withMacKeys("Ctrl-. in that line") })
+        : problem.plain && h("code", {}, problem.message),
     );
-  const fix = (problem: Problem) => {
-    const rewrite = (label: string, change: (text: string) => string) =>
-      button(label, () => files.write(problem.file, change(files.read(problem.file)!)));
-    if (problem.lacks) return button("Add the import", () => builds.addImport(problem));
-    if (problem.correction && !files.readOnly) return rewrite("Correct it", (text) => applyCorrection(text, problem));
+  const fixOf = (problem: Problem): Marked["fix"] => {
+    const { file, lacks, correction } = problem;
+    const rewrite = (name: string, change: (text: string) => string) => ({
+      name,
+      apply: () => files.write(file, change(files.read(file)!)),
+    });
+    if (files.readOnly) return undefined;
+    if (lacks) return rewrite("Add the import", (text) => withImport(text, lacks));
+    if (correction) return rewrite("Correct it", (text) => applyCorrection(text, problem));
     return hasTypography(problem) ? rewrite("Replace with ASCII", fixCharacters) : undefined;
   };
   const hasTypography = ({ file, line }: Problem) => {
     const text = files.read(file)?.split("\n")[line - 1] ?? "";
     return fixCharacters(text) !== text;
   };
-  const draw = (problems: readonly Problem[]) => {
-    editor.mark(problems);
-    list.hidden = problems.length === 0;
-    list.replaceChildren(...problems.slice(0, maxProblems).map(line));
+  let typing = 0;
+  const showList = () => {
+    list.hidden = list.childElementCount === 0 || (list.hidden && typing !== 0);
     editor.setOverlayHeight(list.offsetHeight);
+  };
+  editor.typed.on(() => {
+    clearTimeout(typing);
+    typing = window.setTimeout(() => {
+      typing = 0;
+      showList();
+    }, typingPause);
+  });
+  const draw = (problems: readonly Problem[]) => {
+    const marked = problems.map((problem) => ({ ...problem, fix: fixOf(problem) }));
+    editor.mark(marked);
+    list.replaceChildren(...marked.slice(0, maxProblems).map(line));
+    showList();
   };
   /** Draws the errors again when their corrections arrive. */
   const addCorrections = async (problems: readonly Problem[]) => {
@@ -63,14 +87,13 @@ export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTML
     draw(problems);
     void addCorrections(problems);
   });
-  const search = button("Search", () => editor.search(), {
-      class: "quiet",
-      title: "Search in all files (Ctrl-Shift-F)",
-    }),
-    format = button("Format", () => void editor.format(), {
-      class: "quiet",
-      title: "Run gofmt (Shift-Alt-F or Ctrl-S)",
-    });
-  files.replaced.on(() => set(format, "hidden", editor.readOnly));
-  return h("div", { class: "compiler" }, list, status, bar, h("div", { class: "tools" }, search, format));
+  const tool = (label: string, act: () => void, title: string) =>
+    button(label, act, { class: "quiet", title: withMacKeys(title) });
+  const search = tool("Search", () => editor.search(), "Search in all files (Ctrl-Shift-F)"),
+    format = tool("Format", () => void editor.format(), "Run gofmt and organize imports (Shift-Alt-F or Ctrl-S)"),
+    keys = tool("Keys", showKeys, "The editor's keyboard shortcuts (F1)");
+  files.replaced.on(() => {
+    for (const each of [format, keys]) set(each, "hidden", editor.readOnly);
+  });
+  return h("div", { class: "compiler" }, list, status, bar, h("div", { class: "tools" }, search, format, keys));
 }

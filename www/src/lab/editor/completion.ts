@@ -41,6 +41,8 @@ export function completion(language: Language, file: string): cm.Extension {
   ];
 }
 
+const isCallable = (kind: string) => kind === "function" || kind === "method";
+
 function typedAt({ doc }: cm.EditorState, position: number): string {
   return nameBefore.exec(doc.sliceString(doc.lineAt(position).from, position))![0];
 }
@@ -48,7 +50,9 @@ function typedAt({ doc }: cm.EditorState, position: number): string {
 /** Lets Enter start a new line after a name that is already complete, such as return. */
 function closeIfTyped(view: cm.EditorView): boolean {
   const { state } = view;
-  if (cm.selectedCompletion(state)?.label === typedAt(state, state.selection.main.head)) cm.closeCompletion(view);
+  const selected = cm.selectedCompletion(state);
+  if (selected?.label === typedAt(state, state.selection.main.head) && !isCallable(selected.type))
+    cm.closeCompletion(view);
   return false;
 }
 
@@ -60,8 +64,10 @@ function option({ name, kind, type, doc, rank, key, import: lacks }: Completion)
     ...(type && { detail: type }),
     ...(doc && { info: () => documentation(doc) }),
     apply(view, _, from, to) {
-      const hasColon = view.state.doc.sliceString(to, to + 1) === ":",
-        insert = key && !hasColon ? `${name}: ` : name;
+      const next = view.state.doc.sliceString(to, to + 1),
+        call = isCallable(kind) && next !== "(",
+        noArguments = call && type?.startsWith("func()");
+      const insert = name + (noArguments ? "()" : key && next !== ":" ? ": " : "");
       const { at, add } = lacks ? placeOfImport(view.state.doc.toString(), lacks) : { at: 0, add: "" };
       view.dispatch({
         changes: [
@@ -72,6 +78,14 @@ function option({ name, kind, type, doc, rank, key, import: lacks }: Completion)
         userEvent: "input.complete",
         scrollIntoView: true,
       });
+      if (call && !noArguments) openCall(view);
     },
   };
+}
+
+/** Adds parentheses as if the student had typed the first, which also shows the signature. */
+function openCall(view: cm.EditorView): void {
+  const from = view.state.selection.main.head;
+  const pair = { changes: { from, insert: "()" }, selection: { anchor: from + 1 }, userEvent: "input.type" };
+  view.dispatch(cm.insertBracket(view.state, "(") ?? pair);
 }

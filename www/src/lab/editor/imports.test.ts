@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { joinImports, packagesByName, placeOfImport } from "./imports";
+import { joinImports, packagesByName, withImport } from "./imports";
 import type { Problem } from "./source";
 
 const packages = packagesByName([
@@ -50,27 +50,27 @@ test("a missing import is explained once in each file", () => {
   assert.match(joined[0]!.plain, /Add: import "fmt"$/);
 });
 
-function added(text: string, path: string): string {
-  const { at, add } = placeOfImport(text, path);
-  return text.slice(0, at) + add + text.slice(at);
-}
-
 test("an import is inserted in gofmt's order", () => {
   const group = 'package raft\n\nimport (\n\t"bytes"\n\t"sync"\n\n\t"tabraft/raft/lab/labrpc"\n)\n\nfunc f() {}\n';
-  assert.equal(added(group, "fmt"), group.replace('\t"sync"\n', '\t"fmt"\n\t"sync"\n'));
-  assert.equal(added(group, "time"), group.replace('\t"sync"\n', '\t"sync"\n\t"time"\n'));
+  assert.equal(withImport(group, "fmt"), group.replace('\t"sync"\n', '\t"fmt"\n\t"sync"\n'));
+  assert.equal(withImport(group, "time"), group.replace('\t"sync"\n', '\t"sync"\n\t"time"\n'));
   assert.equal(
-    added(group, "tabraft/raft/lab/labgob"),
+    withImport(group, "tabraft/raft/lab/labgob"),
     group.replace('\t"tabraft', '\t"tabraft/raft/lab/labgob"\n\t"tabraft'),
   );
   assert.equal(
-    added('package raft\n\nimport "sync"\n\nvar x int\n', "time"),
+    withImport('package raft\n\nimport "sync"\n\nvar x int\n', "time"),
     'package raft\n\nimport "sync"\nimport "time"\n\nvar x int\n',
   );
   assert.equal(
-    added("// A comment.\npackage raft\n\nvar x int\n", "fmt"),
+    withImport("// A comment.\npackage raft\n\nvar x int\n", "fmt"),
     '// A comment.\npackage raft\n\nimport "fmt"\n\nvar x int\n',
   );
-  assert.equal(added("package raft", "fmt"), 'package raft\n\nimport "fmt"\n');
-  assert.equal(added("package raft\n\nimport (\n)\n", "fmt"), 'package raft\n\nimport (\n\t"fmt"\n)\n');
+  assert.equal(withImport("package raft", "fmt"), 'package raft\n\nimport "fmt"\n');
+  assert.equal(withImport("package raft\n\nimport (\n)\n", "fmt"), 'package raft\n\nimport (\n\t"fmt"\n)\n');
+});
+
+test("an import is not added twice", () => {
+  for (const text of ["package raft\n", 'package raft\n\nimport (\n\t"sync"\n)\n'])
+    assert.equal(withImport(withImport(text, "fmt"), "fmt"), withImport(text, "fmt"));
 });

@@ -45,6 +45,13 @@ export function joinImports(
   return joined;
 }
 
+/** Returns the text of a file with another import. */
+export function withImport(text: string, path: string): string {
+  if (new RegExp(`^(import )?\\s*"${path}"`, "m").test(text)) return text; // the button was pressed twice
+  const { at, add } = placeOfImport(text, path);
+  return text.slice(0, at) + add + text.slice(at);
+}
+
 /** Returns where to add an import to a file, and the text to add there. */
 export function placeOfImport(text: string, path: string): { at: number; add: string } {
   const group = /^import \(\n/m.exec(text);

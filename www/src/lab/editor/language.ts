@@ -29,7 +29,7 @@ interface Answers {
   describe: { declaration: string; doc: string; position?: Position };
   signature: Signature;
   correct: { replacement: string; result: string };
-  format: { text: string; error?: string };
+  format: { text: string; missing?: string[]; error?: string };
 }
 
 /** The URL of the Worker's script, labfiles.wasm, and the text of outlines.json. */

@@ -2,6 +2,7 @@
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
+import { withMacKeys } from "./keys";
 import type { Language, Signature } from "./language";
 
 /** Renders a doc comment. Paragraphs are rewrapped, but indented lines, such as examples, are preserved. */
@@ -31,7 +32,10 @@ export function hover(language: Language, file: string): cm.Extension {
     const word = state.wordAt(position);
     const found = word && language.started && (await language.ask("describe", file, position).catch(() => null));
     if (!word || !found) return null;
-    return { pos: word.from, end: word.to, above: true, create: () => tooltip([found.declaration], found.doc) };
+    const { dom } = tooltip([found.declaration], found.doc),
+      { position: declared } = found;
+    if (declared) dom.append(h("small", {}, `${withMacKeys("F12 or Ctrl-click")}: ${declared.file}:${declared.line}`));
+    return { pos: word.from, end: word.to, above: true, create: () => ({ dom }) };
   };
   const byKeyboard = (view: cm.EditorView) => {
     void language.warmUp().then(() => showHover(view));

@@ -26,7 +26,7 @@ export function openMyProgress(apart: boolean): void {
     next = parts.findIndex(({ done, of }) => done < of);
   const away = apart ? { target: "_blank", rel: "noopener" } : {};
   const shown = dialog(
-    { class: "progress", "aria-labelledby": "progress-title" },
+    { class: "brief progress", "aria-labelledby": "progress-title" },
     h(
       "header",
       {},

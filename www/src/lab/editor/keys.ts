@@ -1,0 +1,97 @@
+// The editor's keys, which are those of VS Code, and the dialog that lists them. page.ts binds the keys that also work
+// outside the editor.
+
+import * as cm from "../../../vendor/codemirror.mjs";
+import { button, dialog, h, showOnce } from "../../ui/dom";
+
+export interface Commands {
+  format(): unknown;
+  goToDefinition(): unknown;
+  goBack(): void;
+  quickFix(): void;
+  search(): void;
+}
+
+const isMac = /Mac|iPad/.test(navigator.platform);
+
+/** Returns a text with the names that a Mac has for the keys in it. */
+export function withMacKeys(text: string): string {
+  return isMac ? text.replace(/Ctrl-(?!Space|G\b|Minus)/g, "Cmd-").replaceAll("Alt-", "Option-") : text;
+}
+
+const listed: readonly [keys: string, action: string][] = [
+  ["Ctrl-Enter", "Run the tests"],
+  ["Ctrl-Space", "List completions; Enter or Tab accepts one"],
+  ["hover, Ctrl-K Ctrl-I", "Show a name's type and comment"],
+  ["Ctrl-Shift-Space", "Show the signature of a call"],
+  ["F12, Ctrl-click", "Go to the definition"],
+  [isMac ? "Ctrl-Minus" : "Alt-Left", "Go back"],
+  ["Ctrl-G", "Go to a line"],
+  ["F8", "Go to the next error"],
+  ["Ctrl-.", "Correct the error in this line"],
+  ["Ctrl-F", "Find and replace in this file"],
+  ["Ctrl-Shift-F, Shift-F12", "Search in all files"],
+  ["Ctrl-S, Shift-Alt-F", "Run gofmt and organize imports"],
+  ["Ctrl-/", "Comment lines in or out"],
+  ["Alt-Up, Alt-Down", "Move lines"],
+  ["Ctrl-D, Alt-click", "Select the next occurrence; add a cursor"],
+  ["Esc, then Tab", "Leave the editor"],
+];
+
+export function showKeys(): void {
+  const shown = dialog(
+    { class: "brief editor-keys", "aria-labelledby": "editor-keys" },
+    h(
+      "header",
+      {},
+      h("h2", { id: "editor-keys" }, "The editor's keys"),
+      button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" }),
+    ),
+    h(
+      "table",
+      { role: "presentation" },
+      ...listed.map(([keys, action]) => h("tr", {}, h("td", {}, h("b", {}, withMacKeys(keys))), h("td", {}, action))),
+    ),
+  );
+  showOnce(shown);
+}
+
+export function keys(commands: Commands): cm.Extension {
+  const handled = (command: () => unknown) => () => {
+    command();
+    return true;
+  };
+  return [
+    cm.EditorView.clickAddsSelectionRange.of(({ altKey }) => altKey),
+    cm.EditorView.domEventHandlers({
+      keydown({ key, code, altKey, shiftKey, ctrlKey, metaKey }) {
+        // On a Mac, Shift-Alt-F has the key Ï, which CodeMirror's keymaps take for text.
+        const isF = key > "~" ? code === "KeyF" : key.toLowerCase() === "f";
+        if (!isF || !altKey || !shiftKey || ctrlKey || metaKey) return false;
+        commands.format();
+        return true;
+      },
+      mousedown(event, view) {
+        const anchor = (event.ctrlKey || event.metaKey) && event.button === 0 ? view.posAtCoords(event) : null;
+        if (anchor === null) return false;
+        view.dispatch({ selection: { anchor } });
+        view.focus();
+        commands.goToDefinition();
+        return true;
+      },
+    }),
+    cm.keymap.of([
+      { key: "F1", run: handled(showKeys) },
+      { key: "F12", run: handled(() => commands.goToDefinition()), shift: handled(() => commands.search()) },
+      { key: "Alt-ArrowLeft", mac: "Ctrl--", run: handled(() => commands.goBack()) },
+      { key: "Mod-.", run: handled(() => commands.quickFix()) },
+      { key: "Ctrl-g", run: cm.gotoLine },
+      { key: "Ctrl-h", mac: "Cmd-Alt-f", run: cm.openSearchPanel },
+      { key: "Tab", run: (view) => !view.state.readOnly && cm.insertTab(view), shift: cm.indentLess },
+      ...cm.defaultKeymap,
+      ...cm.historyKeymap,
+      ...cm.searchKeymap,
+      ...cm.lintKeymap,
+    ]),
+  ];
+}
