@@ -48,9 +48,13 @@ const layout = cm.EditorView.theme({
   ".cm-panel.cm-search [name=close], .cm-dialog-close": { color: "var(--ink)", fontSize: "1.3rem", width: "1.5rem" },
   ".cm-searchMatch": { background: "color-mix(in srgb, var(--warning) 25%, transparent)" },
   ".cm-searchMatch-selected": { outline: "1px solid var(--warning)" },
-  ".cm-selectionMatch": { background: "color-mix(in srgb, var(--accent) 14%, transparent)" },
+  ".cm-selectionMatch": { background: "none", outline: "1px solid var(--line)" },
   ".cm-foldPlaceholder": { background: "var(--sunken)", color: "var(--soft)", borderColor: "var(--line)" },
-  ".cm-tooltip": { borderRadius: "0.3rem", boxShadow: "0 0.15rem 0.6rem rgb(0 0 0 / 0.2)" },
+  ".cm-tooltip": {
+    borderColor: "var(--strong-line)",
+    borderRadius: "0.3rem",
+    boxShadow: "0 0.15rem 0.6rem rgb(0 0 0 / 0.2)",
+  },
   ".cm-tooltip.cm-tooltip-autocomplete > ul": {
     fontFamily: "var(--mono)",
     maxWidth: "min(30rem, 90vw)",

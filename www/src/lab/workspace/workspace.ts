@@ -50,6 +50,7 @@ export class Workspace {
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
   #failed = false;
+  #explainedSaving = false;
   #introduced = new Set<string>();
   /** True if the open file is a complete Raft that duplicates the other files. */
   #whole = false;
@@ -460,10 +461,11 @@ export class Workspace {
     );
   }
 
-  /** Handles Ctrl-S. */
+  /** Handles Ctrl-S. Students press it all the time, so it is explained only once. */
   async save(): Promise<void> {
     await this.#persist();
-    if (this.#failed) return;
+    if (this.#failed || this.#explainedSaving) return;
+    this.#explainedSaving = true;
     this.say(
       this.folder
         ? `This page shows the files in ${this.folder}. Save them in your own editor.`
