@@ -50,7 +50,8 @@ export class ClusterLogs extends HTMLElement {
     const name = (index: number) => servers[index]?.name ?? "?";
     this.#rows.forEach((row, i) => {
       const server = moment.servers[i]!;
-      row.drawServer(name(i), server, standing(server, i, name).at(-1)!.replace(/^for /, "voted "));
+      const role = standing({ ...server, cut: false }, i, name).at(-1)!;
+      row.drawServer(name(i), server, role.replace(/^for /, "voted "));
       row.drawLog(server, indexes, (entry) => labels.get(entry.text) ?? entryText(entry));
     });
   }
@@ -64,6 +65,7 @@ export class ClusterLogs extends HTMLElement {
 class LogRow {
   #term = h("i");
   #name = h("b");
+  #cut = h("small");
   #standing = h("small");
   #cells = h("div", { class: "cells" });
   readonly button: HTMLElement;
@@ -71,13 +73,15 @@ class LogRow {
 
   constructor(clicked: () => void) {
     this.button = button("", clicked, { "aria-haspopup": "menu" });
-    this.button.append(h("span", { class: "offscreen" }, "term "), this.#term, " ", this.#name, " ", this.#standing);
+    const title = h("span", {}, this.#name, this.#cut);
+    this.button.append(h("span", { class: "offscreen" }, "term "), this.#term, " ", title, " ", this.#standing);
     this.element = h("div", { role: "row" }, h("span", { role: "rowheader" }, this.button), this.#cells);
   }
 
   drawServer(name: string, { term, role, up, cut }: ServerNow, status: string): void {
     say(this.#term, term > 0 ? String(term) : "");
     say(this.#name, name);
+    say(this.#cut, up && cut ? " cut off" : "");
     say(this.#standing, status);
     set(this.#term, "data-tint", term > 0 && tintOf(term));
     set(this.element, "data-role", up ? role : "down");
