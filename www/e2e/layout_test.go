@@ -87,6 +87,7 @@ func TestLayout(t *testing.T) {
 	look("crashed")
 	tb.eval("tabraft.restart()", nil)
 	waitText(t, tb, notice, "continue without them", offerTimeout)
+	wantRingOnPhone(t, tb)
 	tb.click("tabraft-banner button")
 	look("continue without them")
 	tb.click("tabraft-anew dialog button.danger")
@@ -102,6 +103,15 @@ func TestLayout(t *testing.T) {
 			t.Errorf("%s is a member of the new cluster", s.ID)
 		}
 	}
+}
+
+// wantRingOnPhone fails the test if the texts above the ring push a server off a small phone's first screen.
+func wantRingOnPhone(t *testing.T, tb *tab) {
+	t.Helper()
+	tb.view(390, 760, "light")
+	waitTrue(t, tb, "all servers on the first screen", spreadTimeout, `[...document.querySelectorAll(
+		"tabraft-ring .server .disc")].every((disc) => disc.getBoundingClientRect().bottom + scrollY <= innerHeight)`)
+	tb.view(windowWidth, windowHeight, "light")
 }
 
 // offerTimeout bounds the time until a tab offers to continue without a majority, which it does after 10 s.

@@ -9,6 +9,7 @@ function state(handover: boolean, bear: object | null): State {
   return {
     id: "F",
     name: "Fox",
+    leader: "O",
     members: bear ? [...members, { id: "B", name: "Bear", ...bear }] : members,
     quorum: { voters: bear ? 3 : 2 },
     election: { term: 5, leader: "O", previous: "B", handover, votes: ["O", "F"], durationMs: 48 },
@@ -44,4 +45,8 @@ test("there is no summary once a leader of a later term is shown", () => {
   const bear = { reachable: false, blocked: true, role: "leader" };
   assert.ok(new ElectionNarrator().follow(state(false, { ...bear, term: 4 }), 0));
   assert.equal(new ElectionNarrator().follow(state(false, { ...bear, term: 6 }), 0), undefined);
+});
+
+test("there is no summary once its leader has lost the leadership", () => {
+  assert.equal(new ElectionNarrator().follow({ ...state(false, null), leader: "" }, 0), undefined);
 });

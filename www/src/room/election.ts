@@ -26,8 +26,8 @@ export class ElectionNarrator {
   #voters = 0;
   #names = new Map<string, string>();
 
-  /** Returns the summary of the last election that this server observed, unless the ring shows a later leader, as
-   * happens behind a partition. now is in milliseconds. */
+  /** Returns the summary of the last election that this server observed, while its winner leads. There is none if the
+   * ring shows a later leader, as happens behind a partition. now is in milliseconds. */
   follow(state: State, now: number): ElectionSummary | undefined {
     const { election, members } = state;
     if (!election || members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;
@@ -40,6 +40,7 @@ export class ElectionNarrator {
     }
     for (const { id, name } of members) this.#names.set(id, name);
     if (now - this.#since < causeWindow) this.#cause ??= causeOf(election, state);
+    if (state.leader !== election.leader) return undefined;
     const name = (id: string) => this.#names.get(id) ?? nameOf(state, id);
     const { term, leader, previous, handover, votes, durationMs } = election;
     const fate = handover
