@@ -17,7 +17,7 @@ func askAppendReply(r *run) (all []Question) {
 		differs := !isShort && s.termAt(a.index) != a.last
 		text := fmt.Sprintf("%s, leader of term %d, sends AppendEntries with prevLogIndex %d and prevLogTerm %d. "+
 			"Does %s accept it?", name(a.from), a.term, a.index, a.last, name(a.to))
-		why := fmt.Sprintf("%s is in term %d, and its log has the terms %s.", name(a.to), s.term, terms(s.log))
+		why := fmt.Sprintf("%s is in term %d, and its log, by terms, is %s.", name(a.to), s.term, terms(s.log))
 		q, ok := question(a.arrived+1, text, why,
 			choice{"Yes.", !isLater && !isShort && !differs},
 			choice{"No: it is already in a later term.", isLater},
@@ -33,13 +33,13 @@ func askAppendReply(r *run) (all []Question) {
 // terms describes a log by the terms of its entries.
 func terms(log []entry) string {
 	if len(log) == 0 {
-		return "(empty)"
+		return "empty"
 	}
 	var all []string
 	for _, e := range log {
 		all = append(all, fmt.Sprint(e.term))
 	}
-	return strings.Join(all, " ")
+	return "[" + strings.Join(all, " ") + "]"
 }
 
 // askLogAfterAppend generates questions about a follower's log after it accepts entries. The reply confirms the log
@@ -51,8 +51,8 @@ func askLogAfterAppend(r *run) (all []Question) {
 			continue
 		}
 		sent := now[a.index:]
-		text := fmt.Sprintf("The log of %s has the terms %s. It accepts entries with the terms %s after index %d. "+
-			"Which terms does its log have then?", name(a.to), terms(old), terms(sent), a.index)
+		text := fmt.Sprintf("With each entry written as its term, the log of %s is %s. It accepts %s after index %d. "+
+			"What is its log then?", name(a.to), terms(old), terms(sent), a.index)
 		why := fmt.Sprintf("The logs match up to index %d. After it, the leader's entries replace any others.", a.index)
 		choices := []choice{{terms(now), true}}
 		for _, wrong := range [][]entry{
