@@ -1,4 +1,5 @@
-// Shows the correct behavior for the current gap in the simulator, until a test has run.
+// Until a test has run, shows the correct behavior for the current gap in the simulator, or else where to read about
+// the chosen part.
 
 import { drawOnce, h } from "../../ui/dom";
 import { pack } from "../../learn/link";
@@ -94,14 +95,31 @@ const scenes: readonly { caption: string; commands: string }[] = [
   },
 ];
 
+/** The topic of each part of the Raft, as in the manual's headings. */
+const topics: Readonly<Record<string, string>> = {
+  A: "leader election",
+  B: "log replication",
+  C: "persistence",
+  D: "snapshots",
+};
+
+/** Leads a student who has no gaps to the steps of a part. */
+function partGuide(part: string): HTMLElement[] {
+  const heading = `${part}: ${topics[part]}`,
+    href = at(`docs/labs/start/#${heading.toLowerCase().replace(/\W+/g, "-")}`);
+  const link = h("a", { href, target: "_blank", rel: "noopener" }, "the steps of this part");
+  return [h("h2", {}, `Part ${heading}`), h("p", {}, "Follow ", link, " in the manual, then run its tests.")];
+}
+
 export function expected({ gaps, runs, files }: Model): HTMLElement {
   const element = h("section", { class: "expected", "aria-label": "What should happen" });
   const draw = () => {
     const gap = gaps.current(),
       scene = gap && scenes[gap.number - 1];
-    element.hidden = runs.selected !== undefined || !gap;
-    if (!gap || element.hidden) return;
-    drawOnce(element, gap.number, () => {
+    element.hidden = runs.selected !== undefined || (!gap && !topics[runs.part]);
+    if (element.hidden) return;
+    drawOnce(element, gap?.number ?? runs.part, () => {
+      if (!gap) return partGuide(runs.part);
       if (!scene) return [introduction(sharded)]; // the simulator has no shards
       const frame = h("iframe", { title: "Simulation" });
       // The simulation opens paused at its end, which leaves the processor to the compiler.

@@ -23,7 +23,8 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
   const unfinished = h("span"),
     toRaft = button("Finish your Raft", () => gaps.resume(""), { class: "link" }),
     warning = h("p", { class: "warning" }, unfinished, " ", toRaft);
-  const tabs = h("nav", { class: "chapters", "aria-label": "Parts of the lab" }, ...parts.map(({ tab }) => tab));
+  const tabs = h("nav", { class: "chapters segments", "aria-label": "Parts of the lab" });
+  tabs.append(...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
   const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text, warning);
   const draw = () => {

@@ -1,46 +1,74 @@
-// Shows the tests as squares, with a row for each part. A square selects its test, and a letter selects its part.
+// Shows the lab's parts with their scores, and names the tests of the chosen part that matter now.
 
 import { button, h, say, set } from "../../ui/dom";
 import type { Model } from "../model";
 import type { TestRuns } from "../run/test-runs";
+import { relevantTests } from "./relevant-tests";
 
-export function testSquares({ runs, files, gaps }: Model): HTMLElement {
-  const element = h("div", { class: "parts", role: "group", "aria-label": "Tests" });
+export function testList(model: Model): HTMLElement {
+  const { runs, files, gaps } = model;
+  const partTabs = h("div", { class: "segments", role: "group", "aria-label": "Parts" }),
+    tests = h("div", { class: "test-names", role: "group", "aria-label": "Tests" }),
+    element = h("div", { class: "parts" }, partTabs, tests);
+  let expanded = false;
+  const toggle = () => {
+    expanded = !expanded;
+    draw();
+  };
+  const more = button("", toggle, { class: "quiet" });
   let all: readonly TestRuns[] = [],
-    parts: readonly string[] = [],
-    letters: HTMLElement[] = [],
-    squares: HTMLElement[] = [];
+    tabs: { part: string; tab: HTMLElement; score: HTMLElement }[] = [],
+    rows: { test: TestRuns; row: HTMLElement; sign: HTMLElement }[] = [];
   const build = () => {
-    ({ all, parts } = runs);
-    letters = parts.map((part) =>
-      button(part, () => runs.choose(part), { class: "quiet", title: `Part ${part}`, "aria-label": `Part ${part}` }),
-    );
-    squares = all.map((test) => button("", () => runs.select(test), { class: "square" }));
-    element.replaceChildren(
-      ...parts.map((part, i) => h("div", {}, letters[i]!, ...squares.filter((_, k) => all[k]!.test.part === part))),
-    );
+    ({ all } = runs);
+    tabs = runs.parts.map((part) => {
+      const tab = button(part, () => runs.choose(part), { title: `Part ${part}` });
+      tab.prepend(h("span", { class: "offscreen" }, "Part "));
+      return { part, tab, score: tab.appendChild(h("small")) };
+    });
+    rows = all.map((test) => {
+      const row = button(test.test.name, () => runs.select(test), { class: "quiet", translate: "no" }),
+        sign = h("span", { class: "sign", "aria-hidden": "true" });
+      row.prepend(sign);
+      return { test, row, sign };
+    });
+    partTabs.replaceChildren(...tabs.map(({ tab }) => tab));
+    tests.replaceChildren(...rows.map(({ row }) => row), more);
+  };
+  const drawParts = () => {
+    // If the tabs above the editor switch between the Raft and a service, only the parts of the selected tab are shown.
+    const hasTabs = !files.readOnly && Boolean(gaps.lab.services[files.service]?.gaps.length),
+      ofRaft = (part: string) => runs.raft.some(({ test }) => test.part === part);
+    for (const { part, tab, score } of tabs) {
+      const own = all.filter(({ test }) => test.part === part),
+        passed = own.filter(({ passedEveryTime }) => passedEveryTime).length;
+      say(score, own.some((test) => test.runs > 0) ? ` ${passed}/${own.length}` : "");
+      const failed = own.some((test) => test.failed && !test.onlyFindings);
+      set(score, "data-state", failed ? "failed" : passed === own.length && "passed");
+      set(tab, "aria-current", runs.part === part && "true");
+      tab.hidden = hasTabs && runs.part !== "" && ofRaft(part) !== ofRaft(runs.part);
+    }
   };
   const draw = () => {
     if (runs.all !== all) build();
-    // If the tabs above the editor switch between the Raft and a service, only the tests of the selected tab are shown.
-    const hasTabs = !files.readOnly && Boolean(gaps.lab.services[files.service]?.gaps.length),
-      ofRaft = (part: string) => runs.raft.some(({ test }) => test.part === part);
-    letters.forEach((letter, i) => {
-      set(letter, "aria-pressed", String(runs.part === "" || runs.part === parts[i]));
-      letter.parentElement!.hidden = hasTabs && runs.part !== "" && ofRaft(parts[i]!) !== ofRaft(runs.part);
-    });
-    all.forEach((test, i) => {
-      const square = squares[i]!;
-      say(square, test.sign);
-      set(square, "data-finding", test.onlyFindings);
-      set(square, "data-state", test.state);
-      set(square, "data-earlier", test.outdated);
-      set(square, "aria-pressed", String(runs.selected === test));
-      square.title = `${test.test.name}: ${test.stateText}`;
-      set(square, "aria-label", square.title);
-    });
+    drawParts();
+    const { chosen } = runs,
+      relevant = relevantTests(model);
+    for (const { test, row, sign } of rows) {
+      row.hidden = !(expanded ? chosen : relevant).includes(test);
+      say(sign, test.sign);
+      set(sign, "data-finding", test.onlyFindings);
+      set(sign, "data-state", test.state);
+      set(sign, "data-earlier", test.outdated);
+      set(row, "aria-pressed", String(runs.selected === test));
+      set(row, "title", test.stateText);
+    }
+    more.hidden = relevant.length === chosen.length;
+    say(more, expanded ? "Fewer" : `${chosen.length - relevant.length} more`);
+    set(more, "aria-expanded", String(expanded));
+    set(element, "data-expanded", expanded && !more.hidden);
   };
-  for (const emitter of [runs.changed, runs.ended, files.replaced]) emitter.on(draw);
+  for (const emitter of [runs.changed, runs.ended, files.replaced, gaps.changed]) emitter.on(draw);
   draw();
   return element;
 }

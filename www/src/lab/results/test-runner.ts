@@ -13,7 +13,7 @@ import { type GuidedService, nextService } from "../gaps/services";
 import { runLimit, silenceLimit } from "../run/program";
 import type { TestPanel } from "./test-panel";
 import type { TestRuns } from "../run/test-runs";
-import { testSquares } from "./test-squares";
+import { testList } from "./test-list";
 
 /** The maximum number of runs of each test for "Many seeds". */
 const maxRepeats = 1000;
@@ -94,7 +94,7 @@ export class TestRunner extends HTMLElement {
           this.#next,
           this.#seeds,
         ),
-        testSquares(model),
+        testList(model),
       ),
       tests,
     );

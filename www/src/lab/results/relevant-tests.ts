@@ -1,0 +1,16 @@
+// Chooses the tests that are listed until the student asks for all.
+
+import type { Model } from "../model";
+import type { TestRuns } from "../run/test-runs";
+
+const maxListed = 3;
+
+/** Returns the most relevant tests of the chosen part: the selected one, that of the current gap, and those that have
+ * failed. Without a gap, the first tests fill the list. */
+export function relevantTests({ runs, gaps }: Pick<Model, "runs" | "gaps">): TestRuns[] {
+  const { chosen, selected } = runs,
+    gap = gaps.current(),
+    ofGap = chosen.find(({ test }) => test.name === gap?.test);
+  const ranked = [selected, ofGap, ...chosen.filter(({ failed }) => failed), ...(ofGap ? [] : chosen)];
+  return [...new Set(ranked)].filter((test): test is TestRuns => chosen.includes(test!)).slice(0, maxListed);
+}
