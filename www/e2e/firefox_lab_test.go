@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"testing"
 
 	"tabraft/raft/util/tier"
@@ -31,4 +32,65 @@ func TestFirefoxLab(t *testing.T) {
 			t.Errorf("console: %v", m)
 		}
 	}
+}
+
+// The keys of WebDriver that type nothing.
+const (
+	foxTabKey  = "\uE004"
+	foxEnter   = "\uE006"
+	foxControl = "\uE009"
+	foxAlt     = "\uE00A"
+	foxEnd     = "\uE010"
+	foxLeft    = "\uE012"
+	foxF12     = "\uE03C"
+)
+
+// press types keys while it holds a modifier, which may be "".
+func (tb *foxTab) press(modifier, keys string) {
+	tb.t.Helper()
+	var actions []object
+	act := func(kind, keys string) {
+		for _, key := range keys {
+			actions = append(actions, object{"type": kind, "value": string(key)})
+		}
+	}
+	act("keyDown", modifier)
+	for _, key := range keys {
+		act("keyDown", string(key))
+		act("keyUp", string(key))
+	}
+	act("keyUp", modifier)
+	tb.browser.call("input.performActions",
+		object{"context": tb.id, "actions": []object{{"type": "key", "id": "keyboard", "actions": actions}}}, nil)
+}
+
+// Firefox handles the selection in a shadow root differently, and has its own use for some of the editor's keys.
+func TestFirefoxEditor(t *testing.T) {
+	tier.Nightly(t)
+	t.Parallel()
+	tb := startFirefox(t).open(staticFiles(t) + "lab/")
+	wait := func(selector, text string) {
+		t.Helper()
+		waitTrue(t, tb, text, labBuildTimeout,
+			fmt.Sprintf("%s.querySelector(%q)?.textContent.includes(%q)", editorRoot, selector, text))
+	}
+	waitTrue(t, tb, "the student's files", loadTimeout, "window.lab !== undefined")
+	tb.press(foxControl, foxEnd)
+	tb.press("", "func (rf *Raft) edited() {"+foxEnter+"_=rf.lastI")
+	tb.press(foxControl, " ")
+	wait(completionList, "lastIndex")
+	tb.eval(`new Promise((resolve) => setTimeout(resolve, 100))`, nil) // see accept
+	tb.press("", foxTabKey+foxLeft+foxLeft+foxLeft+foxF12)
+	wait(".cm-activeLine", "func (rf *Raft) lastIndex()")
+	tb.press(foxAlt, foxLeft)
+	tb.press(foxControl, "s")
+	wait(".cm-activeLine", "_ = rf.lastIndex()")
+	tb.press(foxControl, "ki")
+	wait(".about", "lastIndex() int")
+	tb.press("", foxEnd+"+max(")
+	wait(".about b", "x T")
+	tb.press("", "rf.votedfor)")
+	waitText(t, tb, ".problems", "Did you mean rf.votedFor?", labBuildTimeout)
+	tb.press(foxControl, ".")
+	wait(".cm-activeLine", "_ = rf.lastIndex()+max(rf.votedFor)")
 }
