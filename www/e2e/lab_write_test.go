@@ -249,6 +249,12 @@ func findBug(t *testing.T, tb *tab) {
 	})()`, nil)
 	waitText(t, tb, ".panel", "What the author thought", loadTimeout)
 	waitText(t, tb, "nav [data-done]", "1", loadTimeout)
+
+	// The other kind of practice is one tab away, and explains each answer at once.
+	tb.click(".segments a:not([aria-current])")
+	waitText(t, tb, ".panel", "of the reference Raft", loadTimeout)
+	tb.eval(`document.querySelector(".choices button").click()`, nil)
+	waitText(t, tb, ".choices [data-right=true]", "✓", loadTimeout)
 }
 
 // frameNeedsSandbox opens the frame for untrusted programs as a hostile page would, on a server with no header to

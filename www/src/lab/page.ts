@@ -78,8 +78,7 @@ export function drawPage(
           popover(
             "More",
             button("Run it in tabs", runInTabs, { title: "One server in each tab" }),
-            h("a", { href: at("lab/bugs/") }, "Find the bug"),
-            h("a", { href: "#exam", title: "Ten questions about runs of your own Raft" }, "Questions"),
+            h("a", { href: at("lab/bugs/"), title: "Find bugs in recorded runs, and answer questions" }, "Practice"),
           ),
         ),
       ),

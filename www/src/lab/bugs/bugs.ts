@@ -13,6 +13,7 @@ import type { Track } from "../../pictures/trace-rows";
 import { remember, rememberedAs } from "../../client/web-storage";
 import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
+import { addPracticeTabs } from "../practice";
 import { splitSentence } from "../results/verdict";
 import type { Finding } from "../run/program";
 
@@ -47,6 +48,7 @@ const logColumns = 6;
 
 applyTheme();
 customElements.define("tabraft-header", PageHeader);
+addPracticeTabs("bugs");
 
 async function main(): Promise<void> {
   const address = document.querySelector<HTMLMetaElement>("meta[name=bugs]")!.content;

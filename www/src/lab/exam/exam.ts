@@ -7,10 +7,11 @@ import { PageHeader } from "../../room/elements/page-header";
 import { stateTable } from "../../pictures/state-table";
 import { legend, Trace } from "../../pictures/trace";
 import { plainTrack } from "../../pictures/trace-rows";
-import { noteWork } from "../../ui/progress";
+import { noteWork, progress } from "../../ui/progress";
 import { at } from "../../ui/site";
 import { storeForOffline } from "../../ui/offline";
 import { applyTheme } from "../../ui/theme";
+import { addPracticeTabs } from "../practice";
 import {
   classTest,
   choose,
@@ -31,7 +32,7 @@ customElements.define("tabraft-header", PageHeader);
 
 const introduction =
   "Each question pauses a real run of Raft. The trace lists what has happened so far, and the table shows the " +
-  "servers now. Use the rules of Figure 2 to choose an answer. You see the solutions when you hand in.";
+  "servers now. Use the rules of Figure 2 to choose an answer.";
 
 class Exam {
   #trace = new Trace();
@@ -61,6 +62,7 @@ class Exam {
       ),
       this.#print,
     );
+    if (exam.test === "" || this.#left === 0) addPracticeTabs("exam");
     noteWork(""); // the board must not show the student as stuck in a lesson during an exam
     setInterval(() => this.#tick(), 1000);
     this.#tick();
@@ -99,6 +101,11 @@ class Exam {
     return this.exam.done && (this.exam.test === "" || this.#left === 0);
   }
 
+  /** Reports whether the solution of a question may be shown. In practice, it follows the answer. */
+  #showsSolution(index: number): boolean {
+    return this.#showsSolutions || (this.exam.test === "" && this.exam.given[index] !== null);
+  }
+
   #tick(): void {
     const left = this.#left,
       seconds = Math.ceil(left / 1000);
@@ -118,7 +125,9 @@ class Exam {
 
   #draw(): void {
     const { questions, given, done } = this.exam,
-      question = questions[this.#index]!;
+      question = questions[this.#index]!,
+      solved = this.#showsSolution(this.#index);
+    const verdict = given[this.#index] === null ? "" : given[this.#index] === question.right ? "Correct." : "Wrong.";
     this.#steps.replaceChildren(
       ...questions.map((one, i) => {
         const step = button(String(i + 1), () => this.#go(i), {
@@ -126,7 +135,7 @@ class Exam {
           "aria-current": i === this.#index && "step",
         });
         set(step, "data-given", given[i] !== null);
-        if (this.#showsSolutions) {
+        if (this.#showsSolution(i)) {
           set(step, "data-right", String(given[i] === one.right));
           set(step, "aria-label", `Question ${i + 1}: ${given[i] === one.right ? "correct" : "wrong"}`);
         }
@@ -136,7 +145,7 @@ class Exam {
     this.#panel.replaceChildren(
       ...(this.#showsSolutions ? [h("p", { class: "sum", role: "status" }, this.#score)] : []),
       ...(this.#index === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
-      h("p", { class: "soft" }, this.#origin),
+      h("p", { class: "soft" }, this.#origin, ...this.#ownQuestions()),
       h("h2", { tabindex: -1 }, question.text),
       h(
         "div",
@@ -144,17 +153,23 @@ class Exam {
         ...question.choices.map((choice, i) => {
           const isGiven = given[this.#index] === i;
           const one = button(choice, () => this.#choose(i), { "aria-pressed": String(isGiven) });
-          one.disabled = done;
-          if (this.#showsSolutions && (i === question.right || isGiven)) {
+          one.disabled = done || solved;
+          if (solved && (i === question.right || isGiven)) {
             set(one, "data-right", String(i === question.right));
             one.prepend(i === question.right ? "✓ " : "✗ ");
           }
           return one;
         }),
       ),
-      ...(this.#showsSolutions ? [h("p", { class: "why" }, question.why)] : []),
+      ...(solved ? [h("p", { class: "why", tabindex: -1 }, `${verdict} ${question.why}`)] : []),
       h("div", { class: "actions" }, ...this.#actions()),
     );
+  }
+
+  /** Offers questions about the student's own Raft, once it passes a test. The lab's page generates them. */
+  #ownQuestions(): (string | HTMLElement)[] {
+    const offered = this.exam.test === "" && !this.exam.own && progress().tests > 0;
+    return offered ? [" ", h("a", { href: at("lab/#exam") }, "Use my own Raft")] : [];
   }
 
   get #score(): string {
@@ -171,7 +186,8 @@ class Exam {
     });
     const open = given.filter((one) => one === null).length;
     if (!done) {
-      const handIn = button("Hand in", () => this.#handIn(), { class: open === 0 ? "primary" : "" });
+      const label = this.exam.test === "" ? "Show all solutions" : "Hand in",
+        handIn = button(label, () => this.#handIn(), { class: open === 0 ? "primary" : "" });
       return [
         ...(last ? [] : [next]),
         ...(last || open === 0 ? [handIn] : []),
@@ -195,9 +211,10 @@ class Exam {
 
   #choose(choice: number): void {
     this.exam.given[this.#index] = choice;
+    this.exam.done = this.exam.test === "" && !this.exam.given.includes(null);
     storeExam(this.exam);
     this.#draw();
-    this.#panel.querySelector<HTMLElement>("[aria-pressed=true]")!.focus();
+    this.#panel.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled")!.focus();
   }
 
   async #another(): Promise<void> {
