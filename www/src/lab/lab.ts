@@ -64,6 +64,10 @@ async function main(): Promise<void> {
   const reader = new Reader({ exec: assetUrl("exec"), worker: assetUrl("reader"), program: assetUrl("files") });
   const language = new Language(model.files, () => loadLanguage(reader));
   const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
+  // A student who is typing need not wait for the compiler's warm-up, only for its download.
+  editor.typed.on(() => {
+    if (model.builds.loaded && !language.started) void language.warmUp();
+  });
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(model, figure);
