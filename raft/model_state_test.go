@@ -112,8 +112,8 @@ func canonical(c *Core) {
 	for i := range c.saves.held {
 		c.saves.held[i].after -= done
 	}
-	c.saves.held = once(c.saves.held, func(h *heldMessage) *Message { return &h.m })
-	c.out = once(c.out, func(m *Message) *Message { return m })
+	c.saves.held = withoutDuplicates(c.saves.held, func(h *heldMessage) *Message { return &h.m })
+	c.out = withoutDuplicates(c.out, func(m *Message) *Message { return m })
 	c.voteSeq = max(c.voteSeq, done) - done
 	if c.role != Candidate {
 		c.voteSeq = 0
@@ -152,8 +152,8 @@ func canonical(c *Core) {
 	c.lastTicket, c.spare = 0, nil
 }
 
-// once removes duplicate messages.
-func once[T any](list []T, message func(*T) *Message) []T {
+// withoutDuplicates removes duplicate messages.
+func withoutDuplicates[T any](list []T, message func(*T) *Message) []T {
 	kept := list[:0]
 	for i := range list {
 		same := func(k T) bool { return reflect.DeepEqual(message(&k), message(&list[i])) }

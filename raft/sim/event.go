@@ -141,21 +141,21 @@ func ParseEvent(line string) (Event, error) {
 		}
 	}
 	p := parser{rest: f[2:]}
-	e.A = p.number8()
+	e.A = p.byteNumber()
 	switch e.Kind {
 	case 0:
 		return bad("unknown kind")
 	case Deliver, Repeat, Drop:
-		e.B, e.M, e.N = p.number8(), p.messageType(), p.number(16)
+		e.B, e.M, e.N = p.byteNumber(), p.messageType(), p.number(16)
 	case Report, Crash, DiskError, Compact, Damage:
 		e.N = p.number(10)
 	case Client:
-		e.B, e.N = p.number8(), p.number(10)
+		e.B, e.N = p.byteNumber(), p.number(10)
 	case Clock:
 		rate, jump := p.number(10), p.number(10)
 		e.N = rate&0xffff | jump<<16
 	case PeerDown, Transfer, SendReport, TakeReport:
-		e.B = p.number8()
+		e.B = p.byteNumber()
 	case Reconfigure:
 		e.N = p.set() | p.set()<<8
 	}
@@ -187,7 +187,7 @@ func (p *parser) number(base int) uint64 {
 	return n
 }
 
-func (p *parser) number8() uint8 {
+func (p *parser) byteNumber() uint8 {
 	n := p.number(10)
 	p.bad = p.bad || n > 255
 	return uint8(n)

@@ -249,7 +249,7 @@ func TestInstallSnapshotWithoutChunk(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestStringsOfKindsAndCodes(t *testing.T) {
 	for got, want := range map[string]string{
 		KindPropose.String(): "Propose", Kind(99).String(): "Kind(99)", Kind(0).String(): "Kind(0)",
 		CodeNotLeader.String(): "not leader", Code(200).String(): "Code(200)",

@@ -25,7 +25,7 @@ func measureNewFailover(t *testing.T, record func(figure, float64)) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
-	time.Sleep(3 * time.Second) // nobody closes a tab sooner
+	time.Sleep(3 * time.Second) // a visitor would not close a tab sooner
 	record(figure{name: "failover after closing the leader, in new tabs", unit: "ms"},
 		r.timeFailover(except(tabs, leader)[0], leader.startClose))
 }
