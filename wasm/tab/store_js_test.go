@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
+	"tabraft/raft/node/wal"
 	"tabraft/raft/util/must"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/disk"
@@ -178,5 +179,23 @@ func TestDamagedServerIsSkipped(t *testing.T) {
 	damage(home(t, open(), room))
 	if _, err := tabPage.openStore(open(), room); view.CauseOf(err) != view.CauseDamaged {
 		t.Errorf("the only server is damaged: %v", err)
+	}
+}
+
+// If a save completes only later, a follower applies entries before it acknowledges them, and every commit is slower.
+// Go's scheduler sometimes resumes a goroutine that has just yielded, so a few saves may be late.
+func TestSaveCompletesBeforeItReturns(t *testing.T) {
+	log, err := wal.Open(&memoryRecords{})
+	must.Succeed(t, err)
+	defer log.Close()
+	prompt := 0
+	for term := range uint64(100) {
+		saved := make(chan error, 1)
+		syncStorage{log}.Save(&raft.Save{HardState: raft.HardState{Term: term + 1}}, func(err error) { saved <- err })
+		prompt += len(saved)
+		must.Succeed(t, <-saved)
+	}
+	if prompt < 90 {
+		t.Errorf("%d of 100 saves were complete when Save returned", prompt)
 	}
 }

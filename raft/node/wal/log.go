@@ -254,10 +254,13 @@ func (l *Log) write() {
 		for len(l.done) == 0 && !l.closed {
 			l.wake.Wait()
 			// An fsync blocks its thread for a while. So we first yield to the goroutines that send the same entries to
-			// the followers, because a commit waits longer for the followers than for this disk.
-			l.mu.Unlock()
-			runtime.Gosched()
-			l.mu.Lock()
+			// the followers, because a commit waits longer for the followers than for this disk. A tab has already sent
+			// them, and yielding there would delay its acknowledgment until it has applied the earlier entries.
+			if runtime.GOOS != "js" {
+				l.mu.Unlock()
+				runtime.Gosched()
+				l.mu.Lock()
+			}
 		}
 		if len(l.done) == 0 {
 			return
