@@ -144,3 +144,11 @@ func TestFileWithSyntaxErrorStaysAsItIs(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+// The copy of a checkout has a build constraint above the student's first line.
+func TestSitesFollowLineDirectives(t *testing.T) {
+	const source = "//go:build go1.21\n//line a.go:1:1\npackage raft\nfunc f() {\nprintln()\n}\n"
+	if text := Package(map[string]string{"a.go": source})["a.go"]; !strings.Contains(text, "3 3 f ") {
+		t.Errorf("println is not in line 3:\n%s", text)
+	}
+}

@@ -17,8 +17,7 @@ func (f *file) site(n ast.Node) int {
 			flags += "wgsa"[i : i+1]
 		}
 	}
-	line := func(at token.Pos) int { return f.PositionFor(at, false).Line }
-	f.table = append(f.table, fmt.Sprint(line(n.Pos()), " ", line(s.end), " ", f.function, " ", flags, " ",
+	f.table = append(f.table, fmt.Sprint(f.Line(n.Pos()), " ", f.Line(s.end), " ", f.function, " ", flags, " ",
 		strings.Join(s.names, " ")))
 	return len(f.table) - 1
 }
