@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -71,6 +72,9 @@ func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
 	// A suspicion that ended before the final state of a stall began does not explain that state. Under a stable leader
 	// this holds only for the rules about elections, because damage to a log lasts.
 	if led := o.lastLed(); o.now-led > settleTime {
+		if led > 0 && catalog[f.Rule].explains[NoLeader] == 0 {
+			return math.MaxInt64 // the rule does not explain why no new leader was elected
+		}
 		return max(since, led)
 	}
 	if elected, stable := o.stableLeaderSince(); stable && catalog[f.Rule].explains[NoLeader] > 0 {

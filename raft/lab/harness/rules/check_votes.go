@@ -60,7 +60,8 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
 	}
-	if c.reply.term > max(s.heard.term, s.campaignTerm) {
+	// A candidate may have increased its term for another reason, for example after losing its election.
+	if c.reply.term == c.term+1 && c.term == s.heard.term && c.term > s.campaignTerm {
 		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
 			k.suspect(TermNotAdopted, assumeNothing, s.id,
 				"replied to a request of term %d with term %d; no server has started an election in that term",

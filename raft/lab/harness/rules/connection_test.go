@@ -56,10 +56,12 @@ func TestProblemUnderTheLastLeaderExplainsNoStallWithoutALeader(t *testing.T) {
 			p.observe(func() { p.suspect(rule, assumeNothing, 1, "did something once") })
 			p.lead(0, 1, time.Second)
 			time.Sleep(5 * time.Second)
-			p.save(0)
+			if p.save(0); catalog[rule].explains[NoLeader] == 0 {
+				p.observe(func() { p.suspect(rule, assumeNothing, 1, "did it again") })
+			}
 			for _, kind := range []Kind{NoLeader, NoAgreement} {
-				if f := p.Explain(kind).Finding; f != nil && f.Rule != NeverCampaigns { // which continues
-					t.Errorf("%q is explained by %s", kind, f.Line())
+				if e := p.Explain(kind); slices.Contains(possibleCauses(e), rule) && rule != NeverCampaigns { // it continues
+					t.Errorf("%q is explained by %s", kind, rule)
 				}
 			}
 		})
@@ -86,6 +88,22 @@ func TestOldTermInARefusalShowsNothingUntilItIsRepeated(t *testing.T) {
 			p.rpc(0, 1, "RequestVote", voteArgs{3, 0, 0, 0}, &voteReply{secondTerm, false})
 			if _, found := p.occurred[TermNotAdopted]; found != accused {
 				t.Errorf("the second reply has term %d, accused: %v", secondTerm, found)
+			}
+		})
+	}
+}
+
+func TestLoserThatIncreasesItsTermHasAdoptedNoWrongTerm(t *testing.T) {
+	for campaigned, accused := range map[bool]bool{false: true, true: false} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			for term := 1; term < 2*maxInventedTerms; term += 2 {
+				if p.elect(0, term); campaigned {
+					p.rpc(2, 1, "RequestVote", voteArgs{term, 2, 0, 0}, &voteReply{term, false})
+				}
+				p.rpc(0, 2, "AppendEntries", appendArgs{Term: term}, &appendReply{term + 1, false})
+			}
+			if _, found := p.occurred[TermNotAdopted]; found != accused {
+				t.Errorf("it was a candidate: %v, accused: %v", campaigned, found)
 			}
 		})
 	}
