@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/linearizability"
 )
 
@@ -23,6 +25,18 @@ func TestWriteIsMissingFromTheLogOnlyIfItWouldBeRecognized(t *testing.T) {
 		}
 		if f := r.analyze(ops).acknowledgedEarly(2, &call{heard: 2}); (f != nil) != missing {
 			t.Errorf("the log has %q: %+v", second, f)
+		}
+	}
+}
+
+func TestLogIsUnknownIfAnIndexAndTermHaveTwoCommands(t *testing.T) {
+	for second, known := range map[string]int{"a": 1, "b": 0} {
+		r := NewRecorder(3)
+		for _, command := range []string{"a", second} {
+			r.recordEntries(0, labrpc.Event{}, rules.Entries{Term: 1, Commit: 1, Terms: []int{1}, Commands: []any{command}})
+		}
+		if got := len(r.committed()); got != known {
+			t.Errorf("a and %s: %d entries", second, got)
 		}
 	}
 }

@@ -26,6 +26,9 @@ type Recorder struct {
 	sending map[uint64][]entryID // by RPC number: the entries of an AppendEntries
 	commit  entryID              // the last entry that is known to be committed
 	leaders []leader             // in the order of their terms
+	// misread is set if two commands had the same entryID, as they do in a Raft that sends indexes relative to its
+	// snapshot. The log is then unknown.
+	misread bool
 }
 
 // A call is an RPC of a client.
@@ -217,6 +220,8 @@ func (r *Recorder) recordEntries(now time.Duration, e labrpc.Event, sent rules.E
 		if r.entries[tip] == nil {
 			r.entries[tip] = &entry{entryID: tip, before: before, command: copied(sent.Commands[i]), from: e.From, sent: now,
 				got: make([]time.Duration, len(r.servers))}
+		} else if i == 0 && !reflect.DeepEqual(r.entries[tip].command, copied(sent.Commands[i])) {
+			r.misread = true
 		}
 		places = append(places, tip)
 	}
@@ -239,7 +244,7 @@ func (r *Recorder) recordEntries(now time.Duration, e labrpc.Event, sent rules.E
 // committed returns the observed committed entries in log order.
 func (r *Recorder) committed() []*entry {
 	var log []*entry
-	for at := r.entries[r.commit]; at != nil; at = r.entries[at.before] {
+	for at := r.entries[r.commit]; at != nil && !r.misread; at = r.entries[at.before] {
 		log = append(log, at)
 	}
 	slices.Reverse(log)
