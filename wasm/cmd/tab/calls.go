@@ -69,14 +69,14 @@ var queries = map[string]call{
 	"fresh": {local: func(p *page, _ arguments) { p.requestUpdate() }}, // client.ts returns the state sent with the answer
 	// log(from: number, to: number): Promise<LogEntry[]>
 	//
-	// Returns the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
+	// Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
 	// compacted.
 	"log": {do: func(s *tab.Server, a arguments) (any, error) {
 		return s.Log(a.From, a.To), nil
 	}},
 	// entries(): Promise<Record<string, string>>
 	//
-	// Returns this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
+	// Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
 	// get() it may be stale.
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
@@ -130,7 +130,7 @@ var commands = map[string]kv.Command{
 	"create": {Op: kv.CAS, OldAbsent: true},
 	// delete(key: string): Promise<Result>
 	//
-	// Deletes a key, and returns its previous value.
+	// Deletes a key. The result has its previous value.
 	"delete": {Op: kv.Delete},
 	// update(key: string, fn: (value: string | null) => Change<string | null>): Promise<Result>
 	//
@@ -277,7 +277,7 @@ var controls = map[string]call{
 	}},
 	// settings(change?: Partial<Settings>): Promise<Settings>
 	//
-	// Changes the given settings, and returns all of them. On tabraft's own page they apply to all tabs of the
+	// Changes the given settings, and resolves to all of them. On tabraft's own page they apply to all tabs of the
 	// browser; with join(), to this page until it reloads.
 	"settings": {do: func(s *tab.Server, a arguments) (any, error) {
 		to := s.Settings()

@@ -464,10 +464,10 @@ export interface Tabraft {
   state(): State;
   /** Fetches the current state. */
   fresh(): Promise<State>;
-  /** Returns the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
+  /** Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
    * compacted. */
   log(from: number, to: number): Promise<LogEntry[]>;
-  /** Returns this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
+  /** Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
    * get() it may be stale. */
   entries(): Promise<Record<string, string>>;
   /** Calls `fn` with all entries whose keys start with `prefix`: once this server has caught up, and after each
@@ -490,7 +490,7 @@ export interface Tabraft {
   /** With `whileOpen` the key is ephemeral, as with putWhileOpen(). So `cas("seat/1", null, me, { whileOpen: true
    * })` takes a free seat until this page is closed. */
   cas(key: string, old: string | null, value: string, options: { whileOpen: boolean }): Promise<Result>;
-  /** Deletes a key, and returns its previous value. */
+  /** Deletes a key. The result has its previous value. */
   delete(key: string): Promise<Result>;
   /** Atomic read-modify-write: sets a key to what `fn` returns for its value, or deletes it for `null`. On a
    * conflict it calls `fn` again, so `fn` should have no side effects.
@@ -553,7 +553,7 @@ export interface Tabraft {
    * The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise resolves
    * when this has started. */
   found(from?: string): Promise<void>;
-  /** Changes the given settings, and returns all of them. On tabraft's own page they apply to all tabs of the
+  /** Changes the given settings, and resolves to all of them. On tabraft's own page they apply to all tabs of the
    * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;
   /** Stops this page's server permanently. Unless the room's quorum is fixed, it first hands over its vote. After
