@@ -269,9 +269,7 @@ func (k *commitChecker) onFailure() {
 	for _, s := range k.servers {
 		known := max(s.knownCommit, k.states[s.id].announced)
 		if s.up && known > s.lastApplied && k.now-s.knownCommitAt > reactionTime {
-			k.suspect(NothingApplied, assumeIndexes, s.id,
-				"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
-				known, s.lastApplied)
+			k.reportNotApplied(s, known)
 		}
 	}
 	for _, s := range k.servers {
@@ -283,4 +281,22 @@ func (k *commitChecker) onFailure() {
 				state.committable, s.leaderTerm, seconds(state.committableAt), s.lastApplied, state.announced)
 		}
 	}
+}
+
+// reportNotApplied reports that s has not applied a committed index. The evidence is the message from which s learned
+// of the commit, because the later ones had nothing left to do.
+func (k *commitChecker) reportNotApplied(s *server, index int) {
+	f := k.draft(NothingApplied, assumeIndexes, s.id,
+		"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
+		index, s.lastApplied)
+	learnedAt := s.knownCommitAt
+	if index > s.knownCommit { // it is the leader
+		learnedAt = k.states[s.id].committableAt
+	}
+	learned := func(e *event) bool { return int(e.server) == s.id && e.at == learnedAt && e.isDelivery() }
+	if i := k.events.lastBefore(k.events.next, learned); i >= 0 {
+		f.position = i + 1
+	}
+	f.provable = false
+	k.add(f)
 }

@@ -113,7 +113,7 @@ func queriesOf(rule Rule) []query {
 	case AppliedNotRestored:
 		return []query{writers(appliedVar), restoring}
 	case NothingApplied:
-		return []query{handler, lastUse(appliedVar), lastWrite(commitVar)}
+		return []query{writtenInStep(commitVar), handler, lastUse(appliedVar), lastWrite(commitVar)}
 	case SnapshotRollback, SnapshotContent:
 		return []query{lastWriteAndCallers(snapshotVar), applier}
 
@@ -141,6 +141,17 @@ func earlierWrite(name pattern, n int) query {
 	return func(q *inquiry) {
 		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {
 			q.addWrite(writes[n])
+		}
+	}
+}
+
+// writtenInStep adds the last change of a variable, if the server made it while it handled the last message in the
+// evidence.
+func writtenInStep(name pattern) query {
+	return func(q *inquiry) {
+		e, writes := lastEvent(q.evidence, (*event).isDelivery), q.writes(name)
+		if e != nil && len(writes) > 0 && writes[0].Step == e.mark.Step {
+			q.addWrite(writes[0])
 		}
 	}
 }
