@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"fmt"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -139,14 +140,22 @@ func (l *lab) agree(cmd any, expected int, retry bool) int {
 			l.Sleep(20 * time.Millisecond)
 		}
 		if !retry {
-			l.Failf(rules.NoAgreement, "%v was given to Start, and %d of %d servers applied it within %v",
-				l.observer.Command(cmd), reached, expected, attemptLimit)
+			l.failToAgree(cmd, reached, expected, attemptLimit)
 		}
 	}
 	if !accepted {
 		l.Failf(rules.NoAgreement, "no leader accepted %v within %v", l.observer.Command(cmd), agreementLimit)
 	}
-	l.Failf(rules.NoAgreement, "%d of %d servers applied %v within %v", reached, expected,
-		l.observer.Command(cmd), agreementLimit)
+	l.failToAgree(cmd, reached, expected, agreementLimit)
 	return 0
+}
+
+// failToAgree fails the test because too few servers have applied a command in time.
+func (l *lab) failToAgree(cmd any, reached, expected int, limit time.Duration) {
+	who := "no server"
+	if reached > 0 {
+		who = fmt.Sprintf("only %d of %d servers", reached, expected)
+	}
+	l.Failf(rules.NoAgreement, "failed to reach agreement on %v: %s applied it within %v",
+		l.observer.Command(cmd), who, limit)
 }
