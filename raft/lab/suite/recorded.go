@@ -76,7 +76,7 @@ func (f *Failure) TakeRecording(replay *Failure) (taken, exact bool) {
 			"the same way."
 	}
 	if r := f.recording(); r.Summary != "" && f.Finding != nil && !f.Finding.Service {
-		f.Finding.Text = r.Summary
+		f.Finding.Text, f.Finding.Label = r.Summary, r.Label
 	}
 	return true, exact
 }

@@ -42,6 +42,8 @@ type Finding struct {
 	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
 	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
+	// Label is set if a recording has observed what Text says. It replaces "Perhaps": see Recording.Label.
+	Label string `json:"label,omitempty"`
 	// Unrelated is set if the run shows no connection between the finding and the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
@@ -89,7 +91,7 @@ func (f Finding) IsHarm() bool {
 // violation.
 func (f Finding) Report(harmed bool) string {
 	const newline = "\n            "
-	title, text := "Perhaps:", f.Text
+	title, text := cmp.Or(f.Label, "Perhaps")+":", f.Text
 	if f.Certain && harmed {
 		title = "Broken:"
 	} else if f.Certain {

@@ -22,13 +22,19 @@ type Recording struct {
 	Chain []Remark `json:"chain,omitempty"`
 	Code  *Code    `json:"code,omitempty"`
 	// Summary describes a deadlock in one sentence. It replaces the guess that was made from the goroutines' stacks.
-	Summary string `json:"summary,omitempty"`
-	// Locks says where goroutines are waiting for a lock, and who holds it unless Chain says so.
+	// Label is "Deadlock" if the lock can never be released, and "Blocked" if its holder waits for something else.
+	// Waiters says where goroutines wait for that lock.
+	Summary string   `json:"summary,omitempty"`
+	Label   string   `json:"label,omitempty"`
+	Waiters []Remark `json:"waiters,omitempty"`
+	// Locks has the holders of the other locks that goroutines wait for, each followed by those goroutines.
 	Locks []Remark `json:"locks,omitempty"`
 	// Values has the last values of a service's variables, and Printed the last lines of output.
 	Values  []Remark `json:"values,omitempty"`
 	Printed []Remark `json:"printed,omitempty"`
 
+	// Group is the name of the group whose servers are the timeline's, if the test has several.
+	Group string `json:"group,omitempty"`
 	// Sites and Variables are the tables that writes and "ran" events refer to by index.
 	Sites     []RecordedSite     `json:"sites"`
 	Variables []RecordedVariable `json:"variables"`
@@ -70,6 +76,8 @@ type RecordedWrite struct {
 	Variable int     `json:"variable"`
 	Value    string  `json:"value"`
 	Stack    []int   `json:"stack"`
+	// Cut is set if the variable has earlier writes, and the recording omits them.
+	Cut bool `json:"cut,omitempty"`
 }
 
 const (
@@ -77,8 +85,9 @@ const (
 	maxPrinted = 12
 	// maxRan is the number of "ran" events in a timeline, counted from its end.
 	maxRan = 4 * maxShown
-	// maxServiceWrites is the number of writes that Recording.Writes has of each variable of a service.
-	maxServiceWrites = 30
+	// maxEarlierWrites is the number of writes that Recording.Writes has of each variable of a service, and of each
+	// slice, map or struct, whose elements the page traces separately.
+	maxEarlierWrites = 30
 )
 
 // markOf returns the point of the recording at which an event is happening.
@@ -111,8 +120,8 @@ func (c *cluster) addRecording(t *Timeline, f *Finding, events []event, start in
 		if len(r.Servers) == 0 {
 			return
 		}
-		b := &recordingBuilder{cluster: c, Recording: &Recording{}, recorded: r, history: events, until: math.MaxInt,
-			sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
+		b := &recordingBuilder{cluster: c, Recording: &Recording{Group: c.cfg.Name}, recorded: r, history: events,
+			until: math.MaxInt, sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
 		if last := len(events) - 1; last >= 0 && (len(events) < len(c.events.ring) || f != nil && f.Certain) {
 			b.until = endOf(events[last].mark)
 		}
@@ -203,12 +212,13 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 			if !v.OfRaft && w.Previous != nil && !w.Initial && w.Value != "" && inGroup {
 				b.Values = append(b.Values, b.remark(w.Line, w.At, v.Name+" = "+w.Value))
 			}
-			if !v.OfRaft {
-				limit = maxServiceWrites
+			if !v.OfRaft || strings.ContainsAny(w.Value, "[{") {
+				limit = maxEarlierWrites
 			}
 			for ; w != nil && limit > 0; w = w.Previous {
 				if !inEvents[w.Step] {
 					b.Writes, limit = append(b.Writes, b.write(s, w)), limit-1
+					b.Writes[len(b.Writes)-1].Cut = limit == 0 && w.Previous != nil
 				}
 			}
 		}

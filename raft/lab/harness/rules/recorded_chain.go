@@ -38,7 +38,10 @@ func (b *recordingBuilder) explain(f *Finding) {
 	case len(blocked) > 0 && (f == nil || !f.Certain && len(queriesOf(f.Rule)) == 0):
 		b.Chain = b.holderOf(blocked[0])
 		b.Code = b.Chain[1].Code
-		b.Summary, b.Locks = summaryOf(blocked[0], b.Code), b.waitersOf(blocked[0])
+		b.Summary, b.Label, b.Waiters = summaryOf(blocked[0], b.Code), "Blocked", b.waitersOf(blocked[0])
+		if blocked[0].Twice || blocked[0].Returned {
+			b.Label = "Deadlock"
+		}
 		b.addLocks(blocked[1:])
 	case f != nil && f.Server >= 0:
 		q.explainFinding(f)

@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -27,7 +28,7 @@ func (r *Recording) Text(rule Rule) string {
 	if r.Explains(rule) {
 		section("Recorded:", r.Chain)
 	}
-	section("Locks:", r.Locks)
+	section("Locks:", slices.Concat(r.Waiters, r.Locks))
 	if rule == "" || rule.IsForService() {
 		section("Values:", r.Values)
 	}

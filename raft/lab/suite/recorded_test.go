@@ -1,0 +1,21 @@
+package suite
+
+import (
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+func TestRecordedDeadlockIsNoLongerAGuess(t *testing.T) {
+	blocked := func(r *rules.Recording) *Failure {
+		return &Failure{Kind: rules.Blocked, Message: "Start has not returned", Story: &rules.Timeline{Recording: r},
+			Finding: rules.NewFinding(rules.LockNotReleased, "1", "raft.Start")}
+	}
+	f := blocked(nil)
+	f.TakeRecording(blocked(&rules.Recording{Summary: "Start locks twice", Label: "Deadlock"}))
+	if text := (Result{Verdict: Failed, Failure: f}).Text(""); !strings.Contains(text, "Deadlock: A lock is released") ||
+		!strings.Contains(text, "Start locks twice") || strings.Contains(text, "Perhaps") {
+		t.Error(text)
+	}
+}
