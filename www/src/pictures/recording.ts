@@ -32,6 +32,8 @@ export interface Write {
   /** Empty if the variable no longer exists. */
   value: string;
   stack: number[];
+  /** True if the variable has earlier writes, and the recording omits them. */
+  cut?: boolean;
 }
 
 export interface Recording {
@@ -40,9 +42,14 @@ export interface Recording {
   /** The writes and decisions that led to the failure. `code` is the line to look at first. */
   chain?: Remark[];
   code?: Code;
-  /** A deadlock in one sentence, and the goroutines that wait. */
+  /** A deadlock in one sentence, and the goroutines that wait. `label` is "Deadlock" or "Blocked". */
   summary?: string;
+  label?: string;
+  waiters?: Remark[];
+  /** The holders of other locks, and the goroutines that wait for those. */
   locks?: Remark[];
+  /** The group whose servers are the timeline's, if the test has several. */
+  group?: string;
   /** The tables that events and writes refer to by index. `end` is a statement's last line. */
   sites: (Code & { end: number })[] | null;
   variables: Variable[] | null;

@@ -1,4 +1,4 @@
-// The shard map of a sharded service: a square for each shard, with the number and color of the group that serves it. A
+// The shard map of a sharded service: a square for each shard, with the name and color of the group that serves it. A
 // shard in transit is gray. Two groups in one square indicate a bug.
 
 import { h, renew, set } from "../ui/dom";
@@ -35,7 +35,7 @@ export class ShardBand {
   readonly element = h(
     "div",
     { class: "shards", hidden: true },
-    h("span", { "aria-hidden": "true" }, "Shards"),
+    h("span", { "aria-hidden": "true" }, "Shard"),
     this.#squares,
     this.#words,
   );
@@ -52,14 +52,14 @@ export class ShardBand {
       this.#squares,
       ...groups.map((its, shard) => {
         const parts = its.map((group) => {
-          const part = h("b", {}, String(group));
+          const part = h("b", {}, `G${group}`);
           set(part, "data-tint", String(group % tints));
           return part;
         });
-        const title = `Shard ${shard}: ${its.length > 0 ? `group ${its.join(" and ")}` : "it travels"}`;
+        const title = `Shard ${shard}: ${its.length > 0 ? `group ${its.join(" and ")}` : "in transit"}`;
         const square = h("span", { title }, ...(parts.length > 0 ? parts : ["–"]));
         set(square, "data-twice", its.length > 1);
-        return square;
+        return h("div", {}, String(shard), square);
       }),
     );
   }

@@ -1,7 +1,7 @@
 // The debugger's view of the student's code: the functions that ran in one step, with the lines that ran and what they
 // wrote.
 
-import { h, say } from "../../ui/dom";
+import { button, h } from "../../ui/dom";
 import { functionName, placeText, type Code, type Ran, type Recording, type Write } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
 import type { Timeline } from "../../pictures/timeline";
@@ -9,6 +9,8 @@ import type { Files } from "../editor/files";
 
 /** The number of characters shown of a value beside its line. */
 const maxValue = 40;
+/** The number of callers that the title names. */
+const maxCallers = 2;
 
 /** Events that are at most this many milliseconds apart happen at the same time. */
 const sameTime = 0.02;
@@ -44,8 +46,22 @@ export class CodePane {
   constructor(readonly files: Files) {}
 
   /** Shows the functions of an execution, and scrolls to the line `focus`. Without a recording, it shows the function
-   * of that line. */
-  draw(title: string, recording: Recording | undefined, { lines, writes }: Execution, focus?: Code): void {
+   * of that line. The title links to the calls that led to that line, because the wrong value is often a caller's. */
+  draw(
+    title: string,
+    recording: Recording | undefined,
+    execution: Execution,
+    focus?: Code,
+    callers: readonly Code[] = [],
+  ): void {
+    const link = (code: Code) => button(placeText(code), () => this.#drawLines(recording, execution, code));
+    const calls = callers.slice(0, maxCallers).flatMap((code) => [", called from ", link(code)]);
+    const place = title && focus ? [": ", calls.length > 0 ? link(focus) : placeText(focus), ...calls] : [];
+    this.#title.replaceChildren(...(title ? [title, ...place] : []));
+    this.#drawLines(recording, execution, focus);
+  }
+
+  #drawLines(recording: Recording | undefined, { lines, writes }: Execution, focus?: Code): void {
     const sites = lines.flatMap((i) => recording?.sites?.[i] ?? []);
     const functions = new Map([...sites, ...(focus ? [focus] : [])].map((code) => [`${code.file} ${code.func}`, code]));
     const rows = [...functions.values()].flatMap(({ file, line, func }) => {
@@ -66,7 +82,6 @@ export class CodePane {
       };
       return source.length > 0 ? [h("b", {}, `${functionName(func)} in ${name}`), ...source.map(row)] : [];
     });
-    say(this.#title, title && focus ? `${title}: ${placeText(focus)}` : title);
     this.#lines.hidden = rows.length === 0;
     this.#lines.replaceChildren(...rows);
     const marked = this.#lines.querySelector("mark");

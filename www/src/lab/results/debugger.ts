@@ -16,7 +16,8 @@ import { delays, type Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
 import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
 import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
-import { VariablesPane, type LastWrite } from "./variables-pane";
+import { VariablesPane } from "./variables-pane";
+import type { LastWrite } from "./writes";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;

@@ -1,49 +1,61 @@
-// The debugger's view of the student's own variables after one step. Each value leads to its last write.
+// The debugger's view of the student's own variables after one step. Each value, and each element of a slice or a map,
+// leads to its last write.
 
 import { button, h } from "../../ui/dom";
-import { placeText, type Variable, type Write } from "../../pictures/recording";
+import { placeText, type Variable } from "../../pictures/recording";
 import type { Step } from "../../pictures/steps";
 import { seconds, type Timeline } from "../../pictures/timeline";
+import { histories, lastChange, parse, type LastWrite } from "./writes";
 
-/** The characters that fit into one row of the table. A variable with longer values gets a row for each value. */
-const rowWidth = 40;
+/**
+ * The width of a row of the table and that of its smallest button, in characters, for a mouse and for a finger. A
+ * variable whose values do not fit into one row gets a row for each value.
+ */
+const mouseWidths = { row: 42, button: 3.3 },
+  touchWidths = { row: 33, button: 7 };
+const touch = matchMedia("(max-width: 760px), (pointer: coarse)");
 
-/** A variable's last write, and the index of the event that has it. */
-export interface LastWrite {
-  write: Write;
-  place?: number;
-}
+const scope =
+  "Select a value to see the line that last changed it. Only the fields of your servers are recorded. " +
+  "To see a local or package variable in the trace, print it.";
 
-/** Returns each variable's last write after the first `place` events of a timeline, which end at the time `at`. */
-function lastWrites({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite> {
-  const last = new Map<number, LastWrite>();
-  for (const write of recording?.writes ?? []) if (write.at <= at) last.set(write.variable, { write });
-  for (const [i, event] of events.slice(0, place).entries())
-    if (event.kind === "ran") for (const write of event.writes ?? []) last.set(write.variable, { write, place: i });
-  return last;
-}
-
-interface Value extends LastWrite {
+/** A variable on one server or, if `key` is set, one entry of a map. */
+interface Value {
   variable: Variable;
+  name: string;
+  key?: string;
+  text: string;
+  history: LastWrite[];
 }
 
 export class VariablesPane {
   readonly element = h("div", { class: "values", translate: "no" });
   /** The types whose tables the student has opened or closed. */
   #open = new Map<string, boolean>();
+  #redraw = (): void => undefined;
 
-  constructor(readonly onSelect: (last: LastWrite) => void) {}
+  /** onSelect receives the name of the selected variable or element, such as "matchIndex[2] on S1". */
+  constructor(readonly onSelect: (last: LastWrite, name: string) => void) {
+    touch.addEventListener("change", () => this.#redraw());
+  }
 
   /** Draws one table for each recorded type. Below a service, the Raft's is folded unless the Raft is at fault. */
   draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
-    const last = lastWrites(timeline, step.end, step.at);
+    this.#redraw = () => this.draw(timeline, step, raftAtFault);
+    const written = histories(timeline, step.end, step.at);
     const values = (timeline.recording?.variables ?? []).flatMap((variable, i): Value[] => {
-      const found = last.get(i);
-      return found?.write.value ? [{ ...found, variable }] : [];
+      const history = written.get(i) ?? [];
+      const text = history.at(-1)?.write.value;
+      if (!text) return [];
+      const { isList, elements = [] } = parse(text) ?? {};
+      const entries = isList ? [] : [...elements].filter(([key]) => !isField(key));
+      if (entries.length === 0) return [{ variable, name: variable.name, text, history }];
+      return entries.map(([key, text]) => ({ variable, name: elementName(variable, key), key, text, history }));
     });
     const types = [...groupBy(values, ({ variable }) => variable.type)];
     const isRaft = ([, [first]]: [string, Value[]]) => first!.variable.ofRaft === true;
-    types.sort((a, b) => Number(isRaft(a)) - Number(isRaft(b)));
+    const isOwn = ([, all]: [string, Value[]]) => all.some(({ variable }) => !variable.server.includes(" of "));
+    types.sort((a, b) => Number(isRaft(a)) - Number(isRaft(b)) || Number(isOwn(b)) - Number(isOwn(a)));
     this.element.replaceChildren(
       ...types.map((entry) => {
         const [type, all] = entry;
@@ -55,6 +67,7 @@ export class VariablesPane {
         summary.addEventListener("click", () => this.#open.set(type, !details.open));
         return details;
       }),
+      types.length > 0 ? h("p", { class: "note", translate: "yes" }, scope) : "",
     );
   }
 
@@ -63,21 +76,33 @@ export class VariablesPane {
     const servers = [...new Set(values.map(({ variable }) => variable.server))];
     const columns = servers.every((name) => own.includes(name)) ? own : [];
     const acting = step.lane === null ? undefined : own[step.lane];
-    const cell = (same: readonly Value[], label = "") => this.#value(timeline, step, same, label);
-    const rows = [...groupBy(values, ({ variable }) => variable.name)].map(([name, all]) => {
-      const fits = columns.length > 0 && all.every(({ write }) => write.value.length * columns.length <= rowWidth);
+    const widths = touch.matches ? touchWidths : mouseWidths;
+    // The entries of a map stay together and in order, whichever servers have them.
+    const ordered = [...groupBy(values, ({ variable }) => variable.name).values()].flatMap((all) =>
+      all.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })),
+    );
+    const rows = [...groupBy(ordered, ({ name }) => name)].map(([name, all]) => {
+      const fits =
+        columns.length > 0 && all.every(({ text }) => widthOf(text, widths.button) * columns.length <= widths.row);
+      const line = (same: Value[]) => {
+        const everywhere = same.length === servers.length && servers.length > 1;
+        const label = everywhere ? "all" : serverList(same, servers, timeline.recording?.group);
+        return h("div", {}, h("b", {}, label, " "), this.#value(timeline, step, same, acting));
+      };
       const cells = fits
         ? columns.map((server) => {
             const its = all.filter(({ variable }) => variable.server === server);
-            return h("td", { "data-acting": server === acting }, its.length > 0 ? cell(its) : "");
+            return h(
+              "td",
+              { "data-acting": server === acting },
+              its.length > 0 ? this.#value(timeline, step, its) : "",
+            );
           })
         : [
             h(
               "td",
               { colspan: Math.max(1, columns.length), class: "long" },
-              ...[...groupBy(all, ({ write }) => write.value).values()].map((same) =>
-                cell(same, same.length === servers.length && servers.length > 1 ? "all" : serverList(same)),
-              ),
+              ...[...groupBy(all, ({ text }) => text).values()].map(line),
             ),
           ];
       return h("tr", {}, h("th", { scope: "row" }, name), ...cells);
@@ -91,24 +116,73 @@ export class VariablesPane {
     );
   }
 
-  /** Returns the button for a value that one or more servers have. It leads to the most recent of their writes. */
-  #value({ recording }: Timeline, { start }: Step, same: readonly Value[], label: string): HTMLElement {
-    const latest = same.reduce((a, b) => (b.write.at >= a.write.at ? b : a));
-    const changed = same.some(({ place }) => place !== undefined && place >= start);
-    const site = recording?.sites?.[latest.write.stack[0]!];
-    const title = `Written at ${seconds(latest.write.at)}${site ? `, ${placeText(site)}` : ""}`;
-    const element = button("", () => this.onSelect(latest), { title, "data-changed": changed });
-    element.append(label ? h("b", {}, label, " ") : "", latest.write.value);
-    if (changed) element.append(h("span", { class: "offscreen" }, " (changed)"));
-    return element;
+  /**
+   * Returns the buttons for a value that one or more servers have. They lead to the acting server's write, or else to
+   * the most recent one.
+   */
+  #value({ recording }: Timeline, { start }: Step, same: readonly Value[], acting?: string): HTMLElement {
+    const { variable, name, key, text } = same[0]!;
+    const actor = same.filter(({ variable }) => variable.server === acting);
+    const link = (label: string, name: string, find: (history: LastWrite[]) => LastWrite) => {
+      const { last, server } = (actor.length > 0 ? actor : same)
+        .map(({ history, variable }) => ({ last: find(history), server: variable.server }))
+        .reduce((a, b) => (b.last.write.at >= a.last.write.at ? b : a));
+      const changed = last.place !== undefined && last.place >= start;
+      const site = recording?.sites?.[last.write.stack[0]!];
+      const where = last.orEarlier ? " or earlier" : site ? `, ${placeText(site)}` : "";
+      const title = `${name}: changed at ${seconds(last.write.at)}${where}`;
+      const element = button(label, () => this.onSelect(last, `${name} on ${server}`), {
+        title,
+        "data-changed": changed,
+      });
+      if (changed) element.append(h("span", { class: "offscreen" }, " (changed)"));
+      return element;
+    };
+    if (key !== undefined) return link(text, name, (history) => lastChange(history, key));
+    const whole = (label: string) => link(label, name, (history) => history.at(-1)!);
+    const { isList, omitted = 0, elements = new Map<string, string>() } = parse(text) ?? {};
+    if (elements.size === 0) return whole(text);
+    const buttons = [...elements].map(([key, value]) =>
+      link(isList ? value : `${key}: ${value}`, elementName(variable, key), (history) => lastChange(history, key)),
+    );
+    if (!isList) return h("span", {}, ...buttons);
+    // A write that only removes elements changes none of the others, so it is reached through the opening bracket.
+    const latest = (actor[0] ?? same[0]!).history;
+    const shrunk = sizeOf(latest.at(-2)?.write.value ?? "") > sizeOf(text);
+    const head = omitted > 0 ? `[${omitted} more` : "[";
+    return h("span", { class: "elements" }, shrunk ? whole(head) : head, ...buttons, "]");
   }
 }
 
-/** Names the servers that have a value: "S0 S2", or "group 1: S0 S2". */
-function serverList(values: readonly Value[]): string {
-  const names = values.map(({ variable }) => variable.server.split(" of "));
-  return [...groupBy(names, ([, group]) => group ?? "")]
-    .map(([group, all]) => `${all.map(([name]) => name).join(" ")}${group && ` of ${group}`}`)
+function isField(key: string): boolean {
+  return /^[a-z_]/i.test(key);
+}
+
+function elementName({ name }: Variable, key: string): string {
+  return isField(key) ? `${name}.${key}` : `${name}[${key}]`;
+}
+
+function sizeOf(value: string): number {
+  const collection = parse(value);
+  return collection ? collection.omitted + collection.elements.size : 0;
+}
+
+/** Returns the width of a value's buttons, in characters. */
+function widthOf(value: string, smallest: number): number {
+  const elements = [...(parse(value)?.elements.values() ?? [])];
+  return elements.reduce((width, { length }) => width + Math.max(1, smallest - length), value.length - elements.length);
+}
+
+/** Names the servers that have a value: "S0 S2", "S0 S2 of group 1", or "group 1" if all its servers have it. */
+function serverList(values: readonly Value[], servers: readonly string[], ownGroup = ""): string {
+  const groupOf = (server: string) => server.split(" of ")[1] ?? ownGroup;
+  const names = values.map(({ variable }) => variable.server);
+  return [...groupBy(names, groupOf)]
+    .map(([group, all]) =>
+      group && all.length === servers.filter((server) => groupOf(server) === group).length
+        ? group
+        : `${all.map((server) => server.split(" of ")[0]).join(" ")}${group && ` of ${group}`}`,
+    )
     .join(", ");
 }
 
