@@ -12,7 +12,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	const panel = "#test-ReElection2A"
 	// This seed randomizes the order of goroutines, so the smallest disturbance would change the replay.
 	tb.eval(`void lab.run("ReElection2A", 2000001)`, nil)
-	waitText(t, tb, panel+" .chain", "in acceptLeader changed votedFor from", labBuildTimeout)
+	waitText(t, tb, panel+" .chain", "follower.go:89 changed votedFor from", labBuildTimeout)
 	waitText(t, tb, panel+" > .actions", "Go to acceptLeader, line 89", spreadTimeout)
 	waitTrue(t, tb, "the replay to be the same run", spreadTimeout, `lab.failures().every(({ replay }) => !replay)`)
 
@@ -28,6 +28,11 @@ func followClearedVote(t *testing.T, tb *tab) {
 		.find((row) => row.firstChild.textContent === "currentTerm")
 		.querySelector("[data-acting] button").click()`, nil)
 	waitText(t, tb, panel+" .source mark", "rf.currentTerm = term", spreadTimeout)
+
+	// An element leads to its own last write.
+	tb.eval(`document.querySelector('`+panel+` .values button[title^="log[0]"]').click()`, nil)
+	waitText(t, tb, panel+" .source h4", "The last change of log[0] on S", spreadTimeout)
+	waitText(t, tb, panel+" .source h4", "in Make", spreadTimeout)
 	tb.press(kb.Escape)
 }
 
@@ -35,7 +40,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 func seeDeadlock(t *testing.T, tb *tab) {
 	const panel = "#test-BasicAgree2B"
 	tb.eval(`void lab.run("BasicAgree2B", 1)`, nil)
-	waitText(t, tb, panel+" .rest", "Start holds the lock and calls GetState at raft.go:111", labBuildTimeout)
+	waitText(t, tb, panel+" .rest", "Deadlock Start holds the lock and calls GetState at raft.go:111", labBuildTimeout)
 	waitText(t, tb, panel+" .text[data-tag=fault]", "waits for the lock that it already holds", spreadTimeout)
 	waitText(t, tb, panel+" .chain", "in ticker has 1 goroutine waiting for the lock", spreadTimeout)
 	wantReadable(t, tb, "lab, deadlock")

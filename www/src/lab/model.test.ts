@@ -664,6 +664,32 @@ test("a what-if run repeats the displayed run with one message delayed", async (
   assert.deepEqual([investigation.whatIf?.outcome?.verdict, first.state, first.runs], ["passed", "failed", 1]);
 });
 
+test("What if is offered for a failure only if it passes with its decisive message late or lost", async () => {
+  for (const helps of ["late", "lost", "nothing"]) {
+    const { model } = begin(({ changes }) =>
+      changes?.some((change) => change.call === 4 && helps in change) ? { verdict: "passed" } : failed("double-vote"),
+    );
+    const first = model.runs.find("First")!;
+    const investigation = model.runs.investigation(first);
+    await model.runs.run(first, 3);
+    await investigation.tryTiming(9);
+    assert.deepEqual(
+      [investigation.offersWhatIf, investigation.whatIf, first.runs],
+      [helps !== "nothing", undefined, 1],
+    );
+    await model.runs.run(first, 4);
+    assert.equal(investigation.offersWhatIf, false);
+  }
+});
+
+test("a failure keeps its stack and its other findings, and stores only the findings", async () => {
+  const more = { stacks: "server 1 runs", also: [{ text: "server 2 voted twice", unrelated: true }] };
+  const { model } = begin(() => ({ verdict: "failed", failure: { kind: "panic", message: "", ...more } }));
+  const first = model.runs.find("First")!;
+  const { stacks, also } = (await model.runs.run(first, 3))!;
+  assert.deepEqual([{ stacks, also }, first.stored?.shown.stacks], [more, undefined]);
+});
+
 test("a finding in a run that passes the course's test is not called a failure", async () => {
   const { model } = setUp(({ seed }) => {
     const run = failed("double-vote", Number(seed) * 1000);

@@ -15,7 +15,7 @@ import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
 import type { Outcome } from "../run/program";
 import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
-import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
+import { analyze, appliedIndex, compare, remarksOf, withoutOccasion, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";
 import type { LastWrite } from "./writes";
 
@@ -35,7 +35,6 @@ export class Debugger {
   #original = button("", () => this.#switchRun(false));
   #shorter = button("", () => this.#switchRun(true));
   #runs = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
-  #search = h("span", { class: "search", role: "status" });
   #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
   #longer = keyButton("Even later", "W", () => this.askWhatIf(false));
   #never = button("Never", () => this.askWhatIf(true), { title: "What if it had never come?" });
@@ -52,7 +51,6 @@ export class Debugger {
       this.#longer,
       this.#never,
       this.#allStepsLabel,
-      this.#search,
       this.#runs,
     ),
     this.#trace.element,
@@ -65,26 +63,28 @@ export class Debugger {
   #later = keyButton("What if it had come later?", "W", () => this.askWhatIf(false));
   #lost = button("Or never?", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
   #whatIfNote = h("p", { class: "note", role: "status" });
+  #whatIf = h("div", { class: "actions" }, this.#later, this.#lost);
   #messageSection = h(
     "section",
     { class: "message" },
     this.#messageTitle,
     this.#messageText,
     this.#messageFields,
-    h("div", { class: "actions" }, this.#later, this.#lost),
+    this.#whatIf,
     this.#whatIfNote,
   );
   #stateTitle = h("h4");
   #replayNote = h("p", { class: "note", role: "status" });
-  #variables = new VariablesPane((last) => this.#goToWrite(last));
+  #variables = new VariablesPane((last, name) => this.#goToWrite(last, name));
   #state = h("div");
   #shards = new ShardBand();
-  #shardsNote = h("p", { class: "note" }, "The group that serves each shard, inferred from its replies.");
+  #shardsNote = h("p", { class: "note" }, "The group that serves each shard, inferred from replies.");
   #chain = h("section", { class: "chain" });
   #code: CodePane;
   readonly inspector = h(
     "div",
     { class: "step" },
+    this.#chain,
     this.#messageSection,
     h(
       "section",
@@ -96,7 +96,6 @@ export class Debugger {
       this.#variables.element,
       this.#state,
     ),
-    this.#chain,
   );
 
   #drawn: (Outcome | undefined)[] = [];
@@ -128,7 +127,7 @@ export class Debugger {
   }
 
   draw(): void {
-    const { current, whatIf, shorter, showsShorter, searching, searched, test } = this.investigation;
+    const { current, whatIf, shorter, showsShorter, offersWhatIf, test } = this.investigation;
     const outcome = current?.outcome.story ? current.outcome : undefined;
     const other = whatIf?.outcome?.story ? whatIf.outcome : undefined;
     this.timeline.hidden = this.inspector.hidden = !outcome;
@@ -141,17 +140,19 @@ export class Debugger {
     this.#longer.hidden = !late || !delays.some((delay) => delay > late);
     this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
     this.#runs.hidden = !shorter || other !== undefined;
-    this.#search.hidden = other !== undefined;
-    say(this.#search, searching ? "Looking for a shorter run…" : searched && !shorter ? "No shorter run found" : "");
     if (shorter) {
       say(this.#original, `This run: ${duration(test.shown!)}`);
       say(this.#shorter, `Shortest failing run: ${duration(shorter.outcome)}`);
       set(this.#original, "aria-pressed", String(!showsShorter));
       set(this.#shorter, "aria-pressed", String(showsShorter));
     }
+    this.#whatIf.hidden = !offersWhatIf;
     this.#later.disabled = this.#lost.disabled = test.filesChanged;
     const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
-    say(this.#whatIfNote, test.filesChanged ? "The code has changed. Run the test again first." : running);
+    say(
+      this.#whatIfNote,
+      test.filesChanged && offersWhatIf ? "The code has changed. Run the test again first." : running,
+    );
     say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
     this.#code.element.hidden = test.filesChanged || other !== undefined; // the line numbers are those of the run
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
@@ -220,7 +221,8 @@ export class Debugger {
     this.#shards.draw(timeline.shards, step.at);
     this.#shardsNote.hidden = this.#shards.element.hidden;
     this.#variables.draw(timeline, step, kind === undefined);
-    this.#state.replaceChildren(stateTable(timeline, step.end, { columns: logColumns, index, server: step.lane }));
+    const inferred = stateTable(timeline, step.end, { columns: logColumns, index, server: step.lane });
+    this.#state.replaceChildren(inferred.querySelector("table")!.hidden ? "" : inferred);
     if (!timeline.recording) return this.#showCode(code ? "The line that revealed the failure" : "", nothingRan, code);
 
     const ran = ranIn(timeline, step);
@@ -235,50 +237,55 @@ export class Debugger {
     this.#showCode(ran.length > 0 ? ranTitle : "None of your code was recorded in this step", execution, focus);
   }
 
-  #showCode(title: string, execution: Execution, focus: Code | undefined): void {
+  #showCode(title: string, execution: Execution, focus: Code | undefined, callers: Code[] = []): void {
     const { files, debug } = this.model;
-    this.#code.draw(title, this.#timeline?.recording, execution, focus);
+    this.#code.draw(title, this.#timeline?.recording, execution, focus, callers);
     const isEditing = this.investigation.test.filesChanged || document.activeElement?.closest("code-editor");
     if (focus && debug.showsCode && !isEditing) files.show({ ...focus, quiet: true });
   }
 
   /** Selects the step with an event, and shows one of its lines. */
-  #goTo(place: number, code: Code | undefined): void {
+  #goTo(place: number, code: Code | undefined, title = ranTitle, callers: Code[] = []): void {
     const step = stepAt(this.#analysis!.steps, place)!;
     this.#trace.select(step);
-    this.#showCode(ranTitle, executionOf(step.ran), code);
+    this.#showCode(title, executionOf(step.ran), code, callers);
     this.focus();
   }
 
-  #goToWrite({ write, place }: LastWrite): void {
-    const code = this.#timeline!.recording!.sites?.[write.stack[0]!];
-    if (place !== undefined) return this.#goTo(place, code);
-    this.#showCode(
-      `Written at ${seconds(write.at)}, outside this trace`,
-      { lines: write.stack, writes: [write] },
-      code,
-    );
+  #goToWrite({ write, place, orEarlier }: LastWrite, name: string): void {
+    const [code, ...callers] = write.stack.flatMap((site) => this.#timeline!.recording!.sites?.[site] ?? []);
+    const when = seconds(write.at);
+    if (place !== undefined) this.#goTo(place, code, `The last change of ${name}`, callers);
+    else if (orEarlier) this.#showCode(`The last change of ${name} was at ${when} or earlier`, nothingRan, undefined);
+    else {
+      const title = `The last change of ${name}, at ${when}, outside this trace`;
+      this.#showCode(title, { lines: write.stack, writes: [write] }, code, callers);
+    }
+    this.#code.element.scrollIntoView({ block: "nearest" }); // on a phone, the variables are far below it
   }
 
   /** Lists the recorded chain of writes, and the goroutines that wait for a lock. */
   #drawChain(timeline: Timeline, { finding }: Outcome): void {
     const chain = remarksOf(timeline, finding?.rule);
-    const item = (remark: Remark) => {
-      const { at, server, text, code } = remark;
+    const { summary, waiters, locks } = timeline.recording ?? {};
+    const when = (remark?: Remark) => remark?.server && `${seconds(remark.at)}, ${remark.server}`;
+    const item = (remark: Remark, i: number, all: readonly Remark[]) => {
+      const { server, text, code } = remark;
       const place = timeline.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
       const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
-      return h("li", {}, server && `${seconds(at)}, ${server}: `, code ? button(placeText(code), go) : "", ` ${text}`);
+      const time = h("span", { class: "note" }, when(remark) === when(all[i - 1]) ? "" : (when(remark) ?? ""));
+      // The trace says which message was being handled, and the code pane names the function.
+      const label = code && (summary ? placeText(code) : `${code.file}:${code.line}`);
+      const link = label ? button(label, go, { title: placeText(code!) }) : "";
+      return h("li", {}, time, h("span", {}, link, ` ${withoutOccasion(text)}`));
     };
     const list = (title: string, remarks: readonly Remark[] = []) =>
       remarks.length > 0 ? [h("h4", {}, title), h("ol", {}, ...remarks.map(item))] : [];
-    const isDeadlock = timeline.recording?.summary !== undefined;
     this.#chain.replaceChildren(
-      ...list(isDeadlock ? "Who holds the lock" : "What led to the failure", chain),
-      ...list(isDeadlock ? "Who waits" : "Locks", timeline.recording?.locks),
+      ...list(summary ? "Who holds the lock" : "What led to the failure", chain),
+      ...list("Who waits", waiters),
+      ...list(summary ? "Other locks" : "Locks", locks),
     );
-    // In a deadlock, the locks are more informative than the variables.
-    if (isDeadlock) this.inspector.prepend(this.#chain);
-    else this.inspector.append(this.#chain);
   }
 }
 

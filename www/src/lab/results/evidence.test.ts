@@ -6,7 +6,7 @@ import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { lanesOf, rowsOf, unfold, type Track } from "../../pictures/trace-rows";
 import type { Outcome } from "../run/program";
 import { analyze, changedMessage, compare } from "./evidence";
-import { failureVerdict, splitSentence, twoResults, whatIfVerdict } from "./verdict";
+import { failureVerdict, resultsOf, splitSentence, whatIfVerdict } from "./verdict";
 
 /** Returns the events of an RPC that arrives after `delay` milliseconds and succeeds. */
 function rpc(at: number, call: number, from: number, to: number, type: string, delay = 1): TimelineEvent[] {
@@ -103,12 +103,47 @@ test("a what-if run shows the new term that made the message stale", () => {
   for (const { visible } of tracks) assert.ok([...visible].some(({ at, lane }) => at === 70 && lane === 1));
 });
 
-test("the explanation of a deadlock spells the function as the code does", () => {
+/** Returns the lines at the top of a failure's report. */
+function report(run: object): string[] {
+  const results = resultsOf(run as Outcome).map(({ source, label, headline, detail }) =>
+    [source, `[${label}]`, headline, detail].filter((part) => part).join(" "),
+  );
+  return [...failureVerdict(run as Outcome).filter((line) => line), ...results];
+}
+
+test("the test's own message comes first, however certain the finding is", () => {
+  const line = "servers 0 and 1 both lead in term 2";
+  const finding = { text: "server 2 voted twice in term 2; it voted for both" };
+  for (const [certain, harm, label] of [
+    [true, line, "Broken"],
+    [true, undefined, "Suspected"],
+    [false, line, "Perhaps"],
+  ] as const)
+    assert.deepEqual(report({ line, course: "failed", harm, finding: { ...finding, certain } }), [
+      "Servers 0 and 1 both lead in term 2.",
+      `[${label}] S2 voted twice in term 2. It voted for both.`,
+    ]);
+});
+
+test("the headline of a crash is its panic", () => {
+  const panic = "panic: runtime error: index out of range [2] with length 2, at raft.(*Raft).apply (apply.go:46)";
+  assert.deepEqual(report({ line: `the program ended: server 2: ${panic} (test BasicAgree2B, seed 1)` }), [
+    "S2 panicked: index out of range [2] with length 2.",
+    "At raft.(*Raft).apply (apply.go:46).",
+  ]);
+});
+
+test("a recorded deadlock is a fact, and spells the function as the code does", () => {
   const summary = "ticker returned at election.go:96 without unlocking; server 2 has held that lock since 0.842 s";
-  const outcome = { line: "GetState of server 2 has not returned for 5s", story: { recording: { summary } } };
-  assert.deepEqual(failureVerdict(outcome as Outcome), [
+  const line = "GetState of server 2 has not returned for 5s: goroutines wait for a lock (in raft.Start)";
+  const run = { line, course: "failed", finding: { text: "raft.Start", certain: false } };
+  assert.deepEqual(report(run), [
     "GetState of S2 has not returned for 5s.",
-    "ticker returned at election.go:96 without unlocking. S2 has held that lock since 0.842 s.",
+    "Goroutines wait for a lock (in raft.Start).",
+  ]);
+  assert.deepEqual(report({ ...run, story: { recording: { summary, label: "Deadlock" } } }), [
+    "GetState of S2 has not returned for 5s.",
+    "[Deadlock] ticker returned at election.go:96 without unlocking. S2 has held that lock since 0.842 s.",
   ]);
 });
 
@@ -120,13 +155,11 @@ test("a finding splits into a headline and a reason", () => {
   assert.deepEqual(splitSentence("panic: index out of range"), ["Panic: index out of range.", ""]);
 });
 
-test("a finding is called broken only if harm was observed", () => {
-  const found = { line: "x", course: "passed", finding: { text: "x", certain: true } } as Outcome;
-  const states = (run: Outcome) => twoResults(run).map(({ state }) => state);
-  assert.deepEqual(states(found), ["passed", "suspected"]);
-  assert.deepEqual(states({ ...found, harm: "two leaders" }), ["passed", "broken"]);
-  assert.deepEqual(states({ ...found, course: "failed" }), ["failed", "suspected"]);
-  assert.deepEqual(states({ ...found, course: "failed", harm: "x" }), [], "both repeat the headline");
+test("the two verdicts are shown only if they differ, and a finding is broken only if harm was observed", () => {
+  const found = { line: "x", course: "passed", finding: { text: "x", certain: true } };
+  assert.deepEqual(report(found), ["X.", "Course test [Passes]", "Lab check [Suspected] No harm was observed."]);
+  assert.equal(report({ ...found, harm: "two leaders" }).at(-1), "Lab check [Broken] Two leaders.");
+  for (const harm of [undefined, "x"]) assert.deepEqual(report({ ...found, course: "failed", harm }), ["X."]);
 });
 
 test("a service's fault has its own row, even if it precedes the servers' first events", () => {

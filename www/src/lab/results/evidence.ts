@@ -72,10 +72,15 @@ export function remarksOf({ recording }: Timeline, rule: string | undefined): Re
   return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
 }
 
+/** Removes from a remark the message that its step was handling. */
+export function withoutOccasion(text: string): string {
+  return text.replace(/ while handling [^,]*/, "");
+}
+
 /** Returns the steps in the recorded chain, each with its remarks as lines of text. */
 function chainOf(timeline: Timeline, steps: readonly Step[], rule: string | undefined): Map<Step, string> {
   const all = remarksOf(timeline, rule);
-  const text = ({ code, text }: Remark) => `${code?.file}:${code?.line} ${text.replace(/ while handling [^,]*/, "")}`;
+  const text = ({ code, text }: Remark) => `${code?.file}:${code?.line} ${withoutOccasion(text)}`;
   const remarks = ({ ran }: Step) => ran.flatMap(({ remarks = [] }) => remarks.flatMap((i) => all[i] ?? []));
   return new Map(
     steps.flatMap((step) => (remarks(step).length > 0 ? [[step, remarks(step).map(text).join("\n")]] : [])),

@@ -1,25 +1,45 @@
-// The inspector's sections about a whole run: its report and its output.
+// The inspector's sections about a whole run: its other findings, its report and its output.
 
-import { h, say } from "../../ui/dom";
-import type { Outcome } from "../run/program";
+import { drawOnce, h, say } from "../../ui/dom";
+import { seconds } from "../../pictures/timeline";
+import type { Finding, Outcome } from "../run/program";
+import { sentences } from "./verdict";
 
 export class RunDetails {
   #line = h("pre", { class: "line" });
   #report = foldedSection("report", "Full report", h("pre", { tabindex: 0 }));
   #output = foldedSection("output", "Printed output", h("pre", { tabindex: 0 }));
-  readonly element = h("div", { class: "more" }, this.#report, this.#output);
+  #findings = h("div", { class: "findings" });
+  readonly element = h("div", { class: "more" }, this.#findings, this.#report, this.#output);
 
   constructor() {
     this.#report.append(this.#line);
   }
 
-  draw({ verdict, line, report, output }: Outcome): void {
+  draw({ verdict, line, report, output, also = [] }: Outcome): void {
+    drawOnce(this.#findings, also, () => [
+      findingList(
+        "Also connected to this failure",
+        also.filter(({ unrelated }) => !unrelated),
+      ),
+      findingList(
+        "Other findings, with no connection to this failure",
+        also.filter(({ unrelated }) => unrelated),
+      ),
+    ]);
     say(this.#line, line);
     this.#line.hidden = report.includes(line);
     fill(this.#report, verdict === "failed" ? report : "");
     const omitted = output.dropped > 0 ? `(${output.dropped} earlier lines are omitted)\n` : "";
     fill(this.#output, output.text && omitted + output.text);
   }
+}
+
+function findingList(title: string, findings: readonly Finding[]): HTMLElement | string {
+  if (findings.length === 0) return "";
+  const item = ({ at, text, sentence }: Finding) =>
+    h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), h("p", { class: "note" }, sentence));
+  return h("details", {}, h("summary", {}, `${title} (${findings.length})`), h("ul", {}, ...findings.map(item)));
 }
 
 function foldedSection(name: string, title: string, content: HTMLElement): HTMLDetailsElement {

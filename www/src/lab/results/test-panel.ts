@@ -14,9 +14,10 @@ import { Debugger, keyButton } from "./debugger";
 import { changedMessage } from "./evidence";
 import { RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
-import { failureVerdict, twoResults, whatIfVerdict, type Verdict } from "./verdict";
+import { failureVerdict, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
 
-const resultWords = { passed: "✓ Passes", failed: "✗ Fails", broken: "✗ Broken", suspected: "? Suspected" };
+/** A stack with at most this many lines starts unfolded. */
+const shortStack = 5;
 
 export class TestPanel extends HTMLElement {
   #model!: Model;
@@ -42,8 +43,10 @@ export class TestPanel extends HTMLElement {
   #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
   #reason = h("p");
   #rule = h("p", { class: "rule" });
-  #rest = h("div", { class: "rest" }, this.#reason, this.#rule);
-  #results = h("dl", { class: "course" });
+  #stacks = h("div", { class: "stacks" });
+  #results = h("div", { class: "course" });
+  #blameText = h("p", { role: "status" });
+  #rest = h("div", { class: "rest" }, this.#reason, this.#stacks, this.#results, this.#blameText, this.#rule);
   #debug = button("", () => void this.#model.debug.inspect(this.#test));
   #goToCode = button("", () => this.#go());
   #hint = button("Hint", () => this.#test.hint());
@@ -78,7 +81,7 @@ export class TestPanel extends HTMLElement {
         h("div", { class: "actions" }, run, this.#again, this.#link, this.#toggleCode),
       ),
       this.#seeds.element,
-      h("div", { class: "verdict" }, this.#headline, this.#rest, this.#results),
+      h("div", { class: "verdict" }, this.#headline, this.#rest),
       this.#actions,
       this.#inspector,
     );
@@ -151,7 +154,10 @@ export class TestPanel extends HTMLElement {
     if (!free) investigation.stopRecording();
     else if (isOpen("everything") && (debugging ? test.shown?.story : needsLine)) void investigation.record();
     if (!free || !debugging) investigation.stopSearch();
-    else if (!test.searching && !investigation.recording && isOpen("everything")) void investigation.findShorter();
+    else if (test.searching || investigation.recording) return;
+    else if (investigation.timingMatters === undefined)
+      void investigation.tryTiming(this.#debugger?.analysis?.decisive?.message);
+    else if (isOpen("everything")) void investigation.findShorter();
   }
 
   #drawHeader(debugging: boolean): void {
@@ -177,27 +183,30 @@ export class TestPanel extends HTMLElement {
     const change = whatIf?.variant.changes.at(-1);
     const answer = debugging && change && outcome?.story ? whatIf?.outcome : undefined;
     const analysis = this.#debugger?.analysis;
-    const [headline, reason, rule] = answer
+    const [headline, reason] = answer
       ? whatIfVerdict(outcome!, answer, change!, analysis && changedMessage(analysis, change!))
       : this.#verdict(outcome, debugging);
     say(this.#headline, headline);
     set(this.#headline, "data-answer", answer?.verdict ?? false);
     say(this.#reason, reason);
+    this.#drawExplanation(outcome?.verdict === "failed" && !answer ? outcome : undefined);
+  }
+
+  /** Draws what follows a failure's message: its stack, its cause, and the rule. */
+  #drawExplanation(failure: Outcome | undefined): void {
+    const { finding, kind, blame = "" } = failure ?? {};
+    // A recorded deadlock lists the same goroutines in the inspector.
+    const stacks = failure?.story?.recording?.summary ? "" : (failure?.stacks?.trim() ?? "");
+    drawOnce(this.#stacks, stacks, () => (stacks ? [stackSection(stacks)] : []));
+    const results = failure ? resultsOf(failure, this.#test.shown) : [];
+    drawOnce(this.#results, results, () => results.map(resultLine));
+    const isRaft = this.#test.service && finding?.certain && !finding.service;
+    say(this.#blameText, isRaft ? "The fault is in your Raft, not in the service." : blame);
+    // For a service, the rule of the gap at fault is more informative than the rule of an uncertain finding.
+    const gapRule = failure && this.#gap && this.#model.gaps.ruleOf(this.#gap);
+    const rule = kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
     say(this.#rule, rule ? `The rule: ${rule}` : "");
-    this.#rule.title = outcome?.finding?.where ?? "";
-    // The course's verdict and the lab's findings describe the test's original run, even while a shorter run is shown.
-    const { shown } = this.#test;
-    const results = shown?.verdict === "failed" && !answer ? twoResults(shown) : [];
-    drawOnce(this.#results, results, () =>
-      results.map(({ source, state, detail }) =>
-        h(
-          "div",
-          {},
-          h("dt", {}, source),
-          h("dd", {}, h("b", { "data-result": state }, resultWords[state]), " ", detail),
-        ),
-      ),
-    );
+    this.#rule.title = finding?.where ?? "";
   }
 
   #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {
@@ -211,14 +220,7 @@ export class TestPanel extends HTMLElement {
         ? ["This test passed before your last change.", ""]
         : [`Your ${service ? "service" : "Raft"} passes this test${seed}.`, outcome.line];
     }
-    const { finding } = outcome;
-    const [headline, reason] = failureVerdict(outcome);
-    // For a service, the rule of the gap at fault is more informative than the rule of an uncertain finding.
-    const gapRule = this.#gap && this.#model.gaps.ruleOf(this.#gap);
-    const rule = outcome.kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
-    const isRaft = service && finding?.certain && !finding.service;
-    const blame = isRaft ? "The fault is in your Raft, not in the service." : outcome.blame;
-    return [headline, [blame, reason].filter((text) => text).join(" "), rule];
+    return failureVerdict(outcome);
   }
 
   #drawActions(debugging: boolean): void {
@@ -287,4 +289,18 @@ export class TestPanel extends HTMLElement {
     const detail = `test=${this.#test.test.id}&seed=${this.#test.shown!.seed}&${what}`;
     this.dispatchEvent(new CustomEvent("copylink", { bubbles: true, detail }));
   }
+}
+
+function stackSection(stacks: string): HTMLElement {
+  return h(
+    "details",
+    { open: stacks.split("\n").length <= shortStack },
+    h("summary", {}, "Stack"),
+    h("pre", { tabindex: 0, role: "region", "aria-label": "Stack", translate: "no" }, stacks),
+  );
+}
+
+function resultLine({ source, label, headline, detail }: Result): HTMLElement {
+  const text = [headline && h("strong", {}, headline, " "), detail];
+  return h("p", {}, source ? h("strong", {}, source, " ") : "", h("b", { "data-result": label }, label), " ", ...text);
 }

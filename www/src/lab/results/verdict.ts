@@ -4,8 +4,8 @@ import { describeMessage } from "../../pictures/step-text";
 import type { MessageSent } from "../../pictures/timeline";
 import type { Change, Outcome } from "../run/program";
 
-/** A headline, the explanation below it, and the rule that was broken. */
-export type Verdict = [headline: string, explanation: string, rule?: string | undefined];
+/** A headline, and the explanation below it. */
+export type Verdict = [headline: string, explanation: string];
 
 /** A headline ends at the first break after this many characters. */
 const shortestHeadline = 20;
@@ -15,48 +15,66 @@ export function splitSentence(text: string): Verdict {
   const words = text.replace(/\b[Ss]erver (\d+)\b/g, "S$1");
   const breaks = [...words.matchAll(/[;:] |\. (?=[A-Z])|, although /g)];
   const at = breaks.find(({ index }) => index >= shortestHeadline);
-  const sentence = (part: string) => part && part[0]!.toUpperCase() + part.slice(1).replace(/\.?$/, ".");
+  const sentence = (part: string) => part && capitalize(part).replace(/\.?$/, ".");
   return at
     ? [sentence(words.slice(0, at.index)), sentence(words.slice(at.index + at[0].length))]
     : [sentence(words), ""];
 }
 
-/** Describes a failed run. */
-export function failureVerdict({ finding, line, course, story: timeline }: Outcome): Verdict {
-  const deadlock = timeline?.recording?.summary; // it replaces the guess in the message and in the finding
-  if (deadlock && !finding?.service) {
-    // The summary begins with the name of a function, which must not be capitalized.
-    return [splitSentence(line)[0], deadlock[0]! + splitSentence(deadlock).join(" ").slice(1)];
-  }
-  if (!finding) return splitSentence(line);
-  if (finding.certain || course === "passed") return splitSentence(finding.text);
-  return [splitSentence(line)[0], `Likely cause: ${splitSentence(finding.text).join(" ")}`.trim()];
+/** Capitalizes a sentence, unless it begins with a name from the code, such as raft.(*Raft).Start or votedFor. */
+function capitalize(text: string): string {
+  return /^[a-z]+([ ,:]|$)/.test(text) ? text[0]!.toUpperCase() + text.slice(1) : text;
 }
 
-/** One of the two verdicts on a failed run: that of the course's test, or that of the lab's own checks. */
+export function sentences(text: string): string {
+  return splitSentence(text).join(" ").trim();
+}
+
+/** Returns the failure's own message, which always comes first. */
+export function failureVerdict({ line, story: timeline }: Outcome): Verdict {
+  const crash = /^the program ended: (.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(line);
+  if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
+  const [headline, rest] = splitSentence(line);
+  // The message about a blocked call goes on to guess at the cause, which a recording knows.
+  return [headline, timeline?.recording?.summary && rest.includes("lock") ? "" : rest];
+}
+
+/** A line below the failure's message. */
 export interface Result {
-  source: string;
-  state: "passed" | "failed" | "broken" | "suspected";
+  /** Whose verdict it is, if the course's test and the lab disagree. */
+  source?: string;
+  /** The word that the terminal's report has for it, such as "Broken" or "Perhaps". */
+  label: string;
+  /** What happened, and the details. Both are empty if the failure's message says it all. */
+  headline: string;
   detail: string;
 }
 
 /**
- * Returns the verdict of the course's test and, separately, the findings of the lab's own checks. It returns neither if
- * both only repeat that the test fails.
+ * Returns what the lab adds to the message of a failed run: the cause and, if the course's test passes, that verdict.
+ * The verdicts are those of the original run, also while the debugger shows a shorter one.
  */
-export function twoResults({ course, finding, harm, line }: Outcome): Result[] {
-  if (!course) return []; // a result that an earlier version stored
-  const message = splitSentence(line).join(" ").trim();
-  // The headline already shows the test's message, unless a conclusive finding has replaced it.
-  const isNew = course === "failed" && finding?.certain && !line.includes(finding.text);
-  const results: Result[] = [{ source: "Course test", state: course, detail: isNew ? message : "" }];
-  if (finding || course === "passed") {
-    const unproven = course === "failed" ? "This may be why the test fails." : "No harm was observed.";
-    const detail = harm ? splitSentence(harm).join(" ").trim() : unproven;
-    const repeats = harm === line || (finding && harm?.includes(finding.text));
-    results.push({ source: "Lab check", state: harm ? "broken" : "suspected", detail: repeats ? "" : detail });
+export function resultsOf(run: Outcome, original = run): Result[] {
+  const { finding, line, story: timeline } = run;
+  const { course, harm } = original;
+  const { summary, label: blocked } = timeline?.recording ?? {};
+  let label = harm ? "Broken" : "Suspected";
+  let [headline, detail] = ["", ""];
+  if (summary && !finding?.service) {
+    [label, [headline, detail]] = [blocked!, splitSentence(summary)];
+    headline = summary[0]! + headline.slice(1); // it begins with the name of a function
+  } else if (finding && !line.includes(finding.text)) {
+    [headline, detail] = splitSentence(finding.text);
+    if (!finding.certain) label = "Perhaps";
   }
-  return course === "failed" && results.every(({ detail }) => detail === "") ? [] : results;
+  const isNew = harm && !original.line.includes(harm) && !(original.finding && harm.includes(original.finding.text));
+  if (isNew && (course === "passed" || run === original)) detail = `${detail} ${sentences(harm)}`.trim();
+  if (course !== "passed") return headline || detail ? [{ label, headline, detail }] : [];
+  if (label === "Suspected") detail = `${detail} No harm was observed.`.trim();
+  return [
+    { source: "Course test", label: "Passes", headline: "", detail: "" },
+    { source: "Lab check", label, headline, detail },
+  ];
 }
 
 /** Answers "What if it had come later?". message is the changed message, as the original timeline has it. */

@@ -4,7 +4,7 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
-import { notRecorded, type Outcome, type Program, type Variant } from "./program";
+import { notRecorded, type Change, type Outcome, type Program, type Variant } from "./program";
 import type { TestRuns } from "./test-runs";
 
 /** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
@@ -22,6 +22,11 @@ export interface Replay {
   outcome: Outcome;
 }
 
+/** Returns the RPC of a message's number, and whether the message is its reply. */
+function rpcOf(message: number): { call: number; reply: boolean } {
+  return { call: Math.floor(message / 2), reply: message % 2 === 1 };
+}
+
 export class Investigation {
   /** A shorter run that fails in the same way as the test's original run. */
   shorter: Replay | undefined;
@@ -29,6 +34,8 @@ export class Investigation {
   showsShorter = false;
   /** True once the search for a shorter run has finished. */
   searched = false;
+  /** True if the original run passes when its decisive message is late or lost; undefined until that was tried. */
+  timingMatters: boolean | undefined;
   /** The "what if" run. It has no outcome while it is running. */
   whatIf: { variant: Variant; outcome?: Outcome } | undefined;
   readonly changed = new Emitter();
@@ -47,6 +54,7 @@ export class Investigation {
       this.stopSearch();
       this.stopRecording();
       [this.shorter, this.showsShorter, this.searched] = [undefined, false, false];
+      this.timingMatters = undefined;
       this.closeWhatIf();
     });
   }
@@ -56,10 +64,6 @@ export class Investigation {
     const { shown } = this.test;
     if (this.showsShorter) return this.shorter;
     return shown && { variant: { test: shown.test, seed: shown.seed, changes: [] }, outcome: shown };
-  }
-
-  get searching(): boolean {
-    return this.#search !== undefined;
   }
 
   showShorter(show: boolean): void {
@@ -93,13 +97,35 @@ export class Investigation {
     this.#recording = undefined;
   }
 
+  /** Reports whether a "what if" run is worth offering for the current run. */
+  get offersWhatIf(): boolean {
+    const { outcome, variant } = this.current ?? {};
+    if (this.showsShorter && variant!.changes.length > 0) return true; // only its timing makes it fail
+    return outcome?.verdict === "passed" || this.timingMatters === true;
+  }
+
+  /** Sets timingMatters, given the decisive message of the original run. Like a search, it can be stopped. */
+  async tryTiming(message: number | undefined): Promise<void> {
+    const { shown, filesChanged } = this.test;
+    if (this.timingMatters !== undefined || this.#search || filesChanged || !shown?.story) return;
+    const { signal } = (this.#search = new AbortController());
+    const program = await this.builds.program();
+    const passes = async (change: Change) =>
+      (await program?.run(shown.test, shown.seed, signal, [change]).catch(() => undefined))?.verdict === "passed";
+    const target = shown.verdict === "failed" && shown.seed > 0 && message !== undefined && rpcOf(message);
+    const matters =
+      target && ((await passes({ ...target, late: delays[0] })) || (await passes({ ...target, lost: true })));
+    if (signal.aborted) return;
+    [this.timingMatters, this.#search] = [matters, undefined];
+    this.changed.emit();
+  }
+
   /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */
   async findShorter(): Promise<void> {
     const { shown, filesChanged } = this.test;
     if (this.searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
     if (!shown.story || shown.story.end < shortEnough) return;
     const { signal } = (this.#search = new AbortController());
-    this.changed.emit();
     const program = await this.builds.program();
     const found = program && (await this.#shortest(program, shown, signal).catch(() => undefined));
     if (signal.aborted) return;
@@ -112,7 +138,6 @@ export class Investigation {
     if (!this.#search) return;
     this.#search.abort();
     this.#search = undefined;
-    this.changed.emit();
   }
 
   async #shortest(program: Program, failure: Outcome, signal: AbortSignal): Promise<Replay | undefined> {
@@ -134,7 +159,7 @@ export class Investigation {
   /** Repeats the current run with one message delayed or lost. */
   async ask(message: number, lost: boolean, delay: number = delays[0]): Promise<void> {
     const { variant } = this.current!;
-    const [call, reply] = [Math.floor(message / 2), message % 2 === 1];
+    const { call, reply } = rpcOf(message);
     const same = variant.changes.find((change) => change.call === call && Boolean(change.reply) === reply);
     const change = { call, reply, ...(lost ? { lost } : { late: delay + (same?.late ?? 0) }) };
     await this.#runWhatIf({ ...variant, changes: [...variant.changes.filter((other) => other !== same), change] });
