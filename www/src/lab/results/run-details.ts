@@ -9,21 +9,22 @@ export class RunDetails {
   #line = h("pre", { class: "line" });
   #report = foldedSection("report", "Full report", h("pre", { tabindex: 0 }));
   #output = foldedSection("output", "Printed output", h("pre", { tabindex: 0 }));
-  #findings = h("div", { class: "findings" });
-  readonly element = h("div", { class: "more" }, this.#findings, this.#report, this.#output);
+  /** It has its own place, above the variables, because the cause of a failure is sometimes in it. */
+  readonly findings = h("div", { class: "findings" });
+  readonly element = h("div", { class: "more" }, this.#report, this.#output);
 
   constructor() {
     this.#report.append(this.#line);
   }
 
   draw({ verdict, line, report, output, also = [] }: Outcome): void {
-    drawOnce(this.#findings, also, () => [
+    drawOnce(this.findings, also, () => [
       findingList(
         "Also connected to this failure",
         also.filter(({ unrelated }) => !unrelated),
       ),
       findingList(
-        "Other findings, with no connection to this failure",
+        "Other findings, with no visible connection",
         also.filter(({ unrelated }) => unrelated),
       ),
     ]);

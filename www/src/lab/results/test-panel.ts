@@ -68,7 +68,7 @@ export class TestPanel extends HTMLElement {
     this.setAttribute("role", "region");
     this.setAttribute("aria-label", `${name} ${part}`);
     const run = button("Run", () => void model.runs.run(test), { class: "run", "aria-label": `Run ${name} ${part}` });
-    this.#inspector.append(this.#details.element);
+    this.#inspector.append(this.#details.findings, this.#details.element);
     this.append(
       h(
         "header",
@@ -131,7 +131,7 @@ export class TestPanel extends HTMLElement {
     if (debugging && !this.#debugger) {
       this.#debugger = new Debugger(this.#investigation, this.#model);
       this.#inspector.before(this.#debugger.timeline);
-      this.#hints.after(this.#debugger.inspector);
+      this.#details.findings.after(this.#debugger.inspector);
     }
     // The text comes first, because its height decides how far the trace must scroll.
     this.#drawVerdict(outcome, debugging);
