@@ -19,7 +19,11 @@ func newFlags(name, about string) *flag.FlagSet {
 	flags.SetOutput(io.Discard)
 	flags.Usage = func() {
 		example := ""
-		fmt.Fprintf(flags.Output(), "%s\n\nUsage: tabraft %s [FLAGS]\n\n", about, name)
+		operands := "[FLAGS]"
+		if strings.HasPrefix(name, "lab ") {
+			operands += " FOLDER"
+		}
+		fmt.Fprintf(flags.Output(), "%s\n\nUsage: tabraft %s %s\n\n", about, name, operands)
 		flags.PrintDefaults()
 		flags.VisitAll(func(f *flag.Flag) {
 			if example == "" {
