@@ -295,6 +295,20 @@ test("a gap that passes its cases is not blamed for a failed test", async () => 
   assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.brokenRules[0]!)], [true, undefined]);
 });
 
+test("a service's gap is not blamed for a failed test of the Raft", async () => {
+  const { model } = setUp(({ rows }) => (rows ? [{ gap: 3, rows: [{ you: "no" }] }] : failed("other")), undefined, [
+    ...help,
+    { ...help[0]!, gap: 3 },
+  ]);
+  const { name, text } = lab.services.kvraft.files[0]!;
+  model.files.write(name, text.replace("return", "retry()"));
+  model.gaps.go(3);
+  await model.runs.runPart();
+  await settle();
+  const blamed = (test: string) => model.gaps.blamed(model.runs.find(test)!)?.number;
+  assert.deepEqual([blamed("Basic4A"), blamed("First")], [3, undefined]);
+});
+
 test("a panic is attributed to the gap that contains it", async () => {
   const at = (line: number) => ({
     verdict: "failed",

@@ -304,7 +304,8 @@ export class Gaps {
   blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
     const { wrong } = this,
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
-    if (wrong) return wrong;
+    const isOfRaft = this.runs.raft.some((runs) => runs.test === test);
+    if (wrong && !(isOfRaft && this.folderOf(wrong))) return wrong; // a Raft's test does not run the service
     if (enclosing && !(this.#hasCases(enclosing) && this.#isRight(enclosing))) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }
