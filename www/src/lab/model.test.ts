@@ -680,7 +680,7 @@ test("a what-if run repeats the displayed run with one message delayed", async (
 
 test("What if is offered for a failure only if it passes with its decisive message late or lost", async () => {
   for (const helps of ["late", "lost", "nothing"]) {
-    const { model } = begin(({ changes }) =>
+    const { model } = setUp(({ changes }) =>
       changes?.some((change) => change.call === 4 && helps in change) ? { verdict: "passed" } : failed("double-vote"),
     );
     const first = model.runs.find("First")!;
@@ -698,7 +698,7 @@ test("What if is offered for a failure only if it passes with its decisive messa
 
 test("a failure keeps its stack and its other findings, and stores only the findings", async () => {
   const more = { stacks: "server 1 runs", also: [{ text: "server 2 voted twice", unrelated: true }] };
-  const { model } = begin(() => ({ verdict: "failed", failure: { kind: "panic", message: "", ...more } }));
+  const { model } = setUp(() => ({ verdict: "failed", failure: { kind: "panic", message: "", ...more } }));
   const first = model.runs.find("First")!;
   const { stacks, also } = (await model.runs.run(first, 3))!;
   assert.deepEqual([{ stacks, also }, first.stored?.shown.stacks], [more, undefined]);
