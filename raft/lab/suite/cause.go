@@ -32,7 +32,7 @@ func (f *Failure) takeExplanation(e rules.Explanation) {
 	if f.Finding == nil && e.Finding != nil {
 		f.Finding, f.Code = new(*e.Finding), cmp.Or(f.Code, e.Code) // a copy, because the observer may continue
 	}
-	f.Also, f.Trace, f.Story = e.Also, e.Trace, e.Timeline
+	f.Also, f.Trace, f.Timeline = e.Also, e.Trace, e.Timeline
 }
 
 // ExplainBy merges the first finding of the same run into f, a failure of the course's test. If that finding is also
@@ -42,7 +42,7 @@ func (f *Failure) ExplainBy(found *Failure) {
 	switch {
 	case found.Finding == nil:
 	case f.Finding != nil && f.Finding.Rule == found.Finding.Rule:
-		f.Finding, f.Trace, f.Story = found.Finding, found.Trace, found.Story
+		f.Finding, f.Trace, f.Timeline = found.Finding, found.Trace, found.Timeline
 		if f.Stacks == "" {
 			f.Code = found.Code
 		}

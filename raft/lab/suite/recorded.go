@@ -31,10 +31,10 @@ func (l *Base) catchPanics() {
 
 // recording returns the recording in a failure's timeline, or nil.
 func (f *Failure) recording() *rules.Recording {
-	if f.Story == nil {
+	if f.Timeline == nil {
 		return nil
 	}
-	return f.Story.Recording
+	return f.Timeline.Recording
 }
 
 func (f *Failure) rule() rules.Rule {
@@ -69,9 +69,9 @@ func (f *Failure) TakeRecording(replay *Failure) (taken, exact bool) {
 		f.Finding == nil && replay.Kind != cmp.Or(f.Kind, rules.Panicked) { // a crash has no kind
 		return false, false
 	}
-	exact = f.Story == nil || f.Finding != nil && f.Finding.At == replay.Finding.At && f.Finding.At > 0 ||
+	exact = f.Timeline == nil || f.Finding != nil && f.Finding.At == replay.Finding.At && f.Finding.At > 0 ||
 		f.Trace == replay.Trace
-	if f.Story, f.Replay = replay.Story, ""; !exact {
+	if f.Timeline, f.Replay = replay.Timeline, ""; !exact {
 		f.Replay = "Go scheduled the replay differently, so the recorded lines are from another run that failed in " +
 			"the same way."
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestRecordedDeadlockIsNoLongerAGuess(t *testing.T) {
 	blocked := func(r *rules.Recording) *Failure {
-		return &Failure{Kind: rules.Blocked, Message: "Start has not returned", Story: &rules.Timeline{Recording: r},
+		return &Failure{Kind: rules.Blocked, Message: "Start has not returned", Timeline: &rules.Timeline{Recording: r},
 			Finding: rules.NewFinding(rules.LockNotReleased, "1", "raft.Start")}
 	}
 	f := blocked(nil)

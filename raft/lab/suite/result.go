@@ -56,8 +56,8 @@ type Result struct {
 	Beyond *Failure `json:"beyond,omitempty"`
 	// Trials lists the coverage points that a passed run has exercised.
 	Trials []rules.CoveragePoint `json:"trials,omitempty"`
-	// Story is the timeline of a passed run, if Options.Story was set.
-	Story *rules.Timeline `json:"story,omitempty"`
+	// Timeline holds the events of a passed run, if Options.Story was set.
+	Timeline *rules.Timeline `json:"story,omitempty"`
 	// Digest is a hash of all events of the run. Two runs with the same digest were the same.
 	Digest string `json:"digest"`
 }
@@ -88,10 +88,9 @@ type Failure struct {
 	// Finding is the violation that caused the failure, if one is connected to it. The field Also lists the others.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
-	// Trace is the end of the timeline as text, with one column per server. Story is the timeline for the page's
-	// diagram.
-	Trace string          `json:"trace,omitempty"`
-	Story *rules.Timeline `json:"story,omitempty"`
+	// Trace is the end of the timeline as text, with one column per server. Timeline is for the page's diagram.
+	Trace    string          `json:"trace,omitempty"`
+	Timeline *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
 	// Replay says how the replay that recorded the student's variables went, unless it simply repeated this run.
@@ -287,7 +286,7 @@ func (l *Base) result(stuck *Failure) Result {
 	}
 	switch {
 	case r.Failure == nil:
-		r.Story = l.timeline
+		r.Timeline = l.timeline
 		if left := l.leakedGoroutines(); left != "" && !l.Service { // a service waits on its applyCh forever
 			r.Warnings = append(r.Warnings, left)
 		}

@@ -20,7 +20,7 @@ func TestShortest(t *testing.T) {
 		t.Fatalf("nothing in %d runs", tried)
 	}
 	if c, _ := suite.FindIn(suite.Scenarios(broken).Cases(), found[0].Test); c.Servers != 3 {
-		t.Errorf("the first story is %+v with %d servers. "+
+		t.Errorf("the first scenario is %+v with %d servers. "+
 			"There are some with three, which are easier to read.", found[0], c.Servers)
 	}
 	again := 0

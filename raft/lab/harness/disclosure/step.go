@@ -63,7 +63,7 @@ func (s Step) Cut(r suite.Result) suite.Result {
 		cut.Seed, cut.Digest = r.Seed, r.Digest
 	}
 	if s.Has(Diagram) {
-		cut.Story = s.timeline(r.Story)
+		cut.Timeline = s.timeline(r.Timeline)
 	}
 	if s.Has(Rule) {
 		cut.Trials = r.Trials
@@ -86,7 +86,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 		}
 	}
 	if s.Has(Diagram) {
-		cut.Trace, cut.Story = f.Trace, s.timeline(f.Story)
+		cut.Trace, cut.Timeline = f.Trace, s.timeline(f.Timeline)
 	}
 	if !s.Has(Rule) {
 		return cut
@@ -118,13 +118,13 @@ func withoutLines(text string) string {
 
 // timeline returns a timeline without code locations and, below the step Rule, without the events that point to the
 // mistake.
-func (s Step) timeline(story *rules.Timeline) *rules.Timeline {
-	if story == nil {
+func (s Step) timeline(timeline *rules.Timeline) *rules.Timeline {
+	if timeline == nil {
 		return nil
 	}
-	cut := *story
+	cut := *timeline
 	cut.Events, cut.Calls, cut.Recording = nil, nil, nil
-	for _, e := range story.Events {
+	for _, e := range timeline.Events {
 		isMistake := e["kind"] == "broken"
 		if !s.Has(Rule) && (isMistake || e["proof"] == true) {
 			continue

@@ -16,15 +16,15 @@ import (
 func failed() suite.Result {
 	f := rules.Finding{Rule: "<rule>", Text: "<rule> at raft.go:219 now", Sentence: "<rule>", Where: "<rule>",
 		Proof: "<rule>", Hints: []string{"<everything>"}}
-	story := &rules.Timeline{Events: []rules.TimelineEvent{
+	timeline := &rules.Timeline{Events: []rules.TimelineEvent{
 		{"kind": "sent", "text": "<diagram>"},
 		{"kind": "note", "proof": true, "text": "<rule>"},
 		{"kind": "broken", "text": "<rule> at raft.go:219"},
 	}}
-	return suite.Result{Test: "Backup2B", Verdict: suite.Failed, Seed: 77001, Digest: "<seed>", Story: story,
+	return suite.Result{Test: "Backup2B", Verdict: suite.Failed, Seed: 77001, Digest: "<seed>", Timeline: timeline,
 		Trials: []rules.CoveragePoint{"<rule>"}, Warnings: []string{"<everything>"},
 		Failure: &suite.Failure{Kind: "<seed>", Message: "<rule> in the loop at src/raft/raft.go:219\n<everything>",
-			Finding: &f, Also: []rules.Finding{f}, Trace: "<diagram>", Story: story,
+			Finding: &f, Also: []rules.Finding{f}, Trace: "<diagram>", Timeline: timeline,
 			Code: &rules.Code{File: "<everything>"},
 			Loop: &suite.Loop{}, Stacks: "<everything>"}}
 }

@@ -33,11 +33,11 @@ import (
 type Question struct {
 	// Kind identifies the kind of question. Every exam draws from the same kinds.
 	Kind string `json:"kind"`
-	// Story is the timeline of the run, up to the moment that the question asks about.
-	Story   *rules.Timeline `json:"story"`
-	Text    string          `json:"text"`
-	Choices []string        `json:"choices"`
-	Right   int             `json:"right"`
+	// Timeline holds the events of the run, up to the moment that the question asks about.
+	Timeline *rules.Timeline `json:"story"`
+	Text     string          `json:"text"`
+	Choices  []string        `json:"choices"`
+	Right    int             `json:"right"`
 	// Why explains the correct choice.
 	Why string `json:"why"`
 	// Own is set if the question is about the student's source code.
@@ -89,8 +89,8 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 			return nil, err
 		}
 		for _, r := range report.Results {
-			if r.Story != nil {
-				offers = append(offers, offersOf(r.Story))
+			if r.Timeline != nil {
+				offers = append(offers, offersOf(r.Timeline))
 			}
 		}
 		if chosen = choose(offers, rng); len(chosen) == len(kinds) || len(chosen) == 0 {
@@ -101,9 +101,9 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 }
 
 // offersOf returns all questions about a run, by kind.
-func offersOf(story *rules.Timeline) (all [][]Question) {
+func offersOf(timeline *rules.Timeline) (all [][]Question) {
 	for _, k := range kinds {
-		all = append(all, questions(k, story))
+		all = append(all, questions(k, timeline))
 	}
 	return all
 }
@@ -132,7 +132,7 @@ func choose(offers [][][]Question, rng *rand.Rand) []Question {
 			used[chosen[k].run] = true
 		}
 	}
-	return slices.DeleteFunc(chosen, func(q Question) bool { return q.Story == nil })
+	return slices.DeleteFunc(chosen, func(q Question) bool { return q.Timeline == nil })
 }
 
 // chooseOne picks a question so that each distinct correct answer is equally likely. Picking uniformly among the
@@ -149,11 +149,11 @@ func chooseOne(all []Question, rng *rand.Rand) Question {
 }
 
 // questions returns the questions of a kind about a run.
-func questions(k kind, story *rules.Timeline) []Question {
-	r := newRun(story)
+func questions(k kind, timeline *rules.Timeline) []Question {
+	r := newRun(timeline)
 	all := k.ask(r)
 	for i := range all {
-		all[i].Kind, all[i].Own, all[i].Story = k.name, k.own, r.timelineUntil(all[i].place)
+		all[i].Kind, all[i].Own, all[i].Timeline = k.name, k.own, r.timelineUntil(all[i].place)
 	}
 	return all
 }

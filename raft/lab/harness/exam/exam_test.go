@@ -140,29 +140,29 @@ func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 		Make: suite.Scenarios(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
 	})
 	must.Succeed(t, err)
-	var stories []*rules.Timeline
+	var timelines []*rules.Timeline
 	for _, r := range report.Results {
-		if r.Story == nil {
+		if r.Timeline == nil {
 			t.Fatalf("%s with seed %d: %s", r.Test, seed, r.Text(""))
 		}
-		stories = append(stories, r.Story)
+		timelines = append(timelines, r.Timeline)
 	}
-	return stories
+	return timelines
 }
 
 // For each kind of question, exactly one choice matches the run, and the diagram alone is enough to find it.
 func TestAnswersMatchTheRun(t *testing.T) {
-	var stories []*rules.Timeline
+	var timelines []*rules.Timeline
 	for seed := range uint64(3) {
-		stories = append(stories, runScenes(t, textbook.Make, seed+1)...)
+		timelines = append(timelines, runScenes(t, textbook.Make, seed+1)...)
 	}
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			asked, positions := 0, map[int]bool{}
-			for _, story := range stories {
-				for _, q := range questions(k, story) {
+			for _, timeline := range timelines {
+				for _, q := range questions(k, timeline) {
 					asked++
-					truth, right := expectedAnswers[k.name](t, story, q), 0
+					truth, right := expectedAnswers[k.name](t, timeline, q), 0
 					for _, c := range q.Choices {
 						if c == truth {
 							right++
@@ -176,8 +176,10 @@ func TestAnswersMatchTheRun(t *testing.T) {
 					} else if seen := solvers[k.name](t, q); seen != truth {
 						t.Errorf("%s\nthe picture implies %q, but the run says %q", q.Text, seen, truth)
 					}
-					if end := story.Events[q.place-1]["at"]; q.Story.End != end || q.Story.Calls != nil || q.Why == "" {
-						t.Errorf("the question's story ends at %v, not at %v, or has calls; the reason is %q", q.Story.End, end, q.Why)
+					if end := timeline.Events[q.place-1]["at"]; q.Timeline.End != end ||
+						q.Timeline.Calls != nil || q.Why == "" {
+						t.Errorf("the question's timeline ends at %v, not at %v, or has calls; the reason is %q",
+							q.Timeline.End, end, q.Why)
 					}
 				}
 			}
@@ -203,7 +205,7 @@ func TestExams(t *testing.T) {
 		for _, q := range asked {
 			all += q.Text
 			// A diagram of a later event of the same run would reveal the answer.
-			if run := fmt.Sprint(len(q.Story.Servers), q.Story.Events[0]["at"]); runs[run] {
+			if run := fmt.Sprint(len(q.Timeline.Servers), q.Timeline.Events[0]["at"]); runs[run] {
 				t.Errorf("another question is about the run of %q", q.Text)
 			} else {
 				runs[run] = true

@@ -49,9 +49,9 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 		return "Yes."
 	},
 	"deciding vote": func(_ *testing.T, q Question) string {
-		missing := len(q.Story.Servers) / 2
-		for _, e := range q.Story.Events {
-			if isVoteFor(q.Story, e, subject(q), replayDiagram(q)[subject(q)].term()) {
+		missing := len(q.Timeline.Servers) / 2
+		for _, e := range q.Timeline.Events {
+			if isVoteFor(q.Timeline, e, subject(q), replayDiagram(q)[subject(q)].term()) {
 				missing--
 			}
 		}
@@ -84,7 +84,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			match = append(match, numbersIn(found[1])...)
 		}
 		slices.Sort(match)
-		if n := match[len(q.Story.Servers)/2]; n > 0 && leader.log[n-1].term == leader.term() {
+		if n := match[len(q.Timeline.Servers)/2]; n > 0 && leader.log[n-1].term == leader.term() {
 			return fmt.Sprint(n)
 		}
 		return "nothing"
@@ -96,7 +96,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 				continue
 			}
 			command := s.log[index-1].text
-			if copies[command]++; copies[command] > len(q.Story.Servers)/2 {
+			if copies[command]++; copies[command] > len(q.Timeline.Servers)/2 {
 				return command
 			}
 		}
@@ -112,13 +112,13 @@ type drawnServer struct {
 
 func (s drawnServer) term() int { return number(s.fields, "term") }
 
-// replayDiagram replays a question's story as momentOf in www/src/pictures/timeline.ts does.
+// replayDiagram replays a question's timeline as momentOf in www/src/pictures/timeline.ts does.
 func replayDiagram(q Question) []drawnServer {
-	servers := make([]drawnServer, len(q.Story.Servers))
+	servers := make([]drawnServer, len(q.Timeline.Servers))
 	for i := range servers {
 		servers[i].fields = rules.TimelineEvent{}
 	}
-	for _, e := range q.Story.Events {
+	for _, e := range q.Timeline.Events {
 		switch s := &servers[number(e, "server")]; e["kind"] {
 		case "server":
 			for field, value := range e {
@@ -137,8 +137,8 @@ func replayDiagram(q Question) []drawnServer {
 // lastMessage returns the message that the picture's last event sends or delivers, and its receiver.
 func lastMessage(t *testing.T, q Question) (rules.TimelineEvent, drawnServer) {
 	t.Helper()
-	last := q.Story.Events[len(q.Story.Events)-1]
-	for _, e := range q.Story.Events {
+	last := q.Timeline.Events[len(q.Timeline.Events)-1]
+	for _, e := range q.Timeline.Events {
 		if e["kind"] == "sent" && e["message"] == last["message"] {
 			return e, replayDiagram(q)[number(e, "to")]
 		}
@@ -161,9 +161,9 @@ func numbersIn(text string) (all []int) {
 // The page says "S0 learns that S2 is in term 5", so the picture must not go on to show S0 in an older term.
 func TestServerThatLearnsOfHigherTermIsDrawnAsFollower(t *testing.T) {
 	learned := 0
-	for _, story := range runScenes(t, textbook.Make, 1) {
-		r, replies := newRun(story), map[any]rules.TimelineEvent{}
-		for i, e := range story.Events {
+	for _, timeline := range runScenes(t, textbook.Make, 1) {
+		r, replies := newRun(timeline), map[any]rules.TimelineEvent{}
+		for i, e := range timeline.Events {
 			if e["reply"] == true {
 				replies[e["message"]] = e
 			}
@@ -173,7 +173,7 @@ func TestServerThatLearnsOfHigherTermIsDrawnAsFollower(t *testing.T) {
 				continue
 			}
 			learned++
-			if s := r.before[min(i+2, len(story.Events))][to]; s.leads || s.term != term {
+			if s := r.before[min(i+2, len(timeline.Events))][to]; s.leads || s.term != term {
 				t.Errorf("after %v, the picture shows %+v", reply, s)
 			}
 		}

@@ -30,13 +30,13 @@ type server struct {
 
 const nobody = -1
 
-func newRun(story *rules.Timeline) *run {
-	r := &run{Timeline: story}
-	now := make([]server, len(story.Servers))
+func newRun(timeline *rules.Timeline) *run {
+	r := &run{Timeline: timeline}
+	now := make([]server, len(timeline.Servers))
 	for i := range now {
 		now[i] = server{up: true, votedFor: nobody}
 	}
-	for i := range story.Events {
+	for i := range timeline.Events {
 		r.before = append(r.before, slices.Clone(now))
 		r.step(now, i)
 	}
@@ -93,7 +93,7 @@ func (s *server) termAt(index int) int {
 // timelineUntil returns the timeline of the run's events before index place. For readability it omits accepted
 // heartbeats and messages that never arrive, unless the last event sends them.
 func (r *run) timelineUntil(place int) *rules.Timeline {
-	story := &rules.Timeline{Servers: r.Servers}
+	timeline := &rules.Timeline{Servers: r.Servers}
 	arrives, refused, hidden := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}
 	for _, e := range r.Events {
 		message, _ := e["message"].(uint64)
@@ -110,11 +110,11 @@ func (r *run) timelineUntil(place int) *rules.Timeline {
 			hidden[message] = !arrives[message] || isHeartbeat(e) && !refused[message]
 		}
 		if !isMessage || !hidden[message] {
-			story.Events = append(story.Events, e)
+			timeline.Events = append(timeline.Events, e)
 		}
-		story.End, _ = e["at"].(float64)
+		timeline.End, _ = e["at"].(float64)
 	}
-	return story
+	return timeline
 }
 
 // entries returns the entries of a "log" event.

@@ -196,16 +196,16 @@ func (l *testRun) symptom(f *suite.Failure) causes.Symptom {
 
 // Report implements suite.Subject. It adds the clients' operations to the timeline, and explains a failure.
 func (l *testRun) Report(r *suite.Result) {
-	if r.Failure == nil && r.Story == nil {
+	if r.Failure == nil && r.Timeline == nil {
 		return
 	}
 	ops, verdict := l.history.Ops(), l.verdict.Load()
 	if verdict == nil {
 		verdict = &linearizability.Verdict{OK: true}
 	}
-	if r.Story != nil {
-		r.Story.AddClientOps(ops, *verdict, nil)
-		l.addShards(r.Story)
+	if r.Timeline != nil {
+		r.Timeline.AddClientOps(ops, *verdict, nil)
+		l.addShards(r.Timeline)
 	}
 	f := r.Failure
 	if f == nil {
@@ -222,18 +222,18 @@ func (l *testRun) Report(r *suite.Result) {
 	if l.shards != nil && (f.Finding == nil || why != nil) {
 		l.drawGroup(f, why, ops, *verdict)
 	}
-	if f.Story != nil && l.shards == nil && len(verdict.Ops) > 0 {
+	if f.Timeline != nil && l.shards == nil && len(verdict.Ops) > 0 {
 		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
 		if t := l.group().watch.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
-			f.Story = t
+			f.Timeline = t
 		}
 	}
-	if f.Story != nil {
-		if cause := f.Story.AddClientOps(ops, *verdict, why); cause != "" {
+	if f.Timeline != nil {
+		if cause := f.Timeline.AddClientOps(ops, *verdict, why); cause != "" {
 			f.Message += " " + cause
 		}
 	}
-	l.addShards(f.Story)
+	l.addShards(f.Timeline)
 	f.Trace = formatCounterexample(ops, *verdict) + f.Trace
 }
 
@@ -342,7 +342,7 @@ func (l *testRun) drawGroup(f *suite.Failure, why *rules.Finding, ops []lineariz
 		id = l.shards.lastAsked(ops[op])
 	}
 	if g := l.groupOf(id); g.id > 0 && !l.HasExplainer() {
-		f.Trace, f.Story = g.watch.Trace(), g.watch.Timeline(nil)
+		f.Trace, f.Timeline = g.watch.Trace(), g.watch.Timeline(nil)
 	}
 }
 

@@ -61,7 +61,7 @@ func TestWrongClients(t *testing.T) {
 		f := report.Results[0].Failure
 		asked := func(e rules.TimelineEvent) bool { return e["kind"] == "asked" }
 		if f == nil || f.Kind != c.kind || !strings.Contains(f.Message, c.text) ||
-			!slices.ContainsFunc(f.Story.Events, asked) {
+			!slices.ContainsFunc(f.Timeline.Events, asked) {
 			t.Errorf("%s: %+v", c.name, f)
 		}
 		if contradicts := strings.Contains(report.Results[0].Text(""),
@@ -97,26 +97,26 @@ func TestStaleReadIsExplained(t *testing.T) {
 	})
 	must.Succeed(t, err)
 	f := report.Results[len(report.Results)-1].Failure
-	if f == nil || f.Kind != kvsuite.Contradiction || f.Story == nil {
+	if f == nil || f.Kind != kvsuite.Contradiction || f.Timeline == nil {
 		t.Fatalf("%d runs: %+v", len(report.Results), f)
 	}
 	t.Log(f.Message)
 	if !regexp.MustCompile(`^Client \d+ (read|found) .* after .*\. The reply came from server \d, `).MatchString(f.Message) {
 		t.Errorf("the message is %q", f.Message)
 	}
-	last := f.Story.Events[len(f.Story.Events)-1]
+	last := f.Timeline.Events[len(f.Timeline.Events)-1]
 	proof, _ := last["proof"].([]int)
 	asked := 0
 	for _, place := range proof {
-		if f.Story.Events[place]["kind"] == "asked" {
+		if f.Timeline.Events[place]["kind"] == "asked" {
 			asked++
 		}
 	}
 	if last["rule"] != rules.NotLinearizable || asked < 2 || asked > 4 {
-		t.Errorf("the story ends with %v", last)
+		t.Errorf("the timeline ends with %v", last)
 	}
-	if reply := f.Story.Events[slices.Max(proof)]; f.Story.End != reply["at"] {
-		t.Errorf("the story ends at %v, not with the wrong reply: %v", f.Story.End, reply)
+	if reply := f.Timeline.Events[slices.Max(proof)]; f.Timeline.End != reply["at"] {
+		t.Errorf("the timeline ends at %v, not with the wrong reply: %v", f.Timeline.End, reply)
 	}
 }
 

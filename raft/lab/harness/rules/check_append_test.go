@@ -15,7 +15,7 @@ func (p *scenario) install(from, to, term, index, logTerm int) {
 // A server may advertise, count and apply only entries that it has received.
 func TestLogScenarios(t *testing.T) {
 	one, two := []entry{{1}}, []entry{{1}, {1}}
-	for name, story := range map[string]struct {
+	for name, tc := range map[string]struct {
 		want Rule
 		run  func(p *scenario)
 	}{
@@ -162,8 +162,8 @@ func TestLogScenarios(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inScenario(t, func(t *testing.T, p *scenario) {
-				story.run(p)
-				p.expect(t, story.want)
+				tc.run(p)
+				p.expect(t, tc.want)
 			})
 		})
 	}

@@ -11,11 +11,11 @@ func TestTimelineEndsAtTheViolation(t *testing.T) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.rpc(2, 1, "RequestVote", voteArgs{1, 2, 0, 0}, &voteReply{1, true})
 		p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true}) // unrelated to the violation
-		story := p.Explain(RuleBroken).Timeline
-		broken := story.Events[len(story.Events)-1]
+		timeline := p.Explain(RuleBroken).Timeline
+		broken := timeline.Events[len(timeline.Events)-1]
 		var texts []any
 		for _, place := range broken["proof"].([]int) {
-			texts = append(texts, story.Events[place]["text"])
+			texts = append(texts, timeline.Events[place]["text"])
 		}
 		if want := []any{"vote for 0 T1: yes", "vote for 2 T1: yes"}; broken["kind"] != "broken" || !slices.Equal(texts, want) {
 			t.Errorf("%v is proven by %v", broken, texts)

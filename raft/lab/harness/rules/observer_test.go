@@ -108,7 +108,7 @@ func (p *scenario) expect(t *testing.T, want Rule) {
 
 // Each scenario violates at most one rule.
 func TestScenarios(t *testing.T) {
-	for name, story := range map[string]struct {
+	for name, tc := range map[string]struct {
 		want Rule
 		run  func(p *scenario)
 	}{
@@ -273,8 +273,8 @@ func TestScenarios(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inScenario(t, func(t *testing.T, p *scenario) {
-				story.run(p)
-				p.expect(t, story.want)
+				tc.run(p)
+				p.expect(t, tc.want)
 			})
 		})
 	}

@@ -45,10 +45,11 @@ func checkRecording(t *testing.T, variants []Variant) {
 			r = runOnce(t, recorded[v.Name], true)
 			plainDigests, digests = append(plainDigests, runOnce(t, plain[v.Name], false).Digest), append(digests, r.Digest)
 		}
-		if r.Story == nil || r.Story.Recording == nil {
+		if r.Timeline == nil || r.Timeline.Recording == nil {
 			t.Errorf("%s was not recorded: %s", v.Name, r.Text(""))
-		} else if servers := serversWithNewTerm(r.Story); len(servers) != r.Peers {
-			t.Errorf("%s: the term changed only on %v; the variables are %v", v.Name, servers, r.Story.Recording.Variables)
+		} else if servers := serversWithNewTerm(r.Timeline); len(servers) != r.Peers {
+			t.Errorf("%s: the term changed only on %v; the variables are %v",
+				v.Name, servers, r.Timeline.Recording.Variables)
 		}
 	}
 }
@@ -62,13 +63,13 @@ func runOnce(t *testing.T, program string, record bool) (r suite.Result) {
 }
 
 // serversWithNewTerm returns the servers on which a variable for the term has had two values.
-func serversWithNewTerm(story *rules.Timeline) map[string]bool {
+func serversWithNewTerm(timeline *rules.Timeline) map[string]bool {
 	servers, last := map[string]bool{}, map[rules.RecordedVariable]any{}
-	for _, e := range story.Events {
+	for _, e := range timeline.Events {
 		writes, _ := e["writes"].([]any)
 		for _, w := range writes {
 			w := w.(map[string]any)
-			v := story.Recording.Variables[int(w["variable"].(float64))]
+			v := timeline.Recording.Variables[int(w["variable"].(float64))]
 			if last[v] != nil && last[v] != w["value"] && strings.Contains(strings.ToLower(v.Name), "term") {
 				servers[v.Server] = true
 			}

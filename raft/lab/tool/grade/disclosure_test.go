@@ -22,7 +22,7 @@ func TestFilesForStudentsOmitUndisclosedSteps(t *testing.T) {
 	must.Succeed(t, err)
 	secret := rules.Finding{Rule: "double-vote", Text: "secret", Sentence: "secret", Hints: []string{"secret"}}
 	failure := suite.Failure{
-		Kind: rules.NoAgreement, Message: "secret", Finding: &secret, Story: &rules.Timeline{End: 77.5}}
+		Kind: rules.NoAgreement, Message: "secret", Finding: &secret, Timeline: &rules.Timeline{End: 77.5}}
 	run := builder.Result{Output: "my own line", Result: suite.Result{
 		Test: "Backup2B", Seed: 7, Verdict: suite.Failed, Failure: &failure}}
 	o := Options{Folder: t.TempDir(), Disclosure: plan}

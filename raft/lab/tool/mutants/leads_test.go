@@ -55,8 +55,8 @@ func (m Mutant) judgeAndReplay(t *testing.T, results []builder.Result, recorded 
 // namedFunctions returns the functions that a report points to.
 func namedFunctions(f *suite.Failure) (names []string) {
 	places := []*rules.Code{f.FirstPlace()}
-	if f.Story != nil && f.Story.Recording != nil && f.Story.Recording.Code == f.FirstPlace() {
-		for _, remark := range f.Story.Recording.Chain {
+	if f.Timeline != nil && f.Timeline.Recording != nil && f.Timeline.Recording.Code == f.FirstPlace() {
+		for _, remark := range f.Timeline.Recording.Chain {
 			places = append(places, remark.Code)
 		}
 	}

@@ -19,11 +19,11 @@ import (
 type Puzzle struct {
 	// Test describes the test.
 	Test string `json:"test"`
-	// Story is the timeline of the run. Its last event, of kind "broken", reveals which server made the mistake.
-	Story   *rules.Timeline `json:"story"`
-	Finding *rules.Finding  `json:"finding"`
-	Belief  string          `json:"belief"`
-	Code    FaultyFunc      `json:"code"`
+	// Timeline holds the events of the run. Its last event, of kind "broken", reveals which server made the mistake.
+	Timeline *rules.Timeline `json:"story"`
+	Finding  *rules.Finding  `json:"finding"`
+	Belief   string          `json:"belief"`
+	Code     FaultyFunc      `json:"code"`
 }
 
 // FaultyFunc is the function that contains a bug.
@@ -116,15 +116,15 @@ func (m Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error
 		var r suite.Result
 		err := json.Unmarshal(value, &r)
 		if f := r.Failure; f != nil && f.Finding != nil && f.Finding.Rule == m.Rule &&
-			(best.Story == nil || len(f.Story.Events) < len(best.Story.Events)) {
-			best = Puzzle{Test: r.Title, Story: f.Story, Finding: f.Finding, Belief: m.Belief}
+			(best.Timeline == nil || len(f.Timeline.Events) < len(best.Timeline.Events)) {
+			best = Puzzle{Test: r.Title, Timeline: f.Timeline, Finding: f.Finding, Belief: m.Belief}
 		}
 		return err
 	})
 	if err != nil {
 		return Puzzle{}, err
 	}
-	if best.Story == nil {
+	if best.Timeline == nil {
 		return Puzzle{}, fmt.Errorf("%d runs of %s do not break the rule %s", puzzleSeeds, test, m.Rule)
 	}
 	return best, nil

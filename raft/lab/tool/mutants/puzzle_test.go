@@ -17,11 +17,11 @@ func checkPuzzles(t *testing.T, programs, textbook map[string]string) {
 	all, err := record(t.Context(), programs, textbook)
 	must.Succeed(t, err)
 	for i, p := range all {
-		if why := checkOpeningEvent(p.Finding.Rule, p.Story); why != "" {
+		if why := checkOpeningEvent(p.Finding.Rule, p.Timeline); why != "" {
 			t.Errorf("puzzle %d, %s: %s", i+1, puzzles[i][0], why)
 			continue
 		}
-		events := p.Story.Events
+		events := p.Timeline.Events
 		proof := events[len(events)-1]["proof"].([]any)
 		if left := len(events) - 1 - int(proof[len(proof)-1].(float64)); left < minEventsAfter {
 			t.Errorf("puzzle %d, %s: it ends %d events after the one to be found", i+1, puzzles[i][0], left)

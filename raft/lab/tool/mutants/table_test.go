@@ -42,7 +42,7 @@ func (m Mutant) judge(results []builder.Result) outcome {
 				report = f.Finding.Text
 				if m.Rule != "" && f.Finding.Rule == m.Rule {
 					named = true
-					if why := checkOpeningEvent(m.Rule, f.Story); why == "" {
+					if why := checkOpeningEvent(m.Rule, f.Timeline); why == "" {
 						o.opens++
 					} else {
 						o.odd = why
