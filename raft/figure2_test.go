@@ -110,7 +110,7 @@ func TestCommitIndexIsSentPromptly(t *testing.T) {
 	}
 }
 
-// If entries carry the new commitIndex, the next heartbeat need not come earlier.
+// If new entries already carry the new commitIndex, the leader keeps the usual heartbeat interval.
 func TestNextEntriesCarryTheCommit(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	drain(t, c)

@@ -186,7 +186,7 @@ func TestRecoveryEndsOnlyWhenTheAbstentionIsDurable(t *testing.T) {
 
 func TestCatchUpRestartsIfNoPeerHasTheFloor(t *testing.T) {
 	c := catchingUp(t)
-	c.TakeReport(0, reportOf(2, 2, 3)) // it has restarted without its last entries
+	c.TakeReport(0, reportOf(2, 2, 3)) // server 2 has restarted without its last entries
 	wantRecovery(t, c, Surveying, 3)
 
 	c = catchingUp(t)

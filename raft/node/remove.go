@@ -41,7 +41,7 @@ type removal struct {
 	refused chan struct{} // gets a value when the leader refuses
 }
 
-// requested reports whether a call of Remove on this server waits for the removal of a server.
+// requested reports whether a call of Remove on this server is waiting for server id to be removed.
 func (r *removals) requested(id raft.ID) bool {
 	return slices.ContainsFunc(r.calls, func(c *removal) bool { return c.id == id })
 }

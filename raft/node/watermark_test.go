@@ -95,7 +95,7 @@ func TestServerLearnsThatClusterIsFull(t *testing.T) {
 		}
 		fresh := c.start(4)
 		fresh.PeerUp(nonMember)
-		synctest.Wait() // it has sent its request
+		synctest.Wait() // until the new server has sent its request
 		h := wire.Header{Cluster: testCluster, From: nonMember}
 		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeFull, Leader: nonMember}))
 		synctest.Wait()

@@ -256,7 +256,7 @@ func sameEntry(a, b raft.Entry) bool {
 // apply simulates the state machine applying an entry.
 func (w *World) apply(h *host, e raft.Entry) {
 	if e.Index <= min(h.counted, h.seen.applied) {
-		return // with the bug commitByCounting, it is applied already
+		return // with the bug commitByCounting, the entry has already been applied
 	}
 	h.seen.applied++
 	if e.Index != h.seen.applied {

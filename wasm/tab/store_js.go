@@ -113,7 +113,7 @@ func (p *Page) openServer(d *disk.Disk, room client.Room, s disk.Server) (*brows
 			return errors.Join(err, h.loadArchived())
 		}, err
 	}
-	if s.ChangedAt == 0 { // it is new
+	if s.ChangedAt == 0 { // the server is new
 		err = h.create(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: s.ID})
 	}
 	if h.meta().ID != s.ID {

@@ -97,7 +97,7 @@ func processTimes(t testing.TB) map[int]processTime {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			continue // it has exited
+			continue // the process has exited
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 		must.Succeed(t, err)

@@ -52,7 +52,7 @@ func commandFor(t reflect.Type) *command {
 	// after the type descriptions.
 	var buf pieces
 	if gob.NewEncoder(&buf).Encode([]any{reflect.Zero(t).Interface()}) != nil {
-		return nil // it is not registered yet
+		return nil // the type is not registered yet
 	}
 	at := descriptions(buf)
 	for range 2 { // the length of the message, and the number of its type

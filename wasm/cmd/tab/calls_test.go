@@ -53,7 +53,7 @@ func TestCalls(t *testing.T) {
 			{"transfer", `{}`, "invalid"},
 			{"transfer", `{"id": "a server"}`, "invalid"},
 			{"transfer", `{"id": "000000000000000a"}`, "failed"},    // not a voter
-			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // it is not connected
+			{"campaign", `{"ids": ["000000000000000a"]}`, "failed"}, // that server is not connected
 			{"campaign", `{}`, `null`},
 			{"crash", `{}`, `null`},
 			{"put", `k`, tab.CodeStopped},

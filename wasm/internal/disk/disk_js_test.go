@@ -183,7 +183,7 @@ func TestOnlyOneTabWritesAsAServer(t *testing.T) {
 		t.Errorf("servers that no tab runs: %v", silent)
 	}
 	_, err := second.Take("r", Server{ID: id, ChangedAt: 1})
-	want(t, err, ErrTaken) // it has changed since it was listed
+	want(t, err, ErrTaken) // the server has changed since it was listed
 	lost := make(chan error, 1)
 	first.OnLost(func(err error) { lost <- err })
 	store := &records{disk: second, id: id}
@@ -218,7 +218,7 @@ func TestServersOfARoom(t *testing.T) {
 	d := opened(t, name(t))
 	for n := range raft.ID(4) {
 		take(t, d, id+n).Close()
-		time.Sleep(2 * time.Millisecond) // they are sorted by time
+		time.Sleep(2 * time.Millisecond) // servers are sorted by time
 	}
 	servers := func() (ids []raft.ID) {
 		t.Helper()

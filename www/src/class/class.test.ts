@@ -275,7 +275,7 @@ test("a full class admits a new student only by evicting a removed or inactive o
 test("at most two laptops preload the lab at a time", () => {
   const laptop = factsAt({ laptop: [1, "yes"] }),
     roster = classOf({ [ann]: laptop, [bob]: laptop, [cleo]: laptop, dd: {} });
-  assert.deepEqual(roster.nextToLoad(noon), []); // they are still loading the lessons
+  assert.deepEqual(roster.nextToLoad(noon), []); // the laptops are still loading the lessons
   assert.deepEqual(roster.nextToLoad(noon + minute), [ann, bob]);
   assert.deepEqual(roster.nextToLoad(noon + minute), []);
   assert.deepEqual([roster.messageFor(ann, noon).load, roster.messageFor(cleo, noon).load], [true, undefined]);

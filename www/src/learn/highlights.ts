@@ -55,7 +55,7 @@ export class Highlights {
     switch (event.kind) {
       case "sent":
         this.#flights.set(event.message, { sentIn: now, heartbeat: isHeartbeat(event) });
-        return false; // it is selected when it arrives
+        return false; // a message is selected when it arrives
       case "received":
       case "lost": {
         const flight = this.#flights.get(event.message);

@@ -290,7 +290,7 @@ func (k *commitChecker) reportNotApplied(s *server, index int) {
 		"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
 		index, s.lastApplied)
 	learnedAt := s.knownCommitAt
-	if index > s.knownCommit { // it is the leader
+	if index > s.knownCommit { // s is the leader
 		learnedAt = k.states[s.id].committableAt
 	}
 	learned := func(e *event) bool { return int(e.server) == s.id && e.at == learnedAt && e.isDelivery() }

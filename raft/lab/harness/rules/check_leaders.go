@@ -39,11 +39,11 @@ type candidate struct {
 	elections   int // how many elections it has started
 	claimedTerm int // the highest term in which it said it was leader
 	election    election
-	won         victory
+	won         voteMajority
 
 	startedAt   time.Duration // when it started its last election
 	lastGranted bool          // the last reply in that election granted the vote
-	wasted      victory       // a majority of votes after which it never became leader
+	ignoredWin  voteMajority  // an election that it won without ever becoming leader
 }
 
 // An election records the votes that a server had received when it first acted as leader of a term.
@@ -58,8 +58,8 @@ type election struct {
 	justWon           bool // it had won the term before, a moment before it asked for votes in this one
 }
 
-// A victory records when, and in which term, a candidate had received votes from a majority.
-type victory struct {
+// A voteMajority records when, and in which term, a candidate had received votes from a majority.
+type voteMajority struct {
 	termAt
 	position int // the number of events at that time
 	votes    int
@@ -68,7 +68,7 @@ type victory struct {
 
 func (k *leaderChecker) onRestart(s *server) {
 	old := k.candidates[s.id]
-	k.candidates[s.id] = candidate{startedAt: old.startedAt, lastGranted: old.lastGranted, wasted: old.wasted}
+	k.candidates[s.id] = candidate{startedAt: old.startedAt, lastGranted: old.lastGranted, ignoredWin: old.ignoredWin}
 }
 
 // onRequestVote checks a RequestVote that s sends. It reports whether the request starts a new election.
@@ -137,7 +137,7 @@ func (k *leaderChecker) onVoteReply(c *call, s *server) {
 	s.tallies[c.term] = t
 	term := s.campaignTerm
 	if c.reply.yes && k.isMajority(s.votesIn(term)) && s.heard.term == term && cand.won.term < term {
-		cand.won = victory{termAt: termAt{term, k.now}, position: k.events.next, votes: s.votesIn(term)}
+		cand.won = voteMajority{termAt: termAt{term, k.now}, position: k.events.next, votes: s.votesIn(term)}
 	}
 }
 
@@ -317,7 +317,7 @@ func (k *leaderChecker) onStart(s *server, accepted bool) {
 // onTermOver is called when s can no longer become leader of its term.
 func (k *leaderChecker) onTermOver(s *server) {
 	if cand := &k.candidates[s.id]; cand.won.denied && cand.won.term > s.electedTerm {
-		cand.wasted = cand.won
+		cand.ignoredWin = cand.won
 	}
 }
 
@@ -329,7 +329,7 @@ func (k *leaderChecker) onFailure() {
 	}
 	for _, s := range k.servers {
 		k.onTermOver(s)
-		if v := k.candidates[s.id].wasted; v.term > 0 && k.refuted&assumeVotes == 0 {
+		if v := k.candidates[s.id].ignoredWin; v.term > 0 && k.refuted&assumeVotes == 0 {
 			f := k.draft(NotElected, assumeNothing, s.id,
 				"did not become leader of term %d; it had %d of %d votes, including its own",
 				v.term, v.votes, len(k.servers))

@@ -66,7 +66,7 @@ func (g *grading) exam(ctx context.Context, h *Submission, seed uint64) (json.Ra
 	defer os.RemoveAll(dir)
 	s, _ := stage(h, filepath.Join(dir, "source"), "")
 	if s == nil {
-		return nil, nil // it has no Raft
+		return nil, nil // the submission has no Raft
 	}
 	w := &worker{grading: g, program: filepath.Join(dir, "submission.wasm"), timeouts: &timeouts{}}
 	if err := g.build(ctx, s, w.program, false); err != nil {

@@ -79,7 +79,7 @@ func (s *staged) addReferenced(c candidate) error {
 	quoted := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		addQuotedNames(quoted, s.files[name])
-		folder := path.Dir(name) // for other packages, it is relative to the checkout
+		folder := path.Dir(name) // "." for the graded package; otherwise relative to the checkout
 		if folder == "." {
 			folder = c.folder
 		}

@@ -26,7 +26,7 @@ func (t *importer) addPersister(folder string, own []*file) {
 	if needed {
 		text, err := lab.Text(lab.Skeleton, "skeleton/"+persisterFile)
 		if err != nil {
-			panic(err) // it is embedded
+			panic(err) // cannot happen, because the file is embedded
 		}
 		if slices.ContainsFunc(own, (*file).extends) {
 			text = extended

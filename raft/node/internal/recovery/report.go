@@ -135,7 +135,7 @@ func (r *Report) ForCore(from raft.ID, assumed raft.Configuration) raft.Report {
 	if int(r.Phase) < len(corePhases) {
 		out.Phase = corePhases[r.Phase]
 	}
-	if r.Cluster == 0 { // it is empty, and may not know yet that it was a voter
+	if r.Cluster == 0 { // the sender has no state, and may not know yet that it was a voter
 		return raft.Report{From: from, Phase: raft.Surveying, Lost: true}
 	}
 	if r.Log == nil {

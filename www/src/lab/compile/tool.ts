@@ -53,7 +53,7 @@ export class Tool {
     let status = 0;
     go.exit = (code) => {
       status = code;
-      this.#ready = undefined; // it has crashed
+      this.#ready = undefined; // the tool has crashed
     };
     this.#used = true;
     return this.#runUntilSuspended(resume)?.number ?? status;

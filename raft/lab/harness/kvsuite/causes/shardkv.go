@@ -183,7 +183,7 @@ func (r *ShardKV) lostWrite(l *analysis, write, read int) *rules.Finding {
 			"group %d restarted from a snapshot at %s and lost %v, which it had executed",
 			to, seconds(restart), o)
 	}
-	if num == 0 && from != to { // it has lost the shard again, or the configuration is unknown
+	if num == 0 && from != to { // the group has lost the shard again, or the configuration is unknown
 		return newFinding(WithoutData, got.handled, -1, "", "group %d served shard %d, but lacks %v, which group %d executed",
 			to, shard, o, from)
 	}

@@ -53,7 +53,7 @@ func assumedSuccess(ops []linearizability.Op, client int) *rules.Finding {
 			}
 			return nil
 		} else if o.Client == client {
-			return nil // it has checked the outcome
+			return nil // the client has checked the outcome
 		}
 	}
 	return nil
