@@ -134,6 +134,7 @@ func TestLearnPage(t *testing.T) {
 				.some((row) => /Violation.*becomes leader/.test(row.textContent))`)
 		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
 			`!document.querySelector("stage-scene .broken").hidden`)
+		waitText(t, tb, "cluster-logs [data-cut][data-role=leader] button", "leader", spreadTimeout)
 		tb.click("stage-scene .broken button")
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
 		tb.click(".tasks .actions button:nth-child(2)")
