@@ -43,7 +43,7 @@ export function showKeys(): void {
     { class: "brief editor-keys", "aria-labelledby": "editor-keys" },
     h(
       "header",
-      {},
+      { role: "none" },
       h("h2", { id: "editor-keys" }, "The editor's keys"),
       button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" }),
     ),

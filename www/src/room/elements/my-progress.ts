@@ -29,7 +29,7 @@ export function openMyProgress(apart: boolean): void {
     { class: "brief progress", "aria-labelledby": "progress-title" },
     h(
       "header",
-      {},
+      { role: "none" },
       h("h2", { id: "progress-title" }, "My progress ", h("small", {}, "in this browser")),
       button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" }),
     ),
