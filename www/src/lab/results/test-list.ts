@@ -62,6 +62,7 @@ export function testList(model: Model): HTMLElement {
       set(sign, "data-earlier", test.outdated);
       set(row, "aria-pressed", String(runs.selected === test));
       set(row, "title", test.stateText);
+      set(row, "aria-label", `${test.test.name}: ${test.stateText}`);
     }
     more.hidden = relevant.length === chosen.length;
     say(more, expanded ? "Fewer" : `${chosen.length - relevant.length} more`);
