@@ -161,6 +161,12 @@ func (p *pageAPI) labPress(scope, name string) {
 	})()`, scope+" button", name))
 }
 
+// selectTest selects a test in the list, even if it is not among the listed ones.
+func (p *pageAPI) selectTest(name string) {
+	p.t.Helper()
+	p.eval(fmt.Sprintf(`document.querySelector(".test-names [aria-label^=%s]").click()`, name), nil)
+}
+
 // labEnter types a number into the field with a label.
 func (p *pageAPI) labEnter(label string, number int) {
 	p.t.Helper()

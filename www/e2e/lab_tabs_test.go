@@ -129,8 +129,7 @@ func TestLabInTwoTabs(t *testing.T) {
 			return [document.querySelector(".files [aria-selected=true]").textContent, line.textContent, shown.id].join();
 		})()`
 		one.writeWord("in the tab of the last change")
-		one.labPress(".test-names", "2 more")
-		one.labPress(".test-names", "ReElection")
+		one.selectTest("ReElection")
 		one.click("code-editor .code")
 		var was string
 		one.eval(place, &was)

@@ -37,7 +37,7 @@ func TestLabPage(t *testing.T) {
 	})
 	t.Run("many seeds", func(t *testing.T) {
 		tb.labEnter("Runs of each test for Many seeds", 6)
-		tb.click("[aria-label^=BasicAgree]")
+		tb.selectTest("BasicAgree")
 		tb.labPress("section.controls", "Repeat BasicAgree")
 		waitFor(t, "six runs", labRunTimeout, func() error {
 			r, err := tb.labRow("BasicAgree2B")
