@@ -185,6 +185,7 @@ func TestClass(t *testing.T) {
 	wantReadable(t, types, "class, question")
 	types.click(".class-ask button")
 	waitText(t, teacher, ".answers", "1", spreadTimeout)
+	waitText(t, teacher, ".answers", "Where is the write now?", spreadTimeout)
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)

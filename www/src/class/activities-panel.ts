@@ -19,7 +19,7 @@ export class ActivitiesPanel {
   });
   #endQuiz = button("End the quiz", () => this.#activities.toggleQuiz(), { hidden: true });
   /** The poll results. They are placed above the board, because they do not fit below the buttons on a laptop. */
-  readonly answers = h("ol", { class: "panel answers", "aria-label": "Poll results", hidden: true });
+  readonly answers = h("section", { class: "panel answers", "aria-label": "Poll results", hidden: true });
   #readiness = h("p", { class: "summary", role: "status" });
   #mistakes = h("ul", { class: "wrong", "aria-label": "Common mistakes" });
   #disclosure: DisclosurePanel;
@@ -75,7 +75,9 @@ export class ActivitiesPanel {
     set(this.#pause, "aria-pressed", String(paused));
     say(this.#poll, room.broadcastValue("ask") ? "Show the answer" : question ? "Close the poll" : "Start a poll");
     this.answers.hidden = !question;
-    drawOnce(this.answers, question, () => bars(question));
+    drawOnce(this.answers, question, () =>
+      question ? [h("strong", {}, question.text), h("ol", {}, ...bars(question))] : [],
+    );
     const title = "Shows a run with this mistake on the projector, anonymously";
     drawOnce(this.#mistakes, mistakes, () =>
       mistakes.map((one) =>
@@ -89,9 +91,8 @@ export class ActivitiesPanel {
   }
 }
 
-function bars(question?: Poll): HTMLElement[] {
-  const { choices, right } = question ?? { choices: [] },
-    most = Math.max(1, ...choices.map(({ people }) => people));
+function bars({ choices, right }: Poll): HTMLElement[] {
+  const most = Math.max(1, ...choices.map(({ people }) => people));
   return choices.map(({ text, people }, i) =>
     h(
       "li",
