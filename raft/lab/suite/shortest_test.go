@@ -13,7 +13,7 @@ import (
 // For a Raft that grants every vote, Shortest returns runs of a few seconds that each reproduce the violation. The
 // textbook Raft passes the same runs.
 func TestShortest(t *testing.T) {
-	broken := bugs[slices.IndexFunc(bugs, func(b bug) bool { return b.name == "votes for everybody" })].make
+	broken := bugs[slices.IndexFunc(bugs, func(b bug) bool { return b.name == "grants every vote" })].make
 	tried := 0
 	found := suite.Shortest(broken, rules.DoubleVote, func(n int) { tried = n + 1 })
 	if len(found) == 0 {
