@@ -143,7 +143,7 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 			f.configure(&cfg)
 		}
 		var err error
-		s.Node, err = Start(cfg)
+		s.Node, err = newNode(cfg, cfg.Storage.Load)
 		must.Succeed(f.t, err)
 		for _, other := range f.running() {
 			if !f.cut[[2]raft.ID{id, other.id}] {
@@ -154,6 +154,7 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		}
 		f.servers[id] = s
 		s.port.Attach(s.Node)
+		go s.run() // after the reports, without which an empty sole server would bootstrap another cluster
 	}
 }
 
