@@ -185,7 +185,10 @@ func TestClass(t *testing.T) {
 	wantReadable(t, types, "class, question")
 	types.click(".class-ask button")
 	waitText(t, teacher, ".answers", "1", spreadTimeout)
-	waitText(t, teacher, ".answers", "Where is the write now?", spreadTimeout)
+	var question string // of lesson 1 or 3, depending on whether the board has seen the students move
+	teacher.eval(`document.querySelector(".answers strong").textContent`, &question)
+	waitText(t, teacher, ".answers strong", "?", spreadTimeout)
+	waitText(t, types, ".class-ask", question, spreadTimeout)
 	teacher.view(1366, 650, "light") // a laptop, without the browser's own bars
 	waitTrue(t, teacher, "the bars to be in sight", spreadTimeout,
 		`document.querySelector(".answers").getBoundingClientRect().bottom + scrollY <= innerHeight`)
