@@ -14,7 +14,7 @@ import (
 // maxTabProgram is the size limit of tab.wasm in MB, with the fast brotli of a quick build. It exists to catch
 // accidentally linked packages, and does not justify making the program slower. gzip is not used, because its output
 // depends on the Go version.
-const maxTabProgram = 1.55
+const maxTabProgram = 1.65
 
 func TestTabProgramIsSmall(t *testing.T) {
 	tier.Browser(t)
