@@ -17,7 +17,7 @@ import (
 
 // defaultMinutes is the budget unless MINUTES sets one. A part starts only if it is expected to end within the budget,
 // and it is stopped at twice the budget.
-const defaultMinutes = "30"
+const defaultMinutes = "45"
 
 // slowTests has the duration on two cores of each test that takes more than a minute in the nightly tier.
 var slowTests = map[string]time.Duration{
