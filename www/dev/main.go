@@ -70,7 +70,7 @@ var targets = map[string]func(*shell) error{
 }
 
 var settings = strings.Fields(
-	"ADDR DIR GOARCH GOOS MINUTES MODULE PACK PKG PLATFORMS RAFT RUN SEED SIGNAL TAG UPDATE VERBOSE")
+	"ADDR BASE DIR GOARCH GOOS MINUTES MODULE PACK PKG PLATFORMS RAFT ROUNDS RUN SEED SIGNAL TAG UPDATE VERBOSE")
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
