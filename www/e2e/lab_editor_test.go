@@ -134,6 +134,15 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.shortcut(alt, "ArrowLeft", "ArrowLeft", 37)
 	tb.waitInEditor(".cm-activeLine", "rf.votedFor = rf.lastIndex()")
 
+	// Typing continues in the editor after "Go to line".
+	tb.edit("// first\n// second‸")
+	tb.shortcut(ctrl, "g", "KeyG", 71)
+	tb.waitInEditor(".cm-dialog", "Go to line")
+	tb.press("3")
+	tb.shortcut(0, "Enter", "Enter", 13)
+	tb.press("// 0 ")
+	tb.waitEdited("// 0 // first")
+
 	// gofmt keeps the cursor position, and is a single undo step.
 	tb.edit("func f( ){\nx:=1\n_=x+1‸0\n      }")
 	tb.shortcut(shift|alt, "F", "KeyF", 70)

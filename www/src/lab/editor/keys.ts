@@ -56,12 +56,23 @@ export function showKeys(): void {
   showOnce(shown);
 }
 
+/** Returns the focus to the editor when "Go to line" closes. CodeMirror does that only outside a shadow root. */
+function focusAfterDialog(): cm.Extension {
+  let wasOpen = false;
+  return cm.EditorView.updateListener.of(({ view }) => {
+    const isOpen = view.dom.querySelector(".cm-dialog") !== null;
+    if (wasOpen && !isOpen && document.activeElement === document.body) view.focus();
+    wasOpen = isOpen;
+  });
+}
+
 export function keys(commands: Commands): cm.Extension {
   const handled = (command: () => unknown) => () => {
     command();
     return true;
   };
   return [
+    focusAfterDialog(),
     cm.EditorView.clickAddsSelectionRange.of(({ altKey }) => altKey),
     cm.EditorView.domEventHandlers({
       keydown({ key, code, altKey, shiftKey, ctrlKey, metaKey }) {
