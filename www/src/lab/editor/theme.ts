@@ -4,10 +4,12 @@ import * as cm from "../../../vendor/codemirror.mjs";
 
 const colors = cm.HighlightStyle.define([
   { tag: cm.tags["comment"], color: "var(--soft)" },
-  { tag: cm.tags["keyword"], color: "var(--accent)", fontWeight: "600" },
-  { tag: [cm.tags["string"], cm.tags["character"]], color: "var(--success)" },
-  { tag: [cm.tags["number"], cm.tags["bool"], cm.tags["null"]], color: "var(--warning)" },
-  { tag: [cm.tags.function(cm.tags.definition(cm.tags["variableName"]))], fontWeight: "600" },
+  { tag: cm.tags["keyword"], color: "var(--code-keyword)", fontWeight: "600" },
+  { tag: cm.tags["typeName"], color: "var(--code-type)" },
+  { tag: cm.tags.function(cm.tags["variableName"]), color: "var(--code-function)" },
+  { tag: cm.tags.function(cm.tags.definition(cm.tags["variableName"])), color: "var(--code-function)" },
+  { tag: cm.tags["propertyName"], color: "var(--code-field)" }, // the grammar gives methods the same tag
+  { tag: [cm.tags["literal"], cm.tags["null"]], color: "var(--code-literal)" },
 ]);
 
 const layout = cm.EditorView.theme({
