@@ -135,8 +135,10 @@ func TestLearnPage(t *testing.T) {
 		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
 			`!document.querySelector("stage-scene .broken").hidden`)
 		waitText(t, tb, "cluster-logs [data-cut][data-role=leader] button", "leader", spreadTimeout)
+		waitText(t, tb, ".tasks .actions button:nth-child(2):disabled", "two steps", spreadTimeout)
 		tb.click("stage-scene .broken button")
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
+		waitText(t, tb, ".tasks .actions button:nth-child(2):enabled", "two steps", spreadTimeout)
 		tb.click(".tasks .actions button:nth-child(2)")
 		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
 		tb.click("stage-scene [data-caption] button")

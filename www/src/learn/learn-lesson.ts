@@ -175,6 +175,14 @@ export class LearnLesson extends HTMLElement {
     });
   }
 
+  /** Disables the lesson's buttons after a safety violation, where the simulator accepts no more commands. */
+  violated(violated: boolean): void {
+    for (const action of this.#actions) {
+      set(action, "disabled", violated);
+      set(action, "title", violated && "Start over first");
+    }
+  }
+
   /** Marks the guess. If revealed is true, it also shows the right answer. */
   #answer(revealed: boolean): void {
     const question = this.#lesson?.question;

@@ -77,6 +77,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       back: () => void player.back(),
     });
     mark();
+    player.redraw(); // tells the new buttons whether safety is violated
   };
   document
     .querySelector(".lessons")!
@@ -87,6 +88,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     help();
   });
   document.querySelector<StageRules>("stage-rules")!.start(player);
+  player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {
     panel.flaws(stage.flaws);
     if (number === 0) return;
