@@ -16,7 +16,8 @@ type commitChecker struct {
 
 // A commitState is a commitChecker's state for one server.
 type commitState struct {
-	received int // the highest leaderCommit that it has received
+	received int  // the highest leaderCommit that it has received
+	diverged bool // its service has rejected a command or snapshot, and no longer follows it
 	// The remaining fields apply while the server is leader.
 	committable   int // the last index that it may commit by counting replicas
 	committableAt time.Duration
@@ -212,6 +213,10 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 // onBadApply determines which rule s violated when it applied a command or snapshot that failed the test. previous is
 // the last index that s had applied before.
 func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
+	if k.states[s.id].diverged {
+		return
+	}
+	k.states[s.id].diverged = true
 	report := func(rule Rule, format string, args ...any) { k.violation(rule, assumeNothing, s.id, format, args...) }
 	var last eventKind
 	isOwnApply := func(e *event) bool { return int(e.server) == s.id && e.isApply() }

@@ -1,0 +1,17 @@
+package rules
+
+import "testing"
+
+// The service rejects a wrong command and stays at the previous index, so it also rejects the commands that follow.
+// Those say nothing about the Raft.
+func TestOnlyTheFirstBadApplyOfAServerCounts(t *testing.T) {
+	for _, kind := range applyFailures {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.BadApply(0, kind, 1, 1)
+			p.BadApply(0, ApplyOrder, 3, 1)
+			if len(p.findings) != 1 {
+				t.Errorf("after %q: %+v", kind, p.findings)
+			}
+		})
+	}
+}
