@@ -2,7 +2,7 @@
 // these from messages. If the timeline has a recording, the student's own variables replace all but the log.
 
 import { h } from "../ui/dom";
-import { momentOf, tintOf, type ServerNow, type Timeline } from "./timeline";
+import { appliedInstead, momentOf, tintOf, type ServerNow, type Timeline } from "./timeline";
 
 interface Options {
   /** The number of log indexes to show. */
@@ -45,6 +45,11 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
       : unknown || hasEntries
         ? "The logs are not known."
         : "All logs are empty.";
+  const conflicts = servers.flatMap((now, i) => {
+    const index = indexes.find((index) => appliedInstead(now, index) !== undefined);
+    const name = timeline.servers[i]!.name;
+    return index === undefined ? [] : `At index ${index}, ${name} applied ${appliedInstead(now, index)}.`;
+  });
   return h(
     "div",
     { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the servers" },
@@ -54,7 +59,7 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
       h("thead", {}, h("tr", {}, h("td"), ...headings)),
       h("tbody", {}, ...rows),
     ),
-    h("p", {}, `Inferred from messages. ${logs}`),
+    h("p", {}, ["Inferred from messages.", logs, ...conflicts].join(" ")),
   );
 }
 
@@ -70,7 +75,7 @@ function entryCell({ commands }: Timeline, server: ServerNow, index: number): HT
   if (index < server.firstIndex) return h("span", { class: "entry", title: "In the snapshot" }, "snap");
   const entry = server.log[index - server.firstIndex];
   if (!entry) return "";
-  const applied = index <= server.lastApplied;
+  const applied = index <= server.lastApplied && appliedInstead(server, index) === undefined;
   const title = `${commands?.[entry.text] ?? entry.text}, term ${entry.term}${applied ? ", applied" : ""}`;
   return h(
     "span",

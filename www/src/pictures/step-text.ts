@@ -2,7 +2,14 @@
 
 import { functionName } from "./recording";
 import type { LaneState, Message, Step } from "./steps";
-import type { Entry, MessageSent, ServerNow, Timeline, TimelineEvent } from "./timeline";
+import {
+  appliedInstead,
+  type Entry,
+  type MessageSent,
+  type ServerNow,
+  type Timeline,
+  type TimelineEvent,
+} from "./timeline";
 import { entryText, isHeartbeat } from "./words";
 
 /** A sentence names at most this many variables. */
@@ -103,7 +110,9 @@ function logChange(event: TimelineEvent, { received }: Step, after: ServerNow): 
   if (event.firstIndex !== undefined && received?.type === "InstallSnapshot" && !received.reply) return "installs it";
   if (event.firstIndex !== undefined) return `takes a snapshot up to index ${event.firstIndex - 1}`;
   if (event.lastApplied !== after.lastApplied) return ""; // of several in a row, the last one is described
-  const command = commands(after.log.slice(after.lastApplied - after.firstIndex).slice(0, 1));
+  const command =
+    appliedInstead(after, after.lastApplied) ??
+    commands(after.log.slice(after.lastApplied - after.firstIndex).slice(0, 1));
   return `applies index ${after.lastApplied}${command && after.lastApplied >= after.firstIndex ? ` (${command})` : ""}`;
 }
 

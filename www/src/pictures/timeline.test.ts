@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { momentOf, placeAt, type Timeline } from "./timeline";
+import { appliedInstead, momentOf, placeAt, type Timeline } from "./timeline";
 
 const timeline: Timeline = {
   servers: [
@@ -35,6 +35,17 @@ test("a moment reflects all events before it", () => {
   assert.equal(after.flights.size, 0);
   assert.equal(after.servers[0]!.role, "leader");
   assert.deepEqual(after.servers[0]!.log, [{ term: 2, text: "x=3" }]);
+});
+
+test("an applied command is reported only while the log has another one", () => {
+  const { events } = timeline;
+  const applied: Timeline = {
+    ...timeline,
+    events: [{ at: 0, kind: "server", server: 0, lastApplied: 2, appliedCommands: { 2: "x=2" } }, ...events],
+  };
+  assert.equal(appliedInstead(momentOf(applied, 2).servers[0]!, 2), undefined);
+  assert.equal(appliedInstead(momentOf(applied, 6).servers[0]!, 2), "x=2");
+  assert.equal(appliedInstead(momentOf(applied, 6).servers[0]!, 1), undefined);
 });
 
 test("momentOf returns the same with and without an earlier moment", () => {

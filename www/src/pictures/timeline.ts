@@ -50,6 +50,8 @@ export interface ServerChange {
   votes?: number[];
   commitIndex?: number;
   lastApplied?: number;
+  /** By index, the commands that it has applied where its log has shown other ones. Only a faulty Raft has any. */
+  appliedCommands?: Record<number, string>;
   /** Index of the oldest entry in the log. Earlier entries are in the snapshot. */
   firstIndex?: number;
   timer?: Timer | null;
@@ -158,10 +160,17 @@ export interface ServerNow {
   votes: number[];
   commitIndex: number;
   lastApplied: number;
+  appliedCommands?: Record<number, string>;
   firstIndex: number;
   timer: Timer | null;
   /** The entries from firstIndex on. */
   log: Entry[];
+}
+
+/** Returns the command that a server has applied at an index, if that is not the command in its log. */
+export function appliedInstead(server: ServerNow, index: number): string | undefined {
+  const command = server.appliedCommands?.[index];
+  return command === server.log[index - server.firstIndex]?.text ? undefined : command;
 }
 
 /** A message in flight. */

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -163,6 +164,9 @@ type timelineBuilder struct {
 	states    []TimelineEvent
 	logs      [][]TimelineEntry
 	commands  map[entryID]string
+	// applied has the commands that each server has applied, by index. differing has those at the indexes where its
+	// log has shown another command.
+	applied, differing []map[int]string
 	// staleUntil is, by server, the time until which a request with an older term does not change its state.
 	staleUntil []time.Duration
 }
@@ -182,6 +186,7 @@ func newTimelineBuilder(servers int, withCalls bool) *timelineBuilder {
 	for id := range servers {
 		b.Servers = append(b.Servers, TimelineServer{ID: strconv.Itoa(id), Name: fmt.Sprintf("S%d", id)})
 		b.states = append(b.states, initialState())
+		b.applied, b.differing = append(b.applied, map[int]string{}), append(b.differing, map[int]string{})
 	}
 	return b
 }
@@ -201,6 +206,9 @@ func (b *timelineBuilder) startRecording(at time.Duration) {
 		b.update(at, id, state)
 		if log := b.logs[id]; len(log) > 0 {
 			b.add(at, "log", TimelineEvent{"server": id, "from": 1, "entries": slices.Clone(log)})
+		}
+		if len(b.differing[id]) > 0 {
+			b.addDiffering(at, id)
 		}
 	}
 }
@@ -254,6 +262,25 @@ func (b *timelineBuilder) setEntries(at time.Duration, id, index int, terms ...i
 	}
 	b.logs[id] = append(slices.Clone(log[:index-1]), entries...)
 	b.add(at, "log", TimelineEvent{"server": id, "from": index, "entries": entries})
+	b.compareApplied(at, id, index, end)
+}
+
+// compareApplied adds an event if a server's log, from index first to last, differs from the commands it has applied.
+func (b *timelineBuilder) compareApplied(at time.Duration, id, first, last int) {
+	changed := false
+	for index := max(first, 1); index <= min(last, len(b.logs[id])); index++ {
+		applied, shown := b.applied[id][index], cmp.Or(b.differing[id][index], b.logs[id][index-1].Text)
+		if applied != "" && shown != "" && applied != shown {
+			b.differing[id][index], changed = applied, true
+		}
+	}
+	if changed {
+		b.addDiffering(at, id)
+	}
+}
+
+func (b *timelineBuilder) addDiffering(at time.Duration, id int) {
+	b.add(at, "server", TimelineEvent{"server": id, "appliedCommands": maps.Clone(b.differing[id])})
 }
 
 // addMessage adds the event for sending a request or a reply, with the given additional keys.
@@ -347,6 +374,8 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 		}
 		update(TimelineEvent{"role": role, "term": e.term})
 	case applied, snapshotApplied:
+		b.applied[id][e.index] = e.label
+		b.compareApplied(e.at, id, e.index, e.index)
 		update(TimelineEvent{"lastApplied": e.index, "commitIndex": e.index})
 	case snapshotTaken:
 		update(TimelineEvent{"firstIndex": e.index + 1})
