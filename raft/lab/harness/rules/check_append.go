@@ -29,26 +29,30 @@ func (k *appendChecker) onRestart(s *server) {
 	clear(k.rejected[s.id])
 }
 
-// checkClaim checks that an entry which s mentions in a request, by index and term, can really be in the log of s.
-func (k *appendChecker) checkClaim(s *server, id entryID, rpc rpcKind) {
+// checkClaim checks that an entry which a request mentions, by index and term, can really be in its sender's log.
+func (k *appendChecker) checkClaim(c *call, id entryID) {
+	s := k.servers[c.from]
 	if s.mayHave(id) {
 		return
 	}
 	report := k.suspect
-	if rpc == requestVote && s.possible.newest.olderThan(id) {
+	if c.kind == requestVote && s.possible.newest.olderThan(id) {
 		report = k.violation
 	}
 	report(LogMisstated, assumeIndexes, s.id,
 		"misreported its log in %v of term %d; it claims an entry of term %d at index %d, which it never received",
-		rpc, s.term, id.term, id.index)
+		c.kind, c.term, id.term, id.index)
 }
 
 // onElection compares the log that a candidate reports with the entries it has acknowledged, and updates the model.
 func (k *appendChecker) onElection(c *call, s *server) {
-	k.checkClaim(s, c.logPosition(), requestVote)
+	k.checkClaim(c, c.logPosition())
 	promised := s.log.lastPromised()
 	if k.candidatesReportLogs = k.candidatesReportLogs || c.index > 0; !k.candidatesReportLogs && s.starts == 1 {
 		return // the student may not fill in these fields yet
+	}
+	if c.logTerm >= c.term && !s.mayHave(c.logPosition()) {
+		return // the request says nothing about the log
 	}
 	if c.logPosition().olderThan(promised) && k.before(s.log.changedAt, k.now) && s.log.leaderTerm < c.term {
 		rule, cause := truncationRule(s.beforeAcked, s.beforeEnd), ""
@@ -90,7 +94,7 @@ var truncationCauses = map[Rule]string{
 // onDelivered is called when AppendEntries or InstallSnapshot reaches s.
 func (k *appendChecker) onDelivered(c *call, s *server) {
 	for i := range c.entries {
-		k.checkClaim(k.servers[c.from], c.entry(i), appendEntries)
+		k.checkClaim(c, c.entry(i))
 	}
 	c.overtaken = c.sentAt < k.newestSentAt[s.id]
 	k.newestSentAt[s.id] = max(k.newestSentAt[s.id], c.sentAt)

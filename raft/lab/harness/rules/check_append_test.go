@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -181,4 +182,32 @@ func TestCauseBeforeSymptom(t *testing.T) {
 			t.Errorf("%+v, also %+v", e.Finding, e.Also)
 		}
 	})
+}
+
+// A candidate has created no entries in the term for which it asks for votes.
+func TestCandidateClaimsEntryOfItsNewTerm(t *testing.T) {
+	for name, tc := range map[string]struct {
+		args voteArgs
+		want Rule
+	}{
+		"the new term":         {voteArgs{2, 0, 1, 2}, LogMisstated},
+		"the entry's term":     {voteArgs{2, 0, 1, 1}, ""},
+		"fields that are 0":    {voteArgs{2, 0, 0, 0}, ""},
+		"only the term is set": {voteArgs{2, 0, 0, 2}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inScenario(t, func(t *testing.T, p *scenario) {
+				p.elect(0, 1)
+				p.start(0, 1, 1)
+				p.rpc(0, 1, "RequestVote", tc.args, &voteReply{2, true})
+				p.expect(t, tc.want)
+				if len(p.findings) > 0 && !strings.Contains(p.findings[0].Text, "RequestVote of term 2") {
+					t.Error(p.findings[0].Text)
+				}
+				if p.servers[0].log.termAt(1) == 2 {
+					t.Error("the model has taken over a false claim")
+				}
+			})
+		})
+	}
 }

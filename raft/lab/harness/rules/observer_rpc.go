@@ -95,7 +95,9 @@ func (o *Observer) onElection(c *call, s *server) {
 	o.coverage.onElection(c, s)
 	o.voteChecker.onTermShown(s, c.term-1)
 	o.leaderChecker.onElection(c, s)
-	s.possible.ownTerms[c.term] = true
+	if c.rawTerm == 0 { // lastLogTerm may be unset, and equal c.term only because terms are shifted
+		s.possible.ownTerms[c.term] = true
+	}
 	if s.heard.term < c.term {
 		o.timing.onElection(c, s)
 	} else { // the request may have been delayed until after s heard of the term, so its timing says nothing
@@ -107,6 +109,7 @@ func (o *Observer) onElection(c *call, s *server) {
 	if c.hasLog {
 		o.appendChecker.onElection(c, s)
 	}
+	s.possible.ownTerms[c.term] = true // only from now on, because it has yet to win
 }
 
 // onLeaderRequest is called when s sends AppendEntries or InstallSnapshot.
@@ -128,7 +131,7 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	o.appendChecker.onSent(c)
 	o.timing.onSent(c)
 	if isBlank := c.count == 0 && c.index == o.events.indexShift && c.rawTerm == 0; c.hasLog && !isBlank {
-		o.appendChecker.checkClaim(s, c.logPosition(), appendEntries)
+		o.appendChecker.checkClaim(c, c.logPosition())
 	}
 	o.commitChecker.onSent(c, s)
 }

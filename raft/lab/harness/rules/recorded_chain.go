@@ -52,6 +52,9 @@ func (b *recordingBuilder) explain(f *Finding) {
 
 func (q *inquiry) explainFinding(f *Finding) {
 	q.Rule, q.at = f.Rule, q.server(f.Server)
+	if f.Rule == StateMachineSafety {
+		return // the logs may have diverged long before, so the lines that ran last are no evidence
+	}
 	for _, position := range f.evidence {
 		if i := position - q.events.first(); i >= 0 && i < len(q.history) && int(q.history[i].server) == f.Server {
 			q.evidence = append(q.evidence, q.history[i])

@@ -84,7 +84,7 @@ func queriesOf(rule Rule) []query {
 	case LogNotChecked, AppendRefused:
 		return []query{handler, usedInStep(logVar)}
 	case LogMisstated:
-		return []query{lastWrite(snapshotVar), lastWrite(logVar), sender}
+		return []query{compaction, sender}
 	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
 		return []query{decrease(logVar), lastWriteAndCallers(logVar)}
 	case ConflictKept:
@@ -104,8 +104,6 @@ func queriesOf(rule Rule) []query {
 		return []query{usedInStep(commitVar), usedInStep(matchVar), handler, lastWrite(matchVar)}
 	case CommitNotSent:
 		return []query{sender, lastWrite(commitVar)}
-	case StateMachineSafety:
-		return []query{lastWrite(commitVar), lastWrite(logVar), applier}
 	case AppliedTwice:
 		return []query{decrease(appliedVar), applier, writers(appliedVar)}
 	case AppliedGap:
@@ -418,6 +416,16 @@ func lastAppend(q *inquiry) {
 // sender adds the lines that led to the last request in the evidence.
 func sender(q *inquiry) {
 	q.addSender(lastEvent(q.evidence, func(e *event) bool { return e.kind == sent }))
+}
+
+// compaction adds the last changes of the snapshot's index and the log, if a snapshot may explain why a request
+// describes the log wrongly. No snapshot explains an entry from the term of the sender's own election.
+func compaction(q *inquiry) {
+	ownTerm := func(e *event) bool { return e.is(sent, requestVote) && e.args.logTerm >= e.args.term }
+	if q.hasSnapshots && lastEvent(q.evidence, ownTerm) == nil {
+		lastWrite(snapshotVar)(q)
+		lastWrite(logVar)(q)
+	}
 }
 
 // lastAppendSent adds the lines that led to the offending server's last AppendEntries, back to the loop that sends it.

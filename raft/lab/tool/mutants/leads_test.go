@@ -38,6 +38,9 @@ func (m Mutant) judgeAndReplay(t *testing.T, results []builder.Result, recorded 
 		if len(named) > 3 {
 			t.Errorf("%s: the report names %v", m.Name, named)
 		}
+		if f := r.Failure.Finding; f != nil && f.Rule == rules.StateMachineSafety && len(named) > 0 {
+			t.Errorf("%s: the report knows only a symptom, but names %v", m.Name, named)
+		}
 		if o.replayed++; slices.ContainsFunc(named, func(name string) bool { return slices.Contains(faulty, name) }) {
 			o.leads++
 		}
