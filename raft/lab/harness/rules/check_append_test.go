@@ -204,6 +204,11 @@ func TestCandidateClaimsEntryOfItsNewTerm(t *testing.T) {
 				if len(p.findings) > 0 && !strings.Contains(p.findings[0].Text, "RequestVote of term 2") {
 					t.Error(p.findings[0].Text)
 				}
+				for _, e := range p.Explain(RuleBroken).Timeline.Events {
+					if e["decisive"] != nil {
+						t.Error("an unrelated message is decisive")
+					}
+				}
 				if p.servers[0].log.termAt(1) == 2 {
 					t.Error("the model has taken over a false claim")
 				}
