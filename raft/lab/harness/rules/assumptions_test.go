@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -155,6 +156,19 @@ func TestTimelineHasNumericFields(t *testing.T) {
 			if e["kind"] == "sent" && e["reply"] == nil && e["term"] == 4 && (e["index"] != 7 || e["indexTerm"] != 3) {
 				t.Errorf("%v", e)
 			}
+		}
+	})
+}
+
+// The model ignores the last term of an empty log, but the timeline shows what was sent.
+func TestTimelineHasTheLastLogTermAsSent(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.elect(0, 1)
+		p.rpc(0, 1, "RequestVote", voteArgs{4, 0, 0, 3}, &voteReply{4, true})
+		if !slices.ContainsFunc(p.timeline(nil, maxShown).Events, func(e TimelineEvent) bool {
+			return e["term"] == 4 && e["index"] == 0 && e["indexTerm"] == 3
+		}) {
+			t.Error("no request has index 0 and term 3")
 		}
 	})
 }

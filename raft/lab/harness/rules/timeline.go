@@ -335,7 +335,7 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 		}
 		message := TimelineEvent{"term": a.term}
 		if a.hasLog {
-			message["index"], message["indexTerm"] = a.index, a.logTerm
+			message["index"], message["indexTerm"] = a.index, a.rawTerm
 		}
 		if a.hasCommit {
 			message["commit"] = a.commit
