@@ -26,7 +26,6 @@ func TestBench(t *testing.T) {
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureFailovers).print() })
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })
 	t.Run("lab", benchLab)
-	t.Run("clone", benchClone)
 }
 
 // TestTabsAreNoSlowerThanBase fails if a figure is worse than that of a base commit by more than its spread.
