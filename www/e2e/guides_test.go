@@ -9,11 +9,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
+
+// cloneTimeout bounds the time from `make run` in a fresh clone to the first page.
+const cloneTimeout = 10 * time.Minute
 
 // These tests run the code blocks of the README and the JavaScript guides, each of which names its test: see package doctest.
 
