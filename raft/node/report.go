@@ -68,10 +68,10 @@ func (r *reports) forget(id raft.ID) {
 	delete(r.ledSince, id)
 }
 
-// StorageReport returns this server's storage report, with its watermarks, for another server's HandleStorageReport. Send it to each
-// server that connects, before any frame of this node. Otherwise a server whose storage was rolled back could vote, and
-// the higher term would hide its loss. With raft.None, StorageReport returns the report to send to all connected servers
-// periodically, and soon after an EventRecovery.
+// StorageReport returns this server's storage report, with its watermarks, for another server's HandleStorageReport.
+// Send it to each server that connects, before any frame of this node. Otherwise a server whose storage was rolled back
+// could vote, and the higher term would hide its loss. With raft.None, StorageReport returns the report to send to all
+// connected servers periodically, and soon after an EventRecovery.
 func (n *Node) StorageReport(to raft.ID) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
