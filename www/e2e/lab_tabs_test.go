@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/util/tier"
 
@@ -106,16 +107,23 @@ func TestLabInTwoTabs(t *testing.T) {
 
 	t.Run("a page comes back from the cache", func(t *testing.T) {
 		two.close()
-		one.eval(`window.stayed = true;
-			addEventListener("pageshow", () => lab.write("word.go", "package raft // fifth\n")); // the student types immediately
-			location.href = "../healthz"; 0`, nil)
-		waitTrue(t, one, "the other page", loadTimeout,
-			`location.pathname === "/healthz" && document.readyState === "complete"`)
-		one.eval("void setTimeout(() => history.back())", nil)
-		one.waitLab()
-		var stayed bool
-		if one.eval(`window.stayed === true`, &stayed); !stayed {
-			t.Error("the browser has loaded the page again")
+		// A browser may refuse to cache a page that is loading a file or using its storage at that moment.
+		for attempt, stayed := 1, false; !stayed; attempt++ {
+			one.eval(`window.stayed = true;
+				addEventListener("pageshow", () => lab.write("word.go", "package raft // fifth\n")); // types at once
+				location.href = "../healthz"; 0`, nil)
+			waitTrue(t, one, "the other page", loadTimeout,
+				`location.pathname === "/healthz" && document.readyState === "complete"`)
+			one.eval("void setTimeout(() => history.back())", nil)
+			one.waitLab()
+			if one.eval(`window.stayed === true`, &stayed); !stayed {
+				var why string
+				one.eval(`"" + JSON.stringify(performance.getEntriesByType("navigation")[0].notRestoredReasons)`, &why)
+				if t.Logf("the browser has loaded the page again: %s", why); attempt == 4 {
+					t.FailNow()
+				}
+				time.Sleep(time.Duration(attempt) * 5 * time.Second) // until the new page is idle
+			}
 		}
 		one.waitStored("fifth")
 		copied := one.duplicate()
