@@ -3,7 +3,6 @@ package e2e
 import (
 	"io"
 	"net/http"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -45,10 +44,7 @@ func tabProgram(t *testing.T, s *server) (raw, gzip, brotli float64) {
 		}
 		return body
 	}
-	address := regexp.MustCompile(`name="tabraft-wasm" content="([^"]+)"`).FindSubmatch(get("", "identity"))
-	if address == nil {
-		t.Fatal("the page does not say where tab.wasm is")
-	}
-	size := func(encoding string) float64 { return float64(len(get(string(address[1]), encoding))) / 1e6 }
+	address := assetOf(t, s, "wasm")
+	size := func(encoding string) float64 { return float64(len(get(address, encoding))) / 1e6 }
 	return size("identity"), size("gzip"), size("br")
 }
