@@ -52,7 +52,7 @@ func bench(r *testRun) error {
 // benchWeak measures with Chromium limited to half a core.
 func benchWeak(r *testRun) error {
 	r.shell = r.with("TABRAFT_HALF_CORE=1")
-	return r.benchmark(r.selectByName("TestBench", "^(lesson|lab)$"), r.requestedSite(), os.Getenv("BASE"))
+	return r.benchmark(r.selectByName("TestBench", "^(lesson|lab)$"), bestSite, os.Getenv("BASE"))
 }
 
 // benchmark runs benchmarks in browsers, beside the builds of the commits in bases, which commas separate.
