@@ -248,12 +248,12 @@ func (p *peers) failCallsTo(seat int) {
 // isVote reports whether a method requests votes. Students choose the names of their methods.
 func isVote(method string) bool { return strings.Contains(strings.ToLower(method), "vote") }
 
-// campaigning reports whether this server has requested votes in the given term, and has not heard from a leader of
-// that term.
+// campaigning reports whether this server has requested votes in its current term, and has not heard from a leader of
+// that term. term is the result of the last GetState, so the server may have started another election since.
 func (p *peers) campaigning(term int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return int(p.campaignTerm) == term && int(p.leaderTerm) < term
+	return int(p.campaignTerm) >= term && p.leaderTerm < p.campaignTerm
 }
 
 // count returns the call statistics of a method. The caller holds p.mu.

@@ -426,9 +426,17 @@ func TestService(t *testing.T) {
 func TestDigestTellsCandidatesFromFollowers(t *testing.T) {
 	inRoom(t, 3, nil, func(t *testing.T, c *cluster) {
 		c.setDropFilter(func(from, to int, _ Frame) bool { return from == 0 || to == 0 })
-		time.Sleep(10 * time.Second)
-		if !c.digest(0).Candidate || c.digest(1).Candidate || c.digest(2).Candidate {
-			t.Error("the server that is cut off is not the only candidate")
+		time.Sleep(20 * time.Second)
+		// The timeouts are random, so every moment of several elections is checked.
+		for range 300 {
+			time.Sleep(10 * time.Millisecond)
+			synctest.Wait()
+			for n := range 3 {
+				if d := c.running(n).digest(); d.Candidate != (n == 0) {
+					t.Errorf("S0 is cut off, and S%d has Candidate = %v in term %d", n, d.Candidate, d.Term)
+					return
+				}
+			}
 		}
 		c.setDropFilter(nil)
 		time.Sleep(20 * time.Second)
