@@ -21,14 +21,14 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 // permanent buffers of net/http and gorilla/websocket would dominate the server's memory.
 type bufferedConn struct {
 	net.Conn
-	raw syscall.RawConn // to watch the socket; nil if that is not possible
-	in  *bufio.Reader   // buffers smallReader bytes
+	raw syscall.RawConn // used to watch the socket with epoll; nil if the socket cannot be watched
+	in  *bufio.Reader   // has a buffer of smallReader bytes
 
 	reading *[bufferBytes]byte
-	unread  []byte // the part of reading that was not read yet
+	unread  []byte // the part of the buffer reading that Read has not returned yet
 
-	writing *[bufferBytes]byte // held from cork to uncork
-	unsent  int                // number of bytes in writing
+	writing *[bufferBytes]byte // the write buffer, held from cork to uncork
+	unsent  int                // the number of bytes in the write buffer
 }
 
 // smallReader is the size of the smallest reader that gorilla/websocket does not replace by a
@@ -48,7 +48,7 @@ func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	}
 	h.sock.Conn, h.sock.raw = conn, rawOf(conn)
 	h.sock.cork()                        // the handshake response is sent together with the welcome
-	if buffered.Reader.Buffered() == 0 { // otherwise the handshake fails
+	if buffered.Reader.Buffered() == 0 { // Upgrade rejects a client that has sent data early
 		h.sock.in = bufio.NewReaderSize(h.sock, smallReader)
 		buffered.Reader = h.sock.in
 	}
@@ -149,8 +149,8 @@ func (w *bufferedConn) uncork() error {
 	return err
 }
 
-// tryUncork is the non-blocking form of uncork. If the socket does not take all data, it keeps the rest and returns
-// false.
+// tryUncork is the non-blocking form of uncork. If the socket does not accept all data, tryUncork keeps the rest and
+// returns false.
 func (w *bufferedConn) tryUncork() bool {
 	n := tryWrite(w.raw, w.writing[:w.unsent])
 	w.unsent = copy(w.writing[:], w.writing[n:w.unsent])

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// A Bus carries messages between the machines that run a [Server]. It may lose messages, but preserves the order of
-// each sender.
+// A Bus carries messages between the machines that run a [Server]. It may lose messages, but delivers the messages of
+// each sender in order.
 type Bus interface {
 	// Listen calls receive, from one goroutine, with each message that is broadcast or sent to name.
 	Listen(name string, receive func(message []byte)) error
@@ -64,9 +64,9 @@ type notice struct {
 	From string     `json:"from"`
 	Kind noticeKind `json:"kind"`
 
-	Checksum uint64     `json:"sum,omitempty"`    // heartbeat
-	Conns    []connInfo `json:"people,omitempty"` // for a list, many; for joined, left and signal, one
-	// A list covers the rooms with After < token <= Upto.
+	Checksum uint64     `json:"sum,omitempty"`    // set in a heartbeat
+	Conns    []connInfo `json:"people,omitempty"` // many in a list; one in joined, left and signal
+	// A list notice covers the rooms whose token is in the range After < token <= Upto.
 	After   string          `json:"after,omitempty"`
 	Upto    string          `json:"upto,omitempty"`
 	Message json.RawMessage `json:"message,omitempty"` // signal: the message for the connection in Conns

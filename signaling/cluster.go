@@ -80,7 +80,7 @@ func (c *cluster) publish(n notice) {
 	n.From = c.self.name
 	select {
 	case c.out <- n:
-	default: // the next heartbeat triggers a repair
+	default: // the queue is full; the checksum in the next heartbeat triggers a resync
 	}
 }
 
@@ -113,7 +113,7 @@ func (c *cluster) heartbeatLoop() {
 		now := c.s.now()
 		for _, m := range c.machines {
 			if now-last > 2*HeartbeatInterval {
-				m.lastSeen = now // we were suspended, which says nothing about the other machine
+				m.lastSeen = now // this process was suspended, so the silence is not the other machine's fault
 			}
 			if now-m.lastSeen > MachineTimeout {
 				c.removeMachine(m, "silent")
@@ -236,7 +236,7 @@ func (c *cluster) sendConnList(m *machine) {
 	for {
 		part := conns[:min(len(conns), connsPerNotice)]
 		for len(part) < len(conns) && conns[len(part)].Room == part[len(part)-1].Room {
-			part = conns[:len(part)+1] // a room is never split
+			part = conns[:len(part)+1] // extend the chunk, because a room is never split across chunks
 		}
 		conns = conns[len(part):]
 		upto := "g" // greater than every token

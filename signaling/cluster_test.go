@@ -78,7 +78,7 @@ func (n *network) split(side func(name string) int) {
 	}
 }
 
-// A world has several machines, and participants who move between them.
+// A world is the test fixture: several machines, and clients that move between them.
 type world struct {
 	t      *testing.T
 	random *rand.Rand
@@ -93,8 +93,8 @@ type participant struct {
 	person  connInfo
 	conn    *conn         // nil while disconnected
 	at      int           // the index of its machine
-	hung    []*conn       // closed sockets that the servers have not noticed yet
-	present map[Peer]bool // the peers that the servers listed
+	hung    []*conn       // sockets that the client has closed, but that the servers still consider open
+	present map[Peer]bool // the peers that the servers have reported to this client
 	moves   int
 }
 
@@ -139,7 +139,7 @@ func (w *world) participant(room, id int) *participant {
 func (h *participant) join(machine int) {
 	s := h.machines[machine]
 	h.person.Socket = newSocket()
-	c := &conn{srv: s, writing: true} // so that no writer empties the queue
+	c := &conn{srv: s, writing: true} // writing is set so that no writer empties the queue
 	c.sock.Conn, _ = net.Pipe()
 	h.conn, h.at, h.present = c, machine, nil
 	p := h.person
@@ -150,7 +150,7 @@ func (h *participant) join(machine int) {
 	}()
 }
 
-// hangUp closes the socket. If noticed is false, the server notices it later.
+// hangUp closes the socket. If noticed is false, the server does not detect that until notice is called.
 func (h *participant) hangUp(noticed bool) {
 	if h.conn != nil {
 		h.hung = append(h.hung, h.conn)
@@ -161,7 +161,7 @@ func (h *participant) hangUp(noticed bool) {
 	}
 }
 
-// notice makes the servers notice the closed sockets.
+// notice makes the servers detect the sockets that the participant has closed.
 func (h *participant) notice() {
 	for _, c := range h.hung {
 		c.fail(gone)
@@ -341,8 +341,8 @@ func TestMoveWhileMachineIsPartitioned(t *testing.T) {
 	})
 }
 
-// Two incarnations of one server on different machines are both listed. It is up to them to determine which is the
-// copy.
+// Two incarnations of one server on different machines are both listed. The incarnations themselves must determine
+// which of them is the duplicate.
 func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)

@@ -27,7 +27,7 @@ type conn struct {
 	srv    *Server
 	ws     *websocket.Conn
 	sock   bufferedConn
-	number int32 // identifies the connection for the server and the watcher
+	number int32 // identifies the connection to the server and the watcher
 
 	// Used by the reader only.
 	messages tokenBucket
@@ -259,7 +259,7 @@ func (c *conn) readNextMessage() *Error {
 		return c.floodError()
 	}
 	if kind != websocket.TextMessage {
-		b = nil // a binary message: Decode refuses it
+		b = nil // pass a binary message as nil, which Decode rejects
 	}
 	c.lastSeen.Store(int64(now)) // before replying, so that a client with a reply is never considered idle
 	refusal := c.handle(b)

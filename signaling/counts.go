@@ -14,7 +14,7 @@ import (
 type Counts struct {
 	Handshakes uint64          // accepted hellos, including those of reconnections
 	Relayed    uint64          // bytes of signals
-	Refusals   map[Code]uint64 // by code
+	Refusals   map[Code]uint64 // counted by error code
 }
 
 type counters struct {
@@ -41,7 +41,8 @@ func (c *counters) refused(code Code) slog.Level {
 	case CodeNoSuchPeer: // normal when tabs come and go
 		return slog.LevelDebug
 	}
-	if bits.OnesCount64(c.refusals[code]) == 1 { // only the 1st, 2nd, 4th ..., so that a flood does not fill the log
+	// Log only the 1st, 2nd, 4th, ... refusal, so that a flood does not fill the log.
+	if bits.OnesCount64(c.refusals[code]) == 1 {
 		return slog.LevelWarn
 	}
 	return slog.LevelDebug

@@ -10,15 +10,15 @@ type Code string
 const (
 	CodeBadHello   Code = "bad-hello"    // the subprotocol is not a well-formed hello
 	CodeVersion    Code = "version"      // the hello names another protocol version
-	CodeRoomFull   Code = "room-full"    // MaxPeersPerRoom
+	CodeRoomFull   Code = "room-full"    // the room has MaxPeersPerRoom peers
 	CodeOrigin     Code = "origin"       // the page's origin is neither the server's nor in Config.Origins
-	CodeTooLarge   Code = "too-large"    // MaxMessageBytes or MaxPayloadBytes
-	CodeFlood      Code = "flood"        // MessagesPerSecond
-	CodeSlow       Code = "slow"         // MaxQueueMessages or MaxQueueBytes: the client does not read its messages
+	CodeTooLarge   Code = "too-large"    // MaxMessageBytes or MaxPayloadBytes was exceeded
+	CodeFlood      Code = "flood"        // a rate limit, such as MessagesPerSecond, was exceeded
+	CodeSlow       Code = "slow"         // the client reads too slowly: see MaxQueueMessages and MaxQueueBytes
 	CodeBadMessage Code = "bad-message"  // not JSON, unknown, or malformed
 	CodeGoingAway  Code = "going-away"   // the server is shutting down
 	CodeBroker     Code = "broker"       // the MQTT broker that replaces the signaling server denies access
-	CodeNoSuchPeer Code = "no-such-peer" // the receiver of a signal is not in the room; never closes
+	CodeNoSuchPeer Code = "no-such-peer" // the receiver of a signal is not in the room; the connection stays open
 )
 
 // closeCodes are the WebSocket close codes. Applications may use 4000 and up (RFC 6455, section

@@ -4,7 +4,7 @@ package signaling
 
 import (
 	"crypto/hmac"
-	"crypto/sha1" // the convention requires it
+	"crypto/sha1" // coturn's credential format requires SHA-1
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -130,8 +130,8 @@ func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	return stun, turn
 }
 
-// warnUnreached warns once if two peers have met in a room but no client has contacted the STUN server, which
-// browsers do when they connect to each other.
+// warnUnreached warns once if the STUN server seems unreachable: two peers have met in a room, but no client has
+// contacted it, although browsers do so whenever they connect to each other.
 func (s *Server) warnUnreached(now time.Duration) {
 	if s.metAt == 0 || now-s.metAt < s.limits.PingInterval {
 		return

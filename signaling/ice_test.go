@@ -113,7 +113,7 @@ func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 		}
 	}
 	first.expectPeer(TypeJoined, peer(2, 1))
-	for { // the server renews them every second
+	for { // the server renews the credentials every second
 		if renewed := first.expect(TypeICE).ICE; renewed[2].Username != given[2].Username {
 			break
 		}
@@ -148,7 +148,7 @@ func TestClosedPortIsLogged(t *testing.T) {
 			join(t, web, tokenA, classPeer(2, 1, kind), first.peer)
 		}
 		first.expect(TypeJoined)
-		for range 20 { // the server checks before each ping
+		for range 20 { // the server checks for the warning before each ping
 			first.expectAny()
 		}
 		warned := len(log) == 1 && strings.Contains(<-log, "let its port through the firewall")

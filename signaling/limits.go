@@ -2,23 +2,22 @@ package signaling
 
 import "time"
 
-// The server's limits, each with the code of its refusal (errors.go). The program that listens limits the number of
-// sockets, and thereby the number of rooms, since no room is empty.
+// The server's limits. Each comment names the error code (errors.go) for exceeding the limit. The number of sockets is
+// limited by the program that owns the listener. That also limits the number of rooms, since no room is empty.
 const (
-	// MaxMessageBytes bounds one message in either direction. A larger one closes the connection:
-	// too-large.
+	// MaxMessageBytes bounds one message in either direction. A larger one closes the connection with CodeTooLarge.
 	MaxMessageBytes = 64 << 10
-	// MaxPayloadBytes bounds the payload of a signal before base64, so that payload and envelope
-	// fit into a message. A larger one closes the connection: too-large.
+	// MaxPayloadBytes bounds the payload of a signal before base64, so that payload and envelope fit into a message. A
+	// larger one closes the connection with CodeTooLarge.
 	MaxPayloadBytes = 48000
-	// MaxPeersPerRoom bounds a room. Another peer is refused: room-full.
+	// MaxPeersPerRoom is the capacity of a room. Further peers are refused with CodeRoomFull.
 	MaxPeersPerRoom = 64
 	// MaxPagesPerClass bounds a class: enough for 200 people with two devices and some extra pages. In a full class,
-	// the IP address with the most pages loses its longest idle ones: room-full.
+	// the least recently active pages of the IP address with the most pages are evicted with CodeRoomFull.
 	MaxPagesPerClass = 1024
-	// MessagesPerSecond and MessageBurst are the token bucket of one connection. Control frames
-	// count, too. An empty bucket closes the connection: flood. The burst is enough for a tab that
-	// joins a full room: for each other peer it sends an offer or answer and about ten candidates.
+	// MessagesPerSecond and MessageBurst are the token bucket of one connection. Control frames count, too. An empty
+	// bucket closes the connection with CodeFlood. The burst is enough for a tab that joins a full room: for each other
+	// peer it sends an offer or answer and about ten candidates.
 	MessagesPerSecond = 200
 	MessageBurst      = 1000
 	// BytesPerSecond and ByteBurst are a second token bucket, for bytes. It protects the receiving tabs, which have
@@ -30,8 +29,8 @@ const (
 	PingInterval = 10 * time.Second
 	// PongWait is how long a client may be silent before the server disconnects it.
 	PongWait = 15 * time.Second
-	// MaxQueueMessages and MaxQueueBytes bound the messages that wait for one receiver. At either
-	// limit the server closes the receiver's connection: slow.
+	// MaxQueueMessages and MaxQueueBytes bound the messages that wait for one receiver. At either limit the server
+	// closes the receiver's connection with CodeSlow.
 	MaxQueueMessages = 1024
 	MaxQueueBytes    = 1 << 20
 	// WriteTimeout bounds one write to a socket. After it the server disconnects the client.

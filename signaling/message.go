@@ -77,13 +77,13 @@ type ICEServer struct {
 // Message is any message of the protocol. Its Type determines which fields are set.
 type Message struct {
 	Type    Type        `json:"type"`
-	Peer    *Peer       `json:"peer,omitempty"`    // joined, left, signal from the server
-	Peers   []Peer      `json:"peers,omitzero"`    // welcome
-	ICE     []ICEServer `json:"ice,omitzero"`      // welcome, ice
+	Peer    *Peer       `json:"peer,omitempty"`    // set in joined, left, and a signal from the server
+	Peers   []Peer      `json:"peers,omitzero"`    // set in welcome
+	ICE     []ICEServer `json:"ice,omitzero"`      // set in welcome and ice
 	To      string      `json:"to,omitempty"`      // signal from a client: the receiver's id
 	Payload []byte      `json:"payload,omitempty"` // signal: encrypted, base64 in JSON, at most MaxPayloadBytes
-	Code    Code        `json:"code,omitempty"`    // error
-	Text    string      `json:"message,omitempty"` // error
+	Code    Code        `json:"code,omitempty"`    // set in error
+	Text    string      `json:"message,omitempty"` // set in error
 }
 
 // Encode returns the message as JSON.

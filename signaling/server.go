@@ -71,7 +71,7 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.WriteTimeout, WriteTimeout)
 	orDefault(&l.CloseGrace, CloseGrace)
 	orDefault(&l.CredentialTTL, CredentialTTL)
-	l.PeersPerRoom = min(l.PeersPerRoom, MaxPeersPerRoom) // clients refuse a longer welcome
+	l.PeersPerRoom = min(l.PeersPerRoom, MaxPeersPerRoom) // clients reject a welcome that lists more peers
 	return l
 }
 
@@ -90,7 +90,7 @@ type Server struct {
 	started  time.Time
 	mux      *http.ServeMux
 	upgrader websocket.Upgrader
-	running  sync.WaitGroup  // one for each open connection
+	running  sync.WaitGroup  // counts the open connections
 	origins  []string        // see Config
 	watcher  func() *watcher // watches idle sockets; created by the first call, and nil without epoll
 	watching atomic.Pointer[watcher]
@@ -107,7 +107,7 @@ type Server struct {
 	counters counters
 
 	mu     sync.Mutex // guards the fields below; never held during socket I/O
-	open   int        // connections, from before the upgrade to after the last byte
+	open   int        // number of connections, each counted from before its upgrade until its last byte
 	last   int32      // the most recently assigned conn.number
 	conns  map[int32]*conn
 	rooms  map[string]map[string]*presence // token -> socket -> presence; no empty rooms
@@ -194,7 +194,7 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "tabraft signaling: shutting down; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	// Setting writing holds back the handshake response until the welcome is queued.
+	// Setting the field writing holds back the handshake response until the welcome is queued.
 	c := &conn{srv: s, host: publicHost(r), writing: true}
 	hello, _, _ := strings.Cut(r.Header.Get("Sec-Websocket-Protocol"), ",")
 	ws, err := s.upgrader.Upgrade(hijacker{w, &c.sock}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
@@ -429,8 +429,8 @@ func (s *Server) stop() {
 // Health is the server's answer to /healthz.
 type Health struct {
 	Status      string  `json:"status"`      // "ok", or "closing" with HTTP status 503
-	Rooms       int     `json:"rooms"`       // with at least one peer on this machine
-	Peers       int     `json:"peers"`       // in rooms, on this machine
+	Rooms       int     `json:"rooms"`       // rooms with at least one peer on this machine
+	Peers       int     `json:"peers"`       // peers on this machine that are in a room
 	Connections int     `json:"connections"` // sockets, including those that are not in a room
 	Uptime      float64 `json:"uptime"`      // seconds
 }

@@ -101,7 +101,7 @@ func (c *client) raw(text string) {
 	must.Succeed(c.t, c.ws.WriteMessage(websocket.TextMessage, []byte(text)))
 }
 
-// expect expects a message of this type. The server may ping the client before.
+// expect reads a message and checks that it has this type. It skips any pings from the server.
 func (c *client) expect(want Type) Message {
 	c.t.Helper()
 	m := c.expectAny()
@@ -320,7 +320,8 @@ func TestBadMessages(t *testing.T) {
 		`{"type":"signal","peer":{"id":"0000000000000002","incarnation":"0000000000000002","kind":"tab"},"payload":"AAAA"}`,
 	} {
 		c := join(t, web, tokenA, peer(1, 1))
-		for _, to := range []string{peer(7, 1).ID, peer(1, 1).ID} { // a missing peer, and the sender itself: an error, but no close
+		// Signaling a missing peer or oneself is an error, but does not close the connection.
+		for _, to := range []string{peer(7, 1).ID, peer(1, 1).ID} {
 			c.write(Message{Type: TypeSignal, To: to, Payload: []byte("x")})
 			c.expectError(CodeNoSuchPeer)
 		}
@@ -405,7 +406,7 @@ func TestSilentPeerLeaves(t *testing.T) {
 	watcher.expectPeer(TypeLeft, silent.peer)
 }
 
-// A client may act on a reply immediately, so its request must already have been recorded as activity.
+// A request is recorded as activity before its reply is sent, because a client may act on the reply immediately.
 func TestRequestCountsAsActivityBeforeItsReply(t *testing.T) {
 	s, web := start(t, Config{Limits: Limits{MessageBurst: 1 << 20}})
 	c := join(t, web, tokenA, peer(1, 1))

@@ -7,7 +7,8 @@ import (
 	"unsafe"
 )
 
-// watcher monitors idle sockets with epoll, so that they need no blocked goroutines, of which 10,000 take 50 MB.
+// watcher monitors idle sockets with epoll, so that they do not each need a blocked goroutine. 10,000 such goroutines
+// would take 50 MB.
 type watcher struct {
 	epoll *os.File
 	raw   syscall.RawConn
@@ -21,7 +22,7 @@ func newWatcher(wake func(number int32, ended bool)) (*watcher, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	syscall.SetNonblock(fd, true) // so that Go's netpoller waits for it, not a thread
+	syscall.SetNonblock(fd, true) // so that Go's netpoller waits on fd, instead of a blocked thread
 	w := &watcher{epoll: os.NewFile(uintptr(fd), "epoll"), fd: fd}
 	if w.raw, err = w.epoll.SyscallConn(); err != nil {
 		w.epoll.Close()

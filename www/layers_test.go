@@ -52,7 +52,7 @@ func TestFoldersUseOnlyThoseBelow(t *testing.T) {
 	}
 }
 
-// Imports of types count too, because a reader cannot understand either file of a cycle without the other.
+// Type-only imports count too, because a reader cannot understand either file of a cycle without the other.
 func TestPagesHaveNoImportCycles(t *testing.T) {
 	relativeImport := regexp.MustCompile(`(?:from |import |import\()"(\.[^"]+)"`)
 	imports := map[string][]string{}

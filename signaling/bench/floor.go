@@ -16,10 +16,10 @@ func floor(port int) error {
 		http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			ws, err := upgrader.Upgrade(w, r, nil)
 			if err != nil {
-				return // Upgrade has answered the request
+				return // Upgrade has already sent the error response
 			}
 			conn := ws.NetConn()
-			go func() { // so that the request's goroutine ends, and net/http frees its memory
+			go func() { // a new goroutine lets the handler return, so that net/http frees the request's memory
 				defer conn.Close()
 				b := make([]byte, 8<<10)
 				for {

@@ -32,10 +32,10 @@ import (
 // settle is how long a server idles with its tabs before its memory is measured.
 const settle = 5 * time.Second
 
-// For the latency measurement, paced more tabs join at one room per roomPause, which is 1,000 tabs per second.
+// To measure latency, latencyTabs more tabs join at a rate of one room per roomPause, which is 1,000 tabs per second.
 const (
-	paced     = 5000
-	roomPause = 5 * time.Millisecond
+	latencyTabs = 5000
+	roomPause   = 5 * time.Millisecond
 )
 
 // serverCore is the processor core on which the servers run. The generator runs on another one.
@@ -86,20 +86,20 @@ func measure(c *contender, tabs int) error {
 			return err
 		}
 	}
-	crowd, err := newCrowd(c, port)
+	generator, err := newGenerator(c, port)
 	if err != nil {
 		return err
 	}
-	defer crowd.close()
+	defer generator.close()
 	before, err := memory(cmd.Process.Pid)
 	if err != nil {
 		return err
 	}
 	cpu, own := cpuTime(cmd.Process.Pid), cpuTime(os.Getpid())
-	first, err := crowd.openTabs(0, tabs, 0)
+	first, err := generator.openTabs(0, tabs, 0)
 	cpu, own = cpuTime(cmd.Process.Pid)-cpu, cpuTime(os.Getpid())-own
 	if err == nil {
-		err = crowd.wait(settle)
+		err = generator.wait(settle)
 	}
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func measure(c *contender, tabs int) error {
 	if err != nil {
 		return err
 	}
-	later, err := crowd.openTabs(tabs, paced, roomPause)
+	later, err := generator.openTabs(tabs, latencyTabs, roomPause)
 	if err != nil {
 		return err
 	}

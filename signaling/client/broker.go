@@ -59,7 +59,7 @@ type brokerSocket struct {
 	inbox   chan []byte
 	closed  chan struct{}
 	closing sync.Once
-	end     error // set before inbox is closed
+	end     error // why the socket ended; set before inbox is closed
 
 	// Used only by the goroutine of run.
 	stream      []byte                       // received bytes that do not form a whole packet yet
@@ -150,7 +150,7 @@ func (s *brokerSocket) request(ctx context.Context, b []byte, want byte) ([]byte
 			return body, err
 		}
 		if first != 0 {
-			continue // an early announcement, which will be repeated
+			continue // skip an early announcement; its sender will repeat it
 		}
 		select {
 		case b, ok := <-s.raw.messages():
@@ -164,7 +164,7 @@ func (s *brokerSocket) request(ctx context.Context, b []byte, want byte) ([]byte
 	}
 }
 
-// next returns the next received packet; first is 0 if there is none.
+// next returns the next received packet. first is the packet's first byte, or 0 if there is no packet.
 func (s *brokerSocket) next() (first byte, body []byte, err error) {
 	first, body, s.stream, err = cutPacket(s.stream)
 	return first, body, err
@@ -251,10 +251,10 @@ func (s *brokerSocket) handleMessage(m signaling.Message) error {
 	from := *m.Peer
 	if from == s.self {
 		switch {
-		case m.Type == signaling.TypePing && !s.echoed: // the others' answers will take about one more round trip
+		case m.Type == signaling.TypePing && !s.echoed: // the peers' replies need about one more round trip
 			s.echoed = true
 			s.gatherTimer.Reset(max(minGatherTime, 2*time.Since(s.pingedAt)))
-		case m.Type == signaling.TypeLeft: // the will of this server's previous connection
+		case m.Type == signaling.TypeLeft: // the MQTT will of this server's previous connection
 			return s.publish(s.topic, signaling.TypeJoined, nil)
 		}
 		return nil
@@ -323,6 +323,6 @@ func (s *brokerSocket) write(b []byte) error {
 func (s *brokerSocket) close() {
 	s.closing.Do(func() {
 		close(s.closed)
-		s.raw.close() // the broker then publishes our will
+		s.raw.close() // the broker then publishes our MQTT will
 	})
 }

@@ -22,7 +22,7 @@ import (
 type broker struct {
 	address  string
 	password string
-	deaf     bool // it forwards nothing
+	dropsAll bool // if set, the broker forwards no messages
 
 	mu     sync.Mutex
 	people map[*reader]bool
@@ -126,7 +126,7 @@ func (b *broker) pass(message []byte) {
 	topic, _, _ := cutField(body)
 	for r := range b.people {
 		for _, t := range r.topics {
-			if t == string(topic) && !b.deaf {
+			if t == string(topic) && !b.dropsAll {
 				r.ws.WriteMessage(websocket.BinaryMessage, message)
 			}
 		}
@@ -163,7 +163,7 @@ func TestRoomOnBroker(t *testing.T) {
 	atOne.expect(t, "joined 0000000000000002")
 	must.Succeed(t, one.Send("0000000000000002", []byte("a secret offer")))
 	atTwo.expect(t, "signal 0000000000000001 a secret offer")
-	_, atThree := b.enter(t, RandomRoom(), 3) // another room
+	_, atThree := b.enter(t, RandomRoom(), 3) // joins a different room
 	atThree.expect(t, "welcome 0")
 	two.Close()
 	atOne.expect(t, "left 0000000000000002")
@@ -182,7 +182,7 @@ func TestRoomOnBroker(t *testing.T) {
 func TestBrokerRefuses(t *testing.T) {
 	for name, change := range map[string]func(b *broker){
 		"the password": func(b *broker) { b.address = strings.Replace(b.address, "%s", "%.0swrong", 1) },
-		"pass on":      func(b *broker) { b.deaf = true },
+		"pass on":      func(b *broker) { b.dropsAll = true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -26,9 +26,8 @@ const (
 	sendBurst      = signaling.MessageBurst / 2
 	// DialTimeout bounds connecting, and then the wait for the welcome.
 	DialTimeout = 5 * time.Second
-	// PingInterval is how long the server may be silent before the client pings it, and how long
-	// the client waits for each answer. After two unanswered pings, that is after DeadAfter, the
-	// connection is dead.
+	// PingInterval is how long the server may be silent before the client pings it, and how long the client waits for
+	// each answer. After two unanswered pings (DeadAfter in total), the connection counts as dead.
 	PingInterval = 5 * time.Second
 	DeadAfter    = 3 * PingInterval
 	// ProbeWait replaces PingInterval when Retry checks an existing connection.
@@ -88,7 +87,7 @@ type Client struct {
 
 	mu      sync.Mutex
 	current *session // nil unless connected
-	sock    socket   // nil unless there is a socket, with or without a welcome
+	sock    socket   // the open socket, even before the welcome; nil if there is none
 }
 
 // Logger is the subset of *slog.Logger that the client uses. It is an interface so that tab.wasm need not link

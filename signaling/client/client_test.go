@@ -110,7 +110,7 @@ var (
 	bobPeer   = signaling.Peer{ID: bob, Incarnation: bobInc, Kind: signaling.KindNative}
 )
 
-// world is a client under test. The test plays the server.
+// world is the test fixture: a client under test, for which the test acts as the server.
 type world struct {
 	*recordingHandler
 	t       *testing.T
@@ -119,7 +119,7 @@ type world struct {
 	tries   atomic.Int32    // number of attempts
 	sockets chan *fakeSocket
 	hello   string      // the last hello
-	down    atomic.Bool // dialing fails
+	down    atomic.Bool // if set, dialing fails
 }
 
 // inWorld runs a test in virtual time, with random as the backoff's fixed random value.
@@ -401,7 +401,7 @@ func TestDeadSocket(t *testing.T) {
 	})
 }
 
-// After Retry, a dead socket is noticed soon, and a live one stays.
+// After Retry, the client soon detects a dead socket, and keeps a working one.
 func TestRetryProbes(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		s := w.admit()

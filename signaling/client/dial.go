@@ -27,13 +27,13 @@ type nativeSocket struct {
 	kind  int       // the expected WebSocket message type
 	rest  io.Reader // the unread part of the current message
 	inbox chan []byte
-	end   error // set before inbox is closed
+	end   error // why the socket ended; set before inbox is closed
 
 	closing sync.Once
 	closed  chan struct{}
 }
 
-// dial opens a WebSocket. Its subprotocol is a hello, or mqttProtocol.
+// dial opens a WebSocket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
 func dial(ctx context.Context, url, protocol string) (socket, error) {
 	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, Subprotocols: []string{protocol}}
 	ws, answer, err := dialer.DialContext(ctx, url, nil)

@@ -30,11 +30,11 @@ type jsSocket struct {
 	opened chan struct{} // closed when the WebSocket has opened or ended
 	isOpen bool
 	ended  bool
-	end    error // set before inbox is closed
+	end    error // why the socket ended; set before inbox is closed
 	funcs  []js.Func
 }
 
-// dial opens a WebSocket. Its subprotocol is a hello, or mqttProtocol.
+// dial opens a WebSocket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
 func dial(ctx context.Context, url, protocol string) (socket, error) {
 	ws, err := newWebSocket(url, protocol)
 	if err != nil {
@@ -52,8 +52,8 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 		s.finish(&closeError{event.Get("code").Int(), event.Get("reason").String()})
 	})
 	s.on("onerror", func(js.Value) {
-		// A close event with more details follows. But before the WebSocket has opened, Node 20
-		// sends no close event, contrary to the specification.
+		// An error event is normally followed by a close event with more details. But if the WebSocket has not opened
+		// yet, Node 20 sends no close event, contrary to the specification.
 		if !s.isOpen {
 			s.finish(fmt.Errorf("signaling: no connection to %s", url))
 		}
@@ -70,8 +70,8 @@ func dial(ctx context.Context, url, protocol string) (socket, error) {
 	return s, nil
 }
 
-// newWebSocket opens a WebSocket. The constructor throws an exception at a bad URL, and at ws: on
-// an https page. newWebSocket returns it as an error.
+// newWebSocket opens a WebSocket. The constructor throws for a bad URL, and for a ws: URL on an https page.
+// newWebSocket returns that exception as an error.
 func newWebSocket(url, protocol string) (ws js.Value, err error) {
 	defer recoverTo(&err)
 	constructor := js.Global().Get("WebSocket")
@@ -120,7 +120,8 @@ func (s *jsSocket) arrived(data js.Value) {
 	case s.binary || t != js.TypeString:
 		s.fail(fmt.Errorf("%w: %w", ErrProtocol, errWrongKind))
 	case js.Global().Get("Object").New(data).Length() > maxReceived:
-		// Length needs a String object, and counts UTF-16 units. Messages are ASCII, so these are bytes.
+		// Value.Length needs a String object, and counts UTF-16 units. Messages are ASCII, so that is also their size
+		// in bytes.
 		s.fail(fmt.Errorf("%w: %w", ErrProtocol, errTooLong))
 	default:
 		s.deliver([]byte(data.String()))
@@ -177,7 +178,7 @@ func (s *jsSocket) finish(err error) {
 	for _, name := range []string{"onopen", "onmessage", "onclose", "onerror"} {
 		s.ws.Set(name, js.Null())
 	}
-	for _, f := range s.funcs { // syscall/js allows this even for the function that runs now
+	for _, f := range s.funcs { // syscall/js allows releasing even the function that is running
 		f.Release()
 	}
 	if !s.isOpen {

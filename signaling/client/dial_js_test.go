@@ -47,7 +47,7 @@ func newBrowser(t *testing.T) *browser {
 	return b
 }
 
-// fire calls an event handler like the browser, unless it is null.
+// fire calls an event handler as the browser would, unless the handler is null.
 func fire(ws js.Value, name string, event map[string]any) {
 	if handler := ws.Get(name); handler.Type() == js.TypeFunction {
 		handler.Invoke(js.ValueOf(event))

@@ -13,8 +13,9 @@ import (
 // maxLinkBytes bounds a link before it is parsed.
 const maxLinkBytes = 2048
 
-// ParseLink parses an invite link: a whole URL or only its fragment, with the damage that [input.FindLink] tolerates.
-// base is the URL without the fragment, or empty. The error is [ErrBadLink] or an error of [ParseFragment].
+// ParseLink parses an invite link: a whole URL or only its fragment, even if it is mangled in a way that
+// [input.FindLink] tolerates. base is the URL without the fragment, or empty. The error is [ErrBadLink] or an error of
+// [ParseFragment].
 func ParseLink(link string) (r Room, base string, err error) {
 	if len(link) > maxLinkBytes {
 		return Room{}, "", fmt.Errorf("%w: it has %d characters, at most %d are allowed", ErrBadLink, len(link),

@@ -10,7 +10,7 @@ import (
 
 const (
 	mqttProtocol = "mqtt" // the subprotocol of the WebSocket
-	mqttLevel    = 4      // 3.1.1
+	mqttLevel    = 4      // the protocol level of MQTT 3.1.1
 	// maxPacket bounds a packet from the broker, in bytes: an encrypted message and its topic.
 	maxPacket = maxReceived + 2<<10
 )
@@ -37,7 +37,7 @@ const (
 // packet prefixes the concatenated parts with the fixed header.
 func packet(first byte, parts ...string) []byte {
 	body := strings.Join(parts, "")
-	b := binary.AppendUvarint([]byte{first}, uint64(len(body))) // MQTT's remaining length is the same varint
+	b := binary.AppendUvarint([]byte{first}, uint64(len(body))) // MQTT's "remaining length" uses this varint encoding
 	return append(b, body...)
 }
 
@@ -53,7 +53,8 @@ func cutField(b []byte) (is, rest []byte, ok bool) {
 	return b[2:end], b[end:], true
 }
 
-// cutPacket returns the first packet of a stream, and what follows it. first is 0 if the packet is not complete.
+// cutPacket returns the first packet of a stream, and what follows it. first is the packet's first byte, or 0 if the
+// packet is incomplete.
 func cutPacket(b []byte) (first byte, body, rest []byte, err error) {
 	if len(b) < 2 {
 		return 0, nil, b, nil

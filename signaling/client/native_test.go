@@ -156,7 +156,7 @@ func TestTokenAloneCannotSignal(t *testing.T) {
 	must.Succeed(t, ws.WriteMessage(websocket.TextMessage, m.Encode()))
 	heardA.expect(t, "joined "+bob)
 	ws.Close()
-	heardA.expect(t, "left "+bob) // no signal precedes it
+	heardA.expect(t, "left "+bob) // the forged signal was not delivered before this event
 }
 
 // Dial errors say what is wrong.

@@ -81,17 +81,18 @@ func TestEncryptionAuthenticatesEveryField(t *testing.T) {
 func TestParseFragment(t *testing.T) {
 	key := strings.TrimPrefix(goldenFragment, "room=amber-otter-42&key=")
 	for fragment, want := range map[string]error{
-		goldenFragment:                                                     nil,
-		"#" + goldenFragment:                                               nil,
-		" #" + goldenFragment + "\n":                                       nil,
-		"key=" + key + "&room=amber-otter-42":                              nil,
-		goldenFragment + "&theme=dark":                                     nil,
-		"room%3Damber-otter-42%26key%3D" + key:                             nil,
-		"room=amber-otter-42&amp;key=" + key:                               nil,
-		"Room=Amber-otter-42&key=" + key:                                   nil, // phones capitalize the first letter
-		goldenFragment + ".":                                               nil,
-		goldenFragment + "%20and%20a%20word":                               nil,
-		"room=“amber-otter-42”&key= '" + key + "' ":                        nil, // as they may be passed to join()
+		goldenFragment:                         nil,
+		"#" + goldenFragment:                   nil,
+		" #" + goldenFragment + "\n":           nil,
+		"key=" + key + "&room=amber-otter-42":  nil,
+		goldenFragment + "&theme=dark":         nil,
+		"room%3Damber-otter-42%26key%3D" + key: nil,
+		"room=amber-otter-42&amp;key=" + key:   nil,
+		"Room=Amber-otter-42&key=" + key:       nil, // phones capitalize the first letter
+		goldenFragment + ".":                   nil,
+		goldenFragment + "%20and%20a%20word":   nil,
+		// A caller of join() may pass the values with quotes.
+		"room=“amber-otter-42”&key= '" + key + "' ":                        nil,
 		"room=http://localhost:8080/#" + goldenFragment + "&key=undefined": nil,
 		"":                                     ErrNoRoom,
 		"#":                                    ErrNoRoom,

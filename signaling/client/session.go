@@ -108,7 +108,7 @@ func (s *session) serve() error {
 			}
 		case <-s.retryRequests():
 			if s.pingWait == ProbeWait {
-				continue // a probe is running
+				continue // a probe is already in progress
 			}
 			s.unanswered, s.pingWait = 0, ProbeWait
 			if err := s.sendPing(); err != nil {
@@ -120,7 +120,7 @@ func (s *session) serve() error {
 	}
 }
 
-// retryRequests returns the channel of Retry, or nil while the client is not in the room.
+// retryRequests returns the channel on which Retry sends its requests, or nil while the client is not in the room.
 func (s *session) retryRequests() <-chan struct{} {
 	if s.since.IsZero() {
 		return nil
@@ -181,7 +181,7 @@ func (s *session) receive(b []byte) error {
 		handler.Left(*m.Peer)
 	case signaling.TypeICE:
 		s.cfg.ICE(m.ICE)
-	case signaling.TypePing: // we were silent for a while
+	case signaling.TypePing: // the server pings a client that has been silent
 		if err := s.sock.write(signaling.Message{Type: signaling.TypePong}.Encode()); err != nil {
 			return s.closeReason(err)
 		}
@@ -252,7 +252,7 @@ func (s *session) closeReason(err error) error {
 	var closed *closeError
 	if !errors.As(err, &closed) {
 		if s.refusal != nil && s.refusal.Code.Fatal() {
-			return s.refusal // err is only a consequence of it
+			return s.refusal // the refusal is the cause of err
 		}
 		return err
 	}

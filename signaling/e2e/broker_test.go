@@ -63,7 +63,7 @@ func TestRoomsOnBrokers(t *testing.T) {
 			for n := range 10 {
 				clients = append(clients, newTestClient(address, room, n))
 			}
-			clients = append(clients, newTestClient(address, client.RandomRoom(), 10)) // alone
+			clients = append(clients, newTestClient(address, client.RandomRoom(), 10)) // alone in its room
 			t.Cleanup(func() {
 				for _, p := range clients {
 					p.client.Close()

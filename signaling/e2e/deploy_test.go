@@ -30,8 +30,8 @@ import (
 	"tabraft/signaling"
 )
 
-// certificates is the folder that the manual's examples use. The tests replace it with their own folder, and change
-// nothing else in the examples.
+// certificates is the certificate folder that the manual's examples use. The tests replace it with their own folder,
+// and change nothing else in the examples.
 const certificates = "/etc/tabraft/"
 
 // folder returns a folder with a certificate for raft.example.org.

@@ -36,7 +36,7 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 
 	stop := make(chan struct{})
 	talking := make(chan int)
-	go func() { // the load
+	go func() { // generates the load
 		n := 0
 		for talked := clients; ; n++ {
 			select {

@@ -1,6 +1,6 @@
 // Package fair shares a limited number of slots, such as connections, among IP addresses. There is no limit per
-// address. When all slots are in use, the address that holds the most loses its longest idle ones. So a school
-// behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
+// address. When all slots are in use, the address that holds the most loses those that have been idle the longest. So a
+// school behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
 package fair
 
 import (
@@ -28,7 +28,7 @@ type Slots[H Holder] struct {
 	holders  map[H]struct{}
 }
 
-// New returns capacity free slots.
+// New returns a set with the given number of slots, all free.
 func New[H Holder](capacity int) *Slots[H] {
 	return &Slots[H]{capacity: capacity, holders: map[H]struct{}{}}
 }
@@ -53,7 +53,8 @@ func (s *Slots[H]) evict(n int) []H {
 	return evicted
 }
 
-// Victims chooses up to n holders to evict: those of the address with the most slots, the longest idle first.
+// Victims chooses up to n holders to evict. It takes them from the address with the most slots, least recently active
+// first.
 func Victims[H Holder](holders iter.Seq[H], n int) (victims []H) {
 	type candidate struct {
 		holder     H

@@ -24,7 +24,7 @@ const maxAllocations = 16384
 const (
 	bytesPerSecond = 1 << 20
 	byteBurst      = 4 << 20
-	maxQueued      = 64 // packets
+	maxQueued      = 64 // in packets
 	// maxBindings limits permissions and channels together; an allocation that exceeds it is closed. Browsers use
 	// one allocation for each peer, so this is enough for a permission and a channel for each of 64 candidates.
 	maxBindings = 128
@@ -35,7 +35,7 @@ var relayedAddresses = netip.MustParsePrefix("198.18.0.0/15")
 
 // network is the in-memory network between allocations. It implements turn.RelayAddressGenerator.
 type network struct {
-	relayed atomic.Uint64 // bytes
+	relayed atomic.Uint64 // total bytes relayed
 	slots   *fair.Slots[*endpoint]
 
 	mu        sync.RWMutex
@@ -115,7 +115,7 @@ type endpoint struct {
 	client     netip.Addr
 	address    netip.AddrPort
 	lastActive atomic.Int64 // when a packet was last sent or received, in Unix nanoseconds
-	bindings   atomic.Int32 // permissions and channels
+	bindings   atomic.Int32 // the number of permissions and channels
 	limiter    *rate.Limiter
 	queue      chan packet
 	closeOnce  sync.Once

@@ -16,7 +16,8 @@ func enablePktinfo(conn *net.UDPConn) {
 		return
 	}
 	raw.Control(func(fd uintptr) {
-		if syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IPV6, syscall.IPV6_RECVPKTINFO, 1) != nil { // an IPv4 socket
+		// IPv4 sockets reject the IPv6 option.
+		if syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IPV6, syscall.IPV6_RECVPKTINFO, 1) != nil {
 			syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, syscall.IP_PKTINFO, 1)
 		}
 	})

@@ -2,8 +2,8 @@
 // implemented by pion/turn. This package adds authentication, limits, and an in-memory network for the relayed packets.
 //
 // Relayed addresses exist only in this process, and an allocation reaches only those of the same room. Clients
-// therefore cannot reach the server's network, and the firewall needs no port range. In return, both peers of a
-// relayed connection must use the same server.
+// therefore cannot reach the server's network, and the firewall needs no port range. The drawback is that both peers of
+// a relayed connection must use the same server.
 //
 // Package signaling issues the credentials: see [signaling.Credential].
 //
@@ -81,7 +81,7 @@ func authHandler(secret string) turn.AuthHandler {
 // parseUserID splits a user ID made by authHandler.
 func parseUserID(userID string) (room string, client netip.Addr) {
 	ip, room, _ := strings.Cut(userID, " ")
-	client, _ = netip.ParseAddr(ip) // the zero Addr counts like any other address
+	client, _ = netip.ParseAddr(ip) // on an error it is the zero Addr, which is treated like any other address
 	return room, client
 }
 

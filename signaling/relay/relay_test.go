@@ -108,7 +108,7 @@ func TestResponseComesFromTheRequestedAddress(t *testing.T) {
 	defer s.Close()
 	_, port, _ := net.SplitHostPort(packets.LocalAddr().String())
 	addresses := []string{"127.0.0.1", "::1"}
-	if runtime.GOOS == "linux" { // macOS lacks this address, and only on Linux does the relay choose its source
+	if runtime.GOOS == "linux" { // macOS lacks 127.0.0.2, and only on Linux does the relay choose its source address
 		addresses = append(addresses, "127.0.0.2")
 	}
 	for _, address := range addresses {
@@ -136,7 +136,7 @@ func TestRelayWithinARoom(t *testing.T) {
 	s, server := serve(t)
 	a, b := open(t, "udp", server, "room"), open(t, "tcp", server, "room")
 	others := map[net.PacketConn]net.Addr{a: b.LocalAddr(), b: a.LocalAddr()}
-	for range 3 { // first as indications, then over channels
+	for range 3 { // the first packets travel as TURN indications, later ones over TURN channels
 		for _, end := range []net.PacketConn{a, b} { // a client accepts packets only from addresses that it has written to
 			if _, err := end.WriteTo([]byte("hello"), others[end]); err != nil {
 				t.Fatal(err)
@@ -307,7 +307,8 @@ func TestRetransmittedAllocateSucceeds(t *testing.T) {
 	}
 }
 
-// Refusing a permission would cost distant peers a round trip on every retry, and keep them from connecting directly.
+// The server grants every permission. A refusal would cost distant peers a round trip on every retry, and keep them
+// from connecting directly.
 func TestEveryPermissionIsGranted(t *testing.T) {
 	_, server := serve(t)
 	c := dialRaw(t, "udp", server, credential("room", time.Hour))
@@ -323,7 +324,7 @@ func TestAllocationWithTooManyPermissionsIsClosed(t *testing.T) {
 	s, server := serve(t)
 	c := dialRaw(t, "udp", server, credential("room", time.Hour))
 	c.expect(c.request(stun.MethodAllocate, overUDP), 0)
-	for i := range 2 * maxBindings { // refreshing a permission does not count
+	for i := range 2 * maxBindings { // refreshing a permission does not count toward maxBindings
 		c.expect(c.request(stun.MethodCreatePermission, peer(fmt.Sprint("198.18.0.", i/2))), 0)
 	}
 	awaitAllocations(t, s, 1)

@@ -32,7 +32,7 @@ func (s *crashStorage) restore(records [][]byte) {
 
 // storageFault describes a rollback of a server's storage.
 type storageFault struct {
-	leads   int  // the initial leader, which decides whether later terms are equal
+	leads   int  // which tab leads at first; this determines whether later terms are equal
 	writes  int  // the number of acknowledged writes that are lost
 	running bool // the backup was made while the server ran
 }
@@ -69,7 +69,8 @@ func (a storageFault) inject(w *world) (storages []*crashStorage, tabs []*testSe
 	}
 	fill(tabs[0], "a", a.writes)
 	w.awaitSame(tabs[:2]...)
-	// Peers learn a leader's durable state from its digests, and a lone commit is saved with a delay.
+	// Wait for the writes to be known as durable: peers learn a leader's durable state from its digests, and a single
+	// commit is saved after a delay.
 	if tabs[1].State().Role == "leader" || a.writes == 1 {
 		time.Sleep(time.Second)
 	}
@@ -78,8 +79,8 @@ func (a storageFault) inject(w *world) (storages []*crashStorage, tabs []*testSe
 	return storages, tabs
 }
 
-// A server whose storage was rolled back learns that from a peer's watermark. It rejoins as a new server, and no data
-// is lost.
+// A server whose storage was rolled back detects the rollback from the storage watermark that a peer has kept for it.
+// It rejoins as a new server, and no data is lost.
 func TestServerFromOldBackupRejoins(t *testing.T) {
 	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
 		storages, tabs := a.inject(w)

@@ -31,7 +31,7 @@ func TestBusyStorageIsRetried(t *testing.T) {
 		checkDisplayable(t, s.State().Problem, s.State().Reason)
 		s.home.blockBegin()
 		for range 3 {
-			s.home.beginGate <- struct{}{} // it retries
+			s.home.beginGate <- struct{}{} // the server retries
 			if !s.isWaitingForStorage() {
 				t.Errorf("while it tries again it is %+v", s.State())
 			}

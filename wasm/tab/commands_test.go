@@ -140,7 +140,7 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 		follower := without(servers, w.awaitLeader(servers...))[0]
 		var replies []<-chan reply
 		for i := range many {
-			// A second execution would find the key and fail.
+			// The CAS detects a duplicate execution, which would find the key and fail.
 			replies = append(replies, follower.submit(kv.Command{Op: kv.CAS, Key: fmt.Sprintf("key%03d", i), OldAbsent: true,
 				Value: fmt.Sprint(i)}))
 		}
@@ -254,8 +254,8 @@ func TestSessionExpires(t *testing.T) {
 	})
 }
 
-// If the map refuses a command, its reason is passed on. An answer that cannot be decoded counts as
-// a refusal.
+// If the key-value store refuses a command, the caller gets the store's reason. A reply that cannot be decoded counts
+// as a refusal.
 func TestRefusedAnswers(t *testing.T) {
 	var q commands
 	refused := kv.Result{Code: kv.Refused, Value: kv.Full}.AppendTo(nil)

@@ -88,7 +88,7 @@ func TestNewServerGetsSnapshot(t *testing.T) {
 		}) {
 			t.Error("the new server got the log and no snapshot")
 		}
-		// After a crash it resumes from its stored state.
+		// After a crash, the new server resumes from its stored state.
 		late.Crash()
 		if _, err := late.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "is stopped") {
 			t.Errorf("a snapshot by a crashed server: %v", err)

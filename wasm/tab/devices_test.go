@@ -40,7 +40,7 @@ type device struct {
 	latency time.Duration
 	browser *meshtest.Browser
 	created bool // its storage marks it as the room's creator
-	isOld   bool // its pages do not know dynamic quorums
+	isOld   bool // its pages are of a version without dynamic quorums
 	stored  []*memoryHome
 	running []*Server // the servers of its tabs, and their extras
 	side    int       // only devices on the same side can communicate
@@ -64,7 +64,7 @@ func withDeviceRoom(t *testing.T, quorum view.QuorumKind, n int, test func(t *te
 			for _, d := range p.devices {
 				d.close()
 			}
-			time.Sleep(time.Minute) // for the commands in flight to fail
+			time.Sleep(time.Minute) // lets the commands in flight fail
 		}()
 		test(t, p)
 	})
@@ -158,7 +158,7 @@ func (d *device) leave() {
 		})
 	}
 	wg.Wait()
-	d.close() // extras that have started in the meantime
+	d.close() // closes the extras that have started in the meantime
 }
 
 // disconnect takes the device offline. Its connections stay open, but drop everything.
@@ -185,7 +185,7 @@ func (p *deviceRoom) connect() {
 	}
 }
 
-// rejoin undoes any kind of departure.
+// rejoin brings the device back, however it departed.
 func (d *device) rejoin() {
 	if d.moveTo(0); len(d.servers()) == 0 {
 		d.open()
@@ -243,7 +243,8 @@ func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 	return stop
 }
 
-// voters returns the sorted devices of the voters, as one device sees them. It returns nil during a membership change.
+// voters returns the devices that have a vote, sorted, as one device sees them. It returns nil during a membership
+// change.
 func (d *device) voters() (ids []raft.ID) {
 	servers := d.servers()
 	if len(servers) == 0 {
@@ -341,7 +342,7 @@ func (p *deviceRoom) checkHistory(present ...*device) int {
 	return len(p.acked)
 }
 
-// host returns the host according to a device, or None if the device has no tab.
+// host returns the room's host as a device sees it, or None if the device has no tab.
 func (d *device) host() (id raft.ID) {
 	for _, s := range d.servers() {
 		id = cmp.Or(id, s.State().Voting.Host)

@@ -15,8 +15,8 @@ import (
 type electionRecorder struct {
 	mu     sync.Mutex
 	leader leaderSeen // the newest leader
-	// The last term in which this server campaigned or saw a handover, the votes that it received in that term, and the
-	// candidate to which the previous leader handed over, if any.
+	// These fields hold the last term in which this server campaigned or saw a handover, the votes that it received in
+	// that term, and the candidate to which the previous leader handed over, if any.
 	term      uint64
 	votes     []raft.ID
 	successor raft.ID

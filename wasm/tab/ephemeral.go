@@ -27,7 +27,7 @@ const (
 	// ownerTimeout is how long an owner may be disconnected before its keys are deleted.
 	ownerTimeout = 5 * time.Second
 	// lockDoubtAfter is how long a page may be leaderless or suspended before it treats its locks as lost. It is less
-	// than ownerTimeout, so a running page stops before another can acquire them.
+	// than ownerTimeout, so a running page stops using its locks before another page can acquire them.
 	lockDoubtAfter = 3 * time.Second
 	// maxEnded limits how many ended incarnations are remembered.
 	maxEnded = 256
@@ -41,7 +41,7 @@ const ownerKey = kv.Hidden + "page/"
 // dead incarnations.
 type ephemeralKeys struct {
 	inc   *incarnation
-	self  string // this incarnation's name as an owner
+	self  string // the owner name of this incarnation's keys
 	timer node.Timer
 
 	arming sync.Mutex
@@ -49,7 +49,7 @@ type ephemeralKeys struct {
 
 	mu      sync.Mutex
 	changes uint64 // the last seen value of kv.Map.OwnedChanges
-	isOpen  bool   // between open and close
+	isOpen  bool   // true between open and close
 	// Only the leader uses these maps. They hold the owners that have announced their end, the time at which each
 	// disconnected owner was first found missing, and the owners whose keys are being deleted.
 	ended    map[string]bool
@@ -112,7 +112,7 @@ func (p *ephemeralKeys) onPeerDown(e mesh.Event) {
 	p.mu.Lock()
 	if e.Ended {
 		if len(p.ended) >= maxEnded {
-			clear(p.ended) // their keys will expire by timeout instead
+			clear(p.ended) // the keys of these owners will expire by timeout instead
 		}
 		p.ended[ownerName(e.Peer)] = true
 	}

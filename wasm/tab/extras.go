@@ -69,17 +69,17 @@ func (q *extrasSearch) status() (starts bool, stored []raft.ID) {
 	return q.requestedAt > 0 && q.inc.s.cfg.Clock.Now()-q.requestedAt < extrasStartTime, q.known
 }
 
-// isStuck reports whether several searches have passed without a leader. This server's configuration may then be stale,
-// so that it reaches a quorum of former voters, while the current ones are in the browser's storage.
+// isStuck reports whether several searches have passed without a leader. This server's configuration may then be stale:
+// the server reaches a quorum of former voters, while the current voters are stored in this browser and not running.
 func (q *extrasSearch) isStuck() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return !q.inc.s.cfg.Extras.AtStart && q.interval >= 4*searchAfter
 }
 
-// stopIfUnwanted stops the extras if an older tab of this browser turns up after all; on a slow machine its first
-// message can be late. Otherwise an extra that is still starting would wait for that tab's server, and run it as soon
-// as the user closed the tab.
+// stopIfUnwanted stops the extras if an older tab of this browser is discovered late, as happens on a slow machine.
+// Otherwise an extra that is still starting would wait for that tab's server, and run it as soon as the user closed the
+// tab.
 func (q *extrasSearch) stopIfUnwanted() {
 	extras := q.inc.s.cfg.Extras
 	if extras == nil || !extras.AtStart || !q.inc.hasOlderTab(q.inc.mesh.Status().Links) {

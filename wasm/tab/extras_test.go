@@ -34,7 +34,7 @@ type testPage struct {
 	// testBrowser.mu guards these.
 	extras map[*memoryHome]*testServer
 	asked  int // how often the server requested extras
-	ended  int // how often it requested that they stop
+	ended  int // how often the server requested that the extras stop
 }
 
 // closeAll closes the tabs of the given servers, and returns a browser that has exactly those servers stored.
@@ -47,8 +47,8 @@ func (w *world) closeAll(servers ...*testServer) *testBrowser {
 	return h
 }
 
-// open opens a page that claims the server with the given number. If another page runs that server as an extra, it
-// stops it first.
+// open opens a page that claims the server with the given number. If another page runs that server as an extra, that
+// extra is stopped first.
 func (h *testBrowser) open(number int, atStart bool) *testPage {
 	home := h.homes[number]
 	p := &testPage{house: h, extras: map[*memoryHome]*testServer{}}

@@ -38,7 +38,7 @@ const (
 	latency = 500 * time.Microsecond
 )
 
-// world is a room with a signaling server, and the servers that were started in it.
+// world is the test fixture: a room with a signaling server, and the servers that were started in it.
 type world struct {
 	t     *testing.T
 	room  client.Room
@@ -54,15 +54,15 @@ type world struct {
 	extras *Extras
 	// browser connects the tabs of one browser. It is nil if each tab has its own browser.
 	browser *meshtest.Browser
-	// startFrozen makes the tabs that are started next receive nothing until radio.Thaw is called.
+	// startFrozen makes the tabs that are started next receive nothing until Tab.Thaw is called.
 	startFrozen bool
 	// noWebRTC disables WebRTC in the tabs' browser.
 	noWebRTC bool
 	// isOld is Config.isOld of the servers that are started next.
 	isOld bool
-	// version is their Config.version.
+	// version is Config.version of the servers that are started next.
 	version uint8
-	// smallRoom is their Config.smallRoom.
+	// smallRoom is Config.smallRoom of the servers that are started next.
 	smallRoom int
 
 	mu      sync.Mutex
@@ -92,7 +92,7 @@ func inRoom(t *testing.T, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newVirtualWorld(t)) })
 }
 
-// virtualWorld is like inRoom for the tabs of one browser, while the signaling server is down.
+// virtualWorld is like inRoom, but all tabs are in one browser and the signaling server is down.
 func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	inRoom(t, func(t *testing.T, w *world) {
@@ -104,7 +104,7 @@ func virtualWorld(t *testing.T, test func(t *testing.T, w *world)) {
 
 // newVirtualWorld opens a room inside synctest.Test.
 func newVirtualWorld(t *testing.T) *world {
-	t.Cleanup(func() { time.Sleep(time.Second) }) // the simulated network delivers its last events
+	t.Cleanup(func() { time.Sleep(time.Second) }) // lets the simulated network deliver its last events
 	w := newWorld(t)
 	w.network, w.addr = meshtest.NewNetwork(), "localhost"
 	return w
@@ -122,7 +122,7 @@ func newWorld(t *testing.T) *world {
 }
 
 // newRealWorld opens a room with a real signaling server, whose servers use pion and real time. Its tests belong to the
-// long tier, and may wait only for states that last.
+// long tier, and must not wait for transient states.
 func newRealWorld(t *testing.T, limits signaling.Limits) *world {
 	t.Parallel()
 	signals, err := signaling.New(signaling.Config{Limits: limits})
@@ -412,13 +412,13 @@ type memoryHome struct {
 	beginErr   error // if set, Begin returns it
 	writeErr   error // if set, SetCluster, SetRoom and Prove return it
 	archiveErr error // if set, Archive returns it
-	// If archiveBlocked is set, Archive blocks until it is closed, as if another tab had locked the storage.
+	// If archiveBlocked is set, Archive blocks until that channel is closed, as if another tab had locked the storage.
 	archiveBlocked chan struct{}
 	failsOnOpen    error // if set, the storage fails with it as soon as it is opened
 	// If beginGate is set, Begin receives from it twice: on entry, and again before it continues.
 	beginGate  chan struct{}
 	beginDelay time.Duration // how long Begin sleeps
-	open       atomic.Int32  // the number of incarnations that have it open
+	open       atomic.Int32  // the number of incarnations that have the storage open
 
 	outdated atomic.Bool
 }

@@ -40,7 +40,7 @@ func (s *Server) ForceNewCluster(from raft.ID) error {
 	case len(state.Gone) == 0 && len(inc.node.Status().Foreign) == 0:
 		return newFailure(CodeInvalid, "this room's cluster has a quorum, or may soon regain one")
 	default:
-		if from = inc.bestSeed(); from != s.id {
+		if from = inc.bestLogSource(); from != s.id {
 			if !inc.mesh.Send(from, []byte{frameForceCluster}) &&
 				!inc.mesh.Send(inc.telemetry.reportOf(from).via, []byte(string(frameForceCluster)+from.String())) {
 				return fmt.Errorf("%s, which has the longest log, is not connected to this server. Try again",
@@ -78,10 +78,10 @@ func (inc *incarnation) handleForeignClusters() {
 	}
 }
 
-// bestSeed returns the server whose log should start a forced cluster: the leader or, without one, the connected
+// bestLogSource returns the server whose log should start a forced cluster: the leader or, without one, the connected
 // member with the most up-to-date log (section 5.4.1). If committed histories have diverged, the user chooses one by
 // using its tab, so this server is chosen unless it follows a leader.
-func (inc *incarnation) bestSeed() raft.ID {
+func (inc *incarnation) bestLogSource() raft.ID {
 	st := inc.node.Status()
 	switch {
 	case st.Leader != raft.None && st.Foreign[st.Leader] == 0:

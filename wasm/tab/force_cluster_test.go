@@ -26,8 +26,8 @@ type crashStorage struct {
 
 	mu     sync.Mutex // guards the fields below, and those of the crashStores
 	stores []*crashStore
-	// writes counts the writes since the last call of crashAt. Write number last and all later ones fail, unless last
-	// is 0.
+	// writes counts the writes since the last call of crashAt. If last is not 0, the write with that number and all
+	// later writes fail.
 	writes, last int
 }
 
@@ -107,13 +107,13 @@ func (s *crashStorage) draft(id raft.ID) *crashStore {
 	return d
 }
 
-// replace archives a server. If heir is not nil, that draft replaces it.
-func (s *crashStorage) replace(d, heir *crashStore, why view.Problem) error {
+// replace archives a server. If successor is not nil, it is a draft that becomes the replacement.
+func (s *crashStorage) replace(d, successor *crashStore, why view.Problem) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d.archived = why
-	if heir != nil {
-		heir.draft = false
+	if successor != nil {
+		successor.draft = false
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func (s *crashStorage) open() *testServer {
 
 // roomOf opens a room with n tabs, each with its own storage. They are connected without signaling or WebRTC.
 func roomOf(t *testing.T, w *world, n int) (storages []*crashStorage, tabs []*testServer) {
-	w.addr, w.problem = "", "" // no signaling, which would reveal who is present
+	w.addr, w.problem = "", "" // disables signaling, which would reveal who is present
 	for range n {
 		storages = append(storages, &crashStorage{w: w})
 		tabs = append(tabs, storages[len(storages)-1].open())

@@ -94,7 +94,7 @@ func TestHostilePeerForgesAndReplays(t *testing.T) {
 		if s := leader.State(); s.Term != term || len(s.Members) != 3 {
 			t.Errorf("%+v", s)
 		}
-		// It sends the recorded frames of all servers to one of them.
+		// The hostile peer sends the recorded frames of all servers to one server.
 		h.mu.Lock()
 		recorded := slices.Clone(h.recorded)
 		h.mu.Unlock()

@@ -46,7 +46,7 @@ func TestLearnersSeeEachOtherThroughAHub(t *testing.T) {
 		})
 		for _, s := range tabs {
 			if s.id == hub {
-				s.Faults().Isolate(true) // its links stay open
+				s.Faults().Isolate(true) // the server's connections stay open
 			}
 		}
 		w.await("another hub", func() bool { m := a.memberView(b); return m.Reachable && m.Via != hub })

@@ -139,7 +139,7 @@ func (inc *incarnation) sleep(d time.Duration) {
 
 // observe handles the node's events.
 func (inc *incarnation) observe(e node.Event) {
-	if e.Message == nil || len(e.Message.Entries) > 0 { // a heartbeat changes nothing
+	if e.Message == nil || len(e.Message.Entries) > 0 { // a heartbeat does not change the displayed state
 		inc.telemetry.changed()
 	}
 	if e.Message != nil {
@@ -213,8 +213,8 @@ func (inc *incarnation) reportStorage(slow error) {
 	inc.s.emit("error", view.ErrorEvent{Message: slow.Error()})
 }
 
-// refuseMember is like reportRefusal, but ignores a removed member, which is not faulty and merely unaware of its
-// removal.
+// refuseMember is like reportRefusal, but ignores a removed member, which is not faulty but has not learned of its
+// removal yet.
 func (inc *incarnation) refuseMember(from raft.ID, why error) {
 	if conf := inc.node.Status().Configuration; conf.IsMember(from) {
 		inc.reportRefusal(from, why)

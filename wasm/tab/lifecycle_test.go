@@ -220,7 +220,7 @@ func TestLeaveWhileStarting(t *testing.T) {
 		home.beginGate = make(chan struct{})
 		restarted := make(chan error)
 		go func() { restarted <- s.Restart() }()
-		home.beginGate <- struct{}{} // it waits for storage
+		home.beginGate <- struct{}{} // the server is now waiting for its storage
 		s.Leave()
 		s.Crash()
 		home.beginGate <- struct{}{}

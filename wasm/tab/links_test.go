@@ -38,7 +38,8 @@ func TestQuorumLost(t *testing.T) {
 		must.Succeed(t, first.Restart())
 		left := without(servers, leader)
 		w.awaitLeader(left...)
-		if r := w.awaitReply(waiting); r.err != nil && r.err.Code != CodeNoLeader { // 5 s may have been too short
+		// The election may take longer than the 5 s timeout.
+		if r := w.awaitReply(waiting); r.err != nil && r.err.Code != CodeNoLeader {
 			t.Errorf("the command that waited: %+v", r.err)
 		}
 		last.must(put("after", "x"))

@@ -113,8 +113,8 @@ func (l *Lock) Unlock() {
 	l.deleteKey()
 }
 
-// deleteKey deletes the queue entry, retrying until it succeeds. The first attempt is ordered before this server's
-// later commands, which may request the same lock.
+// deleteKey deletes the queue entry, retrying until it succeeds. The first attempt is submitted before any later
+// command of this server, since such a command may request the same lock.
 func (l *Lock) deleteKey() {
 	l.inc.s.Do(kv.Command{Op: kv.Delete, Key: l.key}, func(_ Result, err *node.Failure) {
 		if err == nil || l.inc.node.Err() != nil {

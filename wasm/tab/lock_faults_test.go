@@ -80,8 +80,8 @@ func TestLockUnderFaults(t *testing.T) {
 	})
 }
 
-// disturb suspends, crashes and kills tabs while more returns true. It calls the function again for each killed tab
-// that reopens, and returns the count of each kind of fault.
+// disturb suspends, crashes and kills tabs while more returns true. It calls the callback named again for each killed
+// tab that reopens, and returns the count of each kind of fault.
 func (w *world) disturb(all []*testServer, more func() bool, again func(*testServer)) (faults [3]int) {
 	random := rand.New(rand.NewPCG(11, uint64(*changesFlag)))
 	pause := func(most int) { time.Sleep(time.Duration(random.IntN(most)) * time.Millisecond) }
@@ -98,8 +98,8 @@ func (w *world) disturb(all []*testServer, more func() bool, again func(*testSer
 		case 1:
 			s.Crash()
 			pause(3000)
-			s.Restart() // fails if it has already restarted automatically
-		case 2: // it goes silent without closing its connections
+			s.Restart() // fails if the server has already restarted automatically
+		case 2: // the tab goes silent without closing its connections
 			s.tab.Kill()
 			s.Crash()
 			pause(15_000)
@@ -169,7 +169,7 @@ func TestUpdatesUnderFaults(t *testing.T) {
 		all := w.tabs(5, "broadcast")
 		all[0].must(kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: "a", Value: "100"}, {Key: "b", Value: "100"}, {Key: "n", Value: "0"}}}})
 		var mu sync.Mutex
-		moves, newest, uncertain := map[int]uint64{}, 0, 0 // log indexes, by the counter value written
+		moves, newest, uncertain := map[int]uint64{}, 0, 0 // moves maps each counter value to its log index
 		var running sync.WaitGroup
 		done := make(chan struct{})
 		move := func(s *testServer, random *rand.Rand) {

@@ -184,8 +184,8 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 	})
 }
 
-// While an old page is connected, new commands fail and all others work. Once it has left, new commands work and old
-// pages are no longer admitted.
+// While a page of an old version is connected, commands that it does not support fail, and all others work. Once it has
+// left, all commands work and old pages are no longer admitted.
 func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator, second := w.startFirst(), w.join()
@@ -217,7 +217,7 @@ func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 // With a zero or short timeout, a request for a held lock fails and leaves the queue.
 func TestLockRequestTimesOut(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, all []*testServer) {
-		for i, s := range all { // one of them leads
+		for i, s := range all { // covers both the leader and the followers
 			next := all[(i+1)%len(all)]
 			try := func(waitTimeout time.Duration) (waited time.Duration, err error) {
 				began := w.clock.Now()

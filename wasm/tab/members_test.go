@@ -195,7 +195,8 @@ func TestServerRemovedWhileWriting(t *testing.T) {
 		servers := w.tabs(4, "broadcast")
 		leader := w.awaitLeader(servers...)
 		for _, gone := range without(servers, leader)[:2] {
-			gone.Faults().Set(leader.id, node.Fault{Delay: 300 * time.Millisecond, Way: node.WayIn}) // it learns of it later
+			// Delay the leader's messages, so that the server learns of its removal late.
+			gone.Faults().Set(leader.id, node.Fault{Delay: 300 * time.Millisecond, Way: node.WayIn})
 			must.Succeed(t, leader.Remove(t.Context(), gone.id))
 			for gone.State().Role != "stopped" {
 				gone.submit(put("k", "v"))
@@ -274,7 +275,7 @@ func TestTwoClustersInOneRoom(t *testing.T) {
 			return s.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
 		}
 		w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
-		c := w.join() // it joins one of them
+		c := w.join() // joins one of the two clusters
 		w.await("a third is admitted", func() bool { return c.State().Leader != raft.None })
 		for _, s := range []*testServer{a, b, c} {
 			w.await("all servers report two clusters", func() bool {

@@ -141,7 +141,7 @@ func readLog2(name string) (*raft.Save, error) {
 			payload = payload[4+len(save):]
 		}
 	}
-	// A crash can tear only the last record, and only beyond the offset in the header's field whole.
+	// A crash can tear only the last record, and only beyond the offset stored in the header field "whole".
 	damaged := uint64(at) < binary.BigEndian.Uint64(b[20:])
 	for later := at + 1; later < len(b) && !damaged; later++ {
 		damaged = begins(later)

@@ -51,7 +51,7 @@ func files(t *testing.T, dir string) map[string]string {
 		all[f.Name()] = string(text)
 	}
 	must.Succeed(t, err)
-	maps.DeleteFunc(all, func(name, _ string) bool { // these hold no data
+	maps.DeleteFunc(all, func(name, _ string) bool { // these files hold no data
 		return name == "lock" || name == "length" || name == "origin" || strings.HasPrefix(name, "marker-")
 	})
 	return all
@@ -159,7 +159,7 @@ func TestVersion2Folder(t *testing.T) {
 		dir := t.TempDir()
 		write(t, dir, log)
 		check(t, dir)
-		write(t, dir, log) // a crash came before the old files were deleted
+		write(t, dir, log) // simulates a crash before the old files were deleted
 		check(t, dir)
 	})
 	t.Run("torn by a crash", func(t *testing.T) {

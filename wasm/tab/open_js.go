@@ -141,7 +141,7 @@ func (p *Page) OpenExtra() *Server {
 	c.Ended = func(why error) {
 		go func() {
 			if others, _ := store.otherServers(); errors.Is(why, ErrForcedNewCluster) && len(others) > 0 {
-				p.Request("extras", others[:1]) // the new cluster's first server, which replaces this one
+				p.Request("extras", others[:1]) // run the new cluster's first server in place of this one
 			}
 			store.Close()
 			d.Released(p.Extra)

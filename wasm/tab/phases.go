@@ -20,9 +20,9 @@ const (
 type event int
 
 const (
-	start  event = iota // by the user, or after a pause
-	opened              // opening has finished; a failure is reported by an earlier event
-	crash               // by the user
+	start  event = iota // the user starts the server, or a pause is over
+	opened              // opening has finished; if it failed, an earlier event has reported that
+	crash               // the user crashes the server
 	fail                // the storage failed
 	pause               // the storage is busy or full
 	leave               // the tab is closed

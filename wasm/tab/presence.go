@@ -18,7 +18,8 @@ type presence struct {
 	mu      sync.Mutex
 	values  map[string]string
 	writing bool
-	// expired is true if values must be restored although the ownerKey exists, because a later write has created it.
+	// expired is true if the keys in values must be restored even though the ownerKey exists, because a later write has
+	// recreated the ownerKey.
 	expired bool
 }
 
@@ -76,7 +77,7 @@ func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 	c := kv.Command{Op: kv.Update, Batch: &kv.Batch{}}
 	for _, key := range slices.Sorted(maps.Keys(q.values)) {
 		value, found := p.inc.machine.Get(key)
-		// missing, or owned by an earlier incarnation of this server
+		// Restore the key if it is missing, or is owned by an earlier incarnation of this server.
 		if !found || owners[key] != p.self && strings.HasPrefix(owners[key], p.self[:idLength]) {
 			c.Batch.Checks = append(c.Batch.Checks, kv.Check{Key: key, Value: value, Absent: !found})
 			c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: key, Value: q.values[key], Owned: true})
@@ -92,7 +93,7 @@ func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 		q.mu.Lock()
 		q.writing, q.expired = false, q.expired && err != nil
 		q.mu.Unlock()
-		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // in case it failed
+		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // checks again in case the write failed
 	})
 	return false
 }

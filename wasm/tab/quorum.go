@@ -26,9 +26,9 @@ import (
 // All of this only chooses configurations, which Raft then changes by joint consensus. So a stale or wrong view can
 // delay commits, but cannot lose one or split the room.
 
-// quorumKey holds the kind of quorum, a space and the host's device. It is unset in a room that has always been fixed.
-// actingMark follows if that device only stands in for the room's creator. The creator takes the role back only then,
-// or else two copies of its profile would take it from each other forever.
+// quorumKey holds the kind of quorum, a space and the host's device. It is unset in a room whose quorum has always been
+// fixed. actingMark is appended if that device is only a substitute for the room's creator. The creator reclaims the
+// role of host only in that case; otherwise two copies of its profile would take the role from each other forever.
 const (
 	quorumKey  = kv.Hidden + "quorum"
 	actingMark = " acting"
@@ -42,7 +42,8 @@ const (
 
 // quorumState is a server's state for a dynamic quorum. It outlasts incarnations.
 type quorumState struct {
-	// pending is set until the room has the kind in Config.Quorum. After that, another page may change the kind.
+	// pending is set until the room's kind of quorum equals Config.Quorum. After that, another page may change the
+	// kind.
 	pending atomic.Bool
 	writing atomic.Bool // a write of quorumKey is in flight
 	leaving atomic.Bool // Resign has been called
@@ -69,7 +70,7 @@ func (inc *incarnation) quorumRule() (rule view.Voting, stored string) {
 // placement says where a server runs.
 type placement struct {
 	device  raft.ID
-	page    raft.ID // the server of the page that runs it: itself, unless it is an extra
+	page    raft.ID // the ID of the hosting page's own server; differs from the server's ID only for an extra
 	leaving bool
 }
 
@@ -89,8 +90,8 @@ func (inc *incarnation) placements() map[raft.ID]placement {
 	return all
 }
 
-// candidates returns the servers that may vote, grouped by device, beginning with the host's. If they all are leaving,
-// the vote goes to the host, which is the most likely device to return, or else stays with the leader.
+// candidates returns the servers that may vote, grouped by device, beginning with the host's. If all of them are
+// leaving, the vote goes to the host, which is the most likely device to return, or else stays with the leader.
 func candidates(r view.Voting, servers map[raft.ID]placement, leader raft.ID) [][]raft.ID {
 	staying, onHost := map[raft.ID][]raft.ID{}, []raft.ID(nil)
 	for id, p := range servers {
@@ -155,7 +156,7 @@ func (inc *incarnation) updateQuorumRule() {
 		return
 	}
 	s.quorum.pending.Store(false)
-	// A leader of an older version gives every server a vote, so the host takes over from it.
+	// A leader of an older version would make every server a voter, so the host takes over leadership.
 	if r := inc.telemetry.reportOf(st.Leader); rule.Host == s.device() && r.at > 0 && r.digest.Device == raft.None {
 		go inc.node.Transfer(context.Background(), s.id)
 	}
@@ -185,8 +186,8 @@ func (s *Server) Resign() {
 	}
 	s.quorum.leaving.Store(true)
 	inc.sendDigest(inc.digest().frame(), true)
-	// The leader may be promoting this server right now. This write changes nothing, but it follows the digest to the
-	// leader, and follows any such promotion in the log.
+	// The leader may be promoting this server right now, so use a no-op write as a barrier. It reaches the leader after
+	// the digest, and so comes after any such promotion in the log.
 	var barrier atomic.Uint64
 	s.Do(kv.Command{Op: kv.Delete, Key: kv.Hidden + "departure"}, func(r Result, _ *node.Failure) {
 		barrier.Store(max(r.Index, 1))
@@ -204,7 +205,8 @@ func (s *Server) Resign() {
 	}
 }
 
-// hasResigned reports whether this page has no vote or, if nobody stays to take it, the only vote.
+// hasResigned reports whether the handover is complete: this page has no voter or, if no other device stays to take the
+// vote, it has the only voter.
 func (inc *incarnation) hasResigned(st node.Status, servers map[raft.ID]placement) bool {
 	conf := st.Configuration
 	if conf.Joint() || st.ConfigurationIndex > st.CommitIndex {

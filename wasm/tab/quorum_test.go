@@ -14,7 +14,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// The manual promises that guests may leave departureGap apart, and that the host then waits at most longestWait.
+// The manual promises that if guests leave departureGap apart, the host waits at most longestWait for a commit.
 const departureGap, longestWait = 3 * time.Second, 3 * time.Second
 
 var departures = []struct {
@@ -28,12 +28,13 @@ func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait 
 	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
 		p.openAll(2)
 		host, guests := p.devices[0], slices.Clone(p.devices[1:])
-		pause := []time.Duration{100 * time.Millisecond, 1300 * time.Millisecond}[p.intN(2)] // busy, or mostly idle
+		// The host writes often or rarely.
+		pause := []time.Duration{100 * time.Millisecond, 1300 * time.Millisecond}[p.intN(2)]
 		stop := host.keepWriting(pause)
 		for len(guests) > 0 {
 			d := guests[p.intN(len(guests))]
 			guests = slices.DeleteFunc(guests, func(other *device) bool { return other == d })
-			for _, s := range d.servers() { // the worst departure is that of a leader
+			for _, s := range d.servers() { // a leader's departure is the worst case
 				if s.State().Role == "follower" && p.intN(3) > 0 {
 					s.Transfer(t.Context(), s.id)
 				}
@@ -258,7 +259,8 @@ func TestVoteSurvivesItsTab(t *testing.T) {
 				if wait := stop(); wait > longestWait {
 					t.Errorf("%s: the guest waited %v", quorum, wait)
 				}
-				if leads := other.State().Role == "leader"; leads != orderly { // otherwise an extra has the vote
+				// After an abrupt departure, an extra has the vote.
+				if leads := other.State().Role == "leader"; leads != orderly {
 					t.Errorf("%s, orderly %v: the host's other tab leads: %v", quorum, orderly, leads)
 				}
 			})
@@ -293,7 +295,8 @@ func TestHostQuorumPausesAndAlwaysResumes(t *testing.T) {
 	}
 }
 
-// A page without a quorum starts the servers of its browser's closed tabs, which does not help if they have no vote.
+// A page without a quorum starts the servers of its browser's closed tabs. That does not restore the quorum if those
+// servers are not voters.
 func TestGuestWithAClosedTabSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []view.QuorumKind{view.QuorumDynamic, view.QuorumHost} {
@@ -352,7 +355,7 @@ func TestCopiesOfTheCreatorsProfileAgreeOnAHost(t *testing.T) {
 		}
 		time.Sleep(departureGap)
 		p.checkHistory(p.devices...)
-		time.Sleep(time.Second) // for the last write to reach the learner
+		time.Sleep(time.Second) // lets the last write reach the learner
 		s := p.devices[0].servers()[0]
 		before := s.State().LastIndex
 		if time.Sleep(10 * time.Second); s.State().LastIndex != before {
@@ -371,7 +374,8 @@ func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
 		p.openAll(1)
 		for _, d := range guests {
 			if s := d.servers()[0]; s.State().Role == "follower" {
-				s.Transfer(t.Context(), s.id) // the old page would make all four voters, but the host takes over again
+				// As leader, the old page would promote all four, so the host retakes leadership.
+				s.Transfer(t.Context(), s.id)
 				time.Sleep(departureGap)
 				p.settle(p.devices...)
 			}

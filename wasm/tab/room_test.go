@@ -109,7 +109,8 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 		leader := w.awaitLeader(servers...)
 		var both sync.WaitGroup
 		for _, s := range without(servers, leader) {
-			s.Faults().Set(leader.id, node.Fault{Delay: 100 * time.Millisecond}) // neither learns of the other's link in time
+			// Neither server learns of the other's link in time.
+			s.Faults().Set(leader.id, node.Fault{Delay: 100 * time.Millisecond})
 			both.Go(func() {
 				if err := s.NewLink(); err != nil {
 					t.Error(err)

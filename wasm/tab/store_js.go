@@ -176,7 +176,7 @@ func (h *browserStore) Begin(failed func(error)) (node.Storage, error) {
 func (h *browserStore) SetRoom(room client.Room) error {
 	err := h.disk.SetLink(h.meta().Room, room.Fragment())
 	if errors.Is(err, disk.ErrNewer) {
-		err = nil // the newer page stores the link itself
+		err = nil // the newer version of the page stores the link itself
 	}
 	return errors.Join(err, h.logStore.SetRoom(room))
 }

@@ -121,7 +121,7 @@ func TestChooseRoom(t *testing.T) {
 	if room, _ := choose(""); room != own {
 		t.Error("after a class the plain address leads to the room of the class")
 	}
-	choose("#" + theirs.RotateKey().Fragment()) // a dead link must not replace a working one
+	choose("#" + theirs.RotateKey().Fragment()) // an invalid link must not replace a working one
 	if room, _ := choose("#" + theirs.Fragment()); room != theirs {
 		t.Errorf("by the right link, after a wrong one: %+v", room)
 	}
@@ -182,8 +182,8 @@ func TestDamagedServerIsSkipped(t *testing.T) {
 	}
 }
 
-// If a save completes only later, a follower applies entries before it acknowledges them, and every commit is slower.
-// Go's scheduler sometimes resumes a goroutine that has just yielded, so a few saves may be late.
+// Saves must complete synchronously. Otherwise a follower applies entries before it acknowledges them, which slows
+// every commit. Go's scheduler sometimes resumes a goroutine that has just yielded, so a few saves may be late.
 func TestSaveCompletesBeforeItReturns(t *testing.T) {
 	log, err := wal.Open(&memoryRecords{})
 	must.Succeed(t, err)

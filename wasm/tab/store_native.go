@@ -74,7 +74,7 @@ func MakeRoom(path string, logger *slog.Logger) (client.Room, error) {
 		room := client.RandomRoom()
 		err = h.log.SetMeta(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: newID()})
 	}
-	// The secret is written last, so without it an earlier attempt was interrupted.
+	// The secret is written last, so a missing secret means that an earlier attempt was interrupted.
 	if err == nil && h.meta().Secret == (wal.Meta{}).Secret {
 		if err = h.bootstrap(); err == nil {
 			err = h.create(h.meta())

@@ -37,7 +37,7 @@ func (s *Server) Teach(to view.Teaching) error {
 	if err != nil {
 		return err
 	}
-	// otherwise new servers stay in their group
+	// Complete the groups only if they have changed, so that new servers stay on their side of an existing partition.
 	if !slices.EqualFunc(to.Groups, s.readTeaching().Groups, slices.Equal) {
 		to.Groups = view.CompleteGroups(to.Groups, inc.node.Status().Configuration)
 	}

@@ -97,7 +97,7 @@ type telemetry struct {
 
 	mu       sync.Mutex
 	others   map[raft.ID]*peerReport
-	opened   bool          // between open and close
+	opened   bool          // true between open and close
 	toAll    digest        // the last digest sent to all servers
 	toVoters digest        // the last digest sent to the voters
 	sentAt   time.Duration // when toAll was sent
@@ -105,7 +105,7 @@ type telemetry struct {
 	idle     time.Duration // maximum time from sentAt to the next broadcast
 	firedAt  time.Duration // when the timer last fired
 	dueAt    time.Duration // when the timer is to fire; 0 if it is not set
-	// isChanged is set if changed has set the timer since it last fired.
+	// isChanged is set if the method changed has set the timer since the timer last fired.
 	isChanged bool
 }
 
@@ -136,7 +136,7 @@ func (t *telemetry) open() {
 func (t *telemetry) changed() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.opened && !t.isChanged { // every commit comes here several times, and reading a browser's clock is slow
+	if t.opened && !t.isChanged { // changed is called several times per commit, and reading the clock is slow
 		t.isChanged = true
 		t.arm(max(t.firedAt+digestGap, t.clock.Now()+digestAfter))
 	}

@@ -23,9 +23,9 @@ type telemetrySource struct {
 	clock node.Clock
 
 	lock  sync.Mutex
-	is    digest // returned by own
+	is    digest // the digest that the callback own returns
 	sent  []sentDigest
-	asked int // calls of own
+	asked int // the number of calls of own
 
 	receivers int // the number of receivers of each digest
 }
@@ -107,7 +107,7 @@ func TestLargeRoomUpdatesLearnersLessOften(t *testing.T) {
 		if len(sent) < 30 || len(toAll) > 6 || toAll[len(toAll)-1].d.LastIndex != 600 {
 			t.Errorf("voters got %d digests, and all others these: %+v", len(sent), toAll)
 		}
-		for version := range uint64(2) { // a partition must begin everywhere at once
+		for version := range uint64(2) { // a partition must begin on all servers at once
 			tl.reset()
 			tl.change(func(d *digest) { d.Lesson = &lesson{Version: version} })
 			tl.run(digestGap)
@@ -158,7 +158,7 @@ func TestTelemetryBusy(t *testing.T) {
 				t.Errorf("a digest came %v after the previous one", gap)
 			}
 		}
-		if n := len(sent); n < 50 || n > 51 { // 51 if both ends count
+		if n := len(sent); n < 50 || n > 51 { // 51 if one falls on each end of the interval
 			t.Errorf("in 10 s %d digests", n)
 		}
 		// The last change is sent, too. Then nothing is sent for digestIdle.
@@ -179,7 +179,8 @@ func TestTelemetryBusy(t *testing.T) {
 	})
 }
 
-// A call of changed without an actual change sends no digest, and calls own no more often than a real change would.
+// Calling the method changed without an actual change sends no digest, and calls own no more often than a real change
+// would.
 func TestTelemetryWithoutAChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)

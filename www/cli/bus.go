@@ -92,7 +92,7 @@ func (b *natsBus) Send(to string, message []byte) error {
 
 // Close implements signaling.Bus.
 func (b *natsBus) Close() {
-	_ = b.conn.FlushTimeout(time.Second) // if this fails, the other machines time out
+	_ = b.conn.FlushTimeout(time.Second) // if the flush fails, the other machines detect the shutdown by timeout
 	b.conn.Close()
 	b.close()
 }

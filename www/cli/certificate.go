@@ -16,7 +16,7 @@ type certificateFiles struct {
 
 	mu       sync.Mutex
 	lastGood *tls.Certificate
-	problem  string // the error of the last read, which is already logged; empty after a success
+	problem  string // the error of the last read, already logged; empty if that read succeeded
 }
 
 // loadCertificate checks that the files contain a certificate and its key. It returns nil if neither file is named.

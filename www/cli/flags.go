@@ -38,8 +38,8 @@ func newFlags(name, about string) *flag.FlagSet {
 	return flags
 }
 
-// parseFlags parses a command line. If folder is not nil, the line must also name one folder, before or after the
-// flags. If ok is false, help or a usage error has been printed, and the command should exit with the given status.
+// parseFlags parses a command line. If folder is not nil, the command line must also name one folder, before or after
+// the flags. If ok is false, help or a usage error has been printed, and the command should exit with the given status.
 func parseFlags(flags *flag.FlagSet, args []string, folder *string, stdout, stderr io.Writer) (status int, ok bool) {
 	var others []string
 	err := parse(flags, args)
@@ -158,7 +158,7 @@ func normalizeArgs(flags *flag.FlagSet, args []string) []string {
 			continue
 		}
 		if !(lenientValue{f.Value}).IsBoolFlag() {
-			i++ // the value
+			i++ // skip the flag's value
 		} else if _, ok := boolWords[strings.ToLower(args[i+1])]; ok {
 			args[i] += "=" + args[i+1]
 			args = slices.Delete(args, i+1, i+2)

@@ -130,7 +130,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		ctx, stop := context.WithDeadline(ctx, began.Add(f.time*9/10))
 		defer stop()
 		summary, err := grade.GradeOne(ctx, dir, f.results, o)
-		fmt.Fprintln(printable{stdout}, summary) // Classroom 50's format has no place for it
+		fmt.Fprintln(printable{stdout}, summary) // printed, because Classroom 50's format has no field for the summary
 		return err
 	}
 	c := &gradedClass{gradeFlags: f, dir: dir, options: o, out: printable{stdout}}
@@ -253,7 +253,7 @@ func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []
 	name := cmp.Or(f.points, filepath.Join(dir, pointsFile))
 	text, err := os.ReadFile(name)
 	if f.points == "" && f.results != "" {
-		err = os.ErrNotExist // a points.txt inside a submission must not count
+		err = os.ErrNotExist // ignore a points.txt that is inside a submission
 	}
 	if f.points == "" && errors.Is(err, os.ErrNotExist) && f.tests != nil {
 		fmt.Fprintf(stderr, "there is no %s: each test counts 1 point; -example course writes the file\n", name)

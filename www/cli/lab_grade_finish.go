@@ -16,7 +16,7 @@ import (
 
 // lab_grade_finish.go: the files and the summary that `tabraft lab grade` writes at the end.
 
-// removeUploads deletes the upload files of an earlier call, so that an interrupted call leaves no stale grades that
+// removeUploads deletes the upload files of an earlier run, so that an interrupted run leaves no stale grades that
 // could be uploaded by mistake.
 func (c *gradedClass) removeUploads() error {
 	names := []string{filepath.Join(c.options.Folder, grade.FeedbackFile)}

@@ -66,7 +66,8 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// No cell holds -1, so a trial fill reports every cell that already has a grade.
+		// Fill the table with a dummy score of -1. No real cell holds that value, so this reports every cell that
+		// already has a grade.
 		planned = append(planned, &grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -1})
 	}
 	common := grade.Compare(planned, c.options.Points.Service)

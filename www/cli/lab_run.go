@@ -123,7 +123,8 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	return report.Passed() && !(o.strict && report.Found()), err
 }
 
-// replay returns a function that gives the command for repeating a run. pattern returns the -run for a test.
+// replay returns a function that builds the command for repeating a run. pattern returns the value of -run that selects
+// a test.
 func (o *labRunOptions) replay(dir string, pattern func(test string) string) func(suite.Result) string {
 	flags := ""
 	if o.Real {
@@ -187,7 +188,7 @@ func (o *labRunOptions) runBuiltin(
 	return report, err
 }
 
-// build compiles the test program, and reports the first gap with a wrong answer.
+// build compiles the test program, and reports the first gap (fill-in exercise) whose answer is wrong.
 func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program string, stderr io.Writer) error {
 	if o.Year == 0 {
 		o.Year = p.Year()
@@ -232,9 +233,10 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 // A reporter formats the results of a run. One bug can fail many tests, and a leaked goroutine shows up in all of them,
 // so it shows each rule's diagram and each warning only once.
 type reporter struct {
-	rules    map[rules.Rule]string // the first test that broke a rule
-	warnings map[string]bool       // by their first line, without a leading number
-	later    string                // warnings with stacks, which would hide the first failure
+	rules    map[rules.Rule]string // for each violated rule, the first test that violated it
+	warnings map[string]bool       // the warnings already shown, keyed by their first line without a leading number
+	// later holds warnings with stack traces, printed last so that they do not hide the first failure.
+	later string
 }
 
 func (t *reporter) text(r suite.Result, replay string) string {

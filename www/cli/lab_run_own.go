@@ -22,8 +22,8 @@ import (
 // ownTests holds the compiled tests of a course checkout, as opposed to the lab's built-in tests.
 type ownTests struct {
 	cases    []suite.Case
-	programs map[string]*checkout.Program // by test
-	replays  map[string]builder.Replay    // by test
+	programs map[string]*checkout.Program // keyed by test name
+	replays  map[string]builder.Replay    // keyed by test name
 	service  bool
 }
 
@@ -102,8 +102,8 @@ func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io
 // A usageError is a mistake on the command line, so falling back to the lab's own tests would not help.
 type usageError struct{ error }
 
-// selectOwn returns the tests that a pattern matches, as go test -run does. If there are none, it also tries the names
-// of other years, so that 3A finds TestInitialElection2A.
+// selectOwn returns the tests that a pattern matches, as go test -run does. If there are none, it also tries the test
+// names of the course's other years, so that 3A finds TestInitialElection2A.
 func selectOwn(tests []string, pattern string) ([]string, error) {
 	re, err := regexp.Compile(pattern)
 	if err != nil {

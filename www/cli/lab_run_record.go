@@ -20,12 +20,12 @@ import (
 type recorder struct {
 	replay   builder.Replay
 	progress io.Writer
-	done     map[string]bool // by rule or kind of failure
+	done     map[string]bool // the rules and kinds of failure that have been recorded
 }
 
 // newRecorder returns a recorder that uses replay, or nil if the flags rule out recording.
 func (o *labRunOptions) newRecorder(replay builder.Replay, stderr io.Writer) *recorder {
-	if o.asJSON || o.race { // the recorder reads variables without the student's locks
+	if o.asJSON || o.race { // recording reads variables without locks, which -race would report
 		return nil
 	}
 	if o.Real {
@@ -36,7 +36,8 @@ func (o *labRunOptions) newRecorder(replay builder.Replay, stderr io.Writer) *re
 	return &recorder{replay, stderr, map[string]bool{}}
 }
 
-// record adds a recording to a run's failure or finding. One bug can fail many tests, so it skips repetitions.
+// record adds a recording to a run's failure or finding. One bug can fail many tests, so each cause is recorded only
+// once.
 func (rec *recorder) record(ctx context.Context, r suite.Result) {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if rec == nil || f == nil {

@@ -136,7 +136,7 @@ func (l *labFolder) answer() (answer []byte, version string) {
 // labFiles are the files of the student's Raft and service, and of the student's other packages that they
 // import.
 type labFiles struct {
-	Folder string    `json:"folder"` // the base name only, because the page must not learn local paths
+	Folder string    `json:"folder"` // only the base name, because the page must not learn local paths
 	Files  []labFile `json:"files"`
 	// Problem says why the files cannot be read, for example while they are being changed.
 	Problem string `json:"problem"`

@@ -183,7 +183,8 @@ func TestLabFolderNeverMixesVersions(t *testing.T) {
 			_, is, _ := strings.Cut(f.Text, "// version ")
 			versions[is] = true
 		}
-		if len(versions) > 1 && !versions[""] { // lock.go marks an incomplete change
+		// The empty version comes from lock.go, which marks an incomplete change.
+		if len(versions) > 1 && !versions[""] {
 			t.Fatalf("the page gets files of several versions: %v", found.Files)
 		}
 	}

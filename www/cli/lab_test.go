@@ -132,7 +132,8 @@ func TestLabFromCheckout(t *testing.T) {
 	one := filepath.Join(home, "myraft.txtar")
 	write := func(raft string) {
 		text := "-- raft.go --\n" + raft + "-- clock/clock.go --\npackage clock\n\nimport \"time\"\n\nconst Heartbeat = 100 * time.Millisecond\n"
-		wide := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" // UTF-16, as PowerShell redirects it
+		// PowerShell writes redirected output as UTF-16.
+		wide := "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00"
 		must.Succeed(t, os.WriteFile(one, []byte(wide), 0o644))
 	}
 	write(strings.Replace(string(source), "mine/clock", "myraft/clock", 1))

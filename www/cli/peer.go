@@ -253,7 +253,7 @@ func runServer(ctx context.Context, o peerOptions, logger *slog.Logger, stdout i
 	}
 	err = printStateChanges(ctx, server, changed, stdout)
 	if tab.Rejoins(server.Err()) {
-		why := <-ended // wait until the server has finished with its store
+		why := <-ended // waits until the server has stopped using its store
 		return &stoppedServer{server.State().ID.String(), why, store.ForceRequested()}, nil
 	}
 	return nil, err

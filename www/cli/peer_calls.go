@@ -40,7 +40,7 @@ const joinPoll = 50 * time.Millisecond
 // peerCalls executes calls on the current server.
 type peerCalls struct {
 	server  atomic.Pointer[tab.Server]
-	locks   map[string]*tab.Lock // by name
+	locks   map[string]*tab.Lock // keyed by lock name
 	watches watches
 }
 
@@ -56,7 +56,7 @@ type callAnswer struct {
 	Value *string `json:"value,omitempty"` // found by a get or delete
 	Index uint64  `json:"index,omitempty"`
 	Term  uint64  `json:"term,omitempty"`
-	Fence uint64  `json:"fence,omitempty"` // of a lock
+	Fence uint64  `json:"fence,omitempty"` // the fencing token of an acquired lock
 }
 
 // serve answers the calls from in, until it ends or ctx is done.

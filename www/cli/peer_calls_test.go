@@ -22,7 +22,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Each line has a call and the parts of its answer that do not depend on log indexes.
+// Each test case has a call, and the parts of its answer that do not depend on log indexes.
 func TestPeerCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := newPeerCalls()

@@ -47,7 +47,7 @@ and are relayed by this server only where NATs or firewalls prevent a direct con
 type serveOptions struct {
 	addr    string
 	host    string // where to listen if addr is only a port; empty for all addresses
-	cert    string // file names
+	cert    string // the names of the certificate and key files
 	key     string
 	origins []string
 	ice     []string
@@ -108,10 +108,10 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 		return err
 	}
 	config := signaling.Config{ICE: o.ice, Secret: o.secret, Origins: o.origins, Logger: logger}
-	if err := config.CheckICE(); err != nil { // before -turn generates a secret that other TURN servers do not know
+	if err := config.CheckICE(); err != nil { // check before -turn generates a secret that other TURN servers lack
 		return err
 	}
-	o.addr = strings.TrimSuffix(strings.TrimPrefix(o.addr, "http://"), "/") // as copied from a browser
+	o.addr = strings.TrimSuffix(strings.TrimPrefix(o.addr, "http://"), "/") // accepts a URL copied from a browser
 	if _, err := strconv.Atoi(o.addr); err == nil {
 		o.addr = net.JoinHostPort(o.host, o.addr)
 	}
@@ -210,7 +210,7 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 	wait, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	closed := make(chan error, 1)
-	go func() { closed <- server.Shutdown(wait) }() // concurrently, so that disconnected tabs cannot reconnect here
+	go func() { closed <- server.Shutdown(wait) }() // runs concurrently, so that disconnected tabs cannot reconnect
 	if err := errors.Join(signals.Shutdown(wait), <-closed); err != nil {
 		logger.Warn("some clients did not close in time and were cut off", "error", err)
 		server.Close()

@@ -124,7 +124,7 @@ func TestFlagsFromTheEnvironment(t *testing.T) {
 }
 
 func TestServeHTTPS(t *testing.T) {
-	other := httptest.NewTLSServer(nil) // for its certificate
+	other := httptest.NewTLSServer(nil) // started only to get a certificate
 	defer other.Close()
 	pair := other.TLS.Certificates[0]
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)

@@ -14,7 +14,7 @@ import (
 // rebuilt only if an input's content, the settings or the Go version has changed.
 type artifact struct {
 	name     string
-	doing    string      // printed before the step
+	doing    string      // a progress message, printed before the step
 	needs    []*artifact // built first; their outputs are inputs
 	inputs   []string    // files and folders, without the tests in them
 	except   []string    // folders below the inputs that do not count as inputs

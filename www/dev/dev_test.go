@@ -20,7 +20,7 @@ func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
 	if !strings.Contains(string(text), "GOFLAGS='"+goFlags+" ") {
 		t.Errorf("the Makefile does not compile with %s", goFlags)
 	}
-	forwarded := []string{"npm-files"} // by www/cmd/pack/prepare.mjs
+	forwarded := []string{"npm-files"} // www/cmd/pack/prepare.mjs runs this target
 	for _, match := range regexp.MustCompile(`(?m)^([a-z-]+):.*\n\t\$\(DEV\)`).FindAllStringSubmatch(string(text), -1) {
 		if forwarded = append(forwarded, match[1]); targets[match[1]] == nil {
 			t.Errorf("make %s has no target here", match[1])

@@ -153,7 +153,7 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 			pattern += "/" + subtests
 		}
 		args = []string{"-run", pattern}
-		if r.nightly { // without -run, that would also start the packages' nightly tests
+		if r.nightly { // enable the tier only with -run, or all nightly tests of the packages would run
 			enabled["nightly"] = true
 		}
 	}
@@ -167,7 +167,7 @@ const otherTier = "not in this tier"
 // test, and the output of what fails.
 func (r *testRun) report(events io.Reader, eachTest bool) {
 	type key struct{ pkg, test string }
-	output := map[key][]string{}   // of the packages and the top-level tests that have not ended
+	output := map[key][]string{}   // output of the packages and top-level tests that are still running
 	explained := map[string]bool{} // packages that fail only because of tests that are already counted
 	lines := bufio.NewReader(events)
 	for {
@@ -198,7 +198,8 @@ func (r *testRun) report(events io.Reader, eachTest bool) {
 			r.testEnded(e.Action, e.Package+" "+e.Test, e.Elapsed, output[at], eachTest)
 			delete(output, at)
 		case e.Action == "pass" && !r.verbose && len(output[at]) > 0:
-			fmt.Fprint(r.out, output[at][len(output[at])-1]) // Go's own line, which says if the result is cached
+			// Print go test's own line, which shows whether the result is cached.
+			fmt.Fprint(r.out, output[at][len(output[at])-1])
 		case e.Action == "fail":
 			for unfinished, text := range output { // a panic or a timeout ends a package in the middle of a test
 				if unfinished.pkg == e.Package && unfinished.test != "" {

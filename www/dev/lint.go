@@ -82,8 +82,8 @@ func lintGo(sh *shell) error {
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
 		both(sh.in(browserModule), "./..."),
 		both(sh.in(deployModule), "./..."),
-		// The modules of the benchmark's other Raft libraries are left out: linting them would compile all their
-		// dependencies.
+		// The modules for the other Raft libraries in the benchmark are not linted, because that would compile all
+		// their dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),
 		sh.in("raft/bench/load").check("go", "vet", "./..."))
 }
@@ -91,7 +91,7 @@ func lintGo(sh *shell) error {
 // consequences matches the follow-up errors that every analyzer prints for every package after one compile error.
 var consequences = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prerequisites).*\n`)
 
-// vetOtherSystems vets all packages and tests for the systems that this computer is not.
+// vetOtherSystems vets all packages and tests for the supported operating systems other than this computer's.
 func vetOtherSystems(sh *shell) error {
 	err := sh.run("go", "build", "-o", toolPath("vet"), "./www/cmd/vet")
 	if err != nil {
@@ -99,7 +99,8 @@ func vetOtherSystems(sh *shell) error {
 	}
 	for _, goos := range systems {
 		for _, module := range []string{".", browserModule} {
-			if goos == runtime.GOOS || goos == "windows" && module == browserModule { // no browser test runs there
+			// Browser tests do not run on Windows.
+			if goos == runtime.GOOS || goos == "windows" && module == browserModule {
 				continue
 			}
 			sh.say("cd %s && GOOS=%s vet ./...", module, goos)

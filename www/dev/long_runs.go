@@ -29,7 +29,8 @@ func testMutants(r *testRun) error {
 	return nil
 }
 
-// selectByName selects the test with the given name. The setting RUN selects among its subtests, and defaults to parts.
+// selectByName selects the test with the given name. The setting RUN selects among its subtests, and defaults to the
+// parameter parts.
 func (r *testRun) selectByName(name, parts string) []test {
 	r.verbose, r.pattern = true, "^"+name+"$/"+setting("RUN", parts)
 	return r.selectTests(func(test) bool { return true })
@@ -55,7 +56,8 @@ func benchWeak(r *testRun) error {
 	return r.benchmark(r.selectByName("TestBench", "^(lesson|lab)$"), bestSite, os.Getenv("BASE"))
 }
 
-// benchmark runs benchmarks in browsers, beside the builds of the commits in bases, which commas separate.
+// benchmark runs benchmarks in browsers, for this build and for the builds of the commits in bases, a comma-separated
+// list.
 func (r *testRun) benchmark(tests []test, site *artifact, bases string) error {
 	programs := ""
 	for name := range strings.FieldsFuncSeq(bases, func(c rune) bool { return c == ',' || c == ' ' }) {

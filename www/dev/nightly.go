@@ -1,7 +1,8 @@
 package main
 
-// The nightly tier runs the tests of all tiers with a fresh seed and in their long forms. That would take hours, so it
-// has a budget. The quick tests run every night, and the seed decides which of the slow parts fill the remaining time.
+// The nightly tier runs the tests of all tiers with a fresh seed and in their long forms. That would take hours, so the
+// tier has a time budget. The quick tests run every night, and the seed decides which of the slow parts fill the
+// remaining time.
 
 import (
 	"fmt"
@@ -19,7 +20,7 @@ import (
 // and it is stopped at twice the budget.
 const defaultMinutes = "45"
 
-// slowTests has the duration on two cores of each test that takes more than a minute in the nightly tier.
+// slowTests maps each test that takes more than a minute in the nightly tier to its duration on two cores.
 var slowTests = map[string]time.Duration{
 	"raft TestModelWide":                                                     10 * time.Minute,
 	"raft/lab/internal/kvmutants TestServices":                               15 * time.Minute,
@@ -44,7 +45,8 @@ var slowTests = map[string]time.Duration{
 	"www/e2e TestSteadyLoad":                                                 4 * time.Minute,
 }
 
-// quickParts divide the tests that are not in slowTests. each is their average duration on two cores.
+// quickParts groups the tests that are not in slowTests. The field each is the average duration of one test on two
+// cores.
 var quickParts = []struct {
 	name       string
 	has        func(test) bool

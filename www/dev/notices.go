@@ -41,7 +41,8 @@ func (n notices) addWasm(sh *shell, packages ...string) error {
 	return n.addModules(js, packages...)
 }
 
-// addModules adds Go and the modules that some packages link. The replaced modules are our own stand-ins.
+// addModules adds Go and the modules that some packages link. Replaced modules are skipped, because they are our own
+// stubs.
 func (n notices) addModules(sh *shell, packages ...string) error {
 	goLicense, err := os.ReadFile("www/vendor/go-licence.txt") // some installations of Go have none in GOROOT
 	if err != nil {

@@ -76,7 +76,7 @@ func realTimeTests(t *testing.T, repository fs.FS) map[string]string {
 	return found
 }
 
-// A callGraph has the callees of functions. The name of a method begins with a dot.
+// A callGraph maps each function to the functions that it calls. The name of a method begins with a dot.
 type callGraph map[string][]string
 
 // reach returns the chain of calls by which a function reaches one of the targets, or "".

@@ -31,7 +31,7 @@ type shell struct {
 	env      []string // added to the environment
 	nice     bool     // run with the lowest priority, where the system has nice
 
-	root              string // of the repository
+	root              string // the repository's root folder
 	goroot, goVersion string
 }
 

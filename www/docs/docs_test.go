@@ -23,7 +23,8 @@ var (
 
 func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// Code blocks count. Generated reference and bare markup, such as the bars of a table, do not.
+// The word limit includes code blocks. It excludes generated reference pages and bare markup, such as the bars of a
+// table.
 func TestDocumentationIsShort(t *testing.T) {
 	const limit = 24_000
 	total := 0

@@ -53,7 +53,8 @@ func productSource(t *testing.T) string {
 	return regexp.MustCompile(`%[+.\d]*[dqsv]`).ReplaceAllString(joined, "…")
 }
 
-// Each figure under the README's limits and performance must be that of a certain row on the page that owns it.
+// Each figure in the README's sections on limits and performance must match a specific row of the manual page that it
+// comes from.
 func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 	const benchmarks, limits = "reference/benchmarks.md", "reference/limits.md"
 	_, rest, _ := strings.Cut(doctest.Read(t, "README.md"), "\n## Limits\n")

@@ -16,7 +16,7 @@ type availability struct {
 	windows int            // the number of 1 s windows from the first call to the last
 	served  int            // the windows in which a write was acknowledged
 	longest time.Duration  // the longest time without an acknowledged write
-	from    time.Duration  // when longest began
+	from    time.Duration  // the start of the longest such interval
 	p50     time.Duration  // latency of answered commands, including gets
 	p99     time.Duration
 }

@@ -14,9 +14,9 @@ const (
 )
 
 const (
-	benchCommands = 300 // for a latency
+	benchCommands = 300 // the number of commands in a latency measurement
 	benchInFlight = 1024
-	benchDuration = 2 * time.Second // of a warm-up, and of a throughput's measurement
+	benchDuration = 2 * time.Second // the duration of a warm-up, and of a throughput measurement
 )
 
 // measureWithoutRaft measures replicated writes in plain JavaScript: see startPlainReplicas.
@@ -58,8 +58,9 @@ func measureCommits(t *testing.T, record func(figure, float64)) {
 		follower.loadLarge(`(i) => tabraft.put("large-" + i, "v".repeat(65000))`))
 }
 
-// runLoad is a JavaScript function that calls command with so many calls in flight: count times or, if count is 0, for
-// a duration in milliseconds. Browsers round their clock to 0.1 ms, so the median is the mean of the middle fifth.
+// runLoad is a JavaScript function that calls command repeatedly, with inFlight calls in flight. It makes count calls
+// or, if count is 0, runs for duration milliseconds. Browsers round their clock to 0.1 ms, so the median is estimated
+// as the mean of the middle fifth of the samples.
 const runLoad = `async (command, inFlight, count, duration) => {
 	const times = [], began = performance.now();
 	let next = 0;

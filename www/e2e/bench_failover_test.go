@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// watchFailover makes window.recovered resolve to the time, in milliseconds since 1970, of the
-// first answer in a later term. The page always has a command under way, and sends another one when
-// there is a new leader.
+// watchFailover makes window.recovered resolve to the time, in milliseconds since 1970, of the first answer in a later
+// term. The page always has a command in flight, and sends another one when there is a new leader.
 const watchFailover = `window.recovered = new Promise((resolve) => {
 	const term = tabraft.state().term;
 	let over = false;
@@ -30,7 +29,7 @@ func measureNewFailover(t *testing.T, record func(figure, float64)) {
 		r.timeFailover(except(tabs, leader)[0], leader.startClose))
 }
 
-// measureFailovers loses the leader in each way, in tabs that have been through failovers before.
+// measureFailovers measures failover for each way of losing the leader, in tabs that earlier failovers have warmed up.
 func measureFailovers(t *testing.T, record func(figure, float64)) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
@@ -75,11 +74,12 @@ func measureFailovers(t *testing.T, record func(figure, float64)) {
 	}))
 }
 
-// timeFailover calls end, and returns the milliseconds until a command of the tab from is answered in a later term.
+// timeFailover calls end, which stops the leader. It returns the milliseconds until a command from the given tab is
+// answered in a later term.
 func (r *room) timeFailover(from *tab, end func()) float64 {
 	r.t.Helper()
 	from.eval(watchFailover, nil)
-	time.Sleep(200 * time.Millisecond) // so that commands flow
+	time.Sleep(200 * time.Millisecond) // lets commands start flowing
 	start := time.Now()
 	end()
 	var recovered float64

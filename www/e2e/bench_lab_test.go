@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// benchChanges is how many changes of a student's Raft benchLab measures, and then once more. During the first
-// ones the browser still optimises Go's compiler.
+// benchChanges is the number of edits to a student's Raft in each of benchLab's two series. During the first series the
+// browser is still optimizing Go's compiler.
 const benchChanges = 4
 
-// benchLab measures how long a student waits for the results of tests: at the first visit of the lab's
-// page, after a change, and for all tests, in the page and natively. The Raft is the textbook's.
+// benchLab measures how long a student waits for the results of tests: at the first visit of the lab's page, after a
+// change, and for all tests, in the page and natively. It uses the reference Raft (package textbook).
 func benchLab(t *testing.T) {
 	const first = "InitialElection2A"
 	s := newStudent(t)
@@ -29,7 +29,7 @@ func benchLab(t *testing.T) {
 	begun := time.Now()
 	tb := visitor.open(startServer(t).url + "lab/")
 	tb.waitBuilt("")
-	tb.runLabTest(first) // the given Raft has gaps, so it fails
+	tb.runLabTest(first) // fails, because the starter Raft has unfilled gaps
 	printFigure("first visit to the first result, with the given Raft", time.Since(begun).Seconds(), "s")
 	benchCompletion(tb)
 	visitor.close()
@@ -84,7 +84,7 @@ func benchCompletion(tb *tab) {
 		tb.eval("listed", &took)
 		times = append(times, took)
 		tb.press("me++; ")
-		time.Sleep(time.Second) // the compiler checks the file
+		time.Sleep(time.Second) // lets the compiler check the file
 	}
 	printFigure("a dot to the list of completions, median of 20", median(times), "ms")
 }

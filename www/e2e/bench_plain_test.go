@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// startPlainReplicas opens three tabs that replicate writes without Raft, in plain JavaScript. No server in a tab can
-// be faster. A page posts values to its Worker, which has the data channels and a file. The leader's Worker sends them
-// to the other two, each of which writes and flushes them, and answers. A write is done when two of the three files
-// have it. A follower's Worker forwards its page's values to the leader, as a server does.
+// startPlainReplicas opens three tabs that replicate writes without Raft, in plain JavaScript. This is the baseline: no
+// server in a tab can be faster. A page posts values to its Worker, which has the data channels and a file. The
+// leader's Worker sends them to the other two, each of which writes and flushes them, and answers. A write is done when
+// two of the three files have it. A follower's Worker forwards its page's values to the leader, as a server does.
 func startPlainReplicas(t *testing.T) (leader, follower *tab) {
 	b, url := startBrowser(t, browserOptions{}), blankPage(t)
 	followers := []*tab{b.open(url), b.open(url)}
@@ -26,9 +26,9 @@ func startPlainReplicas(t *testing.T) (leader, follower *tab) {
 	return leader, followers[0]
 }
 
-// plainReplica makes a page's Worker; ask, which sends it a message and waits for its answer;
-// connect, which gives it a data channel to the Worker of another tab; and put, which replicates a
-// value. The values that are put in one task travel together.
+// plainReplica is JavaScript that starts a page's Worker and defines three functions. ask sends the Worker a message
+// and waits for its reply. connect gives the Worker a data channel to the Worker of another tab. put replicates a
+// value; values that are put in one task are sent as one batch.
 const plainReplica = `(() => {
 	const worker = new Worker(URL.createObjectURL(new Blob(["(" + (() => {
 		const most = 16 << 10, ahead = 128 << 10, step = 32 << 10, channels = [];
@@ -39,8 +39,8 @@ const plainReplica = `(() => {
 			bytes.setFloat64(0, n);
 			return bytes;
 		};
-		// At most ahead bytes are on their way, as in any program that sends much. After each
-		// step bytes, the other end answers with one byte.
+		// Flow control: the limit on bytes in flight is "ahead", and the receiver sends a one-byte acknowledgment after
+		// every "step" bytes.
 		const send = (channel) => {
 			while (channel.waiting.length > 0 && channel.flying < ahead) {
 				channel.flying += channel.waiting[0].length;
@@ -93,7 +93,7 @@ const plainReplica = `(() => {
 	}) + ")()"], {type: "text/javascript"})));
 	const answers = [], outstanding = [];
 	let values = [];
-	window.posted = 0; // bytes, by all pages
+	window.posted = 0; // total bytes posted by all pages
 	worker.onmessage = ({data}) => {
 		if (data.have === undefined) { answers.shift()(data); return; }
 		while (outstanding[0]?.end <= data.have) outstanding.shift().done();

@@ -25,8 +25,8 @@ const watchFirstCommit = `addEventListener("tabraft", async () => {
 	window.ended = performance.now();
 }, {once: true})`
 
-// programAlone is a page that loads tab.wasm, compiles it, and starts it in a Worker. The program finds no
-// page that it could serve, and ends. No tab can be up sooner.
+// programAlone is a page that loads tab.wasm, compiles it, and starts it in a Worker. The program finds no page that it
+// could serve, and ends. This is the baseline: no tab can start faster.
 const programAlone = `<!doctype html><title>program</title><script type="module">
 	const program = WebAssembly.compileStreaming(fetch(%q));
 	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), "onmessage = async ({data}) => {" +
@@ -56,13 +56,13 @@ func measureStart(t *testing.T, record func(figure, float64)) {
 		options, settle := browserOptions{}, time.Second
 		if c.weak {
 			if os.Geteuid() != 0 {
-				continue // a control group needs root
+				continue // creating a cgroup needs root
 			}
 			options.run, settle = onHalfCore, 3*time.Second
 		}
 		visit := func(page string) *tab {
 			b, address := startBrowser(t, options), startProxy(t, s, page, c.slow)
-			time.Sleep(settle) // until the browser has started
+			time.Sleep(settle) // lets the browser finish starting
 			open := func() *tab {
 				tb := b.openWith(address, openOptions{inject: watchFirstCommit})
 				waitTrue(t, tb, "the page to start", gatherTimeout, "window.ended > 0")
@@ -70,7 +70,7 @@ func measureStart(t *testing.T, record func(figure, float64)) {
 			}
 			tb := open()
 			if c.cached {
-				time.Sleep(3 * time.Second) // the page is stored for offline use
+				time.Sleep(3 * time.Second) // lets the page be cached for offline use
 				tb.close()
 				tb = open()
 			}
@@ -133,7 +133,7 @@ func assetOf(t *testing.T, s *server, name string) string {
 type slowListener struct {
 	net.Listener
 	mu   sync.Mutex
-	free time.Time // when everything that was written has been sent
+	free time.Time // when the link will have sent everything that was written to it
 }
 
 func (l *slowListener) Accept() (net.Conn, error) {
@@ -149,7 +149,8 @@ type slowConn struct {
 func (c slowConn) Write(b []byte) (int, error) {
 	l := c.link
 	l.mu.Lock()
-	if idle := time.Now().Add(-5 * time.Millisecond); l.free.Before(idle) { // a late wake-up is not idle time
+	// A sender that wakes up slightly late keeps its share of the bandwidth.
+	if idle := time.Now().Add(-5 * time.Millisecond); l.free.Before(idle) {
 		l.free = idle
 	}
 	l.free = l.free.Add(time.Duration(len(b)) * 8 * time.Second / 9e6)

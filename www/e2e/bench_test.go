@@ -16,7 +16,8 @@ import (
 
 const benchTimeout = time.Minute
 
-// TestBench measures where people wait, and prints a table for each part. To run one part: -run TestBench/failover.
+// TestBench measures the delays that users notice, and prints a table for each part. To run one part: -run
+// TestBench/failover.
 func TestBench(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "make bench")
 	t.Run("start", func(t *testing.T) { compareBuilds(t, measureStart).print() })
@@ -31,7 +32,7 @@ func TestBench(t *testing.T) {
 // TestTabsAreNoSlowerThanBase fails if a figure is worse than that of a base commit by more than its spread.
 func TestTabsAreNoSlowerThanBase(t *testing.T) {
 	tier.Nightly(t)
-	t.Setenv("TABRAFT_BENCH", "1") // the browser optimizes programs, as it does for a user
+	t.Setenv("TABRAFT_BENCH", "1") // lets the browser optimize programs, as it does for users
 	c := compareBuilds(t, measureNewFailover, measureCommits)
 	if len(c.builds) < 2 {
 		t.Fatal("TABRAFT_BASES names no build to compare with")
@@ -65,15 +66,15 @@ type builtProgram struct{ name, program string }
 
 const thisBuild = "this build"
 
-// A comparison has the values of several builds: by figure and build, one for each round.
+// A comparison holds the measured values of several builds, by figure and build, with one value for each round.
 type comparison struct {
 	builds  []builtProgram
 	figures []figure
 	values  map[figure]map[string][]float64
 }
 
-// compareBuilds measures this build and those in TABRAFT_BASES, which has a line NAME=PROGRAM for each. They take turns
-// for ROUNDS rounds, and each round starts with another one.
+// compareBuilds measures this build and those in TABRAFT_BASES, which has a line NAME=PROGRAM for each. The builds take
+// turns for ROUNDS rounds, and each round starts with a different build.
 func compareBuilds(t *testing.T, measurements ...measurement) *comparison {
 	c := &comparison{builds: []builtProgram{{thisBuild, program(t)}}, values: map[figure]map[string][]float64{}}
 	for line := range strings.Lines(os.Getenv("TABRAFT_BASES")) {

@@ -26,9 +26,9 @@ const (
 	callTimeout = 45 * time.Second
 	// processTimeout bounds the wait for a new tab's own process.
 	processTimeout = 15 * time.Second
-	// closeAgain is the time after which a tab that is still open is asked again to close.
+	// closeAgain is how long to wait before repeating the request to close a tab.
 	closeAgain = 2 * time.Second
-	// closeTimeout bounds the closing of a browser. Then the browser is killed.
+	// closeTimeout is how long a browser may take to close before it is killed.
 	closeTimeout = 10 * time.Second
 	// profileTimeout bounds the removal of a profile that processes still write to.
 	profileTimeout = 5 * time.Second
@@ -57,15 +57,15 @@ func (o browserOptions) plain() bool {
 // A browser is a running Chromium. Its first tab stays blank, so that Chromium keeps running when
 // all other tabs are closed.
 type browser struct {
-	t       testing.TB
-	number  int // counts the browsers of all tests, from 1
-	seed    uint64
-	profile string
-	options browserOptions
-	ctx     context.Context
-	cancel  context.CancelFunc
-	keeper  *tab // keeps a quota override in effect
-	// restarted is true after a call of again.
+	t        testing.TB
+	number   int // a serial number across all tests, from 1
+	seed     uint64
+	profile  string
+	options  browserOptions
+	ctx      context.Context
+	cancel   context.CancelFunc
+	quotaTab *tab // keeps a quota override in effect
+	// restarted is true once the method again has restarted the browser.
 	restarted bool
 
 	mu   sync.Mutex
@@ -137,8 +137,8 @@ func (b *browser) start() {
 	}
 }
 
-// connect starts the browser or attaches to the tab of a new context. chromedp keeps using the context of that first
-// call, so it cannot have a deadline, and a timer cancels it instead.
+// connect starts the browser, or attaches to the tab of a new context. chromedp keeps using the context of its first
+// call, so that context cannot have a deadline. A timer cancels it instead.
 func connect(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	late := time.AfterFunc(callTimeout, cancel)
@@ -157,7 +157,7 @@ func callBrowser[P, R any](b *browser, command cdp.Command[P, R], params P) (R, 
 	return result, explainTimeout(command.Method, err)
 }
 
-// explainTimeout adds the name of a call to the error of its deadline.
+// explainTimeout adds the name of a call to its timeout error.
 func explainTimeout(what string, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%s got no answer from Chromium within %v: %w", what, callTimeout, err)

@@ -36,8 +36,8 @@ func TestChurn(t *testing.T) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		tabs := f.live()
 		largest = max(largest, len(tabs))
-		// Between 3 tabs and the maximum, opening and closing are equally likely. A majority always stays open, so
-		// there are fewer than twice as many members as tabs.
+		// While the number of tabs is between 3 and the maximum, opening and closing a tab are equally likely. A
+		// majority always stays open, so there are fewer than twice as many members as tabs.
 		if len(tabs) <= 3 || len(tabs) < most && r.IntN(2) == 0 {
 			f.open(b)
 			opened++

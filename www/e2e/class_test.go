@@ -25,7 +25,8 @@ func (b *browser) openAs(url string) *tab {
 		if b.t.Failed() {
 			return // keep the tab open for its artifacts; it closes with the browser
 		}
-		_, _ = callBrowser(b, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own)) // the browser may have ended
+		// Ignore the error, because the browser may have exited.
+		_, _ = callBrowser(b, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own))
 	})
 	yes := true
 	created, err := callBrowser(b, target.CreateTarget, target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
@@ -185,7 +186,7 @@ func TestClass(t *testing.T) {
 	wantReadable(t, types, "class, question")
 	types.click(".class-ask button")
 	waitText(t, teacher, ".answers", "1", spreadTimeout)
-	var question string // of lesson 1 or 3, depending on whether the board has seen the students move
+	var question string // from lesson 1 or 3, depending on whether the board shows the students' progress yet
 	teacher.eval(`document.querySelector(".answers strong").textContent`, &question)
 	waitText(t, teacher, ".answers strong", "?", spreadTimeout)
 	waitText(t, types, ".class-ask", question, spreadTimeout)
@@ -309,7 +310,8 @@ func TestClassOfThirty(t *testing.T) {
 	const browsers, each, suspendAttempts = 3, 10, 10
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
-	link = strings.Replace(link, "/learn/", "/docs/teach/class/", 1) // thirty animated lessons would overload one computer
+	// Use a static page, because thirty animated lessons would overload one computer.
+	link = strings.Replace(link, "/learn/", "/docs/teach/class/", 1)
 	type student struct {
 		*tab
 		id   string

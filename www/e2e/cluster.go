@@ -24,7 +24,7 @@ type browserTab[T any] interface {
 	startKill()
 }
 
-// A cluster is what a test knows about its servers.
+// A cluster holds a test's expectations about its servers.
 type cluster[T tabLike] struct {
 	t testing.TB
 	// acked is the map that results from the acknowledged commands.

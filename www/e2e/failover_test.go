@@ -30,7 +30,7 @@ func leaderTabCloses[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.put(left[1], "after too", "yes")
 	c.waitAcked(left...)
 
-	// One of three is not a majority.
+	// Close another tab, so that the remaining server has no majority.
 	except(left, leader)[0].startClose()
 	alone := leader
 	alone.front() // a hidden page does not paint
@@ -154,8 +154,8 @@ func reloadAll[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.waitAcked(tabs...)
 }
 
-// runLocks is JavaScript that checks that each of three tabs holds a Web Lock as a sign of life, and waits on the other
-// two.
+// runLocks is JavaScript that checks that each of three tabs holds a Web Lock as a sign of life, and waits for the
+// locks of the other two.
 const runLocks = `navigator.locks.query().then((all) => [all.held, all.pending].map((locks) =>
 	locks.filter(({name}) => name.startsWith("tabraft/run/")).length).join()).then((counts) => counts === "3,6" || counts)`
 

@@ -174,7 +174,7 @@ func TestFarJoin(t *testing.T) {
 			}
 			creator := networks.first.open(networks.opens + "#new")
 			waitVoters(t, 1, creator)
-			link := strings.Replace(creator.state().Room.Link, networks.opens, site, 1) // as Invite does
+			link := strings.Replace(creator.state().Room.Link, networks.opens, site, 1) // as the Invite button does
 			start := time.Now()
 			guest := second.open(link)
 			waitFor(t, "the page", loadTimeout, func() error { _, err := guest.tryState(); return err })

@@ -70,13 +70,13 @@ var firefoxPrefs = map[string]any{
 // other tabs are closed.
 type firefox struct {
 	t       testing.TB
-	number  int // counts the browsers of all tests, from 1
+	number  int // a serial number across all tests, from 1
 	profile string
 	life    *process
 	session *bidi
 
 	mu   sync.Mutex
-	tabs []*foxTab // in the order of opening, including closed tabs
+	tabs []*firefoxTab // in the order of opening, including closed tabs
 }
 
 // firefoxPath returns the Firefox to start. Without a Firefox it skips the test.
@@ -132,7 +132,7 @@ func (f *firefox) start() {
 	args := []string{"--remote-debugging-port=0", "--remote-allow-system-access", "--no-remote", "--new-instance",
 		"--profile", f.profile,
 		"--headless", fmt.Sprintf("--width=%d", windowWidth), fmt.Sprintf("--height=%d", windowHeight)}
-	// Firefox refuses to run as root if HOME belongs to another user, as it does in GitHub's container jobs.
+	// Firefox refuses to run as root if HOME belongs to another user, which is the case in GitHub's container jobs.
 	env := append(os.Environ(), "HOME="+f.profile, "MOZ_CRASHREPORTER_DISABLE=1")
 	life, err := startProcessWith(processOptions{env: env}, firefoxPath(f.t), args...)
 	must.Succeed(f.t, err)
@@ -198,7 +198,7 @@ func (f *firefox) event(method string, params json.RawMessage) {
 	if method != "log.entryAdded" {
 		return
 	}
-	var entry foxMessage
+	var entry firefoxMessage
 	if err := json.Unmarshal(params, &entry); err != nil {
 		return
 	}
@@ -211,16 +211,16 @@ func (f *firefox) event(method string, params json.RawMessage) {
 	}
 }
 
-// A foxContext is a tab or a window of Firefox.
-type foxContext struct {
+// A firefoxContext is a tab or a window of Firefox.
+type firefoxContext struct {
 	Context string `json:"context"` // its BiDi ID
 	URL     string `json:"url"`
 }
 
 // tree returns the open tabs, or Firefox's own windows if the scope is "chrome".
-func (f *firefox) tree(scope string) ([]foxContext, error) {
+func (f *firefox) tree(scope string) ([]firefoxContext, error) {
 	var tree struct {
-		Contexts []foxContext `json:"contexts"`
+		Contexts []firefoxContext `json:"contexts"`
 	}
 	err := f.session.call(callTimeout, "browsingContext.getTree", object{"moz:scope": scope, "maxDepth": 0}, &tree)
 	return tree.Contexts, err

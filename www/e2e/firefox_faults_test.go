@@ -15,7 +15,7 @@ import (
 // Chromium.
 
 // signal sends a signal to the tab's content process, which no other tab may use.
-func (tb *foxTab) signal(s syscall.Signal) {
+func (tb *firefoxTab) signal(s syscall.Signal) {
 	tb.t.Helper()
 	pid := tb.process()
 	for _, other := range tb.browser.live() {
@@ -40,9 +40,9 @@ const databaseIsFree = `new Promise((resolve) => {
 })`
 
 // stopBetweenTransactions stops the process of the leader or of a follower. All tabs of a Firefox share one database,
-// so a process that stops within a transaction blocks the others' saves until it continues. They can then only report
-// slow storage, so such a process is continued and stopped again.
-func (r *foxRoom) stopBetweenTransactions(tabs []*foxTab, leads bool) (stopped *foxTab, pid int) {
+// so a process that stops within a transaction blocks the others' saves until it continues. If that happens, the
+// process is resumed and stopped again.
+func (r *firefoxRoom) stopBetweenTransactions(tabs []*firefoxTab, leads bool) (stopped *firefoxTab, pid int) {
 	r.t.Helper()
 	waitFor(r.t, "a tab to stop between two transactions", loadTimeout, func() error {
 		if stopped = r.waitCluster(len(tabs), tabs...); !leads {
@@ -104,7 +104,7 @@ func TestFirefoxStorageDeleted(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	m := startMixedRoom(t)
-	tb := m.tabs[inFirefox].(*foxTab)
+	tb := m.tabs[inFirefox].(*firefoxTab)
 	m.fill(tb, "before", 5)
 	before := m.ids[inFirefox]
 	tb.eval(inFlight, nil)

@@ -46,7 +46,7 @@ const (
 )
 
 // press types keys while it holds a modifier, which may be "".
-func (tb *foxTab) press(modifier, keys string) {
+func (tb *firefoxTab) press(modifier, keys string) {
 	tb.t.Helper()
 	var actions []object
 	act := func(kind, keys string) {
@@ -79,7 +79,7 @@ func TestFirefoxEditor(t *testing.T) {
 	tb.press("", "func (rf *Raft) edited() {"+foxEnter+"_=rf.lastI")
 	tb.press(foxControl, " ")
 	wait(completionList, "lastIndex")
-	tb.eval(`new Promise((resolve) => setTimeout(resolve, 100))`, nil) // see accept
+	tb.eval(`new Promise((resolve) => setTimeout(resolve, 100))`, nil) // see the comment on tab.accept
 	tb.press("", foxTabKey+foxLeft+foxLeft+foxLeft+foxF12)
 	wait(".cm-activeLine", "func (rf *Raft) lastIndex()")
 	tb.press(foxAlt, foxLeft)

@@ -11,23 +11,23 @@ import (
 	"time"
 )
 
-// A foxTab is one tab of a Firefox, open or closed.
-type foxTab struct {
+// A firefoxTab is one tab of a Firefox, open or closed.
+type firefoxTab struct {
 	pageAPI
 	browser *firefox
-	number  int    // counts the browser's tabs, from 1
+	number  int    // a serial number within the browser, from 1
 	id      string // its BiDi ID
 
 	// Guarded by browser.mu.
-	console []foxMessage
+	console []firefoxMessage
 	gone    bool
 	over    chan struct{} // closed when the tab is closed or killed
 }
 
-var _ anyTab = (*foxTab)(nil)
+var _ anyTab = (*firefoxTab)(nil)
 
-// A foxMessage is a line of a page's console.
-type foxMessage struct {
+// A firefoxMessage is a line of a page's console.
+type firefoxMessage struct {
 	Type   string `json:"type"`  // console or javascript, for an uncaught exception
 	Level  string `json:"level"` // debug, info, warn or error
 	Text   string `json:"text"`
@@ -37,17 +37,17 @@ type foxMessage struct {
 	Timestamp int64 `json:"timestamp"` // milliseconds since 1970
 }
 
-func (m foxMessage) String() string {
+func (m firefoxMessage) String() string {
 	return fmt.Sprintf("%s %s, %s: %s", time.UnixMilli(m.Timestamp).Format("15:04:05.000"), m.Type, m.Level, m.Text)
 }
 
 // open opens a page in a new tab, which hides the others. It returns when the navigation has begun.
-func (f *firefox) open(url string) *foxTab {
+func (f *firefox) open(url string) *firefoxTab {
 	f.t.Helper()
 	return f.openWith(url, openOptions{})
 }
 
-func (f *firefox) openWith(url string, options openOptions) *foxTab {
+func (f *firefox) openWith(url string, options openOptions) *firefoxTab {
 	f.t.Helper()
 	kind := "tab"
 	if options.window {
@@ -69,8 +69,8 @@ func (f *firefox) openWith(url string, options openOptions) *foxTab {
 }
 
 // adopt attaches to an open tab.
-func (f *firefox) adopt(id string) *foxTab {
-	tb := &foxTab{browser: f, id: id, over: make(chan struct{})}
+func (f *firefox) adopt(id string) *firefoxTab {
+	tb := &firefoxTab{browser: f, id: id, over: make(chan struct{})}
 	tb.pageAPI = pageAPI{f.t, tb}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -79,21 +79,21 @@ func (f *firefox) adopt(id string) *foxTab {
 	return tb
 }
 
-func (tb *foxTab) String() string { return fmt.Sprintf("Firefox tab %d", tb.number) }
+func (tb *firefoxTab) String() string { return fmt.Sprintf("Firefox tab %d", tb.number) }
 
 // evalWithin evaluates JavaScript in the page.
-func (tb *foxTab) evalWithin(limit time.Duration, expression string, out any) error {
+func (tb *firefoxTab) evalWithin(limit time.Duration, expression string, out any) error {
 	return tb.browser.evaluate(limit, tb.id, expression, out)
 }
 
 // navigate loads a page and returns when the navigation has begun.
-func (tb *foxTab) navigate(url string) {
+func (tb *firefoxTab) navigate(url string) {
 	tb.t.Helper()
 	tb.browser.call("browsingContext.navigate", object{"context": tb.id, "url": url, "wait": "none"}, nil)
 }
 
 // reload reloads the page like F5 and returns when the old page is gone.
-func (tb *foxTab) reload() {
+func (tb *firefoxTab) reload() {
 	tb.t.Helper()
 	tb.eval("window.e2eBeforeReload = true", nil)
 	tb.browser.call("browsingContext.reload", object{"context": tb.id, "wait": "none"}, nil)
@@ -101,7 +101,7 @@ func (tb *foxTab) reload() {
 }
 
 // duplicate duplicates the tab, like the entry "Duplicate Tab" of its menu.
-func (tb *foxTab) duplicate() *foxTab {
+func (tb *firefoxTab) duplicate() *firefoxTab {
 	f := tb.browser
 	f.t.Helper()
 	return f.adopt(newTab(f.t, f.contexts, func() {
@@ -113,20 +113,20 @@ func (tb *foxTab) duplicate() *foxTab {
 }
 
 // startClose closes the tab as its close button would, so pagehide runs.
-func (tb *foxTab) startClose() {
+func (tb *firefoxTab) startClose() {
 	tb.t.Helper()
 	tb.markGone()
 	tb.browser.call("browsingContext.close", object{"context": tb.id}, nil)
 }
 
 // element returns JavaScript for the tab's element in Firefox's own window.
-func (tb *foxTab) element() string {
+func (tb *firefoxTab) element() string {
 	return fmt.Sprintf(`ChromeUtils.importESModule("chrome://remote/content/shared/NavigableManager.sys.mjs")
 		.NavigableManager.getBrowserById(%q)`, tb.id)
 }
 
 // process returns the id of the process that runs the tab's page.
-func (tb *foxTab) process() int {
+func (tb *firefoxTab) process() int {
 	tb.t.Helper()
 	var pid int
 	if err := tb.browser.chrome(tb.element()+".browsingContext.currentWindowGlobal.osPid", &pid); err != nil || pid <= 0 {
@@ -136,7 +136,7 @@ func (tb *foxTab) process() int {
 }
 
 // startKill kills the tab's content process, so pagehide does not run.
-func (tb *foxTab) startKill() {
+func (tb *firefoxTab) startKill() {
 	tb.t.Helper()
 	pid := tb.process()
 	for _, other := range tb.browser.live() {
@@ -154,7 +154,7 @@ func (tb *foxTab) startKill() {
 	}
 }
 
-func (tb *foxTab) markGone() {
+func (tb *firefoxTab) markGone() {
 	tb.browser.mu.Lock()
 	defer tb.browser.mu.Unlock()
 	if !tb.gone {
@@ -164,7 +164,7 @@ func (tb *foxTab) markGone() {
 }
 
 // lifetime returns a context that is canceled when the tab is gone.
-func (tb *foxTab) lifetime() (context.Context, context.CancelFunc) {
+func (tb *firefoxTab) lifetime() (context.Context, context.CancelFunc) {
 	ctx, end := context.WithCancel(context.Background())
 	go func() {
 		select {
@@ -176,10 +176,10 @@ func (tb *foxTab) lifetime() (context.Context, context.CancelFunc) {
 	return ctx, end
 }
 
-func (tb *foxTab) in() string { return fmt.Sprintf("%v of browser %d", tb, tb.browser.number) }
+func (tb *firefoxTab) in() string { return fmt.Sprintf("%v of browser %d", tb, tb.browser.number) }
 
 // evalIn evaluates JavaScript in the page, until the context is canceled.
-func (tb *foxTab) evalIn(ctx context.Context, expression string, out any) error {
+func (tb *firefoxTab) evalIn(ctx context.Context, expression string, out any) error {
 	type answer struct {
 		raw json.RawMessage
 		err error
@@ -202,27 +202,27 @@ func (tb *foxTab) evalIn(ctx context.Context, expression string, out any) error 
 }
 
 // live returns the tabs that were neither closed nor killed.
-func (f *firefox) live() []*foxTab {
+func (f *firefox) live() []*firefoxTab {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(f.tabs), func(tb *foxTab) bool { return tb.gone })
+	return slices.DeleteFunc(slices.Clone(f.tabs), func(tb *firefoxTab) bool { return tb.gone })
 }
 
 // front makes the tab visible, in front of the other tabs of its window.
-func (tb *foxTab) front() {
+func (tb *firefoxTab) front() {
 	tb.t.Helper()
 	tb.browser.call("browsingContext.activate", object{"context": tb.id}, nil)
 }
 
 // messages returns the console's messages so far.
-func (tb *foxTab) messages() []foxMessage {
+func (tb *firefoxTab) messages() []firefoxMessage {
 	tb.browser.mu.Lock()
 	defer tb.browser.mu.Unlock()
 	return slices.Clone(tb.console)
 }
 
 // screenshot returns a PNG of the visible part of the page.
-func (tb *foxTab) screenshot() ([]byte, error) {
+func (tb *firefoxTab) screenshot() ([]byte, error) {
 	var picture struct {
 		Data string `json:"data"`
 	}

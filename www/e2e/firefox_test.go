@@ -10,23 +10,23 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A foxRoom is a signaling server, a Firefox, and the cluster of its tabs.
-type foxRoom struct {
+// A firefoxRoom is a signaling server, a Firefox, and the cluster of its tabs.
+type firefoxRoom struct {
 	*firefox
-	cluster[*foxTab]
+	cluster[*firefoxTab]
 	t      testing.TB
 	server *server
 }
 
-func startFoxRoom(t testing.TB) *foxRoom {
+func startFoxRoom(t testing.TB) *firefoxRoom {
 	t.Helper()
-	r := &foxRoom{firefox: startFirefox(t), cluster: newCluster[*foxTab](t), t: t, server: startServer(t)}
-	r.openTab = func() *foxTab { return r.open(r.server.url) }
+	r := &firefoxRoom{firefox: startFirefox(t), cluster: newCluster[*firefoxTab](t), t: t, server: startServer(t)}
+	r.openTab = func() *firefoxTab { return r.open(r.server.url) }
 	return r
 }
 
-// quiet fails the test if a tab's console has an error or a warning.
-func (r *foxRoom) quiet() {
+// checkConsole fails the test if a tab's console has an error or a warning.
+func (r *firefoxRoom) checkConsole() {
 	r.t.Helper()
 	for _, tb := range r.tabs {
 		for _, m := range tb.messages() {
@@ -39,9 +39,9 @@ func (r *foxRoom) quiet() {
 	}
 }
 
-// content fails the test if Firefox logged a complaint about the content of the page, such as a violation of the
+// checkBrowserLog fails the test if Firefox logged a complaint about the content of the page, such as a violation of the
 // content security policy.
-func (r *foxRoom) content() {
+func (r *firefoxRoom) checkBrowserLog() {
 	r.t.Helper()
 	var complaints []string
 	err := r.chrome(fmt.Sprintf(`Services.console.getMessageArray().filter((m) => m instanceof Ci.nsIScriptError && m.sourceName.startsWith(%q))
@@ -59,9 +59,9 @@ func TestFirefoxThreeTabs(t *testing.T) {
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)
 	waitTrue(t, tabs[0], "storage without files", spreadTimeout, `tabraft.state().storage.kind !== "file"`)
-	r.content()
+	r.checkBrowserLog()
 	takeSteps(t, &r.cluster, tabs)
-	r.quiet()
+	r.checkConsole()
 }
 
 // The browser is killed, and later closed. Each time the reopened tabs are the same servers, with
@@ -104,12 +104,12 @@ func TestFirefoxLayout(t *testing.T) {
 	r.waitAcked(tabs...)
 	tb := tabs[2]
 	wantReadable(t, tb, "Firefox")
-	r.content()
-	r.quiet()
+	r.checkBrowserLog()
+	r.checkConsole()
 }
 
 // view sets the size of the tab's page and its preferred color scheme.
-func (tb *foxTab) view(width, height int64, scheme string) {
+func (tb *firefoxTab) view(width, height int64, scheme string) {
 	tb.t.Helper()
 	tb.browser.call("browsingContext.setViewport", object{"context": tb.id, "viewport": object{"width": width, "height": height}}, nil)
 	override := map[string]int{"dark": 0, "light": 1}[scheme]

@@ -141,8 +141,8 @@ func TestInviteLinkOfLocalhostWorksElsewhere(t *testing.T) {
 		t.Errorf("after the new link and a reload the guest is %s, not %s", now, id)
 	}
 
-	// A tab with a newer version of the page makes the older pages reload. Here the server has no
-	// newer version.
+	// Simulate a newer version of the page upgrading the database, which makes older pages reload. The server has no
+	// newer version to offer, so the reloaded page shows a notice.
 	guest.eval(`window.e2eOld = true; indexedDB.open("tabraft", 1000); true`, nil)
 	waitText(t, guest, notice, "a newer tabraft has stored its data here", identityTimeout)
 	var old bool

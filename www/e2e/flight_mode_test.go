@@ -11,8 +11,8 @@ const (
 	// moveTimeout bounds how long links take to move to WebRTC when the network is back. An attempt
 	// that began without a network must fail first.
 	moveTimeout = 60 * time.Second
-	// fallTimeout bounds how long links take to move to BroadcastChannel when the network is down.
-	fallTimeout = 30 * time.Second
+	// fallbackTimeout bounds how long links take to move to BroadcastChannel when the network is down.
+	fallbackTimeout = 30 * time.Second
 	// withoutSTUN makes WebRTC connect without STUN and TURN. The server runs on the browser's own computer, so
 	// STUN would find a path over the loopback interface, which works without a network.
 	withoutSTUN = `{
@@ -62,7 +62,7 @@ func TestFlightMode(t *testing.T) {
 	back()
 	move(byWebRTC, moveTimeout)
 	flightMode(t)
-	move(byBroadcast, fallTimeout)
+	move(byBroadcast, fallbackTimeout)
 
 	r.server.kill()
 	leader = r.waitCluster(3, tabs...)

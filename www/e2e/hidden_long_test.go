@@ -33,7 +33,7 @@ const intensiveAfter = 10 * time.Second
 
 var intensive = map[string]any{"enable-features": fmt.Sprintf("IntensiveWakeUpThrottling:grace_period_seconds/%d", int(intensiveAfter.Seconds()))}
 
-// A windowed is a browser whose tabs share one window, and their cluster.
+// A windowed is a browser whose tabs share one window, together with the cluster that they form.
 type windowed[T browserTab[T]] struct {
 	*cluster[T]
 	pid  func(T) int // the process that runs the tab's page
@@ -49,9 +49,9 @@ func window(r *room) windowed[*tab] {
 		func() int { return chromedp.FromContext(r.ctx).Browser.Process().Pid }}
 }
 
-func inFirefoxWindow(t *testing.T) windowed[*foxTab] {
+func inFirefoxWindow(t *testing.T) windowed[*firefoxTab] {
 	r := startFoxRoom(t)
-	return windowed[*foxTab]{&r.cluster, (*foxTab).process, func() int { return r.life.cmd.Process.Pid }}
+	return windowed[*firefoxTab]{&r.cluster, (*firefoxTab).process, func() int { return r.life.cmd.Process.Pid }}
 }
 
 // show puts one tab in front and waits until all others are hidden.

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// hostile.go: hostile peers.
+// This file runs hostile peers.
 
 // hostileID is the server ID of the hostile peer in a soak test.
 const hostileID = "00000000000000ad"
@@ -51,7 +51,8 @@ func startHostilePeer(t testing.TB, arguments ...string) *process {
 	return p
 }
 
-// A hostile peer has the room's key and repeatedly runs several attacks. A tab bans it for longer after each one.
+// A hostile is a peer that has the room's key and repeatedly runs several attacks. A tab bans it for longer after each
+// one.
 type hostile struct {
 	ways   []string
 	start  func() *process
@@ -74,7 +75,7 @@ func attack(t testing.TB, s State, id string, ways ...string) *hostile {
 // done returns nil once every attack on every tab is over.
 func (h *hostile) done(t testing.TB, tabs []*tab) error {
 	select {
-	case <-h.ended: // its WebRTC can panic
+	case <-h.ended: // the hostile peer's WebRTC library can panic
 		t.Logf("the hostile peer has ended, and is started again:\n%s", h.output.String())
 		h.before += h.output.String()
 		h.process = h.start()

@@ -20,8 +20,9 @@ func startInsecureRoom(t *testing.T) *room {
 	return newRoom(t, s, browserOptions{})
 }
 
-// lacks checks that the page has none of the features of a secure context, and downloads its program with gzip.
-func lacks(t *testing.T, tb *tab) {
+// checkInsecureContext checks that the page has none of the features of a secure context, and downloads its program
+// with gzip.
+func checkInsecureContext(t *testing.T, tb *tab) {
 	t.Helper()
 	var has []string
 	tb.eval(`Object.entries({
@@ -44,7 +45,7 @@ func TestPlainHTTP(t *testing.T) {
 	t.Parallel()
 	r := startInsecureRoom(t)
 	tabs := r.openTabs(3)
-	lacks(t, tabs[0])
+	checkInsecureContext(t, tabs[0])
 	w, l := newMonitor(t), startLoad(t, "", 3, 50*time.Millisecond)
 	for _, tb := range tabs {
 		w.follow(tb)
@@ -73,7 +74,7 @@ func TestPlainHTTP(t *testing.T) {
 	_, took := r.waitLeader(leadTimeout, 4, left...)
 	t.Logf("a new leader %v after the old one was closed", took.Round(time.Millisecond))
 
-	// A new tab takes the closed one's server over.
+	// A new tab takes over the closed tab's server.
 	tabs = append(left, r.openTab())
 	w.follow(tabs[3])
 	r.waitCluster(4, tabs...)

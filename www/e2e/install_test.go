@@ -18,7 +18,7 @@ import (
 // The addresses under which git finds the repository. They exist only in these tests.
 const (
 	onGitHub = "github.com/tabraft-test" // Go forbids a .git suffix on this host
-	onPlain  = "tabraft.example"         // Go requires a .git suffix on this one
+	onPlain  = "tabraft.example"         // Go requires a .git suffix on this host
 )
 
 // documentedCommands returns the distinct installation lines that begin with a command, with HOST filled in.
@@ -78,7 +78,7 @@ func useOwnGo(t *testing.T) (programs string) {
 	t.Setenv("GOPROXY", "file://"+filepath.ToSlash(cache)+"/cache/download")
 	t.Setenv("GOPRIVATE", onGitHub+","+onPlain)
 	t.Setenv("GOSUMDB", "off")
-	// The test can remove this cache, and shares what .ci/run has compiled.
+	// With these flags the test can delete its module cache, and shares the build cache of .ci/run.
 	t.Setenv("GOFLAGS", "-modcacherw -trimpath -gcflags=all=-dwarf=false")
 	t.Setenv("GOMODCACHE", t.TempDir())
 	t.Setenv("GOBIN", programs)

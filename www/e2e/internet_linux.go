@@ -32,7 +32,7 @@ type internet struct {
 	t     testing.TB
 	hosts []*computer
 
-	mu     sync.Mutex // guards every host's line, and the fields below
+	mu     sync.Mutex // guards every host's uplink settings, and the fields below
 	random *rand.Rand
 	apart  bool // hosts can reach only the first host
 }
@@ -48,7 +48,7 @@ type computer struct {
 
 // line describes a host's uplink, in both directions.
 type line struct {
-	delay  time.Duration // a round trip between two hosts crosses two lines twice
+	delay  time.Duration // one-way; a round trip between two hosts crosses both uplinks twice
 	jitter float64       // the fraction of the delay that varies
 	loss   float64       // the fraction of packets that are dropped
 }

@@ -96,7 +96,7 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	const method = "func (rf *Raft) edited() {\n\t"
 
-	// Completion, in a function that lacks its closing brace.
+	// Test completion in a function that lacks its closing brace.
 	tb.edit(method + "‸")
 	tb.shortcut(ctrl, " ", "Space", 32)
 	tb.waitInEditor(completionList, "rf")
@@ -105,18 +105,18 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.press(" = 1; time.Slee")
 	tb.waitInEditor(".cm-completionInfo", "Sleep pauses")
 	tb.accept("Sleep", "Tab", 9)
-	tb.waitInEditor(".about b", "d time.Duration") // the call has its parentheses
+	tb.waitInEditor(".about b", "d time.Duration") // the completion has inserted the call's parentheses
 	tb.press("1); return")
 	tb.accept("return", "Enter", 13) // the word is complete, so Enter starts a new line
 	tb.waitEdited("import \"time\"\n\n" + method + "rf.votedFor = 1; time.Sleep(1); return\n\t\n")
 
-	// Brackets close themselves, but a student may also type the closing ones.
+	// The editor closes brackets automatically, but a student may also type the closing bracket.
 	tb.edit(method + "‸\n}")
 	tb.press("go func() {\rprintln(\"(\")\r}()\rrf.mu.Lo")
 	tb.accept("Lock", "Tab", 9)
 	tb.waitEdited(method + "go func() {\n\t\tprintln(\"(\")\n\t}()\n\trf.mu.Lock()\n}\n")
 
-	// Hover, and go to definition by mouse and by keyboard.
+	// Test hover, and "go to definition" by mouse and by keyboard.
 	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
 	tb.mouseAt("votedFor", input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseMoved})
 	tb.waitInEditor(".about", "field votedFor int")
@@ -179,7 +179,7 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.shortcut(0, "Enter", "Enter", 13)
 	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) upToDate(")
 
-	// The base program contains the reference Raft, but the editor knows nothing about it.
+	// The base program contains the reference Raft, but the editor's completion data must not reveal it.
 	waitTrue(t, tb, "the outlines to be without solutions", loadTimeout, `(async () => {
 		const outlines = await (await fetch(document.querySelector("meta[name=lab-outlines]").content)).json();
 		return !/textbook|kvraft|harness/.test(Object.keys(outlines).join());

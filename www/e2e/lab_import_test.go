@@ -40,7 +40,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 
 	raft, err := os.ReadFile("../../raft/lab/skeleton/raft.go")
 	must.Succeed(t, err)
-	// The user pastes it into one of the files.
+	// The user pastes a complete Raft into one of the files.
 	tb.eval(`(() => {
 		window.mine = lab.files().find(({ text }) => text.includes("func Make("));
 		[...document.querySelectorAll(".files button")].find(({ textContent }) => textContent === mine.name).click();

@@ -29,7 +29,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 		.querySelector("[data-acting] button").click()`, nil)
 	waitText(t, tb, panel+" .source mark", "rf.currentTerm = term", spreadTimeout)
 
-	// An element leads to its own last write.
+	// Clicking an element of the log jumps to the last write of that element.
 	tb.eval(`document.querySelector('`+panel+` .values button[title^="log[0]"]').click()`, nil)
 	waitText(t, tb, panel+" .source h4", "The last change of log[0] on S", spreadTimeout)
 	waitText(t, tb, panel+" .source h4", "in Make", spreadTimeout)

@@ -89,8 +89,8 @@ func (tb *tab) roomLink() (link string) {
 }
 
 // waitLabRoom waits until the tabs have a leader and have applied the same entries, ending with command, and until each
-// tab sees that of the others. It returns the leader's tab. If command is "", it sends nothing, and no tab may have
-// applied a command.
+// tab sees that the others have done so too. It returns the leader's tab. If command is "", it sends nothing, and no
+// tab may have applied a command.
 //
 // On a busy machine an election can lose the command, so it is sent again after 5 s.
 func waitLabRoom(t *testing.T, command string, tabs ...*tab) *tab {
@@ -156,7 +156,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	editor.writeFiles("", goFiles(t, textbook))
 	first := editor.runInTabs()
 	link := first.roomLink()
-	waitText(t, first, "section.trouble", "is the leader of term", labBuildTimeout) // it runs all three servers
+	// The first tab runs all three servers.
+	waitText(t, first, "section.trouble", "is the leader of term", labBuildTimeout)
 	tabs := append([]*tab{first}, b.openAll(link, 2)...)
 	waitLabRoom(t, "", tabs...)
 	full := b.open(link)
@@ -217,7 +218,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	// A new version replaces the first one in all tabs, and begins with an empty log.
 	editor.front()
 	editor.writeFiles("", textbookWith(t, "raft.go", "type Raft struct {", "type Raft struct {\n\tanother int"))
-	for _, tb := range tabs { // blocked, so that no tab can answer the editor immediately
+	for _, tb := range tabs { // block the tabs, so that none can answer the editor immediately
 		tb.eval(fmt.Sprintf(`setTimeout(() => {
 			const request = new XMLHttpRequest();
 			request.open("GET", %q, false);

@@ -122,7 +122,7 @@ func TestLabInTwoTabs(t *testing.T) {
 				if t.Logf("the browser has loaded the page again: %s", why); attempt == 4 {
 					t.FailNow()
 				}
-				time.Sleep(time.Duration(attempt) * 5 * time.Second) // until the new page is idle
+				time.Sleep(time.Duration(attempt) * 5 * time.Second) // lets the new page become idle
 			}
 		}
 		one.waitStored("fifth")
@@ -159,7 +159,7 @@ func TestLabInTwoTabs(t *testing.T) {
 		one.reload()
 		one.waitLab()
 		waitText(t, one, ".notice-line", "Use a newer tabraft: reload the page", loadTimeout)
-		one.waitWord("too old") // the tab keeps it for the newer page
+		one.waitWord("too old") // the tab keeps the text for the newer page
 	})
 	t.Run("the site's data is cleared", func(t *testing.T) {
 		mustCall(one, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: strings.TrimSuffix(s.url, "/"), StorageTypes: "indexeddb"})

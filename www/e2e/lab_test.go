@@ -115,7 +115,7 @@ func TestLabPage(t *testing.T) {
 		}
 	})
 	t.Run("prints and loops forever", func(t *testing.T) {
-		// The lines are long, since the page may miss those of the last 100 ms before the loop.
+		// The printed lines are long, because the page may miss the output of the last 100 ms before the infinite loop.
 		s.write("say.go", "package textbook\n\nimport \"fmt\"\n\nfunc say(i int) { fmt.Printf(\"line %0200d\\n\", i) }\n")
 		s.patch("election.go", "rf.role = Candidate\n", "rf.role = Candidate\n\tfor i := range 20_000 {\n\t\tsay(i)\n\t}\n\tfor rf.me >= 0 {\n\t}\n")
 		at = tb.waitBuilt(at)
@@ -139,7 +139,8 @@ func TestLabPage(t *testing.T) {
 		r := tb.runLabTest("InitialElection2A")
 		t.Logf("%s\n%s", r.Line, r.Report)
 		if r.State != "failed" || !contains(r.Line, "out of memory") {
-			t.Errorf("it %s: %s", r.State, r.Line) // no line is blamed, because the last allocation may not be the cause
+			// The report names no source line, because the last allocation may not be the cause.
+			t.Errorf("it %s: %s", r.State, r.Line)
 		}
 	})
 	for _, m := range tb.messages() {
@@ -165,14 +166,14 @@ func debugFailure(t *testing.T, tb *tab) {
 	waitText(t, tb, fault, "becomes leader", labBuildTimeout)
 	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
 	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
-	tb.click(panel + " .toolbar input") // all steps
+	tb.click(panel + " .toolbar input") // shows all steps
 	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
 	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
 	tb.click(panel + " .toolbar input")
 	tb.press("c")
-	tb.press("c") // it closes the code pane, and is not typed into it
+	tb.press("c") // the key closes the code pane, and is not typed into it
 	waitTrue(t, tb, "the code to close", spreadTimeout, `!document.querySelector("main[data-code]")`)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,

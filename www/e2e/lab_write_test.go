@@ -37,7 +37,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		window.said = [];
 		new MutationObserver(() => said.push(state.textContent)).observe(state, { childList: true });
 	})()`, nil)
-	// Half of the rule passes the test, but fails some of the cases shown beside the code.
+	// An answer with only half of the voting rule passes the test, but fails some of the cases shown beside the code.
 	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody // h")
 	typed := time.Now()
 	tb.pressCtrlEnter()
@@ -55,7 +55,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	if !contains(said, "Compiling… | Compiled in ") || strings.Count(said, "Compiling…") != results {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
-	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the only verdict, although the test passes
+	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the summary shows only the gap, although the test passes
 	waitText(t, tb, ".rows[data-state=wrong] h2", "Gap 1: 1 of 6 cases fails.", labRunTimeout)
 	waitText(t, tb, ".rows [data-right=false]", "your reply was lost. S0 asks again.", labRunTimeout)
 	tb.waitGaps("1 When to vote, 2 A new term")
@@ -250,7 +250,7 @@ func findBug(t *testing.T, tb *tab) {
 	waitText(t, tb, ".panel", "What the author thought", loadTimeout)
 	waitText(t, tb, "nav [data-done]", "1", loadTimeout)
 
-	// The other kind of practice is one tab away, and explains each answer at once.
+	// Switch to the other kind of exercise, which explains each answer immediately.
 	tb.click(".segments a:not([aria-current])")
 	waitText(t, tb, ".panel", "of the reference Raft", loadTimeout)
 	tb.eval(`document.querySelector(".choices button").click()`, nil)

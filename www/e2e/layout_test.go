@@ -122,7 +122,7 @@ const offerTimeout = 30 * time.Second
 //go:embed readable.js
 var readable string
 
-// In pixels.
+// These sizes are in pixels.
 const (
 	smallestText  = 12
 	hallText      = 28
@@ -152,7 +152,7 @@ func TestPagesAreReadable(t *testing.T) {
 	} {
 		tb := b.open(s.url + page.address)
 		waitTrue(t, tb, page.address, stageTimeout, fmt.Sprintf("document.querySelector(%q) !== null", page.ready))
-		if page.address == "learn/#lesson=12" { // the state after the lesson is done
+		if page.address == "learn/#lesson=12" { // check this lesson in its completed state
 			tb.eval(`stage.pause(); document.querySelector(".end").hidden = false`, nil)
 		}
 		wantReadable(t, tb, strings.Trim(strings.ReplaceAll("page "+page.address, "/", " "), " "))

@@ -69,7 +69,7 @@ func TestLearnPage(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	tb := b.open(s.url + "learn/")
-	tb.view(390, 664, "light") // the browser's bars take the rest
+	tb.view(390, 664, "light") // a phone's screen without the browser's bars
 	stageHas(t, tb, "a first leader", stageLeads)
 	tb.eval(`document.querySelector(".choices button").scrollIntoView({ block: "end" })`, nil)
 	tb.click(".choices button")
@@ -82,7 +82,7 @@ func TestLearnPage(t *testing.T) {
 	t.Run("back and on again is the same", func(t *testing.T) {
 		tb.press(" ")
 		stageHas(t, tb, "a pause", `!stage.playing`)
-		tb.eval(`stage.step(-1)`, nil) // moves from between two events to an event
+		tb.eval(`stage.step(-1)`, nil) // steps back to the previous event
 		now := tb.stageState()
 		tb.eval(`stage.step(-12)`, nil)
 		if tb.stageState() == now {

@@ -8,8 +8,8 @@ import (
 )
 
 // The page guides a lesson on the real cluster. Its buttons isolate the leader, which results in two leaders of
-// different terms. Every tab shows the sign, and finished steps are checked off. Then an election runs visibly in slow
-// motion.
+// different terms. Every tab shows the notice, and finished steps are checked off. Then an election runs visibly in
+// slow motion.
 func TestLessonInRealTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -33,7 +33,7 @@ func TestLessonInRealTabs(t *testing.T) {
 		})()`, wants))
 	}
 	step(2)
-	press() // isolate the leader without its noticing
+	press() // isolates the leader, which does not notice
 	step(3)
 	waitTrue(t, teacher, "two leaders of different terms", gatherTimeout, `(() => {
 		const terms = tabraft.state().members.filter((m) => m.role === "leader").map((m) => m.term);
@@ -43,9 +43,9 @@ func TestLessonInRealTabs(t *testing.T) {
 		sign(tb, "Without check-quorum")
 	}
 	teacher.front()
-	press() // write here
+	press() // writes through this tab
 	step(4)
-	press() // heal the partition
+	press() // heals the partition
 	step(5)
 	leader := r.waitCluster(3, tabs...)
 	sign(teacher, "")

@@ -84,7 +84,7 @@ type user interface {
 	in() string
 }
 
-// use adds n clients to a tab. They end when the tab does.
+// use adds n clients to a tab. They stop when the tab is gone.
 func (l *load) use(tb user, n int) {
 	ctx, end := tb.lifetime()
 	context.AfterFunc(l.ctx, end)
@@ -154,7 +154,7 @@ func (l *load) next(client string) (operation, *loadKey) {
 	return o, k
 }
 
-// do runs an operation and records its outcome. It reports whether the outcome is answered or mismatched.
+// do runs an operation and records its outcome. It reports whether the outcome is "answered" or "mismatched".
 func (l *load) do(ctx context.Context, tb user, o operation, k *loadKey) bool {
 	ctx, done := context.WithTimeout(ctx, clientTimeout)
 	defer done()

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// useList gives a tab window.list, a machine whose state has all its actions.
+// useList defines window.list in a tab: a state machine whose state is the concatenation of all its actions.
 func useList(tb *tab) {
 	tb.eval(`void (window.list = tabraft.machine("list", { initial: "", reduce: (all, letter) => all + letter }))`, nil)
 }
@@ -48,7 +48,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	useList(back)
 	wantList(t, "abcd", back)
 
-	// With the page's own machine, a tab that only observes also reports the result.
+	// On tabraft's own page, a tab that only observes the state machine also reports the result.
 	other := r.openTab()
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, other)
 	other.front()

@@ -89,7 +89,8 @@ func (m *mixedRoom) wait() {
 	})
 }
 
-// lead makes a server the leader. If possible another tab asks for this, so that the request crosses the network.
+// lead makes a server the leader. If possible, another tab requests the transfer, so that the request crosses the
+// network.
 func (m *mixedRoom) lead(who int) {
 	m.t.Helper()
 	asked := m.tabs[(who+1)%len(m.tabs)]
@@ -273,7 +274,7 @@ func TestMixedClusterUnderFaults(t *testing.T) {
 	m.tabs[inChromium] = m.chromium.open(m.link)
 	l.use(m.tabs[inChromium].(user), 2)
 	served("a kill of Chromium's renderer")
-	m.tabs[inFirefox].(*foxTab).startKill()
+	m.tabs[inFirefox].(*firefoxTab).startKill()
 	m.tabs[inFirefox] = m.firefox.open(m.link)
 	l.use(m.tabs[inFirefox].(user), 2)
 	served("a kill of Firefox's content process")

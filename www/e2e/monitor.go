@@ -131,7 +131,7 @@ func (w *monitor) check() {
 
 // changeLog returns, as log lines, the reports that differ from their page's previous one.
 func (w *monitor) changeLog() (lines []soakLogLine) {
-	last := map[string]string{} // by page
+	last := map[string]string{} // the previous report of each page
 	for _, s := range w.all() {
 		what := fmt.Sprintf("server %.4s, %d members: %s in term %d", s.ID, len(s.Members), s.Role, s.Term)
 		if s.Role != "leader" && s.Leader != "" {
@@ -246,7 +246,7 @@ func longestJoin(said []statusReport) time.Duration {
 // count, and neither do times in which the page was suspended and sent no reports.
 func joins(said []statusReport) (id string, longest time.Duration) {
 	type wait struct{ since, last int64 }
-	joining := map[string]wait{} // by page
+	joining := map[string]wait{} // keyed by page
 	var led int64                // time of the last report of a leader
 	silent := 4 * monitorInterval.Milliseconds()
 	for _, s := range slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) }) {

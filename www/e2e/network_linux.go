@@ -118,8 +118,8 @@ func inNetwork(w io.Writer, tests func() int) int {
 // inPrivateNetwork reports whether this process is in a private network.
 func inPrivateNetwork() bool { return os.Getenv(roleEnv) == roleNear }
 
-// needPrivateNetwork skips a test on the host's network. As root, that counts as a missing tool, unless the user has
-// asked for it.
+// needPrivateNetwork skips a test on the host's network. For root, a missing private network counts as a missing tool,
+// unless TABRAFT_E2E_NET selects the host's network.
 func needPrivateNetwork(t testing.TB) {
 	t.Helper()
 	switch {

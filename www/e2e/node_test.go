@@ -40,7 +40,7 @@ func TestMachinesAgreeOnManyReducers(t *testing.T) {
 	inNode(t, nodeTests+"property.test.js", "120", fmt.Sprint(tier.Seed(t)%1e9))
 }
 
-// The machine() of the last release comes from the repository's history.
+// The test takes the last release's implementation of machine() from the repository's history.
 func TestMachinesOfTheLastRelease(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

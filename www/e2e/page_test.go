@@ -227,7 +227,8 @@ func wantWholeLog(t *testing.T, tb *tab) {
 
 // A page that comes back from the back-forward cache has left its cluster. It starts the same
 // server again.
-func backForwardCache(t *testing.T, r *room, tb *tab) { // other tabs' broadcasts would evict the page from the cache
+// The test needs a single tab, because other tabs' broadcasts would evict the page from the cache.
+func backForwardCache(t *testing.T, r *room, tb *tab) {
 	r.fill(tb, "before", 5)
 	id := tb.state().ID
 	tb.injectScript(`addEventListener("pageshow", (e) => {

@@ -73,7 +73,7 @@ func TestLinkOneWay(t *testing.T) {
 	deafTo(others[0], "both")
 	deafTo(others[1], "both")
 	r.waitCluster(3, tabs...)
-	// The followers do not hear this leader, but it hears them.
+	// Now the followers receive nothing from the leader, but the leader still receives from them.
 	leader = r.waitCluster(3, tabs...)
 	others = except(tabs, leader)
 	deafTo(others[0], "out")

@@ -22,8 +22,8 @@ func blankPage(t *testing.T) string {
 	return strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/"
 }
 
-// rawLink makes window.link, which opens a data channel, signaled over a BroadcastChannel. It uses
-// nothing of tabraft, so it tests the network and the browser alone. Pages can have several, by name.
+// rawLink is JavaScript that defines window.link, which opens a data channel, signaled over a BroadcastChannel. It uses
+// no tabraft code, so it tests only the network and the browser. A page can open several links with different names.
 const rawLink = `window.link = (offerer, name = "e2e") => new Promise((resolve) => {
   const signals = new BroadcastChannel(name), pc = new RTCPeerConnection();
   const send = (m) => signals.postMessage(JSON.stringify({offerer, ...m}));

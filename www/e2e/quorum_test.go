@@ -113,7 +113,7 @@ func TestRoomsGuideInReact(t *testing.T) {
 	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/")}
 	signaling.start()
 
-	// The guest is in a room of its own, and opens the invitation in the same tab.
+	// The guest starts in a room of its own, and then opens the invitation in the same tab.
 	host, guest := startBrowser(t, browserOptions{}).open(page), startBrowser(t, browserOptions{}).open(page)
 	waitText(t, host, "h1", "empty", loadTimeout)
 	waitText(t, guest, "h1", "empty", loadTimeout)
@@ -150,7 +150,8 @@ func TestGuestsLeaveOneAfterAnother(t *testing.T) {
 	tier.Nightly(t)
 	const devices, gap, longestWait = 6, 3 * time.Second, 3000
 	departures := []func(*tab){
-		func(tb *tab) { tb.signal(syscall.SIGSTOP); t.Cleanup(func() { tb.signal(syscall.SIGCONT) }) }, // total silence
+		// The tab goes silent.
+		func(tb *tab) { tb.signal(syscall.SIGSTOP); t.Cleanup(func() { tb.signal(syscall.SIGCONT) }) },
 		(*tab).close,
 		func(tb *tab) { tb.eval("tabraft.leave()", nil) },
 	}

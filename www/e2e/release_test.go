@@ -64,7 +64,7 @@ func checkNotices(t *testing.T, archive string) {
 			notices = string(content)
 		}
 		for _, module := range linkedModule.FindAllSubmatch(content, -1) {
-			if len(module[3]) == 0 { // a replaced module is one of tabraft's stand-ins
+			if len(module[3]) == 0 { // a replaced module is one of tabraft's own stubs
 				wanted = append(wanted, fmt.Sprintf("\n%s %s: ", module[1], module[2]))
 			}
 		}

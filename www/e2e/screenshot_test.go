@@ -50,7 +50,7 @@ func TestScreenshot(t *testing.T) {
 			await lab.build()
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
 		})()`, nil))
-		time.Sleep(10 * time.Second) // the page looks for a shorter run
+		time.Sleep(10 * time.Second) // the page searches for a shorter failing run
 		tb.savePictures("failure", "lab")
 	})
 	t.Run("class", func(t *testing.T) {
@@ -68,7 +68,7 @@ func TestScreenshot(t *testing.T) {
 		teacher.front()
 		teacher.view(1200, 520, "light")
 		waitTrue(t, teacher, "the students", loadTimeout, "classroom.people().length === 4")
-		time.Sleep(5 * time.Second) // the board is redrawn
+		time.Sleep(5 * time.Second) // lets the board redraw
 		teacher.savePictures("class", "")
 	})
 }

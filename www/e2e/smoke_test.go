@@ -10,7 +10,7 @@ import (
 	"tabraft/www/internal/site"
 )
 
-// The fast tier's tests in a browser need no more than the first page.
+// The fast tier's browser tests need only the first page.
 func TestSmoke(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

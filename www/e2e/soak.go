@@ -22,10 +22,10 @@ const (
 	// lostTimeout is how long a cluster may have no leader after the last fault. Then heal opens more
 	// tabs.
 	lostTimeout = 20 * time.Second
-	// minTabs and manyTabs bound the number of tabs.
+	// minTabs and maxTabs bound the number of tabs.
 	minTabs, maxTabs = 3, 7
-	// rareBag sets how often rare faults are included: in one of rareBag bags.
-	rareBag = 3
+	// Faults are injected in shuffled rounds. Rare faults are included in one of every rareEvery rounds.
+	rareEvery = 3
 	// riskyFaultPercent is the percentage of faults that may cost the cluster its majority.
 	riskyFaultPercent = 10
 )
@@ -34,16 +34,16 @@ const (
 // are still active.
 type soak struct {
 	*fleet
-	random  *rand.Rand
-	began   time.Time
-	pending []repair
-	busy    map[*tab]bool // tabs under a lasting fault
-	offline bool          // the server is down
-	bag     []fault       // the next faults, shuffled; refilled when empty
-	bags    int           // the number of bags used so far
-	deleted []string      // ids of the servers whose data was deleted last
-	counts  map[string]int
-	journal []soakLogLine
+	random   *rand.Rand
+	began    time.Time
+	pending  []repair
+	busy     map[*tab]bool // tabs under a lasting fault
+	offline  bool          // the signaling server is down
+	upcoming []fault       // the remaining faults of this round, shuffled; refilled when empty
+	rounds   int           // the number of rounds so far
+	deleted  []string      // ids of the servers whose data was deleted last
+	counts   map[string]int
+	journal  []soakLogLine
 }
 
 // A soakLogLine is an event of a soak and its time.
@@ -64,7 +64,7 @@ type fault struct {
 	name string
 	do   func(s *soak) bool
 	tab  *tabFault // an alternative to do
-	rare bool      // only in one of rareBag bags
+	rare bool      // included in only one of every rareEvery rounds
 }
 
 func newSoak(f *fleet, seed uint64) *soak {
@@ -97,18 +97,18 @@ func (s *soak) run(d time.Duration) {
 // upTo returns a random time below d.
 func (s *soak) upTo(d time.Duration) time.Duration { return time.Duration(s.random.Int64N(int64(d))) }
 
-// fault injects the next fault in the bag that is currently possible.
+// fault injects the next fault of the round that is currently possible.
 func (s *soak) fault() {
 	for range len(faults) {
-		if len(s.bag) == 0 {
-			s.bag = slices.Clone(faults)
-			if s.bags++; s.bags%rareBag != 1 {
-				s.bag = slices.DeleteFunc(s.bag, func(f fault) bool { return f.rare })
+		if len(s.upcoming) == 0 {
+			s.upcoming = slices.Clone(faults)
+			if s.rounds++; s.rounds%rareEvery != 1 {
+				s.upcoming = slices.DeleteFunc(s.upcoming, func(f fault) bool { return f.rare })
 			}
-			s.random.Shuffle(len(s.bag), func(i, k int) { s.bag[i], s.bag[k] = s.bag[k], s.bag[i] })
+			s.random.Shuffle(len(s.upcoming), func(i, k int) { s.upcoming[i], s.upcoming[k] = s.upcoming[k], s.upcoming[i] })
 		}
-		f := s.bag[0]
-		s.bag = s.bag[1:]
+		f := s.upcoming[0]
+		s.upcoming = s.upcoming[1:]
 		if f.tab != nil && f.tab.cause(s, f.name) || f.tab == nil && f.do(s) {
 			s.counts[f.name]++
 			return
@@ -181,7 +181,7 @@ func (s *soak) alone(tb *tab) bool {
 }
 
 // mayLose reports whether the cluster would keep its majority after losing n more servers. It also returns true at
-// random, with a probability of reckless percent.
+// random, with a probability of riskyFaultPercent.
 func (s *soak) mayLose(n int) bool {
 	if s.random.IntN(100) < riskyFaultPercent {
 		return true

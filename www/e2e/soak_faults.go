@@ -12,8 +12,8 @@ import (
 // soak_faults.go: the faults of a soak test. Each chooses its tab, browser or link at random.
 
 const (
-	// These are approximate maximum durations: longSleep for a suspended tab, longCut for a cut or slow link, and
-	// longAway for a closed tab or a killed server.
+	// These are the approximate maximum durations of a tab's suspension, of a cut or slow link, and of the downtime of
+	// a closed tab or a killed server.
 	maxSuspension = 8 * time.Second
 	maxLinkFault  = 5 * time.Second
 	maxDowntime   = 4 * time.Second
@@ -110,7 +110,7 @@ func (s *soak) faultDeleted() bool {
 	}
 	order := s.random.Perm(len(s.browsers))
 	for end := time.Now().Add(2 * soakRemoveAfter); time.Now().Before(end); time.Sleep(pollSlowly) {
-		// One of the browsers may have most of the tabs.
+		// Try each browser in turn, because one of them may have a majority of the tabs, and so cannot be chosen.
 		if slices.ContainsFunc(order, func(i int) bool { return s.deleteSaves(s.browsers[i]) }) {
 			return true
 		}

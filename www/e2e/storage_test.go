@@ -59,10 +59,10 @@ func (b *browser) quota(origin string, bytes float64) {
 	if bytes > 0 {
 		p.QuotaSize = &bytes
 	}
-	if b.keeper == nil {
-		b.keeper = b.open(blank) // the quota lasts as long as this tab
+	if b.quotaTab == nil {
+		b.quotaTab = b.open(blank) // the quota lasts as long as this tab
 	}
-	mustCall(b.keeper, storage.OverrideQuotaForOrigin, p)
+	mustCall(b.quotaTab, storage.OverrideQuotaForOrigin, p)
 }
 
 // A single server's storage fails while commands are in flight. Afterwards the server still has every acknowledged

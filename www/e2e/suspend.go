@@ -55,7 +55,7 @@ func (tb *tab) crash() {
 
 // discard imitates a browser discarding a hidden tab under memory pressure: the process is killed without notice, and
 // the page reloads when the user returns. Browsers wait minutes before they do that, but discard waits only until the
-// JavaScript expression kept is true. It returns the new tab.
+// JavaScript expression in the parameter kept is true. It returns the new tab.
 func (tb *tab) discard(kept string) *tab {
 	b := tb.browser
 	b.t.Helper()

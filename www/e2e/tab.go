@@ -31,7 +31,7 @@ import (
 type tab struct {
 	pageAPI
 	browser  *browser
-	number   int // counts the browser's tabs, from 1
+	number   int // a serial number within the browser, from 1
 	ctx      context.Context
 	cancel   context.CancelFunc
 	id       target.ID
@@ -102,7 +102,7 @@ func call[P, R any](tb *tab, command cdp.Command[P, R], params P) (R, error) {
 	return result, explainTimeout(command.Method, err)
 }
 
-// mustCall is call for commands that must not fail.
+// mustCall is like call, but fails the test on an error.
 func mustCall[P, R any](tb *tab, command cdp.Command[P, R], params P) R {
 	tb.browser.t.Helper()
 	result, err := call(tb, command, params)
@@ -139,8 +139,8 @@ func (tb *tab) lifetime() (context.Context, context.CancelFunc) {
 
 func (tb *tab) in() string { return fmt.Sprintf("%v of browser %d", tb, tb.browser.number) }
 
-// evalIn is tryEval with a context derived from the tab's. It also returns when the tab ends, since
-// the browser does not answer for a killed renderer.
+// evalIn is like tryEval, but takes a context derived from the tab's. It also returns when the tab ends, since the
+// browser does not answer for a killed renderer.
 func (tb *tab) evalIn(ctx context.Context, expression string, out any) error {
 	ctx, done := context.WithCancelCause(ctx)
 	defer done(nil)
@@ -191,7 +191,7 @@ func (tb *tab) reload() {
 	mustCall(tb, page.Reload, page.ReloadParams{})
 	waitTrue(tb.t, tb, "a reload", loadTimeout, "!window.e2eBeforeReload")
 	if renderer := onlyNew(before, tb.browser.renderers()); renderer != 0 {
-		tb.renderer = renderer // an isolated page may get another process
+		tb.renderer = renderer // a site-isolated page may get a new process when it reloads
 	}
 }
 
@@ -229,7 +229,7 @@ func (tb *tab) close() {
 	tb.cancel()
 }
 
-// startClose is close without the wait.
+// startClose is like close, but does not wait.
 func (tb *tab) startClose() {
 	b := tb.browser
 	b.t.Helper()
@@ -278,7 +278,7 @@ func (tb *tab) kill() {
 	}
 }
 
-// startKill is kill without the wait for the browser to notice.
+// startKill is like kill, but does not wait for the browser to notice.
 func (tb *tab) startKill() {
 	t := tb.browser.t
 	t.Helper()

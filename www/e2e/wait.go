@@ -98,7 +98,7 @@ func contains(text, part string) bool {
 }
 
 // retryIfDisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's
-// last message. A real bug fails every attempt, so the gate allows several. The nightly tier allows one.
+// last message. A real bug fails every attempt, so the gate allows several. The nightly tier allows only one attempt.
 func retryIfDisturbed(t *testing.T, attempt func() error) {
 	t.Helper()
 	attempts := 4

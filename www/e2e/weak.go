@@ -2,7 +2,7 @@ package e2e
 
 import "os"
 
-// allOnHalfCore limits every browser with onHalfCore: see make bench-weak.
+// allOnHalfCore makes every browser run on half a core (see onHalfCore). make bench-weak sets it.
 var allOnHalfCore = os.Getenv("TABRAFT_HALF_CORE") != ""
 
 // asWeak runs a program in a control group that simulates a slow computer. The quota applies in short periods of 10 ms,

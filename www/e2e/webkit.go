@@ -35,7 +35,7 @@ const (
 // The driver takes one command at a time. New tabs open behind the first one, and stay hidden.
 type webkit struct {
 	t       testing.TB
-	life    *process // the browser
+	life    *process // the browser's process
 	driver  *process
 	session string // address of the session
 
@@ -48,7 +48,7 @@ type webkit struct {
 type webkitTab struct {
 	pageAPI
 	browser *webkit
-	number  int // from 1
+	number  int // a serial number within the browser, from 1
 	handle  string
 }
 
@@ -132,7 +132,7 @@ func (w *webkit) call(limit time.Duration, method, path string, params, out any)
 	return json.Unmarshal(answer.Value, out)
 }
 
-// must is call for commands that must not fail.
+// must is like call, but fails the test on an error.
 func (w *webkit) must(method, path string, params, out any) {
 	w.t.Helper()
 	if err := w.call(callTimeout, method, path, params, out); err != nil {
@@ -173,7 +173,7 @@ func (tb *webkitTab) do(limit time.Duration, method, path string, params, out an
 	return w.call(limit, method, path, params, out)
 }
 
-// mustDo is do for commands that must not fail.
+// mustDo is like do, but fails the test on an error.
 func (tb *webkitTab) mustDo(method, path string, params, out any) {
 	tb.t.Helper()
 	if err := tb.do(callTimeout, method, path, params, out); err != nil {

@@ -31,8 +31,8 @@ func (tb *tab) noteWorker(event any) {
 	}
 }
 
-// server returns the Worker, in which eval works as in the page. After a reload there is a new
-// Worker.
+// server returns the Worker that runs the tab's server, in which eval works as in the page. After a reload there is a
+// new Worker.
 func (tb *tab) server() *tab {
 	b := tb.browser
 	b.t.Helper()

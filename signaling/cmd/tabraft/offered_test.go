@@ -191,7 +191,7 @@ func pageCalls(t *testing.T) (lines []string) {
 		}
 	}
 	for _, d := range declarations.FindAllStringSubmatch(comments.ReplaceAllString(string(text), ""), -1) {
-		for value := range strings.SplitSeq(d[5], "|") { // a union type may gain more values
+		for value := range strings.SplitSeq(d[5], "|") { // one line per value, because a union type may gain values
 			add(d[4], strings.TrimPrefix(value, " ="))
 		}
 		if d[1] == "Page" { // internal to the page and its server

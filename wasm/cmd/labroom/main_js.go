@@ -48,8 +48,8 @@ type tab struct {
 	page struct {
 		Signal, Base, Fragment string
 		Memory                 map[string]string
-		// Seat is the number of the server that the page prefers to run, or -1. If Extra is set, the page hosts this
-		// server besides its main one, until another tab takes it over.
+		// Seat is the number of the server that the page prefers to run, or -1 for any. If Extra is set, the page hosts
+		// this server besides its main one, until another tab takes it over.
 		Seat  int
 		Extra bool
 	}
@@ -140,8 +140,8 @@ func (t *tab) roomConfig() Config {
 		Deliver: func(seat int, frame []byte) { t.post("frame", seat, browser.Array(frame)) },
 		Down:    func(seat int) { t.post("down", seat) },
 		Run: func(program uint64, packed []byte) {
-			// Disconnect the old program at once. Until a busy page stops it, its calls would be labeled as the new
-			// program's.
+			// Disconnect the old program at once. A busy page may stop it late, and until then its RPCs would be
+			// attributed to the new program.
 			t.disconnect()
 			t.notify("run", program, browser.Array(packed))
 		},
@@ -196,7 +196,7 @@ func (t *tab) handlePage(message js.Value) {
 	case "end":
 		t.disconnect()
 		t.room.SetStatus("", message.Index(1).String())
-	default: // start or snapshot
+	default: // "start" or "snapshot"
 		t.post(word, message.Index(1), message.Index(2))
 	}
 }

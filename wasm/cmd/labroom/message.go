@@ -22,8 +22,8 @@ type message struct {
 const (
 	msgCall   = iota + 1 // body is a frame of package room
 	msgDigest            // body is a Digest as JSON
-	msgWant              // asks for the packed program from offset on
-	msgPiece             // body is a piece of the packed program, from offset on
+	msgWant              // requests the packed program, starting at offset
+	msgPiece             // body is the chunk of the packed program that starts at offset
 )
 
 const (

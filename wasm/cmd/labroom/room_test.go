@@ -19,7 +19,7 @@ type openTab struct {
 	*Room
 	closed atomic.Bool
 	mu     sync.Mutex
-	runs   []uint64 // the programs, by number
+	runs   []uint64 // the numbers of the programs that the tab was told to run
 	packed []byte
 	frames []room.Frame
 	down   []int
@@ -98,7 +98,7 @@ func runFor(d time.Duration, tabs ...*openTab) {
 	}
 }
 
-// A program of one tab reaches all tabs, even if messages are lost. A newer program replaces it.
+// A program that one tab offers reaches all tabs, even if messages are lost. A newer program replaces it.
 func TestProgramReachesEveryTab(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tabs := openTabs(t, 3, 10)
@@ -127,8 +127,8 @@ func TestProgramReachesEveryTab(t *testing.T) {
 	})
 }
 
-// If the only tab with the newest program is closed while it sends it, a new tab gets the program
-// that the others run.
+// If the only tab with the newest program is closed in the middle of sending that program, a new tab gets the program
+// that the other tabs run.
 func TestProgramLostWithItsOnlyTab(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tabs := openTabs(t, 3, 0)
@@ -169,7 +169,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 		}
 		must.Succeed(t, tabs[0].Offer(1, []byte("program")))
 		runFor(time.Second, tabs...)
-		ask("refused") // no server runs there
+		ask("refused") // the destination seat runs no server
 		for _, this := range tabs {
 			this.SetStatus(`{"term": 1}`, "")
 		}
@@ -186,7 +186,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 		runFor(time.Second, tabs...)
 		ask("arrived")
 
-		// Another program, which tab 1 does not have yet.
+		// Tab 0 switches to a program that tab 1 does not have yet.
 		must.Succeed(t, tabs[0].Offer(2, []byte("other")))
 		ask("refused")
 		tabs[0].Connect(1, false)
@@ -197,7 +197,7 @@ func TestFramesBetweenServersOfOneProgram(t *testing.T) {
 // Invalid messages change nothing.
 func TestBadMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(time.Second) // until the tabs' own messages have arrived
+		defer time.Sleep(time.Second) // lets the tabs' own messages arrive before the test ends
 		tabs, header := openTabs(t, 2, 0), strings.Repeat("\x00", messageHeader-1)
 		for _, message := range []string{
 			"", "\x00", "\x09abc", "\x01", "\x01" + header, "\x01" + header + "?", "\x02" + header + "{", "\x02" + header + strings.Repeat(" ", maxDigest+1),

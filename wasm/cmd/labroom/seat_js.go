@@ -33,7 +33,7 @@ func takeSeat(
 		}
 		take := func(server disk.Server) (bool, error) {
 			if seat = slices.Index(ids, server.ID); seat < 0 {
-				return false, nil // the room's address had more seats earlier
+				return false, nil // the server is left over from when the room had more seats
 			}
 			isServer := func(p signaling.Peer) bool { return p.ID == server.ID.String() }
 			isExtra := func(s disk.Server) bool { return s.ID == server.ID && s.Extra }
@@ -65,7 +65,7 @@ func takeExtra(d *disk.Disk, room string, id raft.ID) (*saved, error) {
 		if err != nil && !errors.Is(err, disk.ErrTaken) {
 			return nil, err
 		}
-		server.ID, server.Extra = id, true // if the server is not new but taken, openSeat refuses it
+		server.ID, server.Extra = id, true // openSeat refuses the server if another tab is running it
 		if s, err := openSeat(d, room, server); s != nil || err != nil {
 			return s, err
 		}

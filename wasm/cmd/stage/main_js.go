@@ -15,7 +15,7 @@ func main() {
 	js.Global().Set("stage", js.FuncOf(func(_ js.Value, args []js.Value) (reply any) {
 		defer func() {
 			if r := recover(); r != nil {
-				reply = stage.Failure(fmt.Sprint(r)) // a panic would end the program
+				reply = stage.Failure(fmt.Sprint(r)) // an unrecovered panic would end the program
 			}
 		}()
 		return story.Call(args[0].String(), args[1].Float(), args[2].String())

@@ -66,7 +66,7 @@ var queries = map[string]call{
 	// fresh(): Promise<State>
 	//
 	// Fetches the current state.
-	"fresh": {local: func(p *page, _ arguments) { p.requestUpdate() }}, // client.ts returns the state sent with the answer
+	"fresh": {local: func(p *page, _ arguments) { p.requestUpdate() }}, // client.ts returns the state from this update
 	// log(from: number, to: number): Promise<LogEntry[]>
 	//
 	// Resolves to the log entries from..to inclusive, at most 10,000. Entries before state().firstIndex have been
@@ -126,7 +126,7 @@ var commands = map[string]kv.Command{
 	// With `whileOpen` the key is ephemeral, as with putWhileOpen(). So `cas("seat/1", null, me, { whileOpen: true
 	// })` takes a free seat until this page is closed.
 
-	// create is a cas that expects no value.
+	// create is a cas that expects the key to be absent.
 	"create": {Op: kv.CAS, OldAbsent: true},
 	// delete(key: string): Promise<Result>
 	//
@@ -301,7 +301,7 @@ var controls = map[string]call{
 			p.server.Leave()
 		}
 	}},
-	// resign is the first step of leave(). A closing page has no time for it.
+	// resign is the first step of leave(). A page that is closing skips it for lack of time.
 	"resign": {blocks: true, do: func(s *tab.Server, _ arguments) (any, error) {
 		s.Resign()
 		return nil, nil

@@ -20,13 +20,13 @@ type page struct {
 	// server is nil if tab.Open could not start a server. The field failed then holds the reason.
 	server *tab.Server
 	failed view.State
-	// isExtra is set if the page runs this server in addition to its own (see package tab). The page wants no state
-	// updates from such a server.
+	// isExtra is set if the page runs this server in addition to its own (see package tab). Such a server sends no
+	// state updates to the page.
 	isExtra   bool
 	watches   watches
-	midRound  bool        // the last message had an incomplete round of watches; used only by run
+	midRound  bool        // the last message ended in the middle of a round (see watch.go); used only by run
 	encoded   []byte      // the last message; used only by run
-	throttled atomic.Bool // set for changesGap after sending changes
+	throttled atomic.Bool // true for changesGap after changes were sent
 
 	mu        sync.Mutex
 	out       batch
@@ -130,7 +130,7 @@ func (p *page) run() {
 }
 
 // changes returns the changes of watched keys for the next message, or nil. They are throttled by changesGap, unless
-// anyway says that a message is being sent for another reason.
+// the parameter anyway is set because a message is being sent for another reason.
 func (p *page) changes(anyway bool) *changes {
 	if !anyway && !p.midRound && p.throttled.Load() {
 		return nil
@@ -140,7 +140,7 @@ func (p *page) changes(anyway bool) *changes {
 		values = p.server.Map()
 	}
 	part := p.watches.next(values)
-	if part != nil && (part.More || p.midRound) { // changes may have accumulated during a long round
+	if part != nil && (part.More || p.midRound) { // send the next part, or the changes made during a long round
 		time.AfterFunc(partPause, p.wake)
 	}
 	p.midRound = part != nil && part.More
@@ -169,7 +169,7 @@ func (p *page) log(s view.State) []view.LogEntry {
 
 func (p *page) send(out batch) {
 	if out.State == nil && out.Map == nil && out.Events == nil && out.Answers == nil {
-		return // the previous message had everything
+		return // there is nothing new to send
 	}
 	p.encoded = out.appendTo(p.encoded[:0])
 	p.post(string(p.encoded))
@@ -232,7 +232,7 @@ func (p *page) observe(e view.Event) {
 		return
 	}
 	p.mu.Lock()
-	isPlanned := p.changed // so run has set the timer for an update, or is about to
+	isPlanned := p.changed // if set, run has scheduled an update, or is about to
 	p.changed = true
 	p.mu.Unlock()
 	if !frequent[e.Kind] || p.wants(e.Kind) {

@@ -38,7 +38,7 @@ func open(t *testing.T) (*page, <-chan batch) {
 	t.Cleanup(func() {
 		server.Leave()
 		home.Close()
-		time.Sleep(time.Second) // until the page has the last update
+		time.Sleep(time.Second) // lets the last update reach the page
 		close(p.flush)
 	})
 	return p, messages
@@ -123,7 +123,7 @@ func TestElectionIsReportedInOneUpdate(t *testing.T) {
 	}
 }
 
-// Splitting the store into messages never splits an entry or loses one.
+// Splitting the key-value store into messages never splits an entry or loses one.
 func TestStoreIsSplitIntoMessagesBetweenEntries(t *testing.T) {
 	var all []kv.Entry
 	for i := range 50 {

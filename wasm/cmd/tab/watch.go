@@ -22,7 +22,7 @@ type watches struct {
 
 type watch struct {
 	prefix string
-	// changed has the keys that were written since the last round. It is nil if the page needs all keys.
+	// changed holds the keys that were written since the last round. It is nil if the page needs all keys.
 	changed map[string]*string
 	// shown is the log index up to which the page has seen the watched keys. A restarted server replays its log, and
 	// the page must not see older values in the meantime.

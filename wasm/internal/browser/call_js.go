@@ -64,7 +64,7 @@ func Await(ctx context.Context, promise js.Value) (value js.Value, err error) {
 	select {
 	case <-settled:
 		return value, err
-	case <-ctx.Done(): // the browser may call back late, or never
+	case <-ctx.Done(): // the promise may settle late, or never
 		return js.Undefined(), ctx.Err()
 	}
 }

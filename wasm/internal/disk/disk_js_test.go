@@ -115,7 +115,7 @@ func TestFilesCannotBeOpenedOnce(t *testing.T) {
 			}
 			d, err := Open(where)
 			if visit == failing && errors.Is(err, ErrBusy) {
-				continue // the tab tries again
+				continue // the tab retries
 			}
 			ok(t, err)
 			take(t, d, id).Close()

@@ -27,7 +27,7 @@ func TestTabsTakeExtras(t *testing.T) {
 		s.Extra = true
 		store, err := d.Take("r", s)
 		ok(t, err)
-		time.AfterFunc(3*requestInterval, func() { // the extra's server starts first
+		time.AfterFunc(3*requestInterval, func() { // delays the listener, as starting the extra's server would
 			d.OnRequest(extra, func() {
 				store.Close()
 				d.Released(extra)

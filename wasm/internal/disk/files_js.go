@@ -82,7 +82,7 @@ func (d *Disk) openFile(name string) (*file, error) {
 func (d *Disk) deleteFiles(id raft.ID) error {
 	for _, end := range fileNames {
 		_, err := await(d.folder.Call("removeEntry", id.String()+end))
-		if err != nil && !errors.Is(err, ErrCleared) { // the file does not exist
+		if err != nil && !errors.Is(err, ErrCleared) { // ErrCleared means that the file does not exist
 			return err
 		}
 	}

@@ -88,7 +88,7 @@ func (t *tx) moveRoom(old room2) Room {
 	if link, err := client.ParseFragment(old.Key); err == nil {
 		r.ID, r.Made = link.ID(), old.Made
 	}
-	// The cluster's ID matches no server, so no server bootstraps a second cluster.
+	// Use the cluster's ID as the bootstrapper. It matches no server, so no server bootstraps a second cluster.
 	r.Bootstrapper, _ = raft.ParseID(old.Cluster)
 	t.put(storeRooms, r)
 	return r
@@ -150,7 +150,7 @@ func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 			t.putItem(meta.ID, i+2, 1, save)
 			wire.ReplaySave(&log, save) // any error is reported when the server is opened
 		}
-		// saves are missing, so leave a gap that Load will report
+		// Some saves are missing, so leave a gap that Load will report.
 		if owner.IsUndefined() || !last.Equal(js.ValueOf(first+count-1)) {
 			t.putItem(meta.ID, count+3, 1, nil)
 		}

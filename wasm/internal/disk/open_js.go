@@ -85,8 +85,8 @@ func open(name string, version int) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := make(chan error, 4) // one of each event
-	late := false                 // open has already returned
+	answer := make(chan error, 4) // has room for one result from each kind of event
+	late := false                 // set once open has returned
 	t := &tx{limit: time.NewTimer(busyTimeout)}
 	defer t.limit.Stop()
 	off := []func(){
@@ -196,7 +196,7 @@ func (d *Disk) watchNewer() {
 		newer.Close()
 		return
 	}
-	d.value = newer.value // for Close
+	d.value = newer.value // so that Close closes this connection
 	newer.OnLost(func(err error) {
 		if errors.Is(err, ErrNewer) {
 			d.watchNewer()

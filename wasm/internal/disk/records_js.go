@@ -92,7 +92,7 @@ func (r *records) write(record []byte, then func(store js.Value)) error {
 // HasSpace implements wal.Store.
 func (r *records) HasSpace() error {
 	data := make([]byte, wal.SpaceNeeded)
-	rand.Read(data) // not zeros, since browsers compress
+	rand.Read(data) // random data, because browsers compress zeros
 	space := js.ValueOf([]any{"space", r.id.String()})
 	err := r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("put", browser.Array(data), space) })
 	if err != nil {

@@ -139,8 +139,8 @@ func (d *Disk) DeleteRoom(room string) error {
 	return err
 }
 
-// retireRoom atomically deletes a room's record and archives its servers as empty, so that no tab starts them, and
-// Servers deletes them if the caller does not. It returns those servers.
+// retireRoom atomically deletes a room's record and archives its servers with an empty log. No tab starts them
+// afterwards, and Servers deletes them if the caller fails to. It returns those servers.
 func (d *Disk) retireRoom(room string) ([]Server, error) {
 	var servers []Server
 	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {
@@ -151,7 +151,7 @@ func (d *Disk) retireRoom(room string) ([]Server, error) {
 		return nil, ErrTaken
 	}
 	for _, s := range servers {
-		store, err := d.Records(s.ID) // locks the files
+		store, err := d.Records(s.ID) // locks the server's files
 		if err != nil {
 			return nil, err
 		}

@@ -22,7 +22,7 @@ const (
 const busyTimeout = 10 * time.Second
 
 // tx is an active transaction. Its methods may be called only from the body passed to run and from its callbacks,
-// because the browser commits it in between.
+// because the browser may commit the transaction at any other time.
 type tx struct {
 	value js.Value
 	off   []func() // each removes an event handler
@@ -86,7 +86,7 @@ func (t *tx) fail(err error) {
 // abort aborts a transaction, unless it has ended.
 func abort(transaction js.Value) {
 	err := try(func() { transaction.Call("abort") })
-	if err != nil && !errors.Is(err, ErrClosed) { // InvalidStateError: it has ended
+	if err != nil && !errors.Is(err, ErrClosed) { // InvalidStateError means that the transaction has ended
 		browser.Log{}.Warn("abort a transaction", "error", err)
 	}
 }

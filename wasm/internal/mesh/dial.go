@@ -80,7 +80,7 @@ func (m *Mesh) initiate(now time.Duration, p *peer) {
 		p.dialAt = never
 	case m.offers(p):
 		p.busyUntil = now + requestAfter
-		// increases even if the peer was forgotten in between
+		// Using the clock keeps the number increasing even if the peer was forgotten since the last offer.
 		p.offerNumber = max(p.offerNumber+1, uint32(now/time.Millisecond))
 		m.connectTo(now, p, nil)
 	default:
@@ -144,7 +144,7 @@ func (m *Mesh) connectTo(now time.Duration, p *peer, offer *signal) {
 		State: func(state string) {
 			on(func(now time.Duration) {
 				switch state {
-				case "disconnected": // it may recover
+				case "disconnected": // the connection may still recover
 					l.sendPing(now, retryPingTimeout)
 				case "failed":
 					m.closeLink(now, l, errors.New("no network path to the peer works"))

@@ -18,14 +18,14 @@ func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 		b.takeEvents()
 		copied := w.join(1, keeps("secret"))
 		time.Sleep(startTimeout / 2)
-		if takeEvents := copied.takeEvents(); !slices.Equal(takeEvents, []string{"taken"}) {
-			t.Errorf("%q", takeEvents)
+		if events := copied.takeEvents(); !slices.Equal(events, []string{"taken"}) {
+			t.Errorf("%q", events)
 		}
 		copied.Close()
 		time.Sleep(time.Minute)
 		b.checkLinked(a, c)
-		if takeEvents := b.takeEvents(); len(takeEvents) > 0 {
-			t.Errorf("the others noticed: %q", takeEvents)
+		if events := b.takeEvents(); len(events) > 0 {
+			t.Errorf("the others noticed: %q", events)
 		}
 	})
 }
@@ -42,8 +42,8 @@ func TestImpostorOnlyDelaysAServer(t *testing.T) {
 				w.join(1, liar...)
 				a, b := w.join(1, keeps("secret")), w.join(2)
 				time.Sleep(startTimeout + time.Second)
-				if takeEvents := a.takeEvents(); !slices.Contains(takeEvents, "up 2") || slices.Contains(takeEvents, "taken") {
-					t.Errorf("%q", takeEvents)
+				if events := a.takeEvents(); !slices.Contains(events, "up 2") || slices.Contains(events, "taken") {
+					t.Errorf("%q", events)
 				}
 				if n := len(b.Status().Links); n != 2 {
 					t.Errorf("%d links", n)
@@ -60,10 +60,10 @@ func TestProofIsValidForOneIncarnation(t *testing.T) {
 		a := w.join(1, keeps("secret"))
 		older := Peer{1, "0000000000000001", signaling.KindTab}
 		a.do(func(time.Duration) { a.challenge(older) })
-		code, _ := a.prove(a.challenges[older.Incarnation], a.self) // its reply to a challenge
+		code, _ := a.prove(a.challenges[older.Incarnation], a.self) // the proof that server a itself would send
 		a.do(func(time.Duration) { a.handleOwnSignal(older, signal{Kind: signalProof, Text: code}) })
-		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); len(events) > 0 {
+			t.Errorf("%q", events)
 		}
 	})
 }
@@ -95,13 +95,13 @@ func TestPeersStayWithTheOriginal(t *testing.T) {
 		time.Sleep(time.Minute)
 		copied.Send(3, []byte("from the copy"))
 		b.checkLinked(a, c)
-		if takeEvents := b.takeEvents(); len(takeEvents) > 0 || slices.Contains(b.receivedFrames(), "1: from the copy") {
-			t.Errorf("%q, frames %q", takeEvents, b.receivedFrames())
+		if events := b.takeEvents(); len(events) > 0 || slices.Contains(b.receivedFrames(), "1: from the copy") {
+			t.Errorf("%q, frames %q", events, b.receivedFrames())
 		}
 		a.Retry() // the original reconnects to signaling
 		time.Sleep(time.Second)
-		if takeEvents := copied.takeEvents(); !slices.Contains(takeEvents, "taken") {
-			t.Errorf("the copy was told %q", takeEvents)
+		if events := copied.takeEvents(); !slices.Contains(events, "taken") {
+			t.Errorf("the copy was told %q", events)
 		}
 		a.Close()
 		time.Sleep(time.Second)
@@ -109,7 +109,7 @@ func TestPeersStayWithTheOriginal(t *testing.T) {
 	})
 }
 
-// If signaling does not answer, a server waits only for beginWithin.
+// If signaling does not answer, a server waits for it only until startTimeout.
 func TestTabsConnectWhileSignalingIsDown(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.network.SetUnreachable(true)

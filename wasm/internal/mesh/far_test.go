@@ -60,8 +60,8 @@ func TestFarServerStaysUpWithoutSignaling(t *testing.T) {
 		b.leaveSignaling()
 		time.Sleep(time.Minute)
 		a.checkLinked(b, c)
-		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); len(events) > 0 {
+			t.Errorf("%q", events)
 		}
 	})
 }
@@ -79,12 +79,12 @@ func TestServerWhoseFramesArriveIsAlive(t *testing.T) {
 			b.Send(a.self.ID, []byte("y"))
 			time.Sleep(keepaliveInterval - 1)
 		}
-		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); len(events) > 0 {
+			t.Errorf("%q", events)
 		}
 		time.Sleep(pingTimeout)
-		if takeEvents := a.takeEvents(); len(takeEvents) == 0 || takeEvents[0] != "down 3: no answer" {
-			t.Errorf("without frames: %q", takeEvents)
+		if events := a.takeEvents(); len(events) == 0 || events[0] != "down 3: no answer" {
+			t.Errorf("without frames: %q", events)
 		}
 		b.mu.Lock()
 		close(b.stuck)

@@ -18,17 +18,17 @@ import (
 	"tabraft/wasm/internal/mesh/meshtest"
 )
 
-// world is a room in virtual time: a signaling server, a network and a browser in memory.
+// world is the test fixture: a room in virtual time, with an in-memory signaling server, network and browser.
 type world struct {
 	t       *testing.T
 	room    client.Room
 	clock   node.Clock
-	browser *meshtest.Browser // the browser
+	browser *meshtest.Browser // shared by all peers that are in the same browser
 	network *meshtest.Network
 
 	mu     sync.Mutex
 	random *rand.Rand
-	real   bool // WebRTC connections and time are real
+	real   bool // if set, the test uses real WebRTC connections and real time
 	// tamper, if set, decides whether a signal is dropped.
 	tamper func(from signaling.Peer, kind string) (lost bool)
 }
@@ -83,7 +83,7 @@ type testPeer struct {
 	stuck       chan struct{}
 }
 
-// option is an option that changes a peer's Config.
+// option changes a peer's Config.
 type option func(*Config)
 
 func alone(cfg *Config)            { cfg.Broadcaster = nil } // no other tab in its browser

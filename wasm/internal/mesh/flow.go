@@ -21,7 +21,7 @@ const (
 type sendWindow struct {
 	// Cumulative counts of payload bytes: acked <= requested <= sent.
 	sent      uint64
-	requested uint64 // covered by the latest ping
+	requested uint64 // the value of sent at the latest ping
 	acked     uint64
 
 	growth      uint64        // the window's size above minWindow
@@ -45,7 +45,7 @@ func (w *sendWindow) requestAck() (sent uint64) {
 	return w.sent
 }
 
-// onAck records that the peer has handled the first sent bytes. With mayGrow, and while more data is in flight, the
+// onAck records that the peer has handled the given total of bytes. With mayGrow, and while more data is in flight, the
 // window grows by the newly acknowledged bytes. Otherwise it shrinks to minWindow.
 func (w *sendWindow) onAck(sent uint64, mayGrow bool) {
 	if mayGrow && sent != w.sent {

@@ -31,7 +31,7 @@ func (f *fragmenter) push(frame []byte) bool {
 	if len(frame) == 0 || len(frame) > MaxFrame || f.queued+len(frame) > maxQueued {
 		return false
 	}
-	if f.head > len(f.frames)/2 { // reuse the array
+	if f.head > len(f.frames)/2 { // compact the queue to reuse its array
 		n := copy(f.frames, f.frames[f.head:])
 		clear(f.frames[n:])
 		f.frames, f.head = f.frames[:n], 0

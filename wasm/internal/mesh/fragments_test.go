@@ -34,7 +34,7 @@ func reassemble(t *testing.T, r *reassembler, messages ...[]byte) (frames [][]by
 	return frames
 }
 
-// Released pages use these formats.
+// Released versions of the page use these wire formats, so the formats must not change.
 func TestFragmentFormats(t *testing.T) {
 	for version, want := range map[int]string{
 		1: `["\x00hi" "\x01abcdefghijklmno" "\x00pq"]`,

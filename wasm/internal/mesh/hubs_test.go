@@ -30,7 +30,7 @@ func TestConnectionCountIsLinearInServers(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := w.startMany(64)
 		hubs := all[:5]
-		for _, g := range hubs { // only the hubs know it
+		for _, g := range hubs { // only the hubs themselves know that they are hubs
 			g.SetHubs([]raft.ID{g.self.ID})
 		}
 		time.Sleep(time.Second) // less than requestAfter
@@ -62,7 +62,7 @@ func TestOldestServersReplaceLostHubs(t *testing.T) {
 func TestOlderPageIsConnectedToAll(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := w.startMany(10)
-		older := w.join(5<<32, alone) // its ID makes all others the offering side
+		older := w.join(5<<32, alone) // with this ID, all other servers are the offering side
 		time.Sleep(requestAfter + time.Second)
 		older.checkLinked(all...)
 	})

@@ -96,7 +96,7 @@ func (l *link) close() (done <-chan struct{}) {
 // nextPing returns the time of the next periodic ping in a room with the given number of peers.
 func (l *link) nextPing(peers int) time.Duration {
 	next := l.liveness.nextMeasurement(peers, l.peer.involvesSpoke)
-	if l.transport == Broadcast && l.peer.transport == WebRTC { // a fallback needs no keepalive
+	if l.transport == Broadcast && l.peer.transport == WebRTC { // a standby link needs no keepalives
 		return next
 	}
 	return min(next, l.liveness.nextKeepalive(peers))
@@ -169,8 +169,8 @@ func (l *link) send(now time.Duration, frame []byte) bool {
 	return true
 }
 
-// sendUnordered tries to send a short frame on the unordered channel, and reports whether it did. Only distant peers
-// suffer from head-of-line blocking, and version 1 peers have no such channel.
+// sendUnordered tries to send a short frame on the unordered channel, and reports whether it did. It declines for
+// nearby peers, which do not suffer from head-of-line blocking, and for version 1 peers, which have no such channel.
 func (l *link) sendUnordered(frame []byte, mayOvertake func([]byte) bool) bool {
 	if l.postUnordered == nil || mayOvertake == nil || !l.distant() || l.fragmenter.version != 2 ||
 		len(frame) >= maxDistantMessage || !mayOvertake(frame) {
@@ -180,8 +180,8 @@ func (l *link) sendUnordered(frame []byte, mayOvertake func([]byte) bool) bool {
 	return l.postUnordered(l.buffer) == nil
 }
 
-// flush sends as much of the queue as the window allows, and requests acknowledgments. A nearby peer gets only one
-// request at a time, because there each message costs more in processor time than it gains.
+// flush sends as much of the queue as the window allows, and requests acknowledgments. A nearby peer has only one
+// request outstanding, because on a fast link more requests would cost CPU time for little gain.
 func (l *link) flush(now time.Duration) {
 	distant, limit := l.distant(), maxMessage
 	if distant {
@@ -221,7 +221,7 @@ func (m *Mesh) handleMessage(l *link, message []byte) {
 	now := m.cfg.Clock.Now()
 	l.liveness.lastReceived = now
 	if !l.isOpen {
-		l.start(now) // the ping opens the peer's end of the link
+		l.start(now) // sends a ping, which opens the peer's end of the link
 		l.isOpen, l.since, l.liveness.rtt.changedAt = true, now, now
 		m.chooseIncarnation(now, l.peer, nil)
 		m.arm()
@@ -259,7 +259,7 @@ func (m *Mesh) dispatch(now time.Duration, l *link, message []byte) error {
 	case messagePong:
 		before := l.window.acked
 		l.handlePong(now, number)
-		if l.window.acked > before && l.window.inFlight() >= maxDistantMessage { // in the middle of a large transfer
+		if l.window.acked > before && l.window.inFlight() >= maxDistantMessage { // a large transfer is making progress
 			m.reportProgress(now, l)
 		}
 		m.arm() // the next ping may now be due earlier

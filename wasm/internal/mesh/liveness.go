@@ -20,17 +20,17 @@ const (
 
 // Ping timeouts, to which twice the round-trip time is added. They are shorter if the peer is suspected to be gone.
 const (
-	pingTimeout         = 4 * time.Second
-	retryPingTimeout    = 2 * time.Second        // after Mesh.Retry, or when ICE has lost its path
-	rivalPingTimeout    = time.Second            // another incarnation of the peer has connected
-	fallbackPingTimeout = 500 * time.Millisecond // WebRTC has gone silent, and the BroadcastChannel takes over
-	leftPingTimeout     = 50 * time.Millisecond  // the peer has left the signaling server
+	pingTimeout          = 4 * time.Second
+	retryPingTimeout     = 2 * time.Second        // after Mesh.Retry, or when ICE has lost its path
+	duplicatePingTimeout = time.Second            // another incarnation of the peer has connected
+	fallbackPingTimeout  = 500 * time.Millisecond // WebRTC has gone silent, and the BroadcastChannel takes over
+	leftPingTimeout      = 50 * time.Millisecond  // the peer has left the signaling server
 	// busyPingTimeout applies while frames keep arriving, because the pong is queued behind them.
 	busyPingTimeout = 15 * time.Second
 )
 
 const (
-	// A timer that fires suspendedAfter late shows that this tab or machine was suspended.
+	// If a timer fires at least suspendedAfter late, this tab or machine must have been suspended.
 	suspendedAfter = 1500 * time.Millisecond
 	// suspectAfter is how long a link may be silent after a ping before frames switch to the other transport. It spans
 	// several heartbeats, but is shorter than an election timeout.
@@ -81,7 +81,8 @@ func (v *liveness) onPing(now, timeout time.Duration, sent uint64) (number uint3
 // onPong records a pong. If its ping is outstanding, onPong returns the bytes sent before that ping, and whether the
 // round trip took much longer than usual.
 func (v *liveness) onPong(now time.Duration, number uint32) (sent uint64, congested, ok bool) {
-	if (number-v.awaited)&^version2Bit <= (v.lastPing-v.awaited)&^version2Bit { // numbers wrap around
+	// Ping numbers wrap around, so the comparison is modular.
+	if (number-v.awaited)&^version2Bit <= (v.lastPing-v.awaited)&^version2Bit {
 		v.deadline = 0
 	}
 	i := slices.IndexFunc(v.outstanding, func(p outstandingPing) bool { return p.number == number })
@@ -95,7 +96,8 @@ func (v *liveness) onPong(now time.Duration, number uint32) (sent uint64, conges
 }
 
 // onSend records that a frame is about to be sent. It reports whether to send a ping as well, which is the case when
-// earlier frames have drawn no response: the method suspected can detect a dead link only by an unanswered ping.
+// nothing has arrived since earlier frames were sent. Without an unanswered ping, the method suspected could not detect
+// a dead link.
 func (v *liveness) onSend(now time.Duration) (needsPing bool) {
 	if v.lastReceived >= v.silentSince {
 		v.silentSince = now

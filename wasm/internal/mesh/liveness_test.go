@@ -11,7 +11,7 @@ const (
 )
 
 func TestOnlyAPongForTheAwaitedPingClearsTheDeadline(t *testing.T) {
-	for _, counter := range []uint32{0, version2Bit - 2} { // the second wraps around
+	for _, counter := range []uint32{0, version2Bit - 2} { // the second counter wraps around
 		v := liveness{counter: &counter}
 		first := v.onPing(t0, pingTimeout, 100)
 		urgent := v.onPing(t0+ms, leftPingTimeout, 200)
@@ -38,7 +38,7 @@ func TestBusyPeerGetsMoreTime(t *testing.T) {
 	}{
 		"silent":             {pingTimeout, pingTimeout, false},
 		"busy":               {pingTimeout, busyPingTimeout, true},
-		"busy but suspected": {rivalPingTimeout, rivalPingTimeout, true},
+		"busy but suspected": {duplicatePingTimeout, duplicatePingTimeout, true},
 	} {
 		v := liveness{counter: new(uint32)}
 		v.onPing(t0, c.timeout, 0)

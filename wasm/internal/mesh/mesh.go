@@ -88,25 +88,25 @@ const (
 type Event struct {
 	Kind      EventKind
 	Peer      Peer
-	Transport Transport // Up, Changed: the transport now in use
+	Transport Transport // for Up and Changed: the transport now in use
 	Frame     []byte    // owned by the receiver of the event
-	Reason    string    // Down
-	Ended     bool      // Down: the peer announced the end of its incarnation, so it will not reconnect
+	Reason    string    // for Down: why the peer is down
+	Ended     bool      // for Down: the peer announced the end of its incarnation, so it will not reconnect
 
-	link   *link // Frame, pinged: the link on which the message arrived
+	link   *link // for Frame and pinged: the link on which the message arrived
 	number uint32
 }
 
 // Mesh connects a server with the other servers of its room. It is safe for concurrent use, and only Run blocks.
 type Mesh struct {
-	cfg   Config // Room is guarded by mu
+	cfg   Config // cfg.Room is guarded by mu
 	timer node.Timer
 	wake  chan struct{} // signaled when there are events
 
 	// mu guards the fields below. It may be held while posting a message, but never while blocking.
 	mu      sync.Mutex
 	closed  bool
-	client  Signaler // for the current room
+	client  Signaler // the signaling client of the current room
 	events  []Event
 	peers   map[Peer]*peer
 	up      map[raft.ID]*peer
@@ -114,7 +114,7 @@ type Mesh struct {
 	armedAt time.Duration // when the timer fires; 0 if it is not armed
 	pings   uint32        // pings sent on all links
 
-	startAt     time.Duration     // deadline for starting to connect, or never once started: see duplicate.go
+	startAt     time.Duration     // when to start connecting at the latest; never once started: see duplicate.go
 	challenges  map[string]string // challenges sent to older incarnations of this server, by incarnation
 	roomChannel Channel           // shared by the tabs of this browser; nil without a Broadcaster
 	releaseLive func()            // undoes Broadcaster.Live; nil until the mesh has started

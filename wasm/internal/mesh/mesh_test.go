@@ -53,8 +53,8 @@ func TestServersConnect(t *testing.T) {
 				a.takeEvents()
 				time.Sleep(time.Hour)
 				a.checkLinked(b, c)
-				if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
-					t.Errorf("events, although nothing happened: %q", takeEvents)
+				if events := a.takeEvents(); len(events) > 0 {
+					t.Errorf("events, although nothing happened: %q", events)
 				}
 			})
 		})
@@ -66,7 +66,8 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 	inWorld(t, func(w *world) {
 		without := func(cfg *Config) { cfg.NoWebRTC = true }
 		a, b := w.join(2, without), w.join(4, without)
-		c, d, e := w.join(1, alone), w.join(3, alone), w.join(5, alone) // IDs on both the offering and the answering side
+		// With these IDs, the new servers are on both the offering and the answering side.
+		c, d, e := w.join(1, alone), w.join(3, alone), w.join(5, alone)
 		time.Sleep(time.Minute)
 		a.checkLinked(b)
 		b.checkLinked(a)
@@ -176,9 +177,9 @@ func TestMoveToAnotherRoom(t *testing.T) {
 				}
 				outsider.checkLinked()
 				a.checkLinked(b, c)
-				for _, takeEvents := range a.takeEvents() {
-					if !strings.Contains(takeEvents, "9") {
-						t.Errorf("a connection between members ended: %q", takeEvents)
+				for _, events := range a.takeEvents() {
+					if !strings.Contains(events, "9") {
+						t.Errorf("a connection between members ended: %q", events)
 					}
 				}
 				late := w.join(4, options...)
@@ -250,14 +251,14 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 		b.tab.Kill()
 		b.nic.Kill()
 		a.checkLinked(c) // no time has passed
-		if takeEvents := a.takeEvents(); !slices.Equal(takeEvents, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); !slices.Equal(events, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
+			t.Errorf("%q", events)
 		}
 		time.Sleep(time.Second)
 		if w.network.Made() != made {
 			t.Error("a new connection is made to the tab that has ended")
 		}
-		c.Close() // reports the same event twice
+		c.Close() // reports the end of the tab a second time
 		a.checkLinked()
 	})
 }
@@ -271,8 +272,8 @@ func TestPeerStaysUpWithoutSignaling(t *testing.T) {
 		time.Sleep(time.Minute)
 		a.checkLinked(b, c)
 		a.checkSend(b, "still here")
-		if takeEvents := a.takeEvents(); len(takeEvents) > 0 {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); len(events) > 0 {
+			t.Errorf("%q", events)
 		}
 	})
 }
@@ -328,8 +329,8 @@ func TestInvalidMessageClosesTheLink(t *testing.T) {
 				b.takeEvents()
 				a.sendInvalid(b, messages...)
 				time.Sleep(10 * time.Second)
-				if takeEvents := b.takeEvents(); len(takeEvents) != 2 || !strings.Contains(takeEvents[0], reason) {
-					t.Errorf("%q", takeEvents)
+				if events := b.takeEvents(); len(events) != 2 || !strings.Contains(events[0], reason) {
+					t.Errorf("%q", events)
 				}
 				b.checkLinked(a, c)
 			})
@@ -353,8 +354,8 @@ func TestFloodClosesTheLink(t *testing.T) {
 		close(b.stuck)
 		b.stuck = nil
 		b.mu.Unlock()
-		if takeEvents := b.takeEvents(); !slices.ContainsFunc(takeEvents, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
-			t.Errorf("%q", takeEvents)
+		if events := b.takeEvents(); !slices.ContainsFunc(events, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
+			t.Errorf("%q", events)
 		}
 		if most := maxUnread/maxMessage + 2; len(b.receivedFrames()) > most {
 			t.Errorf("%d frames were kept", len(b.receivedFrames()))
@@ -399,7 +400,7 @@ func TestNewIncarnationReplacesTheOld(t *testing.T) {
 						old.kill()
 					}
 					b := w.join(3, options...)
-					time.Sleep(rivalPingTimeout + 500*time.Millisecond)
+					time.Sleep(duplicatePingTimeout + 500*time.Millisecond)
 					a.checkLinked(b, c)
 					a.checkSend(b, "hello")
 					b.checkSend(a, "hello")
@@ -455,8 +456,8 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 			}
 		}
 		a.checkSend(b, "x")
-		if takeEvents := append(a.takeEvents(), b.takeEvents()...); len(takeEvents) > 0 {
-			t.Errorf("%q", takeEvents)
+		if events := append(a.takeEvents(), b.takeEvents()...); len(events) > 0 {
+			t.Errorf("%q", events)
 		}
 	})
 }
@@ -508,7 +509,7 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 		a.checkSend(b, "on")
 		cut(false)
 		time.Sleep(2 * keepaliveInterval)
-		if by := a.transportTo(b); by != WebRTC { // even if no frame is sent
+		if by := a.transportTo(b); by != WebRTC { // the link returns to WebRTC even if no frame is sent
 			t.Errorf("with a network frames go by %s", by)
 		}
 		a.checkSend(b, "back")
@@ -522,8 +523,8 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 		if by := a.transportTo(b); by != WebRTC {
 			t.Errorf("with a network again frames go by %s", by)
 		}
-		if takeEvents := a.takeEvents(); slices.ContainsFunc(takeEvents, func(s string) bool { return strings.HasPrefix(s, "down") }) {
-			t.Errorf("%q", takeEvents)
+		if events := a.takeEvents(); slices.ContainsFunc(events, func(s string) bool { return strings.HasPrefix(s, "down") }) {
+			t.Errorf("%q", events)
 		}
 	})
 }
@@ -536,7 +537,7 @@ func TestNetworkFailsAfterAPing(t *testing.T) {
 		for _, g := range []*testPeer{a, b, c} {
 			g.nic.Delay(20 * time.Millisecond)
 		}
-		a.Retry() // pings
+		a.Retry() // sends a ping
 		b.Send(a.self.ID, []byte("heartbeat"))
 		time.Sleep(30 * time.Millisecond) // the frame has arrived, but not the pong
 		for _, g := range []*testPeer{a, b, c} {
@@ -601,8 +602,8 @@ func TestGarbageOnBroadcastChannelsIsIgnored(t *testing.T) {
 		roomHandler{a.Mesh, w.room}.Signal(signaling.Peer{ID: "x"}, nil)
 		time.Sleep(time.Minute)
 		a.checkLinked(b, c)
-		if takeEvents := a.takeEvents(); len(takeEvents) > 0 || len(a.Status().Links) != 2 {
-			t.Errorf("%q, %d links", takeEvents, len(a.Status().Links))
+		if events := a.takeEvents(); len(events) > 0 || len(a.Status().Links) != 2 {
+			t.Errorf("%q, %d links", events, len(a.Status().Links))
 		}
 	})
 }
@@ -670,8 +671,8 @@ func randomFaults(w *world, random *rand.Rand) {
 	}
 	time.Sleep(time.Minute)
 	for _, g := range all {
-		if takeEvents := g.takeEvents(); len(takeEvents) > 0 {
-			w.t.Errorf("%v still reports events: %q", g.self.ID, takeEvents)
+		if events := g.takeEvents(); len(events) > 0 {
+			w.t.Errorf("%v still reports events: %q", g.self.ID, events)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func (m *Mesh) chooseIncarnation(now time.Duration, p *peer, reason error) {
 			m.emit(Event{Kind: Up, Peer: up.Peer, Transport: up.transport})
 		default:
 			for _, l := range up.links() {
-				l.sendPing(now, rivalPingTimeout)
+				l.sendPing(now, duplicatePingTimeout)
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func (m *Mesh) chooseLink(now time.Duration, p *peer) *link {
 	p.transport, p.since = l.transport, now
 	if moved {
 		m.emit(Event{Kind: Changed, Peer: p.Peer, Transport: l.transport})
-		if l == p.broadcast { // WebRTC may have failed because the peer is gone
+		if l == p.broadcast { // WebRTC may be silent because the peer is gone, so check that now
 			l.sendPing(now, fallbackPingTimeout)
 		}
 		m.arm()

@@ -41,7 +41,7 @@ func connectionCarriesFrames(t *testing.T) {
 	must.Eventually(t, "the other server notices the end", func() bool { return !b.isUp(1) })
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // not a timeout
+	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // the reason must be the peer's bye, not a timeout
 		t.Errorf("%q", b.events)
 	}
 }

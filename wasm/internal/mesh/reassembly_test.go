@@ -55,7 +55,7 @@ func (b *frameChecker) take(frame []byte) {
 	b.came++
 }
 
-// checkFramesWith makes a ledger check the frames that the peer receives.
+// checkFramesWith makes a frameChecker check the frames that the peer receives.
 func (g *testPeer) checkFramesWith(b *frameChecker) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -186,8 +186,8 @@ func disturb(w *world, random *rand.Rand, options [2][]option) {
 	}
 }
 
-// oldProtocol makes a tab use the protocol from before messagePart. oldAndLate also delivers its link messages later
-// than the room's messages.
+// oldProtocol makes a tab use version 1 of the protocol. oldProtocolDelayed also delivers the tab's link messages later
+// than its messages on the discovery channel.
 func oldProtocol(cfg *Config) {
 	cfg.Broadcaster = &oldPage{Broadcaster: cfg.Broadcaster, self: cfg.Self}
 }
@@ -230,7 +230,7 @@ func (p *oldPage) Open(name string, hear func([]byte)) (Channel, error) {
 }
 
 func (c *oldChannel) Post(b []byte) error {
-	if b[0] == messageFragment { // an older page sends hello instead
+	if b[0] == messageFragment { // a version 1 page responds to this message with a hello
 		return c.page.room.Post([]byte(c.page.self.key() + "?"))
 	}
 	b = bytes.Clone(b)

@@ -47,7 +47,7 @@ type LinkStatus struct {
 	// State is "waiting", "connecting", "open" or "probing" for the active link, or "down" if either side lacks
 	// WebRTC.
 	State string
-	RTT   time.Duration // from the last answered ping; 0 if there is none
+	RTT   time.Duration // round-trip time of the last answered ping; 0 if there is none
 }
 
 // Status returns the current state.

@@ -12,7 +12,7 @@ type rttEstimator struct {
 	buckets   [8]time.Duration // a ring; each holds the minimum over one minMeasureInterval
 	count     int              // buckets started so far
 	bucketAt  time.Duration    // when the latest bucket was started
-	changedAt time.Duration    // when the link was opened, or a sample was last slow
+	changedAt time.Duration    // when the link was opened, or when the last slow sample arrived
 }
 
 // add records a sample, and reports whether it is much slower than the estimate.

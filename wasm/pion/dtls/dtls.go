@@ -3,7 +3,7 @@ package dtls
 
 type SRTPProtectionProfile uint16
 
-// The numbers of RFC 5764 and RFC 7714.
+// The values are from RFC 5764 and RFC 7714.
 const (
 	SRTP_AES128_CM_HMAC_SHA1_80 SRTPProtectionProfile = 1
 	SRTP_AEAD_AES_128_GCM       SRTPProtectionProfile = 7

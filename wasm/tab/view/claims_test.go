@@ -103,7 +103,7 @@ var claims = []claim{
 		func(f *Facts) bool { return !f.commits() && len(f.Teaching.Groups) == 0 }},
 	{"This browser has no WebRTC, so it cannot reach servers in other browsers.", func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"If the others have made a new link, ask them for it and open it in this browser.",
-		func(f *Facts) bool { // the others are elsewhere, and no peer could have announced a new link
+		func(f *Facts) bool { // the other servers are in other browsers, and none could have announced a new link
 			return f.reached() == 1 && len(f.Run.StoredHere) < 2 && f.Now-f.Run.Began >= time.Minute && f.Now-f.Run.Reports[2].At >= time.Minute && f.Now-f.Run.Reports[3].At >= time.Minute
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
@@ -172,12 +172,12 @@ func randomFacts(r *rand.Rand) *Facts {
 		k.Since = f.Now - time.Duration(r.IntN(10))*time.Second
 		k.Listed = !one(4) && (f.signals(mesh.SignalingConnected) || f.signals(mesh.SignalingConnecting))
 		switch {
-		case one(3): // in this browser
+		case one(3): // the peer is in this browser
 			k.SameBrowser, k.Transport = true, mesh.Broadcast
 			if !f.Run.NoWebRTC && one(2) {
 				k.Transport = mesh.WebRTC
 			}
-		case f.Run.NoWebRTC || one(4): // in a browser without WebRTC
+		case f.Run.NoWebRTC || one(4): // one of the two browsers has no WebRTC
 			k.Transport, k.State = "", "down"
 		case one(2):
 			k.Transport, k.State = "", "connecting"

@@ -81,7 +81,7 @@ type Report struct {
 	Via  raft.ID       // the hub that forwarded it; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
-	Device   raft.ID // None from older versions
+	Device   raft.ID // None if the sender has an older version
 }
 
 // State computes the state that users see.
@@ -223,7 +223,7 @@ func (f *Facts) goneMembers(s *State) []raft.ID {
 	for _, m := range s.Members {
 		switch {
 		case f.Node.Recovery.Phase == node.PhaseMajorityLost && slices.Contains(f.Node.Silent, m.ID):
-			gone = append(gone, m.ID) // waiting does not bring its data back
+			gone = append(gone, m.ID) // the member has lost its data, so waiting does not help
 		case m.Reachable:
 		case m.Blocked || slices.ContainsFunc(r.Mesh.Links,
 			func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):

@@ -80,12 +80,12 @@ func (f *Facts) describeMember(m *Member) {
 		ms := age.Milliseconds()
 		m.AgeMs, m.Stale, m.AppliedPerSecond = &ms, age > StaleAfter, report.Rate
 		m.Standing, m.Device = report.Standing, report.Device
-		// The local configuration decides whether the member votes. Its report only supplies a voter's role.
+		// The local configuration decides whether the member votes. The member's report only supplies a voter's role.
 		if !m.Voter || slices.Contains([]string{RoleJoining, RoleLearner, RoleStandby}, m.Role) {
 			m.Role = role
 		}
 	}
-	// This server may know that the member leads before its next report comes.
+	// This server may learn that the member is the leader before the member's next report arrives.
 	if m.ID == st.Leader && m.Term <= st.Term {
 		m.Role, m.Term, m.Leader = raft.Leader.String(), st.Term, m.ID
 	}

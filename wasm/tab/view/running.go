@@ -44,7 +44,7 @@ func (f *Facts) problem(s *State) (Problem, string) {
 			r.JoinError.Error() + ". To join as a new server, " + anew
 	case s.Role == RoleJoining &&
 		(errors.Is(r.JoinError, node.ErrFull) || refusal(r.Mesh.Refusal, signaling.CodeRoomFull) != ""):
-		return f.joiningProblem() // waiting does not help
+		return f.joiningProblem() // report this even during StartupGrace, because waiting does not help
 	case f.Now-r.Began < StartupGrace:
 		return "", ""
 	case s.Role == RoleJoining:
@@ -91,10 +91,10 @@ const blockedAfter = 20 * time.Second
 
 // peerSummary summarizes the other servers that are online.
 type peerSummary struct {
-	present int  // listed by signaling, or connected
-	beyond  int  // present but unreachable, because one of the two browsers has no WebRTC
-	near    int  // in tabs of this browser
-	settled bool // one of them has been connected by BroadcastChannel for settleTime
+	present int  // servers that signaling lists, or that are connected
+	beyond  int  // present servers that are unreachable because one of the two browsers has no WebRTC
+	near    int  // servers in other tabs of this browser
+	settled bool // a server in this browser has been connected by BroadcastChannel for settleTime
 	far     bool // a server is connected by WebRTC
 }
 
@@ -179,7 +179,7 @@ func (f *Facts) joiningProblem() (Problem, string) {
 	return Joining, "Asking the cluster to admit this server" + f.SlowNetwork() + "." + notYet
 }
 
-// howToCreateRoom ends a sentence that suggests a new room. Only tabraft's own pages know #new.
+// howToCreateRoom returns the end of a sentence that suggests creating a room. Only tabraft's own pages support #new.
 func (f *Facts) howToCreateRoom() string {
 	if f.InApplication {
 		return "."

@@ -16,7 +16,7 @@ import (
 // Stopped is the reason why a server is not running.
 type Stopped struct {
 	Problem Problem
-	Err     error // nil while it starts
+	Err     error // nil while the server is starting
 	Resumes bool  // the server, or a new one in its place, will start by itself
 }
 
@@ -80,9 +80,9 @@ const (
 	CauseFull    = "full"    // the disk or the site's quota is full
 	CauseCleared = "cleared" // the storage was deleted
 	CauseTaken   = "taken"   // another tab took the server over
-	CauseClosed  = "closed"  // the browser closed it; it may have been deleted
+	CauseClosed  = "closed"  // the browser closed the storage; the data may have been deleted
 	CauseDenied  = "denied"  // the browser forbids the page to store data
-	CauseNewer   = "newer"   // a newer version wrote it
+	CauseNewer   = "newer"   // a newer version of the page wrote the data
 	CauseBusy    = "busy"    // the storage is blocked by another tab
 	CauseDamaged = "damaged" // the stored data is not what was written
 	CauseOther   = "other"
@@ -117,8 +117,8 @@ func explainSlowStorage(kind signaling.Kind) string {
 		"browser and open one again."
 }
 
-// explainStorageError explains a storage failure. share is a phrase about the site's quota, and again says how to
-// retry.
+// explainStorageError explains a storage failure. The parameter share is a phrase about the site's quota, and the
+// parameter again is a sentence that says how to retry.
 func explainStorageError(why error, share, again string) string {
 	stopped := "This server stopped as if it had crashed: "
 	switch CauseOf(why) {

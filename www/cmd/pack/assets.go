@@ -55,7 +55,8 @@ func (a *assets) add(name string, raw []byte) {
 	target := "assets/" + base + "-" + hex.EncodeToString(sum[:])[:hashDigits] + ext
 	switch {
 	case strings.HasSuffix(name, ".service.ts"):
-		// A service worker controls the pages in its own folder. Browsers identify it by its URL, so its name has no hash.
+		// A service worker controls the pages in its own folder. Browsers identify a service worker by its URL, so the
+		// name has no hash.
 		target = path.Join(path.Dir(name), base+ext)
 	case name == moduleSource:
 		target = "tabraft.js"
@@ -118,7 +119,7 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 	if len(names) == 0 {
 		return nil
 	}
-	const out = "bundle" // never written
+	const out = "bundle" // esbuild needs an output folder, but nothing is written there
 	entries := make([]api.EntryPoint, len(names))
 	for i, name := range names {
 		entries[i] = api.EntryPoint{InputPath: filepath.Join(src, filepath.FromSlash(name)), OutputPath: fmt.Sprint(i)}

@@ -88,7 +88,7 @@ func prune(cache string, pieces []*siteFile) error {
 	for _, entry := range entries {
 		key, _, _ := strings.Cut(entry.Name(), "-")
 		if current[key] || len(key) != 2*sha256.Size {
-			continue // in use, or not written by pack
+			continue // the file is in use, or pack did not write it
 		}
 		if err := os.Remove(filepath.Join(cache, entry.Name())); err != nil {
 			return err

@@ -42,7 +42,7 @@ type chapter struct {
 	all      manual
 	source   []byte
 	title    string
-	headings []navLink // below the title; Address is the heading's id
+	headings []navLink // the headings below the title; Address is each heading's id
 }
 
 // navLink is a link in the navigation.
@@ -208,7 +208,7 @@ func (c *chapter) embedSimulators(doc ast.Node) {
 		}
 		frame := ast.NewString(fmt.Appendf(nil, `<iframe src="%sembed/#%s" title="Raft simulator" loading="lazy"></iframe>`,
 			rootFrom(c.address()), template.HTMLEscapeString(string(found[1]))))
-		frame.SetCode(true) // not escaped
+		frame.SetCode(true) // so that the HTML is not escaped
 		paragraph := ast.NewParagraph()
 		paragraph.AppendChild(paragraph, frame)
 		block.Parent().ReplaceChild(block.Parent(), block, paragraph)

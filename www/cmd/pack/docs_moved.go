@@ -15,8 +15,8 @@ import (
 // see the fragment and static hosts cannot redirect.
 type redirect struct {
 	name      string            // "api", served at /docs/api/
-	Target    string            // where the page itself went
-	Fragments map[string]string // where its sections went, by their former ids
+	Target    string            // the new address of the page
+	Fragments map[string]string // the new addresses of its sections, keyed by their former ids
 }
 
 // findRedirects reads moved.txt. Each line has a former address and a chapter, both with an optional fragment. A

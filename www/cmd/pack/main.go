@@ -52,7 +52,7 @@ type options struct {
 	npm    bool              // write the files of the npm package instead of the site
 	plain  bool              // write uncompressed files, too
 	built  []string          // files that other programs built, such as tab.wasm
-	later  []string          // names of such files that do not exist yet
+	later  []string          // names of built files that are not finished yet
 	unmade map[string]string // built files that cannot be made, with the reason
 }
 
@@ -151,7 +151,7 @@ type siteFile struct {
 	source string // its name in the table of sizes
 	target string // path below the output folder, "assets/tab-0123456789ab.wasm"
 	raw    []byte
-	packed map[string][]byte // by suffix; only those that are smaller than raw
+	packed map[string][]byte // compressed forms, keyed by suffix; only those that are smaller than raw
 }
 
 // write replaces the files that an earlier run wrote into the folder. It does not touch other files there, since the

@@ -9,8 +9,8 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 )
 
-// The module is the JavaScript library. The site serves it as tabraft.js, and it makes up the npm package. Its Worker's
-// script is inlined as a string, so it loads only one other file, tab.wasm.
+// "The module" here means the JavaScript library. The site serves it as tabraft.js, and it makes up the npm package.
+// Its Worker's script is inlined as a string, so it loads only one other file, tab.wasm.
 const (
 	moduleSource  = "client/tabraft.module.ts"
 	moduleTypes   = "tabraft.d.ts"

@@ -46,7 +46,7 @@ func (o *options) leaveOutUnmade() {
 	o.built = slices.DeleteFunc(o.built, func(name string) bool {
 		file, err := os.Open(name)
 		if err != nil {
-			return false // readAssets reports it
+			return false // readAssets reports the error
 		}
 		defer file.Close()
 		text, _ := io.ReadAll(io.LimitReader(file, 1000))
@@ -65,7 +65,7 @@ func (o options) withWaitingPages(pages []page) ([]page, error) {
 		return pages, nil
 	}
 	for i, p := range pages {
-		_, needs := p.(waitingPage) // the manual, if built with live.go
+		_, needs := p.(waitingPage) // with the build tag live, the manual's pages are already placeholders
 		why := ""
 		note := func(name string) (*siteFile, error) {
 			needs, why = needs || slices.Contains(o.later, name), cmp.Or(why, o.unmade[name])

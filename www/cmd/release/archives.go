@@ -60,8 +60,8 @@ func (o options) writeFiles(tree string) error {
 	return o.writeChecksums()
 }
 
-// starts has, for each system, the command that starts the program and the warning that the system shows for an
-// unsigned program.
+// starts holds, for each operating system, the command that starts the program and the warning that the system shows
+// for an unsigned program.
 var starts = map[string][2]string{
 	"windows": {"tabraft serve", `Open a terminal here: click the folder's address, write cmd, and press Enter. If Windows says that it
 protected your PC, choose "More info", then "Run anyway".`},

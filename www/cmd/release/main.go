@@ -45,7 +45,7 @@ func main() {
 	check := flag.Bool("check", false, "only say whether this release is possible, before anything is built for it")
 	flag.Parse()
 	o.platforms = strings.Split(*platforms, ",")
-	o.out, _ = filepath.Abs(o.out) // creating the folder would report the same error
+	o.out, _ = filepath.Abs(o.out) // if Abs fails, creating the folder reports the error later
 	do := o.run
 	if *check {
 		do = o.check

@@ -83,7 +83,7 @@ type Site struct {
 type file struct {
 	contentType  string
 	cacheControl string
-	forms        []form // best first
+	forms        []form // the file's encodings, best first
 }
 
 // form is one variant of a file, with one Content-Encoding. The encoding "" is identity.
@@ -164,8 +164,8 @@ func Local(host string) bool {
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	SetPolicy(h)
-	// Over plain http to another machine, browsers ignore this header and log a warning. They omit Sec-Fetch-Mode in
-	// exactly that case.
+	// Over plain http to another machine, browsers ignore this header and log a warning. In exactly that case they also
+	// omit Sec-Fetch-Mode, which is how it is detected here.
 	if r.TLS != nil || r.Header.Get("Sec-Fetch-Mode") != "" || Local(r.Host) {
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	}

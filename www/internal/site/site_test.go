@@ -137,7 +137,7 @@ func TestPolicyNamesOneSignalingServer(t *testing.T) {
 	}
 }
 
-// In insecure contexts, browsers ignore the header and log a warning.
+// Cross-Origin-Opener-Policy is sent only in secure contexts. Elsewhere browsers would ignore it and log a warning.
 func TestOpenerPolicyInSecureContextsOnly(t *testing.T) {
 	for url, want := range map[string]string{
 		"http://localhost:8080/": "same-origin", "http://127.0.0.1/": "same-origin", "http://[::1]:8080/": "same-origin",

@@ -19,7 +19,7 @@ type Network struct {
 	mu          sync.Mutex
 	unreachable bool      // whether the signaling server is unreachable
 	sockets     []*Socket // all clients that are not closed
-	present     []*Socket // those that are in a room
+	present     []*Socket // the clients that are in a room
 	connections map[string]*connection
 	made        int
 }
@@ -105,7 +105,7 @@ func (c *connection) Accept(answer string) error { return c.set(func() { c.remot
 
 func (c *connection) AddCandidate(string) error { return nil }
 
-// set changes a connection. If both ends know each other now, it opens their channels.
+// set changes a connection. Once both ends have each other's session description, it opens their channels.
 func (c *connection) set(change func()) (err error) {
 	n := c.host.network
 	n.mu.Lock()

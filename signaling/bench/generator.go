@@ -16,8 +16,9 @@ import (
 
 const (
 	roomSize = 5
-	// filling is the number of rooms that fill concurrently. Within a room, tabs join one after another.
-	filling = 100
+	// concurrentRooms is the number of rooms that tabs are joining at a time. Within a room, tabs join one after
+	// another.
+	concurrentRooms = 100
 	// joinTimeout is how long the benchmark waits for a server to start, or for the next tab to be
 	// introduced.
 	joinTimeout = 30 * time.Second
@@ -31,54 +32,55 @@ type room struct {
 	tabs   [roomSize]*tab
 }
 
-// A tab joins its room and exchanges an offer and an answer with each tab already there. It is then called
-// introduced.
+// A tab joins its room and exchanges an offer and an answer with each tab already there. Once it has done so, the
+// benchmark counts it as "introduced".
 type tab struct {
-	crowd   *crowd
-	room    *room
-	seat    int
-	fd      int
-	open    bool          // the server has answered the handshake
-	rest    []byte        // the received part of an incomplete message
-	missing int           // outstanding steps: the welcome, and one answer for each earlier tab
-	began   time.Time     // just before connecting
-	took    time.Duration // from began until the tab was introduced
+	generator *generator
+	room      *room
+	seat      int
+	fd        int
+	open      bool          // the server has answered the handshake
+	rest      []byte        // the received part of an incomplete message
+	missing   int           // outstanding steps: the welcome, and one answer for each earlier tab
+	began     time.Time     // just before connecting
+	took      time.Duration // from began until the tab was introduced
 }
 
 // completeStep counts one of the steps that the tab is waiting for.
 func (t *tab) completeStep() {
 	if t.missing--; t.missing == 0 {
 		t.took = time.Since(t.began)
-		t.crowd.ready = append(t.crowd.ready, t)
+		t.generator.ready = append(t.generator.ready, t)
 	}
 }
 
-// A crowd is the load generator: all tabs of one server. One thread serves them with a minimal WebSocket client, so
-// that the generator costs little compared with the kernel's work for its sockets.
-type crowd struct {
+// A generator simulates all tabs of one server. One thread serves them with a minimal WebSocket client, so that the
+// generator costs little compared with the kernel's work for its sockets.
+type generator struct {
 	*contender
 	server *syscall.SockaddrInet4
 	poll   *poll
-	tabs   []*tab // by file descriptor
-	ready  []*tab // introduced since the last call of serve
+	tabs   []*tab // indexed by file descriptor
+	ready  []*tab // the tabs that were introduced since the last call of serve
 	in     [64 << 10]byte
 	out    []byte // pending output of the tab being served
 
 	quiet []*tab // introduced tabs, which only send keepalives
 	turn  int    // index in quiet, modulo its length, of the next tab to send a keepalive
 	due   float64
-	last  time.Time // when due was updated
+	last  time.Time // when the field due was last updated
 }
 
-func newCrowd(c *contender, port int) (*crowd, error) {
+func newGenerator(c *contender, port int) (*generator, error) {
 	p, err := newPoll()
-	return &crowd{contender: c, server: &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}, poll: p}, err
+	return &generator{contender: c, server: &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}, poll: p}, err
 }
 
 // A result holds the timings of opening a number of tabs.
 type result struct {
-	took  time.Duration
-	times []time.Duration // sorted latencies until introduced, except for the first tab of each room
+	took time.Duration
+	// times holds each tab's time from connecting to being introduced, sorted; omits the first tab of each room.
+	times []time.Duration
 }
 
 // quantile returns a quantile of the latencies: quantile(0.99) is p99.
@@ -86,14 +88,14 @@ func (v *result) quantile(part float64) time.Duration {
 	return v.times[int(part*float64(len(v.times)-1))]
 }
 
-// openTabs opens tabs, starting one room per pause, or as fast as the server allows if pause is 0.
-func (c *crowd) openTabs(first, tabs int, pause time.Duration) (*result, error) {
+// openTabs opens tabs. It starts a new room after each pause, or as fast as the server allows if pause is 0.
+func (c *generator) openTabs(first, tabs int, pause time.Duration) (*result, error) {
 	v := &result{}
 	began := time.Now()
 	heard := began
 	for begun, full := 0, 0; full < tabs/roomSize; {
 		next := began.Add(time.Duration(begun) * pause)
-		if begun == tabs/roomSize || begun-full == filling {
+		if begun == tabs/roomSize || begun-full == concurrentRooms {
 			next = time.Now().Add(time.Second)
 		} else if time.Until(next) <= 0 {
 			if err := c.join(&room{number: first + begun}, 0); err != nil {
@@ -128,7 +130,7 @@ func (c *crowd) openTabs(first, tabs int, pause time.Duration) (*result, error) 
 }
 
 // wait serves the tabs for the duration d.
-func (c *crowd) wait(d time.Duration) error {
+func (c *generator) wait(d time.Duration) error {
 	for until := time.Now().Add(d); time.Until(until) > 0; {
 		if err := c.serve(until); err != nil {
 			return err
@@ -139,8 +141,8 @@ func (c *crowd) wait(d time.Duration) error {
 
 // join opens a tab. The tabs connect from many addresses of this computer, as they would from
 // outside.
-func (c *crowd) join(r *room, seat int) error {
-	t := &tab{crowd: c, room: r, seat: seat, missing: 1 + seat, began: time.Now()}
+func (c *generator) join(r *room, seat int) error {
+	t := &tab{generator: c, room: r, seat: seat, missing: 1 + seat, began: time.Now()}
 	r.tabs[seat] = t
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {
@@ -169,7 +171,7 @@ func (c *crowd) join(r *room, seat int) error {
 }
 
 // serve sends keepalives and handles messages. It waits until the given time, but at most keepalivePoll.
-func (c *crowd) serve(until time.Time) error {
+func (c *generator) serve(until time.Time) error {
 	now := time.Now()
 	for c.due += float64(len(c.quiet)) * float64(now.Sub(c.last)) / float64(c.keepaliveInterval); c.due >= 1; c.due-- {
 		t := c.quiet[c.turn%len(c.quiet)]
@@ -194,7 +196,7 @@ func (c *crowd) serve(until time.Time) error {
 
 // read handles all messages that have arrived for the tab.
 func (t *tab) read() error {
-	c := t.crowd
+	c := t.generator
 	for {
 		n := copy(c.in[:], t.rest)
 		m, err := syscall.Read(t.fd, c.in[n:])
@@ -265,21 +267,21 @@ func frame(b []byte) (op byte, message, rest []byte, whole bool) {
 
 // write queues a message for the next flush.
 func (t *tab) write(op byte, message []byte) {
-	out := append(t.crowd.out, 0x80|op)
+	out := append(t.generator.out, 0x80|op)
 	if len(message) < 126 {
 		out = append(out, 0x80|byte(len(message)))
 	} else {
 		out = binary.BigEndian.AppendUint16(append(out, 0x80|126), uint16(len(message)))
 	}
-	t.crowd.out = append(append(out, 0, 0, 0, 0), message...)
+	t.generator.out = append(append(out, 0, 0, 0, 0), message...)
 }
 
 func (t *tab) text(format string, args ...any) { t.write(opText, fmt.Appendf(nil, format, args...)) }
 
 // flush sends all queued messages. They are short enough for the system to take them at once.
 func (t *tab) flush() error {
-	out := t.crowd.out
-	t.crowd.out = out[:0]
+	out := t.generator.out
+	t.generator.out = out[:0]
 	if len(out) == 0 {
 		return nil
 	}
@@ -290,7 +292,7 @@ func (t *tab) flush() error {
 }
 
 // close closes all tabs.
-func (c *crowd) close() {
+func (c *generator) close() {
 	for _, t := range c.tabs {
 		if t != nil {
 			syscall.Close(t.fd)
