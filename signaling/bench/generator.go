@@ -73,7 +73,8 @@ type generator struct {
 
 func newGenerator(c *contender, port int) (*generator, error) {
 	p, err := newPoll()
-	return &generator{contender: c, server: &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}, poll: p}, err
+	server := &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}
+	return &generator{contender: c, server: server, poll: p}, err
 }
 
 // A result holds the timings of opening a number of tabs.

@@ -185,7 +185,8 @@ func TestClientProtocol(t *testing.T) {
 		s.send(signaling.Message{Type: signaling.TypeSignal, Peer: &bobPeer, Payload: sealed})
 		s.send(signaling.Message{Type: signaling.TypeLeft, Peer: &bobPeer})
 		s.send(signaling.Message{Type: signaling.TypeJoined, Peer: &bobPeer})
-		s.send(signaling.Message{Type: signaling.TypeError, Code: signaling.CodeNoSuchPeer, Text: "there is no such peer"})
+		s.send(signaling.Message{Type: signaling.TypeError, Code: signaling.CodeNoSuchPeer,
+			Text: "there is no such peer"})
 		w.expect(t, "signal "+bob+" answer", "left "+bob, "joined "+bob)
 
 		if err := w.client.Send("bob", nil); !errors.Is(err, ErrBadReceiver) {

@@ -187,7 +187,8 @@ func TestNativeSocketEnds(t *testing.T) {
 		want string
 	}{
 		"closing frame": {func(ws *websocket.Conn) {
-			ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(4003, "full"), time.Now().Add(waitTimeout))
+			ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(4003, "full"),
+				time.Now().Add(waitTimeout))
 		}, "full (code 4003)"},
 		"cut":       {func(ws *websocket.Conn) {}, "the connection broke"},
 		"binary":    {func(ws *websocket.Conn) { ws.WriteMessage(websocket.BinaryMessage, []byte("x")) }, "a message of the wrong kind"},

@@ -154,8 +154,12 @@ func TestLinks(t *testing.T) {
 		{"localhost:8080/#" + goldenFragment, "http://localhost:8080/"},
 		{"192.168.1.5/#" + goldenFragment, "http://192.168.1.5/"},
 		{"raft.example/class/#" + goldenFragment, "https://raft.example/class/"},
-		{"[InternetShortcut]\r\nURL=http://localhost:8080/#" + goldenFragment + "\r\nIconIndex=0\r\n", "http://localhost:8080/"},                                  // a Windows shortcut
-		{"<dict><key>URL</key><string>http://localhost:8080/#" + strings.ReplaceAll(goldenFragment, "&", "&amp;") + "</string></dict>", "http://localhost:8080/"}, // a macOS shortcut
+		// A Windows shortcut.
+		{"[InternetShortcut]\r\nURL=http://localhost:8080/#" + goldenFragment + "\r\nIconIndex=0\r\n",
+			"http://localhost:8080/"},
+		// A macOS shortcut.
+		{"<dict><key>URL</key><string>http://localhost:8080/#" + strings.ReplaceAll(goldenFragment, "&", "&amp;") +
+			"</string></dict>", "http://localhost:8080/"},
 		{`{\rtf1{\field{\*\fldinst{HYPERLINK "http://localhost:8080/#` + goldenFragment + `"}}{\fldrslt http://localhost:8080/#` + goldenFragment + "}}}", "http://localhost:8080/"},
 		{"https://defense.example/v3/__http://localhost:8080/*" + goldenFragment + "__;Iw!!x$", "http://localhost:8080/"},
 		{"#" + goldenFragment, ""},

@@ -70,7 +70,8 @@ func TestRoomsOnBrokers(t *testing.T) {
 				}
 			})
 			eventually(t, waitTimeout, listed(clients))
-			if err := clients[0].client.Send(clients[9].peer.ID, []byte("hello")); err != nil || <-clients[9].heard != "hello" {
+			if err := clients[0].client.Send(clients[9].peer.ID, []byte("hello")); err != nil ||
+				<-clients[9].heard != "hello" {
 				t.Errorf("nothing arrived: %v", err)
 			}
 			clients[0].client.Close()

@@ -75,7 +75,8 @@ func checkServes(t *testing.T, address string) {
 		return new(net.Dialer).DialContext(ctx, network, "127.0.0.1:"+port)
 	}
 	config := &tls.Config{InsecureSkipVerify: true}
-	web := &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true}, Timeout: waitTimeout}
+	web := &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true},
+		Timeout: waitTimeout}
 	eventually(t, waitTimeout, func() error {
 		answer, err := web.Get(address)
 		if err != nil {

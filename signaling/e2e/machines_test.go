@@ -57,7 +57,8 @@ func TestMachinesAndNATSKilled(t *testing.T) {
 	come(50)
 	eventually(t, 3*time.Second, listed(clients))
 	took := time.Since(began)
-	t.Logf("a machine and a NATS server killed: all %d people are listed everywhere after %v", len(clients), took.Round(time.Millisecond))
+	t.Logf("a machine and a NATS server killed: all %d people are listed everywhere after %v", len(clients),
+		took.Round(time.Millisecond))
 
 	before := departures(clients)
 	began = time.Now()

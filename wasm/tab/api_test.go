@@ -21,7 +21,8 @@ func TestStateInJSON(t *testing.T) {
 		w.await("it leads", func() bool { return s.State().Problem == "" && s.State().Signaling == "connected" })
 		well := s.State()
 		s.Crash()
-		for name, state := range map[string]view.State{"leading": well, "crashed": s.State(), "failed": FailedState(w.room, os.ErrNotExist)} {
+		for name, state := range map[string]view.State{"leading": well, "crashed": s.State(),
+			"failed": FailedState(w.room, os.ErrNotExist)} {
 			b, err := json.Marshal(state)
 			must.Succeed(t, err)
 			var o map[string]any
@@ -29,7 +30,8 @@ func TestStateInJSON(t *testing.T) {
 			if _, ok := o["members"].([]any); !ok {
 				t.Errorf("%s: members are %v", name, o["members"])
 			}
-			if c, _ := o["configuration"].(map[string]any); !isList(c["voters"]) || !isList(c["outgoing"]) || !isList(c["learners"]) {
+			if c, _ := o["configuration"].(map[string]any); !isList(c["voters"]) || !isList(c["outgoing"]) ||
+				!isList(c["learners"]) {
 				t.Errorf("%s: the configuration is %v", name, o["configuration"])
 			}
 			if _, ok := o["term"].(float64); !ok || o["reason"] == nil || o["problem"] == nil {

@@ -140,7 +140,10 @@ func TestMoveToWebRTC(t *testing.T) {
 		servers[0].must(put("over WebRTC", "1"))
 		w.awaitSame(servers...)
 		for _, s := range servers {
-			if n := s.count(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Peer != raft.None && !p.Up }); n != 0 {
+			if n := s.count(func(e view.Event) bool {
+				p, ok := e.Data.(view.PeerEvent)
+				return ok && p.Peer != raft.None && !p.Up
+			}); n != 0 {
 				t.Errorf("%d peers went down", n)
 			}
 		}
@@ -174,7 +177,8 @@ func TestBrowserWithoutWebRTC(t *testing.T) {
 		w.awaitSame(servers...)
 		w.await("all know the reason", func() bool {
 			for _, s := range servers {
-				if state := s.State(); state.Problem != "broadcast" || !strings.Contains(state.Reason, "This browser has no WebRTC") {
+				if state := s.State(); state.Problem != "broadcast" ||
+					!strings.Contains(state.Reason, "This browser has no WebRTC") {
 					return false
 				}
 			}

@@ -141,8 +141,8 @@ func TestManyCommandsOnAFollower(t *testing.T) {
 		var replies []<-chan reply
 		for i := range many {
 			// The CAS detects a duplicate execution, which would find the key and fail.
-			replies = append(replies, follower.submit(kv.Command{Op: kv.CAS, Key: fmt.Sprintf("key%03d", i), OldAbsent: true,
-				Value: fmt.Sprint(i)}))
+			replies = append(replies, follower.submit(kv.Command{Op: kv.CAS, Key: fmt.Sprintf("key%03d", i),
+				OldAbsent: true, Value: fmt.Sprint(i)}))
 		}
 		places := map[uint64]int{}
 		for i, ch := range replies {
@@ -240,7 +240,9 @@ func TestSessionExpires(t *testing.T) {
 		l, _ := s.current()
 		opened := make(chan error, kv.MaxSessions)
 		for range kv.MaxSessions { // these evict the server's session
-			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) { opened <- err })
+			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) {
+				opened <- err
+			})
 		}
 		w.await("the sessions are open", func() bool { return len(opened) == kv.MaxSessions })
 		r := w.awaitReply(s.submit(put("k", "2")))

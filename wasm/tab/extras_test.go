@@ -305,7 +305,9 @@ func TestTwoRestoredTabsRunAllFiveServers(t *testing.T) {
 		second := house.open(1, true)
 		second.commitsWithin(2*time.Second, "restored")
 		w.await("all five", func() bool { return second.State().Quorum.Alive == 5 })
-		w.await("the others to run in the older page", func() bool { return first.extraCount() == 3 && second.extraCount() == 0 })
+		w.await("the others to run in the older page", func() bool {
+			return first.extraCount() == 3 && second.extraCount() == 0
+		})
 		first.close() // this stops its extras too
 		time.Sleep(time.Minute)
 		if second.requests() > 0 {

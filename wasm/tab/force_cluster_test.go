@@ -275,7 +275,8 @@ func TestForceNewClusterWithoutAMajority(t *testing.T) {
 		left := tabs[:2]
 		w.settle(storages, left)
 		if !left[0].has("a", 20) || !left[1].has("a", 20) || left[1].id == before {
-			t.Errorf("after the forced cluster: entries %v and %v, server %v", left[0].Map().Entries(), left[1].Map().Entries(), left[1].id)
+			t.Errorf("after the forced cluster: entries %v and %v, server %v", left[0].Map().Entries(),
+				left[1].Map().Entries(), left[1].id)
 		}
 		left[0].must(put("after", "1"))
 
@@ -305,7 +306,9 @@ func TestCrashWhileForcingANewCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.await("the end of this server", func() bool { return tabs[0].State().Problem == "founded" })
-			w.await("the end of the forced cluster", func() bool { return storages[0].crashed() || tabs[0].rejoins.Load() == 1 })
+			w.await("the end of the forced cluster", func() bool {
+				return storages[0].crashed() || tabs[0].rejoins.Load() == 1
+			})
 			crashed = storages[0].crashed()
 			checkDisplayable(t, tabs[0].State().Problem, tabs[0].State().Reason)
 			tabs[0].close()

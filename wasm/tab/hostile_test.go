@@ -104,7 +104,9 @@ func TestHostilePeerForgesAndReplays(t *testing.T) {
 		for _, frame := range recorded {
 			h.Send(victim.id, frame)
 		}
-		w.await("replays are refused", func() bool { return victim.refusedOf(hostileID, "came over the connection with") })
+		w.await("replays are refused", func() bool {
+			return victim.refusedOf(hostileID, "came over the connection with")
+		})
 		servers[2].must(put("k", "after"))
 		if s := leader.State(); s.Term != term || len(s.Members) != 3 {
 			t.Errorf("%+v", s)
@@ -168,7 +170,9 @@ func TestPeerWithAWrongKey(t *testing.T) {
 	w.await("all servers have noticed that the hostile peer left", func() bool {
 		return !slices.ContainsFunc(servers, func(s *testServer) bool {
 			r, _ := s.current()
-			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == hostileID })
+			return slices.ContainsFunc(r.mesh.Status().Links, func(k mesh.LinkStatus) bool {
+				return k.Peer.ID == hostileID
+			})
 		})
 	})
 	servers[1].must(put("k", "v"))
@@ -176,7 +180,10 @@ func TestPeerWithAWrongKey(t *testing.T) {
 		if slices.ContainsFunc(s.State().Members, func(m view.Member) bool { return m.ID == hostileID }) {
 			t.Error("it is a member")
 		}
-		if s.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == hostileID }) {
+		if s.hasEvent(func(e view.Event) bool {
+			p, ok := e.Data.(view.PeerEvent)
+			return ok && p.Up && p.Peer == hostileID
+		}) {
 			t.Error("it was connected")
 		}
 	}

@@ -256,8 +256,8 @@ func (inc *incarnation) digest() digest {
 		lastTerm = last[0].Term
 	}
 	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
-		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id), Connected: max(1, inc.mesh.Connected()),
-		Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load()}
+		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id),
+		Connected: max(1, inc.mesh.Connected()), Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load()}
 	if e := inc.elections.latest(); e != nil && e.Leader == inc.s.id {
 		d.Election = e
 	}

@@ -311,7 +311,8 @@ func TestTakenServerRejoins(t *testing.T) {
 		s := w.startFirst()
 		s.home.failStorage(causeError(view.CauseTaken))
 		w.await("a new server should take its place", func() bool { return s.rejoins.Load() == 1 })
-		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.archived || s.Restart() == nil {
+		if state := s.State(); state.Role != "stopped" || state.Storage.Cause != view.CauseTaken || s.home.archived ||
+			s.Restart() == nil {
 			t.Errorf("%+v", state)
 		}
 	})

@@ -221,7 +221,9 @@ func TestSignalingServerGone(t *testing.T) {
 		left[0].must(put("after an election", "x"))
 
 		late := w.join()
-		w.await("the new server cannot reach the signaling server", func() bool { return late.State().Signaling == "offline" })
+		w.await("the new server cannot reach the signaling server", func() bool {
+			return late.State().Signaling == "offline"
+		})
 		w.network.StartSignaling()
 		late.Retry()
 		must.Succeed(t, leader.Restart())
@@ -262,7 +264,8 @@ func TestServerWaitsAloneForACluster(t *testing.T) {
 		w.await("it is in the room", func() bool { return s.State().Signaling == "connected" })
 		w.await("it reports that it is alone", func() bool { return s.State().Problem == "alone" })
 		state := s.State()
-		if state.Role != "joining" || state.Cluster != "" || len(state.Members) != 1 || state.Members[0].Role != "joining" ||
+		if state.Role != "joining" || state.Cluster != "" || len(state.Members) != 1 ||
+			state.Members[0].Role != "joining" ||
 			!strings.Contains(state.Reason, "joins automatically") || (state.Quorum != view.Quorum{}) ||
 			state.Timer != (view.TimerState{Kind: "none"}) {
 			t.Errorf("%+v", state)

@@ -60,7 +60,8 @@ func (g *fencedResource) changes() int {
 // holder.
 func TestLockUnderFaults(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
-		u := &lockUsers{t: t, fencedResource: fencedResource{owners: map[uint64]raft.ID{}}, writes: map[uint64]uint64{}, done: make(chan struct{})}
+		u := &lockUsers{t: t, fencedResource: fencedResource{owners: map[uint64]raft.ID{}}, writes: map[uint64]uint64{},
+			done: make(chan struct{})}
 		all := w.tabs(5, "broadcast")
 		for _, s := range all {
 			u.start(s)

@@ -87,7 +87,9 @@ func TestLockPassesToTheNextWaiter(t *testing.T) {
 		w.closed("the suspended server doubts its lock", locks[2].Lost(), lockDoubtAfter+2*time.Second)
 		holds(3, 15*time.Second)
 		all[2].tab.Thaw()
-		if r := w.awaitReply(all[2].submit(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()}, Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {
+		if r := w.awaitReply(all[2].submit(kv.Command{Op: kv.Update,
+			Batch: &kv.Batch{Checks: []kv.Check{locks[2].Check()},
+				Writes: []kv.Write{{Key: "job", Value: "2"}}}})); r.err == nil || r.err.Code != CodeMismatch {
 			t.Errorf("a former holder writes: %+v", r)
 		}
 		all[3].must(kv.Command{Op: kv.Update, Batch: &kv.Batch{Checks: []kv.Check{locks[3].Check()}, Writes: []kv.Write{{Key: "job", Value: "3"}}}})

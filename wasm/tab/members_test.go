@@ -33,13 +33,17 @@ func TestThreeServersBecomeACluster(t *testing.T) {
 			})
 			state := s.State()
 			if state.ID != s.id || state.Name != view.Name(s.id) ||
-				state.Cluster != fmt.Sprintf("%016x", servers[0].home.cluster) || state.Cluster != fmt.Sprintf("%016x", s.home.Cluster()) ||
+				state.Cluster != fmt.Sprintf("%016x", servers[0].home.cluster) ||
+				state.Cluster != fmt.Sprintf("%016x", s.home.Cluster()) ||
 				state.Room.Name != w.room.Name || !strings.HasSuffix(state.Room.Link, "#"+w.room.Fragment()) ||
-				state.Leader != leader.id || state.Signaling != "connected" || state.Storage.Kind != "memory" || state.Storage.Error != nil ||
-				(state.Quorum != view.Quorum{Alive: 3, Needed: 2, Voters: 3}) || state.Problem != "" || state.Reason != "" {
+				state.Leader != leader.id || state.Signaling != "connected" || state.Storage.Kind != "memory" ||
+				state.Storage.Error != nil ||
+				(state.Quorum != view.Quorum{Alive: 3, Needed: 2, Voters: 3}) || state.Problem != "" ||
+				state.Reason != "" {
 				t.Errorf("%+v", state)
 			}
-			if kind := map[bool]string{true: "heartbeat", false: "election"}[s == leader]; state.Timer.Kind != kind || state.Timer.TotalMs <= 0 {
+			if kind := map[bool]string{true: "heartbeat", false: "election"}[s == leader]; state.Timer.Kind != kind ||
+				state.Timer.TotalMs <= 0 {
 				t.Errorf("timer of a %s: %+v", state.Role, state.Timer)
 			}
 			checkMembers(t, state, s == leader)
@@ -57,8 +61,13 @@ func TestThreeServersBecomeACluster(t *testing.T) {
 				a, ok := e.Data.(view.AppliedEvent)
 				return ok && e.Kind == "apply" && a.From > 0 && a.Index >= a.From && a.Term > 0
 			},
-			"members": func(e view.Event) bool { return e == view.Event{Kind: "peer", Data: view.PeerEvent{Reason: "members"}} },
-			"met":     func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer != leader.id },
+			"members": func(e view.Event) bool {
+				return e == view.Event{Kind: "peer", Data: view.PeerEvent{Reason: "members"}}
+			},
+			"met": func(e view.Event) bool {
+				p, ok := e.Data.(view.PeerEvent)
+				return ok && p.Up && p.Peer != leader.id
+			},
 		} {
 			if !leader.hasEvent(such) {
 				t.Errorf("there was no event on the leader for %q", kind)
@@ -272,7 +281,10 @@ func TestTwoClustersInOneRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		a, b := w.startFirst(), w.startFirst()
 		up := func(s, other *testServer) bool {
-			return s.hasEvent(func(e view.Event) bool { p, ok := e.Data.(view.PeerEvent); return ok && p.Up && p.Peer == other.id })
+			return s.hasEvent(func(e view.Event) bool {
+				p, ok := e.Data.(view.PeerEvent)
+				return ok && p.Up && p.Peer == other.id
+			})
 		}
 		w.await("they are connected", func() bool { return up(a, b) && up(b, a) })
 		c := w.join() // joins one of the two clusters
@@ -280,7 +292,8 @@ func TestTwoClustersInOneRoom(t *testing.T) {
 		for _, s := range []*testServer{a, b, c} {
 			w.await("all servers report two clusters", func() bool {
 				state := s.State()
-				return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) && strings.Contains(state.Reason, b.State().Cluster) &&
+				return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) &&
+					strings.Contains(state.Reason, b.State().Cluster) &&
 					strings.Contains(state.Reason, "press the button in one of its tabs")
 			})
 			checkDisplayable(t, s.State().Problem, s.State().Reason)

@@ -180,8 +180,8 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 		return err
 	}
 	if !points.Adaptive && points.Runs > 1 {
-		fmt.Fprintf(stdout, "Every test runs once, and is then repeated while time remains. If %d runs must fit, raise "+
-			"the timeout in Gradescope's settings and pass it here: -time 40m.\n", points.Runs)
+		fmt.Fprintf(stdout, "Every test runs once, and is then repeated while time remains. If %d runs must fit, "+
+			"raise the timeout in Gradescope's settings and pass it here: -time 40m.\n", points.Runs)
 	}
 	if autograder.Lab == "" {
 		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")

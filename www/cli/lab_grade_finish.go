@@ -60,7 +60,8 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 		if err := grade.WriteSimilar(c.similar, c.submissions, c.options.Points); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.out, "%s has the submissions and tabraft's own solution, with the starter code in its folder base.\n",
+		fmt.Fprintf(c.out,
+			"%s has the submissions and tabraft's own solution, with the starter code in its folder base.\n",
 			c.similar)
 	}
 	filled, err := c.writeTable(all)

@@ -141,7 +141,8 @@ func (c *gradedClass) printPoints() {
 	}
 	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.ByTest), p.Total(), runs, rule)
 	if p.Course == nil {
-		fmt.Fprintln(c.out, "These are tabraft's built-in versions of the course's tests; -course uses your own test files.")
+		fmt.Fprintln(c.out,
+			"These are tabraft's built-in versions of the course's tests; -course uses your own test files.")
 		return
 	}
 	fmt.Fprintf(c.out, "The tests come from %s. Submissions cannot replace these files: %s.\n", p.Course.Dir,

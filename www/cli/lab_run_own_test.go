@@ -59,12 +59,14 @@ func TestLabRunFindsDataRaces(t *testing.T) {
 	racy := files.Replace(t, "\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn rf.currentTerm, rf.role",
 		"\treturn rf.currentTerm, rf.role").Write(t)
 	for _, tests := range []string{"-builtin=false", "-builtin"} {
-		status, out, errs := lab(t, "run", "-race", tests, "-seed", "3", "-count", "2", "-run", "Initial|Agree", correct)
+		status, out, errs := lab(t, "run", "-race", tests, "-seed", "3", "-count", "2", "-run", "Initial|Agree",
+			correct)
 		if status != exitOK || !strings.Contains(out, "with the race detector") {
 			t.Errorf("a correct Raft with %s: %s%s", tests, out, errs)
 		}
 		status, out, errs = lab(t, "run", "-race", tests, "-seed", "1", "-run", "Initial", racy)
-		if status != exitFailed || !strings.Contains(out, "data race between") || !strings.Contains(out, "GetState (raft.go:") {
+		if status != exitFailed || !strings.Contains(out, "data race between") ||
+			!strings.Contains(out, "GetState (raft.go:") {
 			t.Errorf("a data race with %s: %s%s", tests, out, errs)
 		}
 	}

@@ -43,7 +43,8 @@ func TestLabNewAndRun(t *testing.T) {
 	}
 	textbook := filepath.Join("..", "..", "raft", "lab", "textbook")
 	status, out, errs := lab(t, "run", textbook, "-run", "BasicAgree", "-seed", "5")
-	if status != exitOK || !strings.Contains(out, "Test (2B): basic agreement (seed 5)") || !strings.Contains(out, "Passed --") {
+	if status != exitOK || !strings.Contains(out, "Test (2B): basic agreement (seed 5)") ||
+		!strings.Contains(out, "Passed --") {
 		t.Fatal(status, out, errs)
 	}
 	status, out, errs = lab(t, "run", "-json", "-run=2A", "-count", "12", "-seed=100", textbook)

@@ -94,7 +94,8 @@ func checkIdleSockets(t *testing.T, listen, quiet, flooding, newcomer string) {
 	ask := func(address string) {
 		t.Helper()
 		dial := func(context.Context, string, string) (net.Conn, error) { return l.dialFrom(address) }
-		client := http.Client{Timeout: waitTimeout, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+		client := http.Client{Timeout: waitTimeout,
+			Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 		answer, err := client.Get("http://localhost/")
 		if err != nil {
 			t.Fatalf("%s gets no page: %v", address, err)

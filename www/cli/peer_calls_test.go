@@ -71,7 +71,8 @@ func TestPeerCalls(t *testing.T) {
 			var answer map[string]any
 			must.Succeed(t, json.Unmarshal([]byte(answers[i]), &answer))
 			field, value, _ := strings.Cut(s.answer, " ")
-			if is := answer[field]; field != "" && (is == nil || value != "" && fmt.Sprint(is) != value) || field == "" && answer["code"] != nil {
+			if is := answer[field]; field != "" && (is == nil || value != "" && fmt.Sprint(is) != value) ||
+				field == "" && answer["code"] != nil {
 				t.Errorf("%s is answered by %s, want %s", s.call, answers[i], s.answer)
 			}
 		}
@@ -170,7 +171,8 @@ func TestPeerCallsInManualWork(t *testing.T) {
 		calls.server.Store(startServer(t, client.RandomRoom(), "", true))
 		var out strings.Builder
 		must.Succeed(t, calls.serve(t.Context(), strings.NewReader(doctest.Blocks(t)[0]), &out))
-		if answers := out.String(); strings.Contains(answers, `"code"`) || !strings.Contains(answers, `{"color":"blue"}`) {
+		if answers := out.String(); strings.Contains(answers, `"code"`) ||
+			!strings.Contains(answers, `{"color":"blue"}`) {
 			t.Errorf("the answers are:\n%s", answers)
 		}
 	})

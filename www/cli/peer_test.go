@@ -237,7 +237,9 @@ func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 	p := startPeer(t, args...)
 	id := p.expect(`this is \w+ \w+ \(([0-9a-f]{16})\), room ` + room.Name)[0]
 	p.expect(`(?:follower|leader), term \d+, 3 of 3 servers alive`)
-	await(t, "three voters", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", first, func(s view.State) bool {
+		return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3}
+	})
 
 	second := runOnce(append([]string{"peer"}, args...)...)
 	if second.status != exitFailed || second.stdout != "" || !strings.Contains(second.stderr, "in use by another server") {
@@ -249,7 +251,9 @@ func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 	if status != exitOK || len(lines) == 0 || lines[len(lines)-1] != "tabraft peer: left; the same command brings this server back" || stderr != "" {
 		t.Errorf("it left with status %d: %q, %s", status, lines, stderr)
 	}
-	await(t, "it is gone", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3} })
+	await(t, "it is gone", first, func(s view.State) bool {
+		return s.Quorum == view.Quorum{Alive: 2, Needed: 2, Voters: 3}
+	})
 	put := make(chan *node.Failure, 1)
 	first.Do(kv.Command{Op: kv.Put, Key: "k", Value: "v"}, func(_ tab.Result, err *node.Failure) { put <- err })
 	if err := <-put; err != nil {
@@ -308,7 +312,9 @@ func TestPeerRemovedWhileAway(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir+".removed-"+id, "log-a")); err != nil {
 		t.Errorf("its state was not kept: %v", err)
 	}
-	await(t, "three voters", first, func(s view.State) bool { return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3} })
+	await(t, "three voters", first, func(s view.State) bool {
+		return s.Quorum == view.Quorum{Alive: 3, Needed: 2, Voters: 3}
+	})
 }
 
 // Without its signaling server, a peer reports the reason and keeps trying.

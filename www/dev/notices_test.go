@@ -13,7 +13,8 @@ import (
 
 func TestNoticesIncludeLicensesOfParentFolders(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "module")
-	for _, name := range []string{"../LICENSE", "LICENSE", "NOTICE", "license.go", "a/b/LICENSE.txt", "unused/LICENSE"} {
+	for _, name := range []string{"../LICENSE", "LICENSE", "NOTICE", "license.go", "a/b/LICENSE.txt",
+		"unused/LICENSE"} {
 		must.Succeed(t, writeFile(filepath.Join(root, name), name))
 	}
 	n := notices{}

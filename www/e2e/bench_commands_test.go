@@ -74,7 +74,8 @@ const runLoad = `async (command, inFlight, count, duration) => {
 	const perSecond = times.length / (performance.now() - began) * 1000;
 	times.sort((a, b) => a - b);
 	const middle = times.slice(times.length * 0.4, times.length * 0.6);
-	return {perSecond, p50: middle.reduce((a, b) => a + b) / middle.length, p99: times[Math.floor(times.length * 0.99)]};
+	return {perSecond, p50: middle.reduce((a, b) => a + b) / middle.length, ` +
+	`p99: times[Math.floor(times.length * 0.99)]};
 }`
 
 // smallPut is a command for runLoad that writes 100 bytes to one of 1,000 keys.

@@ -29,8 +29,10 @@ const watchFirstCommit = `addEventListener("tabraft", async () => {
 // could serve, and ends. This is the baseline: no tab can start faster.
 const programAlone = `<!doctype html><title>program</title><script type="module">
 	const program = WebAssembly.compileStreaming(fetch(%q));
-	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), "onmessage = async ({data}) => {" +
-		"const go = new Go(); go.exit = () => {}; await go.run(await WebAssembly.instantiate(data, go.importObject)); postMessage(0); }"])));
+	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), ` +
+	`"onmessage = async ({data}) => {" +
+		"const go = new Go(); go.exit = () => {}; ` +
+	`await go.run(await WebAssembly.instantiate(data, go.importObject)); postMessage(0); }"])));
 	worker.onmessage = () => { window.ended = performance.now(); };
 	worker.postMessage(await program);
 </script>`

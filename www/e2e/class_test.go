@@ -29,7 +29,8 @@ func (b *browser) openAs(url string) *tab {
 		_, _ = callBrowser(b, target.DisposeBrowserContext, target.DisposeBrowserContextParams(own))
 	})
 	yes := true
-	created, err := callBrowser(b, target.CreateTarget, target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
+	created, err := callBrowser(b, target.CreateTarget,
+		target.CreateTargetParams{URL: url, BrowserContextID: own.BrowserContextID, NewWindow: &yes})
 	must.Succeed(b.t, err)
 	return b.adopt(created.TargetID)
 }

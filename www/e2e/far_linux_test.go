@@ -31,7 +31,8 @@ func startFarRoom(t *testing.T) *farRoom {
 	r := &farRoom{room: newRoom(t, s, browserOptions{})}
 	r.tabs = r.openTabs(2)
 	r.tabs[0].eval("tabraft.settings({removeAfterMs: 0})", nil)
-	r.peer = &nativePeer{t: t, link: r.tabs[0].state().Room.Link, run: atFarEnd, more: []string{"-signal", "ws://" + nearHost + ":" + s.port + "/signal"}}
+	r.peer = &nativePeer{t: t, link: r.tabs[0].state().Room.Link, run: atFarEnd,
+		more: []string{"-signal", "ws://" + nearHost + ":" + s.port + "/signal"}}
 	r.peer.begin()
 	own := r.ids(r.tabs...)
 	waitFor(t, "the far server to be a member", repairTimeout, func() error {

@@ -39,8 +39,8 @@ func (r *firefoxRoom) checkConsole() {
 	}
 }
 
-// checkBrowserLog fails the test if Firefox logged a complaint about the content of the page, such as a violation of the
-// content security policy.
+// checkBrowserLog fails the test if Firefox logged a complaint about the content of the page, such as a violation of
+// the content security policy.
 func (r *firefoxRoom) checkBrowserLog() {
 	r.t.Helper()
 	var complaints []string

@@ -83,7 +83,8 @@ func (w windowed[T]) rate(tb T) float64 {
 
 // watchHeartbeats is JavaScript that records the milliseconds between the leader's messages, and counts how often a
 // timer fires.
-const watchHeartbeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.beats = [], window.lastBeat = 0, ((leader) => tabraft.on("message", (m) => {
+const watchHeartbeats = `window.ticks = 0, setInterval(() => ticks++, 100), window.beats = [], window.lastBeat = 0, ` +
+	`((leader) => tabraft.on("message", (m) => {
 	if (m.dir !== "received" || m.peer !== leader) return;
 	const now = performance.now();
 	if (lastBeat) beats.push(now - lastBeat);

@@ -183,7 +183,8 @@ func fullDisk(t *testing.T, tb *tab) {
 				transaction.objectStore("files").put(block, i);
 				if (await ended(transaction, "oncomplete", "onabort") === "oncomplete") continue;
 				full();
-				await new Promise((resolve) => setTimeout(resolve, 100)); // the browser may free more space as it cleans up
+				await new Promise((resolve) => setTimeout(resolve, 100)); `+
+		`// the browser may free more space as it cleans up
 			}
 			opening.result.close();
 		})();
@@ -371,7 +372,8 @@ func checkSandbox[T browserTab[T]](t *testing.T, open func(url string) T) {
 	to, err := url.Parse(startServer(t).url)
 	must.Succeed(t, err)
 	site := below(t, "", count(httputil.NewSingleHostReverseProxy(to)))
-	text := strings.NewReplacer("ADDRESS", elsewhere.URL+"/stolen", "SITE", site+"stolen", "SOCKET", "ws"+strings.TrimPrefix(elsewhere.URL, "http")+"/stolen").Replace(hostileCode)
+	text := strings.NewReplacer("ADDRESS", elsewhere.URL+"/stolen", "SITE", site+"stolen",
+		"SOCKET", "ws"+strings.TrimPrefix(elsewhere.URL, "http")+"/stolen").Replace(hostileCode)
 
 	look := func(t *testing.T, tb anyTab) {
 		waitTrue(t, tb, "the page's files", loadTimeout, "window.lab !== undefined")

@@ -123,7 +123,8 @@ func TestLearnPage(t *testing.T) {
 			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
 		tb.eval(`[...document.querySelectorAll(".trace [role=option]")]
 			.find((row) => row.textContent.includes("becomes leader")).click()`, nil)
-		stageHas(t, tb, "the election", `!stage.playing && s.servers[0].role === "leader" && s.servers[1].leader === null`)
+		stageHas(t, tb, "the election",
+			`!stage.playing && s.servers[0].role === "leader" && s.servers[1].leader === null`)
 	})
 	t.Run("the logs show joint consensus, and its caption stays", func(t *testing.T) {
 		tb.eval(`void (location.hash = "14")`, nil)

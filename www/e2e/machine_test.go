@@ -54,7 +54,8 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	other.front()
 	other.click(`[aria-controls="panel-tabraft-machine"]`)
 	// The page changes as results arrive, so a click at a position could miss.
-	other.eval(`for (const n of [0, 1, 1]) document.querySelectorAll("tabraft-machine .actions button")[n].click()`, nil)
+	other.eval(`for (const n of [0, 1, 1]) document.querySelectorAll("tabraft-machine .actions button")[n].click()`,
+		nil)
 	waitTrue(t, other, "both tabs to have 4 after 3 actions", gatherTimeout,
 		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
 }

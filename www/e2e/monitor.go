@@ -83,7 +83,8 @@ func (w *monitor) follow(tb *tab) {
 		w.t.Fatalf("%v: %v", tb, err)
 	}
 	mustCall(tb, runtime.AddBinding, runtime.AddBindingParams{Name: "e2eTell"})
-	mustCall(tb, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: monitorScript})
+	mustCall(tb, page.AddScriptToEvaluateOnNewDocument,
+		page.AddScriptToEvaluateOnNewDocumentParams{Source: monitorScript})
 	tb.eval(monitorScript, nil)
 }
 
@@ -249,7 +250,9 @@ func joins(said []statusReport) (id string, longest time.Duration) {
 	joining := map[string]wait{} // keyed by page
 	var led int64                // time of the last report of a leader
 	silent := 4 * monitorInterval.Milliseconds()
-	for _, s := range slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) }) {
+	for _, s := range slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int {
+		return int(a.At - b.At)
+	}) {
 		if s.Role == "leader" {
 			led = s.At
 		}

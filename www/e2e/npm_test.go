@@ -91,7 +91,8 @@ func (p project) develop(vite string) string {
 	port := freePort(p.t)
 	// If CI is set, Vite colors its output, which puts an escape code inside "Local:".
 	plain := processOptions{dir: p.folder, env: append(os.Environ(), "NO_COLOR=1")}
-	server, err := startProcessWith(plain, "node", filepath.Join("node_modules", vite, "bin/vite.js"), "--port", port, "--strictPort")
+	server, err := startProcessWith(plain, "node", filepath.Join("node_modules", vite, "bin/vite.js"), "--port", port,
+		"--strictPort")
 	must.Succeed(p.t, err)
 	p.t.Cleanup(server.kill)
 	if _, err := server.line("Local:", viteTimeout); err != nil {

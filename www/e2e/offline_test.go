@@ -165,7 +165,8 @@ func TestManualOffline(t *testing.T) {
 		tb.eval(fmt.Sprintf(`((input) => { input.value = %q; input.focus(); input.dispatchEvent(new Event("input")) })(
 			document.querySelector("manual-search input"))`, word), nil)
 		waitTrue(t, tb, "a result for "+word, loadTimeout, fmt.Sprintf(`[...document.querySelectorAll(".results a")]
-			.some(({ textContent: text }) => text.startsWith("Debug a failure") && text.toLowerCase().includes(%q))`, word))
+			.some(({ textContent: text }) => text.startsWith("Debug a failure") && `+
+			`text.toLowerCase().includes(%q))`, word))
 	}
 }
 

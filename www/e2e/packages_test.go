@@ -20,7 +20,8 @@ func TestBrowserPackages(t *testing.T) {
 		t.Run("wasm/internal/disk in a "+where, func(t *testing.T) {
 			const quota = 8 << 20
 			runGoTest(t, where, "./wasm/internal/disk", quota, fmt.Sprintf("-quota=%d", quota))
-			runGoTest(t, where, "./wasm/internal/disk", 0, "-test.run=^TestServerIsNotifiedWhenSiteDataIsCleared$", "-clear")
+			runGoTest(t, where, "./wasm/internal/disk", 0, "-test.run=^TestServerIsNotifiedWhenSiteDataIsCleared$",
+				"-clear")
 		})
 	}
 }

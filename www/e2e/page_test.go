@@ -145,7 +145,8 @@ func translate(t *testing.T, tb *tab) {
 			await tabraft.put("colour", "blue" + i);
 			await new Promise((resolve) => setTimeout(resolve, 100));
 		}
-		const data = ["tabraft-map tbody", "cluster-ring"].map((part) => document.querySelector(part).textContent).join(" ");
+		const data = ["tabraft-map tbody", "cluster-ring"]`+
+		`.map((part) => document.querySelector(part).textContent).join(" ");
 		return { translated: translated.size, data, again };
 	})()`, &got)
 	name := tb.state().Name

@@ -131,7 +131,8 @@ func TestRelease(t *testing.T) {
 		for _, name := range managers[:3] {
 			useManager(t, name)
 			for _, line := range release {
-				installInProject(t, line+" --ignore-scripts", "echo allow-git=root >.npmrc", "rm -r node_modules", "npm ci")
+				installInProject(t, line+" --ignore-scripts", "echo allow-git=root >.npmrc", "rm -r node_modules",
+					"npm ci")
 			}
 		}
 		useManager(t, "pnpm")

@@ -105,7 +105,9 @@ func (s *soak) fault() {
 			if s.rounds++; s.rounds%rareEvery != 1 {
 				s.upcoming = slices.DeleteFunc(s.upcoming, func(f fault) bool { return f.rare })
 			}
-			s.random.Shuffle(len(s.upcoming), func(i, k int) { s.upcoming[i], s.upcoming[k] = s.upcoming[k], s.upcoming[i] })
+			s.random.Shuffle(len(s.upcoming), func(i, k int) {
+				s.upcoming[i], s.upcoming[k] = s.upcoming[k], s.upcoming[i]
+			})
 		}
 		f := s.upcoming[0]
 		s.upcoming = s.upcoming[1:]

@@ -106,7 +106,9 @@ func TestDataDeleted(t *testing.T) {
 		{name: "site data cleared", cause: "closed", words: "If the site's data was deleted, the tab is a new server then", fail: func(tb *tab) {
 			mustCall(tb, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: strings.TrimSuffix(r.server.url, "/"), StorageTypes: "all"})
 		}},
-		{name: "database deleted", cause: "cleared", words: "deleted from this browser", fail: func(tb *tab) { tb.eval(deleteStored, nil) }},
+		{name: "database deleted", cause: "cleared", words: "deleted from this browser", fail: func(tb *tab) {
+			tb.eval(deleteStored, nil)
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			// Use a fresh profile, because a spare browser may have data for this origin from the previous case.

@@ -60,7 +60,8 @@ const suspendAttempts = 5
 
 // suspendOne suspends the leader or a follower once. It reports whether the other tabs kept their leader during the
 // suspension, because only then can the test tell whether the resumed server disrupts them.
-func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load, w *monitor) (stable bool) {
+func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load,
+	w *monitor) (stable bool) {
 	t := r.t
 	t.Helper()
 	leader := r.waitCluster(3, tabs...)

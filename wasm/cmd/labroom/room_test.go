@@ -200,9 +200,11 @@ func TestBadMessages(t *testing.T) {
 		defer time.Sleep(time.Second) // lets the tabs' own messages arrive before the test ends
 		tabs, header := openTabs(t, 2, 0), strings.Repeat("\x00", messageHeader-1)
 		for _, message := range []string{
-			"", "\x00", "\x09abc", "\x01", "\x01" + header, "\x01" + header + "?", "\x02" + header + "{", "\x02" + header + strings.Repeat(" ", maxDigest+1),
+			"", "\x00", "\x09abc", "\x01", "\x01" + header, "\x01" + header + "?", "\x02" + header + "{",
+			"\x02" + header + strings.Repeat(" ", maxDigest+1),
 			"\x03", "\x03" + header[:8] + "\xff\xff\xff\xff", "\x04" + header + "x",
-			"\x02" + header + `{"program":{"number":9,"size":99999999}}`, "\x02" + header + `{"cuts":{"version":9,"links":[[0,7]]}}`,
+			"\x02" + header + `{"program":{"number":9,"size":99999999}}`,
+			"\x02" + header + `{"cuts":{"version":9,"links":[[0,7]]}}`,
 		} {
 			tabs[0].Receive(1, []byte(message))
 		}

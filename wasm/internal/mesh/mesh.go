@@ -147,7 +147,8 @@ func Open(cfg Config) *Mesh {
 func (m *Mesh) startSignaling() Signaler {
 	h, self := roomHandler{m, m.cfg.Room}, m.cfg.Self
 	return m.cfg.Network.Signal(client.Config{URL: m.cfg.Signal, Room: h.room, Handler: h, ICE: h.useICE,
-		Logger: m.cfg.Logger, Peer: signaling.Peer{ID: self.ID.String(), Incarnation: self.Incarnation, Kind: self.Kind}})
+		Logger: m.cfg.Logger,
+		Peer:   signaling.Peer{ID: self.ID.String(), Incarnation: self.Incarnation, Kind: self.Kind}})
 }
 
 // Move switches to another room. Connections to cluster members are kept, and all others are closed.

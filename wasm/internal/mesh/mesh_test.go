@@ -251,7 +251,8 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 		b.tab.Kill()
 		b.nic.Kill()
 		a.checkLinked(c) // no time has passed
-		if events := a.takeEvents(); !slices.Equal(events, []string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
+		if events := a.takeEvents(); !slices.Equal(events,
+			[]string{fmt.Sprintf("down %d: its tab has ended", b.self.ID)}) {
 			t.Errorf("%q", events)
 		}
 		time.Sleep(time.Second)
@@ -354,7 +355,9 @@ func TestFloodClosesTheLink(t *testing.T) {
 		close(b.stuck)
 		b.stuck = nil
 		b.mu.Unlock()
-		if events := b.takeEvents(); !slices.ContainsFunc(events, func(s string) bool { return strings.Contains(s, errFlood.Error()) }) {
+		if events := b.takeEvents(); !slices.ContainsFunc(events, func(s string) bool {
+			return strings.Contains(s, errFlood.Error())
+		}) {
 			t.Errorf("%q", events)
 		}
 		if most := maxUnread/maxMessage + 2; len(b.receivedFrames()) > most {
@@ -523,7 +526,9 @@ func TestNetworkFailsAndReturns(t *testing.T) {
 		if by := a.transportTo(b); by != WebRTC {
 			t.Errorf("with a network again frames go by %s", by)
 		}
-		if events := a.takeEvents(); slices.ContainsFunc(events, func(s string) bool { return strings.HasPrefix(s, "down") }) {
+		if events := a.takeEvents(); slices.ContainsFunc(events, func(s string) bool {
+			return strings.HasPrefix(s, "down")
+		}) {
 			t.Errorf("%q", events)
 		}
 	})

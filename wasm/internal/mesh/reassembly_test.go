@@ -119,8 +119,8 @@ func TestFramesArriveWholeAndOnce(t *testing.T) {
 		runs = min(runs, 10)
 	}
 	for name, options := range map[string][2][]option{
-		"both network": {}, "one browser": {{withoutSignaling}, {withoutSignaling}}, "an older page": {{withoutSignaling}, {withoutSignaling,
-			oldProtocol}},
+		"both network": {}, "one browser": {{withoutSignaling}, {withoutSignaling}},
+		"an older page": {{withoutSignaling}, {withoutSignaling, oldProtocol}},
 	} {
 		for seed := range runs {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) {

@@ -57,7 +57,8 @@ var claims = []claim{
 		}},
 	{`Asking the cluster to admit this server \(slow network, 480 ms\).`,
 		func(f *Facts) bool { return f.isNew() && len(f.Run.RoundTrips) > 0 }},
-	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` + slowNetworkSuffix + `.`,
+	{`This server is joining, and has received (3.2 of 10.0 MB of the snapshot|7 of 9 log entries)` +
+		slowNetworkSuffix + `.`,
 		func(f *Facts) bool {
 			return f.isNew() && f.Node.Leader != raft.None && (f.Run.SnapshotSize == 10_000_000 || f.Node.LastIndex == 7)
 		}},

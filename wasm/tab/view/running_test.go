@@ -44,12 +44,23 @@ func TestProblems(t *testing.T) {
 		"connecting again": {change: func(f *Facts) { f.Run.Mesh.Signaling = mesh.SignalingConnecting }},
 		"isolated": {func(f *Facts) { f.Run.Isolated, f.Run.Mesh.Refusal = true, full }, Isolated,
 			"until the partition heals", ""},
-		"slow storage":      {func(f *Facts) { f.Node.StorageSilent = time.Minute }, SlowStorage, "is not responding", ""},
-		"left just now":     {func(f *Facts) { f.closeTab(2, time.Second); f.closeTab(3, time.Second) }, NoQuorum, closedTab, "link"},
-		"alone for long":    {func(f *Facts) { f.closeTab(2, time.Minute); f.closeTab(3, time.Minute) }, NoQuorum, "If the others have made a new link", ""},
-		"extras start":      {change: func(f *Facts) { startsExtras(f); f.Run.StoredHere = []raft.ID{2} }},
-		"extras all run":    {startsExtras, NoQuorum, closedTab, ""},
-		"no quorum of five": {func(f *Facts) { *f = *healthyFacts(5); f.closeTab(2, 1); f.closeTab(3, 1); f.closeTab(4, 1) }, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
+		"slow storage": {func(f *Facts) { f.Node.StorageSilent = time.Minute }, SlowStorage, "is not responding", ""},
+		"left just now": {func(f *Facts) {
+			f.closeTab(2, time.Second)
+			f.closeTab(3, time.Second)
+		}, NoQuorum, closedTab, "link"},
+		"alone for long": {func(f *Facts) {
+			f.closeTab(2, time.Minute)
+			f.closeTab(3, time.Minute)
+		}, NoQuorum, "If the others have made a new link", ""},
+		"extras start":   {change: func(f *Facts) { startsExtras(f); f.Run.StoredHere = []raft.ID{2} }},
+		"extras all run": {startsExtras, NoQuorum, closedTab, ""},
+		"no quorum of five": {func(f *Facts) {
+			*f = *healthyFacts(5)
+			f.closeTab(2, 1)
+			f.closeTab(3, 1)
+			f.closeTab(4, 1)
+		}, NoQuorum, "2 of 5 servers connected, 3 needed", ""},
 		"a partition": {func(f *Facts) { f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}} }, Partition,
 			"1 of 3 servers connected, 2 needed: nothing can commit here. The network is partitioned.", ""},
 		"no leader": {func(f *Facts) { f.Node.Leader = raft.None }, NoLeader,
@@ -80,7 +91,10 @@ func TestProblems(t *testing.T) {
 
 		"joining without WebRTC": {func(f *Facts) { f.makeJoining(); beyond(f); f.Run.NoWebRTC = true }, Alone,
 			"open the link in another browser", ""},
-		"joining a room without WebRTC": {func(f *Facts) { f.makeJoining(); beyond(f) }, Alone, "in a browser without WebRTC", ""},
+		"joining a room without WebRTC": {func(f *Facts) {
+			f.makeJoining()
+			beyond(f)
+		}, Alone, "in a browser without WebRTC", ""},
 		"joining, some without WebRTC": {func(f *Facts) {
 			f.makeJoining()
 			f.Run.Mesh.Links[0].Transport,
@@ -97,16 +111,32 @@ func TestProblems(t *testing.T) {
 		"joining": {func(f *Facts) { f.makeJoining() }, Joining, "Asking the cluster", ""},
 		"joining a full one": {func(f *Facts) { f.makeJoining(); f.Run.JoinError = node.ErrFull }, Joining,
 			"Not yet: the cluster is full: 64 servers", ""},
-		"alone in an application": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Links, f.InApplication = nil, true }, Alone,
+		"alone in an application": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links, f.InApplication = nil, true
+		}, Alone,
 			"make a new room.", "#new"},
-		"joining and alone": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Links = nil }, Alone, "open the page with #new", ""},
+		"joining and alone": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Links = nil
+		}, Alone, "open the page with #new", ""},
 		"joining, connecting": {func(f *Facts) {
 			f.makeJoining()
 			f.Run.Mesh.Links, f.Run.Mesh.Signaling = nil, mesh.SignalingConnecting
 		}, Joining, "Connecting to the signaling server", ""},
-		"joining, offline": {func(f *Facts) { f.makeJoining(); offline(f) }, Signaling, "Check that the signaling server runs", ""},
-		"an app, offline":  {func(f *Facts) { f.makeJoining(); offline(f); f.InApplication = true }, Signaling, "cannot be reached", "make"},
-		"joining, refused": {func(f *Facts) { f.makeJoining(); f.Run.Mesh.Refusal = full }, Signaling, "the room is full", ""},
+		"joining, offline": {func(f *Facts) {
+			f.makeJoining()
+			offline(f)
+		}, Signaling, "Check that the signaling server runs", ""},
+		"an app, offline": {func(f *Facts) {
+			f.makeJoining()
+			offline(f)
+			f.InApplication = true
+		}, Signaling, "cannot be reached", "make"},
+		"joining, refused": {func(f *Facts) {
+			f.makeJoining()
+			f.Run.Mesh.Refusal = full
+		}, Signaling, "the room is full", ""},
 		"joining another cluster": {func(f *Facts) {
 			f.makeJoining()
 			f.Run.JoinError = fmt.Errorf("%w: this is 1",

@@ -88,7 +88,8 @@ func TestEncodingFollowsAcceptEncoding(t *testing.T) {
 // know.
 func TestFoldersArePages(t *testing.T) {
 	for target, want := range map[string]string{"/lab/": "the lab", "/lab/index.html": "the lab", "/lab/room/": "a room"} {
-		if response, body := request(t, builtTree(), "GET", target); response.StatusCode != http.StatusOK || body != want {
+		if response, body := request(t, builtTree(), "GET", target); response.StatusCode != http.StatusOK ||
+			body != want {
 			t.Errorf("GET %s: %d %q", target, response.StatusCode, body)
 		}
 	}

@@ -174,8 +174,8 @@ export interface Waiting {
 export interface State extends Standing {
   id: string;
   name: string;
-  /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every reload
-   * and in every room, until the site's data is deleted. */
+  /** Id of this device: 16 hex digits that all tabs of this browser share. Unlike id, it is the same after every
+   * reload and in every room, until the site's data is deleted. */
   device: string;
   /** link is the invitation: everyone who opens it joins the room. guest is true if the room was created in another
    * browser or for a class; the page's plain URL does not open such a room. */
