@@ -71,7 +71,8 @@ var library embed.FS
 //go:embed harness/probe
 var probe embed.FS
 
-// Textbook has the files of the textbook's Raft, in the folder textbook. Package gaps cuts its gaps out of them.
+// Textbook has the files of the textbook's Raft, in the folder textbook. Package gaps removes lines from these files
+// for students to fill in.
 //
 //go:embed textbook/apply.go textbook/election.go textbook/follower.go textbook/leader.go textbook/log.go
 //go:embed textbook/persist.go textbook/raft.go textbook/snapshot.go

@@ -32,8 +32,8 @@ type cachedSlice struct {
 	array   uintptr       // the address of the elements; only a hint, because they may have changed
 	copied  reflect.Value // a copy of the elements, which also keeps their commands from being freed
 	encoded []byte
-	section        // of encoded
-	begin   int    // how many types were described before
+	section        // the section that encoded belongs to
+	begin   int    // the number of types that the stream had described before this slice
 	after   []mark // by element
 	// steady is the index of the first element whose command can change in place, for example because it contains a
 	// slice.
@@ -99,7 +99,7 @@ func (r *sliceCache) put(p *cachedSlice) {
 func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]byte, bool) {
 	v := reflect.NewAt(r.slice, at).Elem()
 	p, again := r.take(v.Pointer())
-	if !again { // most slices are sent once, in a message
+	if !again { // do not cache yet, because most slices are encoded only once
 		r.put(p)
 		return elem.writeAll(b, v.UnsafePointer(), v.Len(), in)
 	}

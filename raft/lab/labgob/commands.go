@@ -30,11 +30,11 @@ type stream struct {
 // A command is the encoding plan for one struct type in an interface.
 type command struct {
 	*plan
-	name         []byte   // with its length
-	descriptions []string // without their lengths
+	name         []byte   // the registered name, with its length prefix
+	descriptions []string // the type descriptions, without their length prefixes
 }
 
-var commands sync.Map // of *command by reflect.Type
+var commands sync.Map // reflect.Type -> *command
 
 // commandFor returns the encoding plan for a struct type in an interface, or nil if encoding/gob must encode that type.
 func commandFor(t reflect.Type) *command {
@@ -59,7 +59,7 @@ func commandFor(t reflect.Type) *command {
 		_, n := gobUint(buf[at:])
 		at += n
 	}
-	at += 2 // a 0, and the number of elements
+	at += 2 // skip a 0 and the number of elements
 	size, n := gobUint(buf[at:])
 	c := &command{plan: p, name: buf[at : at+n+int(size)], descriptions: p.described()}
 	commands.Store(t, c)

@@ -30,14 +30,14 @@ type plan struct {
 // An op encodes a value directly from memory.
 type op struct {
 	kind   opKind
-	size   uintptr // of the value in memory
-	offset uintptr // of a field in its struct
-	fields []op    // of a struct: the fields that are sent
-	elem   *op     // of a slice or a pointer
+	size   uintptr // the size of the value in memory
+	offset uintptr // for a field: its offset in the struct
+	fields []op    // for a struct: the fields that are sent
+	elem   *op     // for a slice or a pointer: the op of the element
 	// fixed is set if two values are equal exactly when their memory is. That holds if the type has neither slices nor
 	// pointers, and gob sends all of its fields.
 	fixed bool
-	cache *sliceCache // of a slice with fixed elements
+	cache *sliceCache // for a slice whose elements are fixed: the cached encodings
 }
 
 type opKind uint8
@@ -161,7 +161,7 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 			f := t.Field(i)
 			if !f.IsExported() || f.Type.Kind() == reflect.Chan || f.Type.Kind() == reflect.Func {
 				o.fixed = false
-				continue // gob leaves them out
+				continue // gob omits these fields
 			}
 			field, ok := compile(f.Type, within)
 			if !ok {

@@ -42,7 +42,7 @@ func (enc *LabEncoder) EncodeValue(v reflect.Value) error {
 		room := buffers.Get().(*[]byte)
 		var to *stream // the described types are known only at the start of a stream
 		if enc.gob == nil && len(enc.described) == 0 {
-			to = &stream{sent: p.described()} // they precede the value
+			to = &stream{sent: p.described()} // the plan's descriptions are written before the value
 		}
 		message, ok := p.message(*room, base, to)
 		if ok {
@@ -111,7 +111,7 @@ func (enc *LabEncoder) stream() *gob.Encoder {
 	if enc.gob == nil {
 		enc.gob = gob.NewEncoder((*gobOut)(enc))
 		for _, t := range enc.described {
-			enc.missingDescriptions(t) // gob has described it before: see newPlan
+			enc.missingDescriptions(t) // cannot fail, because newPlan has already had gob describe t
 		}
 	}
 	return enc.gob

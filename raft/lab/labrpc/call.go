@@ -132,8 +132,8 @@ func (c *call) deliverRequest() (*host, Reason) {
 	return h, 0
 }
 
-// passGate waits until a gate of the call's end opens. If the gate stays closed for deadLongDelay, it returns the
-// reason dropped.
+// passGate waits until a gate of the call's end opens. If the gate stays closed for deadLongDelay, passGate gives up
+// and returns its argument dropped.
 func (c *call) passGate(g *gate, dropped Reason) Reason {
 	n := c.end.net
 	n.mu.Lock()
@@ -263,8 +263,7 @@ func (c *call) deliverReply(h *host, size int) Reason {
 	return n.wait(late, 0)
 }
 
-// wait sleeps for d, and returns the reason given in the parameter then. If the network shuts down first, it returns
-// Closed.
+// wait sleeps for d, and returns its argument then. If the network shuts down first, wait returns Closed instead.
 func (n *Network) wait(d time.Duration, then Reason) Reason {
 	if d <= 0 {
 		return then

@@ -65,7 +65,7 @@ func (r Reason) String() string {
 // An Event describes one Step of a call. It is passed to Config.Observe.
 type Event struct {
 	Step Step
-	Why  Reason // of a Lost call
+	Why  Reason // set only in step Lost
 	At   time.Time
 	// Call is the number of the call in the network, from 1. All steps of a call have the same
 	// number.

@@ -13,7 +13,7 @@ import (
 type Junk struct {
 	mu    sync.Mutex
 	log   []string
-	enter chan struct{} // Block sends on it, and then waits for
+	enter chan struct{} // Block sends on enter, and then waits to receive from leave
 	leave chan struct{}
 }
 

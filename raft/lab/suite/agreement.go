@@ -176,7 +176,7 @@ func (l *lab) allApplied(indexes []int, term int) bool {
 	got := map[any]bool{}
 	for _, index := range indexes {
 		if index == 0 {
-			continue // accepted in another term, if at all: see below
+			continue // Start did not accept this command in the expected term
 		}
 		cmd, ok := l.await(index, l.n, term)
 		if !ok {

@@ -21,7 +21,7 @@ func (l *Base) explainRaft(f *Failure, watch *rules.Observer, kind rules.Kind) {
 		}
 	}
 	e := watch.Explain(kind)
-	if f.Finding != nil { // the stacks have identified the rule, and the observer sees only the consequences
+	if f.Finding != nil { // the stacks have identified the rule; the observer sees only its consequences
 		e.Timeline = watch.Timeline(f.Finding)
 		e.Also = slices.DeleteFunc(e.Also, func(also rules.Finding) bool { return !also.Certain })
 	}
@@ -36,7 +36,8 @@ func (f *Failure) takeExplanation(e rules.Explanation) {
 }
 
 // ExplainBy merges the first finding of the same run into f, a failure of the course's test. If that finding is also
-// the failure's cause, f gets its diagram, which was drawn when it occurred. Otherwise it is listed apart.
+// the failure's cause, f gets its diagram, which was drawn when it occurred. Otherwise the finding is listed
+// separately.
 func (f *Failure) ExplainBy(found *Failure) {
 	f.Harm = cmp.Or(f.Harm, found.Harm)
 	switch {
@@ -65,7 +66,7 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	if old != nil && (f.Stacks != "" || old.Certain && (why == nil || !why.Certain)) {
 		return false
 	}
-	if why == nil && f.Kind != rules.Contradiction { // a suspicion about the Raft is too weak for a wrong answer
+	if why == nil && f.Kind != rules.Contradiction { // a suspected Raft bug is too weak to explain a wrong answer
 		return false
 	}
 	if f.Finding = why; old != nil {

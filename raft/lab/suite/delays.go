@@ -15,7 +15,7 @@ import (
 // One of goOdds goroutines starts late, and one of lockOdds calls of Lock or RLock waits first.
 const goOdds, lockOdds = 3, 12
 
-// FirstDelayed is the lowest seed from which on every run has delays.
+// FirstDelayed is the lowest seed such that it and all higher seeds have delays.
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they

@@ -13,7 +13,7 @@ func initialElection(l *lab) {
 	// The other servers need time to learn the term.
 	l.Sleep(electionTimeout / 20)
 	before := l.agreedTerm()
-	if before < 1 && !l.form.Old { // the courses until 2018 did not ask for it
+	if before < 1 && !l.form.Old { // the courses' tests until 2018 did not check this
 		l.Failf(rules.BadState, "the term is %d, but should be at least 1", before)
 	}
 	l.Sleep(2 * electionTimeout)

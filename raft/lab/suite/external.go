@@ -60,7 +60,8 @@ func (g External) Hangs(message string) *Failure {
 		f.Message += ": " + why
 		f.Stacks, f.Finding, f.Code = s.ofLockers().studentsText(), finding, at.code()
 	} else {
-		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool { // a service's own loops also have that label
+		// A service's own goroutines are labeled "tester" too.
+		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
 			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
 		})
 	}

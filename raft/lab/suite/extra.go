@@ -207,7 +207,7 @@ func rivalsAfterRestart(l *lab) {
 
 // shorterLog lets a server that has missed one entry ask for votes.
 func shorterLog(l *lab) {
-	l.agree(l.rand(), l.n, true) // so that the last entries are of the same term
+	l.agree(l.rand(), l.n, true) // so that all logs end in the same term
 	candidate := (l.oneLeader() + 1) % l.n
 	l.disconnect(candidate)
 	l.agree(l.rand(), l.n-1, true)
@@ -295,7 +295,7 @@ func slowService(l *lab) {
 	l.annotate(leader, "the services need 5 ms for each command")
 	l.workTime.Store(int64(5 * time.Millisecond))
 	for range snapshotEvery {
-		for range 3 { // so that some are committed together
+		for range 3 { // several commands, so that some are committed together
 			l.start(leader, l.rand())
 		}
 		l.Sleep(3 * time.Millisecond)

@@ -14,7 +14,7 @@ type loopWatchdog struct {
 	clock func() time.Duration // the real time
 	found func(*Failure)       // does not return
 
-	ticks         int64 // the tick count of the run at the time since
+	ticks         int64 // the run's tick count when virtual time last advanced
 	since, looked time.Duration
 	running       loopFinder
 }

@@ -81,7 +81,7 @@ func (c Crash) String() string {
 	if c.Where == "" {
 		return c.Message
 	}
-	if c.Test == "" { // in a room
+	if c.Test == "" { // a crash in a room belongs to no test
 		return fmt.Sprintf("%s, at %s\n%s", c.Message, c.Where, c.Stack)
 	}
 	who := "the tester's goroutine"

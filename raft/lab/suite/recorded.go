@@ -13,9 +13,9 @@ import (
 // lastSharedOrder is the highest seed that released versions of the lab's page have put into links.
 const lastSharedOrder = 2_000_000
 
-// orderSeed returns the seed of the runtime's own random choices, such as those of select. With it, an instrumented
-// program repeats the run of the plain one. In WebAssembly the host seeds the runtime too, so older seeds get 0, which
-// keeps the runs that links and grades refer to.
+// orderSeed returns the seed of the runtime's own random choices, such as those of select. It makes an instrumented
+// program repeat the run of the uninstrumented one. In WebAssembly, where the host already seeds the runtime, it is 0
+// for seeds up to lastSharedOrder, so that existing links and grades still reproduce their runs.
 func orderSeed(seed uint64, test string) int32 {
 	if runtime.GOARCH == "wasm" && seed <= lastSharedOrder {
 		return 0

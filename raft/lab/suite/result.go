@@ -325,7 +325,7 @@ func (l *Base) explain(r *Result) {
 		return
 	}
 	if f != nil {
-		kind := l.subject.RaftFailureKind(f) // which may call ExplainWith
+		kind := l.subject.RaftFailureKind(f) // this may call ExplainWith, so it precedes explainer.Load
 		l.explainRaft(f, cmp.Or(l.explainer.Load(), l.observer), kind)
 	}
 	l.subject.Report(r)

@@ -16,7 +16,7 @@ type server struct {
 	current   *incarnation // nil after a crash
 	persister *tester.Persister
 	connected bool
-	links     []labrpc.Link // to all servers, from the current or last incarnation
+	links     []labrpc.Link // the links to all servers, from the current or last incarnation
 
 	// The service's state: the commands applied since the last restart, and those in the snapshot
 	// before them.

@@ -36,7 +36,7 @@ func (l *lab) handleApply(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 	case m.SnapshotValid:
 		l.applySnapshot(s, lf, m)
 	case m.CommandValid && m.CommandIndex == 0 && !l.observer.WasStarted(m.Command):
-		if l.snapshots { // the course's other tests ignore the log's placeholder
+		if l.snapshots { // only the course's snapshot tests reject a command at index 0
 			l.fail(rules.BadState, fmt.Sprintf("server %d applied index 0, but indexes start at 1", s.id))
 		}
 	case m.CommandValid:

@@ -41,7 +41,7 @@ func snapshots(l *lab, disconnect, crash bool) {
 		for range snapshotEvery/2 + l.Intn(snapshotEvery) {
 			l.start(sender, l.rand())
 		}
-		l.agree(l.rand(), here, true) // then the services have applied the commands before it
+		l.agree(l.rand(), here, true) // afterward, the services have applied all earlier commands too
 
 		largest = max(largest, l.largestState())
 		if largest >= maxStateBytes {

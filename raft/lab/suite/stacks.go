@@ -220,7 +220,7 @@ func (g goroutine) waits() string {
 
 func (g goroutine) who() string {
 	switch g.server {
-	case "": // in a room
+	case "": // goroutines in a room have no labels
 		return "a goroutine"
 	case "tester":
 		return "tester"
@@ -288,7 +288,8 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 			lockers[g.server] = append(lockers[g.server], g)
 		}
 	}
-	// A server that waits for a reply may only be the victim of a server that is stuck for another reason.
+	// A server that holds its lock during an RPC may only be waiting for another stuck server, so prefer the other
+	// servers.
 	stuck := maps.Clone(lockers)
 	for _, g := range s {
 		if g.server == "tester" || callsWithLock(g, lockers[g.server]) {

@@ -122,7 +122,7 @@ myraft.(*Raft).replicate(0x1)
 	if why, finding, _ := all.explainLock(); finding.Rule != rules.LockNotReleased || finding.Server != 1 {
 		t.Error(why)
 	}
-	add(calls, 1) // now each waits for the other
+	add(calls, 1) // now each server waits for the other
 	if why, finding, _ := all.explainLock(); finding.Rule != rules.RPCUnderLock {
 		t.Error(why)
 	}

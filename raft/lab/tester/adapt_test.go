@@ -208,7 +208,7 @@ func TestAdapt(t *testing.T) {
 					t.Error("Kill does not reach the Raft")
 				}
 				time.Sleep(DrainTime + time.Millisecond)
-				// The bubble reports leaked goroutines.
+				// synctest fails the test if a goroutine has leaked.
 			})
 		})
 	}

@@ -110,7 +110,7 @@ func (f msgForm) pump(from reflect.Value, to chan<- raftapi.ApplyMsg, killed <-c
 			return
 		}
 		if !open {
-			close(to) // since the student's Raft closed its channel
+			close(to) // the student's Raft has closed its own channel
 			return
 		}
 		msg := f.convert(v)

@@ -17,7 +17,7 @@ const (
 	ShardKV     Kind = "shardkv"     // the key/value service with shards until 2024
 )
 
-// Parts returns the kinds of service whose tests form one lab together with k, including k, in the order of the course.
+// Parts returns the kinds of service that belong to the same lab as k, including k, in the order of the course.
 func (k Kind) Parts() []Kind {
 	first := map[Kind]Kind{KVRaft1: RSM, ShardKV: ShardCtrler}[k]
 	switch {

@@ -32,7 +32,7 @@ type Labs struct {
 	Lines Lines
 	// Tests lists the tests that were added in this year, and Gone the tests that were removed.
 	Tests, Gone string
-	// Only lists identifiers that occur in the course's files of no other year.
+	// Only lists identifiers that occur only in this year's course files.
 	Only string
 	// Versions is set if the key/value service has versioned values, as since 2025. Processes is set if each server is
 	// a process, as since 2026.

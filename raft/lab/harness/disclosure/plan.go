@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// An Opening says from which time on students may see a level of detail. The zero time means from the start.
+// An Opening is the time at which a level of detail becomes visible to students. The zero time means from the start.
 type Opening struct {
 	Step Step      `json:"step"`
 	From time.Time `json:"from,omitzero"`

@@ -43,7 +43,7 @@ type Question struct {
 	// Own is set if the question is about the student's source code.
 	Own bool `json:"own,omitempty"`
 
-	run   int // the index of its run among those of the exam
+	run   int // the index of the question's run among the exam's runs
 	place int // the number of events of the run that precede the question
 }
 
@@ -108,7 +108,8 @@ func offersOf(timeline *rules.Timeline) (all [][]Question) {
 	return all
 }
 
-// choose selects one question of each kind, each from another run. The kinds that the fewest runs offer choose first.
+// choose selects one question of each kind, each from a different run. It handles the rarest kinds first, because few
+// runs offer them.
 func choose(offers [][][]Question, rng *rand.Rand) []Question {
 	order, runs := rng.Perm(len(kinds)), make([]int, len(kinds))
 	for _, ofRun := range offers {

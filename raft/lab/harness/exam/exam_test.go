@@ -45,7 +45,7 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 		return q.Choices[missing]
 	},
 	"two leaders": func(_ *testing.T, s *rules.Timeline, q Question) string {
-		// Only one of the two is leader in the term of the next applied entries.
+		// Of the two leaders, only one has the term of the entries that are applied next.
 		r := newRun(s)
 		before, end := r.before[q.place], r.before[len(s.Events)]
 		applied := 0

@@ -44,8 +44,8 @@ func askSendingLine(r *run) (all []Question) {
 // ownChoices is the number of choices of a question about the student's code.
 const ownChoices = 4
 
-// inEveryPosition returns a question for each way to surround the right number with its neighbors among the wrong ones,
-// so that its position is no hint.
+// inEveryPosition returns one question for each window of ownChoices consecutive numbers that includes the correct
+// number, so that the position of the correct choice is no hint.
 func inEveryPosition(place int, text, why, format string, right int, wrong []int) (all []Question) {
 	numbers := slices.Sorted(slices.Values(append(wrong, right)))
 	for first := range max(0, len(numbers)-ownChoices+1) {
@@ -61,7 +61,7 @@ func inEveryPosition(place int, text, why, format string, right int, wrong []int
 }
 
 // askHeartbeatInterval generates questions about the time between an idle leader's heartbeats. The picture ends before
-// the first one. A Raft without a steady interval is not asked.
+// the first heartbeat. There is no question if the interval varies.
 func askHeartbeatInterval(r *run) []Question {
 	var gaps []float64
 	last := map[[3]int]float64{} // the time of the last heartbeat, by sender, receiver and term

@@ -71,7 +71,7 @@ func askDecidingVote(r *run) (all []Question) {
 		id := number(e, "server")
 		term := r.before[i][id].term
 		voters, arrivals := r.votesFor(id, i)
-		need := len(r.Servers) / 2 // besides its own vote
+		need := len(r.Servers) / 2 // votes from other servers
 		if len(voters) != need || e["term"] != nil && e["term"] != term {
 			continue
 		}

@@ -36,8 +36,8 @@ type state struct {
 // A program gives the cases access to the student's code, through the student's Make function.
 type program struct{ make any }
 
-// functions holds the functions registered by Offer. It is a slice, because creating a map consumes random numbers,
-// which would change the outcome of every seeded test run.
+// functions holds the functions registered by Offer. It is a slice, because creating a map consumes random numbers, and
+// that would change the outcome of every seeded test run.
 var functions []function
 
 type function struct {
@@ -62,7 +62,7 @@ func (p *program) start(of int, persister *tester.Persister) server {
 		t.In(3).Kind() != reflect.Chan {
 		panic(Missing("Make"))
 	}
-	const room = 64 // enough for everything that a case applies
+	const room = 64 // a channel capacity that is enough for everything that a case applies
 	made := mk.Call([]reflect.Value{reflect.ValueOf(ends(of, silent)), reflect.ValueOf(of - 1),
 		reflect.ValueOf(persister), reflect.MakeChan(mk.Type().In(3), room)})[0]
 	return serverOf(made, persister)

@@ -40,7 +40,8 @@ func (l *testRun) client(id int, some ...int) *client {
 	}
 	c.reach(some...)
 	names := g.names()
-	if l.functions.Kind == course.KVRaft { // a client must not know which end leads to which server
+	// The ends are shuffled, so that a client cannot tell which server each one reaches.
+	if l.functions.Kind == course.KVRaft {
 		order := l.Perm(len(ends))
 		shuffled := slices.Clone(ends)
 		for i, from := range order {

@@ -28,15 +28,15 @@ type group struct {
 
 // A server is a simulated machine. Its persisted state survives crashes.
 type server struct {
-	id     int // in its group
-	number int // among all servers of the test
+	id     int // the server's index in its group
+	number int // the server's index among all servers of the test
 	name   string
 
 	current   atomic.Pointer[incarnation] // nil while it is down
 	present   atomic.Int64                // the incarnation number, set before startup ends; 0 while down
 	submits   atomic.Int64                // calls of Submit that have not returned
 	persister *tester.Persister
-	links     []labrpc.Link // to the servers of its group, for the current or last incarnation
+	links     []labrpc.Link // the links to the group's servers, from the current or last incarnation
 	// side is the server's side of a network partition, and inMinority is set if that side has no majority.
 	side       int
 	inMinority bool
@@ -46,8 +46,8 @@ type server struct {
 type incarnation struct {
 	number  int
 	program program
-	process chan struct{} // closed on a crash since 2026, so that calls into the server end
-	outside *connection   // to other groups, in a ShardKV
+	process chan struct{} // since 2026: closed on a crash, which ends pending calls into the server
+	outside *connection   // the connection to other groups, in a ShardKV
 }
 
 // add adds a server. number is unique among all servers of the test.

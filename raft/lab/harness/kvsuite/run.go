@@ -38,7 +38,7 @@ type testRun struct {
 	test
 	functions   functions
 	history     *linearizability.Recorder
-	calls       *causes.Recorder                        // of the first group
+	calls       *causes.Recorder                        // records the RPCs of the first group
 	startCount  atomic.Int64                            // the number of server starts so far
 	clientCount atomic.Int64                            // the number of clients created so far
 	verdict     atomic.Pointer[linearizability.Verdict] // nil before the first check
@@ -49,7 +49,7 @@ type testRun struct {
 
 	mu      sync.Mutex
 	groups  []*group                    // all groups so far; only a sharded service has several
-	written map[string]bool             // keys
+	written map[string]bool             // the keys that have been written
 	replied map[int64]int               // by client: the server that replied last
 	waits   map[clientEnd]time.Duration // when the request that a server is handling arrived
 }
@@ -117,7 +117,7 @@ func (l *testRun) Observe(e labrpc.Event) {
 		g.watch.RPC(e)
 	}
 	select {
-	case <-l.Failed(): // later events explain nothing
+	case <-l.Failed(): // events after the failure cannot explain it
 		g.watch.Stop()
 		return
 	default:

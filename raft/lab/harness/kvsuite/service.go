@@ -96,7 +96,7 @@ func (s Service) adapt() (f functions, err error) {
 		clients = append(slices.Clip(clients), reflect.TypeOf(s.Controller).Out(0))
 	}
 	for _, each := range []struct {
-		of    []course.Kind // nil for all
+		of    []course.Kind // the kinds of service that need this function, or nil for all
 		name  string
 		fn    any
 		given []reflect.Type

@@ -40,7 +40,7 @@ type shardRun struct {
 	keys        []string    // the keys that the test writes; the first ones cover each shard once
 	sck         *controller // the test's own controller
 	first       *client     // writes all keys before groups change
-	shardKV     *shardKV    // nil since 2025
+	shardKV     *shardKV    // set only for the sharded service until 2024
 	requests    *causes.Shards
 	broken      atomic.Pointer[rules.Finding]        // the violation that a single request revealed
 	published   atomic.Pointer[shardcfg.ShardConfig] // the configuration after the last change
@@ -110,7 +110,7 @@ func (s *shardRun) explain(f *suite.Failure, symptom causes.Symptom) *rules.Find
 		return broken
 	}
 	if _, group := s.requests.RaftKind(symptom, perGroup); group > 0 && f.Finding != nil {
-		return nil // the Raft of that group explains it
+		return nil // the failure is explained by that group's Raft
 	}
 	if s.shardKV != nil {
 		return s.shardKV.Explain(symptom)

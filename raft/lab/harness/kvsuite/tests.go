@@ -81,7 +81,7 @@ type row struct {
 	unreliable, restarts, partitions, randomKeys bool
 
 	body  func(*testRun) // nil for the generic test
-	title string         // "" for the generic test's
+	title string         // empty if the title is derived as for the generic test
 	old   string         // the title in COS-418
 }
 

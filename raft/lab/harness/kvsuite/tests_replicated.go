@@ -224,7 +224,7 @@ func oneKey(l *testRun) {
 // onePartition checks that a majority makes progress, that a minority with the old leader does not, and that the
 // minority's clients finish after the partition heals.
 func onePartition(l *testRun) {
-	const healed = 3 * time.Second // after electionTimeout
+	const healed = 3 * time.Second // the time that clients get after healing, in addition to electionTimeout
 	l.client(0).write("1", "13")
 	leader, others := l.group().leader()
 	few, most := []int{leader, others[0]}, others[1:]
@@ -280,7 +280,7 @@ func rejectedButExecuted(l *testRun) {
 	c, other := l.client(1), l.client(2)
 	c.write("3", "18")
 	leader, others := g.leader()
-	split := func(next, two int) { // the leader is on side 0, and only next receives the Put
+	split := func(next, two int) { // partitions the network, with the leader on side 0
 		sides := make([]int, l.Servers)
 		sides[others[0]], sides[others[1]], sides[others[2]], sides[others[3]] = next, two, two, 2
 		g.split(sides)

@@ -286,7 +286,7 @@ func deleteBasic(s *shardRun) {
 	}
 	before := largest(shardcfg.Gid1)
 	second := s.joinSome(1)[0]
-	for round := range rounds { // so that all servers take a snapshot
+	for round := range rounds { // write enough that all servers take a snapshot
 		s.check()
 		now := largest(shardcfg.Gid1) + largest(second)
 		if round > 0 && now <= before+more {
@@ -298,7 +298,7 @@ func deleteBasic(s *shardRun) {
 				before, more)
 		}
 	}
-	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} { // they restart from a snapshot
+	for _, gid := range []tester.Tgid{shardcfg.Gid1, second} { // restart both groups from their snapshots
 		s.of(gid).crashAll()
 		s.restart(gid)
 	}
@@ -508,7 +508,7 @@ func rivalControllers(s *shardRun) {
 				c, gid := s.controller(), s.newGid()
 				c.wait("InitController", ctrler.InitController)
 				s.startGroup(gid)
-				s.Sleep(beat - s.Now()%beat) // so that several change the same configuration
+				s.Sleep(beat - s.Now()%beat) // align the controllers, so that their changes collide
 				if s.join(c, gid) {
 					s.Sleep(pause)
 					s.leaveAndEnd(c, gid)

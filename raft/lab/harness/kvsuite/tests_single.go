@@ -71,7 +71,8 @@ func memPut(l *testRun) {
 	all := make([]*client, clients)
 	for i := range all {
 		all[i] = l.client(i)
-		if err := all[i].versioned.Put("k", "", 1); err != rpc.ErrNoKey { // allocates the memory that its calls need
+		// A warm-up call, so that the client's own allocations are not measured.
+		if err := all[i].versioned.Put("k", "", 1); err != rpc.ErrNoKey {
 			l.Failf(WrongAnswer, "Put of a missing key with version 1 returned %q", err)
 		}
 	}
@@ -201,7 +202,7 @@ func (l *testRun) checkRetainedPerClient(most float64, call func(stringClerk)) {
 	all := make([]*client, clients)
 	for i := range all {
 		all[i] = l.client(i)
-		all[i].plain.Get("0") // allocates the memory that its calls need
+		all[i].plain.Get("0") // a warm-up call, so that the client's own allocations are not measured
 	}
 	before := heap()
 	for _, c := range all {
@@ -284,7 +285,7 @@ func locking(l *testRun) {
 	const lasts, holds = 2 * time.Second, 10 * time.Millisecond
 	var clients sync.WaitGroup
 	var over atomic.Bool
-	var holder atomic.Int64 // the client that holds the lock, plus one
+	var holder atomic.Int64 // the ID of the client that holds the lock, plus one
 	for id := range l.clients {
 		c := l.client(id)
 		l.Go(&clients, func() {

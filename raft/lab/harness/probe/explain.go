@@ -110,12 +110,13 @@ func (s *service) symptom(f *suite.Failure) causes.Symptom {
 	if len(symptom.Verdict.Ops) > 0 && wrongValue {
 		symptom.Kind = rules.Contradiction
 	} else if f.Kind == rules.Contradiction {
-		symptom.Kind = causes.WrongAnswer // the lab's history does not show it
+		symptom.Kind = causes.WrongAnswer // the history that the lab recorded is linearizable
 	}
 	return symptom
 }
 
-// explain is Run.explain for a service. g is the group to draw if none is at fault, or nil without Raft.
+// explain is the part of Run.explain for a service. g is the group to draw if no group is at fault, or nil if the
+// service has no Raft.
 func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	if len(symptom.Verdict.Ops) > 0 {
 		f.Harm = symptom.Verdict.Text
@@ -152,15 +153,14 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	}
 }
 
-// shardKV returns the record of a sharded service until 2024, or nil if the service is another one. The caller holds
-// Run.mu.
+// shardKV returns the record of a sharded service until 2024, or nil for any other service. The caller holds Run.mu.
 func (s *service) shardKV() *causes.ShardKV {
 	o := &s.older
 	if o.Owners == nil || run.Shards {
 		return nil
 	}
 	o.Recorder, o.Group = s.calls, func(server int) int { return s.servers[server].id }
-	o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // as in all these years
+	o.Shard = func(key string) int { return int((key + "\x00")[0]) % len(o.Owners[0]) } // the course's key2shard
 	return o
 }
 

@@ -34,7 +34,7 @@ type network struct {
 	leadsTo  map[any]any // maps an end's name to its server's name
 	disabled map[any]bool
 	calls    uint64
-	arrival  time.Duration // of the last message
+	arrival  time.Duration // the arrival time of the last message
 
 	operations int
 	// round is the time at which the waiting clients start their next operations, all together so that the operations

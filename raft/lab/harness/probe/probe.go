@@ -159,7 +159,7 @@ func (r *Run) watchLimits() {
 // Failed is called when the test is marked as failed. Its deferred calls have yet to run.
 func (r *Run) Failed() {
 	if stack := debug.Stack(); strings.Contains(string(stack), "\npanic(") {
-		return // package testing goes on to end the program, and Panicked has the reason
+		return // package testing is about to end the program, and Panicked reports the reason
 	}
 	message := cmp.Or(r.out.failureMessage(), "the test has failed")
 	r.fail(&suite.Failure{Kind: kindOf(message), Message: message})

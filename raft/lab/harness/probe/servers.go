@@ -38,11 +38,11 @@ type group struct {
 	id       int    // the group's number in a test of shards, or 0
 
 	service *service // nil if the group's clients are not recorded
-	first   int      // the number of server 0 in the service
+	first   int      // the service-wide number of the group's server 0
 }
 
-// recordsLog reports whether the group's log and snapshots are recorded for package causes. They are not for the groups
-// of a sharded service, whose rules do not need them.
+// recordsLog reports whether the group's log and snapshots are recorded for package causes. The groups of a sharded
+// service are not recorded, because their rules need neither.
 func (g *group) recordsLog() bool { return g.service != nil && g.name == "" }
 
 func (g *group) serverNamed(name any) int {

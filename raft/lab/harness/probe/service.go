@@ -25,8 +25,8 @@ type service struct {
 	groupOf map[int]*group  // by operation: the group that it was last sent to
 	// incomplete is set if an operation could not be recorded, in which case the history proves nothing.
 	incomplete bool
-	// newestConfig is the highest configuration number in any reply. The field older has it only if all earlier
-	// configurations were seen, too.
+	// newestConfig is the highest configuration number in any reply. That configuration is stored in the field older
+	// only if all earlier ones have been seen too.
 	newestConfig int
 }
 
@@ -84,7 +84,7 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	if c := &run.cluster; c.service == nil && c.incarnations == 0 && !strings.Contains(run.Test, "Mem") {
-		c.service = newService(0) // a single server; the history would disturb the tests that measure memory
+		c.service = newService(0) // a single server: record no history, which would distort the memory tests
 	}
 	s, key := run.cluster.service, addressOf(clerk)
 	if s == nil {
@@ -158,8 +158,8 @@ func readResults(pointers []any) (value string, version uint64, err linearizabil
 // A clientCall is an RPC that is not between two Raft servers. to is nil for the configuration store of 2025.
 type clientCall struct {
 	*service
-	client *client // nil unless a Clerk's operation has sent it
-	op     int     // that operation, or -1
+	client *client // nil unless the RPC was sent during a Clerk's operation
+	op     int     // the number of the Clerk's operation, or -1
 	to     *group
 	server int
 }

@@ -18,12 +18,12 @@ const (
 type goroutine struct {
 	id     uint64
 	origin *Line
-	owner  *root // of the function that started it
+	owner  *root // the server of the function that started this goroutine
 	frames []frame
-	last   *Stack // the last statement that it began
+	last   *Stack // the last statement that the goroutine began
 
 	step  *Step
-	ended bool // its next line begins a new step
+	ended bool // the current step is over, so the next line begins a new one
 	// waitsFor is the lock that it has been waiting for since waitsSince. wakesWith points to the sync.Cond on
 	// which it sleeps.
 	waitsFor   *lock
@@ -35,7 +35,7 @@ type goroutine struct {
 // A frame is a call that has not returned.
 type frame struct {
 	*Stack
-	owner *root // the server on which it works, or nil
+	owner *root // the server that the function works on, or nil
 }
 
 // An inheritance is the goroutine-local state that the runtime copies to the goroutines that a goroutine starts.
@@ -167,7 +167,7 @@ func (f *File) At(site int) {
 	})
 }
 
-// bequeath sets what a goroutine inherits if g starts one in its current statement.
+// bequeath sets the state that a new goroutine inherits if g's current statement starts one.
 func (g *goroutine) bequeath(c caller) {
 	if top := g.top(); top.Stack != nil && top.starts {
 		*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
@@ -183,7 +183,7 @@ var OnPanic func(server string, value any)
 
 // Exit is deferred at the beginning of a function.
 func (f *File) Exit() {
-	catches := true // after the recording has stopped, no panic may end the process
+	catches := true // if the recording has stopped, the hook does not run, and panics are always caught
 	hookAs(func(r *Recording, g *goroutine, c caller) {
 		if catches = false; len(g.frames) == 0 {
 			return
@@ -192,7 +192,7 @@ func (f *File) Exit() {
 			l.leftAt = g.top().Stack
 		}
 		if o := g.top().owner; len(g.frames) == 1 && o != nil && !o.isRaft {
-			g.step.list() // a service replies to a client
+			g.step.list() // the return from a service's outermost function is a reply to a client
 		}
 		g.frames = g.frames[:len(g.frames)-1]
 		g.bequeath(c) // the call may have been in the arguments of a go statement

@@ -15,7 +15,7 @@ type lock struct {
 	holder  *goroutine // nil if it is free
 	taken   Line
 	since   time.Duration
-	leftAt  *Stack // the last line of the function from which the holder returned last
+	leftAt  *Stack // the line at which the holder last returned from a function while it held the lock
 	waiters []*goroutine
 }
 
@@ -51,7 +51,7 @@ func (r *Recording) lockOf(g *goroutine, pointer any) (l *lock, isCond bool) {
 func embeddedLock(v reflect.Value) reflect.Value {
 	for _, name := range []string{"Mutex", "RWMutex"} {
 		if field, ok := v.Type().FieldByName(name); ok && field.Anonymous {
-			embedded, _ := v.FieldByIndexErr(field.Index) // the zero Value behind a nil pointer
+			embedded, _ := v.FieldByIndexErr(field.Index) // the zero Value if an embedded pointer is nil
 			return embedded
 		}
 	}

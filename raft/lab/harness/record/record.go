@@ -63,28 +63,29 @@ type Recording struct {
 	seq     int // counts hooks, and so orders events that have the same time
 	roots   map[any]*root
 	locks   []*lock
-	dirty   *goroutine // its current statement may have written something
+	dirty   *goroutine // the goroutine whose current statement may have written a variable
 	values  printer
 }
 
 // A Server is one server of a test, across its restarts.
 type Server struct {
 	Name string
-	// Steps has the recent steps that did more than read, in the order in which that became known.
+	// Steps has the recent steps that had an effect, such as a write or an RPC, in the order in which the effects were
+	// noticed.
 	Steps []*Step
 	// Variables has the last write of each variable, in the order of declaration.
 	Variables []*Variable
 	// Ran has the most recent execution of each statement.
 	Ran map[*Site]Line
 
-	roots []*root // of the current incarnation
+	roots []*root // the Raft and the service of the current incarnation
 }
 
 // A Step is what one goroutine does from the moment at which it starts or wakes until it returns, sleeps or sends an
 // RPC. Waiting for a lock does not end a step.
 type Step struct {
 	Server *Server // nil if the goroutine belongs to no running server
-	// At is the time of its last line, and End is the sequence number.
+	// At is the time of the step's last line, and End is the sequence number of that line.
 	At  time.Duration
 	End int
 	// Lines has the lines that ran, each once, in order.

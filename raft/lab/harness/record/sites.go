@@ -21,10 +21,10 @@ type Site struct {
 	Sends, InGetter bool
 
 	writes, starts bool
-	// signals is set if it locks a mutex that serves as a semaphore: its holder has locked it again, and another
-	// goroutine has ended that wait.
+	// signals is set if the site locks a mutex that is used as a semaphore: the goroutine that held the mutex locked it
+	// again, and another goroutine then unlocked it.
 	signals bool
-	stack   *Stack // as the outermost call
+	stack   *Stack // the Stack of this site when it has no caller
 }
 
 // Package returns the folder of the site's file.

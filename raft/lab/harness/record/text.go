@@ -44,7 +44,7 @@ func Text(v reflect.Value) (string, bool) {
 
 // A printer formats values. It runs after most statements, so it reuses its buffer.
 type printer struct {
-	epoch time.Time // times count from it, and are left out if it is zero
+	epoch time.Time // times are shown relative to epoch, or omitted if epoch is zero
 	types map[reflect.Type]typeInfo
 	buf   []byte
 }
@@ -155,7 +155,7 @@ func (p *printer) list(v reflect.Value, depth int) {
 		return
 	}
 	first := max(0, v.Len()-maxElements)
-	if v.Kind() == reflect.Array && v.Len() <= maxKeys { // such as one element for each shard
+	if v.Kind() == reflect.Array && v.Len() <= maxKeys { // a small array, such as one with an element for each shard
 		first = 0
 	}
 	if p.add("["); first > 0 {
@@ -193,7 +193,7 @@ func (p *printer) fields(v reflect.Value, depth int) bool {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		p.time(v)
 		return true
-	case v.Type() == reflect.TypeFor[atomic.Bool](): // it stores an integer
+	case v.Type() == reflect.TypeFor[atomic.Bool](): // an atomic.Bool stores its value as an integer
 		p.buf = strconv.AppendBool(p.buf, !v.Field(v.NumField()-1).IsZero())
 		return true
 	case p.typeOf(v.Type()).isAtomic:

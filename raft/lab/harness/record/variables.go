@@ -33,7 +33,7 @@ type Write struct {
 	Seq  int
 	// Initial is set for the value that the variable had when its server was allocated.
 	Initial  bool
-	Previous *Write // of the same variable, or nil
+	Previous *Write // the previous write of the same variable, or nil
 }
 
 // Before returns the variable's last write up to a sequence number, or nil.
@@ -49,7 +49,7 @@ func (v *Variable) Before(seq int) *Write {
 type root struct {
 	value    reflect.Value
 	isRaft   bool
-	server   *Server // nil until a goroutine with a server's label has called it
+	server   *Server // nil until a goroutine with a server's label has called a method of the root
 	replaced bool    // the server has restarted
 	tree     node
 }
@@ -79,7 +79,7 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	}
 	o := r.roots[pointer]
 	if outer := g.top().owner; o == nil && outer != nil && !outer.isRaft && !isLayer(v.Type()) {
-		return // a part of the service that calls it, such as the store of one shard
+		return // the value is a part of the calling service, such as the store of one shard
 	}
 	if o == nil {
 		o = &root{value: v, isRaft: isRaft(v.Type())}
@@ -126,7 +126,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 		inner = inner.Elem()
 	}
 	if inner.Kind() == reflect.Array && inner.Len() <= maxKeys && c.values.typeOf(inner.Type()).isStudents {
-		c.split(n, inner.Type()) // such as one element for each shard
+		c.split(n, inner.Type()) // one variable per element, for example per shard
 		for i := range n.children {
 			if text, ok := c.values.format(inner.Index(i)); ok {
 				c.set(&n.children[i], text, 0)
@@ -141,7 +141,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 		}
 		return
 	}
-	if v.Kind() == reflect.Interface { // the type may be the state, as in a role with methods
+	if v.Kind() == reflect.Interface { // the dynamic type may itself be state, for example one type per role
 		text = inner.Type().Name()
 	}
 	c.set(n, []byte(text), 0)

@@ -176,7 +176,7 @@ func (c *cluster) open(n int) {
 	at.Server = s
 	at.end = func() {
 		s.program.raft().(*textbook.Raft).Kill()
-		time.Sleep(time.Second) // it may be sending on applyCh
+		time.Sleep(time.Second) // the server may still be sending on applyCh
 		cancel()
 	}
 }

@@ -21,7 +21,7 @@ type saved struct {
 	// These statistics have their own lock, so that a digest never waits for a save.
 	mu    sync.Mutex
 	saves int
-	sizes [2]int // of state and snapshot, in bytes
+	sizes [2]int // the sizes of the state and the snapshot, in bytes
 }
 
 var errSaved = errors.New("the stored snapshot is damaged")

@@ -34,7 +34,7 @@ type stateMachine struct {
 
 // serviceState is the state of a stateMachine, and the content of its snapshots.
 type serviceState struct {
-	Index  int       `json:"index"` // of the last command
+	Index  int       `json:"index"` // the log index of the last command
 	Hash   uint64    `json:"hash,string"`
 	Recent []Applied `json:"recent"`
 }

@@ -107,7 +107,7 @@ func TestCommitsOfAnEarlierIncarnationNeedNotBeApplied(t *testing.T) {
 }
 
 func TestUnappliedCommitPointsAtTheMessageThatRevealedIt(t *testing.T) {
-	for _, stuck := range []int{0, 1} { // the leader and a follower
+	for _, stuck := range []int{0, 1} { // the server that stops applying: first the leader, then a follower
 		inScenario(t, func(t *testing.T, p *scenario) {
 			p.elect(0, 1)
 			p.start(0, 1, 1)

@@ -33,14 +33,14 @@ var consequences = []struct {
 	{[]Kind{NoAgreement, BadState, UnexpectedCommit}, []Rule{StartUnwritten}},
 }
 
-// lookBack is how long before a failure of each kind its cause must have occurred: the time for which the test waited,
-// and a margin. The other kinds depend on the whole run.
+// lookBack is, by kind of failure, the longest time between a cause and the failure: the time for which the test
+// waited, plus a margin. For other kinds, the cause may be anywhere in the run.
 var lookBack = map[Kind]time.Duration{
 	NoLeader: 7 * time.Second, NoAgreement: 14 * time.Second, Panicked: 50 * time.Millisecond,
 }
 
-// settleTime is how long a cluster must have had one leader, or none, for that to be the state in which a test failed.
-// The course's tests give each command 2 s.
+// settleTime is how long a cluster must have kept the same leader, or have had none, before a failure is attributed to
+// that state. The course's tests give each command 2 s.
 const settleTime = 2500 * time.Millisecond
 
 // isConnected reports whether a finding can be the cause of a failure of the given kind.
@@ -69,8 +69,8 @@ func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
 	if kind == Panicked || f.Certain {
 		return since
 	}
-	// A suspicion that ended before the final state of a stall began does not explain that state. Under a stable leader
-	// this holds only for the rules about elections, because damage to a log lasts.
+	// When a cluster stalls, a suspected violation that had stopped before the stall began cannot be its cause. If the
+	// leader is stable, this applies only to the rules about elections, because damage to a log persists.
 	if led := o.lastLed(); o.now-led > settleTime {
 		if led > 0 && catalog[f.Rule].explains[NoLeader] == 0 {
 			return math.MaxInt64 // the rule does not explain why no new leader was elected
@@ -109,7 +109,7 @@ func (o *Observer) stableLeaderSince() (time.Duration, bool) {
 	return 0, false
 }
 
-// hadEffect reports whether the run shows the event without which a violation of the rule is harmless.
+// hadEffect reports whether the run contains the event that makes a violation of the rule harmful, such as a restart.
 func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	// Wrong votes explain two leaders in a term only if both had a majority.
 	twoLeaders := o.leaderChecker.hadRivals || kind == TwoLeaders && !o.leaderChecker.hadUnelectedRival

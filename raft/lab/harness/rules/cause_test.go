@@ -39,7 +39,7 @@ func TestUnsavedStateExplainsNothingWithoutARestart(t *testing.T) {
 	for _, rule := range []Rule{VoteNotSaved, TermNotSaved, LogNotSaved} {
 		inScenario(t, func(t *testing.T, p *scenario) {
 			p.observe(func() { p.violation(rule, assumeNothing, 1, "did not save") })
-			p.restart(2) // another server
+			p.restart(2) // not the server that violated the rule
 			for _, kind := range allKinds {
 				e := p.Explain(kind)
 				apart := slices.ContainsFunc(e.Also, func(f Finding) bool { return f.Rule == rule && f.Unrelated })

@@ -136,7 +136,7 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 		k.suspect(OldAppendAccepted, assumeAcks, s.id,
 			"accepted AppendEntries from server %d with the stale term %d; it had been in term %d since %s",
 			c.from, c.term, s.term, seconds(s.termSince))
-		s.log.forget(k.now) // the deposed leader's entries may have replaced its own
+		s.log.forget(k.now) // the deposed leader's entries may have replaced the follower's
 		return
 	}
 	if c.reply.term > c.term {

@@ -29,7 +29,7 @@ type backtrackChecker struct {
 
 // A backtrack tracks consecutive rejections of AppendEntries by one follower, while the leader decrements nextIndex.
 type backtrack struct {
-	term, index int // of the last rejected request
+	term, index int // the term and the index of the last rejected request
 	singleSteps int
 	repeats     int           // the number of rejections at this index
 	since       time.Duration // the time of the first rejection at this index

@@ -17,7 +17,7 @@ type commitChecker struct {
 // A commitState is a commitChecker's state for one server.
 type commitState struct {
 	received int  // the highest leaderCommit that it has received
-	diverged bool // its service has rejected a command or snapshot, and no longer follows it
+	diverged bool // the server's service has rejected a command or snapshot, and ignores the Raft's log
 	// The remaining fields apply while the server is leader.
 	committable   int // the last index that it may commit by counting replicas
 	committableAt time.Duration
@@ -57,7 +57,7 @@ func (k *commitChecker) onLocalAppend(s *server, index int, calledAt time.Durati
 func (k *commitChecker) onSaved(s *server) { k.states[s.id].firstUnsaved = 0 }
 
 func (k *commitChecker) resultsOf(cmd any) []entryID {
-	if !isTestCommand(cmd) { // it may not be hashable
+	if !isTestCommand(cmd) { // such a command may not be hashable
 		return nil
 	}
 	return k.startResults[cmd]
@@ -289,7 +289,7 @@ func (k *commitChecker) onFailure() {
 }
 
 // reportNotApplied reports that s has not applied a committed index. The evidence is the message from which s learned
-// of the commit, because the later ones had nothing left to do.
+// of the commit, because later messages told s nothing new.
 func (k *commitChecker) reportNotApplied(s *server, index int) {
 	f := k.draft(NothingApplied, assumeIndexes, s.id,
 		"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",

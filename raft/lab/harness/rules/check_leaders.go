@@ -55,7 +55,7 @@ type election struct {
 	lastGranted       bool
 	campaignTerm      int  // the last term in which it had asked for votes
 	previousTerm      int  // the last term in which it had acted as leader
-	justWon           bool // it had won the term before, a moment before it asked for votes in this one
+	justWon           bool // it won the previous term just before it asked for votes in this one
 }
 
 // A voteMajority records when, and in which term, a candidate had received votes from a majority.
@@ -205,7 +205,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		justWon: cand.won.term == term-1 && cand.won.term > s.electedTerm && k.now-cand.won.at < 10*MaxDelay,
 	}
 	if !k.isMajority(e.replies) {
-		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // it may never reset its count
+		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // the candidate may never reset its vote count
 	}
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
 	if e.previousTerm > 0 && e.campaignTerm != term { // not certain, because some followers forward the leader's entries
@@ -232,7 +232,7 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 		rule, detail := DoubleVote, ""
 		if v.incarnation != e.incarnation {
 			rule, detail = TermNotSaved, ", before a restart"
-		} else if 0 < v.replyTerm && v.replyTerm < term { // so it voted first, and then increased its term to this one
+		} else if 0 < v.replyTerm && v.replyTerm < term { // the server voted first, and adopted this term only later
 			rule, detail = TermNotAdopted, fmt.Sprintf(", but stayed in term %d", v.replyTerm)
 		}
 		k.violation(rule, assumeVotes, s.id,

@@ -126,7 +126,7 @@ func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
 	case t.cause != byAppend:
 	case !k.canReach(k.servers[c.from], s, c.term) || k.links[c.from][s.id].lastSentAt > c.sentAt:
 		// The leader has failed, or its next heartbeat was lost.
-	case k.shortest < 2*minTimeout: // its undisturbed timeouts are no longer than this one
+	case k.shortest < 2*minTimeout: // the server's normal timeouts are this short too
 		report(TimeoutTooShort, "AppendEntries from the current leader")
 	case s.campaigned[t.term]:
 		report(CandidateStays, "AppendEntries from server %d, the leader of term %d; it was a candidate in that term",

@@ -60,7 +60,8 @@ func TestProblemUnderTheLastLeaderExplainsNoStallWithoutALeader(t *testing.T) {
 				p.observe(func() { p.suspect(rule, assumeNothing, 1, "did it again") })
 			}
 			for _, kind := range []Kind{NoLeader, NoAgreement} {
-				if e := p.Explain(kind); slices.Contains(possibleCauses(e), rule) && rule != NeverCampaigns { // it continues
+				// NeverCampaigns is ongoing, so it may be a cause.
+				if e := p.Explain(kind); slices.Contains(possibleCauses(e), rule) && rule != NeverCampaigns {
 					t.Errorf("%q is explained by %s", kind, rule)
 				}
 			}

@@ -39,7 +39,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if kind == RuleBroken && slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
-		kind = TwoLeaders // the harm needs an explanation, whichever rule was violated first
+		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
 	main := o.cause(kind)
 	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown)}

@@ -56,7 +56,7 @@ type Finding struct {
 	// Notes are the events that led to a service's bug. Timeline.AddClientOps shows them as evidence.
 	Notes []Note `json:"-"`
 
-	provable    bool // it becomes certain when its assumptions are confirmed
+	provable    bool // the finding becomes certain when its assumptions are confirmed
 	assumes     assumptions
 	position    int   // the number of events when it was found
 	firstSeen   int   // position of the first finding for this rule

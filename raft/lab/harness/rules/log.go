@@ -33,7 +33,7 @@ type knownLog struct {
 
 type knownEntry struct {
 	term  int
-	local bool // it came from Start, and the server has not acknowledged it to anyone
+	local bool // the entry came from Start, and the server has not acknowledged it to anyone
 }
 
 func (l *knownLog) lastIndex() int { return l.base + len(l.entries) - 1 }

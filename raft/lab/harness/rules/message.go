@@ -85,7 +85,7 @@ func readRequest(method string, args any) request {
 		case l.slice >= 0:
 			r.count = v.Field(l.slice).Len()
 		case slices.ContainsFunc(l.containers, func(i int) bool { return !isEmpty(v.Field(i)) }):
-			r.count = 1 // at least
+			r.count = 1 // the real number of entries is unknown, but at least 1
 		}
 	}
 	return r

@@ -135,7 +135,7 @@ func (o *Observer) callers() stack {
 // onTermReceived records that a message with the given term has reached s.
 func (o *Observer) onTermReceived(s *server, term int) {
 	if s.timer.cause == byLeadership && term > s.leaderTerm {
-		s.timer.reset(o.now, byLeadership) // it steps down
+		s.timer.reset(o.now, byLeadership) // the server steps down
 	} else if s.timer.cause == byElection && term > s.campaignTerm {
 		s.timer.reset(o.now, byHigherTerm)
 	}

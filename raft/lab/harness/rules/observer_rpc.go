@@ -109,7 +109,7 @@ func (o *Observer) onElection(c *call, s *server) {
 	if c.hasLog {
 		o.appendChecker.onElection(c, s)
 	}
-	s.possible.ownTerms[c.term] = true // only from now on, because it has yet to win
+	s.possible.ownTerms[c.term] = true // set after the checks, because s has not won this term yet
 }
 
 // onLeaderRequest is called when s sends AppendEntries or InstallSnapshot.

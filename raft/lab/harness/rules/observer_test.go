@@ -252,7 +252,8 @@ func TestScenarios(t *testing.T) {
 			p.GetStateReturned(0, 1, 3, true)
 		}},
 		"a term decreased by a delayed reply": {TermWentBack, func(p *scenario) {
-			p.rpc(0, 1, "RequestVote", voteArgs{9, 0, 0, 0}, &voteReply{5, true}) // it fills in the reply first
+			// This Raft fills in the reply before it adopts the term.
+			p.rpc(0, 1, "RequestVote", voteArgs{9, 0, 0, 0}, &voteReply{5, true})
 			p.rpc(1, 2, "AppendEntries", appendArgs{Term: 2, LeaderId: 1}, &appendReply{5, false})
 			time.Sleep(time.Second)
 			p.rpc(1, 2, "RequestVote", voteArgs{6, 1, 0, 0}, &voteReply{6, true})
@@ -386,7 +387,7 @@ func TestReplyBeforePersistIsReported(t *testing.T) {
 func TestVoteOfAnEarlierTermIsSaved(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
-		p.save(1) // it learns of term 2
+		p.save(1) // server 1 learns of term 2
 		p.lazy = true
 		p.rpc(0, 1, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{2, true})
 		if len(p.broken) > 0 {

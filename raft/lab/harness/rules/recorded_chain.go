@@ -26,7 +26,7 @@ type inquiry struct {
 	at       *record.Server // the offending server
 	evidence []event        // its events among the finding's evidence, the trigger last
 	before   int            // the sequence number at which the violation was complete
-	places   []*record.Site // one in each function that the chain names
+	places   []*record.Site // one site in each function that the chain names
 }
 
 // explain fills in Chain, Code, Rule and Locks.
@@ -88,7 +88,7 @@ func (q *inquiry) explainPanic(line record.Line) {
 // add adds a remark about a line, unless the chain is full or would then name more than maxPlaces functions.
 func (q *inquiry) add(line record.Line, at time.Duration, text string) bool {
 	isNew := !q.names(line.Site)
-	// Room is kept for one remark about each further function.
+	// Reserve one remark for each function that the chain may still name.
 	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxLinks {
 		return false
 	}
@@ -144,7 +144,7 @@ func brief(value string) string {
 	return value
 }
 
-// occasion says which message a step was handling, or returns "".
+// occasion returns a phrase that names the message that a step was handling, or "".
 func (q *inquiry) occasion(s *record.Step) string {
 	for _, e := range slices.Backward(q.history) {
 		switch {

@@ -271,7 +271,7 @@ func (q *inquiry) addSite(call pattern, text string) bool {
 		later := step.Lines[slices.Index(step.Lines, ran[0].Stack)+1:]
 		i := slices.IndexFunc(step.Writes, func(w *record.Write) bool { return slices.Contains(later, w.Stack) })
 		if len(q.Chain) > n && i >= 0 {
-			q.Chain[n].seq = step.Writes[i].Seq - 1 // a save does not include the writes that follow it
+			q.Chain[n].seq = step.Writes[i].Seq - 1 // sort the save before the writes that it does not include
 		}
 		return true
 	}

@@ -126,7 +126,8 @@ func decisiveDelivery(f *Finding, events []event, evidence []int) (delivery *eve
 			delivery = &events[i]
 		}
 	}
-	if delivery == nil && len(evidence) > 0 && f.Rule != LogMisstated { // no earlier message leads to a false claim
+	// A misstated log is not caused by an earlier message.
+	if delivery == nil && len(evidence) > 0 && f.Rule != LogMisstated {
 		for i := slices.Max(evidence); i >= 0 && delivery == nil; i-- {
 			if isDelivery(i) && int(events[i].server) == f.Server {
 				delivery = &events[i]

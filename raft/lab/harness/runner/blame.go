@@ -117,8 +117,8 @@ func onlyInRaft(calls []string) bool {
 }
 
 // FailAlike reports whether two runs fail alike: both with a panic on the same line, both with a safety violation, or
-// both with neither. Otherwise one says nothing about the other, because a service may have two bugs. The failure of a
-// passed run is nil.
+// both with neither. Runs that fail differently cannot be compared, because a service may have two bugs. The failure of
+// a passed run is nil.
 func FailAlike(a, b *suite.Failure) bool {
 	line := func(f *suite.Failure) string {
 		if calls := panicStack(f); calls != nil {

@@ -20,7 +20,7 @@ import (
 // its standard output, and nothing that it prints is mistaken for an event.
 var connect = sync.OnceValues(func() (*Host, error) {
 	in, h, events := bufio.NewReader(os.Stdin), &Host{}, os.Stdout
-	token, _ := in.ReadString('\n') // if it is missing, so is the request
+	token, _ := in.ReadString('\n') // if the token is missing, reading the request fails too
 	err := json.NewDecoder(in).Decode(&h.Request)
 	if err == nil && runtime.GOOS == "wasip1" {
 		events, err = os.OpenFile("/dev/events", os.O_WRONLY, 0)

@@ -52,7 +52,7 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 			}
 		},
 		Variables: func(student any) json.RawMessage {
-			text, _ := json.Marshal(suite.VariablesOf(student)) // of strings: cannot fail
+			text, _ := json.Marshal(suite.VariablesOf(student)) // encoding strings cannot fail
 			return text
 		},
 	})
@@ -107,7 +107,7 @@ func (p port) receive(s *room.Server, kind string, message js.Value) {
 				return "", err
 			}
 			op, err := s.Ask(asked.Kind, asked.Key, asked.Value)
-			text, _ := json.Marshal(op) // of strings and numbers: cannot fail
+			text, _ := json.Marshal(op) // encoding strings and numbers cannot fail
 			return string(text), err
 		})
 	}

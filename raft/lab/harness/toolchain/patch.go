@@ -68,7 +68,7 @@ func (s *Source) EnableRace(ctx context.Context) error {
 		return fmt.Errorf("%w: this Go has none for %s/%s", ErrNoRace, runtime.GOOS, runtime.GOARCH)
 	}
 	s.flags = append(s.flags, "-race")
-	if runtime.GOOS == "darwin" { // only there it works without cgo
+	if runtime.GOOS == "darwin" { // only on macOS does the race detector work without cgo
 		return nil
 	}
 	out, err := Output(ctx, Command(ctx, s.dir, "env", "CC"))
@@ -137,7 +137,7 @@ type fileDiff struct {
 
 // A hunk replaces the text old with the text new. Both consist of whole lines, and include the context lines.
 type hunk struct {
-	line     int // of its header in the patch file
+	line     int // the line of the hunk's header in the patch file
 	old, new string
 }
 
@@ -180,7 +180,7 @@ func parsePatch(patch string) ([]fileDiff, error) {
 			continue
 		}
 		if len(diffs) == 0 {
-			continue // the explanation
+			continue // skip the explanation before the first diff
 		}
 		d := &diffs[len(diffs)-1]
 		if strings.HasPrefix(line, "@@") {

@@ -42,7 +42,7 @@ type Source struct {
 	root      string   // GOROOT
 	program   string   // the go command
 	env       []string // additional variables for the go command
-	flags     []string // additional flags for it
+	flags     []string // additional flags for the go command
 }
 
 // Open returns the source of the Go toolchain that is used in dir, taking dir's go.mod into account. Patched files are

@@ -82,7 +82,7 @@ var forms = map[string]form{
 			`"6.5840/`, `"6.824/`, "module 6.5840", "module 6.824",
 			`rf.persister.Save(`, `rf.persister.SaveStateAndSnapshot(`,
 			`// Snapshot is called by the service.`, condInstall + `// Snapshot is called by the service.`,
-			// There is no PersistBytes yet.
+			// The course's Raft of this year has no PersistBytes.
 			`func (rf *Raft) PersistBytes() int { return rf.persister.RaftStateSize() }`, ``,
 		}),
 	},
@@ -192,7 +192,7 @@ func (f form) checkOut(t *testing.T, root string) {
 	if f.textbook {
 		read(os.DirFS("../../textbook"), func(name string) string {
 			if strings.HasSuffix(name, "_test.go") || name == "persister.go" {
-				return "" // the archive has the course's files
+				return "" // skip this file, because the archive has the course's version
 			}
 			return path.Join(f.folder, name)
 		})

@@ -12,7 +12,7 @@ import (
 
 type indexes struct {
 	first int      // the number of the last command in the snapshot
-	where []uint64 // the entry of each command that was applied after it
+	where []uint64 // the log index of each command that was applied after the snapshot
 	last  uint64   // the last entry that apply or reset has seen
 }
 

@@ -66,7 +66,7 @@ func TestNothingAppliedBeforeALeaderIsHeard(t *testing.T) {
 		net.AddServer(1, server)
 
 		rf, applied := start(true)
-		for _, command := range []string{"x", "y"} { // storing y also stores that x is committed
+		for _, command := range []string{"x", "y"} { // persisting y also persists the commit index of x
 			for started := false; !started; _, _, started = rf.Start(command) {
 				time.Sleep(100 * time.Millisecond)
 			}

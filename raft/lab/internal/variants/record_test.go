@@ -33,7 +33,7 @@ func checkRecording(t *testing.T, variants []Variant) {
 	recorded, err := mutants.BuildRecorded(t.Context(), root, t.TempDir(), variants)
 	must.Succeed(t, err)
 	for _, v := range variants {
-		// The operating system can preempt a native run and so change it, which is why it gets several attempts.
+		// The operating system can preempt a native run and so change it, so the comparison gets several attempts.
 		const attempts = 10
 		var plainDigests, digests []string
 		var r suite.Result

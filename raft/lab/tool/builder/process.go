@@ -141,7 +141,7 @@ func LastLines(s string) string {
 type Tail struct {
 	mu      sync.Mutex
 	buf     []byte
-	dropped int // lines
+	dropped int // the number of lines dropped
 }
 
 var crashStart = regexp.MustCompile(`(?m)^(panic|fatal error): `)

@@ -63,9 +63,9 @@ func (r *Report) Aim(ctx context.Context, program string) {
 		if _, done := aimed[rule]; !done {
 			test, err := suite.Find(x.Test)
 			if err != nil {
-				test = suite.Cases()[0] // the steps are the same, without restarts
+				test = suite.Cases()[0] // any Raft test runs the same aimed steps, except for the restarts
 			}
-			aimed[rule] = suite.Result{} // a run that cannot be made shows no harm
+			aimed[rule] = suite.Result{} // if the run below cannot be made, no harm is recorded
 			runProgram(ctx, program, false, task{test, x.Seed, 1, suite.Aimed}, func(y Result) { aimed[rule] = y.Result })
 		}
 		x.Beyond.TakeHarm(aimed[rule])
@@ -204,7 +204,7 @@ func (r *Report) findingsText() string {
 			continue
 		}
 		what := x.Beyond.Summary()
-		if x.Beyond.Finding == nil { // messages differ from seed to seed
+		if x.Beyond.Finding == nil { // group by kind, because messages differ from seed to seed
 			what = fmt.Sprintf("%s: %s", x.Beyond.Label(), cmp.Or(string(x.Beyond.Kind), "the program ended"))
 		}
 		if tests[what] == nil {

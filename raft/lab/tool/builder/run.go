@@ -254,7 +254,7 @@ func runRequest(
 	ctx context.Context, program string, request runner.Request, test suite.Case, done func(Result),
 ) (ran int, err error) {
 	p := &Process{Path: program}
-	var finding *suite.Failure // of the current run
+	var finding *suite.Failure // the first finding of the current run
 	stuck := false
 	err = p.Run(ctx, request, func(kind string, value []byte) error {
 		var r Result

@@ -77,7 +77,7 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 	if _, err := toolchain.Output(ctx, c); err != nil {
 		return builder.AsBuildError(err)
 	}
-	if command == "list" { // the go command has completed them
+	if command == "list" { // keep go.mod and go.sum as the go command has completed them
 		p.sum, _ = os.ReadFile(filepath.Join(root, "go.sum"))
 		if mod, err := os.ReadFile(filepath.Join(root, "go.mod")); err == nil {
 			p.mod = mod
@@ -94,7 +94,7 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 		for name, text := range f.embedded {
 			files[path.Join(path.Dir(f.path), name)] = text
 		}
-		if name := f.tree.Name.Name; !f.isTest() && name != "" { // so the probe is initialized first
+		if name := f.tree.Name.Name; !f.isTest() && name != "" { // import the probe, so that it is initialized first
 			files[path.Join(path.Dir(f.path), "zz_tabraft.go")] = fmt.Sprintf("package %s\n\nimport _ %q\n", name, probePackage)
 		}
 	}

@@ -101,7 +101,7 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 	network, processes := false, false
 	for f := range p.files {
 		if slices.ContainsFunc(f.imports(), func(at string) bool { return strings.HasPrefix(at, "tabraft/") }) {
-			return nil, ErrNoTests // it was written for the lab's own tests
+			return nil, ErrNoTests // the package was written for the lab's own tests
 		}
 		network = network || f.function("", "MakeNetwork") == nil && strings.Contains(f.text, "MakeNetwork(")
 		processes = processes || f.tester && slices.Contains(f.imports(), "os/exec") && !f.startsDaemons()

@@ -42,10 +42,10 @@ func (p *Package) replaceDaemons(copies map[string]string) {
 	}
 }
 
-// joinDaemons makes the edits that the files of replaceDaemons need.
+// joinDaemons edits the tester's other files so that they work with the files from replaceDaemons.
 func (e *editor) joinDaemons() {
 	if call := e.function("ClientEnd", "Call"); call != nil && call.Recv.List[0].Names != nil {
-		// The RPCs of a killed server are not counted, and a pause keeps its loops slow.
+		// A killed server's RPCs fail without being counted. The sleep keeps its retry loops from spinning.
 		e.begin(call.Body, "if _, killed := TabraftKilled.Load(%s.endname); killed { time.Sleep(time.Second); return false }",
 			call.Recv.List[0].Names[0].Name)
 		e.tail += "var TabraftKilled sync.Map\n"

@@ -30,7 +30,7 @@ func recorded(t *testing.T, files sample.Files) func(test string) builder.Result
 	}
 }
 
-// habits has bugs that each show in one test, so that one program serves for all.
+// habits is a source file with several bugs. Each is triggered by one test, so the tests can share one program.
 const habits = `package raft
 
 import ("os"; "strings"; "sync"; "time")

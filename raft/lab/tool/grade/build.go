@@ -47,7 +47,7 @@ func optimize(program string) error {
 	}
 	optimized, err := gowasm.ForWazero(linked)
 	if err != nil {
-		return nil // for example, a newer Go uses an unknown instruction; the linked program gives the same results
+		return nil // keep the unoptimized program, which gives the same results
 	}
 	return os.WriteFile(program, optimized, 0o600)
 }

@@ -80,7 +80,7 @@ func (c *Course) lend(source *staged, s *Selection) (*staged, error) {
 	}
 	p, err := c.withSubmission(source)
 	if err != nil {
-		return source, nil // the build reports it
+		return source, nil // the build will report this error
 	}
 	if s.Borrowed = p.Borrowed(); len(s.Borrowed) > 0 && c.BuildError != "" {
 		s.Problem = fmt.Sprintf("it lacks %s, and the course's version may be a part of a solution, because the course "+

@@ -54,7 +54,7 @@ type unreadable struct {
 // contents has the files of a submission. Paths are slash-separated, and archives count as folders.
 type contents struct {
 	trees      []*tree
-	names      []string // of all files
+	names      []string // the paths of all files
 	attempts   []string // sorted
 	unreadable []unreadable
 	clues

@@ -81,14 +81,14 @@ func TestNoGradeComesFromTheTeachersSolution(t *testing.T) {
 	}
 }
 
-// It is nightly because it compiles Go's library a second time for the sandbox, and waits in real time.
+// This test is nightly because it compiles Go's library a second time for the sandbox, and waits in real time.
 func TestCoursesOwnTestsDecideTheGrade(t *testing.T) {
 	tier.Nightly(t)
 	of := func(bug string) sample.Files { return sample.Checkout(t, "../../../..", bug) }
-	// This Raft fails in virtual time only, where a short sleep is never late.
+	// This Raft fails only in virtual time, where a short sleep never oversleeps.
 	punctual := of("").Replace(t, "rf := &Raft{", "began := time.Now()\n\ttime.Sleep(time.Millisecond / 2)\n"+
 		"\tif time.Since(began) < time.Millisecond/2+time.Microsecond {\n\t\tpanic(\"too punctual\")\n\t}\n\trf := &Raft{")
-	// It also embeds a file, and logs through a pipe.
+	// The Raft also embeds a file, and logs through a pipe.
 	punctual["src/raft/limit.txt"] = "7"
 	punctual["src/raft/limit_linux.go"] = `package raft
 

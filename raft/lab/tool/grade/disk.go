@@ -61,7 +61,7 @@ type disk struct {
 // A node is a folder, a device or a regular file.
 type node struct {
 	inode    wasi.Inode
-	children map[string]*node // of a folder
+	children map[string]*node // set only for a folder
 	device   io.Writer
 	content  []byte // shorter than size once maxDiskBytes is reached
 	size     int64

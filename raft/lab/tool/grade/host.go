@@ -212,7 +212,7 @@ func crashOutput(stderr string, err error) string {
 	status := uint32(0)
 	if exit := (*sys.ExitError)(nil); errors.As(err, &exit) {
 		status = exit.ExitCode()
-	} else if err != nil { // a trap
+	} else if err != nil { // a WebAssembly trap
 		return stderr + "\n" + FirstLine(err.Error())
 	}
 	if strings.TrimSpace(stderr) == "" {

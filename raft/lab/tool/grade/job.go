@@ -22,7 +22,7 @@ type job struct {
 	*grading
 	card     *Scorecard
 	source   *staged
-	dir      string // for its temporary files
+	dir      string // the folder for the job's temporary files
 	file     string // where card is saved
 	counted  int    // tests already reported to OnProgress
 	timeouts timeouts

@@ -241,7 +241,7 @@ func (t *table) findPlatform(all []*Scorecard) {
 	students, ids := t.matching(canvasStudent), t.matching(canvasID)
 	switch {
 	case len(ids) == 1 && len(t.matching(lastName)) == 1 && len(t.matching(canvasSection)) > 0 &&
-		slices.ContainsFunc(t.head, columnSuffix.MatchString): // with split names
+		slices.ContainsFunc(t.head, columnSuffix.MatchString): // first and last names are in separate columns
 		t.platform, t.id = Canvas, ids[0]
 	case len(students) == 1 && len(ids) == 1:
 		t.platform, t.id, t.names = Canvas, ids[0], students
@@ -313,7 +313,8 @@ func (t *table) findTarget(column string) (int, error) {
 		found = t.columnsNamed(column)
 	case t.platform == Moodle && len(found) == 0:
 		found = t.matching(moodleGradeName)
-		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ { // an unknown language
+		// The header is in an unknown language.
+		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ {
 			if t.isMoodleMax(at) && len(t.column(at-1)) == 0 {
 				found = append(found, at-1)
 			}

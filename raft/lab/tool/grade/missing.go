@@ -17,7 +17,7 @@ import (
 // explainMissing returns the Selection for a submission without a Raft.
 func (ch *chooser) explainMissing() Selection {
 	s := ch.explainUnread()
-	if s.Unused = collapse(ch.names, nil); len(s.Unused) > 2*maxNamed { // a checkout without a Raft
+	if s.Unused = collapse(ch.names, nil); len(s.Unused) > 2*maxNamed { // probably a whole checkout without a Raft
 		s.Unused = collapse(ch.names, map[string]bool{})
 	}
 	only := func(file string) bool { return len(ch.names) == 1 && path.Base(ch.names[0]) == file }

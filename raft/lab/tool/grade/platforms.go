@@ -102,7 +102,8 @@ func canvasSubmissions(names []string) map[string]*Submission {
 		if len(typical) > 0 {
 			return math.Abs(file - typical[len(typical)/2])
 		}
-		return -min(magnitude(s.ID), file, 3) // small numbers belong to team names; else take the first
+		// Small numbers are probably part of a team's name; on a tie, the first parse wins.
+		return -min(magnitude(s.ID), file, 3)
 	}
 	found, byFile := map[string]*Submission{}, map[string][]string{}
 	for name, all := range readings {

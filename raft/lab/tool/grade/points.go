@@ -180,7 +180,7 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 		}
 	}
 	for _, part := range slices.Sorted(maps.Keys(parts)) {
-		var open []string // the tests of the part without a line of their own
+		var open []string // the part's tests that have no line of their own
 		for _, c := range p.Cases() {
 			if _, own := p.ByTest[c.ID()]; partOf(c) == part && !own {
 				open = append(open, c.ID())

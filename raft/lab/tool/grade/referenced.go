@@ -62,7 +62,7 @@ var quotedName = regexp.MustCompile("[\"`/]([^\"`/\n]+)[\"`]")
 func addQuotedNames(names map[string]bool, code string) {
 	for m := quotedName.FindStringSubmatchIndex(code); m != nil; m = quotedName.FindStringSubmatchIndex(code) {
 		names[code[m[2]:m[3]]] = true
-		code = code[m[3]:] // the closing quote may really be an opening one
+		code = code[m[3]:] // rescan from the closing quote, which may really open the next string
 	}
 }
 

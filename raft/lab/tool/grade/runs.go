@@ -70,8 +70,8 @@ func (p *Points) needsRun(all []*Test) func(*Test) bool {
 	}
 }
 
-// inSample reports whether a sample takes another run, given its runs so far and their cost. It does not if that run
-// would probably raise the cost above limit.
+// inSample reports whether a test's sample needs another run, given the number of its runs so far and their cost. It
+// returns false if that run would probably raise the cost above limit.
 func inSample(runs int, cost, limit time.Duration) bool {
 	return cost+cost/time.Duration(runs) <= limit && (runs < sampleRuns && cost < maxSampleCost || cost < minSampleCost)
 }

@@ -36,7 +36,8 @@ func WriteSimilar(dir string, submissions []*Submission, p *Points) error {
 		}
 	}
 	for _, solution := range solutions(p.Service) {
-		for name, text := range solution { // in one folder, which MOSS's pattern matches
+		// Flatten the files into one folder, so that MOSS's file pattern matches them.
+		for name, text := range solution {
 			files["hand-ins/"+solutionFolder+"/"+strings.ReplaceAll(name, "/", "-")] = text
 		}
 	}

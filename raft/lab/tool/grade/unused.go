@@ -26,7 +26,7 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 		base := path.Base(name)
 		_, own := s.files[base]
 		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder || base == "go.mod" || base == "go.sum"
-		for other := range s.files { // files of other packages are named by a suffix of their path
+		for other := range s.files { // in s.files, another package's file has only a suffix of its submitted path
 			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
 				used[path.Join(chosen.prefix, name)] = true
 			}

@@ -58,7 +58,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 			if err != nil {
 				return err
 			}
-		case noResult.exited: // a submission cannot cause that, but a lack of memory can
+		case noResult.exited: // a submission cannot end the sandbox process, but a lack of memory can
 			t.Untested = noResult.why
 		case w.Points.Course != nil:
 			// go test has several threads, so the course's tests tolerate a busy loop that hangs the sandbox.
@@ -225,7 +225,7 @@ type host struct {
 	in      io.Writer
 	out     *bufio.Scanner
 	stderr  builder.Tail
-	cpu     time.Duration // at the last heartbeat
+	cpu     time.Duration // the process's CPU time at the last heartbeat
 }
 
 // startHost starts a process, and waits until it has compiled the program.

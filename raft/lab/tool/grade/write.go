@@ -83,7 +83,7 @@ func Table(all []*Scorecard) ([]byte, error) {
 		for i := range tests {
 			switch {
 			case i >= len(m.Tests):
-				row = append(row, row[1]) // 0 or empty
+				row = append(row, row[1]) // repeat the total, which is 0 or empty
 			case m.Tests[i].Untested != "":
 				row = append(row, "")
 			default:

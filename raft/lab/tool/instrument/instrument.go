@@ -54,7 +54,7 @@ func Package(sources map[string]string) map[string]string {
 type declarations struct {
 	// servers has the types whose fields are recorded: the Raft if the package has one, and otherwise the services.
 	servers   map[string]bool
-	methods   map[string]bool // of any type
+	methods   map[string]bool // the names of the methods of all types
 	functions map[string]bool
 }
 
@@ -93,7 +93,8 @@ func receiverType(fn *ast.FuncDecl) string {
 	}
 	name := ""
 	ast.Inspect(fn.Recv.List[0].Type, func(n ast.Node) bool {
-		if id, ok := n.(*ast.Ident); ok && name == "" { // type parameters follow
+		// The first identifier is the type; any others are type parameters.
+		if id, ok := n.(*ast.Ident); ok && name == "" {
 			name = id.Name
 		}
 		return true
@@ -106,7 +107,7 @@ type file struct {
 	*token.File
 	declarations
 	tree       *ast.File
-	sites      string // the name of its record.File
+	sites      string // the name of the variable that holds the file's record.File
 	table      []string
 	insertions []insertion
 
@@ -158,7 +159,7 @@ func typedConstants(tree *ast.File) (names []string) {
 		typed := false
 		for _, spec := range group.Specs {
 			spec := spec.(*ast.ValueSpec)
-			if len(spec.Values) > 0 { // otherwise it repeats the previous line
+			if len(spec.Values) > 0 { // a constant without a value has the type of the previous line
 				_, typed = spec.Type.(*ast.Ident)
 			}
 			if name := spec.Names[0].Name; typed && name != "_" {

@@ -25,7 +25,7 @@ func (f *file) site(n ast.Node) int {
 // A summary describes a statement without the blocks in it.
 type summary struct {
 	end    token.Pos
-	names  []string // of the fields and methods that it mentions
+	names  []string // the names of the fields and methods that the statement mentions
 	writes bool     // it may change something other than a local variable
 	starts bool     // it may start a goroutine
 	sends  bool     // it sends on a channel

@@ -14,7 +14,8 @@ type level struct {
 	semicolons int         // in the header of that statement
 }
 
-// openLevels returns the levels at the end of a declaration's text, the outermost first. That one has no bracket.
+// openLevels returns the levels at the end of a declaration's text, the outermost first. The outermost level has no
+// bracket.
 func openLevels(text string) []level {
 	levels := []level{{}}
 	for l := range lexemes(text) {
@@ -25,7 +26,7 @@ func openLevels(text string) []level {
 			if l.token == token.LBRACE && (hasHeader || top.keyword == token.RANGE) {
 				top.keyword = token.ILLEGAL
 			} else if l.token == token.LBRACE && top.keyword == token.FUNC {
-				top.keyword = token.GO // only the call is missing now
+				top.keyword = token.GO // the function literal has its body, so only its call is missing
 			}
 			levels = append(levels, level{bracket: l})
 		case token.RPAREN, token.RBRACK, token.RBRACE:
@@ -44,7 +45,7 @@ func openLevels(text string) []level {
 			}
 		case token.SEMICOLON:
 			if l.offset == len(text) {
-				break // the scanner adds one at the end
+				break // the scanner adds a semicolon at the end of the text
 			}
 			if top.semicolons++; !hasHeader || text[l.offset] != ';' {
 				top.keyword = token.ILLEGAL

@@ -134,7 +134,7 @@ func docsOf(root *ast.File) map[token.Pos]string {
 			docs[name.Pos()] = strings.TrimSpace(cmp.Or(comments...).Text())
 		}
 	}
-	var group *ast.CommentGroup // of the enclosing var, const or type
+	var group *ast.CommentGroup // the comment of the enclosing var, const or type
 	for n := range ast.Preorder(root) {
 		switch n := n.(type) {
 		case *ast.GenDecl:

@@ -86,7 +86,7 @@ func (w *Workspace) SetFile(name, text string) {
 		delete(w.files, name)
 	}
 	if _, isImported := w.imported[packageOf(name)]; isImported {
-		// Any of the student's packages may refer to the outdated one.
+		// Any of the student's packages may import the changed package, so all must be checked again.
 		maps.DeleteFunc(w.imported, func(p string, _ *types.Package) bool { return w.outlines[p] == nil })
 	}
 }
@@ -186,7 +186,7 @@ func (w *Workspace) withoutBodies(importPath string, except *declaration) []*ast
 	return files
 }
 
-// check type-checks a package as far as its errors allow. The compiler reports them.
+// check type-checks a package as far as its errors allow. It ignores the errors, because the compiler reports them.
 func (w *Workspace) check(importPath string, files []*ast.File, info *types.Info) *types.Package {
 	for _, f := range files {
 		f.Name.Name = files[0].Name.Name // go/types would skip a file with another package name

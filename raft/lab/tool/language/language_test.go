@@ -312,7 +312,7 @@ func uses(t *testing.T, w *Workspace, step int, visit func(file, name string, of
 	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	_, err := (&types.Config{Importer: w}).Check(module, w.positions, files, info)
-	must.Succeed(t, err) // so the outlines are complete
+	must.Succeed(t, err) // a clean type check shows that the outlines are complete
 	names := slices.SortedFunc(maps.Keys(info.Uses), func(a, b *ast.Ident) int { return int(a.Pos() - b.Pos()) })
 	if len(names) < 1000 {
 		t.Fatalf("only %d names", len(names))

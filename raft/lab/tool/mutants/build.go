@@ -82,7 +82,7 @@ func build(ctx context.Context, root, dir string, mutants []Mutant, recorded boo
 			continue
 		}
 		files, err := m.Patch(textbook)
-		if m.Package != "" { // a copy is instrumented
+		if m.Package != "" { // copy the independent Raft's files, so that they can be instrumented
 			files, err = goFiles(filepath.Join(root, strings.TrimPrefix(m.Package, "tabraft/")))
 			mutants[i].Package = ""
 		}

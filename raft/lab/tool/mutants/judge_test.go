@@ -20,7 +20,7 @@ func judged(t *testing.T, program, test string, seeds int) []builder.Result {
 	return report.Results
 }
 
-// A finding never decides the course's verdict, and is called Broken only after harm.
+// A finding never decides the course's verdict, and is labeled Broken only if a safety violation was observed.
 func TestCourseAndFindingsStayApart(t *testing.T) {
 	tier.Lab(t)
 	for _, c := range []struct {

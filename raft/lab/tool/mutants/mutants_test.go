@@ -227,7 +227,7 @@ func TestAll(t *testing.T) {
 		t.Errorf("the report leads to the bug for %d bugs only", leads)
 	}
 	if *seedsFlag > 0 && !*updateFlag {
-		return // table.md is the result of more runs
+		return // too few runs to compare with table.md
 	}
 	if *updateFlag {
 		must.Succeed(t, os.WriteFile("table.md", []byte(got.String()), 0o644))

@@ -100,7 +100,7 @@ func (m Mutant) falselySatisfied(results []builder.Result) string {
 	name := strings.TrimSuffix(m.Name, emptyKillSuffix)
 	if name == "start-on-followers" ||
 		slices.ContainsFunc(snapshotMutants, func(s Mutant) bool { return s.Name == name }) {
-		return "" // the rule holds until Start is called or a snapshot is taken
+		return "" // these mutants obey the rule until Start is called or a snapshot is taken
 	}
 	for _, s := range Figure2() {
 		broken := slices.ContainsFunc(results, func(r builder.Result) bool {

@@ -20,7 +20,7 @@ type outcome struct {
 	// faulty function, and exact those that reproduced their run.
 	replayed, leads, exact int
 	recorded               string // the report of the first replayed run
-	odd                    string // why the page opened elsewhere
+	odd                    string // why the page did not open at the violating event
 	report                 string // from the first run that named the rule, or else the first that detected the bug
 }
 

@@ -21,7 +21,7 @@ import (
 const Module = "myraft"
 
 const (
-	// MaxArchive is the maximum size of an archive in memory, in bytes. It is large because students often include .git.
+	// MaxArchive is the maximum size of an archive in memory, in bytes. It is large because many include .git.
 	MaxArchive = 64 << 20
 	// MaxSource is the maximum size of all Go files of a submission, in bytes.
 	MaxSource = 64 << 20
@@ -53,7 +53,7 @@ type extraction struct {
 
 	unpacker          Unpacker
 	inner             []string // the paths of the archives inside, outermost first
-	unreadable        error    // about the first of those that cannot be read
+	unreadable        error    // the error of the first inner archive that cannot be read
 	source, otherSize int
 }
 

@@ -67,7 +67,8 @@ func YearOf(files fs.FS, folder string) course.Year {
 		return 0
 	}
 	if kind := kindOf(found); kind != "" {
-		groups, _ := read(files, path.Join(folder, "shardgrp")) // they show the year of a service with shards
+		// A sharded service's year shows in the files of shardgrp.
+		groups, _ := read(files, path.Join(folder, "shardgrp"))
 		return yearOfService(kind, append(found, groups...))
 	}
 	shows := map[string]bool{} // the fields of ApplyMsg, and the packages that are imported

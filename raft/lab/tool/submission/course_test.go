@@ -34,7 +34,7 @@ func TestYearOf(t *testing.T) {
 		of2025 + tests("SnapshotInit3D"):                                  2025,
 		of2025 + "-- proxy.go --\npackage raft\n\ntype TesterProxy int\n": 2026,
 
-		// If the course's tests are absent, the year must include every test of the candidate years.
+		// Without the course's tests, YearOf returns the last possible year, so that no test is skipped.
 		of2016: 2017, of2018: 2020, of2021: 2024, of2025: 2026, of2021 + ofTheir: 2024,
 		// A folder that `tabraft lab new -from` created records its year.
 		of2021 + "-- raft_test.go --\npackage raft\n\nfunc TestSnapshotInit3D() {}\n\nfunc init() { suite.TestsOf(2021) }\n": 2021,

@@ -124,7 +124,7 @@ func (t *importer) languageOf(found []*file) string {
 	inGOPATH := func(at string) bool { return labPackage(at) != "" && strings.Trim(path.Dir(at), "./") == "" }
 	if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inGOPATH) }) {
 		if slices.ContainsFunc(found, (*file).hasVariableFormat) {
-			return "go1.23" // in a module, go test would refuse it from 1.24 on
+			return "go1.23" // from Go 1.24 on, go test's vet check rejects a non-constant format string
 		}
 		return modern
 	}
@@ -143,7 +143,7 @@ type importer struct {
 	// Work.
 	service string
 	module  string
-	mod     *modfile.File // of the checkout; nil if it has none
+	mod     *modfile.File // the checkout's go.mod, or nil if it has none
 	// language is the Go version of a course's checkout. It is empty for files that are written for the lab.
 	language string
 	work     *Work
@@ -315,7 +315,8 @@ func (t *importer) importPackage(folder string) error {
 	for name, text := range excluded {
 		t.work.Files[path.Join(t.destination(folder), name)] = text
 	}
-	tested := slices.ContainsFunc(found, (*file).hasEntryPoint) // so the course's tests are in the same folder
+	// A package with an entry point also holds the course's tests.
+	tested := slices.ContainsFunc(found, (*file).hasEntryPoint)
 	left := func(f *file) bool { return f.isTest() || tested && f.isTester() }
 	own := slices.DeleteFunc(slices.Clone(found), left)
 	own = append(own, from.additions(own, slices.DeleteFunc(slices.Clone(found), func(f *file) bool {

@@ -110,7 +110,7 @@ func TestTakeOverAdvisesManualChanges(t *testing.T) {
 func TestTakeOverKeepsLabImports(t *testing.T) {
 	const raft = "package mine\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, me int, p *Persister, ch chan int) int { return 0 }\n"
 	const persister = "package mine\n\nimport \"tabraft/raft/lab/tester\"\n\ntype Persister = tester.Persister\n"
-	// A copy gets its own tests.
+	// This test file imports the lab's suite, as the files of `lab new` do.
 	const tests = "package mine\n\nimport \"tabraft/raft/lab/suite\"\n"
 	files := unpack(t, "-- raft.go --\n"+raft+"-- persister.go --\n"+persister+"-- raft_test.go --\n"+tests+"-- go.mod --\nmodule myraft\n\ngo 1.26\n")
 	if NeedsImport(files, ".") {

@@ -119,7 +119,7 @@ func fileName(line string) string {
 
 // beginsGoFile reports whether text looks like the beginning of a Go file with the given name.
 func beginsGoFile(name, text string) bool {
-	const longest = 8 << 10 // of the comments before its package clause
+	const longest = 8 << 10 // the maximum length of the comments before the package clause
 	_, err := parser.ParseFile(token.NewFileSet(), "", text[:min(len(text), longest)], parser.PackageClauseOnly)
 	return path.Ext(name) == ".go" && err == nil
 }

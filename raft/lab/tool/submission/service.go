@@ -131,7 +131,7 @@ func PartsOf(module fs.FS, folder, at string) []Part {
 		for _, name := range shardPackages {
 			found := searchModuleImports(module, folder, root, func(to string) bool { return path.Base(to) == name })
 			if inside := subfolders(module, folder, name); found == "" && len(inside) > 0 {
-				found = inside[0] // the skeleton does not import the groups
+				found = inside[0] // the skeleton does not import its package shardgrp
 			}
 			parts[0].Below[name] = root + "/" + found
 		}

@@ -20,7 +20,7 @@ func TestBringToThePage(t *testing.T) {
 	for name, c := range map[string]struct {
 		files []txtar.File
 		names string // the names of the resulting files
-		first string // the text of its first file
+		first string // the text of the first resulting file
 		whole bool
 		note  string
 	}{

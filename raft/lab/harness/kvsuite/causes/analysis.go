@@ -97,7 +97,8 @@ func (l *analysis) logIsReadable() bool {
 }
 
 // previousWriteIsLogged reports whether the client's last write of the same kind before op, if there is one, can be
-// recognized in the log. If not, the absence of op shows nothing: some services log an Append as the whole new value.
+// recognized in the log. If it cannot, the absence of op from the log proves nothing, because some services log an
+// Append as the whole new value.
 func (l *analysis) previousWriteIsLogged(op int) bool {
 	for i, o := range slices.Backward(l.ops[:op]) {
 		if o.Client == l.ops[op].Client && o.Kind == l.ops[op].Kind && o.Value != "" {

@@ -31,7 +31,7 @@ func Panicked(message string) *rules.Finding {
 	first, where, _ := strings.Cut(first, ", at ")
 	who, what, called := strings.Cut(first, " panicked ")
 	if !called {
-		who, what, _ = strings.Cut(first, ": panic: ") // in a goroutine of the student's
+		who, what, _ = strings.Cut(first, ": panic: ") // the panic is in a goroutine that the student's code started
 	}
 	for _, p := range []struct {
 		who, says, text string

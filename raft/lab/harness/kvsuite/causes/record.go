@@ -36,11 +36,11 @@ type call struct {
 	clerk       int64
 	op          int // the operation for which the client made it
 	server      int
-	args, reply any // copies
+	args, reply any // shallow copies of the student's values
 	// The time of each step, or 0 if the call did not get that far. A call ends with a reply or a loss.
 	sent, delivered, handled, ended time.Duration
 	why                             labrpc.Reason // 0 if the reply arrived
-	heard                           int           // how many other servers the server heard from while handling it
+	heard                           int           // how many peers the server heard from during the call
 }
 
 // An entryID identifies an entry, because index and term determine its command (Figure 3, Log Matching).

@@ -20,7 +20,7 @@ type leaf struct {
 const (
 	maxLeaves = 64
 	maxDepth  = 6
-	maxBytes  = 1000 // of a slice or an array
+	maxBytes  = 1000 // how many bytes of a slice or an array are read
 )
 
 // leaves returns the scalar fields of a value. It follows structs, pointers and interfaces, but skips maps and slices
@@ -66,7 +66,8 @@ func leaves(v any) []leaf {
 func isCommandOf(command []leaf, op *linearizability.Op) bool {
 	texts := func(want string) bool {
 		return slices.ContainsFunc(command, func(l leaf) bool {
-			return l.text == want || len(l.text) > len(want) && strings.Contains(l.text, strconv.Quote(want)) // as JSON
+			// The command may be JSON.
+			return l.text == want || len(l.text) > len(want) && strings.Contains(l.text, strconv.Quote(want))
 		})
 	}
 	return texts(op.Key) && (op.Kind == linearizability.Get || op.Value != "" && texts(op.Value))
@@ -104,7 +105,7 @@ func describe(all []leaf) string {
 type outcome int
 
 const (
-	unclear outcome = iota // it may be a result
+	unclear outcome = iota // the reply may be a result or a rejection
 	done
 	refused
 )

@@ -87,7 +87,7 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	}
 	other := l.serverWithWrite(write, id)
 	if told.server != id {
-		other = told.server // it acknowledged the write
+		other = told.server // this server acknowledged the write
 	}
 	if other >= 0 {
 		return newFinding(AppliedBySome, z.Return, id, "",
@@ -142,7 +142,7 @@ func (l *analysis) acknowledgedEarly(write int, told *call) *rules.Finding {
 		return f
 	}
 	readable := l.logIsReadable()
-	// a retry may be answered from the deduplication table
+	// A retry may be answered from the deduplication table.
 	if !l.majority(told.heard+1) && (readable || len(l.delivered(write)) == 1) {
 		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v after %s%s",
 			id, o, millis(told.handled-told.delivered), heardOf(told))

@@ -81,13 +81,13 @@ type request struct {
 	group, server         int // group 0 is the configuration store
 	method                method
 	shard                 int
-	num                   int // of the configuration
+	num                   int // the configuration number
 	key, value            string
 	version               uint64
 	err                   string // the reply's error, or "" until the handler returns
 	got                   string
 	gotVersion            uint64
-	size                  int           // of the shard's state
+	size                  int           // the size of the shard's state in bytes
 	sent, delivered, done time.Duration // when it was sent, delivered and handled
 	ended                 time.Duration
 	lost                  bool

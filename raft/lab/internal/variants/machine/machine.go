@@ -69,7 +69,7 @@ type Node struct {
 	wait        int // ticks until the next election or heartbeat
 	votes       map[int]bool
 	next, match []int
-	busy        []bool // the leader waits for a reply to entries
+	busy        []bool // by follower: the leader is waiting for a reply to entries
 }
 
 func New(id, servers int, random func(n int) int) *Node {

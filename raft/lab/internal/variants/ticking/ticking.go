@@ -87,7 +87,7 @@ type InstallSnapshotArgs struct {
 }
 type InstallSnapshotReply struct{ Term int }
 
-// wire converts a term for an RPC, and real converts it back.
+// wire converts the term of the entry at an index to its form in RPCs, which is -1 for index 0. real converts it back.
 func wire(index, term int) int {
 	if index == 0 {
 		return -1

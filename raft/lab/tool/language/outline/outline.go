@@ -121,7 +121,7 @@ func shorten(comment *ast.CommentGroup) {
 	length := 0
 	for i, line := range comment.List {
 		if length += len(line.Text); length > maxDoc && line.Text == "//" {
-			// The lines move down, because a comment documents only a declaration directly below it.
+			// Move the kept lines down, because a comment documents only a declaration directly below it.
 			for j, kept := range comment.List[:i] {
 				kept.Slash = comment.List[len(comment.List)-i+j].Slash
 			}

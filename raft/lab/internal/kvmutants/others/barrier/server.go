@@ -49,7 +49,7 @@ type KVServer struct {
 	marks  sync.Map // by Nonce: marks that were applied
 	nonces atomic.Int64
 	mark   sync.Mutex
-	next   *proof // for reads that arrive now
+	next   *proof // the leadership check that newly arriving reads share
 
 	mu      sync.RWMutex
 	queues  map[int64]chan func()

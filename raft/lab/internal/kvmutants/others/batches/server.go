@@ -41,7 +41,7 @@ type KVServer struct {
 	mu      sync.RWMutex
 	waiting map[uint64][]chan Outcome
 	data    map[string]string
-	results map[uint64]string // of all tasks
+	results map[uint64]string // the result of every executed task, by ID
 }
 
 func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer {
