@@ -14,7 +14,8 @@ func TestRecordedDeadlockIsNoLongerAGuess(t *testing.T) {
 	}
 	f := blocked(nil)
 	f.TakeRecording(blocked(&rules.Recording{Summary: "Start locks twice", Label: "Deadlock"}))
-	if text := (Result{Verdict: Failed, Failure: f}).Text(""); !strings.Contains(text, "Deadlock: A lock is released") ||
+	text := Result{Verdict: Failed, Failure: f}.Text("")
+	if !strings.Contains(text, "Deadlock: A lock is released") ||
 		!strings.Contains(text, "Start locks twice") || strings.Contains(text, "Perhaps") {
 		t.Error(text)
 	}

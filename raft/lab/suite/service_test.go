@@ -24,7 +24,8 @@ func (w headerStore) Save(raftstate, snapshot []byte) {
 func TestSavedSnapshotWithCustomHeader(t *testing.T) {
 	mk := func(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyCh chan textbook.ApplyMsg) *textbook.Raft {
 		snapshot := strings.TrimPrefix(string(persister.ReadSnapshot()), wrap)
-		return textbook.Make(peers, me, tester.NewPersister(persister.ReadRaftState(), []byte(snapshot), headerStore{persister}), applyCh)
+		return textbook.Make(peers, me,
+			tester.NewPersister(persister.ReadRaftState(), []byte(snapshot), headerStore{persister}), applyCh)
 	}
 	r, err := suite.Run(suite.Options{Make: mk, Run: "SnapshotInit", Seed: 1})
 	must.Succeed(t, err)

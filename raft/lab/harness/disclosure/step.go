@@ -104,7 +104,8 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 
 func cutFinding(f rules.Finding) rules.Finding {
 	return rules.Finding{Rule: f.Rule, At: f.At, Server: f.Server, Text: withoutLines(f.Text), Certain: f.Certain,
-		Unrelated: f.Unrelated, Service: f.Service, Sentence: f.Sentence, Where: f.Where, Proof: f.Proof, Hints: []string{}}
+		Unrelated: f.Unrelated, Service: f.Service, Sentence: f.Sentence, Where: f.Where, Proof: f.Proof,
+		Hints: []string{}}
 }
 
 // location matches a file and line of the student's code in a message.

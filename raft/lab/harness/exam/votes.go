@@ -78,12 +78,15 @@ func askDecidingVote(r *run) (all []Question) {
 		var names []string
 		for k, voter := range voters {
 			names = append(names, name(voter))
-			text := fmt.Sprintf("%s is a candidate in term %d, and has received a vote from %s. Does it become leader now?",
+			text := fmt.Sprintf(
+				"%s is a candidate in term %d, and has received a vote from %s. Does it become leader now?",
 				name(id), term, strings.Join(names, " and from "))
-			why := fmt.Sprintf("A majority is %d of %d. With its own vote, %s has %d.", need+1, len(r.Servers), name(id), k+2)
+			why := fmt.Sprintf("A majority is %d of %d. With its own vote, %s has %d.", need+1, len(r.Servers),
+				name(id), k+2)
 			missing := need - k - 1
 			q, ok := question(arrivals[k]+1, text, why, choice{"Yes.", missing == 0},
-				choice{"No: it needs one more vote.", missing == 1}, choice{"No: it needs two more votes.", missing == 2},
+				choice{"No: it needs one more vote.", missing == 1},
+				choice{"No: it needs two more votes.", missing == 2},
 				choice{"No: it must first commit an entry.", false})
 			if ok {
 				all = append(all, q)

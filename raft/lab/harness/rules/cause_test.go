@@ -56,7 +56,9 @@ func TestUnsavedVoteExplainsTwoLeadersAfterARestart(t *testing.T) {
 		p.lazy = true
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
 		p.restart(1)
-		for kind, want := range map[Kind]Rule{TwoLeaders: VoteNotSaved, ApplyDiffers: "", ApplyOrder: "", Panicked: ""} {
+		for kind, want := range map[Kind]Rule{
+			TwoLeaders: VoteNotSaved, ApplyDiffers: "", ApplyOrder: "", Panicked: "",
+		} {
 			if got := causeOf(p.Explain(kind)); got != want {
 				t.Errorf("%q: the cause is %q, want %q", kind, got, want)
 			}
@@ -149,7 +151,8 @@ func TestRejectionIsJustifiedIfTheFollowerMayHaveTruncatedItsLog(t *testing.T) {
 				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
 			}
 			for range maxRejections {
-				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: []entry{{1}}},
+				p.rpc(0, 1, "AppendEntries",
+					appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: []entry{{1}}},
 					&appendReply{1, false})
 			}
 			if got := causeOf(p.Explain(NoAgreement)); (got == AppendRefused) != accused {

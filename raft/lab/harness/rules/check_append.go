@@ -246,7 +246,8 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 // that follows that entry.
 func (k *appendChecker) mayHaveLost(s *server, index int) bool {
 	return index > 0 && (s.beforeEnd != nil && s.beforeEnd.index+s.beforeEnd.count < index ||
-		slices.ContainsFunc(losesEntries, func(rule Rule) bool { return rule != LogNotSaved && k.occurred[rule].last > 0 }))
+		slices.ContainsFunc(losesEntries,
+			func(rule Rule) bool { return rule != LogNotSaved && k.occurred[rule].last > 0 }))
 }
 
 // deferViolation attaches a violation to a call instead of reporting it, because some Rafts put the real outcome of a

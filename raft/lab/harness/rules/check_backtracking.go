@@ -96,10 +96,12 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 		return
 	}
 	if c.kind == installSnapshot {
-		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d its snapshot up to index %d"+resendReason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id,
+			"keeps sending server %d its snapshot up to index %d"+resendReason,
 			c.to, c.index, acked, c.term)
 	} else {
-		k.suspect(ResendsMatched, assumeIndexes, s.id, "keeps sending server %d the entries from index %d on"+resendReason,
+		k.suspect(ResendsMatched, assumeIndexes, s.id,
+			"keeps sending server %d the entries from index %d on"+resendReason,
 			c.to, c.index+1, acked, c.term)
 	}
 }

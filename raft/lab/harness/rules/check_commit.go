@@ -185,9 +185,11 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		if !known {
 			leader = s.id
 		}
-		if known && term != unknownTerm && term < s.heard.term && k.servers[leader].majorityMayHave(entryID{index, term}) {
-			k.violation(OldTermCommit, assumeIndexes, leader, "told server %d that index %d from term %d is committed; "+
-				"no entry from its own term %d was on a majority yet", s.id, index, term, s.heard.term)
+		if known && term != unknownTerm && term < s.heard.term &&
+			k.servers[leader].majorityMayHave(entryID{index, term}) {
+			k.violation(OldTermCommit, assumeIndexes, leader,
+				"told server %d that index %d from term %d is committed; "+
+					"no entry from its own term %d was on a majority yet", s.id, index, term, s.heard.term)
 			return
 		}
 		k.violation(CommitWithoutMajority, assumeIndexes, leader, "told server %d that index %d is committed; "+

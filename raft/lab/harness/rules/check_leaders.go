@@ -89,7 +89,8 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
 		}
 		if !k.reportNotAdopted(s, c.term, "started an election for") {
-			k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; it had been in term %d since %s",
+			k.violation(TermWentBack, assumeVotes, s.id,
+				"started an election for term %d; it had been in term %d since %s",
 				c.term, s.term, seconds(s.termSince))
 		}
 	}

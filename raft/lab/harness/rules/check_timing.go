@@ -84,7 +84,8 @@ func (k *timingChecker) onElection(c *call, s *server) {
 		}
 		// A server that has since seen a higher term may legitimately start an election early. A server whose timer was
 		// reset just now may have timed out before the reset, and then been delayed.
-		if waited < minTimeout && t.cause != byRestart && t.cause != byHigherTerm && k.before(t.resetAt, k.now-2*MaxDelay) &&
+		if waited < minTimeout && t.cause != byRestart && t.cause != byHigherTerm &&
+			k.before(t.resetAt, k.now-2*MaxDelay) &&
 			(t.cause == byElection || s.heard.term == t.term) {
 			k.reportEarly(s, c.term, waited)
 		}

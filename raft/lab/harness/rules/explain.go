@@ -38,7 +38,8 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if kind == RuleBroken && slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
+	if kind == RuleBroken &&
+		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
 	main := o.cause(kind)

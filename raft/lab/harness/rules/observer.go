@@ -56,7 +56,8 @@ func New(cfg Config) *Observer {
 		cluster: c, appendChecker: o.appendChecker, searches: matrix[backtrack](n), resends: make([]int, n),
 	}
 	o.commitChecker = &commitChecker{
-		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{}, firstApplied: map[int]firstApply{},
+		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{},
+		firstApplied: map[int]firstApply{},
 	}
 	o.timing = &timingChecker{cluster: c, links: matrix[linkTiming](n), shortest: math.MaxInt64}
 	o.coverage = &coverageChecker{c, o.timing, o.backtrack, make([]coverageState, n)}

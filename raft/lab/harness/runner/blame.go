@@ -83,8 +83,9 @@ func (c Comparison) blameFromRuns() (Fault, string) {
 			"the service does not read its snapshot when it starts. " +
 			"Your Raft may send it on applyCh, but the textbook Raft does not, so the service fails on it."
 	case slices.ContainsFunc(failures, func(f *suite.Failure) bool { return FailAlike(f, c.Failure) }):
-		return Service, fmt.Sprintf("The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.",
-			len(failures), len(c.OnTextbook))
+		return Service,
+			fmt.Sprintf("The fault is in the service: it also fails on the textbook Raft, with %d of %d seeds.",
+				len(failures), len(c.OnTextbook))
 	case len(failures) > 0:
 		return Unknown, "The fault may be in the service or in the Raft: " +
 			"on the textbook Raft, the service fails in another way."

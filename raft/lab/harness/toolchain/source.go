@@ -151,7 +151,8 @@ func (s *Source) Command(ctx context.Context, command string, args ...string) (*
 	if err := os.WriteFile(overlay, text, 0o644); err != nil {
 		return nil, err
 	}
-	c := Command(ctx, s.dir, slices.Concat([]string{command, "-trimpath", noDWARF, "-overlay", overlay}, s.flags, args)...)
+	c := Command(ctx, s.dir,
+		slices.Concat([]string{command, "-trimpath", noDWARF, "-overlay", overlay}, s.flags, args)...)
 	c.Env = append(c.Env, s.env...)
 	if s.program != "go" {
 		c.Path, c.Err = s.program, nil

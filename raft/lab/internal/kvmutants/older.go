@@ -84,7 +84,8 @@ func olderVariants() []Service {
 			Patches: patch("common.go", `"ErrWrongGroup"`, `"ErrNotHere"`)},
 		{Name: "queries-config-per-call", Belief: "A cached configuration may be stale.", Of: older,
 			Patches: patch(client, "	for {\n		for _, server", "	for {\n		ck.config = ck.ctrler.Query(-1)\n		for _, server")},
-		{Name: "queries-config-after-rejection-only", Belief: "A timeout says nothing about the configuration.", Of: older,
+		{Name: "queries-config-after-rejection-only", Belief: "A timeout says nothing about the configuration.",
+			Of: older,
 			Patches: []mutants.Patch{
 				{File: client, Old: "	for {\n		for _, server",
 					New: "	for {\n		outdated := len(ck.config.Groups) == 0\n		for _, server"},

@@ -144,7 +144,8 @@ func shardVariants() []Service {
 				{File: groupClient, Old: "	retryInterval = 10 * time.Millisecond\n", New: "	retryInterval = time.Millisecond\n"},
 				{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 2\n"},
 			}},
-		{Name: "stale-freeze-answered", Belief: "A stale FreezeShard may return data if it changes nothing.", Of: shards,
+		{Name: "stale-freeze-answered", Belief: "A stale FreezeShard may return data if it changes nothing.",
+			Of: shards,
 			Patches: patch(group,
 				"	if num < s.num || s.data == nil {\n", `	if num < s.num && s.data != nil {
 		return shardrpc.FreezeShardReply{State: s.data.Snapshot(), Num: num, Err: rpc.OK}

@@ -58,7 +58,8 @@ func All() []Service {
 			"kvraft", "Basic3A", contradiction, causes.RejectionTreatedAsResult),
 
 		// Exactly-once execution.
-		bug("no-deduplication", "A request is in the log only once.", patch(server, sameNumber, "op.Number > 0"), "kvraft",
+		bug("no-deduplication", "A request is in the log only once.", patch(server, sameNumber, "op.Number > 0"),
+			"kvraft",
 			"Unreliable3A", contradiction, causes.DuplicateExecuted),
 		bug("dedup-table-not-updated", "The deduplication table needs no update.",
 			patch(server, "		kv.last[op.Client] = op.Number\n", ""),
@@ -69,7 +70,8 @@ func All() []Service {
 		bug("first-request-skipped", "A new sequence number is greater than the last one plus one.",
 			patch(server, sameNumber,
 				"op.Number > kv.last[op.Client]+1"), "kvraft", "Basic3A", contradiction, causes.NewRequestSkipped),
-		bug("new-request-id-per-retry", "Each RPC needs its own sequence number.", patch(client, `	for ; ; ck.next() {
+		bug("new-request-id-per-retry", "Each RPC needs its own sequence number.",
+			patch(client, `	for ; ; ck.next() {
 		var reply PutAppendReply
 `, `	for ; ; ck.next() {
 		args.Number++
@@ -78,7 +80,8 @@ func All() []Service {
 `), "kvraft", "Unreliable3A", contradiction, causes.RetryWithNewID),
 		bug("shared-sequence-number", "One sequence number is enough for all clients.",
 			patch(server, "		kv.last[op.Client] = op.Number\n",
-				"		for id := range kv.last {\n			kv.last[id] = max(kv.last[id], op.Number)\n		}\n		kv.last[op.Client] = "+
+				"		for id := range kv.last {\n			kv.last[id] = max(kv.last[id], op.Number)\n"+
+					"		}\n		kv.last[op.Client] = "+
 					"op.Number\n"), "kvraft", "Concurrent3A", contradiction, causes.NewRequestSkipped),
 		bug("same-client-id", "Servers can tell clients apart without IDs.", patch(client, "Client: rand.Int63()",
 			"Client: 1 + 0*rand.Int63()"), "kvraft", "Concurrent3A", contradiction, causes.DuplicateClientIDs),
@@ -119,7 +122,8 @@ func All() []Service {
 			patch(server, `	return "", ErrWrongLeader
 `, `	return "", OK
 `), "kvraft", "Basic3A", contradiction, causes.RepliedBeforeCommit),
-		bug("waits-after-losing-leadership", "The command will be applied eventually.", patch(server, `		var now int
+		bug("waits-after-losing-leadership", "The command will be applied eventually.",
+			patch(server, `		var now int
 		now, leads = kv.rf.GetState()
 		leads = leads && now == term
 `, `		_ = term
@@ -141,7 +145,8 @@ func All() []Service {
 			"op.Value = op.Value + \"\""), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
 		bug("append-prepends", "The order does not matter.", patch(server, "op.Value = kv.data[op.Key] + op.Value",
 			"op.Value += kv.data[op.Key]"), "kvraft", "Basic3A", contradiction, causes.AppendAtEnd),
-		bug("type-not-registered", "labgob can encode any type.", patch(server, "	labgob.Register(Op{})\n", ""), "kvraft",
+		bug("type-not-registered", "labgob can encode any type.", patch(server, "	labgob.Register(Op{})\n", ""),
+			"kvraft",
 			"Basic3A", kinds{rules.Panicked, rules.NoLeader, kvsuite.NoAnswer}, causes.NotRegistered),
 		bug("applier-sleeps", "A pause between two commands does no harm.",
 			patch(server, "	for msg := range kv.applyCh {\n",
@@ -180,7 +185,8 @@ func All() []Service {
 				""), "kvraft", "SnapshotRPC3B", contradiction, causes.LeadersSnapshotIgnored),
 		bug("dedup-table-not-in-snapshot", "A snapshot needs only the keys and values.",
 			patch(server, "	kv.data, kv.last = data, last\n",
-				"	kv.data, kv.last = data, map[int64]int{}\n"), "kvraft", "SnapshotUnreliableRecover3B", contradiction,
+				"	kv.data, kv.last = data, map[int64]int{}\n"), "kvraft", "SnapshotUnreliableRecover3B",
+			contradiction,
 			causes.DedupTableNotInSnapshot),
 		bug("snapshot-not-restored", "Raft replays the whole log after a restart.",
 			patch(server, "len(snapshot) > 0", "len(snapshot) < 0"),
@@ -239,7 +245,8 @@ func All() []Service {
 `), "kvraft1", "LeaderPartition4A", stands, causes.WaitsAfterDeposed),
 		bug("submit-returns-after-start", "A command can be executed once Start has accepted it.",
 			patch(ofRSM, "	for leads {\n",
-				"	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1", "Basic4A",
+				"	if leads {\n		return rpc.OK, rsm.sm.DoOp(req)\n	}\n	for leads {\n"), "kvraft1",
+			"Basic4A",
 			kinds{kvsuite.WrongAnswer, kvsuite.Uneven}, causes.OnceForEachEntry),
 		bug("lock-treats-errmaybe-as-success", "ErrMaybe means that the Put succeeded.",
 			patch("lock/lock.go", "lk.ck.Put(lk.key, lk.me, version) == rpc.OK",

@@ -184,9 +184,11 @@ func Variants() []Service {
 		{Name: "hundred-ms-timeout", Belief: "The network's delays are below 100 ms.",
 			Of: "kvraft", Patches: []mutants.Patch{
 				{File: server, Old: "50 * time.Millisecond", New: "100 * time.Millisecond"},
-				{File: server, Old: "		leads = leads && now == term\n", New: "		leads = false && now == term\n"},
+				{File: server, Old: "		leads = leads && now == term\n",
+					New: "		leads = false && now == term\n"},
 			}},
-		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when it is no longer needed.", Of: "kvraft",
+		{Name: "recovers-from-a-closed-channel", Belief: "A channel is closed when it is no longer needed.",
+			Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: server, Old: "	defer kv.wait(op.Id, nil)\n", New: "	defer close(result)\n"},
 				{File: server, Old: answer, New: `	if result := kv.waiting[op.Id]; result != nil {
@@ -231,10 +233,13 @@ func Variants() []Service {
 `)},
 
 		// Requests and sessions.
-		{Name: "unexported-field", Belief: "Only this server needs the timestamp.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: server, Old: "	Key, Value string\n}\n", New: "	Key, Value string\n	arrived    time.Time\n}\n"},
-			{File: server, Old: "	op.Id = rand.Int63()\n", New: "	op.Id = rand.Int63()\n	op.arrived = time.Now()\n"},
-		}},
+		{Name: "unexported-field", Belief: "Only this server needs the timestamp.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: server, Old: "	Key, Value string\n}\n",
+					New: "	Key, Value string\n	arrived    time.Time\n}\n"},
+				{File: server, Old: "	op.Id = rand.Int63()\n",
+					New: "	op.Id = rand.Int63()\n	op.arrived = time.Now()\n"},
+			}},
 		{Name: "forgets-answered-requests", Belief: "A client's new request acknowledges its previous reply.",
 			Of: "kvraft", Patches: []mutants.Patch{
 				{File: "common.go", Old: "	Client int64\n	Number int // 1, 2, ... for each client\n",
@@ -249,10 +254,11 @@ func Variants() []Service {
 		kv.last[op.Name] = true
 `},
 			}},
-		{Name: "client-stops-waiting", Belief: "A slow call will probably fail.", Of: "kvraft", Patches: []mutants.Patch{
-			{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
-			// try stops waiting after 200 ms. The call goes on with a reply of its own.
-			{File: client, Old: "func (ck *Clerk) next() {\n", New: `
+		{Name: "client-stops-waiting", Belief: "A slow call will probably fail.", Of: "kvraft",
+			Patches: []mutants.Patch{
+				{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
+				// try stops waiting after 200 ms. The call goes on with a reply of its own.
+				{File: client, Old: "func (ck *Clerk) next() {\n", New: `
 func (ck *Clerk) try(method string, args, reply any) bool {
 	own := reflect.New(reflect.TypeOf(reply).Elem())
 	answered := make(chan bool, 1)
@@ -268,8 +274,8 @@ func (ck *Clerk) try(method string, args, reply any) bool {
 
 func (ck *Clerk) next() {
 `},
-			{File: client, Old: "	\"math/rand\"\n", New: "	\"math/rand\"\n	\"reflect\"\n"},
-		}},
+				{File: client, Old: "	\"math/rand\"\n", New: "	\"math/rand\"\n	\"reflect\"\n"},
+			}},
 
 		// Snapshots.
 		{Name: "snapshots-by-a-ticker", Belief: "The applier should not also take snapshots.", Of: "kvraft",
@@ -298,7 +304,8 @@ func (ck *Clerk) next() {
 			Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
 
 		// Since 2025.
-		{Name: "rsm-waits-by-index", Belief: "A waiter receives whichever command is applied at its index.", Of: "kvraft1",
+		{Name: "rsm-waits-by-index", Belief: "A waiter receives whichever command is applied at its index.",
+			Of: "kvraft1",
 			Patches: []mutants.Patch{
 				{File: ofRSM, Old: "	waiting map[int64]chan any // by Op.Id: the calls of Submit that wait for a result\n",
 					New: "	waiting map[int]*waiter[any] // by index\n"},

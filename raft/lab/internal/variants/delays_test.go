@@ -16,7 +16,8 @@ func TestDelaysExposeRacesAndEarlierSeedsHaveNone(t *testing.T) {
 	tier.Lab(t)
 	const replicate = "func (rf *Raft) replicate(peer int) {"
 	late := func(name, start string) mutants.Mutant {
-		return mutants.Mutant{Name: name, Patches: []mutants.Patch{{File: "leader.go", Old: replicate, New: replicate + `
+		return mutants.Mutant{Name: name,
+			Patches: []mutants.Patch{{File: "leader.go", Old: replicate, New: replicate + `
 	` + start + `func() { rf.mu.Lock(); defer rf.mu.Unlock(); rf.replicateNow(peer) })
 }
 

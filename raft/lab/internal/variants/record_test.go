@@ -43,7 +43,8 @@ func checkRecording(t *testing.T, variants []Variant) {
 				break
 			}
 			r = runOnce(t, recorded[v.Name], true)
-			plainDigests, digests = append(plainDigests, runOnce(t, plain[v.Name], false).Digest), append(digests, r.Digest)
+			plainDigests, digests = append(plainDigests, runOnce(t, plain[v.Name], false).Digest),
+				append(digests, r.Digest)
 		}
 		if r.Timeline == nil || r.Timeline.Recording == nil {
 			t.Errorf("%s was not recorded: %s", v.Name, r.Text(""))

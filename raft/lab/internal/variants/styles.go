@@ -67,7 +67,8 @@ var styleVariants = []Variant{
 
 import "time"`),
 		}},
-	{Name: "persists-in-every-handler", Belief: "Each handler saves before it returns, whether something changed or not.",
+	{Name: "persists-in-every-handler",
+		Belief: "Each handler saves before it returns, whether something changed or not.",
 		Patches: []Patch{
 			patch("follower.go", "defer rf.mu.Unlock()", `defer rf.mu.Unlock()
 	defer rf.persist()`),

@@ -63,7 +63,8 @@ func TestEveryVariantPassesASample(t *testing.T) {
 	must.Succeed(t, err)
 	const tests = "BasicAgree2B|Rejoin2B|Persist22C|SnapshotInstallUnreliable2D"
 	for _, v := range All() {
-		pass(t, Variant{Name: v.Name}, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: 1})
+		pass(t, Variant{Name: v.Name}, programs[v.Name],
+			builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: 1})
 	}
 }
 

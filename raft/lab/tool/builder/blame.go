@@ -65,7 +65,8 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 		if err != nil {
 			return nil, err
 		}
-		if b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results)); b.Fault == runner.Raft {
+		b = BlameFromRuns(failed, textbooks.Results, own.count(suite.Failed), len(own.Results))
+		if b.Fault == runner.Raft {
 			b.Text += alone
 		} else if b.Fault == runner.Unknown {
 			b.Text += " -count 100 shows how often it fails."

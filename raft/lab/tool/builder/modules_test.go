@@ -43,7 +43,8 @@ func TestThirdPartyModules(t *testing.T) {
 	publish(t, home, "example.com/zone", "", "package zone\n\nconst Unit = 1000000\n")
 	publish(t, home, "example.com/clock", "\nrequire example.com/zone v1.0.0\n", "package clock\n\nimport \"example.com/zone\"\n\nconst Beat = 100 * zone.Unit\n")
 	for name, value := range map[string]string{
-		"GOPROXY": "file://" + filepath.ToSlash(home), "GOSUMDB": "off", "GOMODCACHE": filepath.Join(home, "cache"), "GOFLAGS": "-modcacherw " + sharedCacheFlags,
+		"GOPROXY": "file://" + filepath.ToSlash(home), "GOSUMDB": "off", "GOMODCACHE": filepath.Join(home, "cache"),
+		"GOFLAGS": "-modcacherw " + sharedCacheFlags,
 	} {
 		t.Setenv(name, value)
 	}

@@ -16,7 +16,8 @@ func TestRunThatCannotBeRecordedKeepsItsVerdictAndSaysWhy(t *testing.T) {
 	} {
 		r := suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: "no leader"}}
 		Replay(func(context.Context, string, uint64) (Result, error) { return Result{}, err }).Record(t.Context(), r)
-		if text := r.Text(""); !strings.Contains(text, "FAILED after 0.000 s: no leader") || !strings.Contains(text, why) {
+		if text := r.Text(""); !strings.Contains(text, "FAILED after 0.000 s: no leader") ||
+			!strings.Contains(text, why) {
 			t.Errorf("no %q in\n%s", why, text)
 		}
 	}

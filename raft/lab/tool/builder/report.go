@@ -114,7 +114,8 @@ func (r *Report) Shortest() *Result {
 func (r *Report) Shown() *Result {
 	shown := r.Shortest()
 	for i := range r.Results {
-		if x := &r.Results[i]; x.Beyond != nil && (shown == nil || shown.Failure == nil && x.Beyond.At < shown.Beyond.At) {
+		if x := &r.Results[i]; x.Beyond != nil &&
+			(shown == nil || shown.Failure == nil && x.Beyond.At < shown.Beyond.At) {
 			shown = x
 		}
 	}

@@ -46,7 +46,8 @@ func (p *Package) replaceDaemons(copies map[string]string) {
 func (e *editor) joinDaemons() {
 	if call := e.function("ClientEnd", "Call"); call != nil && call.Recv.List[0].Names != nil {
 		// A killed server's RPCs fail without being counted. The sleep keeps its retry loops from spinning.
-		e.begin(call.Body, "if _, killed := TabraftKilled.Load(%s.endname); killed { time.Sleep(time.Second); return false }",
+		e.begin(call.Body,
+			"if _, killed := TabraftKilled.Load(%s.endname); killed { time.Sleep(time.Second); return false }",
 			call.Recv.List[0].Names[0].Name)
 		e.tail += "var TabraftKilled sync.Map\n"
 	}

@@ -94,7 +94,8 @@ func makeProgram(out string) error {
 	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}
-	_, err = goForBrowser(source, "build", noPGO, noInlining, "-ldflags=-s -w -checklinkname=0", "-o", out, "cmd/compile")
+	_, err = goForBrowser(source, "build", noPGO, noInlining, "-ldflags=-s -w -checklinkname=0", "-o", out,
+		"cmd/compile")
 	return err
 }
 

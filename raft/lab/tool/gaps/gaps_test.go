@@ -192,7 +192,8 @@ func TestNoWrongAnswerOfTheServicePasses(t *testing.T) {
 }
 
 // serviceTestsToPass matches the tests that correct answers to the service's gaps must pass.
-const serviceTestsToPass = "^Test(OnePartition3A|PersistConcurrentUnreliable3A|SnapshotRPC3B|SnapshotUnreliableRecoverConcurrentPartition3B)$"
+const serviceTestsToPass = "^Test(OnePartition3A|PersistConcurrentUnreliable3A|SnapshotRPC3B|" +
+	"SnapshotUnreliableRecoverConcurrentPartition3B)$"
 
 func passes(t *testing.T, raft, in string, seeds int) {
 	t.Helper()

@@ -116,7 +116,8 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 	}
 	last := ch.attempts[len(ch.attempts)-1]
 	if left = slices.DeleteFunc(left, func(c candidate) bool { return c.attempt != last }); len(left) == 0 {
-		return ch.undecided(fmt.Sprintf("the last attempt, %s, has nothing to grade, but an earlier one has", last), all)
+		return ch.undecided(fmt.Sprintf("the last attempt, %s, has nothing to grade, but an earlier one has", last),
+			all)
 	}
 	for _, u := range ch.unreadable {
 		if u.attempt == last && u.mayHoldCode {

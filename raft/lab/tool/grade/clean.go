@@ -65,8 +65,9 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		}
 		if r.Verdict == suite.Passed {
 			return fmt.Errorf("%s already passes Test%s, so its files would earn points for students who omit them. "+
-				"-course needs a clean copy: the tests and the starter code as students receive them, without any file "+
-				"of your solution. If the starter code is meant to pass this test, give the test 0 points", c.Dir, test.Name)
+				"-course needs a clean copy: the tests and the starter code as students receive them, without any "+
+				"file of your solution. If the starter code is meant to pass this test, give the test 0 points",
+				c.Dir, test.Name)
 		}
 	}
 	return nil
@@ -83,8 +84,8 @@ func (c *Course) lend(source *staged, s *Selection) (*staged, error) {
 		return source, nil // the build will report this error
 	}
 	if s.Borrowed = p.Borrowed(); len(s.Borrowed) > 0 && c.BuildError != "" {
-		s.Problem = fmt.Sprintf("it lacks %s, and the course's version may be a part of a solution, because the course "+
-			"does not compile by itself", strings.Join(s.Borrowed, ", "))
+		s.Problem = fmt.Sprintf("it lacks %s, and the course's version may be a part of a solution, because the "+
+			"course does not compile by itself", strings.Join(s.Borrowed, ", "))
 		s.Remedy, s.Fix = "give -course a clean copy that compiles, and grade again", "add those files"
 		return nil, nil
 	}

@@ -147,7 +147,8 @@ func (c *contents) addPart(t *tree, p part, all []part) error {
 				name = filepath.ToSlash(at)
 			}
 		}
-		switch hidden := at != p.path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil; {
+		hidden := at != p.path && submission.IsClutter(d.Name()) && c.budgetOf(path.Join(t.prefix, name)) == nil
+		switch {
 		case hidden:
 			if c.skip(t, name); d.IsDir() {
 				return fs.SkipDir

@@ -161,7 +161,8 @@ func Compare(all []*Scorecard, service course.Kind) (common []string) {
 			twins = append(twins[:maxNamed], fmt.Sprintf("%d more", len(twins)-maxNamed))
 		}
 		if len(twins) > 0 {
-			notes = append(notes, "apart from names and comments, the code is identical to that of "+strings.Join(twins, ", "))
+			notes = append(notes,
+				"apart from names and comments, the code is identical to that of "+strings.Join(twins, ", "))
 		}
 		share := 0.0
 		for _, solution := range shipped {

@@ -62,8 +62,9 @@ func TestNoGradeComesFromTheTeachersSolution(t *testing.T) {
 	partial["src/raft/election.go"] = solved["src/raft/election.go"]
 	for want, files := range map[string]sample.Files{
 		"already passes Test": solved, "[raft/election.go raft/util.go] give -course a clean copy": partial,
-		"[raft/util.go] .":        starterCourse(t),
-		"cannot build the tester": starterCourse(t).Replace(t, "func MakeNetwork(", "var _ = missing\n\nfunc MakeNetwork("),
+		"[raft/util.go] .": starterCourse(t),
+		"cannot build the tester": starterCourse(t).Replace(t, "func MakeNetwork(",
+			"var _ = missing\n\nfunc MakeNetwork("),
 	} {
 		c, err := OpenCourse(t.Context(), files.Write(t))
 		must.Succeed(t, err)

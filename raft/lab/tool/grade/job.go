@@ -241,7 +241,8 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 	defer w.stopHost()
 	return j.runTests(ctx, w, tests, needsRun, func(_, done *Test) error {
 		t := original[done.ID]
-		t.TextbookPassed, t.Blame = done.Passed, builder.BlameFromRuns(*t.Failure, done.results, t.Runs-t.Passed, t.Runs)
+		t.TextbookPassed, t.Blame = done.Passed,
+			builder.BlameFromRuns(*t.Failure, done.results, t.Runs-t.Passed, t.Runs)
 		if done.timedOut {
 			t.Blame = &runner.Blame{Test: t.ID, Fault: runner.Unknown,
 				Text: "The fault may be in the service or in the Raft: a run on the textbook Raft timed out too."}

@@ -48,7 +48,8 @@ func (ch *chooser) explainUnread() (s Selection) {
 	unreadable := slices.IndexFunc(ch.unreadable, func(u unreadable) bool { return u.mayHoldCode })
 	switch {
 	case ignored != "":
-		s.Problem = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint", ignored)
+		s.Problem = fmt.Sprintf("%s holds the code, but Go ignores it because of its name or its build constraint",
+			ignored)
 		s.setFix("rename the file or remove the constraint")
 	case len(ch.patches) > 0:
 		s.Problem = fmt.Sprintf("%s is a patch, not the code itself", ch.patches[0])

@@ -122,7 +122,8 @@ func canvasSubmissions(names []string) map[string]*Submission {
 		}
 	}
 	for _, names := range byFile { // lab_3_2026_anna.zip and lab_3_2026_ben.zip: Canvas never repeats a file's number
-		if slices.ContainsFunc(names, func(name string) bool { return submission.Stem(name) != submission.Stem(names[0]) }) {
+		if slices.ContainsFunc(names,
+			func(name string) bool { return submission.Stem(name) != submission.Stem(names[0]) }) {
 			maps.DeleteFunc(found, func(name string, _ *Submission) bool { return slices.Contains(names, name) })
 		}
 	}

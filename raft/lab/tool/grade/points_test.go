@@ -23,7 +23,8 @@ func TestPoints(t *testing.T) {
 			t.Errorf("%s: %d of %d tests have points", e.name, len(p.ByTest), len(p.Cases()))
 		}
 	}
-	p, err := ParsePoints(nil, []byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
+	p, err := ParsePoints(nil,
+		[]byte("\xef\xbb\xbfRuns: 10\r\nreliable 90 # percent\r\n3a 20\r\nTestManyElections3A 5,5\r\nBackup = 2\r\n"))
 	must.Succeed(t, err)
 	if p.Runs != 10 || p.Reliable != 0.9 || p.ByTest["InitialElection2A"] != 10 || p.ByTest["ManyElections2A"] != 5.5 ||
 		p.Total() != 27.5 {

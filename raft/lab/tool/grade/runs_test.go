@@ -29,7 +29,8 @@ func TestRunsGoWhereResultsDisagree(t *testing.T) {
 		{"one failure in 20 is allowed", "", 5000, [3]string{".X"}, [3]int{20, 10, 3}, 3},
 		{"a flaky test exposes its part", "", 5000, [3]string{"..X.X", ".......X...X"}, [3]int{5, 12, 3}, 1},
 		{"a run near its deadline", "", 5000, [3]string{2: ".o....X..X"}, [3]int{3, 3, 10}, 2},
-		{"proportional points need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3}, 1.75},
+		{"proportional points need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3},
+			1.75},
 		{"an explicit number", "runs 20", 5000, [3]string{always}, [3]int{20, 20, 20}, 2},
 	} {
 		p, err := ParsePoints(nil, []byte(test.settings+"\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))

@@ -78,7 +78,8 @@ func stage(s *Submission, dir string, service course.Kind) (*staged, Selection) 
 		return nil, selection
 	}
 	if one, other, name := copied.collision(); name != "" {
-		selection.Problem = fmt.Sprintf("%s and %s both declare %s, so one may be a copy of the other", one, other, name)
+		selection.Problem = fmt.Sprintf("%s and %s both declare %s, so one may be a copy of the other", one, other,
+			name)
 		selection.setFix("delete the copies that should not count")
 		return nil, selection
 	}

@@ -64,7 +64,8 @@ Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
 }, {
 	name: "a weight in the title", column: "Lab 3", marks: "Ann, , 25", table: "Name,Lab 3 (20 %)\nAnn,<25>\n",
 }, {
-	name: "percent in the cells", column: "Lab 3", marks: "Ann, , 25\nBo, , 41", table: "Name,Lab 3\nAnn,<50%>\nBo,82%\n",
+	name: "percent in the cells", column: "Lab 3", marks: "Ann, , 25\nBo, , 41",
+	table: "Name,Lab 3\nAnn,<50%>\nBo,82%\n",
 }, {
 	name: "a row with the maxima", column: "Lab 3", marks: "Ann, , 25", says: "missing Total",
 	table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\nTotal,91,\n",
@@ -182,7 +183,8 @@ func TestWorksheetSavedByExcel(t *testing.T) {
 		"Teilnehmer/in101;\"García López, Ana\";%;100,00\r\n"
 	const want = "Bezeichnung,Name,Bewertung,Bestwertung\nTeilnehmer/in101,\"García López, Ana\",87.5,\"100,00\"\n"
 	table := strings.Replace(saved, "%", "", 1)
-	for _, file := range []string{table, "\xef\xbb\xbf" + table, encodeUTF16(table), strings.Replace(table, "sep=;\r\n", "", 1)} {
+	for _, file := range []string{table, "\xef\xbb\xbf" + table, encodeUTF16(table),
+		strings.Replace(table, "sep=;\r\n", "", 1)} {
 		got, err := FillTable([]byte(file), TableOptions{},
 			[]*Scorecard{{Identity: Identity{Name: "Ana García López", ID: "101"}, Points: 43.75, MaxPoints: 50}})
 		if err != nil || string(got.Table) != want {
@@ -258,8 +260,10 @@ Participant 1,Jane Doe,,100.00
 Participant 2,Rita Roe,,100.00
 `
 	for _, test := range []struct{ name, table, marks, says string }{
-		{"two students with similar names", list, "Jane Doe, 1, 0\nDoe Jane, 2, 0", "Jane Doe (perhaps Jane Doe or Doe Jane)"},
-		{"two students with identical names", list, "Jane Doe, 1, 0\nJane Doe, 2, 0", "Jane Doe (perhaps Jane Doe 1 or Jane Doe 2)"},
+		{"two students with similar names", list, "Jane Doe, 1, 0\nDoe Jane, 2, 0",
+			"Jane Doe (perhaps Jane Doe or Doe Jane)"},
+		{"two students with identical names", list, "Jane Doe, 1, 0\nJane Doe, 2, 0",
+			"Jane Doe (perhaps Jane Doe 1 or Jane Doe 2)"},
 		{"two rows with the same name", list + "Jane Doe,\n", "Jane Doe, , 0",
 			"Jane Doe (perhaps Jane Doe), Jane Doe (perhaps Jane Doe)"},
 		{"another number", worksheet, "Jane Doe, 3, 0\nRita Roe, 2, 0", "Participant 1 Jane Doe (perhaps Jane Doe)"},

@@ -25,7 +25,8 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 	for name := range chosen.files {
 		base := path.Base(name)
 		_, own := s.files[base]
-		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder || base == "go.mod" || base == "go.sum"
+		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder ||
+			base == "go.mod" || base == "go.sum"
 		for other := range s.files { // in s.files, another package's file has only a suffix of its submitted path
 			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
 				used[path.Join(chosen.prefix, name)] = true

@@ -263,7 +263,8 @@ func TestSome(t *testing.T) {
 		}
 		for test, results := range byTest {
 			o := m.judgeAndReplay(t, results, recorded, replays)
-			t.Logf("%s in %s: caught %d of %d, named %d, leads %d of %d, %d exact: %s\n%s", m.Name, test, o.caught, o.runs,
+			t.Logf("%s in %s: caught %d of %d, named %d, leads %d of %d, %d exact: %s\n%s",
+				m.Name, test, o.caught, o.runs,
 				o.named, o.leads, o.replayed, o.exact, o.report, o.recorded)
 		}
 	}

@@ -15,10 +15,14 @@ import (
 // reports has the expected report for five mutants. These depend on the format of Go's stack traces.
 var reports = map[string]*regexp.Regexp{
 	"votedfor-not-checked": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
-	"applies-under-lock":   regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
-	"lock-taken-twice":     regexp.MustCompile(`goroutines of server \d wait for a lock that is never released \(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
-	"no-sentinel-entry":    regexp.MustCompile(`server \d: panic: runtime error: index out of range \[-1\], at no-sentinel-entry\.`),
-	"busy-loop":            regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
+	"applies-under-lock": regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, ` +
+		`in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
+	"lock-taken-twice": regexp.MustCompile(`goroutines of server \d wait for a lock that is never released ` +
+		`\(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
+	"no-sentinel-entry": regexp.MustCompile(`server \d: panic: runtime error: index out of range ` +
+		`\[-1\], at no-sentinel-entry\.`),
+	"busy-loop": regexp.MustCompile(`server \d has been in (busy-loop\.\S+ \(raft\.go:\d+\), called by )?` +
+		`busy-loop\.Make\.func1 \(raft\.go:\d+\),? for \d+ s`),
 }
 
 // Every supported Go version gives the same results and reports. Missing versions are downloaded.

@@ -177,7 +177,8 @@ func TestLanguageFollowsTheCourse(t *testing.T) {
 
 func TestGOPATHCheckoutGetsTheInstalledLanguage(t *testing.T) {
 	for _, labrpc := range []string{"labrpc", "../labrpc"} {
-		files := unpack(t, "-- raft/raft.go --\npackage raft\n\nimport \""+labrpc+"\"\n\nfunc Make([]*labrpc.ClientEnd) {}\n")
+		files := unpack(t,
+			"-- raft/raft.go --\npackage raft\n\nimport \""+labrpc+"\"\n\nfunc Make([]*labrpc.ClientEnd) {}\n")
 		if w, err := Import(files, "raft", "myraft"); err != nil || w.Version != "" {
 			t.Errorf("%s: %+v, %v", labrpc, w, err)
 		}

@@ -126,22 +126,30 @@ func TestUnpackSaysWhatIsWrong(t *testing.T) {
 		archive []byte
 		words   string
 	}{
-		"nothing":                  {nil, "a line such as -- raft.go --"},
-		"no names":                 {[]byte("hello\n"), "a line such as -- raft.go --"},
-		"a file without a name":    {[]byte("package raft\n\nfunc Make() {}\n-- log.go --\npackage raft\n"), "write a line such as -- raft.go -- before it"},
-		"another encoding":         {[]byte("-- raft.go --\npackage raft\n\n// gr\xfc\xdf dich\n"), "line 4 is not UTF-8"},
-		"a damaged link":           {[]byte("http://localhost:8080/lab/#work=y8wvKk0qzSvRS8rPz1FIzs"), "copy it again, to its end"},
-		"formatted text":           {[]byte("{\\rtf1\\ansi package raft}"), "save it as plain text"},
-		"a .7z":                    {[]byte("7z\xbc\xaf\x27\x1c"), "it is .7z; unpack it, or pack the folder as .zip"},
-		"a .zip without Go":        {zipped("essay.txt", "hello"), "no Go files"},
-		"an empty .zip":            {zipped(), "no Go files"},
-		"a .zip with a password":   {locked, "it has a password"},
-		"half a .zip":              {zipped("raft.go", "package raft\n")[:40], "not a valid zip file"},
-		"half a .tar.gz":           {gzipped(tarred("raft.go", strings.Repeat("package raft\n", 99)))[:60], "unexpected EOF"},
-		"a file that grows a lot":  {zipped("raft.go", strings.Repeat(" ", MaxFile+1)), "no Raft can be read from it: raft.go: unpacked, it is longer than 4 MiB"},
-		"files that grow a lot":    {bytes.Repeat(gzipped(tarred("a.go", strings.Repeat(" ", MaxFile))[:512+MaxFile]), 17), "longer than 64 MiB"},
-		"an archive in an archive": {gzipped(gzipped(gzipped(gzipped([]byte("-- raft.go --\n"))))), "inside 4 other archives"},
-		"a very long file":         {make([]byte, MaxArchive+1), "leave out what is not Go"},
+		"nothing":  {nil, "a line such as -- raft.go --"},
+		"no names": {[]byte("hello\n"), "a line such as -- raft.go --"},
+		"a file without a name": {[]byte("package raft\n\nfunc Make() {}\n-- log.go --\npackage raft\n"),
+			"write a line such as -- raft.go -- before it"},
+		"another encoding": {[]byte("-- raft.go --\npackage raft\n\n// gr\xfc\xdf dich\n"),
+			"line 4 is not UTF-8"},
+		"a damaged link": {[]byte("http://localhost:8080/lab/#work=y8wvKk0qzSvRS8rPz1FIzs"),
+			"copy it again, to its end"},
+		"formatted text":         {[]byte("{\\rtf1\\ansi package raft}"), "save it as plain text"},
+		"a .7z":                  {[]byte("7z\xbc\xaf\x27\x1c"), "it is .7z; unpack it, or pack the folder as .zip"},
+		"a .zip without Go":      {zipped("essay.txt", "hello"), "no Go files"},
+		"an empty .zip":          {zipped(), "no Go files"},
+		"a .zip with a password": {locked, "it has a password"},
+		"half a .zip":            {zipped("raft.go", "package raft\n")[:40], "not a valid zip file"},
+		"half a .tar.gz": {gzipped(tarred("raft.go", strings.Repeat("package raft\n", 99)))[:60],
+			"unexpected EOF"},
+		"a file that grows a lot": {zipped("raft.go", strings.Repeat(" ", MaxFile+1)),
+			"no Raft can be read from it: raft.go: unpacked, it is longer than 4 MiB"},
+		"files that grow a lot": {
+			bytes.Repeat(gzipped(tarred("a.go", strings.Repeat(" ", MaxFile))[:512+MaxFile]), 17),
+			"longer than 64 MiB"},
+		"an archive in an archive": {gzipped(gzipped(gzipped(gzipped([]byte("-- raft.go --\n"))))),
+			"inside 4 other archives"},
+		"a very long file": {make([]byte, MaxArchive+1), "leave out what is not Go"},
 	} {
 		if files, err := Unpack(c.archive); err == nil || files != nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: %v, want %q", name, err, c.words)
@@ -211,10 +219,10 @@ func TestOpenFindsTheRaftOfACheckout(t *testing.T) {
 		"-- 6.824/src/raft/raft.go --\n" + raft + "-- 6.824/src/labrpc/a.go --\npackage labrpc\n":   "raft: labrpc raft",
 		"-- 6.5840-main/src/go.mod --\nmodule 6.5840\n-- 6.5840-main/src/raft1/raft.go --\n" + raft: "raft1: go.mod raft1",
 		"-- util.go --\npackage raft\n-- mine/raft.go --\n" + raft:                                  ".: raft.go",
-		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "//":                              "pack one of them alone",
 		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft:                                     ".: raft.go",
 		"-- a/raft.go --\n" + raft + "func (*Raft) Vote(a, b *int) {}\n-- b/mine.go --\n" + raft:    ".: mine.go",
 		"-- notes.txt --\n": ".: notes.txt",
+		"-- a/raft.go --\n" + raft + "-- b/raft.go --\n" + raft + "//": "pack one of them alone",
 	} {
 		files, folder, err := Open([]byte(archive), "")
 		got := fmt.Sprint(err)

@@ -39,9 +39,18 @@ func TestBringToThePage(t *testing.T) {
 			[]txtar.File{entry("6.5840.zip", string(zipped("src/raft/raft.go", course, "src/kvraft/server.go", strings.Replace(service, "kv.rf.Start(args)", "", 1), "src/go.mod", "module 6.5840\n")))},
 			"persister.go raft.go", "", true, "",
 		},
-		"a file of the course":          {[]txtar.File{entry("raft.go", course)}, "persister.go raft.go", "", false, ""},
-		"a file with a byte-order mark": {[]txtar.File{entry("log.go", "\ufeffpackage raft\r\n")}, "log.go", "package raft\n", false, ""},
-		"a part of a course's Raft":     {[]txtar.File{entry("log.go", "package raft\n\nimport \"6.5840/labgob\"\n")}, "log.go", "package raft\n\nimport \"6.5840/labgob\"\n", false, ""},
+		"a file of the course": {
+			[]txtar.File{entry("raft.go", course)},
+			"persister.go raft.go", "", false, "",
+		},
+		"a file with a byte-order mark": {
+			[]txtar.File{entry("log.go", "\ufeffpackage raft\r\n")},
+			"log.go", "package raft\n", false, "",
+		},
+		"a part of a course's Raft": {
+			[]txtar.File{entry("log.go", "package raft\n\nimport \"6.5840/labgob\"\n")},
+			"log.go", "package raft\n\nimport \"6.5840/labgob\"\n", false, "",
+		},
 		"all files of a folder": {
 			[]txtar.File{entry("raft.go", lab), entry("log.go", "package raft\n"), entry("go.mod", "module mine\n"),
 				entry("raft.log", "hello")}, "raft.go log.go", lab, false, "raft.log is not a Go file",

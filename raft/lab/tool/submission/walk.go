@@ -48,7 +48,8 @@ type Unpacker struct{ unpacked int64 }
 
 // unsupported maps magic numbers to the names of formats that this package cannot read.
 var unsupported = map[string]string{
-	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "\x28\xb5\x2f\xfd": ".zst", "# v2 git bundle": "a Git bundle",
+	"7z\xbc\xaf": ".7z", "Rar!": ".rar", "\xfd7zXZ": ".xz", "\x28\xb5\x2f\xfd": ".zst",
+	"# v2 git bundle":         "a Git bundle",
 	"version https://git-lfs": "a Git LFS pointer",
 }
 
@@ -179,7 +180,8 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 			return fmt.Errorf("%q is not a valid file name", f.Name)
 		}
 		open := func() (io.Reader, error) { return bytes.NewReader(f.Data), nil }
-		if err := visit(Entry{Name: f.Name, Size: int64(len(f.Data)), Open: open, Depth: depth, isSaved: true}); err != nil {
+		entry := Entry{Name: f.Name, Size: int64(len(f.Data)), Open: open, Depth: depth, isSaved: true}
+		if err := visit(entry); err != nil {
 			return err
 		}
 	}

@@ -33,7 +33,8 @@ func TestLogIsUnknownIfAnIndexAndTermHaveTwoCommands(t *testing.T) {
 	for second, known := range map[string]int{"a": 1, "b": 0} {
 		r := NewRecorder(3)
 		for _, command := range []string{"a", second} {
-			r.recordEntries(0, labrpc.Event{}, rules.Entries{Term: 1, Commit: 1, Terms: []int{1}, Commands: []any{command}})
+			r.recordEntries(0, labrpc.Event{},
+				rules.Entries{Term: 1, Commit: 1, Terms: []int{1}, Commands: []any{command}})
 		}
 		if got := len(r.committed()); got != known {
 			t.Errorf("a and %s: %d entries", second, got)

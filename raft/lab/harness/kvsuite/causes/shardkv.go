@@ -184,7 +184,8 @@ func (r *ShardKV) lostWrite(l *analysis, write, read int) *rules.Finding {
 			to, seconds(restart), o)
 	}
 	if num == 0 && from != to { // the group has lost the shard again, or the configuration is unknown
-		return newFinding(WithoutData, got.handled, -1, "", "group %d served shard %d, but lacks %v, which group %d executed",
+		return newFinding(WithoutData, got.handled, -1, "",
+			"group %d served shard %d, but lacks %v, which group %d executed",
 			to, shard, o, from)
 	}
 	if num > 0 && since > told.delivered || from != to {

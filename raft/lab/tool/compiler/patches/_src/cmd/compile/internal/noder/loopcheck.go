@@ -17,7 +17,8 @@ func addLoopChecks(noders []*noder) {
 		syntax.Inspect(p.file, func(n syntax.Node) bool {
 			if loop, ok := n.(*syntax.ForStmt); ok {
 				hasLoops = true
-				tick := &syntax.SelectorExpr{X: syntax.NewName(loop.Pos(), alias), Sel: syntax.NewName(loop.Pos(), "Tick")}
+				tick := &syntax.SelectorExpr{X: syntax.NewName(loop.Pos(), alias),
+					Sel: syntax.NewName(loop.Pos(), "Tick")}
 				tick.SetPos(loop.Pos())
 				call := &syntax.CallExpr{Fun: tick}
 				call.SetPos(loop.Pos())
