@@ -35,9 +35,9 @@ type cachedSlice struct {
 	section        // the section that encoded belongs to
 	begin   int    // the number of types that the stream had described before this slice
 	after   []mark // by element
-	// steady is the index of the first element whose command can change in place, for example because it contains a
-	// slice.
-	steady int
+	// firstMutable is the index of the first element whose command can change in place, for example because it contains
+	// a slice.
+	firstMutable int
 }
 
 // A mark records the lengths of a cachedSlice's buffers after one element, so that the cached encoding can be truncated
@@ -54,7 +54,7 @@ func (p *cachedSlice) cut(elements int) {
 	if p.stream != nil {
 		p.sent, p.types, p.mutable = p.sent[:m.sent], p.types[:m.types], false
 	}
-	p.steady = maxCached
+	p.firstMutable = maxCached
 }
 
 // attach prepares the cached encoding for use in a section. It returns false if the encoding is not valid there,
@@ -109,7 +109,7 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 	same := 0
 	if p.attach(in) {
 		both := min(p.copied.Len(), v.Len())
-		same = min(p.steady, equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size))
+		same = min(p.firstMutable, equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size))
 	}
 	p.cut(same)
 	for i := same; i < v.Len(); i++ {
@@ -121,7 +121,7 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 		if p.stream != nil {
 			m.sent, m.types = len(p.sent), len(p.types)
 			if p.mutable {
-				p.steady = min(p.steady, i)
+				p.firstMutable = min(p.firstMutable, i)
 			}
 		}
 		p.after = append(p.after, m)

@@ -50,7 +50,7 @@ func commandFor(t reflect.Type) *command {
 	}
 	// Only gob knows the name under which a type is registered. Encode a value, and read the name from the first string
 	// after the type descriptions.
-	var buf pieces
+	var buf byteWriter
 	if gob.NewEncoder(&buf).Encode([]any{reflect.Zero(t).Interface()}) != nil {
 		return nil // the type is not registered yet
 	}

@@ -95,7 +95,7 @@ func newPlan(t reflect.Type) *plan {
 	}
 	// Only gob knows the type numbers and descriptions. They are the same for all values, so take them from the
 	// encoding of a zero value.
-	var buf pieces
+	var buf byteWriter
 	if gob.NewEncoder(&buf).EncodeValue(reflect.Zero(t)) != nil {
 		return nil
 	}
@@ -106,10 +106,10 @@ func newPlan(t reflect.Type) *plan {
 	return &plan{descriptions: buf[:split], id: message[skip : skip+size], op: o}
 }
 
-// pieces is an io.Writer that collects the output of an encoder in memory.
-type pieces []byte
+// byteWriter is an io.Writer that collects the output of an encoder in memory.
+type byteWriter []byte
 
-func (p *pieces) Write(b []byte) (int, error) {
+func (p *byteWriter) Write(b []byte) (int, error) {
 	*p = append(*p, b...)
 	return len(b), nil
 }
@@ -177,8 +177,8 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 	return o, true
 }
 
-// lengthRoom is the maximum size of a message's length prefix, in bytes.
-const lengthRoom = 9
+// maxLengthSize is the maximum size of a message's length prefix, in bytes.
+const maxLengthSize = 9
 
 // message returns the gob message for v, which must have the plan's type. It uses buf if that is large enough. It
 // returns false if encoding/gob must encode the value, as it must for a struct in an interface when the stream to is
@@ -192,7 +192,7 @@ func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 		c.Elem().Set(v)
 		at = c.UnsafePointer()
 	}
-	b := append(buf[:0], make([]byte, lengthRoom)...)
+	b := append(buf[:0], make([]byte, maxLengthSize)...)
 	b = append(b, p.id...)
 	if p.op.kind != opStruct {
 		b = append(b, 0)
@@ -204,13 +204,13 @@ func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 	}
 	if len(s.ends) > 0 {
 		for i := range s.ends {
-			s.ends[i] -= lengthRoom
+			s.ends[i] -= maxLengthSize
 		}
-		return s.join(nil, b[lengthRoom:]), true
+		return s.join(nil, b[maxLengthSize:]), true
 	}
-	var length [lengthRoom]byte
-	n := appendUint(length[:0], uint64(len(b)-lengthRoom))
-	start := lengthRoom - len(n)
+	var length [maxLengthSize]byte
+	n := appendUint(length[:0], uint64(len(b)-maxLengthSize))
+	start := maxLengthSize - len(n)
 	copy(b[start:], n)
 	return b[start:], true
 }

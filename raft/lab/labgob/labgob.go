@@ -14,7 +14,7 @@ type LabEncoder struct {
 	w   io.Writer
 	gob *gob.Encoder // nil as long as the stream needs no gob: see stream
 	// The gob encoder's output goes to descriptions if that is not nil, and otherwise to w.
-	descriptions *pieces
+	descriptions *byteWriter
 	described    []reflect.Type // types whose descriptions describe has written
 }
 
@@ -98,7 +98,7 @@ func (enc *LabEncoder) describe(t reflect.Type, all []byte) (err error) {
 // missingDescriptions returns those of t's type descriptions that the stream does not have yet. Only gob knows which
 // they are, so it encodes a zero value with gob, and keeps the descriptions that precede the value.
 func (enc *LabEncoder) missingDescriptions(t reflect.Type) ([]byte, error) {
-	to, all := enc.stream(), pieces{}
+	to, all := enc.stream(), byteWriter{}
 	enc.descriptions = &all
 	defer func() { enc.descriptions = nil }()
 	err := to.EncodeValue(reflect.Zero(t))

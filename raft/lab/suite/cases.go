@@ -68,7 +68,7 @@ func Cases() []Case {
 	return []Case{
 		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", body: initialElection},
 		{Name: "ReElection", Part: 'A', Servers: 3, Title: "election after network failure", body: reElection,
-			extra: []func(*lab){lateRequests, lateVote, oldRequest, rivals}},
+			extra: []func(*lab){lateRequests, lateVote, oldRequest, competingCandidates}},
 		{Name: "ManyElections", Part: 'A', Servers: 7, Title: "multiple elections",
 			body: manyElections, extra: []func(*lab){fewVotes}},
 
@@ -87,7 +87,7 @@ func Cases() []Case {
 		{Name: "Count", Part: 'B', Servers: 3, Title: "RPC counts aren't too high", body: count},
 
 		{Name: "Persist1", Part: 'C', Servers: 3, Title: "basic persistence", body: persist1,
-			extra: []func(*lab){rivals, rivalsAfterRestart}},
+			extra: []func(*lab){competingCandidates, competingCandidatesAfterRestart}},
 		{Name: "Persist2", Part: 'C', Servers: 5, Title: "more persistence", body: persist2},
 		{Name: "Persist3", Part: 'C', Servers: 3, Title: "partitioned leader and one follower crash, leader restarts",
 			body: persist3, extra: []func(*lab){laterConflict, lateAppends}},

@@ -175,9 +175,9 @@ func oldRequest(l *lab) {
 	l.Sleep(electionTimeout / 10)
 }
 
-// rivals lets two servers start elections in the same term. The vote requests of the loser arrive after the winner has
-// been elected.
-func rivals(l *lab) {
+// competingCandidates lets two servers start elections in the same term. The vote requests of the loser arrive after
+// the winner has been elected.
+func competingCandidates(l *lab) {
 	voter, one, other := l.threeServers()
 	l.annotate(other, "it and server %d receive no requests, and its own are delayed", one)
 	term, _ := l.state(other)
@@ -192,8 +192,8 @@ func rivals(l *lab) {
 	l.waitUntil(electionWait/2, never)
 }
 
-// rivalsAfterRestart is like rivals, but the voter restarts between the two requests.
-func rivalsAfterRestart(l *lab) {
+// competingCandidatesAfterRestart is like competingCandidates, but the voter restarts between the two requests.
+func competingCandidatesAfterRestart(l *lab) {
 	voter, first, second := l.threeServers()
 	l.annotate(first, "it receives no requests")
 	l.blockInbound(first)

@@ -197,9 +197,9 @@ const aimedServers = 3
 // aim is the body of an Aimed run. Each step sets up a situation in which a wrong vote, a truncated log or unsaved
 // state leads to two leaders or a lost command, which the agreement after the step then detects.
 func aim(l *lab) {
-	steps := []func(*lab){rivals, lateVote, fewVotes, shorterLog, isolatedLeader, lateAppends}
+	steps := []func(*lab){competingCandidates, lateVote, fewVotes, shorterLog, isolatedLeader, lateAppends}
 	if l.Part >= 'C' {
-		steps = append(steps, rivalsAfterRestart, forgetfulMajority)
+		steps = append(steps, competingCandidatesAfterRestart, restartInMajority)
 	}
 	for _, step := range steps {
 		l.runExtraSteps([]func(*lab){step})
@@ -216,9 +216,9 @@ func isolatedLeader(l *lab) {
 	l.agree(l.rand(), l.n-1, true)
 }
 
-// forgetfulMajority lets two of three servers commit a command. One of the two then restarts, and forms a majority with
+// restartInMajority lets two of three servers commit a command. One of the two then restarts, and forms a majority with
 // the third server, which lacks the command.
-func forgetfulMajority(l *lab) {
+func restartInMajority(l *lab) {
 	for _, leaderRestarts := range []bool{false, true} {
 		leaves, restarts, third := l.threeServers()
 		if leaderRestarts {

@@ -154,7 +154,7 @@ func (r *run) nextCommit(from, leader int) int {
 func askAppliedCommand(r *run) (all []Question) {
 	asked := map[int]bool{}
 	for i := range r.Events {
-		for index, wins := range r.winners(i) {
+		for index, wins := range r.decidedEntries(i) {
 			if asked[index] {
 				continue
 			}
@@ -181,9 +181,9 @@ func askAppliedCommand(r *run) (all []Question) {
 	return all
 }
 
-// winners returns, by index, the entries that a majority stores before event i and that are applied only later in the
-// run.
-func (r *run) winners(i int) map[int]entry {
+// decidedEntries returns, by index, the entries that a majority stores before event i and that are applied only later
+// in the run.
+func (r *run) decidedEntries(i int) map[int]entry {
 	count, won := map[int]map[entry]int{}, map[int]entry{}
 	for _, s := range r.before[i] {
 		for k, e := range s.log {

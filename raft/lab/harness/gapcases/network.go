@@ -12,10 +12,10 @@ import (
 type peerBehavior int
 
 const (
-	silent    peerBehavior = iota // nobody answers
-	obedient                      // peers grant their votes and accept entries
-	slow                          // like obedient, after slowDelay
-	following                     // peers follow another leader in a later term
+	silent      peerBehavior = iota // nobody answers
+	agreeing                        // peers grant their votes and accept entries
+	slow                            // like agreeing, after slowDelay
+	inLaterTerm                     // peers follow another leader in a later term
 )
 
 // slowDelay is longer than the interval at which the service checks that it is still the leader.
@@ -41,7 +41,7 @@ func (o *fakePeers) RoundTrip(request labrpc.Request) ([]byte, bool) {
 	switch o.answer {
 	case slow:
 		time.Sleep(slowDelay)
-	case following:
+	case inLaterTerm:
 		r = reply{Term: r.Term + 1}
 	}
 	data, err := labgob.Marshal(r)

@@ -135,12 +135,12 @@ var service = []Table{
 	{
 		Gap: 13, Needs: []int{11, 14},
 		Rows: []Row{
-			{"You are the leader, and x is 1. What does Get(x) return?", "1", state{role: leader}, obedient},
+			{"You are the leader, and x is 1. What does Get(x) return?", "1", state{role: leader}, agreeing},
 			{"You are a follower. What does Get(x) return?", "ErrWrongLeader", state{}, silent},
 			{"You are the leader but cut off, so x may have changed elsewhere. What does Get(x) return?",
 				"no reply yet", state{role: leader}, silent},
 			{"You believe you are the leader, but the others follow a new one. What does Get(x) return?",
-				"ErrWrongLeader", state{role: leader}, following},
+				"ErrWrongLeader", state{role: leader}, inLaterTerm},
 		},
 		run: func(p *program, given state, input any) string {
 			return p.reply(given, input.(peerBehavior), "Get", struct {
@@ -154,11 +154,11 @@ var service = []Table{
 		Gap: 14, Needs: []int{11},
 		Rows: []Row{
 			{"You are the leader, and a Put commits at once. What do you reply?", "OK",
-				state{role: leader}, obedient},
+				state{role: leader}, agreeing},
 			{"You are the leader, and a Put takes 0.2 s to commit. What do you reply?", "OK",
 				state{role: leader}, slow},
 			{"You start a Put, and then learn that there is a new leader. What do you reply?",
-				"ErrWrongLeader", state{role: leader}, following},
+				"ErrWrongLeader", state{role: leader}, inLaterTerm},
 			{"You start a Put in term 4, are deposed, and are reelected in term 9. What do you reply?",
 				"ErrWrongLeader", state{role: leader, currentTerm: 9}, silent},
 		},

@@ -14,8 +14,8 @@ import (
 const (
 	// rounds is how often the generic test repeats its steps.
 	rounds = 3
-	// calm is how long clients run before the first fault.
-	calm = time.Second
+	// faultFree is how long clients run before the first fault.
+	faultFree = time.Second
 	// down is how long crashed servers stay down.
 	down = time.Second
 	// Each client makes burst calls and then waits for a tick that all clients share, so that their calls overlap and
@@ -39,11 +39,11 @@ func generic(l *testRun) {
 			c := l.client(id)
 			l.Go(&clients, func() { c.work(&over) })
 		}
-		l.Sleep(calm)
+		l.Sleep(faultFree)
 		if l.partitions {
 			l.partitionRepeatedly()
 		} else if !l.functions.Year.Labs().Versions {
-			l.Sleep(4 * calm)
+			l.Sleep(4 * faultFree)
 		}
 		if l.restarts {
 			l.group().crashAll()
@@ -106,11 +106,11 @@ func (c *client) work(over *atomic.Bool) {
 // pace limits the rate of a client. It is called after each call; n counts from 0.
 func (l *testRun) pace(n int) {
 	if n%burst == burst-1 {
-		beat := time.Duration(l.clients*burst) * time.Second / perSecond
+		interval := time.Duration(l.clients*burst) * time.Second / perSecond
 		if l.Servers == 1 {
-			beat /= aloneFactor
+			interval /= aloneFactor
 		}
-		l.Sleep(beat - l.Now()%beat)
+		l.Sleep(interval - l.Now()%interval)
 	}
 }
 
@@ -185,7 +185,7 @@ func (l *testRun) checkSizes(limit int) {
 
 // speed checks the latency of sequential writes.
 func speed(l *testRun) {
-	const writes, beat, each = 1000, 100 * time.Millisecond, 3
+	const writes, interval, each = 1000, 100 * time.Millisecond, 3
 	c := l.client(0)
 	c.get("x") // waits for a leader
 	begun := l.Now()
@@ -197,10 +197,11 @@ func speed(l *testRun) {
 		}
 	}
 	took := (l.Now() - begun) / writes
-	l.Gauge("ms", float64(took)/float64(time.Millisecond), float64(beat/each)/float64(time.Millisecond), "for each write")
-	if took > beat/each {
+	l.Gauge("ms", float64(took)/float64(time.Millisecond), float64(interval/each)/float64(time.Millisecond),
+		"for each write")
+	if took > interval/each {
 		l.Failf(TooSlow, "each write takes %.1f ms, but the limit is %.1f ms", took.Seconds()*1000,
-			(beat/each).Seconds()*1000)
+			(interval/each).Seconds()*1000)
 	}
 	l.verify()
 }

@@ -49,8 +49,8 @@ func shardedTests(year course.Year) []test {
 		one("ManyConcurrentClerkUnreliable5A", "many concurrent clerks unreliable...", true, 10, whileGroupsChange),
 		one("JoinLeave5B", "Join/leave while a shardgrp is down...", false, 1, changeWhileDown),
 		one("RecoverCtrler5B", "recover controller ...", false, 0, replacedCtrler(5, false)),
-		one("ConcurrentReliable5C", "Concurrent ctrlers ...", false, 1, rivalControllers),
-		one("AcquireLockConcurrentUnreliable5C", "Concurrent ctrlers ...", true, 1, rivalControllers),
+		one("ConcurrentReliable5C", "Concurrent ctrlers ...", false, 1, competingControllers),
+		one("AcquireLockConcurrentUnreliable5C", "Concurrent ctrlers ...", true, 1, competingControllers),
 		one("PartitionControllerJoin5C", "partition controller in join...", false, 1, partitionDuringJoin),
 		one("PartitionRecoveryReliableNoClerk5C", "controllers with leased leadership ...", false, 0,
 			replacedCtrler(5, true)),
@@ -496,19 +496,19 @@ func changeWhileDown(s *shardRun) {
 	s.check()
 }
 
-// rivalControllers has several controllers change the configuration concurrently.
-func rivalControllers(s *shardRun) {
-	const lasts, rivals, beat = 2 * time.Second, 4, 100 * time.Millisecond
+// competingControllers has several controllers change the configuration concurrently.
+func competingControllers(s *shardRun) {
+	const lasts, competitors, interval = 2 * time.Second, 4, 100 * time.Millisecond
 	s.fill(0)
 	var all sync.WaitGroup
 	var over atomic.Bool
-	for range rivals {
+	for range competitors {
 		s.Go(&all, func() {
 			for !over.Load() {
 				c, gid := s.controller(), s.newGid()
 				c.wait("InitController", ctrler.InitController)
 				s.startGroup(gid)
-				s.Sleep(beat - s.Now()%beat) // align the controllers, so that their changes collide
+				s.Sleep(interval - s.Now()%interval) // align the controllers, so that their changes collide
 				if s.join(c, gid) {
 					s.Sleep(pause)
 					s.leaveAndEnd(c, gid)

@@ -160,15 +160,15 @@ func (f *File) At(site int) {
 		top := &g.frames[len(g.frames)-1]
 		top.Stack = stackOf(top.Caller, &f.sites[site])
 		r.ran(g)
-		g.bequeath(c)
+		g.setInherited(c)
 		if top.Sends {
 			g.step.list()
 		}
 	})
 }
 
-// bequeath sets the state that a new goroutine inherits if g's current statement starts one.
-func (g *goroutine) bequeath(c caller) {
+// setInherited sets the state that a new goroutine inherits if g's current statement starts one.
+func (g *goroutine) setInherited(c caller) {
 	if top := g.top(); top.Stack != nil && top.starts {
 		*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
 		g.step.list()
@@ -195,7 +195,7 @@ func (f *File) Exit() {
 			g.step.list() // the return from a service's outermost function is a reply to a client
 		}
 		g.frames = g.frames[:len(g.frames)-1]
-		g.bequeath(c) // the call may have been in the arguments of a go statement
+		g.setInherited(c) // the call may have been in the arguments of a go statement
 		catches = len(g.frames) == 0 && g.origin != nil
 	})
 	if catches && OnPanic != nil && active.Load() != nil {

@@ -112,7 +112,7 @@ func (o *Observer) stableLeaderSince() (time.Duration, bool) {
 // hadEffect reports whether the run contains the event that makes a violation of the rule harmful, such as a restart.
 func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	// Wrong votes explain two leaders in a term only if both had a majority.
-	twoLeaders := o.leaderChecker.hadRivals || kind == TwoLeaders && !o.leaderChecker.hadUnelectedRival
+	twoLeaders := o.leaderChecker.hadTwoLeaders || kind == TwoLeaders && !o.leaderChecker.hadUnelectedLeader
 	restarted := slices.ContainsFunc(o.servers, func(s *server) bool {
 		return s.starts > 1 && o.occurred[rule].servers>>s.id&1 == 1
 	})

@@ -23,9 +23,9 @@ type leaderChecker struct {
 	// The request.variant and the term of the first RequestVote in the run.
 	firstVariant uint64
 	firstTerm    int
-	// hadRivals is set if two servers have acted as leaders of one term, each with a majority. hadUnelectedRival is set
-	// if one of them had none.
-	hadRivals, hadUnelectedRival bool
+	// hadTwoLeaders is set if two servers have acted as leaders of one term, each with a majority. hadUnelectedLeader
+	// is set if one of them had none.
+	hadTwoLeaders, hadUnelectedLeader bool
 	// hasAccepted is set once any Start has accepted a command. Until then, refusedBy lists the servers whose Start
 	// refused a command in a term that they lead, once per call and up to minRefusals.
 	hasAccepted bool
@@ -185,9 +185,9 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	for _, other := range k.servers {
 		rival, led := k.elected[voteRequest{term, other.id}]
 		if led && k.isMajority(min(rival.votes, s.votesIn(term))) {
-			k.hadRivals = true
+			k.hadTwoLeaders = true
 		} else if led {
-			k.hadUnelectedRival = true
+			k.hadUnelectedLeader = true
 		}
 	}
 	voters, total := map[int]bool{}, cand.elections

@@ -19,9 +19,9 @@ const (
 	maxValue = 48
 )
 
-// An inquiry builds the chain for one finding. Each rule has a list of queries (see recorded_queries.go), which add
+// A chainBuilder builds the chain for one finding. Each rule has a list of queries (see recorded_queries.go), which add
 // remarks in the order of their relevance until the chain is full.
-type inquiry struct {
+type chainBuilder struct {
 	*recordingBuilder
 	at       *record.Server // the offending server
 	evidence []event        // its events among the finding's evidence, the trigger last
@@ -31,7 +31,7 @@ type inquiry struct {
 
 // explain fills in Chain, Code, Rule and Locks.
 func (b *recordingBuilder) explain(f *Finding) {
-	q := &inquiry{recordingBuilder: b, before: b.until}
+	q := &chainBuilder{recordingBuilder: b, before: b.until}
 	switch blocked := b.recorded.Blockages(longWait); {
 	case b.recorded.Panic != nil && b.recorded.Panic.Step.End <= b.until:
 		q.explainPanic(*b.recorded.Panic)
@@ -50,7 +50,7 @@ func (b *recordingBuilder) explain(f *Finding) {
 	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return a.seq - b.seq })
 }
 
-func (q *inquiry) explainFinding(f *Finding) {
+func (q *chainBuilder) explainFinding(f *Finding) {
 	q.Rule, q.at = f.Rule, q.server(f.Server)
 	if f.Rule == StateMachineSafety {
 		return // the logs may have diverged long before, so the lines that ran last are no evidence
@@ -70,7 +70,7 @@ func (q *inquiry) explainFinding(f *Finding) {
 }
 
 // explainPanic names the line that panicked, and the last writes of the variables that it mentions.
-func (q *inquiry) explainPanic(line record.Line) {
+func (q *chainBuilder) explainPanic(line record.Line) {
 	if q.at = line.Step.Server; q.at == nil {
 		q.at = &record.Server{}
 	}
@@ -86,7 +86,7 @@ func (q *inquiry) explainPanic(line record.Line) {
 }
 
 // add adds a remark about a line, unless the chain is full or would then name more than maxPlaces functions.
-func (q *inquiry) add(line record.Line, at time.Duration, text string) bool {
+func (q *chainBuilder) add(line record.Line, at time.Duration, text string) bool {
 	isNew := !q.names(line.Site)
 	// Reserve one remark for each function that the chain may still name.
 	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxLinks {
@@ -103,23 +103,23 @@ func (q *inquiry) add(line record.Line, at time.Duration, text string) bool {
 }
 
 // addPlace is like add, but only for a function that the chain does not name yet.
-func (q *inquiry) addPlace(line record.Line, at time.Duration, text string) {
+func (q *chainBuilder) addPlace(line record.Line, at time.Duration, text string) {
 	if !q.names(line.Site) {
 		q.add(line, at, text)
 	}
 }
 
 // names reports whether the chain names the function of a site.
-func (q *inquiry) names(s *record.Site) bool {
+func (q *chainBuilder) names(s *record.Site) bool {
 	return slices.ContainsFunc(q.places, func(p *record.Site) bool { return p.File == s.File && p.Func == s.Func })
 }
 
-func (q *inquiry) addWrite(w *record.Write) bool {
+func (q *chainBuilder) addWrite(w *record.Write) bool {
 	if w == nil {
 		return false
 	}
 	n := len(q.Chain)
-	named := q.add(w.Line, w.At, writeText(w)+q.occasion(w.Step))
+	named := q.add(w.Line, w.At, writeText(w)+q.whileHandling(w.Step))
 	if len(q.Chain) > n {
 		q.Chain[n].seq = w.Seq
 	}
@@ -144,8 +144,8 @@ func brief(value string) string {
 	return value
 }
 
-// occasion returns a phrase that names the message that a step was handling, or "".
-func (q *inquiry) occasion(s *record.Step) string {
+// whileHandling returns a phrase that names the message that a step was handling, or "".
+func (q *chainBuilder) whileHandling(s *record.Step) string {
 	for _, e := range slices.Backward(q.history) {
 		switch {
 		case e.mark.Step == s && e.kind == handled:
@@ -158,14 +158,14 @@ func (q *inquiry) occasion(s *record.Step) string {
 }
 
 // addCallers adds up to n of the calls that led to a line.
-func (q *inquiry) addCallers(line record.Line, at time.Duration, n int) {
+func (q *chainBuilder) addCallers(line record.Line, at time.Duration, n int) {
 	for call := line.Stack; call.Caller != nil && n > 0; call, n = call.Caller, n-1 {
 		q.addPlace(record.Line{Stack: call.Caller, Step: line.Step}, at, "called "+shortName(call.Func))
 	}
 }
 
 // addOrigin adds the go statement that started a step's goroutine.
-func (q *inquiry) addOrigin(s *record.Step, goroutine string) {
+func (q *chainBuilder) addOrigin(s *record.Step, goroutine string) {
 	if from := s.Origin; from != nil {
 		q.addPlace(*from, from.Step.At, "started "+goroutine)
 	}
@@ -182,7 +182,7 @@ func variablesOf(s *record.Server, name pattern) (found []*record.Variable) {
 }
 
 // writes returns the offending server's writes of the matching variables before the violation, the latest first.
-func (q *inquiry) writes(name pattern) (all []*record.Write) {
+func (q *chainBuilder) writes(name pattern) (all []*record.Write) {
 	const maxWrites = 500
 	for _, v := range variablesOf(q.at, name) {
 		for w, n := v.Before(q.before), 0; w != nil && n < maxWrites; w, n = w.Previous, n+1 {

@@ -45,7 +45,7 @@ const (
 )
 
 // A query adds one kind of remark to a chain.
-type query func(*inquiry)
+type query func(*chainBuilder)
 
 // queriesOf returns the queries that help to explain a violation of a rule, the most relevant first.
 func queriesOf(rule Rule) []query {
@@ -136,7 +136,7 @@ func lastWrite(name pattern) query { return earlierWrite(name, 0) }
 
 // earlierWrite adds the change of a variable that precedes its last n changes.
 func earlierWrite(name pattern, n int) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {
 			q.addWrite(writes[n])
 		}
@@ -146,7 +146,7 @@ func earlierWrite(name pattern, n int) query {
 // writtenInStep adds the last change of a variable, if the server made it while it handled the last message in the
 // evidence.
 func writtenInStep(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		e, writes := lastEvent(q.evidence, (*event).isDelivery), q.writes(name)
 		if e != nil && len(writes) > 0 && writes[0].Step == e.mark.Step {
 			q.addWrite(writes[0])
@@ -156,27 +156,27 @@ func writtenInStep(name pattern) query {
 
 // missingWrite adds the handler of the offending request, if it left a variable unchanged that it should have set.
 func missingWrite(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		e, variables := lastEvent(q.evidence, func(*event) bool { return true }), variablesOf(q.at, name)
 		if e == nil || e.kind != handled || len(variables) == 0 ||
 			slices.ContainsFunc(e.mark.Step.Writes, func(w *record.Write) bool { return w.Variable == variables[0] }) {
 			return
 		}
 		last := record.Line{Stack: lastOuterLine(e.mark.Step), Step: e.mark.Step}
-		q.add(last, last.Step.At, "did not change "+variables[0].Name+q.occasion(last.Step))
+		q.add(last, last.Step.At, "did not change "+variables[0].Name+q.whileHandling(last.Step))
 	}
 }
 
 // lastWriteAndCallers is like lastWrite. The change may be a setter's, so it also adds the calls that led to it.
 func lastWriteAndCallers(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		if writes := q.writes(name); len(writes) > 0 {
 			q.addWriteAndCallers(writes[0])
 		}
 	}
 }
 
-func (q *inquiry) addWriteAndCallers(w *record.Write) {
+func (q *chainBuilder) addWriteAndCallers(w *record.Write) {
 	if q.addWrite(w) {
 		q.addCallers(w.Line, w.At, maxPlaces)
 		q.addOrigin(w.Step, "the goroutine that changed "+w.Variable.Name)
@@ -185,7 +185,7 @@ func (q *inquiry) addWriteAndCallers(w *record.Write) {
 
 // decrease adds the last change that made a number smaller or a slice shorter, with its callers.
 func decrease(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		for _, w := range q.writes(name) {
 			if !w.Initial && w.Previous != nil && w.Size < w.Previous.Size {
 				q.addWriteAndCallers(w)
@@ -197,7 +197,7 @@ func decrease(name pattern) query {
 
 // writers adds the last change of a variable in each function that has changed it, on the offending server first.
 func writers(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		offender := q.at
 		for id := -1; id < len(q.servers); id++ {
 			if id >= 0 {
@@ -216,7 +216,7 @@ func writers(name pattern) query {
 // unsavedWrite adds the last change of a variable after which its step saved nothing. Changes during a restart do not
 // count.
 func unsavedWrite(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		for _, w := range q.writes(name) {
 			later := w.Step.Lines[max(0, slices.Index(w.Step.Lines, w.Stack)):]
 			if slices.ContainsFunc(later, func(s *record.Stack) bool { return mention(s.Site, saveCall) != "" }) ||
@@ -236,7 +236,7 @@ const twoPositive pattern = `[\[ :][1-9]\d*( .*)?[ :][1-9]\d*[ \]}]`
 
 // initialMatchIndex adds the write with which the last new leader initialized matchIndex, if that credited a follower
 // with entries. The leader may credit itself.
-func initialMatchIndex(q *inquiry) {
+func initialMatchIndex(q *chainBuilder) {
 	takesOffice := func(w *record.Write) bool { return roleVar.matches(shortName(w.Variable.Name)) }
 	for _, w := range q.writes(matchVar) {
 		if slices.ContainsFunc(w.Step.Writes, takesOffice) {
@@ -249,16 +249,16 @@ func initialMatchIndex(q *inquiry) {
 }
 
 // saving adds the line that saves the persistent state, and restoring the line that decodes it.
-func saving(q *inquiry) {
+func saving(q *chainBuilder) {
 	if !q.addSite(saveCall, "saves the state") {
 		q.addSite(encodeCall, "encodes the state")
 	}
 }
 
-func restoring(q *inquiry) { q.addSite(decodeCall, "decodes the saved state") }
+func restoring(q *chainBuilder) { q.addSite(decodeCall, "decodes the saved state") }
 
 // addSite adds a line of the Raft that makes a certain call: the one that ran last, or else one that never ran.
-func (q *inquiry) addSite(call pattern, text string) bool {
+func (q *chainBuilder) addSite(call pattern, text string) bool {
 	i := slices.IndexFunc(q.at.Variables, func(v *record.Variable) bool { return v.OfRaft })
 	if i < 0 {
 		return false
@@ -284,7 +284,7 @@ func (q *inquiry) addSite(call pattern, text string) bool {
 }
 
 // lastRan returns the most recent executions of the matching statements on the offending server, the latest first.
-func (q *inquiry) lastRan(matches func(*record.Site) bool) []record.Line {
+func (q *chainBuilder) lastRan(matches func(*record.Site) bool) []record.Line {
 	lines := slices.DeleteFunc(slices.Collect(maps.Values(q.at.Ran)), func(l record.Line) bool {
 		return !matches(l.Site) || l.Step.Server == nil
 	})
@@ -296,7 +296,7 @@ func (q *inquiry) lastRan(matches func(*record.Site) bool) []record.Line {
 
 // lastUse adds the last line that mentioned a variable.
 func lastUse(name pattern) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		if ran := q.lastRan(func(s *record.Site) bool { return mention(s, name) != "" }); len(ran) > 0 {
 			q.addPlace(outsideGetters(ran[0]), ran[0].Step.At, "last used "+mention(ran[0].Site, name))
 		}
@@ -305,7 +305,7 @@ func lastUse(name pattern) query {
 
 // method adds the last line that ran in a method of the course's interface.
 func method(name string) query {
-	return func(q *inquiry) {
+	return func(q *chainBuilder) {
 		if ran := q.lastRan(func(s *record.Site) bool { return strings.HasSuffix(s.Func, ")."+name) }); len(ran) > 0 {
 			q.addPlace(ran[0], ran[0].Step.At, "is the last line of "+name+" that ran")
 		}
@@ -313,14 +313,14 @@ func method(name string) query {
 }
 
 // callOfStart adds the call of Start, if that call revealed the violation.
-func callOfStart(q *inquiry) {
+func callOfStart(q *chainBuilder) {
 	if last := len(q.evidence) - 1; last >= 0 && q.evidence[last].kind == started {
 		method("Start")(q)
 	}
 }
 
 // applier adds the last send on a channel in a function that deals with applying.
-func applier(q *inquiry) {
+func applier(q *chainBuilder) {
 	applies := func(name string) bool { return strings.Contains(strings.ToLower(name), "appl") }
 	ran := q.lastRan(func(s *record.Site) bool {
 		return s.Sends && (applies(s.Func) || slices.ContainsFunc(s.Names, applies))
@@ -343,12 +343,12 @@ func lastEvent(events []event, matches func(*event) bool) *event {
 func (e *event) isDelivery() bool { return e.kind == handled || e.kind == replied }
 
 // handler adds the line at which the server finished with the last message in the evidence.
-func handler(q *inquiry) { q.addHandler(lastEvent(q.evidence, (*event).isDelivery)) }
+func handler(q *chainBuilder) { q.addHandler(lastEvent(q.evidence, (*event).isDelivery)) }
 
-func (q *inquiry) addHandler(e *event) {
+func (q *chainBuilder) addHandler(e *event) {
 	if e != nil {
 		last := record.Line{Stack: lastOuterLine(e.mark.Step), Step: e.mark.Step}
-		q.addPlace(last, last.Step.At, "got as far as this line"+q.occasion(last.Step))
+		q.addPlace(last, last.Step.At, "got as far as this line"+q.whileHandling(last.Step))
 	}
 }
 
@@ -374,12 +374,12 @@ const unlockCall pattern = `^R?Unlock$`
 
 // ranInStep adds the other functions that ran while the server handled the last message in the evidence. A statement
 // that is missing writes nothing, so it can only be found among them.
-func ranInStep(q *inquiry) {
+func ranInStep(q *chainBuilder) {
 	if e := lastEvent(q.evidence, (*event).isDelivery); e != nil {
 		step := e.mark.Step
 		for _, line := range step.Lines {
 			if !line.InGetter {
-				q.addPlace(record.Line{Stack: line, Step: step}, step.At, "ran"+q.occasion(step))
+				q.addPlace(record.Line{Stack: line, Step: step}, step.At, "ran"+q.whileHandling(step))
 			}
 		}
 	}
@@ -387,10 +387,10 @@ func ranInStep(q *inquiry) {
 
 // usedInStep adds the lines that mentioned a variable while the server handled the last message in the evidence.
 func usedInStep(name pattern) query {
-	return func(q *inquiry) { q.addUses(lastEvent(q.evidence, (*event).isDelivery), name) }
+	return func(q *chainBuilder) { q.addUses(lastEvent(q.evidence, (*event).isDelivery), name) }
 }
 
-func (q *inquiry) addUses(e *event, name pattern) {
+func (q *chainBuilder) addUses(e *event, name pattern) {
 	if e == nil {
 		return
 	}
@@ -399,7 +399,7 @@ func (q *inquiry) addUses(e *event, name pattern) {
 		for _, v := range variablesOf(q.at, name) {
 			if slices.Contains(line.Names, shortName(v.Name)) {
 				used := outsideGetters(record.Line{Stack: line, Step: step})
-				q.addPlace(used, step.At, "used "+v.Name+q.occasion(step))
+				q.addPlace(used, step.At, "used "+v.Name+q.whileHandling(step))
 				q.addCallers(used, step.At, maxPlaces)
 			}
 		}
@@ -407,20 +407,20 @@ func (q *inquiry) addUses(e *event, name pattern) {
 }
 
 // lastAppend adds the lines that used the log in the last AppendEntries with entries that any server accepted.
-func lastAppend(q *inquiry) {
+func lastAppend(q *chainBuilder) {
 	e := lastEvent(q.history, func(e *event) bool { return e.kind == handled && e.appendsEntries() })
 	q.addUses(e, logVar)
 	q.addHandler(e)
 }
 
 // sender adds the lines that led to the last request in the evidence.
-func sender(q *inquiry) {
+func sender(q *chainBuilder) {
 	q.addSender(lastEvent(q.evidence, func(e *event) bool { return e.kind == sent }))
 }
 
 // compaction adds the last changes of the snapshot's index and the log, if a snapshot may explain why a request
 // describes the log wrongly. No snapshot explains an entry from the term of the sender's own election.
-func compaction(q *inquiry) {
+func compaction(q *chainBuilder) {
 	ownTerm := func(e *event) bool { return e.is(sent, requestVote) && e.args.logTerm >= e.args.term }
 	if q.hasSnapshots && lastEvent(q.evidence, ownTerm) == nil {
 		lastWrite(snapshotVar)(q)
@@ -429,14 +429,14 @@ func compaction(q *inquiry) {
 }
 
 // lastAppendSent adds the lines that led to the offending server's last AppendEntries, back to the loop that sends it.
-func lastAppendSent(q *inquiry) {
+func lastAppendSent(q *chainBuilder) {
 	e := lastEvent(q.history, func(e *event) bool { return e.is(sent, appendEntries) && e.mark.Step.Server == q.at })
 	if q.addSender(e); e != nil && e.mark.Step.Origin != nil {
 		q.addCallers(*e.mark.Step.Origin, e.mark.Step.Origin.Step.At, maxPlaces)
 	}
 }
 
-func (q *inquiry) addSender(e *event) {
+func (q *chainBuilder) addSender(e *event) {
 	if e == nil {
 		return
 	}

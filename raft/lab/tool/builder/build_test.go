@@ -136,7 +136,7 @@ func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 }
 
 // If the go command cannot test a folder in place, a copy is tested. If Go is missing, the error says so.
-func TestOpenFoldersAsTheyAre(t *testing.T) {
+func TestOpenCopiesFoldersThatGoCannotTest(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOFLAGS", "-mod=mod "+sharedCacheFlags)
 	for name, c := range map[string]struct {

@@ -30,8 +30,8 @@ func recorded(t *testing.T, files sample.Files) func(test string) builder.Result
 	}
 }
 
-// habits is a source file with several bugs. Each is triggered by one test, so the tests can share one program.
-const habits = `package raft
+// buggySource is a source file with several bugs. Each is triggered by one test, so the tests can share one program.
+const buggySource = `package raft
 
 import ("os"; "strings"; "sync"; "time")
 
@@ -69,7 +69,7 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 			"if in(\"Credits\") && rf.lastIndex() > 0 { rf.matchIndex[peer] = rf.nextIndex[peer] }\n",
 		"advanceCommit() {\n", "advanceCommit() {\nif rf.matchIndex[(rf.me+1)%3] > rf.lastIndex() { return }\n",
 		appends, "if in(\"Persist\") {\nrf.persist()\n"+appends+"\nreturn\n}\n"+appends)
-	files["src/raft/habits.go"] = habits
+	files["src/raft/habits.go"] = buggySource
 	files["src/raft/course_test.go"] += `func TestPanics(t *testing.T) { begin(t, "").agree(1) }
 func TestCredits(t *testing.T) {
 	c := begin(t, "")

@@ -215,7 +215,7 @@ func withAnswers(name string, answers map[int]string) mutants.Mutant {
 }
 
 // A correct answer that differs from the textbook's passes all cases, also in combination with other such answers.
-func TestRightAnswersAreRightInAllRows(t *testing.T) {
+func TestCorrectAnswersPassAllCases(t *testing.T) {
 	tier.Lab(t)
 	tried := 0
 	for folder, gaps := range gapsByFolder {

@@ -148,7 +148,7 @@ var gapsByFolder = map[string][]int{
 }
 
 // A panic in one of the student's goroutines terminates the program, but the earlier results are kept.
-func TestPanicLeavesEarlierRows(t *testing.T) {
+func TestPanicKeepsEarlierResults(t *testing.T) {
 	tier.Lab(t)
 	program := buildVariants(t, "", []mutants.Mutant{withAnswers("panics",
 		map[int]string{9: "	go func() { panic(first) }()\n"})})["panics"]
@@ -299,7 +299,7 @@ func equivalent(gap int, change string) string {
 }
 
 // tabraft lab run, like the page, reports which gap is wrong.
-func TestLabRunNamesTheFirstWrongRow(t *testing.T) {
+func TestLabRunNamesTheFirstFailedCase(t *testing.T) {
 	tier.Lab(t)
 	folder := filepath.Join(t.TempDir(), "myraft")
 	must.Succeed(t, builder.New(folder))

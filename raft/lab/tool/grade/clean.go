@@ -73,9 +73,9 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 	return nil
 }
 
-// lend records in s which of the course's files, other than the tester, are compiled with a submission. It returns the
-// submission, or nil if those files could not be checked, in which case the grade stays empty.
-func (c *Course) lend(source *staged, s *Selection) (*staged, error) {
+// addCourseFiles records in s which of the course's files, other than the tester, are compiled with a submission. It
+// returns the submission, or nil if those files could not be checked, in which case the grade stays empty.
+func (c *Course) addCourseFiles(source *staged, s *Selection) (*staged, error) {
 	if c == nil || source == nil {
 		return source, nil
 	}

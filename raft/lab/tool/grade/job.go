@@ -41,7 +41,7 @@ func (g *grading) gradeSubmission(ctx context.Context, h *Submission) (m *Scorec
 	defer os.RemoveAll(j.dir)
 	g.reportProgress(h.Name, 0)
 	j.source, m.Selection = stage(h, filepath.Join(j.dir, "source"), g.Points.Service)
-	if j.source, err = g.Points.Course.lend(j.source, &m.Selection); err != nil {
+	if j.source, err = g.Points.Course.addCourseFiles(j.source, &m.Selection); err != nil {
 		return nil, err
 	}
 	if j.source != nil {

@@ -13,7 +13,7 @@ import (
 
 // Each string has the results of a test by seed: a pass (.), a failure (X), or a pass that nearly ran out of time (o).
 // All further runs pass. The first two tests are of part A, and the third is of part B.
-func TestRunsGoWhereResultsDisagree(t *testing.T) {
+func TestFlakyTestsGetMoreRuns(t *testing.T) {
 	always := strings.Repeat("X", 20)
 	for _, test := range []struct {
 		name, settings string

@@ -46,7 +46,7 @@ func Select(s *Submission, p *Points) (Selection, error) {
 	}
 	defer os.RemoveAll(temp)
 	copied, selection := stage(s, temp, p.Service)
-	_, err = p.Course.lend(copied, &selection)
+	_, err = p.Course.addCourseFiles(copied, &selection)
 	return selection, err
 }
 

@@ -21,7 +21,7 @@ func judged(t *testing.T, program, test string, seeds int) []builder.Result {
 }
 
 // A finding never decides the course's verdict, and is labeled Broken only if a safety violation was observed.
-func TestCourseAndFindingsStayApart(t *testing.T) {
+func TestFindingsDoNotDecideTheCoursesVerdict(t *testing.T) {
 	tier.Lab(t)
 	for _, c := range []struct {
 		bug, test string

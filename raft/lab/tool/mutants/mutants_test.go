@@ -148,7 +148,7 @@ func TestSample(t *testing.T) {
 		o := m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, 1)
 		if o.caught == 0 || o.named == 0 || o.opens < o.named {
 			t.Errorf("%s: caught %d times of %d, named %d times, and opened %d times where it was broken: %s\n%s",
-				m.Name, o.caught, o.runs, o.named, o.opens, o.odd, o.report)
+				m.Name, o.caught, o.runs, o.named, o.opens, o.whyNotOpened, o.report)
 		}
 		if o.leads > 0 {
 			leads++
@@ -199,7 +199,7 @@ func TestAll(t *testing.T) {
 			seeds = min(seeds, *seedsFlag)
 		}
 		r := m.row(m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, replays))
-		t.Log(r.line(), r.odd)
+		t.Log(r.line(), r.whyNotOpened)
 		if r.caught == 0 {
 			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
 		}

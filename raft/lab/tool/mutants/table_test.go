@@ -20,7 +20,7 @@ type outcome struct {
 	// faulty function, and exact those that reproduced their run.
 	replayed, leads, exact int
 	recorded               string // the report of the first replayed run
-	odd                    string // why the page did not open at the violating event
+	whyNotOpened           string // why the page did not open at the violating event
 	report                 string // from the first run that named the rule, or else the first that detected the bug
 }
 
@@ -45,7 +45,7 @@ func (m Mutant) judge(results []builder.Result) outcome {
 					if why := checkOpeningEvent(m.Rule, f.Timeline); why == "" {
 						o.opens++
 					} else {
-						o.odd = why
+						o.whyNotOpened = why
 					}
 				}
 			}

@@ -77,9 +77,9 @@ func checkOpeningEvent(rule rules.Rule, timeline *rules.Timeline) string {
 		}
 	}
 	what, server := describeEvent(timeline, int(proof[len(proof)-1].(float64)))
-	guilty, _ := last["server"].(float64)
+	offender, _ := last["server"].(float64)
 	if !regexp.MustCompile("^("+want+")").MatchString(what) ||
-		server != int(guilty) && !slices.Contains(seenAtOtherServer, rule) {
+		server != int(offender) && !slices.Contains(seenAtOtherServer, rule) {
 		return fmt.Sprintf("it opens where server %d %s; server %v broke the rule", server, what, last["server"])
 	}
 	return ""

@@ -47,7 +47,7 @@ func TestExplain(t *testing.T) {
 }
 
 // The pages use the same patterns, so they must avoid syntax that JavaScript interprets differently.
-func TestMeaningPatternsWorkInJavaScript(t *testing.T) {
+func TestErrorHintPatternsWorkInJavaScript(t *testing.T) {
 	for _, m := range ErrorHints {
 		if slices.ContainsFunc([]string{"(?P<", "(?i)", "(?s)", `\z`, `\A`, "[:"}, func(part string) bool { return strings.Contains(m.Pattern, part) }) {
 			t.Errorf("%s is for Go alone", m.Pattern)

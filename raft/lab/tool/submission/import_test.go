@@ -69,7 +69,7 @@ func randstring(n int) string { return "" }
 not Go
 `
 
-func TestTakeOverAdvisesManualChanges(t *testing.T) {
+func TestImportAdvisesManualChanges(t *testing.T) {
 	w, err := Import(unpack(t, checkout), "raft", "myraft")
 	must.Succeed(t, err)
 	raft := w.Files["raft.go"]
@@ -106,8 +106,8 @@ func TestTakeOverAdvisesManualChanges(t *testing.T) {
 	}
 }
 
-// TakeOver does not change a Raft that already imports the lab's packages.
-func TestTakeOverKeepsLabImports(t *testing.T) {
+// Import does not change a Raft that already imports the lab's packages.
+func TestImportKeepsLabImports(t *testing.T) {
 	const raft = "package mine\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, me int, p *Persister, ch chan int) int { return 0 }\n"
 	const persister = "package mine\n\nimport \"tabraft/raft/lab/tester\"\n\ntype Persister = tester.Persister\n"
 	// This test file imports the lab's suite, as the files of `lab new` do.
@@ -124,7 +124,7 @@ func TestTakeOverKeepsLabImports(t *testing.T) {
 }
 
 // Build constraints are preserved. An ignored file with an abandoned attempt is copied, but not analyzed.
-func TestTakeOverKeepsConstraints(t *testing.T) {
+func TestImportKeepsConstraints(t *testing.T) {
 	const raft = "package raft\n\nimport \"6.824/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n"
 	aside := map[string]string{
 		"old.go":    "// +build ignore\n\npackage raft\n\nfunc Make() {}\n\ntype Persister int\n",
@@ -185,7 +185,7 @@ func TestGOPATHCheckoutGetsTheInstalledLanguage(t *testing.T) {
 	}
 }
 
-func TestTakeOverOfPackageMain(t *testing.T) {
+func TestImportOfPackageMain(t *testing.T) {
 	files := unpack(t, "-- raft.go --\npackage main\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {}\n\nfunc main() {}\n")
 	w, err := Import(files, ".", "myraft")
 	if err != nil || !NeedsImport(files, ".") || w.Package != "raft" ||
@@ -195,7 +195,7 @@ func TestTakeOverOfPackageMain(t *testing.T) {
 	}
 }
 
-func TestTakeOverOfFilesThatDoNotParse(t *testing.T) {
+func TestImportOfFilesThatDoNotParse(t *testing.T) {
 	const raft = "package raft\n\nimport \"labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) {\n}\n\nfunc broken( {\n"
 	w, err := Import(unpack(t, "-- raft.go --\n"+raft+"-- empty.go --\n"), ".", "myraft")
 	if err != nil || !strings.Contains(w.Files["raft.go"], "func broken( {") {
@@ -216,7 +216,7 @@ func TestArchiveStaysInItsFolder(t *testing.T) {
 	}
 }
 
-func FuzzTakeOver(f *testing.F) {
+func FuzzImport(f *testing.F) {
 	f.Add(checkout)
 	f.Add("-- raft/raft.go --\npackage raft\nimport \"../x\"\nfunc Make(")
 	f.Fuzz(func(t *testing.T, archive string) {

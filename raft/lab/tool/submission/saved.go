@@ -34,8 +34,8 @@ import (
 const (
 	// escapedSentence says that lines which look like file markers are escaped with a leading backslash.
 	escapedSentence = `In these files, a line that begins with \-- stands for one that begins with --.`
-	// unendedSentence says that a file has no final newline.
-	unendedSentence = "There is no line end after the last line of "
+	// noFinalNewlineSentence says that a file has no final newline.
+	noFinalNewlineSentence = "There is no line end after the last line of "
 )
 
 // readText returns the files in a saved Raft, in a link of the page, or in the text of a single Go file.
@@ -100,7 +100,7 @@ func readSaved(text string) ([]txtar.File, error) {
 		if slices.Contains(sentences, escapedSentence) {
 			f.Data = unescape(f.Data)
 		}
-		if slices.Contains(sentences, unendedSentence+f.Name) {
+		if slices.Contains(sentences, noFinalNewlineSentence+f.Name) {
 			f.Data = bytes.TrimSuffix(f.Data, []byte("\n"))
 		}
 	}
@@ -190,7 +190,7 @@ func Save(files map[string]string) string {
 		}
 		if text := files[name]; text != "" && !strings.HasSuffix(text, "\n") {
 			all.WriteString("\n")
-			before.WriteString(unendedSentence + name + "\n")
+			before.WriteString(noFinalNewlineSentence + name + "\n")
 		}
 	}
 	if escaped {

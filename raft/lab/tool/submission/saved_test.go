@@ -118,9 +118,9 @@ func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 
 func TestUnpackSaysWhatIsWrong(t *testing.T) {
 	locked := zipped("raft.go", "package raft\n")
-	for _, sign := range []string{"PK\x03\x04", "PK\x01\x02"} { // the signatures of the two headers that have the flag
-		i := bytes.Index(locked, []byte(sign))
-		locked[i+map[string]int{"PK\x03\x04": 6, "PK\x01\x02": 8}[sign]] |= 1
+	for _, signature := range []string{"PK\x03\x04", "PK\x01\x02"} { // the two headers that have the flag
+		i := bytes.Index(locked, []byte(signature))
+		locked[i+map[string]int{"PK\x03\x04": 6, "PK\x01\x02": 8}[signature]] |= 1
 	}
 	for name, c := range map[string]struct {
 		archive []byte
@@ -188,8 +188,8 @@ func tarred(files ...string) []byte {
 // oldTar creates an archive of one file in the V7 tar format, which has no magic number.
 func oldTar(name, text string) []byte {
 	packed := tarred(name, text)
-	const sum, sign, header = 148, 257, 512
-	clear(packed[sign:header])
+	const sum, signature, header = 148, 257, 512
+	clear(packed[signature:header])
 	copy(packed[sum:], "        ")
 	total := 0
 	for _, b := range packed[:header] {

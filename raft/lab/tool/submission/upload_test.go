@@ -12,7 +12,7 @@ import (
 )
 
 // Files that are dropped on the lab's page are converted to the files that the page compiles.
-func TestBringToThePage(t *testing.T) {
+func TestReadUploadReturnsThePagesFiles(t *testing.T) {
 	const course = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, p *Persister) {}\n"
 	const lab = "//go:build go1.21\n\npackage raft\n\nimport \"tabraft/raft/lab/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, p *Persister) {}\n"
 	const service = "package kvraft\n\nimport \"6.5840/raft\"\n\ntype KVServer struct{ rf *raft.Raft }\n\n" +

@@ -189,8 +189,8 @@ func walkText(r io.Reader, depth int, visit func(Entry) error) error {
 }
 
 func isTar(archive []byte) bool {
-	const sign = 257 // the offset of the magic string, which the oldest format lacks
-	if len(archive) > sign && bytes.HasPrefix(archive[sign:], []byte("ustar")) {
+	const magicOffset = 257 // the offset of the magic string, which the oldest format lacks
+	if len(archive) > magicOffset && bytes.HasPrefix(archive[magicOffset:], []byte("ustar")) {
 		return true
 	}
 	_, err := tar.NewReader(bytes.NewReader(archive)).Next()

@@ -49,13 +49,13 @@ var LeadersSnapshotIgnored = rules.Define("installed-snapshot-ignored",
 
 // lostWrite explains why a read lacks an acknowledged write.
 func (l *analysis) lostWrite(write, read int) *rules.Finding {
-	o, told := &l.ops[write], l.answer(write)
-	if told == nil {
+	o, ack := &l.ops[write], l.answer(write)
+	if ack == nil {
 		return l.returnedWithoutResult(write)
 	}
-	entries := l.committedBefore(write, told)
+	entries := l.committedBefore(write, ack)
 	if len(entries) == 0 {
-		return l.acknowledgedEarly(write, told)
+		return l.acknowledgedEarly(write, ack)
 	}
 	z, got := &l.ops[read], l.answer(read)
 	if got == nil {
@@ -86,8 +86,8 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 			"server %d received a snapshot from the leader that includes %v, but lacked that write later", id, o)
 	}
 	other := l.serverWithWrite(write, id)
-	if told.server != id {
-		other = told.server // this server acknowledged the write
+	if ack.server != id {
+		other = ack.server // this server acknowledged the write
 	}
 	if other >= 0 {
 		return newFinding(AppliedBySome, z.Return, id, "",
@@ -110,24 +110,25 @@ func (l *analysis) serverWithWrite(write, except int) int {
 }
 
 // committedBefore returns the committed entries of an operation that its server had when it replied.
-func (l *analysis) committedBefore(op int, told *call) []*entry {
+func (l *analysis) committedBefore(op int, ack *call) []*entry {
 	return slices.DeleteFunc(l.committedOf(op), func(e *entry) bool {
-		return e.got[told.server] > told.handled || e.sent > told.handled
+		return e.got[ack.server] > ack.handled || e.sent > ack.handled
 	})
 }
 
 // wrongCommand finds a client that got a reply although a different command was applied at the log index of its
 // request.
-func (l *analysis) wrongCommand(op int, told *call) *rules.Finding {
-	id := told.server
+func (l *analysis) wrongCommand(op int, ack *call) *rules.Finding {
+	id := ack.server
 	for p, e := range l.entries {
-		if e.from != id || e.sent > told.handled || !l.belongsTo(e, op) {
+		if e.from != id || e.sent > ack.handled || !l.belongsTo(e, op) {
 			continue
 		}
 		for _, at := range l.log {
-			if at.index == p.index && at.entryID != p && at.got[id] > 0 && at.got[id] <= told.handled {
-				return newFinding(WrongCommandResult, told.handled, id, "", "server %d acknowledged %v when a different "+
-					"command was applied at its index %d; the leader of term %d had replaced it",
+			if at.index == p.index && at.entryID != p && at.got[id] > 0 && at.got[id] <= ack.handled {
+				return newFinding(WrongCommandResult, ack.handled, id, "",
+					"server %d acknowledged %v when a different "+
+						"command was applied at its index %d; the leader of term %d had replaced it",
 					id, &l.ops[op], p.index, at.term)
 			}
 		}
@@ -136,19 +137,20 @@ func (l *analysis) wrongCommand(op int, told *call) *rules.Finding {
 }
 
 // acknowledgedEarly explains why a write was acknowledged although it was not committed.
-func (l *analysis) acknowledgedEarly(write int, told *call) *rules.Finding {
-	o, id := &l.ops[write], told.server
-	if f := l.wrongCommand(write, told); f != nil {
+func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
+	o, id := &l.ops[write], ack.server
+	if f := l.wrongCommand(write, ack); f != nil {
 		return f
 	}
 	readable := l.logIsReadable()
 	// A retry may be answered from the deduplication table.
-	if !l.majority(told.heard+1) && (readable || len(l.delivered(write)) == 1) {
-		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v after %s%s",
-			id, o, millis(told.handled-told.delivered), heardOf(told))
+	if !l.majority(ack.heard+1) && (readable || len(l.delivered(write)) == 1) {
+		return newFinding(RepliedBeforeCommit, ack.handled, id, "", "server %d acknowledged %v after %s%s",
+			id, o, millis(ack.handled-ack.delivered), heardOf(ack))
 	}
 	if readable && l.previousWriteIsLogged(write) {
-		return newFinding(RepliedBeforeCommit, told.handled, id, "", "server %d acknowledged %v, which is not in the log",
+		return newFinding(RepliedBeforeCommit, ack.handled, id, "",
+			"server %d acknowledged %v, which is not in the log",
 			id, o)
 	}
 	return nil

@@ -172,13 +172,13 @@ func (r *ShardKV) groupsOf(calls []*call) (first, last int) {
 
 // lostWrite explains why a read lacks an acknowledged write.
 func (r *ShardKV) lostWrite(l *analysis, write, read int) *rules.Finding {
-	o, told, got := &l.ops[write], l.answer(write), l.answer(read)
-	if told == nil || got == nil {
+	o, ack, got := &l.ops[write], l.answer(write), l.answer(read)
+	if ack == nil || got == nil {
 		return nil
 	}
-	shard, from, to := r.Shard(o.Key), r.Group(told.server), r.Group(got.server)
+	shard, from, to := r.Shard(o.Key), r.Group(ack.server), r.Group(got.server)
 	num, since := r.ownedSince(shard, to)
-	if restart := r.Restarts[to]; from == to && restart > told.handled && restart > since {
+	if restart := r.Restarts[to]; from == to && restart > ack.handled && restart > since {
 		return newFinding(ShardStateNotInSnapshot, restart, -1, "",
 			"group %d restarted from a snapshot at %s and lost %v, which it had executed",
 			to, seconds(restart), o)
@@ -188,14 +188,14 @@ func (r *ShardKV) lostWrite(l *analysis, write, read int) *rules.Finding {
 			"group %d served shard %d, but lacks %v, which group %d executed",
 			to, shard, o, from)
 	}
-	if num > 0 && since > told.delivered || from != to {
+	if num > 0 && since > ack.delivered || from != to {
 		return newFinding(WithoutData, got.handled, -1, "",
 			"group %d has owned shard %d since configuration %d (%s), but lacks %v, which group %d executed",
 			to, shard, num, seconds(since), o, from)
 	}
 	for _, c := range l.delivered(write) {
-		if c != told && c.handled > 0 && c.handled < told.handled && refusedShard(c.reply) {
-			return newFinding(RejectedMarkedDone, told.handled, -1, "",
+		if c != ack && c.handled > 0 && c.handled < ack.handled && refusedShard(c.reply) {
+			return newFinding(RejectedMarkedDone, ack.handled, -1, "",
 				"group %d rejected %v, and group %d later acknowledged it without executing it",
 				r.Group(c.server), o, from)
 		}
