@@ -11,7 +11,7 @@ import (
 )
 
 // shippedBugs lists bugs that other Raft implementations have shipped. For each, tests names the test functions or
-// transcripts (in testdata, without .txt) that would catch it here, and breaks is its consequence. go run
+// transcripts (in testdata, without .txt) that would catch it here, and breaks is the bug's consequence. go run
 // ./raft/internal/mutation injects each bug into a copy of the package, and checks that these tests fail.
 var shippedBugs = []struct {
 	number int

@@ -65,7 +65,8 @@ func TestBug04VoteInKnownTermWaitsForItsSave(t *testing.T) {
 	}
 
 	c = newCore(t, testConfig(), storedTerms(3, 1, 2))
-	receive(t, c, Message{Type: RequestVote, From: 3, Term: 5, LogIndex: 1, LogTerm: 1}) // its log is behind
+	// The candidate's log is behind.
+	receive(t, c, Message{Type: RequestVote, From: 3, Term: 5, LogIndex: 1, LogTerm: 1})
 	term := take(t, c)
 	vote.LogIndex, vote.LogTerm = 2, 2
 	receive(t, c, vote)
@@ -92,7 +93,7 @@ func TestBug06PreVoteRefusalTellsTerm(t *testing.T) {
 	if c.currentTerm != 9 || c.role != Follower {
 		t.Fatalf("a %s of term %d", c.role, c.currentTerm)
 	}
-	// It then refuses pre-votes of lower terms with this term.
+	// The server then refuses pre-votes of lower terms with this term.
 	reply := only(t, step(t, c, Message{Type: RequestPreVote, From: 3, Term: 2, LogIndex: 1, LogTerm: 1}), RequestPreVoteReply, 3)
 	if !reply.Reject || reply.Term != 9 {
 		t.Fatalf("%+v", reply)
@@ -124,7 +125,7 @@ func TestBug08FormerLeaderWinsAgain(t *testing.T) {
 	if c.currentTerm != 3 {
 		t.Fatalf("term %d", c.currentTerm)
 	}
-	// It grants pre-votes when it has no leader.
+	// A former leader grants pre-votes when it has no leader.
 	c = lead(t, testConfig(), 3)
 	stepDown(t, c)
 	if only(t, step(t, c, Message{Type: RequestPreVote, From: 2, Term: 3, LogIndex: 2, LogTerm: 2}), RequestPreVoteReply, 2).Reject {

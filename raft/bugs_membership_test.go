@@ -9,8 +9,8 @@ import (
 // bugs_membership_test.go: bugs in membership changes that real implementations shipped. Some are tested in
 // membership_test.go. bugs_doc_test.go lists all of them.
 
-// Bug 17: a server votes even if it has no configuration, or one that lacks it, because it may have become a voter
-// since.
+// Bug 17: a server votes even if it has no configuration, or one that does not list the server, because a later
+// configuration may have made it a voter.
 func TestBug17NonMemberVotes(t *testing.T) {
 	notMember := storedTerms(3, 1)
 	notMember.Entries[0] = configuration(1, 1, Configuration{Voters: []ID{2, 3}})
@@ -39,7 +39,8 @@ func TestBug18LearnerIgnoresTimeoutNow(t *testing.T) {
 }
 
 // Bug 22: a leader steps down with a joint configuration in its log. When it is reelected, it leaves the joint
-// configuration even though that is from an earlier term. So does a new leader that finds it already committed.
+// configuration even though its entry is from an earlier term. So does a new leader that finds that entry already
+// committed.
 func TestBug22JointConfigurationOfEarlierTermIsLeft(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)
@@ -103,8 +104,8 @@ func TestBug23JointConfigurationIsLeftOnce(t *testing.T) {
 	}
 }
 
-// Bug 24: the joint configuration is not left before it has committed, although entries before it
-// have.
+// Bug 24: the leader does not leave the joint configuration until that configuration's own entry has committed.
+// Committing the entries before it is not enough.
 func TestBug24JointConfigurationNotLeftEarly(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.Propose(c.now, []byte("x"))
@@ -244,9 +245,9 @@ func TestBug29ChangeInForceWhenAppended(t *testing.T) {
 	}
 }
 
-// Bug 2: a new leader does not leave a joint configuration before it has committed an entry of its
-// own term, even if the joint configuration is committed. Here the end of a transfer could cause
-// that.
+// Bug 2: a new leader does not leave a joint configuration before it has committed an entry of its own term, even if
+// the joint configuration is committed. This test checks that the end of a leadership transfer does not make it leave
+// early.
 func TestBug02JointNotLeftBeforeOwnTermCommits(t *testing.T) {
 	st := jointAt2()
 	st.HardState.Commit = 2
@@ -275,8 +276,8 @@ func TestLearnersOutliveJointConfiguration(t *testing.T) {
 	}
 }
 
-// LeftOut distinguishes a removed server from a server that was never a member, even if it was a member only in a
-// snapshot.
+// LeftOut distinguishes a removed server from a server that was never a member, even if only a snapshot records the
+// former membership.
 func TestLeftOut(t *testing.T) {
 	others := Configuration{Voters: []ID{2, 3}}
 	c := newCore(t, testConfig(), Stored{})

@@ -26,8 +26,8 @@ func answers(t *testing.T, c *Core) (out []Message, reads []Read) {
 	}
 }
 
-// ask calls ReadIndex, which must succeed.
-func ask(t *testing.T, c *Core) uint64 {
+// requestRead calls ReadIndex, which must succeed.
+func requestRead(t *testing.T, c *Core) uint64 {
 	t.Helper()
 	ticket, err := c.ReadIndex(c.now)
 	must.Succeed(t, err)
@@ -59,7 +59,7 @@ func TestBug14NoReadBeforeOwnTermCommits(t *testing.T) {
 	elect(t, plain, 3)
 	for name, c := range map[string]*Core{"plain": plain, "lease": leaseLeader(t)} {
 		last := c.log.lastIndex()
-		ticket := ask(t, c)
+		ticket := requestRead(t, c)
 		if out, reads := answers(t, c); len(reads) > 0 || len(out) > 0 {
 			t.Fatalf("%s: %v, sent %v", name, reads, out)
 		}
@@ -86,11 +86,11 @@ func TestBug14NoReadBeforeOwnTermCommits(t *testing.T) {
 // Bug 15: a retried read is a new request. A late answer to the first request does not answer it.
 func TestBug15RetriedReadIsNewRequest(t *testing.T) {
 	c := lead(t, testConfig(), 3)
-	first := ask(t, c)
+	first := requestRead(t, c)
 	out, _ := answers(t, c)
 	round := only(t, out, AppendEntries, 2).Round
 	commitOne(t, c)
-	second := ask(t, c)
+	second := requestRead(t, c)
 	if first == second {
 		t.Fatal("the same ticket twice")
 	}
@@ -122,7 +122,7 @@ func TestBug15TicketsOfFollower(t *testing.T) {
 		c := newCore(t, cfg, storedTerms(3, 1))
 		step(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
 		for range 3 {
-			ticket := ask(t, c)
+			ticket := requestRead(t, c)
 			if m := only(t, drain(t, c), ReadIndex, 2); m.Hint != ticket || seen[ticket] {
 				t.Fatalf("ticket %d again, or %+v", ticket, m)
 			}
@@ -155,13 +155,13 @@ func withLease(t *testing.T) *Core {
 // servedLocally reports whether a read is served without any messages from other servers.
 func servedLocally(t *testing.T, c *Core) bool {
 	t.Helper()
-	ticket := ask(t, c)
+	ticket := requestRead(t, c)
 	_, reads := answers(t, c)
 	return len(reads) == 1 && reads[0] == (Read{ticket, c.commitIndex})
 }
 
-// Bug 16: a transfer ends the lease, because other servers vote for the target even though they hear from the leader. A
-// failed transfer does not restore the lease, because TimeoutNow may still arrive.
+// Bug 16: a transfer ends the lease, because other servers vote for the transfer's target even though they hear from
+// the leader. A failed transfer does not restore the lease, because TimeoutNow may still arrive.
 func TestBug16NoLeaseDuringTransfer(t *testing.T) {
 	c := withLease(t)
 	must.Succeed(t, c.Transfer(c.now, 2))
@@ -272,7 +272,7 @@ func TestReadRoundNeedsBothMajorities(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 4, 5}, []ID{6})
 	drain(t, c)
-	ticket := ask(t, c)
+	ticket := requestRead(t, c)
 	answers(t, c)
 	for _, test := range []struct {
 		from ID

@@ -9,8 +9,8 @@ import (
 // bugs_replication_test.go: bugs in replication and commitment that real implementations shipped. bugs_doc_test.go
 // lists all of them.
 
-// Bug 1, Figure 8: entries of an earlier term on a majority do not commit before an entry of the
-// leader's own term does.
+// Bug 1, Figure 8: entries of an earlier term do not commit, even if a majority has them, until an entry of the
+// leader's own term commits.
 func TestBug01OldTermCommitsWithOwn(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1, 2, 2))
 	elect(t, c, 3)
@@ -40,8 +40,8 @@ func TestBug35RefusalIsNotAMatch(t *testing.T) {
 	}
 }
 
-// Bug 36: a late, shorter AppendEntries does not truncate a matching log or commit entries beyond its own, and its
-// reply does not lower matchIndex.
+// Bug 36: a delayed AppendEntries that ends before the end of the follower's matching log does not truncate that log.
+// It commits no entry beyond its last one, and the reply to it does not lower matchIndex.
 func TestBug36LateShorterAppend(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	all := []Entry{noop(2, 2), noop(3, 2), noop(4, 2)}
@@ -127,7 +127,7 @@ func TestBug33AcknowledgmentFromBeforeTruncation(t *testing.T) {
 	for range 3 {
 		c.Propose(c.now, []byte("x"))
 	}
-	drain(t, c) // the log ends at 5; server 2 has all of it, but its reply is late
+	drain(t, c) // the leader's log ends at 5; server 2 has all of it, but its reply is late
 	late := Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 5}
 	step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: 2})
 

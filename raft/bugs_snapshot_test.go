@@ -58,10 +58,10 @@ func TestBug41IdleCompactedLog(t *testing.T) {
 	f := newCore(t, cfg, storedTerms(3, 1, 2))
 	refused := only(t, step(t, f, only(t, timeout(t, c), AppendEntries, 3)), AppendEntriesReply, 1)
 	if chunk := only(t, step(t, c, refused), InstallSnapshot, 3); chunk.LogIndex != 4 || string(chunk.Chunk.Data) != "state" {
-		t.Fatalf("%+v", chunk) // it is lost
+		t.Fatalf("%+v", chunk) // the first chunk is treated as lost
 	}
 	var again Message
-	for range 3 { // two more are lost
+	for range 3 { // two more chunks are lost
 		asked := only(t, timeout(t, c), InstallSnapshot, 3)
 		if asked.Chunk.Offset != 5 || len(asked.Chunk.Data) != 0 {
 			t.Fatalf("%+v", asked.Chunk)
@@ -126,15 +126,15 @@ func TestBug42SecondSnapshotBeforeFirstIsSaved(t *testing.T) {
 	}
 }
 
-// Bug 42 with entries in flight: a snapshot replaces entries that are being saved. The late report
-// of their save must not make any of them durable.
+// Bug 42 with entries in flight: a snapshot replaces entries that are being saved. When that save completes later, none
+// of the replaced entries may count as durable.
 func TestBug42SnapshotReplacesEntriesBeingSaved(t *testing.T) {
 	st := storedTerms(3, 1)
 	st.HardState.Commit = 1
 	c := newCore(t, testConfig(), st)
 	receive(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1, Entries: []Entry{noop(2, 1), noop(3, 1), noop(4, 1)}})
 	entries := take(t, c)
-	receive(t, c, chunkOf(3, "three")) // its term differs from that of entry 3
+	receive(t, c, chunkOf(3, "three")) // the snapshot's term differs from that of entry 3
 	if rd, _ := c.Ready(); rd.Save != nil || rd.Snapshot == nil {
 		t.Fatalf("%+v", rd)
 	}
@@ -193,8 +193,8 @@ func TestBug43CompactionBehindApply(t *testing.T) {
 	}
 }
 
-// Bug 43 in reverse: an installed snapshot replaces committed entries that Ready has not returned yet, so it never
-// returns them.
+// The reverse of bug 43: if an installed snapshot covers committed entries that Ready has not returned yet, Ready never
+// returns those entries.
 func TestBug43InstallOvertakesApply(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	receive(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1, Commit: 3,
@@ -207,8 +207,8 @@ func TestBug43InstallOvertakesApply(t *testing.T) {
 	}
 }
 
-// Bug 44: ConfigurationIndex of a snapshot is the index of the configuration's entry, not the
-// snapshot's last index. A later change is compared with it.
+// Bug 44: ConfigurationIndex of a snapshot is the index of the configuration's entry, not the snapshot's last index.
+// Later membership changes are compared with that index.
 func TestBug44SnapshotNamesItsConfigurationsEntry(t *testing.T) {
 	c := compacted(t, testConfig())
 	if s := c.Snapshot(); s.ConfigurationIndex != 1 || s.Index != 4 {

@@ -10,8 +10,8 @@ import (
 // bugs_transfer_test.go: bugs in leadership transfer that real implementations shipped. bugs_doc_test.go lists all of
 // them.
 
-// Bug 19: a learner that was just made a voter gets TimeoutNow only after it has saved the whole
-// log, with its promotion. Otherwise it would not know that it may campaign, or could not win.
+// Bug 19: a learner that was just made a voter gets TimeoutNow only after it has saved the whole log, including the
+// entry that promotes it. Otherwise it would not know that it may campaign, or could not win.
 func TestBug19TransferToPromotedLearner(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 3}, []ID{4})
@@ -25,7 +25,7 @@ func TestBug19TransferToPromotedLearner(t *testing.T) {
 	if out := drain(t, c); len(ofType(out, TimeoutNow)) > 0 {
 		t.Fatal("TimeoutNow is sent before the promotion")
 	}
-	// The learner has received the entry. It has answered a heartbeat with its durable index.
+	// The learner has received the entry but not saved it, so it answers a heartbeat with its older durable index.
 	if out := step(t, c, Message{Type: AppendEntriesReply, From: 4, Term: 2, LogIndex: 3}); len(ofType(out, TimeoutNow)) > 0 {
 		t.Fatal("TimeoutNow is sent before the promotion is durable")
 	}
@@ -88,7 +88,8 @@ func TestBug20ChangeResumesAfterTransfer(t *testing.T) {
 	must.Succeed(t, c.Transfer(c.now, 4))
 	drain(t, c)
 	step(t, c, Message{Type: AppendEntriesReply, From: 2, Term: 2, LogIndex: 3})
-	only(t, step(t, c, Message{Type: AppendEntriesReply, From: 4, Term: 2, LogIndex: 3}), TimeoutNow, 4) // lost
+	// The TimeoutNow is never delivered.
+	only(t, step(t, c, Message{Type: AppendEntriesReply, From: 4, Term: 2, LogIndex: 3}), TimeoutNow, 4)
 	if !c.Configuration().Joint() || c.commitIndex != 3 {
 		t.Fatalf("%s, committed %d", c.Configuration(), c.commitIndex)
 	}
@@ -148,8 +149,8 @@ func TestTransferRefuses(t *testing.T) {
 	}
 }
 
-// After TimeoutNow, a server campaigns at once without pre-votes, and its requests have Force.
-// TimeoutNow does not disturb a candidate.
+// After TimeoutNow, a server campaigns at once without pre-votes, and its vote requests have Force set. A candidate
+// ignores TimeoutNow.
 func TestTimeoutNow(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
@@ -163,7 +164,7 @@ func TestTimeoutNow(t *testing.T) {
 	if c.role != Candidate || c.currentTerm != 3 {
 		t.Fatalf("a %s of term %d", c.role, c.currentTerm)
 	}
-	// Servers that hear from the leader vote if the request has Force. So does the leader.
+	// Servers that hear from the leader, and the leader itself, grant their vote if the request has Force set.
 	voter := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, voter, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
 	forced := Message{Type: RequestVote, From: 3, Term: 3, LogIndex: 2, LogTerm: 2, Force: true}

@@ -17,7 +17,7 @@ func TestFollowerCatchesUpUnderLoad(t *testing.T) {
 		entry    = 1000
 		snapshot = 8 << 20
 		tick     = 5 * time.Millisecond
-		// load is the bytes that clients write per round trip, in which the link carries two windows.
+		// load is the number of bytes that clients write per round trip. The link carries two windows in that time.
 		load = 1.3 * window
 	)
 	cfg := testConfig()

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A server whose latest configuration is uncommitted and does not include it must still campaign. Here servers 2 and 3
-// would refuse server 4 forever, because its log is too short (dissertation, 4.2.2).
+// A server whose latest configuration is uncommitted and does not include it must still campaign. Otherwise no server
+// could win here, because servers 2 and 3 refuse server 4, whose log is too short (dissertation, 4.2.2).
 func TestServerLeftOutStillCampaigns(t *testing.T) {
 	st := storedTerms(3, 1)
 	joint := Configuration{Voters: []ID{4}, Outgoing: []ID{1, 2, 3}}
@@ -110,8 +110,8 @@ func TestBug05VoteRepliesCountOnceAndForTheirTerm(t *testing.T) {
 	}
 }
 
-// A voter that has moved on refuses our previous term's request, with the current term in its reply. It then grants our
-// request for the current term, and that grant counts.
+// A voter that is already in the current term refuses our request of the previous term, and its reply carries the
+// current term. It then grants our request for the current term, and that grant counts.
 func TestGrantAfterStaleRefusalCounts(t *testing.T) {
 	c := candidate(t, 3)
 	step(t, c, Message{Type: RequestVoteReply, From: 2, Term: 2, Reject: true})

@@ -10,13 +10,15 @@ import "fmt"
 // a snapshot of a later index whenever NeedsSnapshot returns true.
 func (c *Core) Evict(index uint64) {
 	index = min(index, c.lastApplied, c.saves.durableIndex)
-	if index > c.log.base && c.saves.snapshot == nil { // the save of a snapshot has all entries after it
+	// A pending save of a snapshot needs all entries after the snapshot.
+	if index > c.log.base && c.saves.snapshot == nil {
 		c.log.compact(index)
 		c.evicted = true
 	}
 }
 
-// loadEvicted begins the log after the entries that Stored.Evicted stands for, as if Evict had deleted them.
+// loadEvicted starts the in-memory log after the entries that Stored.Evicted describes, as if Evict had deleted those
+// entries.
 func (c *Core) loadEvicted(last *Snapshot) error {
 	if last == nil {
 		return nil

@@ -86,7 +86,8 @@ func TestProbeIsRepeated(t *testing.T) {
 		if m := only(t, out, AppendEntries, 2); m.LogIndex != 1 || len(m.Entries) == 0 || m.Entries[0].Index != 2 {
 			t.Fatalf("%+v", m)
 		}
-		step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: c.log.lastIndex()}) // so that it keeps its quorum
+		// So that the leader keeps its quorum.
+		step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: c.log.lastIndex()})
 	}
 }
 

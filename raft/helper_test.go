@@ -59,7 +59,7 @@ func step(t *testing.T, c *Core, m Message) []Message {
 	return drain(t, c)
 }
 
-// propose proposes a command at a leader, and reconfigure starts a membership change.
+// propose proposes a command at a leader. The next helper, reconfigure, starts a membership change.
 func propose(t *testing.T, c *Core, command []byte) {
 	t.Helper()
 	_, _, err := c.Propose(c.now, command)

@@ -2,9 +2,8 @@ package raft
 
 import "testing"
 
-// The simulator found this case: a leader makes another server the only voter, and holds a lease
-// that depends on this server. If the server restarts, it needs no votes of others. It must not win
-// an election before the lease ends.
+// The simulator found this case: a leader makes another server the only voter, and holds a lease that depends on that
+// voter. If the voter restarts, it needs no other votes, but it must not win an election before the lease ends.
 func TestSoleVoterRespectsLeaseAfterRestart(t *testing.T) {
 	for _, lease := range []bool{false, true} {
 		cfg := testConfig()

@@ -102,7 +102,7 @@ func (l *raftLog) append(es ...Entry) {
 		last++
 	}
 	if len(es) == 1 {
-		l.pieces[last] = append(l.pieces[last], es[0]) // without a call of the runtime
+		l.pieces[last] = append(l.pieces[last], es[0]) // appending a single entry avoids a call into the runtime
 		return
 	}
 	l.pieces[last] = append(l.pieces[last], es...)
@@ -134,7 +134,7 @@ func (l *raftLog) compact(index uint64) {
 // reset empties the log. Its next entry follows (index, term).
 func (l *raftLog) reset(index, term uint64) { *l = raftLog{base: index, baseTerm: term} }
 
-// lastNotAfter returns the largest index, at most the given index, whose entry has at most the given term. The entries
+// lastNotAfter returns the index of the last entry whose index and term are both at most the given ones. The entries
 // that it skips have later terms, so they cannot match a log that has the given term at the given index. One rejected
 // AppendEntries thus skips whole terms (end of section 5.3). The search ends at base.
 func (l *raftLog) lastNotAfter(index, term uint64) uint64 {

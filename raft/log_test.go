@@ -174,7 +174,7 @@ func TestPipelineRespectsItsWindow(t *testing.T) {
 	}
 }
 
-// If all entries to a follower are lost, the next heartbeat reveals that.
+// If all entries to a follower are lost, the next heartbeat reveals the loss.
 func TestLostPipelineIsNoticed(t *testing.T) {
 	c := lead(t, testConfig(), 2)
 	c.Propose(c.now, []byte("lost"))

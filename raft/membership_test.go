@@ -178,8 +178,8 @@ func jointAt2() Stored {
 	return st
 }
 
-// Bugs 22 to 25: a restart keeps the joint configuration. A new leader leaves it once, after it has
-// committed.
+// Bugs 22 to 25: a restart keeps the joint configuration. A new leader leaves it exactly once, after the
+// configuration's entry has committed.
 func TestBug22To25JointConfigurationIsLeftOnce(t *testing.T) {
 	c := newCore(t, testConfig(), jointAt2())
 	if !c.Configuration().Joint() {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// ID names a server as long as its stored state exists. It is random and never zero.
+// ID identifies a server for as long as its stored state exists. It is random and never zero.
 type ID uint64
 
 // None is the ID of no server.
@@ -266,7 +266,7 @@ type Stored struct {
 	// Snapshot is nil if no snapshot was stored. Entries follow the snapshot, or begin at index 1.
 	Snapshot *Snapshot
 	Entries  []Entry
-	// Evicted, if set, stands for committed entries between Snapshot and Entries, which stay in storage: see
+	// Evicted, if set, describes the committed entries between Snapshot and Entries, which stay in storage: see
 	// Core.Evict. It has no Data. Ready.Committed skips these entries, so the driver must read and apply them itself.
 	Evicted *Snapshot
 }

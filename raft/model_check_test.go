@@ -5,7 +5,8 @@ import "fmt"
 // model_check_test.go: checks that each step preserves the properties of Figure 3 and the protocol's other invariants.
 
 // checkQuorum checks that the entries that a leader has just committed are on the disks of a quorum, in the
-// configuration from before the input. A server that has lost data may have stored them earlier.
+// configuration from before the input. A server that has lost data counts, because it may have stored the entries
+// before the loss.
 func (x *explorer) checkQuorum(st *modelState, old, s *modelServer, from int) string {
 	if int(s.core.commitIndex) <= from {
 		return ""
@@ -39,9 +40,9 @@ func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	h := &x.histories[st.history].modelHistory
 	// State Machine Safety: its committed entries match the global ones.
 	for index := s.log.base + 1; index <= s.core.commitIndex; index++ {
-		fact, _ := h.fact(index)
-		if content, _ := s.log.at(index); content != fact {
-			return fmt.Sprintf("server %d commits %s where %s was committed", s.id(), x.showEntry(index, content), x.showEntry(index, fact))
+		committed, _ := h.commitAt(index)
+		if content, _ := s.log.at(index); content != committed {
+			return fmt.Sprintf("server %d commits %s where %s was committed", s.id(), x.showEntry(index, content), x.showEntry(index, committed))
 		}
 	}
 	if what := x.checkMachine(h, s.machine, s); what != "" {
@@ -77,7 +78,7 @@ func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 func (x *explorer) checkMachine(h *modelHistory, machine []byte, s *modelServer) string {
 	for n := uint64(1); n <= uint64(len(machine)/appliedBytes); n++ {
 		if n <= h.committed() {
-			content, _ := h.fact(n)
+			content, _ := h.commitAt(n)
 			if e := &x.contents[content]; string(applied(e)) == string(machine[(n-1)*appliedBytes:n*appliedBytes]) {
 				continue
 			}
@@ -96,10 +97,10 @@ func (x *explorer) checkComplete(st *modelState, h *modelHistory) string {
 			continue
 		}
 		for index := l.log.base + 1; index <= h.committed(); index++ {
-			fact, by := h.fact(index)
-			if content, ok := l.log.at(index); by < l.core.currentTerm && (!ok || content != fact) {
+			committed, by := h.commitAt(index)
+			if content, ok := l.log.at(index); by < l.core.currentTerm && (!ok || content != committed) {
 				return fmt.Sprintf("server %d leads in term %d without %s, which was committed in term %d",
-					l.id(), l.core.currentTerm, x.showEntry(index, fact), by)
+					l.id(), l.core.currentTerm, x.showEntry(index, committed), by)
 			}
 		}
 	}
@@ -131,22 +132,22 @@ func (x *explorer) match(a, b *modelLog) bool {
 	return true
 }
 
-// checkDisk checks that committed entries stay on disk. Only a server outside the quorum that
-// committed an entry may delete it, on behalf of a leader of an earlier term.
+// checkDisk checks that committed entries stay on disk. A server may delete a committed entry only if it was not in the
+// quorum that committed the entry, and only at the request of a leader of an earlier term.
 func (x *explorer) checkDisk(h *modelHistory, st *modelState, old, s *modelServer) string {
 	for index := old.stored.base + 1; index <= min(h.committed(), old.stored.last()); index++ {
-		fact, by := h.fact(index)
-		if content, _ := old.stored.at(index); content != fact || x.stores(s, index, fact) {
+		committed, by := h.commitAt(index)
+		if content, _ := old.stored.at(index); content != committed || x.stores(s, index, committed) {
 			continue
 		}
 		have := 0
 		for _, number := range st.servers[:x.voters] {
-			if voter := x.servers[number]; voter.lost || x.stores(voter, index, fact) {
+			if voter := x.servers[number]; voter.lost || x.stores(voter, index, committed) {
 				have++
 			}
 		}
 		if s.core.currentTerm >= by || len(x.targets) == 0 && 2*have <= x.voters {
-			return fmt.Sprintf("server %d in term %d deletes %s, which was committed in term %d", s.id(), s.core.currentTerm, x.showEntry(index, fact), by)
+			return fmt.Sprintf("server %d in term %d deletes %s, which was committed in term %d", s.id(), s.core.currentTerm, x.showEntry(index, committed), by)
 		}
 	}
 	return ""
@@ -174,7 +175,7 @@ func (x *explorer) checkOutput(st *modelState, s *modelServer, o *outcome) strin
 			}
 			content, ok := l.log.at(m.LogIndex)
 			if !ok && m.LogIndex > 0 {
-				content, _ = h.fact(m.LogIndex) // compacted
+				content, _ = h.commitAt(m.LogIndex) // the entry was compacted
 			}
 			if m.LogIndex > 0 && !x.stores(s, m.LogIndex, content) {
 				return fmt.Sprintf("server %d sends %s, and has not stored the leader's entry", s.id(), showMessage(m))

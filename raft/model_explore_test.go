@@ -17,16 +17,16 @@ type model struct {
 	maxTerm uint64   // states with a later term are not explored
 	limits  limits   // how often each input may happen
 	targets []uint32 // new sets of voters for inReconfigure, as bits
-	// sync: saves take no time. lazy: Ready is a separate input, because the driver may call it late. stale: requests
-	// from a term before the receiver's are delivered instead of dropped.
+	// If sync is set, saves take no time. If lazy is set, Ready is a separate input, because the driver may call it
+	// late. If stale is set, requests from a term before the receiver's are delivered instead of dropped.
 	sync, lazy, stale bool
 	// distinct turns off symmetry reduction. That is needed for leaders that step down, because they break ties between
 	// followers by ID.
 	distinct bool
-	// listed is the list of servers for Recover. assumeRollback: every restart begins a recovery.
+	// listed is the list of servers passed to Recover. If assumeRollback is set, every restart begins a recovery.
 	listed         []ID
 	assumeRollback bool
-	meets          string // events that the exploration must cover: names passed to note, comma-separated
+	covers         string // events that the exploration must cover: names passed to note, comma-separated
 	fault          fault
 }
 
@@ -42,7 +42,7 @@ const inputKinds = int(inHelp) + 1
 // modelHistory is the part of the past that the checks need.
 type modelHistory struct {
 	leaders [8]ID             // by term
-	facts   string            // committed entries: content and term of the leader that committed it
+	commits string            // for each committed entry: its content, and the term in which it was committed
 	least   string            // by ticket: the number of committed entries when the read was requested
 	used    [inputKinds]uint8 // how often each limited input happened
 }
@@ -94,10 +94,11 @@ type explorer struct {
 	coming      []uint32 // the states of the next level
 	transitions int
 	met         map[string]int
-	// For tests: the merged hashes of distinct states, and the states without their messages.
-	orbits, bare *sumTable
-	depth        int
-	began        time.Time
+	// For tests of the model checker: symmetryClasses has the canonical hashes of the visited states, and
+	// withoutMessages has the hashes of those states with their messages left out.
+	symmetryClasses, withoutMessages *sumTable
+	depth                            int
+	began                            time.Time
 }
 
 func newExplorer(m *model) *explorer {
@@ -130,7 +131,7 @@ func (x *explorer) initialize() {
 		x.initial.servers[id-1] = x.serverNumber(s)
 	}
 	first := x.servers[x.initial.servers[0]].log.contents[0]
-	h.facts = string(fact16(first, 1))
+	h.commits = string(encodeCommit(first, 1))
 	x.initial.history = x.historyNumber(&h)
 	if x.elected {
 		x.elect()
@@ -266,18 +267,18 @@ func (x *explorer) complete() bool { return len(x.coming) == 0 }
 func (x *explorer) visit(parent uint32, in input, total *sums) {
 	x.transitions++
 	key := x.childTotal.least(len(x.renamings))
-	if x.orbits != nil {
-		x.orbits.add(key)
+	if x.symmetryClasses != nil {
+		x.symmetryClasses.add(key)
 		key = x.childTotal[0]
 	}
 	if !x.seen.add(key) {
 		return
 	}
-	if x.bare != nil {
+	if x.withoutMessages != nil {
 		st := x.child
 		st.net = nil
 		total := x.total(&st)
-		x.bare.add(total.least(len(x.renamings)))
+		x.withoutMessages.add(total.least(len(x.renamings)))
 	}
 	x.parents, x.via = append(x.parents, parent), append(x.via, in)
 	x.coming = x.child.pack(x.coming)

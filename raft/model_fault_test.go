@@ -16,7 +16,7 @@ type fault struct {
 	deliver     func(*Core, *Message)   // changes a message as it arrives
 	after       func(*Core)             // changes the core after each input
 	restart     func(*Stored)           // changes what a restarted server reads
-	reconfigure func(*Core, []ID) error // replaces Reconfigure
+	reconfigure func(*Core, []ID) error // if set, is called instead of Core.Reconfigure
 	early       bool                    // saves are reported before they are on disk
 	// tolerant skips the checks of a single server's disk and messages, so that the bug is found through its
 	// consequences.
@@ -101,8 +101,8 @@ var modelFaults = []struct {
 	}), "which only 1 of the voters"},
 
 	{"an entry of an earlier term commits by its replicas", faulty(twoElections, func(m *model) {
-		// Figure 8. Each message has one entry. Otherwise the leader's own entry arrives with the old
-		// one.
+		// Figure 8. Each message carries one entry, because otherwise the entry of the leader's term would arrive
+		// together with the entry of the old term.
 		m.cfg.MaxAppendBytes, m.maxTerm, m.limits = 1, 5, limits{inTimeout: 4}
 	}, fault{after: commitOldTerms}), "leads in term 5 without entry 2"},
 

@@ -8,20 +8,20 @@ import (
 )
 
 // model_recovery_test.go: models in which one disk loses its vote and any part of its log. Reports are delivered
-// instantly, because a surveying server cannot distinguish a late report from an early one. Messages that were dead
-// before the loss stay dropped.
+// instantly, because a recovering server cannot tell whether a report was delayed. Messages that were dropped before
+// the loss because they could have no effect stay dropped.
 
 // recoveryModels are explored in every test run.
 var recoveryModels = []*model{
 	{name: "loss", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inLose: 1, inHelp: 1}, meets: "recoveries,elections"},
+		limits: limits{inTimeout: 1, inLose: 1, inHelp: 1}, covers: "recoveries,elections"},
 	{name: "loss during elections", cfg: plainRaft, voters: 3, maxTerm: 2, sync: true,
-		limits: limits{inTimeout: 2, inLose: 1, inHelp: 1}, meets: "recoveries,elections"},
+		limits: limits{inTimeout: 2, inLose: 1, inHelp: 1}, covers: "recoveries,elections"},
 	{name: "loss at one of two", cfg: plainRaft, voters: 2, maxTerm: 4, elected: true, sync: true,
-		limits: limits{inTimeout: 2, inPropose: 1, inLose: 1}, meets: "recoveries,candidates in catch-up"},
+		limits: limits{inTimeout: 2, inPropose: 1, inLose: 1}, covers: "recoveries,candidates in catch-up"},
 	{name: "loss and a restart under suspicion", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
 		listed: []ID{1, 2, 3}, assumeRollback: true,
-		limits: limits{inTimeout: 1, inCrash: 1, inLose: 1}, meets: "recoveries,candidates in catch-up"},
+		limits: limits{inTimeout: 1, inCrash: 1, inLose: 1}, covers: "recoveries,candidates in catch-up"},
 }
 
 func TestModelRecovery(t *testing.T) {
@@ -35,15 +35,15 @@ func TestModelRecoveryAfterGrowthFromOneServer(t *testing.T) {
 	tier.Long(t)
 	exploreAll(t, &model{cfg: plainRaft, voters: 1, maxTerm: 3, elected: true, sync: true, targets: []uint32{allServers},
 		limits: limits{inTimeout: 1, inReconfigure: 1, inLose: 1, inHelp: 1},
-		meets:  "recoveries,sole voters in catch-up"}, maxStates)
+		covers: "recoveries,sole voters in catch-up"}, maxStates)
 }
 
-// ofRecovery is like ofServer, for losses and reports.
+// ofRecovery is like ofServer, but tries the inputs for data losses and reports.
 func (x *explorer) ofRecovery(
 	st *modelState, s *modelServer, may func(inputKind) bool, try func(inputKind, int) bool,
 ) bool {
 	ok := true
-	if may(inLose) && x.settledOnSeveralVoters(st) {
+	if may(inLose) && x.majoritiesNeedSeveralServers(st) {
 		for kept := range len(s.disk.Entries) + 1 {
 			ok = ok && try(inLose, kept)
 		}
@@ -60,11 +60,12 @@ func (x *explorer) ofRecovery(
 	return ok
 }
 
-// settledOnSeveralVoters reports whether no server is a majority on its own in the last committed configuration.
-func (x *explorer) settledOnSeveralVoters(st *modelState) bool {
+// majoritiesNeedSeveralServers reports whether the last committed configuration needs more than one server for each
+// majority.
+func (x *explorer) majoritiesNeedSeveralServers(st *modelState) bool {
 	h := &x.histories[st.history].modelHistory
 	for index := h.committed(); ; index-- {
-		if content, _ := h.fact(index); x.contents[content].Kind == EntryConfiguration {
+		if content, _ := h.commitAt(index); x.contents[content].Kind == EntryConfiguration {
 			conf, _ := DecodeConfiguration(x.contents[content].Data)
 			return len(conf.Voters) > 1 && len(conf.Outgoing) != 1
 		}

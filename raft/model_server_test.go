@@ -27,7 +27,7 @@ type modelServer struct {
 	// Derived from the fields above, for the cluster-wide checks.
 	log, stored modelLog
 	sums        sums
-	report      uint32 // the number of its Report
+	report      uint32 // the number that identifies this server's Report
 }
 
 type savingOne struct {
@@ -44,7 +44,7 @@ type inputKind uint8
 const (
 	inTimeout     inputKind = iota // the election timeout expires
 	inHeartbeat                    // a leader's heartbeat is due
-	inLapse                        // an election timeout without any message
+	inLapse                        // an election timeout passes without any message
 	inDeliver                      // the message with that number arrives
 	inReport                       // the nth save in flight becomes durable and is reported
 	inCrash                        // a crash after this many saves reached the disk, and a restart
@@ -59,7 +59,7 @@ const (
 	inPeerDown                     // the connection to this server has closed
 	inLose                         // the disk keeps only this many entries and no vote, and the server restarts
 	inSurvey                       // a recovering server receives the report with that number
-	inHelp                         // a leader receives the report with that number, of a recovering server
+	inHelp                         // a leader receives a recovering server's report with that number
 )
 
 // inputNames are the names of the inputs that have limits, in the plural.
@@ -83,7 +83,7 @@ func (in input) arg() uint32     { return uint32(in & (1<<24 - 1)) }
 type outcome struct {
 	server  uint32
 	out     []uint32 // messages sent
-	reads   []Read   // answered
+	reads   []Read   // the reads that were answered
 	refused bool     // the core refused the input, and nothing happened
 	broken  string   // an invariant that this server violated on its own
 }
@@ -223,7 +223,8 @@ func (x *explorer) feed(s *modelServer, in input) error {
 	case inHandOver:
 		c.HandOver(0)
 	case inRead:
-		// Assume that the tickets' random start is unique. The core adds one to it.
+		// The model assumes that the random first ticket never collides with an earlier one. The core adds one to
+		// lastTicket.
 		c.lastTicket = uint64(in.arg())
 		_, err := c.ReadIndex(0)
 		return err

@@ -146,7 +146,7 @@ func canonical(c *Core) {
 	for _, p := range c.peers {
 		past(&p.lastHeard)
 		p.heartbeatAt = 0
-		p.arriving = 0 // only fast networks are modelled
+		p.arriving = 0 // the model covers only fast networks
 	}
 	c.reads.leaseUntil = 0 // no model has leases, which depend on clocks
 	c.lastTicket, c.spare = 0, nil

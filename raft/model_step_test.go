@@ -11,7 +11,7 @@ import (
 type stepResult uint8
 
 const (
-	stepNothing stepResult = iota // no new behavior, or outside the bounds
+	stepNothing stepResult = iota // the input leads to no new behavior, or out of the bounds
 	stepNew                       // x.child is another state
 )
 
@@ -62,7 +62,7 @@ func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, stri
 		x.childTotal.add(&x.histories[child.history].sums, n)
 	}
 	if !changed && broken == "" {
-		// The message has no effect, and the state without it has no behavior that this state lacks.
+		// The message has no effect. Removing it would give a state that can do nothing that this state cannot do.
 		return stepNothing, ""
 	}
 	return stepNew, broken
@@ -79,7 +79,7 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 	stable := to.stableTerm() // no restart returns to an earlier term
 	if !x.stale && (m.Type == RequestPreVote && m.Term <= from.core.currentTerm ||
 		m.Type == RequestPreVoteReply && !m.Reject && m.Term <= to.core.currentTerm) {
-		return true // a bound of the model: the sender of the request is in a later term
+		return true // the model does not deliver requests whose sender has moved to a later term
 	}
 	if m.Term > stable && (x.stale || m.Term >= to.core.currentTerm) {
 		return false
@@ -103,7 +103,7 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 	unaffected := from.core.role == Follower && from.stableTerm() == x.maxTerm
 	switch {
 	case !x.stale && m.Term < to.core.currentTerm:
-		return true // a bound of the model
+		return true // the model does not deliver requests of earlier terms
 	case x.stale && !unaffected:
 		return false
 	case m.Term < stable:
@@ -164,28 +164,28 @@ func (x *explorer) remember(st *modelState, in input, o *outcome) (broken string
 	child.history = st.history
 	past := &x.histories[st.history].modelHistory
 	old, s := x.servers[st.servers[i]], x.servers[o.server]
-	facts := len(past.facts) / factBytes
+	committed := len(past.commits) / commitBytes
 	leads := s.core.role == Leader
 	counted := x.limits[in.kind()] != 0 && x.limits[in.kind()] != unlimited
-	if counted || leads && past.leaders[s.core.currentTerm] == None || int(s.core.commitIndex) > facts {
+	if counted || leads && past.leaders[s.core.currentTerm] == None || int(s.core.commitIndex) > committed {
 		h := *past
 		if counted {
 			h.used[in.kind()]++
 		}
 		if in.kind() == inRead {
-			h.least += string(rune(facts))
+			h.least += string(rune(committed))
 		}
 		if leads && h.leaders[s.core.currentTerm] == None {
 			h.leaders[s.core.currentTerm] = s.id()
 		}
-		for index := uint64(facts) + 1; index <= s.core.commitIndex; index++ {
+		for index := uint64(committed) + 1; index <= s.core.commitIndex; index++ {
 			content, ok := s.log.at(index)
 			if !ok || old.core.role != Leader && !leads {
 				return fmt.Sprintf("server %d commits %d, which no leader did", i+1, index)
 			}
-			h.facts += string(fact16(content, s.core.currentTerm))
+			h.commits += string(encodeCommit(content, s.core.currentTerm))
 		}
-		if what := x.checkQuorum(child, old, s, facts); what != "" {
+		if what := x.checkQuorum(child, old, s, committed); what != "" {
 			return what
 		}
 		child.history = x.historyNumber(&h)
@@ -199,19 +199,19 @@ func (x *explorer) remember(st *modelState, in input, o *outcome) (broken string
 	return broken
 }
 
-// factBytes is the length of one committed entry in a history.
-const factBytes = 3
+// commitBytes is the length of one committed entry in a history.
+const commitBytes = 3
 
-func fact16(content uint16, by uint64) []byte {
+func encodeCommit(content uint16, by uint64) []byte {
 	return []byte{byte(content >> 8), byte(content), byte(by)}
 }
 
-func (h *modelHistory) fact(index uint64) (content uint16, by uint64) {
-	f := h.facts[(index-1)*factBytes:]
+func (h *modelHistory) commitAt(index uint64) (content uint16, by uint64) {
+	f := h.commits[(index-1)*commitBytes:]
 	return uint16(f[0])<<8 | uint16(f[1]), uint64(f[2])
 }
 
-func (h *modelHistory) committed() uint64 { return uint64(len(h.facts) / factBytes) }
+func (h *modelHistory) committed() uint64 { return uint64(len(h.commits) / commitBytes) }
 
 func (x *explorer) historyNumber(h *modelHistory) uint32 {
 	if n, known := x.historyOf[*h]; known {
@@ -224,7 +224,7 @@ func (x *explorer) historyNumber(h *modelHistory) uint32 {
 			e.id(id)
 		}
 		for index := uint64(1); index <= h.committed(); index++ {
-			content, by := h.fact(index)
+			content, by := h.commitAt(index)
 			e.entry(&x.contents[content])
 			e.n(by)
 		}

@@ -25,9 +25,9 @@ import (
 //   - A read sees all entries that were committed when it was requested.
 //
 // The model bounds the terms and the number of commands, crashes and, in some models, timeouts and heartbeats. A
-// request is dropped if its receiver is in a later term, except in the models marked stale. States that differ only in
-// server IDs are explored once. The model does not cover leases (which depend on clocks), suspensions, learners, more
-// than three servers, or a duplicated ReadIndex.
+// request is dropped if its receiver is in a later term, except in the models that set the field stale. States that
+// differ only in server IDs are explored once. The model does not cover leases (which depend on clocks), suspensions,
+// learners, more than three servers, or a duplicated ReadIndex.
 //
 // model_fault_test.go shows that the model finds injected bugs.
 //
@@ -35,7 +35,7 @@ import (
 //	make model                            the wide ones, minutes
 
 const (
-	maxStates     = 2_000_000  // state limit of a small model; more means that it is unbounded
+	maxStates     = 2_000_000  // state limit of a small model; a model that exceeds it is probably unbounded
 	maxWideStates = 60_000_000 // state limit of a wide model: about 2.5 GB
 )
 
@@ -67,42 +67,42 @@ const (
 // smallModels are explored in every test run.
 var smallModels = []*model{
 	{name: "election", cfg: plainRaft, voters: 3, maxTerm: 3,
-		limits: limits{inTimeout: 2, inCrash: 1}, meets: "elections,depositions,crashes,saves lost,conflicts"},
+		limits: limits{inTimeout: 2, inCrash: 1}, covers: "elections,depositions,crashes,saves lost,conflicts"},
 	{name: "replication", cfg: plainRaft, voters: 3, maxTerm: 3,
-		limits: limits{inTimeout: 2, inPropose: 1}, meets: "elections,commits,conflicts,refusals,ahead of the save"},
+		limits: limits{inTimeout: 2, inPropose: 1}, covers: "elections,commits,conflicts,refusals,ahead of the save"},
 	{name: "crash", cfg: plainRaft, voters: 3, maxTerm: 2,
-		limits: limits{inTimeout: unlimited, inPropose: 1, inCrash: 1}, meets: "elections,commits,crashes,saves lost"},
+		limits: limits{inTimeout: unlimited, inPropose: 1, inCrash: 1}, covers: "elections,commits,crashes,saves lost"},
 	{name: "stale", cfg: plainRaft, voters: 3, maxTerm: 3, sync: true, stale: true,
-		limits: limits{inTimeout: 2, inPropose: 1, inCrash: 1}, meets: "elections,depositions,crashes,conflicts"},
+		limits: limits{inTimeout: 2, inPropose: 1, inCrash: 1}, covers: "elections,depositions,crashes,conflicts"},
 	{name: "Figure 8", cfg: smallSteps, voters: 3, maxTerm: 5, sync: true,
-		limits: limits{inTimeout: 4}, meets: "elections,commits,conflicts,refusals"},
+		limits: limits{inTimeout: 4}, covers: "elections,commits,conflicts,refusals"},
 	{name: "lazy", cfg: plainRaft, voters: 3, maxTerm: 2, lazy: true,
-		limits: limits{inTimeout: 2}, meets: "elections,commits"},
+		limits: limits{inTimeout: 2}, covers: "elections,commits"},
 	{name: "pre-vote", cfg: preVote, voters: 3, maxTerm: 3, sync: true,
-		limits: limits{inTimeout: 2, inPropose: 1}, meets: "elections,pre-votes,commits"},
+		limits: limits{inTimeout: 2, inPropose: 1}, covers: "elections,pre-votes,commits"},
 	{name: "refined", cfg: refined, voters: 3, maxTerm: 3, sync: true, elected: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inLapse: unlimited}, meets: "elections,pre-votes,ignored candidates,commits"},
+		limits: limits{inTimeout: 1, inPropose: 1, inLapse: unlimited}, covers: "elections,pre-votes,ignored candidates,commits"},
 	{name: "three to two", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serversOneTwo},
-		limits: limits{inTimeout: unlimited, inReconfigure: 1}, meets: "elections,joint,joint undone,C_new"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1}, covers: "elections,joint,joint undone,C_new"},
 	{name: "three to one", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serverOne}, sync: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, meets: "elections,joint,joint undone,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,joint undone,C_new,depositions"},
 	{name: "the leader leaves", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serversTwoThree}, sync: true, distinct: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, meets: "elections,joint,joint undone,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,joint undone,C_new,depositions"},
 	{name: "two to three", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, targets: []uint32{allServers},
-		limits: limits{inTimeout: unlimited, inReconfigure: 1}, meets: "elections,joint,C_new"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1}, covers: "elections,joint,C_new"},
 	{name: "one for another", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, targets: []uint32{serversOneThree, serversTwoThree}, sync: true, distinct: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, meets: "elections,joint,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,C_new,depositions"},
 	{name: "snapshot", cfg: compacts, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, meets: "compactions,installed,elections"},
+		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, covers: "compactions,installed,elections"},
 	{name: "snapshot, saves under way", cfg: compacts, voters: 3, maxTerm: 3, elected: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, meets: "compactions,installed,elections,conflicts"},
+		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, covers: "compactions,installed,elections,conflicts"},
 	{name: "transfer", cfg: refined, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inTransfer: 1, inGiveUp: unlimited}, meets: "takeovers,elections,commits"},
+		limits: limits{inTimeout: 1, inPropose: 1, inTransfer: 1, inGiveUp: unlimited}, covers: "takeovers,elections,commits"},
 	{name: "read", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inRead: 1}, meets: "reads,elections,commits"},
+		limits: limits{inTimeout: 1, inRead: 1}, covers: "reads,elections,commits"},
 }
 
-// modelsWhereSlow are the only models explored under GOOS=js and -race.
+// modelsWhereSlow are the only models explored under GOOS=js and -race, where tests run slowly.
 var modelsWhereSlow = []string{"crash", "three to two"}
 
 func TestModel(t *testing.T) {
@@ -138,7 +138,7 @@ func exploreAll(t *testing.T, m *model, most int) {
 	if !x.complete() {
 		t.Fatalf("not all states visited within %d states", most)
 	}
-	for what := range strings.SplitSeq(m.meets, ",") {
+	for what := range strings.SplitSeq(m.covers, ",") {
 		if what != "" && x.met[what] == 0 {
 			t.Errorf("the model has met no %s", what)
 		}
@@ -192,16 +192,16 @@ func TestModelMerging(t *testing.T) {
 		t.Fatal(v)
 	}
 	y := newExplorer(&merged)
-	y.orbits = &sumTable{}
-	y.orbits.add(y.seen.sums[0])
+	y.symmetryClasses = &sumTable{}
+	y.symmetryClasses.add(y.seen.sums[0])
 	y.seen = sumTable{}
 	total := y.total(&y.initial)
 	y.seen.add(total[0])
 	if v := y.explore(maxStates); v != nil || !y.complete() {
 		t.Fatal(v)
 	}
-	if len(x.parents) != len(y.orbits.sums) || len(y.parents) < 4*len(x.parents) {
-		t.Errorf("%d merged states, %d distinct ones that make %d", len(x.parents), len(y.parents), len(y.orbits.sums))
+	if len(x.parents) != len(y.symmetryClasses.sums) || len(y.parents) < 4*len(x.parents) {
+		t.Errorf("%d merged states, %d distinct ones that make %d", len(x.parents), len(y.parents), len(y.symmetryClasses.sums))
 	}
 }
 
@@ -219,22 +219,22 @@ func TestModelDeadMessages(t *testing.T) {
 		{cfg: plainRaft, voters: 3, maxTerm: 2, stale: true, sync: true, elected: true, limits: limits{inPropose: 1, inRead: 1}},
 	} {
 		var states [2]int
-		var bare [2]*sumTable
+		var withoutMessages [2]*sumTable
 		for i, keepDead := range []bool{false, true} {
 			m.fault.keepDead = keepDead
 			x := newExplorer(&m)
-			bare[i] = &sumTable{}
-			x.bare = bare[i]
+			withoutMessages[i] = &sumTable{}
+			x.withoutMessages = withoutMessages[i]
 			if v := x.explore(maxStates); v != nil || !x.complete() {
 				t.Fatal(v)
 			}
 			states[i] = len(x.parents)
 		}
-		for _, s := range bare[1].sums {
-			if bare[0].add(s) {
+		for _, s := range withoutMessages[1].sums {
+			if withoutMessages[0].add(s) {
 				t.Fatalf("%+v: without dead messages %d states, with them %d; but some servers' states are reached only with them", m.limits, states[0], states[1])
 			}
 		}
-		t.Logf("%d states, %d with dead messages, %d of the servers alone", states[0], states[1], len(bare[0].sums))
+		t.Logf("%d states, %d with dead messages, %d of the servers alone", states[0], states[1], len(withoutMessages[0].sums))
 	}
 }

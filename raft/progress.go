@@ -31,8 +31,8 @@ type progress struct {
 	round uint64
 
 	// snapshot is the snapshot that we are sending, because the follower needs entries that we have compacted. probing
-	// is then set, too. The next chunk begins at offset, and the follower has acknowledged the first received bytes.
-	// resent is set once we have rewound to a gap that the follower reported.
+	// is then set, too. The next chunk begins at offset, and received is the number of bytes that the follower has
+	// acknowledged. resent is set once we have rewound to a gap that the follower reported.
 	snapshot         *Snapshot
 	offset, received uint64
 	resent           bool

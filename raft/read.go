@@ -31,8 +31,8 @@ type reads struct {
 	waiting []readRequest // reads for the next round
 	// leaseUntil is the earliest time at which another server may lead.
 	leaseUntil time.Duration
-	// handedOver is set once this leader has asked another server to campaign. Stickiness then
-	// protects no lease.
+	// handedOver is set once this leader has asked another server to campaign. The lease is then invalid, because that
+	// server's vote requests override stickiness.
 	handedOver bool
 }
 

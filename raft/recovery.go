@@ -33,7 +33,8 @@ const (
 	Surveying
 	// MajorityLost: as Surveying, but a majority of the voters may have lost data, so their reports prove nothing.
 	MajorityLost
-	// CatchingUp: the server counts toward a quorum, but elects only a log with every entry that it may have lost.
+	// CatchingUp: the server counts toward a quorum, but votes only for a candidate whose log has every entry that this
+	// server may have lost.
 	CatchingUp
 )
 
@@ -54,7 +55,8 @@ type recovery struct {
 	// fence is the end of the latest leader's log in its first report of this survey. Every entry after it was appended
 	// after the loss.
 	fence Position
-	// floor is the result of the survey, and holder a server whose log reached it. Both are set only in CatchingUp.
+	// floor is the log position that the survey has found, and holder is a server whose log reaches that position. Both
+	// are set only in CatchingUp.
 	floor  Position
 	holder ID
 }
@@ -88,8 +90,8 @@ func (c *Core) Recovery() (phase RecoveryPhase, waiting []ID) {
 func (p RecoveryPhase) silent() bool { return p == Surveying || p == MajorityLost }
 
 // mayElect reports whether this server may help to elect a server whose log ends at last, itself included. It also
-// protects the entries that a connected voter has committed. That matters only after a loss that nobody has noticed,
-// because otherwise no majority would vote for a log without them.
+// refuses a log that lacks entries which a connected voter has committed. That matters only after an undetected loss,
+// because otherwise no majority would vote for such a log.
 func (c *Core) mayElect(last Position) bool {
 	r := &c.recovery
 	return !r.phase.silent() && !last.before(r.floor) && !slices.ContainsFunc(r.reports, func(other Report) bool {
@@ -146,7 +148,7 @@ func (c *Core) advanceCatchUp() {
 	}
 	r.forced = r.forced || slices.ContainsFunc(r.reports, func(other Report) bool { return other.Forced })
 	if _, connected := r.find(r.holder); connected || r.holder == c.cfg.ID || r.forced {
-		c.beginSurvey() // the holder had not stored those entries yet, or the operator has written it off
+		c.beginSurvey() // the holder has lost those entries in a restart, or the operator has accepted their loss
 		return
 	}
 	r.waiting = []ID{r.holder}

@@ -113,7 +113,8 @@ func TestSurvey(t *testing.T) {
 	}
 }
 
-// catchingUp returns server 1 of three, whose log ends at index 1, with the floor 5 of term 2 at server 2.
+// catchingUp returns server 1 of three, whose log ends at index 1, in the phase CatchingUp. Its floor is entry 5 of
+// term 2, which server 2 has.
 func catchingUp(t *testing.T) *Core {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	c.Recover(0, true, nil)

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// refinements_test.go: how long servers stay with a leader, and when the next election starts.
+// refinements_test.go: how long servers keep following a leader, and when the next election starts.
 
 // Stickiness lasts for the shortest election timeout after the last message from the leader. Until
 // then, a pre-vote is refused and a request for a vote gets no answer.
@@ -155,7 +155,7 @@ func TestReadsEndWithTheLeadership(t *testing.T) {
 // A refusal carries the term, so it waits until the term is durable (Figure 2).
 func TestRefusalWaitsForTerm(t *testing.T) {
 	for _, m := range []Message{
-		{Type: RequestVote, From: 2, Term: 5, LogIndex: 1, LogTerm: 1}, // its log is behind
+		{Type: RequestVote, From: 2, Term: 5, LogIndex: 1, LogTerm: 1}, // the candidate's log is behind
 		{Type: AppendEntries, From: 2, Term: 5, LogIndex: 9, LogTerm: 4},
 		{Type: InstallSnapshot, From: 2, Term: 5, LogIndex: 9, LogTerm: 4,
 			Chunk: &Chunk{Size: 9, Data: []byte("half"), Configuration: Configuration{Voters: []ID{1}}.Encode(), ConfigurationIndex: 1}},
@@ -218,8 +218,8 @@ func TestPreVotesOfAnotherTerm(t *testing.T) {
 	}
 }
 
-// A pre-candidate that votes for another server ends its own attempt. Late pre-votes must not make
-// it campaign against its candidate.
+// A pre-candidate that votes for another server ends its own attempt. Late pre-votes must not make it campaign against
+// the server that it voted for.
 func TestVoteEndsPreCandidacy(t *testing.T) {
 	st := storedTerms(3, 1)
 	st.HardState.Term = 5

@@ -32,7 +32,7 @@ func (c *Core) replicate() {
 		c.heartbeatDeadline = max(c.heartbeatDeadline, c.heartbeatAt+c.cfg.HeartbeatInterval)
 	}
 	if soon := c.now + c.cfg.HeartbeatInterval; c.heartbeatDeadline > soon && !c.idle() {
-		c.heartbeatDeadline = soon // a heartbeat retransmits lost messages
+		c.heartbeatDeadline = soon // the next heartbeat must come soon, because it retransmits lost messages
 	}
 }
 
@@ -76,7 +76,7 @@ func (c *Core) sendHeartbeat(p *progress) {
 	case c.awaitsSnapshot(p):
 		c.sendEvicted(p)
 	case p.snapshot != nil && p.snapshot != c.snapshot && (p.received == 0 || p.snapshot.Index < c.log.base):
-		c.beginSnapshot(p) // no chunk of the old snapshot has arrived, or it is outdated
+		c.beginSnapshot(p) // no chunk of the old snapshot has arrived, or the entries after it are compacted
 	case p.snapshot != nil:
 		p.resent = p.resent && c.mayBeInFlight(p)
 		c.sendChunk(p, 0)
@@ -125,22 +125,22 @@ func (c *Core) heartbeat() {
 	c.countRound()
 }
 
-// slowByte is the transmission time of one byte on a link of 1 Mbit/s.
-const slowByte = 8 * time.Microsecond
+// slowLinkByteTime is the transmission time of one byte on a link of 1 Mbit/s.
+const slowLinkByteTime = 8 * time.Microsecond
 
-// retransmitDelay is the minimum delay of a packet that was lost twice.
+// retransmitDelay is the minimum delay of a packet that the network lost twice and had to retransmit.
 const retransmitDelay = time.Second
 
 // noteSent updates the estimated arrival time after bytes of entries or of a snapshot were sent to a follower.
 func (c *Core) noteSent(p *progress, bytes int) {
 	if !c.disconnected[p.id] {
-		p.arriving = max(p.arriving, c.now) + time.Duration(bytes)*slowByte
+		p.arriving = max(p.arriving, c.now) + time.Duration(bytes)*slowLinkByteTime
 	}
 }
 
 // noteArrived updates the estimated arrival time when only the given number of bytes is still in flight.
 func (c *Core) noteArrived(p *progress, bytes int) {
-	p.arriving = min(p.arriving, c.now+time.Duration(bytes)*slowByte)
+	p.arriving = min(p.arriving, c.now+time.Duration(bytes)*slowLinkByteTime)
 }
 
 // mayBeInFlight reports whether the entries that a follower lacks may still be in flight. On a slow network, heartbeats
@@ -174,9 +174,10 @@ func (c *Core) upToDate(p *progress) bool {
 	return p.match == c.log.lastIndex() && p.lastHeard > p.heartbeatAt
 }
 
-// With an IdleInterval, the heartbeat interval for learners is learnerShare times that for voters, because no election
-// depends on learners and a room may have many. A learner and its leader also time out that much later.
-const learnerShare = 4
+// With an IdleInterval, the heartbeat interval for learners is learnerIntervalFactor times the interval for voters,
+// because no election depends on learners and a room may have many. A learner and its leader also time out that much
+// later.
+const learnerIntervalFactor = 4
 
 // skipsHeartbeat reports whether a follower is a learner whose heartbeat is not due yet. Each learner has its own
 // schedule, so a slow one causes no messages to the others.
@@ -188,7 +189,7 @@ func (c *Core) skipsHeartbeat(p *progress) bool {
 	if c.upToDate(p) || c.silent(p) {
 		interval = c.cfg.IdleInterval
 	}
-	return c.now < p.heartbeatAt+learnerShare*interval
+	return c.now < p.heartbeatAt+learnerIntervalFactor*interval
 }
 
 // contactTimeout returns the shortest silence after which a follower and its leader consider each other unreachable.
@@ -197,7 +198,7 @@ func (c *Core) contactTimeout(voter bool) time.Duration {
 	if voter || c.cfg.IdleInterval == 0 {
 		return c.timeout()
 	}
-	return learnerShare * c.timeout()
+	return learnerIntervalFactor * c.timeout()
 }
 
 // silent reports whether a follower has not answered the leader within its contactTimeout.
@@ -281,7 +282,7 @@ func (c *Core) appendReceived(es []Entry) {
 			continue
 		}
 		if err := c.noteConfiguration(e); err != nil {
-			c.violated("%v", err) // check has decoded it before
+			c.violated("%v", err) // check has already decoded this entry
 		}
 	}
 }
@@ -301,7 +302,8 @@ func (c *Core) handleAppendReply(m Message) {
 	if p.snapshot != nil && m.LogIndex >= p.snapshot.Index {
 		p.probe() // the follower has the snapshot, and needs the log after it
 	}
-	overtook := p.waiting && m.LogIndex < p.next && c.mayBeInFlight(p) // the reply is to a heartbeat
+	// The reply is to a heartbeat that overtook the probe.
+	overtook := p.waiting && m.LogIndex < p.next && c.mayBeInFlight(p)
 	if p.probing && p.snapshot == nil && m.LogIndex >= p.match && !overtook {
 		p.replicate()
 	}

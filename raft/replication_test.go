@@ -136,8 +136,8 @@ func TestIdleInterval(t *testing.T) {
 	next(cfg.IdleInterval - time.Millisecond)
 }
 
-// Learners get every fourth heartbeat of an idle leader. An unanswered one is retried sooner, but only to that learner,
-// which must not time out meanwhile.
+// Learners get every fourth heartbeat of an idle leader. A heartbeat that a learner does not answer is retried before
+// the next regular one, to that learner only. The learner must not time out meanwhile.
 func TestLearnersGetFewerHeartbeats(t *testing.T) {
 	cfg := testConfig()
 	cfg.IdleInterval = 150 * time.Millisecond

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// report.go: the reports from which a recovering server learns the state of the others. They travel beside Raft's
-// messages, in an encoding that the driver chooses.
+// report.go: the reports from which a recovering server learns the state of the others. They are sent separately from
+// Raft's messages, in an encoding that the driver chooses.
 
 // maxReports limits the reports that a server keeps. Those of further servers are ignored.
 const maxReports = 2 * MaxMembers
@@ -20,7 +20,8 @@ func (p Position) before(q Position) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 
-// Report is the state of a server in memory, which is never behind its storage. Its slices must not be changed.
+// Report describes a server's in-memory state, which is at least as recent as its stored state. Its slices must not be
+// changed.
 type Report struct {
 	From ID
 	Role Role
@@ -32,9 +33,10 @@ type Report struct {
 	// MayLead is set if the sender's log allows it to campaign.
 	MayLead bool
 	Phase   RecoveryPhase
-	// Lost is set while the sender recovers from a certain loss, and Forced while it does so after AcceptLoss.
+	// Lost is set while the sender recovers from a confirmed loss of data, and Forced while it recovers after
+	// AcceptLoss.
 	Lost, Forced bool
-	// Outdated is set by a driver whose peer is too old to help with a recovery.
+	// Outdated is set by a driver whose peer runs a version that is too old to help with a recovery.
 	Outdated bool
 }
 

@@ -91,8 +91,8 @@ func TestSavesInFlightAreLimited(t *testing.T) {
 	}
 }
 
-// Bug 30, the ABA problem: an entry is overwritten and then appended again. The late report of its
-// first save must not make it durable, since a later save, not yet reported, overwrote it.
+// Bug 30, the ABA problem: an entry is overwritten and then appended again. When its first save is reported, the entry
+// must not count as durable, because a later save, which is still in flight, overwrites it.
 func TestBug30OverwrittenAndRestoredEntry(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxSaves = 3

@@ -37,8 +37,8 @@ type delayedMessage struct {
 	Message
 }
 
-// eachScenario runs a test with several seeds, in a cluster whose voters are led by server 1. Further servers are
-// empty.
+// eachScenario runs a test with several seeds, in a cluster whose voters are led by server 1. The parameter empty is
+// the number of additional servers, which have no stored state.
 func eachScenario(t *testing.T, voters, empty int, test func(t *testing.T, s *scenario)) {
 	seeds := uint64(20)
 	if tier.Enabled("nightly") {
@@ -153,7 +153,7 @@ func (s *scenario) commitAmong(ids ...ID) ID {
 }
 
 // A server without pre-vote returns with a high term and an old log, and is then switched to pre-vote. The next
-// election needs its term and the other server's log.
+// election succeeds only if the other server, which has the newer log, adopts that high term.
 func TestServersWithAndWithoutPreVoteElectALeader(t *testing.T) {
 	eachScenario(t, 3, 0, func(t *testing.T, s *scenario) {
 		must.Succeed(t, s.cores[3].SetRefinements(false, true, true))
@@ -217,7 +217,8 @@ func TestVoterLearnsOfItsDemotionFromASnapshot(t *testing.T) {
 	})
 }
 
-// The remaining voter is a quorum by itself. It takes over before the old leader learns that its removal has arrived.
+// The remaining voter is a quorum by itself. It takes over before the old leader learns that the voter has received the
+// new configuration.
 func TestLeaderThatLeavesASoleVoterServesNoStaleRead(t *testing.T) {
 	eachScenario(t, 2, 0, func(t *testing.T, s *scenario) {
 		old := s.cores[1]
@@ -241,7 +242,8 @@ func TestLeaderThatLeavesASoleVoterServesNoStaleRead(t *testing.T) {
 	})
 }
 
-// Chunks and replies of several snapshots are lost, delayed and reordered. No later write helps the follower.
+// Chunks and replies of several snapshots are lost, delayed and reordered. The follower must catch up without any
+// further writes.
 func TestFollowerCatchesUpAlthoughItsSnapshotIsReplacedInTransit(t *testing.T) {
 	eachScenario(t, 3, 0, func(t *testing.T, s *scenario) {
 		leader := s.cores[1]

@@ -48,8 +48,8 @@ func TestFarCandidatesDoNotSplitTheVote(t *testing.T) {
 	}
 }
 
-// A heartbeat overtakes a large entry, and the follower refuses it. The entry is resent only once it must have been
-// lost.
+// A heartbeat overtakes a large entry, and the follower refuses it. The leader resends the entry only after it has had
+// enough time to arrive.
 func TestHeartbeatOvertakesEntries(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetBroadcastTime(broadcast)
@@ -72,7 +72,8 @@ func TestHeartbeatOvertakesEntries(t *testing.T) {
 	}
 }
 
-// A distant follower loses an entry after receiving many others. It is resent as promptly as with a short log.
+// A distant follower loses an entry after receiving many others. The leader resends the entry as promptly as it would
+// if it had sent only a few.
 func TestEntryLostAfterManyOthers(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetRoundTrip(3, broadcast)

@@ -192,7 +192,7 @@ func (c *Core) handleInstall(m Message) {
 	}
 	s := in.Snapshot
 	s.Data = slices.Clip(s.Data)
-	s.Configuration, _ = DecodeConfiguration(m.Chunk.Configuration) // check has decoded it before
+	s.Configuration, _ = DecodeConfiguration(m.Chunk.Configuration) // check has already decoded the configuration
 	s.ConfigurationIndex = m.Chunk.ConfigurationIndex
 	c.incoming = incoming{}
 	c.install(&s)

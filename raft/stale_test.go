@@ -98,7 +98,7 @@ func TestLateRefusals(t *testing.T) {
 			t.Fatalf("%+v", p)
 		}
 	}
-	// They do not end a snapshot that is being sent.
+	// Late refusals do not abort a snapshot that is being sent.
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes = 10
 	c = behind(t, cfg, 1000)

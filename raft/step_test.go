@@ -259,7 +259,7 @@ func (s *script) message(c *Core) Message {
 		m.From = c.leader
 	}
 	if m.Term > c.currentTerm+3 && s.next(10) > 0 {
-		m.Term = c.currentTerm // do not run out of terms
+		m.Term = c.currentTerm // keeps the term from reaching its limit
 	}
 	m.LogTerm = c.log.term(m.LogIndex)
 	if s.next(4) == 0 {

@@ -50,7 +50,7 @@ func (s *survey) conclude() surveyResult {
 		return s.catchUpWith(winner, forcedTermGap)
 	}
 	if s.best(func(r *Report) bool { return s.canWin(r, isIntact) }) != nil && s.best(isOutdated) == nil {
-		return surveyResult{phase: Surveying} // they will commit without this server
+		return surveyResult{phase: Surveying} // the intact servers will commit an entry without this server
 	}
 	return s.concludeFromEverybody()
 }
@@ -62,7 +62,8 @@ func (s *survey) concludeFromEverybody() surveyResult {
 			committed = s.reports[i].Commit
 		}
 	}
-	// A log without the committed entries cannot win an election, and may name servers that were removed long ago.
+	// A log without the committed entries cannot win an election, and its configuration may name servers that were
+	// removed long ago.
 	current := func(r *Report) bool { return !r.Last.before(committed) }
 	everybody := union(s.servers, nil)
 	for i := range s.reports {
@@ -72,7 +73,7 @@ func (s *survey) concludeFromEverybody() surveyResult {
 	}
 	waiting := slices.DeleteFunc(everybody, func(id ID) bool { return s.reportOf(id) != nil })
 	latest := &s.best(anyServer).Configuration
-	// A learner's further entries are not committed, and no leader may ever have them.
+	// Only a server that may lead is considered, because a learner's uncommitted entries may never reach any leader.
 	candidate := s.best(func(r *Report) bool { return r.MayLead && current(r) })
 	switch {
 	case len(waiting) > 0:
@@ -95,7 +96,7 @@ func (s *survey) showsNewCommit(r *Report) bool {
 	return s.fence.Term > 0 && r.Commit.Term == s.fence.Term && r.Commit.Index > s.fence.Index
 }
 
-// catchUpWith makes a server's log the floor, in a term that is gap beyond the latest reported one.
+// catchUpWith makes the end of holder's log the floor. The term to abstain in is the highest reported term plus gap.
 func (s *survey) catchUpWith(holder *Report, gap uint64) surveyResult {
 	term := uint64(0)
 	for i := range s.reports {
@@ -112,13 +113,13 @@ func (s *survey) canWin(candidate *Report, takesPart func(*Report) bool) bool {
 	})
 }
 
-// majorityOf reports whether the servers that satisfy is form a majority of either set of voters.
+// majorityOf reports whether the servers that satisfy the predicate form a majority of either set of voters.
 func (s *survey) majorityOf(conf *Configuration, is func(*Report) bool) bool {
 	in := func(id ID) bool { r := s.reportOf(id); return r != nil && is(r) }
 	return (&Configuration{Voters: conf.Voters}).HasQuorum(in) || (&Configuration{Voters: conf.Outgoing}).HasQuorum(in)
 }
 
-// best returns the report with the most up-to-date log among those that satisfy is, or nil.
+// best returns the report with the most up-to-date log among those for which the predicate returns true, or nil.
 func (s *survey) best(is func(*Report) bool) (best *Report) {
 	for i := range s.reports {
 		if r := &s.reports[i]; (best == nil || best.Last.before(r.Last)) && is(r) {

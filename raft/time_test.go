@@ -23,7 +23,7 @@ func TestSuspendedFollowerDoesNotCampaign(t *testing.T) {
 			t.Fatalf("it waits %s", d)
 		}
 	}
-	// A tick that is less late does not mean a suspension.
+	// A tick that is late by less than an election timeout does not mean a suspension.
 	c.Tick(c.NextDeadline() + testTimeout/2)
 	if drain(t, c); c.role != PreCandidate {
 		t.Fatalf("a %s", c.role)
@@ -123,7 +123,7 @@ func TestPeerDown(t *testing.T) {
 	if d := c.NextDeadline() - c.now; d > 100*time.Millisecond || c.leader != None {
 		t.Fatalf("it waits %s for leader %s", d, c.leader)
 	}
-	// It grants pre-votes now, although it heard from the leader just before.
+	// The follower grants pre-votes now, although it heard from the leader just before.
 	if only(t, step(t, c, Message{Type: RequestPreVote, From: 3, Term: 3, LogIndex: 1, LogTerm: 1}), RequestPreVoteReply, 3).Reject {
 		t.Fatal("it refuses, although its leader is disconnected")
 	}

@@ -17,11 +17,11 @@ import (
 // base.go: the comparison with other commits. Our programs are built once more for each commit, with that commit's
 // module tabraft. So drivers and load are the same for all builds, and only the product differs.
 
-// baseRounds is the least number of rounds in a comparison with other commits. From 11 on, the spread ignores one
-// disturbed round on each side.
+// baseRounds is the least number of rounds in a comparison with other commits. With 11 or more rounds, the confidence
+// interval excludes one outlier on each side.
 const baseRounds = 11
 
-// rounds returns how many rounds a part runs that would run n without other commits.
+// rounds returns the number of rounds to run. n is that number for a run that compares no other commits.
 func (s *session) rounds(n int) int {
 	if len(s.bases) > 0 {
 		return max(n, baseRounds)
@@ -29,13 +29,13 @@ func (s *session) rounds(n int) int {
 	return n
 }
 
-// oursAt returns our contender as it is built from another commit.
+// oursAt returns a copy of a tabraft contender that is built from the commit base.
 func oursAt(k contender, base string) contender {
 	k.name, k.base = k.name+" "+base, base
 	return k
 }
 
-// withBases returns the contenders, with a copy of ours for each other commit inserted after it.
+// withBases returns the contenders, with each tabraft contender followed by a copy for each other commit.
 func (s *session) withBases(contenders []contender) (all []contender) {
 	for _, k := range contenders {
 		if all = append(all, k); k.name == ours.name {
@@ -77,7 +77,7 @@ type speed struct {
 	bases        [][]float64 // in the order of options.bases
 }
 
-// addSpeed records the speeds of a case, which figure computes from a round's result.
+// addSpeed records the throughputs of a case. The function figure computes one from a round's result.
 func (s *session) addSpeed(name, rival string, samples []*sample, figure func(load.Result) float64) {
 	of := func(name string) (all []float64) {
 		if k := find(samples, name); k != nil {

@@ -33,18 +33,18 @@ func TestAsk(t *testing.T) {
 	}
 	defer s.close()
 	req := load.Request{Bench: "core", Load: load.LoadOne, Servers: 3, Size: 100, Ops: 100}
-	if res, err := s.ask(ours, req); err != nil || res.Ops < 100 {
+	if res, err := s.request(ours, req); err != nil || res.Ops < 100 {
 		t.Errorf("%+v, %v", res, err)
 	}
 	req.Load = "none"
-	if _, err := s.ask(ours, req); err == nil {
+	if _, err := s.request(ours, req); err == nil {
 		t.Error("an invalid request was answered")
 	}
 	req.Load = load.LoadOne
-	if _, err := s.ask(ours, req); err != nil {
+	if _, err := s.request(ours, req); err != nil {
 		t.Errorf("after an error: %v", err)
 	}
-	if _, err := s.ask(contender{program: "nobody"}, req); err == nil || len(s.failures) != 1 {
+	if _, err := s.request(contender{program: "nobody"}, req); err == nil || len(s.failures) != 1 {
 		t.Errorf("a missing program: %v, %q", err, s.failures)
 	}
 }

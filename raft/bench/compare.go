@@ -89,7 +89,7 @@ func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 			for _, j := range turns(round, len(all[i])) {
 				k, req := all[i][j], c.request
 				req.Variant = k.contender.variant
-				res, err := s.ask(k.contender, req)
+				res, err := s.request(k.contender, req)
 				if k.rounds = append(k.rounds, res); err != nil {
 					k.err = err
 					continue
@@ -126,8 +126,8 @@ func bestOfEach(samples []*sample) []*sample {
 	return kept
 }
 
-// beats reports whether s is a better result than other: by throughput if servers wait for each other, and otherwise by
-// time per operation.
+// beats reports whether s is a better result than other: by throughput in the node benchmark, which measures latency,
+// and otherwise by time per operation.
 func (s *sample) beats(other *sample) bool {
 	if s.median().P50 > 0 {
 		return s.median().OpsPerSecond() > other.median().OpsPerSecond()
@@ -157,6 +157,6 @@ func (s *session) profile(name string, req load.Request) error {
 	if s.allocprofile != "" {
 		req.AllocProfile = s.allocprofile + name + ".prof"
 	}
-	_, err := s.ask(ours, req)
+	_, err := s.request(ours, req)
 	return err
 }

@@ -37,7 +37,7 @@ func benchLog(s *session) error {
 			for _, l := range []string{load.LoadOne, load.LoadSeparate} {
 				req := load.Request{Bench: "growth", Variant: k.variant, Load: l, Servers: 3, Size: 100, Ops: ops, Keep: true,
 					Prefill: n}
-				res, err := s.ask(k, req)
+				res, err := s.request(k, req)
 				if err != nil {
 					return err
 				}

@@ -51,11 +51,11 @@ func (s *session) startCluster(program string) *processCluster {
 	}
 	for id := 1; id <= 3; id++ {
 		p := c.launch(id, false)
-		p.ask(replica.Request{Op: replica.Start, Config: p.config})
+		p.request(replica.Request{Op: replica.Start, Config: p.config})
 	}
 	for end := time.Now().Add(time.Minute); c.leader == nil && c.err == nil; time.Sleep(20 * time.Millisecond) {
 		for _, p := range c.servers {
-			if p.ask(replica.Request{Op: replica.Status}).Leads {
+			if p.request(replica.Request{Op: replica.Status}).Leads {
 				c.leader = p
 			}
 		}
@@ -101,7 +101,7 @@ func (c *processCluster) launch(id int, join bool) *process {
 	return p
 }
 
-func (p *process) ask(req replica.Request) (res replica.Result) {
+func (p *process) request(req replica.Request) (res replica.Result) {
 	if p.cluster.err != nil {
 		return res
 	}
@@ -122,10 +122,10 @@ func (p *process) ask(req replica.Request) (res replica.Result) {
 
 // settle waits until all servers have the leader's state, and returns the request that waits for it.
 func (c *processCluster) settle() replica.Request {
-	state := c.leader.ask(replica.Request{Op: replica.Status})
+	state := c.leader.request(replica.Request{Op: replica.Status})
 	await := replica.Request{Op: replica.Await, Bytes: state.Bytes, Sum: state.Sum}
 	for _, p := range c.servers {
-		p.ask(await)
+		p.request(await)
 	}
 	return await
 }
@@ -136,9 +136,9 @@ func (c *processCluster) join() (time.Duration, uint64) {
 	c.addAddress()
 	p := c.launch(4, true)
 	began := time.Now()
-	p.ask(replica.Request{Op: replica.Start, Config: p.config})
-	c.leader.ask(replica.Request{Op: replica.Admit, Config: p.config})
-	memory := p.ask(await).PeakMemory
+	p.request(replica.Request{Op: replica.Start, Config: p.config})
+	c.leader.request(replica.Request{Op: replica.Admit, Config: p.config})
+	memory := p.request(await).PeakMemory
 	return time.Since(began), memory
 }
 

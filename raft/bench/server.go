@@ -94,11 +94,11 @@ func benchCommits(s *session) error {
 		for _, program := range programs {
 			clusters = append(clusters, s.startCluster(program))
 		}
-		for round := range 1 + s.rounds(2*s.serverRounds()) { // the first one warms up
+		for round := range 1 + s.rounds(2*s.serverRounds()) { // the first round is a warm-up
 			for _, clients := range []int{1, 64, 1024} {
 				for _, side := range turns(round, len(clusters)) {
 					c := clusters[side]
-					res := c.leader.ask(replica.Request{Op: replica.Load, Clients: clients, Millis: 500})
+					res := c.leader.request(replica.Request{Op: replica.Load, Clients: clients, Millis: 500})
 					if c.settle(); round > 0 {
 						fs.add(fmt.Sprint("commits/", clients), "/s", side, float64(res.Commits)/res.Took.Seconds())
 					}
@@ -131,7 +131,7 @@ func benchSnapshots(s *session) error {
 			for side, program := range programs {
 				c := s.startCluster(program)
 				c.fill(100 * megabyte)
-				c.leader.ask(replica.Request{Op: replica.Snapshot})
+				c.leader.request(replica.Request{Op: replica.Snapshot})
 				took, memory := c.join()
 				fs.add("join/time", " ms", side, millis(took))
 				fs.add("join/memory", " MB", side, float64(memory)/megabyte)
@@ -141,7 +141,7 @@ func benchSnapshots(s *session) error {
 
 				c = s.startCluster(program)
 				before := c.fill(200 * megabyte)
-				res := c.leader.ask(replica.Request{Op: replica.Snapshot, Clients: snapshotClients})
+				res := c.leader.request(replica.Request{Op: replica.Snapshot, Clients: snapshotClients})
 				c.settle()
 				fs.add("snapshot/longest-commit", " ms", side, millis(res.Longest))
 				fs.add("snapshot/memory", " MB", side, float64(res.Memory)/megabyte)
@@ -171,9 +171,9 @@ func benchSnapshots(s *session) error {
 
 // fill grows the state on all servers.
 func (c *processCluster) fill(bytes int64) replica.Result {
-	res := c.leader.ask(replica.Request{Op: replica.Fill, Bytes: bytes})
+	res := c.leader.request(replica.Request{Op: replica.Fill, Bytes: bytes})
 	c.settle()
-	time.Sleep(res.Took / 2) // for snapshots that the load has caused
+	time.Sleep(res.Took / 2) // lets the snapshots that the load has triggered finish
 	return res
 }
 
@@ -191,7 +191,7 @@ func benchLarge(s *session) error {
 		}
 		c := s.startCluster(program)
 		filled := c.fill(size * megabyte)
-		res := c.leader.ask(replica.Request{Op: replica.Snapshot, Clients: snapshotClients})
+		res := c.leader.request(replica.Request{Op: replica.Snapshot, Clients: snapshotClients})
 		took, memory := c.join()
 		if err := c.close(); err != nil {
 			return err

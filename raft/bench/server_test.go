@@ -15,7 +15,7 @@ func TestProcessesEndWithTheSameState(t *testing.T) {
 	must.Succeed(t, err)
 	c := s.startCluster(program)
 	filled := c.fill(megabyte)
-	res := c.leader.ask(replica.Request{Op: replica.Snapshot, Clients: 2})
+	res := c.leader.request(replica.Request{Op: replica.Snapshot, Clients: 2})
 	_, memory := c.join()
 	must.Succeed(t, c.close())
 	if filled.Bytes < megabyte || res.Commits == 0 || res.Longest == 0 || res.Sum == filled.Sum || memory < megabyte {

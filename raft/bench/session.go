@@ -62,11 +62,11 @@ type program struct {
 	cmd     *exec.Cmd
 	in      io.WriteCloser
 	answers chan load.Result
-	failed  error // why it cannot take requests
+	failed  error // why the program cannot take requests
 }
 
-// ask sends a request to a contender's program, and returns the result. It builds and starts the program if necessary.
-func (s *session) ask(k contender, req load.Request) (load.Result, error) {
+// request sends a request to a contender's program, and returns the result. It builds and starts the program if necessary.
+func (s *session) request(k contender, req load.Request) (load.Result, error) {
 	key := fmt.Sprint(k.program, k.wasm, k.base)
 	p := s.running[key]
 	if p == nil {
@@ -77,7 +77,7 @@ func (s *session) ask(k contender, req load.Request) (load.Result, error) {
 		}
 		s.running[key] = p
 	}
-	return p.ask(req)
+	return p.request(req)
 }
 
 // build builds a contender's program, and returns its path.
@@ -150,7 +150,7 @@ func (p *program) read(r io.Reader) {
 	}
 }
 
-func (p *program) ask(req load.Request) (load.Result, error) {
+func (p *program) request(req load.Request) (load.Result, error) {
 	if p.failed != nil {
 		return load.Result{}, p.failed
 	}

@@ -15,7 +15,7 @@ func TestAppendNumbersEachValueOnce(t *testing.T) {
 	mia, tom := w.open(), w.open()
 	first := Command{Op: Append, Key: "chat", Value: "hello"}
 	must.Succeed(t, mia.Stamp(&first))
-	for range 2 { // the second one is a retransmission
+	for range 2 { // the second iteration is a retransmission
 		if r := w.apply(first); r != (Result{Found: true, Value: "1"}) {
 			t.Fatalf("%+v", r)
 		}

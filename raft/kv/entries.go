@@ -42,7 +42,7 @@ func (es *entries) set(key, value string) {
 	if len(p) > maxPiece {
 		half := maxPiece / 2
 		if place == maxPiece {
-			half = place // keys inserted in order fill their pieces completely
+			half = place // so that keys inserted in ascending order fill each piece completely
 		}
 		es.pieces = slices.Insert(es.pieces, piece+1, slices.Clone(p[half:]))
 		clear(p[half:])

@@ -36,7 +36,7 @@ type Map struct {
 	version      uint8            // the newest version of commands that the map accepts
 	sessions     sessions
 	ownedChanges uint64 // see OwnedChanges
-	// repeats has the log indexes of recent duplicate commands, in order. It serves the display of the log, and is not
+	// repeats has the log indexes of recent duplicate commands, in order. It is used to display the log, and is not
 	// part of the replicated state.
 	repeats []uint64
 	written func(key string)

@@ -337,7 +337,7 @@ func TestRepeatedCommand(t *testing.T) {
 	for _, m := range []*Map{m, late} {
 		apply(m, 3, c)
 		apply(m, 4, next)
-		apply(m, 5, c) // the client no longer needs its result
+		apply(m, 5, c) // a duplicate whose result the client has already acknowledged
 		for index, want := range []bool{2: false, 3: true, 4: false, 5: true, 6: false} {
 			if m.Repeated(uint64(index)) != want {
 				t.Errorf("entry %d: %v", index, !want)

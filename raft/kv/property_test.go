@@ -96,7 +96,7 @@ func TestExactlyOnce(t *testing.T) {
 			want, ran := c.answers[command.Seq]
 			switch {
 			case !ran && got.Code == Refused && c.dead[command.Seq]:
-				continue // the client abandoned it before it arrived
+				continue // the client abandoned the command before it arrived
 			case !ran:
 				want = model(values, command)
 				c.answers[command.Seq] = want

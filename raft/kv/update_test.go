@@ -138,7 +138,7 @@ func TestLockHasOneHolder(t *testing.T) {
 				w.do(s, Command{Op: Delete, Key: key})
 				delete(keys, name)
 			default:
-				w.do(s, Command{Op: End, Owner: name}) // the client does not know yet
+				w.do(s, Command{Op: End, Owner: name}) // the client does not know yet that its keys are gone
 			}
 			queue := w.m.LockQueue("l")
 			if len(queue) == 0 {

@@ -153,13 +153,13 @@ func (k *keyHistory) counterexample(position int) Verdict {
 	last = begin + sort.Search(last-begin, func(i int) bool { return wrong(begin + i) })
 	until := k.items[k.returns[last]].ret
 	free := make([]bool, len(k.items))
-	few, left := k.lostAppend(k.returns[last]), maxSteps
-	if few != nil {
+	suspects, left := k.lostAppend(k.returns[last]), maxSteps
+	if suspects != nil {
 		left = maxSteps >> 5
 	}
-	if !k.minimize(until, free, &left) && few != nil {
+	if !k.minimize(until, free, &left) && suspects != nil {
 		for i := range free {
-			free[i] = !slices.Contains(few, i)
+			free[i] = !slices.Contains(suspects, i)
 		}
 	}
 	v := Verdict{Last: k.index[k.returns[last]]}

@@ -107,7 +107,7 @@ func random(r *rand.Rand, kinds []Kind) []Op {
 			if version == 0 && o.Kind == PutVersion {
 				o.Err = NoKey
 			}
-		case r.IntN(8) == 0: // a reply without an effect
+		case r.IntN(8) == 0: // the client gets a reply, but the operation has no effect
 		case o.Kind == Append:
 			value += o.Value
 			version++
@@ -197,10 +197,10 @@ func listed(ops []Op) string {
 	return b.String()
 }
 
-// A play builds a history by hand, one operation at a time.
-type play struct{ ops []Op }
+// A historyBuilder builds a history by hand, one operation at a time.
+type historyBuilder struct{ ops []Op }
 
-func (p *play) add(o Op) *play {
+func (p *historyBuilder) add(o Op) *historyBuilder {
 	o.Key = "x"
 	o.Call = time.Duration(10 * (len(p.ops) + 1))
 	o.Return = o.Call + 5
@@ -211,51 +211,51 @@ func (p *play) add(o Op) *play {
 	return p
 }
 
-func (p *play) put(client int, value string) *play {
+func (p *historyBuilder) put(client int, value string) *historyBuilder {
 	return p.add(Op{Client: client, Kind: Put, Value: value})
 }
 
-func (p *play) append(client int, value string) *play {
+func (p *historyBuilder) append(client int, value string) *historyBuilder {
 	return p.add(Op{Client: client, Kind: Append, Value: value})
 }
 
-func (p *play) get(client int, value string) *play {
+func (p *historyBuilder) get(client int, value string) *historyBuilder {
 	return p.add(Op{Client: client, Kind: Get, Got: value})
 }
 
-func (p *play) putVersion(client int, value string, version uint64, err Err) *play {
+func (p *historyBuilder) putVersion(client int, value string, version uint64, err Err) *historyBuilder {
 	return p.add(Op{Client: client, Kind: PutVersion, Value: value, Version: version, Err: err})
 }
 
-func (p *play) getVersion(client int, value string, version uint64) *play {
+func (p *historyBuilder) getVersion(client int, value string, version uint64) *historyBuilder {
 	return p.add(Op{Client: client, Kind: Get, Got: value, GotVersion: version})
 }
 
 func TestViolationIsDescribedInOneSentence(t *testing.T) {
 	for _, c := range []struct {
-		play *play
-		want string
+		history *historyBuilder
+		want    string
 	}{
-		{new(play).put(1, "1").get(2, "1").put(1, "2").get(2, "1"), "Client 2 read x=1 after client 1 had written x=2."},
-		{new(play).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had written x=2."},
-		{new(play).put(1, "1").get(2, ""), "Client 2 found no key x after client 1 had written x=1."},
-		{new(play).put(1, "1").get(2, "7"), "Client 2 read x=7, which no client had written."},
-		{new(play).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read key x without a after it had appended a."},
-		{new(play).append(1, "a").append(2, "b").get(3, "aab"),
+		{new(historyBuilder).put(1, "1").get(2, "1").put(1, "2").get(2, "1"), "Client 2 read x=1 after client 1 had written x=2."},
+		{new(historyBuilder).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had written x=2."},
+		{new(historyBuilder).put(1, "1").get(2, ""), "Client 2 found no key x after client 1 had written x=1."},
+		{new(historyBuilder).put(1, "1").get(2, "7"), "Client 2 read x=7, which no client had written."},
+		{new(historyBuilder).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read key x without a after it had appended a."},
+		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "aab"),
 			"Client 3 read key x with a twice, but client 1 had appended it only once."},
-		{new(play).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
+		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
 			"Client 1 read key x without b after client 2 had appended b."},
-		{new(play).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK),
+		{new(historyBuilder).putVersion(1, "a", 0, OK).putVersion(2, "b", 0, OK),
 			"Client 2 wrote x=b at version 1 after client 1 had written x=a at version 1."},
-		{new(play).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1),
+		{new(historyBuilder).putVersion(1, "a", 0, OK).putVersion(1, "b", 1, OK).getVersion(2, "a", 1),
 			"Client 2 read x=a at version 1 after client 1 had written x=b at version 2."},
-		{new(play).putVersion(1, "a", 0, NoKey),
+		{new(historyBuilder).putVersion(1, "a", 0, NoKey),
 			"Client 1 was told that x did not have version 0, which no order of the writes can produce."},
-		{new(play).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).putVersion(2, "c", 1, WrongVersion).getVersion(3, "a",
+		{new(historyBuilder).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).putVersion(2, "c", 1, WrongVersion).getVersion(3, "a",
 			1), "Client 2 was told that x did not have version 1 after client 1 had written x=a at version 1."},
 	} {
-		if v := Check(c.play.ops); v.OK || v.Text != c.want {
-			t.Errorf("%s\ngot  %s\nwant %s", listed(c.play.ops), v.Text, c.want)
+		if v := Check(c.history.ops); v.OK || v.Text != c.want {
+			t.Errorf("%s\ngot  %s\nwant %s", listed(c.history.ops), v.Text, c.want)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func TestViolationIsDescribedInOneSentence(t *testing.T) {
 // Minimization lets each append take effect at any time, including before the put, where it is invisible. It must not
 // try every such subset.
 func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
-	p, value := new(play).put(0, "0"), "0"
+	p, value := new(historyBuilder).put(0, "0"), "0"
 	for i := range 40 {
 		text := fmt.Sprintf("x 10 %d y", i)
 		p.append(10, text)
@@ -281,7 +281,7 @@ func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 // Two concurrent writes have two possible orders, whatever their operation numbers are.
 func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 	for n := range 200 {
-		p := new(play).put(1, "b").get(1, "b")
+		p := new(historyBuilder).put(1, "b").get(1, "b")
 		for range n {
 			p.get(1, "b")
 		}
@@ -293,8 +293,8 @@ func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 	}
 }
 
-// busy returns the history of a correct service with many clients. injectBug makes one result near the end wrong.
-func busy(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
+// concurrentHistory returns the history of a correct service with many clients. injectBug makes one result near the end wrong.
+func concurrentHistory(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 	var ops []Op
 	value, version := "", uint64(0)
 	now := time.Duration(0)
@@ -321,7 +321,7 @@ func busy(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 			ops = append(ops, o)
 			*f = flight{len(ops) - 1, 0}
 		case f.op < 0:
-		case f.stage == 0: // it takes effect
+		case f.stage == 0: // the operation takes effect
 			o := &ops[f.op]
 			o.Err = OK
 			switch {
@@ -375,7 +375,7 @@ func TestCheckManyClients(t *testing.T) {
 				if injectBug {
 					n = 400 // minimizing the counterexample takes longer
 				}
-				ops := busy(rand.New(rand.NewPCG(1, 1)), 20, n, kinds, injectBug)
+				ops := concurrentHistory(rand.New(rand.NewPCG(1, 1)), 20, n, kinds, injectBug)
 				began := time.Now()
 				v := Check(ops)
 				t.Logf("%v, flaw %v: %v, %d operations: %s", kinds, injectBug, time.Since(began), len(v.Ops), v.Text)

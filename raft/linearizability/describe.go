@@ -11,7 +11,8 @@ import (
 // completed the violation.
 func (k *keyHistory) describe(ops []int, last int) string {
 	z := &k.items[last]
-	// The best witness is the latest operation that returned before last was called, and that disagrees with it.
+	// The clearest evidence is the latest operation that returned before last was called and that contradicts the
+	// result of last.
 	var before, beside []*item
 	for _, i := range ops {
 		switch it := &k.items[i]; {

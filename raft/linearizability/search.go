@@ -34,7 +34,7 @@ type observation struct {
 	item    int
 	// required is false if the operation may also never take effect.
 	required bool
-	// origins is the number of non-append writes from which this value can have grown.
+	// origins is the number of non-append writes whose value can become this value through appends.
 	origins int
 }
 
@@ -47,7 +47,7 @@ type state struct {
 	overwritten   bool // some write other than an append has taken effect
 }
 
-// origins returns the number of non-append writes from which the current value has grown.
+// origins returns the number of non-append writes whose value can become the current value through appends.
 func (st state) origins() int {
 	if st.overwritten {
 		return 1
@@ -108,7 +108,7 @@ const (
 	undecided // the budget ran out
 )
 
-// linearize searches for a linearization, and deducts its steps from the budget left. If it finds none, position is
+// linearize searches for a linearization, and deducts its steps from the budget *left. If it finds none, position is
 // that of the return at which it failed; the history before that position is linearizable.
 func linearize(items []item, left *int) (result outcome, position int) {
 	s := &search{items: items, left: *left}

@@ -70,7 +70,7 @@ func TestJoinAfterAdmittingLeaderIsCutOff(t *testing.T) {
 // A joining server is redirected to a leader that has since been partitioned and replaced. It must try the other
 // servers too.
 func TestJoinAfterWrongLeaderHint(t *testing.T) {
-	for _, deaf := range []bool{false, true} { // the old leader either replies that it knows no leader, or is silent
+	for _, silent := range []bool{false, true} { // the old leader either replies that it knows no leader, or is silent
 		ofThree(t, func(t *testing.T, c *cluster) {
 			leader := c.leader()
 			entering := make(chan struct{})
@@ -87,7 +87,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 			time.Sleep(membership.RetryInterval)
 			c.setPartitioned(leader, true)
 			c.net.Cut(4, leader.id, false)
-			c.net.Cut(leader.id, 4, deaf)
+			c.net.Cut(leader.id, 4, silent)
 			c.untilVoter(4)
 		})
 	}
@@ -105,7 +105,7 @@ func TestLearnerRemovedWhileAway(t *testing.T) {
 		away.crash()
 		c.untilRemoved(leader, 4)
 		time.Sleep(time.Second)
-		// If its storage does not show that it was a member, it is admitted again.
+		// If the server's storage does not show that it was a member, it is admitted again.
 		c.start(4)
 		c.until("it is a voter again, or knows that it was removed", 10*time.Second, func() bool {
 			return away.Err() == ErrRemovedAway || slices.Contains(c.voters(), 4)
@@ -171,7 +171,7 @@ func TestJoinBetweenTwoClusters(t *testing.T) {
 		late := c.start(4)
 		<-entering
 		c.startNonMember()
-		c.net.Cut(1, 4, true) // forces it to contact the other cluster
+		c.net.Cut(1, 4, true) // forces server 4 to contact the other cluster
 		time.Sleep(4 * time.Second)
 		c.net.Cut(1, 4, false)
 		c.until("its cluster admits it", 10*time.Second, func() bool {

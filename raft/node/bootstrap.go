@@ -21,8 +21,9 @@ type Bootstrap struct {
 	// Digest identifies First. Servers with different digests do not bootstrap a cluster together.
 	Digest uint64
 	// Cluster is this server's proposal for the cluster's id. It must be random and not 0. A server that keeps its
-	// proposal until it leaves PhaseBootstrap can resume after a crash even while another initial voter is down. It
-	// must not keep it any longer, or after a rollback, because the proposal proves that it has never voted.
+	// proposal until it leaves PhaseBootstrap can resume after a crash even while another initial voter is down. The
+	// server must discard the proposal after that phase, and after a rollback, because other servers take it as proof
+	// that this server has never voted.
 	Cluster uint64
 }
 

@@ -23,10 +23,11 @@ import (
 // ever expires.
 //
 // The table holds no results, because the server that proposed a command applies it, too. So a result may have any
-// size. Only a server that skips its own command by a snapshot depends on the leader's reply: see ErrResultLost.
+// size. A server depends on the leader's reply only if it installs a snapshot that covers its own command: see
+// ErrResultLost.
 //
-// Older servers refuse such entries. While a cluster may have one, commands are plain entries and are never sent
-// twice, so they fail with ErrUncertain if the leader fails.
+// Older servers refuse such entries. While a cluster may have such a server, commands are plain entries and are never
+// sent twice, so they fail with ErrUncertain if the leader fails.
 
 // sessionWindow bounds the distance between a command's Seq and Done, and so the size of the table.
 const sessionWindow = 1 << 20
@@ -201,7 +202,8 @@ func (w *worker) answerSessionClients(o *outcome) {
 		outcome := proposal.Outcome{Index: o.entry.Index, Term: o.entry.Term, Value: o.result}
 		switch o.verdict {
 		case duplicate:
-			outcome = proposal.Outcome{Failure: proposal.ResultLost} // a snapshot has skipped the first copy
+			// A snapshot covered the first copy, so this server never applied it.
+			outcome = proposal.Outcome{Failure: proposal.ResultLost}
 		case expired:
 			outcome = proposal.Outcome{Failure: proposal.SessionExpired}
 		}

@@ -246,7 +246,7 @@ func TestSessionTable(t *testing.T) {
 	}{
 		{1, Stamp{5, 2, 1}, executed}, {1, Stamp{5, 1, 1}, executed}, {1, Stamp{5, 2, 1}, duplicate},
 		{2, Stamp{6, 2, 1}, executed},
-		{1, Stamp{5, 6, 4}, executed}, {1, Stamp{5, 3, 1}, duplicate}, // its client has given up
+		{1, Stamp{5, 6, 4}, executed}, {1, Stamp{5, 3, 1}, duplicate}, // the client has given up on command 3
 		{1, Stamp{5, 4, 1}, executed}, {1, Stamp{5, 6, 6}, duplicate},
 		{1, Stamp{9, 1, 1}, executed}, {1, Stamp{5, 7, 7}, expired},
 	} {

@@ -19,11 +19,11 @@ import (
 const (
 	// evictStep is how many bytes of entries are evicted together.
 	evictStep = 1 << 20
-	// A server keeps leastKept bytes of entries, or the state's size divided by keptShare if that is more. For an
-	// unresponsive follower, a leader keeps leastPostponed bytes, or the state's size divided by awayShare.
-	leastKept = 8 << 20
-	keptShare = 32
-	awayShare = 4
+	// A server keeps leastKept bytes of entries, or the state's size divided by keptDivisor if that is more. For an
+	// unresponsive follower, a leader keeps leastPostponed bytes, or the state's size divided by awayDivisor.
+	leastKept   = 8 << 20
+	keptDivisor = 32
+	awayDivisor = 4
 )
 
 // isStreamer reports whether the state machine is a Streamer, whose snapshots can be taken at any time and size.
@@ -41,11 +41,11 @@ func (w *worker) noteStep(index uint64, size int) {
 
 func (w *worker) evict(now time.Duration) {
 	n, size := w.n, w.n.snapshots.size
-	last := len(w.steps) - 1 - max(leastKept, size/keptShare)/evictStep
+	last := len(w.steps) - 1 - max(leastKept, size/keptDivisor)/evictStep
 	if last < 0 || w.taking || n.snapshots.err != nil {
 		return
 	}
-	forAway := len(w.steps) - 1 - max(leastPostponed, size/awayShare)/evictStep
+	forAway := len(w.steps) - 1 - max(leastPostponed, size/awayDivisor)/evictStep
 	for _, p := range n.core.Status().Progress {
 		lacking, _ := slices.BinarySearch(w.steps, p.Match+1)
 		if now-p.LastHeard < n.electionTimeout() {
@@ -60,8 +60,8 @@ func (w *worker) evict(now time.Duration) {
 	}
 }
 
-// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. It does so
-// only if the log has sessions or an external snapshot.
+// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. It leaves
+// them there only if the log has sessions or an external snapshot.
 type tailLoader interface {
 	LoadTail() (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error)
 }
@@ -88,7 +88,7 @@ func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
 // queueEvicted reads the entries that follow the last applied one, and puts them at the front of the queue. It runs on
 // the worker's goroutine, which holds mu.
 func (w *worker) queueEvicted() {
-	if len(w.outcomes) > 0 { // they keep their entries in memory until the loop has taken them
+	if len(w.outcomes) > 0 { // outcomes keep their entries in memory, so wait until the loop has taken them
 		w.n.inbox.wakeLoop()
 		w.wake.Wait()
 		return
@@ -96,7 +96,8 @@ func (w *worker) queueEvicted() {
 	w.mu.Unlock()
 	entries, err := w.readEvicted()
 	if err != nil {
-		// The leader's snapshot may have replaced the log. If so, restores is set by the end of the loop's round.
+		// The leader's snapshot may have replaced the log. If so, the event loop sets w.restores before its round ends,
+		// so wait for that round.
 		w.n.mu.Lock()
 		defer w.n.mu.Unlock()
 	}

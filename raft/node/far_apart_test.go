@@ -95,8 +95,8 @@ func (d distantNetwork) test(t *testing.T, seed uint64) {
 			}
 		}
 	}
-	few := uint64(d.lost / 2) // consecutive packet losses can delay all of a leader's replies
-	if now := c.term(); now > term+few {
+	extraTerms := uint64(d.lost / 2) // consecutive packet losses can delay all of a leader's replies, and so cause an election
+	if now := c.term(); now > term+extraTerms {
 		t.Errorf("%d new terms without a fault", now-term)
 	}
 	if logged := c.leader().Status().LastIndex - entries; logged != puts && d.lost == 0 {

@@ -60,7 +60,7 @@ func TestLargeValuesOverHighLatencyLinks(t *testing.T) {
 	}{{20 * ms, 64 << 10}, {100 * ms, 64 << 10}, {300 * ms, 64 << 10}, {800 * ms, 64 << 10}, {200 * ms, 6 << 10}} {
 		for _, loose := range []bool{true, false} {
 			if !loose && line.window < 64<<10 {
-				continue // an older page's heartbeats would arrive too late on this link
+				continue // without overtaking, as in older versions, heartbeats would arrive too late on this link
 			}
 			t.Run(fmt.Sprintf("%v,window=%d,loose=%v", line.roundTrip, line.window, loose), func(t *testing.T) {
 				withCluster(t, func(t *testing.T, c *cluster) {

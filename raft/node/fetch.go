@@ -30,7 +30,7 @@ const (
 // fetch is a snapshot file that is being received. Only the event loop uses it.
 type fetch struct {
 	reference
-	install raft.Message // the leader's latest InstallSnapshot with the reference
+	install raft.Message // the leader's latest InstallSnapshot that carries the reference
 	// Numbers of blocks, with written <= received <= requested.
 	written, received, requested uint64
 	movedAt                      time.Duration

@@ -13,8 +13,8 @@ import (
 // join.go: the protocol for joining the cluster. The policy is in package membership.
 //
 // A new server sends a Join to the servers that it is connected to. Their replies name the leader and the cluster's id.
-// The server stores the id, and then asks the leader to admit it. Every request gets a reply, if only with the code for
-// "unknown".
+// The server stores the id, and then asks the leader to admit it. Every request gets a reply, even if that reply only
+// says that no leader is known.
 
 const (
 	// MinRemoveAfter is the least Config.RemoveAfter. Shorter times are raised to it.
@@ -211,9 +211,9 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	switch {
 	case reply.Code == wire.CodeUnavailable, reply.Code == wire.CodeOutside, reply.Code == wire.CodeFull, f.Cluster == 0:
 	case n.cluster != 0 && f.Cluster != n.cluster:
-		joiner.Answered(f.From, true) // it may have been named before this server had a cluster
+		joiner.Answered(f.From, true) // the sender may have been named as the leader before this server had a cluster
 		n.reject(f.From, fmt.Errorf("%w: this is cluster %016x, you belong to %016x", ErrOtherCluster, f.Cluster, n.cluster))
-		n.noteForeign(f.From, f.Cluster) // its greeting may have come before this server had a cluster
+		n.noteForeign(f.From, f.Cluster) // the sender's greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
 		if n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter()) &&
 			(v.Leader == raft.None || v.Leader == f.From) {
@@ -232,7 +232,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 // removalError returns ErrRemovedAway if this server was removed while it was disconnected, and otherwise ErrRemoved.
 // It was disconnected if its log does not have the removal and it has heard from no leader for awayAfter, or if it has
 // only just heard from one again: a tab that was suspended finds the notice among its queued messages. A server that
-// has requested its own removal need not guess.
+// has requested its own removal always gets ErrRemoved.
 func (n *Node) removalError(unknown bool) error {
 	silent := n.heardLeader < 0 || n.now()-n.heardLeader > awayAfter
 	cameBack := n.heardAgain >= 0 && n.now()-n.heardAgain < awayAfter

@@ -121,7 +121,7 @@ func (s *MemoryStorage) apply(save *raft.Save) {
 			base = s.stored.Snapshot.Index
 		}
 		kept := s.stored.Entries[:save.Entries[0].Index-base-1]
-		s.stored.Entries = append(kept, save.Entries...) // Load has returned a copy
+		s.stored.Entries = append(kept, save.Entries...) // safe to overwrite, because Load returned a copy
 	}
 }
 

@@ -36,7 +36,7 @@ func TestMemoryStorageWithSnapshots(t *testing.T) {
 		step.save.HardState = raft.HardState{Term: uint64(i) + 1}
 		step.want.HardState = step.save.HardState
 		s.Put(&step.save)
-		clear(step.save.Entries) // the caller may change them now
+		clear(step.save.Entries) // the caller may change the entries after the save
 		if st, err := s.Load(); err != nil || !reflect.DeepEqual(st, step.want) {
 			t.Errorf("step %d: %+v, %v, want %+v", i, st, err, step.want)
 		}
@@ -54,7 +54,7 @@ func TestMemoryStorageCrashesAndFails(t *testing.T) {
 			time.Sleep(d)
 			synctest.Wait()
 		}
-		pass(1500 * time.Millisecond) // the first is durable, the second is not
+		pass(1500 * time.Millisecond) // the first save is durable now, but the second is not
 		s.Crash()
 		pass(2 * time.Second)
 		if st, _ := s.Load(); st.Snapshot != nil || len(st.Entries) != 3 || len(reported) != 1 {

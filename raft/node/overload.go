@@ -29,8 +29,8 @@ type overload struct {
 	added  time.Duration // the current extension of the election timeout
 }
 
-// note records a delay, which calls for a timeout extension of late * times, and returns the extension to apply. Very
-// long delays are ignored, because they mean that a server was suspended or partitioned.
+// note records a delay, which asks for the timeout to be extended by late multiplied by times, and returns the
+// extension to apply. Very long delays are ignored, because they mean that a server was suspended or partitioned.
 func (s *overload) note(now, late, times, timeout time.Duration) (added time.Duration) {
 	for ; now-s.at >= overloadHalfLife && s.wanted[0] > 0; s.at += overloadHalfLife {
 		for i, d := range s.wanted {

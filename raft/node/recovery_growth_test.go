@@ -82,20 +82,21 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 	})
 }
 
-// A leader that removes itself is not among the new voters, but still counts the acknowledgment that was lost.
+// A leader that removes itself is not among the new voters, but it still counts an acknowledgment from a server that
+// has since lost the entry.
 func TestSurveyWaitsForALeaderThatRemovesItself(t *testing.T) {
 	withBootstrapCluster(t, 4, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3, 4)
 		f.settle()
 		leader := f.leader()
 		rest := f.others(leader)
-		late, deaf, victim := rest[0].id, rest[1].id, rest[2].id
+		late, cutOff, victim := rest[0].id, rest[1].id, rest[2].id
 		f.partition(leader.id, late, true)
 		go leader.Remove(t.Context(), leader.id)
 		for !leader.Status().LeftOut {
 			time.Sleep(100 * time.Microsecond)
 		}
-		f.partition(leader.id, deaf, true)
+		f.partition(leader.id, cutOff, true)
 		answer := make(chan error, 1)
 		leader.ProposeFunc([]byte("acknowledged"), 0, func(_ Result, err error) { answer <- err })
 		time.Sleep(20 * time.Millisecond) // only the victim stores the command
@@ -104,13 +105,13 @@ func TestSurveyWaitsForALeaderThatRemovesItself(t *testing.T) {
 		delete(f.disks, victim)
 		f.up(victim)
 		time.Sleep(exchangeInterval)
-		f.partition(late, deaf, true)
+		f.partition(late, cutOff, true)
 		f.partition(late, victim, true)
 		f.partition(leader.id, late, false)
 		must.Succeed(t, <-answer)
 		f.down(leader.id)
 		f.expectNoLeader()
-		f.partition(late, deaf, false)
+		f.partition(late, cutOff, false)
 		f.partition(late, victim, false)
 		f.settle("acknowledged")
 	})
@@ -125,7 +126,7 @@ func TestRecoveryDoesNotWaitForARemovedServerThatIsStillListed(t *testing.T) {
 		must.Succeed(t, f.servers[1].Remove(t.Context(), 4))
 		f.propose(f.servers[1], "acknowledged")
 		f.down(1, 2, 3)
-		delete(f.disks, 3) // it must learn of the removal from the others
+		delete(f.disks, 3) // server 3 must learn of the removal from the others
 		f.disks[1].recovery.Suspect, f.disks[2].recovery.Suspect = "copied", "copied"
 		f.up(1, 2, 3)
 		f.settle("acknowledged")
@@ -168,7 +169,7 @@ func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
 		f.servers[2].AcceptLoss()
 		f.settle()
 		fill(3, 300)
-		f.down(2, 3) // they must remember their history across a restart
+		f.down(2, 3) // servers 2 and 3 must remember their history across a restart
 		f.up(1, 2, 3)
 		f.until("it stops", 5*time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
 		f.down(1)
@@ -191,7 +192,7 @@ func TestMajorityBootstrapsIfAskedTo(t *testing.T) {
 	}
 }
 
-// A transport that was written for 027124a exchanges no storage reports, so the nodes send them as frames.
+// A transport that was written for commit 027124a exchanges no storage reports, so the nodes send them as frames.
 func TestServersRecoverOverATransportWithoutReports(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		f := &bootstrapCluster{cluster: c, disks: map[raft.ID]*disk{}}

@@ -154,7 +154,8 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		}
 		f.servers[id] = s
 		s.port.Attach(s.Node)
-		go s.run() // after the reports, without which an empty sole server would bootstrap another cluster
+		// Starts after the reports are exchanged; otherwise an empty sole server would bootstrap another cluster.
+		go s.run()
 	}
 }
 
@@ -331,7 +332,7 @@ func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 			}
 			term, others := leader.Status().Term, f.others(leader)
 			if size == 5 {
-				f.down(others[1].id) // it cannot reach every server, and the leader is idle
+				f.down(others[1].id) // so the recovering server cannot reach every server, and the leader is idle
 			}
 			f.down(others[0].id)
 			delete(f.disks, others[0].id)

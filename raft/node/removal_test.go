@@ -349,11 +349,11 @@ func TestDeposedLeaderDoesNotStopAMember(t *testing.T) {
 		others := c.others(old)
 		c.setPartitioned(old, true)
 		c.until("the others elect", 3*time.Second, func() bool { l := c.leader(); return l != nil && l != old })
-		c.net.Cut(4, old.id, true) // otherwise the old leader, which never steps down here, may admit it
+		c.net.Cut(4, old.id, true) // otherwise the old leader, which never steps down here, may admit server 4
 		fresh := c.start(4)
 		c.until("it is admitted", 3*time.Second, func() bool { return len(c.voters()) == 4 })
 		c.net.Cut(fresh.id, old.id, false)
-		c.net.Cut(others[0].id, fresh.id, true) // so that it campaigns
+		c.net.Cut(others[0].id, fresh.id, true) // so that the new server campaigns
 		c.net.Cut(others[1].id, fresh.id, true)
 		time.Sleep(5 * time.Second)
 		if err := fresh.Err(); err != nil {
@@ -478,8 +478,8 @@ func TestLearnerReplacesLostVoter(t *testing.T) {
 	})
 }
 
-// A voter was removed while it was down, and the current leader is only a learner in its configuration. It must still
-// learn of its removal.
+// A voter was removed while it was down, and the current leader is only a learner in the voter's outdated
+// configuration. The voter must still learn of its removal.
 func TestRemovedVoterMeetsAFormerLearner(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Voters, cfg.RemoveAfter = 3, 5*time.Second }

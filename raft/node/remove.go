@@ -113,7 +113,8 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	case conf.IsMember(from) && conf.IsMember(id):
 		m.policy.Remove(id, n.now())
 		m.changes++
-		if m.requesters == nil || len(m.requesters) > raft.MaxMembers { // requests are repeated
+		// The map can be cleared, because requests are repeated.
+		if m.requesters == nil || len(m.requesters) > raft.MaxMembers {
 			m.requesters = map[raft.ID][]raft.ID{}
 		}
 		if from != self && !slices.Contains(m.requesters[id], from) {

@@ -15,7 +15,7 @@ func TestReplyFromBeforeARestartIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, run := newCluster(t), uint64(0)
 		c.configure = func(cfg *Config) { run++; cfg.Rand = rand.New(rand.NewPCG(run, 0)) }
-		c.form(2) // nothing commits without both
+		c.form(2) // nothing commits unless both servers are up
 		leader := c.leader()
 		client := c.others(leader)[0]
 		last := leader.Status().LastIndex
@@ -84,7 +84,7 @@ func TestErrorNamesTheUncommittedLimit(t *testing.T) {
 			s.ProposeFunc(make([]byte, 900), 0, func(_ Result, err error) { done <- err })
 			time.Sleep(100 * time.Millisecond)
 		}
-		for range 2 { // the first command waits
+		for range 2 { // two of the commands are refused; the first one is still waiting
 			if err := <-done; !errors.Is(err, ErrOverloaded) || !strings.Contains(err.Error(), "not committed yet") {
 				t.Errorf("refused with %v", err)
 			}

@@ -39,8 +39,9 @@ type reports struct {
 	heard map[raft.ID]*recovery.Report
 	// ledSince has, for each server whose latest report shows a leader, the time of the first such report in a row.
 	ledSince map[raft.ID]time.Duration
-	// carried is set if the transport exchanges the reports. Otherwise a server sends them as frames: at askAt while it
-	// is not in PhaseNormal, and when announce is set because its status has changed.
+	// carried is set if the transport exchanges the reports itself. Otherwise this server sends them as frames. It does
+	// so at the time askAt while it is not in PhaseNormal, and whenever announce is set, which means that its status
+	// has changed.
 	carried, announce bool
 	askAt             time.Duration
 	// superseded is the error with which the server is about to stop.
@@ -149,8 +150,8 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 		n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
 		n.core.PeerDown(now, from)
 	}
-	// With Repair, ignore the evidence of a server with a different history, or its return would stop a cluster that
-	// has moved on.
+	// With Repair, ignore evidence of loss from a server with a different history. Otherwise that server's return would
+	// stop a cluster that has continued without it.
 	if ours && !(n.cfg.Repair && n.diverged(from)) || n.cluster == 0 || report.Cluster == 0 {
 		n.checkForLoss(now, report)
 	}
@@ -207,8 +208,8 @@ func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {
 	}
 }
 
-// checkVoterIsNotEmpty is called when a candidate counts this server as a voter, which its last report may not have
-// shown yet.
+// checkVoterIsNotEmpty starts a recovery if this server's storage is empty although a candidate counts it as a voter.
+// The candidate's last storage report may not have shown that yet.
 func (n *Node) checkVoterIsNotEmpty(now time.Duration) {
 	if n.cfg.Repair && n.cfg.Cluster == 0 && n.core.View().Term == 0 {
 		n.recovery.noteLoss(n.core, now, recovery.EmptyVoter)
@@ -223,7 +224,8 @@ func (n *Node) checkRivals(now time.Duration) {
 	for _, id := range slices.Sorted(maps.Keys(r.heard)) {
 		if report := r.heard[id]; n.diverged(id) || report.Cluster != 0 && report.Cluster != n.cluster {
 			since, led := r.ledSince[id]
-			competes := n.diverged(id) || n.cfg.Repair // a room may have two clusters, which its pages show
+			// Without Repair, another cluster in the same room is allowed and does not compete.
+			competes := n.diverged(id) || n.cfg.Repair
 			rivals = append(rivals, recovery.Rival{ID: id, Report: report,
 				Serves: competes && led && now-since >= servesAfter*n.electionTimeout()})
 		}

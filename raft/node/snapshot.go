@@ -65,7 +65,7 @@ func (n *Node) Snapshot(ctx context.Context) (uint64, error) {
 		}, done)
 	})
 	if err != nil {
-		return 0, err // index may still be written
+		return 0, err // index must not be read, because the callback may still write it
 	}
 	return index, nil
 }
@@ -77,7 +77,7 @@ func (n *Node) snapshotNow(done func(uint64, error)) {
 		return
 	}
 	if n.applied > s.index && n.worker != nil {
-		s.waiting = append(s.waiting, snapshotWaiter{n.applied, done}) // the worker takes one in this round
+		s.waiting = append(s.waiting, snapshotWaiter{n.applied, done}) // the worker takes a snapshot in this round
 		return
 	}
 	if n.applied > s.index {

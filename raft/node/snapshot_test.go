@@ -374,7 +374,7 @@ func TestLeaderTransfersLeadershipBeforeLongSnapshots(t *testing.T) {
 		for id, m := range machines {
 			c.servers[id].Stop()
 			all += m.all
-			if m.asLeader > 1 { // it learns the duration only from its first snapshot
+			if m.asLeader > 1 { // a server learns that snapshots are slow only by taking its first one
 				t.Errorf("server %v took %d of %d snapshots while it led", id, m.asLeader, m.all)
 			}
 		}

@@ -40,7 +40,8 @@ func TestUnsolicitedRemovalNoticeIsIgnored(t *testing.T) {
 			t.Errorf("%d refused", refused)
 		}
 
-		// After a while it does ask, because every member that it knows may have been replaced.
+		// After a while the server does send requests to the non-member, because every member that it knows may have
+		// been replaced.
 		time.Sleep(membership.StrandedAfter + 2*membership.RetryInterval)
 		notifyRemoval(leader, nonMember)
 		<-leader.Done()
@@ -55,7 +56,7 @@ func TestLateRemovalNoticeIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.start(1)
 		late := c.start(2)
-		late.PeerUp(nonMember) // late also sends requests to the non-member until it is admitted
+		late.PeerUp(nonMember) // the server named late also sends requests to the non-member until it is admitted
 		c.until("it is in", 5*time.Second, func() bool { st := late.Status(); return st.Configuration.IsVoter(2) && st.Leader == 1 })
 		time.Sleep(joinReplyTimeout + time.Second)
 		c.servers[1].crash()
@@ -71,7 +72,7 @@ func TestLateRemovalNoticeIsIgnored(t *testing.T) {
 // A new server joins only a cluster to which it has sent a request.
 func TestUnsolicitedJoinReplyIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
-		fresh := c.start(4) // no PeerUp, which could make it contact the non-member first
+		fresh := c.start(4) // no PeerUp yet, because that could make server 4 contact the non-member first
 		h := wire.Header{Cluster: testCluster + 1, From: nonMember}
 		fresh.Deliver(nonMember, wire.AppendJoinReply(nil, h, wire.JoinReply{Leader: nonMember}))
 		synctest.Wait()

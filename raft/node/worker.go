@@ -49,8 +49,8 @@ type background interface {
 //   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
 //     a Streamer are never in memory as a whole.
 //
-// All servers of the cluster must be started this way, which they learn from one another's storage reports (Node.StorageReport).
-// Until then, commands are sent at most once and snapshots stay in the log.
+// All servers of the cluster must be started this way. They learn from one another's storage reports
+// (Node.StorageReport) that this is so. Until then, commands are sent at most once and snapshots stay in the log.
 func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	if size := cfg.Raft.SnapshotChunkBytes; size != 0 && size < referenceSize {
 		return nil, fmt.Errorf("SnapshotChunkBytes is %d, and must be at least %d", size, referenceSize)
@@ -86,7 +86,7 @@ type worker struct {
 
 	mu        sync.Mutex
 	wake      sync.Cond
-	restores  *pendingRestore // restored before queue is applied
+	restores  *pendingRestore // a snapshot to restore before the queue is applied
 	queue     [][]raft.Entry
 	calls     []func(ReadResult, error)
 	outcomes  []outcome
@@ -112,7 +112,7 @@ type worker struct {
 	takenAt      time.Duration // when the last snapshot was finished
 	takeAgain    time.Duration // the earliest retry after an error
 	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
-	stepBytes    int           // bytes applied since the last of steps
+	stepBytes    int           // bytes applied since the last index in steps
 	fetch        *fetch        // the download of the leader's snapshot, if any
 	fetchAgain   time.Duration // the earliest retry after an error
 }
@@ -300,7 +300,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 		w.noteStep(o.entry.Index, entrySize(o.entry))
 	}
 	emit()
-	if len(outcomes) > 0 { // an empty round must not stop later commands from being batched
+	if len(outcomes) > 0 { // a round without outcomes must not clear busy, which enables batching
 		n.busy = len(outcomes) > 1
 	}
 	clear(outcomes)

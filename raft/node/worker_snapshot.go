@@ -41,7 +41,7 @@ func (w *worker) snapshotIfDue(now time.Duration) {
 		w.n.snapshotSaved(0) // a snapshot from the leader may satisfy the callers
 	}
 	switch {
-	case w.taking, w.n.applied < w.evicted: // the core can compact only at an entry that it has
+	case w.taking, w.n.applied < w.evicted: // the core cannot compact at an entry that was left in storage
 	case slices.ContainsFunc(s.waiting, func(q snapshotWaiter) bool { return q.index > s.index }),
 		now >= w.takeAgain && w.n.core.NeedsSnapshot(),
 		w.n.cfg.SnapshotBytes >= 0 && s.applied >= s.due && !w.postponesSnapshot(now):
@@ -66,7 +66,7 @@ func (w *worker) postponesSnapshot(now time.Duration) bool {
 		})
 	}
 	if now-w.goalAt > n.cfg.Raft.HeartbeatInterval && !behind() {
-		w.goal, w.goalAt = n.applied, now // a slow follower may be far behind again by now
+		w.goal, w.goalAt = n.applied, now // a slow follower may have fallen behind again since the last goal
 	}
 	return behind()
 }
@@ -77,7 +77,7 @@ func (w *worker) snapshot() {
 	covered := w.n.snapshots.applied
 	w.betweenEntries(func(at ReadResult, err error) {
 		if err != nil {
-			return // the server stops
+			return // the server is stopping
 		}
 		finish := func(data []byte, external bool, size int, err error) {
 			w.n.call(func() { w.compact(at.Index, data, external, size, covered, err) }, func(error) {})
@@ -88,7 +88,8 @@ func (w *worker) snapshot() {
 		} else {
 			data := w.machine.Snapshot()
 			if err := w.n.checkSnapshotSize(len(data)); err != nil || w.sessions == nil {
-				finish(data, false, len(data), err) // older servers may need it
+				// Keep the snapshot in the log, because older servers cannot fetch files.
+				finish(data, false, len(data), err)
 				return
 			}
 			state = func(to io.Writer) error { _, err := to.Write(data); return err }

@@ -222,7 +222,7 @@ func TestStreamerLogIsEvictedFromMemory(t *testing.T) {
 			}
 		}
 		away.crash()
-		c.start(away.id) // its storage has all entries
+		c.start(away.id) // the restarted server's storage has all entries
 		joiner := c.start(4)
 		if all := c.awaitAgreement(); len(all) != 90 || joiner.machine.restores() != 1 || away.machine.restores() > 0 {
 			t.Errorf("%d commands, %d and %d restores", len(all), joiner.machine.restores(), away.machine.restores())

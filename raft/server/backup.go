@@ -27,7 +27,7 @@ import (
 //
 //	streamMagic, index 8, term 8, the state
 //
-// No save begins like streamMagic, so older versions refuse such a file.
+// No save begins with streamMagic, so older versions refuse such a file.
 
 const streamMagic = "tabraft stream\n"
 
@@ -91,7 +91,7 @@ func captureBackup(machine node.StateMachine, at node.ReadResult) func(io.Writer
 	if streamer, ok := machine.(node.Streamer); ok {
 		state := streamer.SnapshotStream()
 		return func(w io.Writer) error {
-			_, _ = w.Write(head) // gzip reports the error later; state must be called
+			_, _ = w.Write(head) // gzip reports the error later, and state must be called in any case
 			return state(w)
 		}
 	}

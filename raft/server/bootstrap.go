@@ -113,10 +113,10 @@ func loadProposal(dir string) (uint64, error) {
 	return proposal, errors.Join(err, f.Sync())
 }
 
-// dropProposal is called once a server has a cluster, or if its directory may be an old copy, so that it cannot pass
-// for a server that has never voted.
+// dropProposal deletes the proposal, so that the server cannot be mistaken for one that has never voted. It is called
+// once the server has a cluster, or if its directory may be an old copy.
 func dropProposal(dir string) {
-	_ = os.Remove(filepath.Join(dir, proposalName)) // usually there is none
+	_ = os.Remove(filepath.Join(dir, proposalName)) // the file usually does not exist
 }
 
 // wasRestored reports whether the cluster with an id began with a backup.

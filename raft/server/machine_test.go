@@ -162,7 +162,7 @@ func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
 	})
 }
 
-// The results are larger than a frame, too.
+// The commands' results are also larger than a frame.
 func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 4)
@@ -233,7 +233,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 	taken := make(chan uint64)
 	go func() { index, _ := m.Snapshot(t.Context()); taken <- index }()
 	<-machine.captured
-	for round := range 2 { // more than a prepared snapshot can hold
+	for round := range 2 { // more entries than one call of Prepare writes
 		m.proposeAll(fmt.Sprint("during ", round, ": "), 40, 150_000, func() {})
 	}
 	machine.resume <- struct{}{}
@@ -241,7 +241,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 		t.Error("there is no snapshot")
 	}
 	m.write("after")
-	close(machine.resume) // the next snapshot is due, and would replace the log again
+	close(machine.resume) // makes the next snapshot fail; it is due, and would replace the log again
 	m.stop()
 	startStores(m)
 	m.wantOnce(82)

@@ -25,7 +25,8 @@ func rollBackInPlace(t *testing.T, dir, old string) {
 	}
 }
 
-// powerCut lets servers 1 and 2 acknowledge "red" while 3 is down. Then all stop, and server 2 loses it.
+// powerCut lets servers 1 and 2 acknowledge "red" while 3 is down. Then all servers stop, and server 2 loses that
+// command.
 func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member {
 	t.Helper()
 	all := startMembers(t, 3)

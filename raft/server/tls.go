@@ -111,7 +111,7 @@ func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error
 		options.CurrentTime = own.NotBefore
 		chains, _ = own.Verify(options)
 	}
-	for _, chain := range chains { // the chain that lasts longest counts
+	for _, chain := range chains { // use the chain that expires last
 		first := chain[len(chain)-1]
 		for _, issuer := range chain[1:] {
 			if issuer.NotAfter.Before(first.NotAfter) {

@@ -35,7 +35,7 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 }
 
 // checkQuorum checks that a quorum has stored a committed entry. It does not rely on the core's own count, which is
-// under test. A server that has lost data may have stored the entry before.
+// under test. A server that has lost data counts, because it may have stored the entry before the loss.
 func (w *world) checkQuorum(index uint64) {
 	f := &w.commits[index]
 	for _, half := range [2][]raft.ID{f.conf.Voters, f.conf.Outgoing} {

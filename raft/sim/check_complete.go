@@ -12,7 +12,7 @@ func (w *world) checkComplete(s *server) {
 	if i == 0 {
 		return
 	}
-	// By Log Matching, this entry proves that the leader has all entries before it.
+	// By Log Matching, a leader that has this entry also has all entries before it.
 	if term, known := s.core.Term(i); known && term != w.commits[i].Term || i > s.view.LastIndex {
 		w.fail(ruleComplete, "server %d leads in term %d without entry %d/%d, committed in term %d",
 			s.name(), s.view.Term, i, w.commits[i].Term, w.commits[i].by)

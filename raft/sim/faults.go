@@ -48,7 +48,7 @@ func (c *scheduler) fault(kind int) {
 	case faultPartition:
 		c.cutLinks(s)
 	case faultCrash:
-		if c.chance(100) { // all at once
+		if c.chance(100) { // all servers crash at once
 			for _, s := range c.w.servers {
 				c.crash(s, Crash)
 			}
@@ -130,7 +130,7 @@ func (c *scheduler) suspend(s *server) {
 	if (!c.w.set.LeaseReads || c.w.bug == badClocks) && c.chance(300) {
 		c.w.stats[FrozenClocks]++
 		c.setClock(s, 0, 0)
-		c.after(d, scheduledItem{what: dueThaw, a: uint8(s.id)})
+		c.after(d, scheduledItem{what: dueClockResume, a: uint8(s.id)})
 	}
 }
 

@@ -11,7 +11,7 @@ type link struct {
 	from, to *server
 	count    uint32 // how many messages were ever sent
 	messages []inFlight
-	report   *raft.Report // the last one sent to the receiver's current incarnation
+	report   *raft.Report // the last report sent to the receiver's current incarnation
 }
 
 // inFlight is a message with its number on its link.

@@ -9,7 +9,7 @@ import (
 
 // recovery.go: disks that lose data, and the reports with which their servers recover. Every loss is detected. Losses
 // stay within the guarantee: the servers that have not recovered yet are a minority of every set of voters that may be
-// in force. With Settings.Listed they may be half of it.
+// in force. With Settings.Listed they may be half of such a set.
 
 // The ways in which a Damage event changes a disk.
 const (
@@ -19,8 +19,8 @@ const (
 	damageKinds
 )
 
-// reportBeats is the time between two reports of a server, in heartbeat intervals.
-const reportBeats = 3
+// reportHeartbeats is the time between two reports of a server, in heartbeat intervals.
+const reportHeartbeats = 3
 
 // loss is what a server's driver stores about damage to its disk, until the server has recovered.
 type loss struct {
@@ -29,7 +29,7 @@ type loss struct {
 	certain bool
 }
 
-// voterSet is one half of the configuration in an entry.
+// voterSet is the set of voters of a configuration entry. A joint configuration has two.
 type voterSet struct {
 	index  uint64
 	voters []raft.ID
@@ -52,8 +52,8 @@ func (w *world) committedConfiguration() uint64 {
 	return i
 }
 
-// tolerates reports whether a set of voters can tolerate its current losses, plus one at the server next unless that is
-// nil.
+// tolerates reports whether a set of voters can tolerate its current data losses, plus a loss at the server given as
+// next, if that is not nil.
 func (w *world) tolerates(voters []raft.ID, next *server) bool {
 	lost := 0
 	for _, id := range voters {
@@ -94,7 +94,7 @@ func (w *world) damage(s *server, how uint64) bool {
 	}
 	s.disk.reset(st)
 	s.loss = loss{suspect: true, real: true, certain: how&3 < damageRestore}
-	for b := range w.votes { // it may vote again in these terms, as long as no term gets two leaders
+	for b := range w.votes { // the server may vote again in these terms, as long as no term gets two leaders
 		if b.voter == s.id {
 			w.forgottenVotes[vote{b, w.votes[b]}] = true
 			delete(w.votes, b)
@@ -172,7 +172,7 @@ func (c *scheduler) sendReports() {
 			c.after(c.upTo(set.DelayMax+set.HeartbeatInterval), scheduledItem{what: dueTakeReport, a: a, b: b})
 		}
 	}
-	c.after(c.upTo(2*reportBeats*set.HeartbeatInterval)+time.Millisecond, scheduledItem{what: dueSendReports})
+	c.after(c.upTo(2*reportHeartbeats*set.HeartbeatInterval)+time.Millisecond, scheduledItem{what: dueSendReports})
 }
 
 // damage crashes a server and damages its disk, or takes a copy of the disk.
@@ -184,7 +184,7 @@ func (c *scheduler) damage(s *server) {
 	if !c.w.mayDamage(s) {
 		return
 	}
-	if c.chance(200) { // a power cut
+	if c.chance(200) { // a power cut crashes all servers
 		for _, other := range c.w.servers {
 			c.crash(other, Crash)
 		}
@@ -198,7 +198,7 @@ func (w *world) exchangeReports() {
 	if w.set.DamageEvery == 0 || w.now < w.nextReports {
 		return
 	}
-	w.nextReports = w.now + reportBeats*w.set.HeartbeatInterval
+	w.nextReports = w.now + reportHeartbeats*w.set.HeartbeatInterval
 	for _, from := range w.servers {
 		for _, to := range w.servers {
 			if from != w.cutOff && to != w.cutOff && from != to {

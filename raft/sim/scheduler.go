@@ -13,17 +13,17 @@ import (
 // The kinds of items in the queue. a and b are servers, except that b is a client for the two
 // client kinds.
 const (
-	dueMessage uint8 = iota // from a to b; ref is its number on the link
-	dueTimer                // a's timer fires
-	dueReady                // a processes its Ready
-	dueWrite                // on a's disk; ref is a's incarnation
-	dueReport               // a's write is reported as durable; ref is a's incarnation
-	dueClient               // b acts, if ref is its latest wake-up
-	dueAgain                // b retries, if its request has timed out
-	dueStart                // a starts
-	dueFault                // ref is the kind of fault
-	dueHeal                 // ref is the partition
-	dueThaw                 // a's clock runs again
+	dueMessage     uint8 = iota // from a to b; ref is its number on the link
+	dueTimer                    // a's timer fires
+	dueReady                    // a processes its Ready
+	dueWrite                    // on a's disk; ref is a's incarnation
+	dueReport                   // a's write is reported as durable; ref is a's incarnation
+	dueClient                   // b acts, if ref is its latest wake-up
+	dueRetry                    // b retries, if its request has timed out
+	dueStart                    // a starts
+	dueFault                    // ref is the kind of fault
+	dueHeal                     // a partition heals; ref is its number
+	dueClockResume              // a's clock runs again
 	dueSendReports
 	dueTakeReport // from a to b
 )
@@ -110,7 +110,7 @@ func (c *scheduler) begin() {
 	}
 	for _, cl := range c.w.clients {
 		c.wakeIn(cl, c.upTo(set.Think))
-		c.after(0, scheduledItem{what: dueAgain, b: uint8(cl.name)})
+		c.after(0, scheduledItem{what: dueRetry, b: uint8(cl.name)})
 	}
 	for kind := range faultCount {
 		c.nextFault(kind)
@@ -161,7 +161,7 @@ func (c *scheduler) dispatch(d *scheduledItem) {
 		if cl := c.w.clients[d.b-1]; cl.wake.n == d.ref {
 			c.runClient(cl)
 		}
-	case dueAgain:
+	case dueRetry:
 		cl := c.w.clients[d.b-1]
 		if cl.wake.until <= c.w.now {
 			cl.wake.hint = nil
@@ -185,7 +185,7 @@ func (c *scheduler) dispatch(d *scheduledItem) {
 		if !c.links[d.a-1][d.b-1].cut && c.w.server(d.b).timer.suspended <= c.w.now {
 			c.do(Event{Kind: TakeReport, A: d.a, B: d.b})
 		}
-	case dueThaw:
+	case dueClockResume:
 		c.setClock(s, 0, c.randomClockRate())
 	}
 }
@@ -237,7 +237,7 @@ func (c *scheduler) setTimer(s *server) {
 // fireTimer handles a server's timer. It may fire early, because deadlines move, or late.
 func (c *scheduler) fireTimer(s *server) {
 	if s.timer.at > c.w.now {
-		return // it was set before the deadline moved
+		return // this timer event is stale, because the deadline has moved
 	}
 	s.timer.at = never
 	if !s.up() {

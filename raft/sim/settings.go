@@ -56,8 +56,8 @@ type Settings struct {
 	FailEvery          time.Duration // a write fails: the server crashes
 	// DamageEvery is for disks that lose data: see recovery.go.
 	DamageEvery time.Duration `json:",omitempty"`
-	// Listed: a recovering server gets the list of all servers. AssumeRollback, which needs that list: a server recovers
-	// after every restart.
+	// If Listed is set, a recovering server gets the list of all servers. If AssumeRollback is set, a server recovers
+	// after every restart; this requires Listed.
 	Listed, AssumeRollback bool `json:",omitempty"`
 
 	// The servers.
@@ -75,7 +75,7 @@ type Settings struct {
 	ReconfigureEvery time.Duration
 	TransferEvery    time.Duration
 	CompactEvery     time.Duration // snapshots at random times
-	CompactEntries   int           // and after this many applied entries; 0: never
+	CompactEntries   int           // also after this many applied entries; 0 means never
 	SnapshotBytes    int           // the largest size of a snapshot
 
 	// The core's own settings (raft.Config).
@@ -88,10 +88,10 @@ type Settings struct {
 	// BroadcastTime is passed to every core's SetBroadcastTime.
 	BroadcastTime time.Duration `json:",omitempty"`
 
-	// Maps: every server has its own map, and takes snapshots of it. Otherwise one map stands in for all servers
-	// (check_machine.go), which is faster.
+	// If Maps is set, every server has its own map, and takes snapshots of it. Otherwise one map stands in for all
+	// servers (check_machine.go), which is faster.
 	Maps bool
-	// Wire: messages and saves are encoded and decoded in transit.
+	// If Wire is set, messages and saves are encoded and decoded in transit.
 	Wire bool
 
 	// Bug names an injected bug, by which the simulation breaks the core's contract; see Bugs.

@@ -61,7 +61,7 @@ func (s *shrinker) try(events []Event) (*Broken, []Event) {
 				took = took[:len(took)-1]
 			}
 		}
-		w.checkHistories() // an invalid history makes the fault-free phase unnecessary
+		w.checkHistories() // if a history is not linearizable, the fault-free phase need not run
 		events = took
 		w.record = &took
 		w.runFaultFreePhase()
@@ -131,8 +131,8 @@ func (s *shrinker) leaveOut(which func(*Event) bool) {
 	}
 }
 
-// leaveOutChunks tries to remove each chunk of size events. It begins with the last chunks, which are needed least
-// often.
+// leaveOutChunks tries to remove each chunk of size events. It begins with the last chunks, because they are the least
+// likely to be needed for the violation.
 func (s *shrinker) leaveOutChunks(size int) {
 	for end := len(s.events); end > 0; {
 		begin := max(0, end-size)

@@ -191,7 +191,7 @@ func TestInjectedBugs(t *testing.T) {
 // the events.
 func findBug(t *testing.T, bug string) (Settings, []Event) {
 	t.Helper()
-	const longest = 150 // limit for a shrunk trace, unless a tenth of the original is more
+	const longest = 150 // limit for a shrunk trace; a tenth of the original length is allowed if that is more
 	for seed := uint64(1); seed <= 1000; seed++ {
 		set := Draw(seed, 4000)
 		if set.Servers != 3 {

@@ -41,7 +41,7 @@ type world struct {
 	record    *[]Event
 	trace     *transcript
 	faultFree bool    // the fault-free phase has begun
-	cutOff    *server // in the fault-free phase: all its messages are lost
+	cutOff    *server // a server whose messages are all lost during the fault-free phase
 	end       bool    // the current check concerns the whole run
 	stats     Stats
 
@@ -57,7 +57,7 @@ type world struct {
 
 	// For disks that lose data.
 	forgottenVotes map[vote]bool
-	voterSets      []voterSet // those that may be in force
+	voterSets      []voterSet // the sets of voters that may be in force
 	nextReports    time.Duration
 
 	// The history of the clients' operations.

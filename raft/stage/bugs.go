@@ -37,7 +37,7 @@ func (w *World) bug(a args) {
 	w.printf("ok")
 	for _, h := range w.runningHosts(nil) {
 		was := h.seen
-		w.observe(h) // counting alone may already commit entries
+		w.observe(h) // with the bug commitByCounting, entries may commit at once
 		w.printChanges(h, &was)
 		w.output(h)
 	}

@@ -65,7 +65,7 @@ func enumerate(names []string) string {
 // quorumAdvice says how many servers are missing for a quorum, and how to bring them back. It returns "" if there is a
 // quorum.
 func (w *World) quorumAdvice() string {
-	// A server counts as cut off if it has no link to the best-connected one.
+	// A server counts as cut off if it has no link to the server with the most working links.
 	var hub raft.ID
 	most := -1
 	for _, h := range w.hosts {

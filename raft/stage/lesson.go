@@ -87,7 +87,7 @@ func readLessons() []lesson {
 	if err != nil {
 		panic(err)
 	}
-	// Sorted as text, 035 comes between 03 and 04.
+	// The digits are compared as text, so that a new lesson 035 can be placed between 03 and 04.
 	digits := func(file fs.DirEntry) string { before, _, _ := strings.Cut(file.Name(), "_"); return before }
 	slices.SortFunc(files, func(a, b fs.DirEntry) int { return strings.Compare(digits(a), digits(b)) })
 	var all []lesson

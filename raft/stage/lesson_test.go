@@ -36,8 +36,8 @@ func (s *Story) take(step string, begin time.Duration) {
 	_, _ = s.Do(s.at, step)
 }
 
-// The steps in the lesson reach every goal. Doing nothing reaches no goal, and neither half of the
-// steps is enough for the last one.
+// The steps in the lesson reach every goal. Doing nothing reaches no goal, and neither the first nor the second half of
+// the steps reaches the last goal.
 func TestLessonsCanBeSolved(t *testing.T) {
 	lessons := readLessons()
 	var numbers []int

@@ -126,7 +126,7 @@ func (r *reader) messages(d *Decoder, from raft.ID) []raft.Message {
 		return nil
 	}
 	d.messages, d.entries = reuse(d.messages, n), reuse(d.entries, total)
-	out, entries := d.messages, d.entries // every field of the entries is set below
+	out, entries := d.messages, d.entries // entries is not cleared, because all its fields are set below
 	clear(out)
 	for i := range out {
 		m := &out[i]

@@ -96,7 +96,7 @@ func (c *servers) Propose(_ int, command []byte) {
 	s.mu.Lock()
 	s.commands = append(s.commands, command)
 	s.mu.Unlock()
-	s.nudge()
+	s.signal()
 }
 
 func (c *servers) Close() error {
@@ -118,10 +118,10 @@ func (b *mailbox) put(f func()) {
 	b.mu.Lock()
 	f()
 	b.mu.Unlock()
-	b.nudge()
+	b.signal()
 }
 
-func (b *mailbox) nudge() {
+func (b *mailbox) signal() {
 	select {
 	case b.wake <- struct{}{}:
 	default:
@@ -208,7 +208,7 @@ func (s *server) carryOut(rd raft.Ready) error {
 			return err
 		}
 		for i := range rd.Messages {
-			s.put1(&rd.Messages[i])
+			s.queueMessage(&rd.Messages[i])
 		}
 		if err := s.flush(); err != nil {
 			return err
@@ -233,7 +233,7 @@ func (s *server) carryOut(rd raft.Ready) error {
 		case raft.LocalApplyThread:
 			apply = m
 		default:
-			s.put1(m)
+			s.queueMessage(m)
 		}
 	}
 	if err := s.flush(); err != nil {
@@ -253,7 +253,7 @@ func (s *server) respond(m *pb.Message) error {
 	for i := range m.Responses {
 		r := &m.Responses[i]
 		if r.To != s.id {
-			s.put1(r)
+			s.queueMessage(r)
 		} else if err := s.node.Step(*r); err != nil {
 			return err
 		}
@@ -270,9 +270,9 @@ func (s *server) save(hard pb.HardState, entries []pb.Entry) error {
 	return s.storage.Append(entries)
 }
 
-func (s *server) put1(m *pb.Message) { s.out[m.To] = append(s.out[m.To], *m) }
+func (s *server) queueMessage(m *pb.Message) { s.out[m.To] = append(s.out[m.To], *m) }
 
-// flush delivers the messages that put1 has gathered.
+// flush delivers the messages that queueMessage has gathered.
 func (s *server) flush() error {
 	for to, ms := range s.out {
 		if len(ms) == 0 {
@@ -291,7 +291,7 @@ func (s *server) flush() error {
 			dst.mu.Lock()
 			dst.messages = append(dst.messages, ms...)
 			dst.mu.Unlock()
-			dst.nudge()
+			dst.signal()
 		}
 		clear(ms)
 		s.out[to] = ms[:0]
@@ -308,7 +308,7 @@ func (s *server) apply(entries []pb.Entry) error {
 				s.cluster.answers.Done(load.Client(e.Data))
 			}
 		} else if s.id == 1 {
-			close(s.leads) // the first entry of the leader's term
+			close(s.leads) // the leader has committed the first entry of its term
 		}
 		s.applied = e.Index
 	}

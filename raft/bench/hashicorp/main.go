@@ -71,7 +71,7 @@ func newServer(
 		return nil, fmt.Errorf("there is no variant %q", variant)
 	}
 	if i > 0 {
-		// Server 0 leads, since the others wait long before they campaign.
+		// Server 0 becomes the leader, because the other servers have a much longer election timeout.
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout = 2*startTimeout, 2*startTimeout
 	} else {
 		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = time.Second/4, time.Second/4, time.Second/4
@@ -93,8 +93,8 @@ func (c *cluster) waitForLeader() error {
 	return c.servers[0].Barrier(startTimeout).Error()
 }
 
-// Propose submits a command without waiting, and the leader's state machine reports the result. A goroutine for each
-// client that waits for the future was a third slower.
+// Propose submits a command without waiting, and the leader's state machine reports the result. Waiting for each
+// command's future in a goroutine per client was a third slower.
 func (c *cluster) Propose(_ int, command []byte) { c.servers[0].Apply(command, 0) }
 
 // Settle commits a barrier, which makes lagging followers catch up: the library sends such a follower MaxAppendEntries

@@ -57,7 +57,7 @@ func (a *Answers) Done(client int) {
 	a.mu.Lock()
 	a.done = append(a.done, int32(client))
 	a.mu.Unlock()
-	a.nudge()
+	a.signal()
 }
 
 // Fail ends the run with an error.
@@ -67,19 +67,19 @@ func (a *Answers) Fail(err error) {
 		a.err = err
 	}
 	a.mu.Unlock()
-	a.nudge()
+	a.signal()
 }
 
-func (a *Answers) nudge() {
+func (a *Answers) signal() {
 	select {
 	case a.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Yield lets other goroutines run, so that a queue fills before it is drained. Every driver of a baseline with its own
-// loop calls it, because the batching makes each of them two to three times as fast. tabraft's node yields by itself.
-// With a single client there is nothing to batch.
+// Yield lets other goroutines run, so that a queue fills before it is drained. Every driver that runs its own loop
+// around another library calls Yield, because the batching makes those drivers two to three times as fast. tabraft's
+// node yields by itself. With a single client there is nothing to batch.
 func (a *Answers) Yield() {
 	if a.Clients > 1 {
 		runtime.Gosched()

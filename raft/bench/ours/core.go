@@ -13,9 +13,9 @@ import (
 // core.go: Cores in one goroutine. When a sender's Ready returns a message, the receiver handles it
 // at once. A save is reported at once. Ready is called only for servers that have had an input.
 //
-// The leader tells its followers what is committed with the next entries or, if there are none,
-// with a heartbeat a little later. If every server must apply a command before the next one, the
-// driver lets this time pass. The ticks and heartbeats count like everything else.
+// The leader tells its followers what is committed with the next entries or, if there are none, with a heartbeat a
+// little later. If every server must apply a command before the next one, the driver lets this time pass. The cost of
+// these ticks and heartbeats is included in the measurement.
 
 type core struct {
 	servers []*coreServer

@@ -46,7 +46,7 @@ func openServers(variant string, machines []*load.Machine, answers *load.Answers
 		c.disks = append(c.disks, newMemory(len(machines)))
 		cfg := limits
 		cfg.MaxAppendBytes = wire.MaxAppend // the most that fits into a frame
-		// Server 0 leads, since the others wait long before they campaign.
+		// Server 0 becomes the leader, because the other servers have a much longer election timeout.
 		cfg.ElectionTimeout = 2 * startTimeout
 		if i == 0 {
 			cfg.ElectionTimeout = startTimeout / 50

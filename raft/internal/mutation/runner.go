@@ -80,7 +80,7 @@ type result struct {
 	stage string // the stage that killed it; "" if it survives
 	by    string // the test that failed
 	took  time.Duration
-	err   error // why it could not be tried
+	err   error // why the mutant could not be tested
 }
 
 // baseline runs all stages without a mutation. They must pass, and their times give the limits for

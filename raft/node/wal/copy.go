@@ -17,7 +17,7 @@ import (
 //   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
 //     over the existing files brings back a marker with an earlier name, unless the server has run ever since.
 //
-// A snapshot of a whole file system or disk leaves neither.
+// A snapshot of a whole file system or disk leaves neither kind of evidence.
 
 const (
 	originName   = "origin"
@@ -27,7 +27,8 @@ const (
 // identity tells a directory from its copies.
 type identity struct {
 	path string
-	// fingerprints has the current fingerprint, followed by those from before renew and from older versions.
+	// fingerprints has the current fingerprint, followed by those that the same files had before renew was called or
+	// under older versions.
 	fingerprints []uint64
 	markers      []string
 }
@@ -58,7 +59,8 @@ func (id *identity) isCopy(recorded uint64) bool {
 	return !slices.Contains(id.fingerprints, recorded) || len(id.markers) > 1
 }
 
-// renew is called once any evidence of a copy is in the log. It makes the current files the original.
+// renew makes the current files count as the original. It is called after any evidence of a copy has been stored in the
+// log.
 func (id *identity) renew(length *os.File) error {
 	origin, err := os.OpenFile(filepath.Join(id.path, originName), os.O_RDWR, 0)
 	if err != nil {

@@ -48,8 +48,9 @@
 //
 // # After a loss
 //
-// A damaged last record may also have been acknowledged, if the file was truncated or the disk has lied. That is rare,
-// whereas a power cut tears the records of several servers at once, so without further evidence it counts as a crash. A
-// Dir has such evidence: it notices a log that ends too early (length.go) and a directory that was copied (copy.go).
-// Open then sets a field of node.Recovery, and the node asks the other servers before it votes.
+// A damaged last record may also have been acknowledged, if the file was truncated or the disk reported an fsync that
+// it had not done. That is rare, whereas a power cut tears the records of several servers at once, so without further
+// evidence it counts as a crash. A Dir has such evidence: it notices a log that ends too early (length.go) and a
+// directory that was copied (copy.go). Open then sets a field of node.Recovery, and the node asks the other servers
+// before it votes.
 package wal

@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// fingerprints uses the birth time, if the file system records one. Unlike the ctime, which 2fa023a used, it survives
-// the chown that container runtimes run at every mount.
+// fingerprints uses the birth time, if the file system records one. Unlike the ctime, which commit 2fa023a used, it
+// survives the chown that container runtimes run at every mount.
 func fingerprints(path string, origin, length os.FileInfo) []uint64 {
 	inode, born := uint64(length.Sys().(*syscall.Stat_t).Ino), origin.ModTime().UnixNano()
 	if t, known := birthTime(path); known {
@@ -25,8 +25,9 @@ func fingerprints(path string, origin, length os.FileInfo) []uint64 {
 // preallocated is added to the fingerprint while "origin" has the block that seal has allocated.
 const preallocated = 1 << 63
 
-// seal allocates a block beyond the end of the empty file "origin". Whoever overwrites the file truncates it first,
-// which frees the block, and no copy brings it back. File systems without preallocation just lack this evidence.
+// seal allocates a block beyond the end of the empty file "origin". A program that overwrites the file truncates it
+// first, which frees the block, and copying does not allocate the block again. File systems without preallocation just
+// lack this evidence.
 func seal(origin *os.File) { _ = syscall.Fallocate(int(origin.Fd()), keepSize, 0, 4096) }
 
 // These constants and birthTime stand in for golang.org/x/sys, because a program that imports package server needs no

@@ -72,7 +72,7 @@ func (d *Dir) Load(f func(record []byte) error) error {
 	if err != nil {
 		return err
 	}
-	hadLength := false // a version that maintains the file "length" wrote the log
+	hadLength := false // set if the log was written by a version that maintains the file "length"
 	err = d.Files.Load(func(record []byte) error {
 		hadLength = hadLength || !known && hasRecovery(record)
 		return f(record)

@@ -129,7 +129,7 @@ func TestDamagedSnapshotIsNotTruncated(t *testing.T) {
 			t.Fatalf("byte %d: %v", n, err)
 		}
 		if n <= headerSize {
-			continue // a file without a record may be a new one
+			continue // a file without a record cannot be told from a new file
 		}
 		_, err = openBytes(log[:n])
 		if n < whole && !errors.Is(err, ErrCorrupt) || n >= whole && err != nil {

@@ -195,7 +195,7 @@ func TestRestartedServerLeadsWhileItAppliesEvictedEntries(t *testing.T) {
 		t.Errorf("Replay has applied %d of %d commands, up to %v: %v", replayed.applied.Load(), commands, at, err)
 	}
 	closeAll()
-	for range 2 { // the second time from a snapshot
+	for range 2 { // the second start is from a snapshot
 		synctest.Test(t, func(t *testing.T) {
 			n, machine := startCounter(t, path, node.NewMemoryNetwork(time.Millisecond))
 			time.Sleep(time.Second)

@@ -5,10 +5,10 @@ import "slices"
 // A goFunction is a parsed WebAssembly function, in the form of a dispatch loop that Go's linker writes: see jumps.go.
 type goFunction struct {
 	types    []byte    // the value types of the parameter and the locals
-	head     []byte    // what comes before the loop
+	head     []byte    // the code before the loop
 	table    []uint64  // the segment of each resume point
 	segments []segment // the code between the ends of the table's blocks
-	tail     []byte    // from the end of the loop
+	tail     []byte    // the code from the end of the loop on
 }
 
 // A segment is the code from one resume point to the next. Sets of locals are bit masks.
@@ -21,7 +21,7 @@ type segment struct {
 
 // An exit is a jump to a resume point, or a branch to a block outside the dispatch loop.
 type exit struct {
-	from, to int    // its bytes in the segment
+	from, to int    // the range of its bytes in the segment
 	op       byte   // opI32Const for a jump
 	number   int    // the resume point's number, or the block's relative depth
 	open     int    // the number of the segment's own blocks around it
@@ -134,7 +134,7 @@ func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 
 // liveLocals returns, for each segment, the locals that are live at its start.
 func (f *goFunction) liveLocals() []uint64 {
-	needs := make([]uint64, len(f.segments)+1) // with the end of the loop
+	needs := make([]uint64, len(f.segments)+1) // the extra element is for the end of the loop
 	for changed := true; changed; {
 		changed = false
 		for i := len(f.segments) - 1; i >= 0; i-- {

@@ -51,7 +51,7 @@ const (
 func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 	functions := reader{bytes: section}
 	count := functions.number()
-	light := binary.AppendUvarint(nil, count)
+	rewritten := binary.AppendUvarint(nil, count)
 	for range count {
 		function := functions.lengthPrefixed()
 		if functions.short {
@@ -61,14 +61,14 @@ func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		light = appendSized(light, function)
+		rewritten = appendSized(rewritten, function)
 	}
-	return light, nil
+	return rewritten, nil
 }
 
 // rewriteJumps turns the forward jumps of one function into plain branches. If directEntry is set, it also puts a
 // branch for resume point 0, where every call begins, before the br_table.
-func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
+func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err error) {
 	in := reader{bytes: function}
 	for locals := in.number(); locals > 0 && !in.short; locals-- { // their types
 		in.number()
@@ -97,8 +97,8 @@ func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 				}
 				if table != nil && directEntry {
 					end := in.at + 2*blocks
-					light = append(append(light, function[copied:end]...), opLocalGet, 0, opI32Eqz, opBrIf)
-					light, copied = binary.AppendUvarint(light, table[0]), end
+					rewritten = append(append(rewritten, function[copied:end]...), opLocalGet, 0, opI32Eqz, opBrIf)
+					rewritten, copied = binary.AppendUvarint(rewritten, table[0]), end
 				}
 			}
 		case opEnd:
@@ -116,13 +116,13 @@ func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 				continue // a backward jump needs the loop
 			}
 			jump, outer := byte(opBr), depth-to
-			if end := after; onlyIf == at && end.next() == opEnd { // if, br, end
+			if end := after; onlyIf == at && end.next() == opEnd { // an if that contains only this jump becomes a br_if
 				jump, outer, at = opBrIf, outer-1, at-2
 				after = end
 				depth--
 			}
-			light = append(append(light, function[copied:at]...), jump)
-			light = binary.AppendUvarint(light, uint64(outer))
+			rewritten = append(append(rewritten, function[copied:at]...), jump)
+			rewritten = binary.AppendUvarint(rewritten, uint64(outer))
 			in, copied = after, after.at
 		default:
 			if err := in.skip(op); err != nil {
@@ -133,7 +133,7 @@ func rewriteJumps(function []byte, directEntry bool) (light []byte, err error) {
 	if in.short {
 		return nil, errProgram
 	}
-	return append(light, function[copied:]...), nil
+	return append(rewritten, function[copied:]...), nil
 }
 
 // peekJumpTable peeks at the br_table of Go's dispatch loop, and returns it with the number of blocks before it.

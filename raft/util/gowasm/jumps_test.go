@@ -149,16 +149,16 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 	for seed := range uint64(2000) {
 		f := randomFunction{Rand: rand.New(rand.NewPCG(seed, 0))}
 		function := f.make()
-		light, err := rewriteJumps(function, seed%2 == 1)
+		rewritten, err := rewriteJumps(function, seed%2 == 1)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if len(light) < len(function)+5*int(seed%2) { // a direct entry has five bytes
+		if len(rewritten) < len(function)+5*int(seed%2) { // a direct entry has five bytes
 			shorter++
 		}
 		start := uint64(f.IntN(f.places))
-		if want, got := walk(t, machine, alone(function), start), walk(t, machine, alone(light), start); got != want {
-			t.Fatalf("seed %d: %d instead of %d\n%x\n%x", seed, got, want, function, light)
+		if want, got := walk(t, machine, alone(function), start), walk(t, machine, alone(rewritten), start); got != want {
+			t.Fatalf("seed %d: %d instead of %d\n%x\n%x", seed, got, want, function, rewritten)
 		}
 	}
 	if shorter < 1000 {
@@ -212,15 +212,15 @@ func TestCoreInParts(t *testing.T) {
 	}
 	linked, err := os.ReadFile(program)
 	must.Succeed(t, err)
-	light, err := ForBrowser(linked, true)
+	rewritten, err := ForBrowser(linked, true)
 	must.Succeed(t, err)
-	must.Succeed(t, os.WriteFile(program, light, 0o644))
+	must.Succeed(t, os.WriteFile(program, rewritten, 0o644))
 	goroot, err := toolchain.Output(ctx, toolchain.Command(ctx, ".", "env", "GOROOT"))
 	must.Succeed(t, err)
 	tests := exec.CommandContext(ctx, node, "--stack-size=8192",
 		filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"),
 		program, "-test.run=^TestTranscripts$", "-test.v")
-	// The loader cannot handle a large environment.
+	// Pass only PATH, because Go's WebAssembly loader cannot handle a large environment.
 	tests.Dir, tests.Env = "../../../raft", []string{"PATH=" + os.Getenv("PATH")}
 	if said, err := tests.CombinedOutput(); err != nil || !bytes.Contains(said, []byte("--- PASS: TestTranscripts")) {
 		t.Errorf("%v\n%s", err, said)

@@ -26,7 +26,7 @@ type splitter struct {
 	first   int // the function index of the first part
 	parts   [][]byte
 	global  int    // the index of the first added global variable
-	globals []byte // their types
+	globals []byte // the types of the added global variables
 }
 
 // split splits a function into parts if it is large, and returns the dispatcher that replaces it.
@@ -125,8 +125,8 @@ func (f *goFunction) entrySegments(cuts []int) [][]int {
 	return led
 }
 
-// A span is a range of resume points that belong to one part of a split function. The range begins at the resume point
-// first, which the part renumbers to the value of the field as.
+// A span is a range of resume points that belong to one part of a split function. The field first is the range's first
+// resume point, and the field as is that point's number within the part.
 type span struct{ first, part, as int }
 
 // appendPartCall appends code that calls the part which has the resume point in local 0, and stores the result in local

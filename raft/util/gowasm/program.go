@@ -60,7 +60,7 @@ func rewrite(program []byte, split, directEntry bool) ([]byte, error) {
 			return nil, err
 		}
 	}
-	light, ownMemory := []byte(Magic), false
+	rewritten, ownMemory := []byte(Magic), false
 	for _, s := range sections {
 		var err error
 		switch {
@@ -76,9 +76,9 @@ func rewrite(program []byte, split, directEntry bool) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		light = appendSized(append(light, s.id), s.content)
+		rewritten = appendSized(append(rewritten, s.id), s.content)
 	}
-	return light, nil
+	return rewritten, nil
 }
 
 // readData returns the memory that a data section describes.

@@ -11,7 +11,7 @@ func TestJoinData(t *testing.T) {
 		"\x00\x41\x02\x0b\x01x" + "\x00\x41\x06\x0b\x02yz" + "\x00\x41\x00\x0b\x01w"
 	program := Magic + memory + data
 	want := Magic + memory + "\x0b\x0e\x01" + "\x00\x41\x00\x0b\x08w\x00x\x00\x00\x00yz"
-	for _, from := range []string{program, want} { // joined data stays as it is
+	for _, from := range []string{program, want} { // data that is already merged stays as it is
 		got, err := ForBrowser([]byte(from), false)
 		if err != nil || string(got) != want {
 			t.Errorf("%q became %q, %v", from, got, err)

@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Forms returns the forms of testdata/links.json for a link. www/src/ui/link.test.ts uses them, too.
+// forms returns the mangled forms of a link that testdata/links.json lists. www/src/ui/link.test.ts uses the same file.
 func forms(t *testing.T, page, fields string) []string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/links.json")

@@ -13,7 +13,8 @@ const (
 	MinRounds = 7
 	// risk is the chance that the true ratio lies below the spread, and also that it lies above.
 	risk = 0.01
-	// tolerance is the difference that does not count, because two builds of equally fast code differ by their layout.
+	// tolerance is the difference that does not count, because two builds of equally fast code can differ this much
+	// because of their layout in memory.
 	tolerance = 1.05
 )
 

@@ -28,7 +28,7 @@ const confirmWithin = 2 * reviewInterval
 // set of voters has answered.
 func (p *Policy) dynamicVoters(c *Cluster, voters, learners []raft.ID) (_, _ []raft.ID) {
 	members := slices.Concat(voters, learners)
-	var chosen []raft.ID // the best server of each device
+	var chosen []raft.ID // the preferred server of each device
 	hosts := 0           // 1 if chosen starts with a server of the host
 	for i, servers := range c.Devices {
 		present := slices.DeleteFunc(slices.Clone(servers), func(id raft.ID) bool {
@@ -58,7 +58,7 @@ func (c *Cluster) present(id raft.ID) bool {
 	})
 }
 
-// compare orders servers by their claim to a vote: the leader, the other voters, then the learners. So votes and
+// compare orders servers by their priority for a vote: the leader, the other voters, then the learners. So votes and
 // leadership move only when they have to.
 func (c *Cluster) compare(a, b raft.ID) int {
 	rank := func(id raft.ID) int {

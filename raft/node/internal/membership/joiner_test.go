@@ -17,7 +17,7 @@ func TestJoinRequestTargets(t *testing.T) {
 		asker Joiner
 		view  raft.View
 		conf  raft.Configuration
-		want  string // the targets of five requests, and whether it knows that it was a member
+		want  string // the targets of five requests, and whether server 9 knows that it was a member
 	}{
 		"a new server asks one after the other": {Joiner{}, raft.View{}, outside,
 			"4 5 2 4 5 false"},

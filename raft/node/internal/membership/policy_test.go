@@ -161,7 +161,8 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 	if r.IntN(2) == 0 {
 		c.Devices = make([][]raft.ID, 8)
 		for id := raft.ID(1); id <= 10; id++ {
-			if i := r.IntN(9); i < len(c.Devices) { // otherwise it is leaving
+			// Otherwise the server is on no device, which means that it is leaving.
+			if i := r.IntN(9); i < len(c.Devices) {
 				c.Devices[i] = append(c.Devices[i], id)
 			}
 		}

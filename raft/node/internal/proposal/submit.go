@@ -33,9 +33,10 @@ type link struct {
 	sends, passed uint64
 }
 
-// scan is the progress of Submit. Between two checks of all commands, it looks only at those after done.
+// scan is the progress of Submit through the pending commands. Between two checks of all commands, Submit looks only at
+// requests with numbers above done.
 type scan struct {
-	done uint64        // a request number
+	done uint64        // the last request number that Submit has looked at
 	next time.Duration // time of the next check of all commands
 	own  []uint64      // reused buffer
 }

@@ -65,7 +65,7 @@ const (
 const (
 	NoAnswer        Failure = iota + Aborted + 1 // it timed out after it was sent
 	NotRepeated                                  // it is AtMostOnce, and the leader's answer was lost
-	ResultLost                                   // it was executed
+	ResultLost                                   // it was executed, but its result is not available
 	SessionExpired                               // the state machine has a newer session of this server
 	AbortedInFlight                              // failed by Abort after it was sent
 )
@@ -246,7 +246,7 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 			r.Log.Committed(reply.Index, reply.Term)
 			p.executed = reply.Index
 			t.link.release(&p.attempts)
-		default: // it goes to the next known leader
+		default: // the command will be sent to the next known leader
 			if reply.Code == wire.CodeNotLeader || reply.Code == wire.CodeUnavailable {
 				p.refused()
 			}

@@ -20,7 +20,8 @@ const maxCommits = 8
 type History struct {
 	// Commits has the earliest committed entry that this server knows in each of the latest terms, ordered by term.
 	Commits []commit `json:"commits,omitempty"`
-	// Removed has the servers that the cluster has removed, as far as this server's list of addresses still names them.
+	// Removed has the servers that the cluster has removed, but only those that are still in this server's list of
+	// addresses.
 	Removed []raft.ID `json:"removed,omitempty"`
 	// Proposals has the Bootstrap.Proposal of every server that took part in the bootstrap.
 	Proposals []uint64 `json:"proposals,omitempty"`
@@ -74,7 +75,8 @@ func (h *History) NoteCommit(core *raft.Core, v *raft.View, random *rand.Rand) {
 	h.add(c)
 }
 
-// Adopt adds the commits in the report of this server's leader, which a server that got a snapshot has never seen.
+// Adopt adds the commits from the report of this server's leader. A server that installed a snapshot has never seen
+// those entries itself.
 func (h *History) Adopt(leader *Report) {
 	for _, c := range leader.Commits {
 		h.add(c)
@@ -116,7 +118,8 @@ func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 	case term != theirs.Term:
 		return theirs.Index <= own.Commit.Index
 	}
-	sum := checksum(core, theirs.Index) // two leaders may have had the same term
+	// Compare checksums, because after a rollback two leaders may have had the same term.
+	sum := checksum(core, theirs.Index)
 	return sum != 0 && r.Mine.CommitSum != 0 && sum != r.Mine.CommitSum
 }
 
@@ -124,17 +127,17 @@ func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 type Rival struct {
 	ID     raft.ID
 	Report *Report
-	// Serves is set if it competes for this server's clients, and has had a leader for longer than a leader without a
-	// quorum stays in office.
+	// Serves is set if the rival competes for this server's clients, and has had a leader for longer than a leader
+	// without a quorum stays in office.
 	Serves bool
 }
 
 // SupersededBy returns the rivals that force the server self, whose configuration is conf, to stop, or nil.
 //
-// Its history must be abandoned if the rivals are a quorum of its voters, or if they leave it no quorum and serve
-// clients themselves. Two histories that both have a quorum cannot have the same voters, so at least one side meets a
-// rival that is not among its voters, and that side stops. A sole voter does not wait for such a rival to elect a
-// leader, because it has most likely lost the configuration that the rival knows.
+// The server's history must be abandoned if the rivals are a quorum of its voters, or if they serve clients and its
+// other voters are not a quorum. Two histories that both have a quorum cannot have the same voters, so at least one
+// side meets a rival that is not among its voters, and that side stops. A sole voter does not wait for such a rival to
+// elect a leader, because the sole voter has most likely lost the configuration that the rival knows.
 func SupersededBy(self raft.ID, conf *raft.Configuration, rivals []Rival) (ids []raft.ID) {
 	sole := conf.HasQuorum(func(id raft.ID) bool { return id == self })
 	serves, outside := false, false

@@ -45,8 +45,8 @@ type Report struct {
 	Phase  Phase `json:"phase,omitempty"`
 	Lost   bool  `json:"lost,omitempty"`
 	Forced bool  `json:"forced,omitempty"`
-	// Proposal, Digest and Majority are those of the sender's Bootstrap, while it waits to bootstrap. Proposals is that
-	// of its History.
+	// Proposal, Digest and Majority are those of the sender's Bootstrap, while it waits to bootstrap. Proposals is
+	// copied from the sender's History.
 	Proposal  uint64   `json:"proposal,omitempty"`
 	Digest    uint64   `json:"digest,omitempty"`
 	Majority  bool     `json:"majority,omitempty"`
@@ -54,12 +54,12 @@ type Report struct {
 	// Commits and Removed are those of the sender's History. Only a leader sends Commits.
 	Commits []commit  `json:"commits,omitempty"`
 	Removed []raft.ID `json:"removed,omitempty"`
-	// Yours is the state that the receiver last reported to the sender, or nil. Loaded replaces it if that state was
-	// reported to an earlier incarnation of the sender.
+	// Yours is the state that the receiver last reported to the sender, or nil. Loaded is set instead of Yours if that
+	// state was reported to an earlier incarnation of the sender.
 	Yours  *Durable `json:"yours,omitempty"`
 	Loaded *Durable `json:"loaded,omitempty"`
 	// Diverged lists servers that have committed different entries than the sender. Apart is set if the receiver is one
-	// of them, for older programs.
+	// of them; older programs read only Apart.
 	Diverged []raft.ID `json:"diverged,omitempty"`
 	Apart    bool      `json:"apart,omitempty"`
 	// Protocol is the version of the sender's protocol.

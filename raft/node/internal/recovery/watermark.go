@@ -8,7 +8,8 @@ import (
 
 // watermark.go: detects storage that was rolled back. People restore backups and virtual machines, and school computers
 // reset themselves at night, all without leaving evidence on the disk. So servers remember what the others have
-// reported as durable, and tell them when they connect. A server that is behind its own report has lost data.
+// reported as durable, and tell them when they connect. A server whose state is older than its own earlier report has
+// lost data.
 
 // MaxServers is the number of servers of which a node keeps a report or a watermark.
 const MaxServers = 2 * raft.MaxMembers
@@ -35,7 +36,7 @@ type Watermarks map[raft.ID]*remembered
 
 type remembered struct {
 	Watermark
-	// loaded is set while no report to this incarnation has reached the watermark.
+	// loaded is set if the watermark was read from storage, until a report received since the restart reaches it.
 	loaded bool
 }
 
@@ -116,7 +117,8 @@ func (all Watermarks) Remind(to raft.ID, r *Report) {
 	}
 }
 
-// EmptyVoter describes a loss. A new server becomes a voter only after it has stored a term.
+// EmptyVoter is the reason given when a voter's storage is empty. That proves a loss, because a new server becomes a
+// voter only after it has stored a term.
 const EmptyVoter = "the storage is empty, but this server is a voter"
 
 // ShowsLoss describes the loss of data that a report proves for core's server, or returns "". isNew is set if the

@@ -343,7 +343,7 @@ func (c *cluster) reap() {
 		case errors.Is(err, node.ErrRemoved) && s.leaving:
 			c.note("%d stops: %v", s.id, err)
 			c.retire(s)
-			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list it again
+			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list this server again
 			c.configs.removed = append(c.configs.removed, s.id)
 		case c.room && (errors.Is(err, node.ErrRolledBack) && s.damaged || c.checksSuspended()):
 			c.note("%d stops: %v", s.id, err)

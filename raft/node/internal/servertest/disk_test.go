@@ -71,10 +71,10 @@ type disk struct {
 	path    string
 	latency time.Duration
 	random  *rand.Rand // only the log's writer uses it
-	// fuse, if positive, counts down the writes until the one that the power failure interrupts.
-	fuse  atomic.Int32
-	blown atomic.Bool
-	off   chan struct{} // closed when the server crashes
+	// writesUntilFailure, if positive, counts down to the write that a power failure interrupts.
+	writesUntilFailure atomic.Int32
+	blown              atomic.Bool
+	off                chan struct{} // closed when the server crashes
 	// syncedLength is the content of lengthFile at its last fsync. remains holds the files as the interrupted write
 	// left them.
 	syncedLength []byte
@@ -102,7 +102,7 @@ func (d *disk) write(write func() error, mayTear bool) error {
 		return errPowerOff
 	case <-time.After(d.latency):
 	}
-	if d.fuse.Add(-1) != 0 {
+	if d.writesUntilFailure.Add(-1) != 0 {
 		return write()
 	}
 	before := readImage(d.path)

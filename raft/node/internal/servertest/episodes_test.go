@@ -31,7 +31,7 @@ func (c *cluster) startCluster() {
 	c.note("%d start with empty directories", idsOf(c.servers))
 	for _, s := range c.shuffled() {
 		if c.start(s); crashes && !c.chance(3) {
-			s.disk.fuse.Store(int32(1 + c.random.IntN(3)))
+			s.disk.writesUntilFailure.Store(int32(1 + c.random.IntN(3)))
 		}
 	}
 	if crashes {
@@ -133,7 +133,7 @@ func (c *cluster) blackout() {
 // minority is down.
 func (c *cluster) minorityDown() {
 	if c.assumeRollback {
-		return // with this option they must wait
+		return // with AssumeRollback, restarted servers must wait for the others
 	}
 	for _, s := range c.shuffled() {
 		if c.hasQuorum(slices.DeleteFunc(c.running(), func(other *server) bool { return other == s })) {
@@ -263,7 +263,7 @@ func (c *cluster) powerCut() {
 // cutPower cuts the power to some servers, in the middle of a write if there is one.
 func (c *cluster) cutPower(hit []*server) {
 	for _, s := range hit {
-		s.disk.fuse.Store(1)
+		s.disk.writesUntilFailure.Store(1)
 	}
 	if leader := c.leader(); leader != nil {
 		c.checker.write(leader.incarnation, 100)
@@ -385,7 +385,8 @@ func (c *cluster) damage(s *server) {
 		name := files.longestLog()
 		size := c.random.IntN(len(files[name]) + 1)
 		c.note("the log of %d is truncated from %d to %d bytes", s.id, len(files[name]), size)
-		if s.staleLength || c.staleLists && size < 200 { // otherwise the directory may look new
+		// A stale length hides the truncation, and a very short log may make the directory look new.
+		if s.staleLength || c.staleLists && size < 200 {
 			c.undetectable()
 		}
 		if files[name] != nil {
@@ -437,7 +438,8 @@ func (c *cluster) remove() {
 	c.requestRemoval(at, s.id)
 }
 
-// replaceOne replaces a server by a new one. With AssumeRollback, a restarted server would wait for the old one.
+// replaceOne replaces a server by a new one. It does nothing with AssumeRollback, because a restarted server would wait
+// for the replaced one forever.
 func (c *cluster) replaceOne() {
 	if s := pick(c, c.servers); !c.assumeRollback && c.mayDamage(s) {
 		c.replace(s)

@@ -24,9 +24,9 @@ type network struct {
 	changed sync.Cond // signaled when a partition heals or a connection closes
 	blocked map[direction]bool
 	pipes   map[direction]*pipe
-	// fuses counts down, for each server, the frames that it receives before it is isolated.
-	fuses    map[raft.ID]int
-	isolated map[raft.ID]bool
+	// framesUntilIsolation has, for each server, the number of frames that it may still receive before it is isolated.
+	framesUntilIsolation map[raft.ID]int
+	isolated             map[raft.ID]bool
 }
 
 // pipe is one direction of a connection.
@@ -48,7 +48,7 @@ type message struct {
 
 func newNetwork() *network {
 	w := &network{
-		blocked: map[direction]bool{}, pipes: map[direction]*pipe{}, fuses: map[raft.ID]int{},
+		blocked: map[direction]bool{}, pipes: map[direction]*pipe{}, framesUntilIsolation: map[raft.ID]int{},
 		isolated: map[raft.ID]bool{},
 	}
 	w.changed.L = &w.mu
@@ -70,7 +70,7 @@ func (w *network) block(from, to raft.ID) {
 func (w *network) isolate(id raft.ID, frames int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.fuses[id], w.isolated[id] = frames, frames == 0
+	w.framesUntilIsolation[id], w.isolated[id] = frames, frames == 0
 	w.changed.Broadcast()
 }
 
@@ -78,7 +78,7 @@ func (w *network) heal() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	clear(w.blocked)
-	clear(w.fuses)
+	clear(w.framesUntilIsolation)
 	clear(w.isolated)
 	w.changed.Broadcast()
 }
@@ -217,9 +217,9 @@ func (w *network) admit(p *pipe, m message) bool {
 	for !p.closed && !w.passes(p.from.id, p.to.id) {
 		w.changed.Wait()
 	}
-	if id := p.to.id; !p.closed && m.frame != nil && w.fuses[id] > 0 {
-		w.fuses[id]--
-		w.isolated[id] = w.fuses[id] == 0
+	if id := p.to.id; !p.closed && m.frame != nil && w.framesUntilIsolation[id] > 0 {
+		w.framesUntilIsolation[id]--
+		w.isolated[id] = w.framesUntilIsolation[id] == 0
 	}
 	return !p.closed
 }

@@ -45,7 +45,7 @@ func (c *cluster) requestRemoval(at *server, id raft.ID) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = n.Remove(ctx, id) // converged retries it
+		_ = n.Remove(ctx, id) // converged retries the removal
 	}()
 }
 
@@ -94,7 +94,7 @@ func (c *cluster) converges(limit time.Duration) bool {
 func (c *cluster) endFaults() {
 	c.network.heal()
 	for _, s := range c.running() {
-		s.disk.fuse.Store(0)
+		s.disk.writesUntilFailure.Store(0)
 	}
 	c.run(0) // a delayed isolation may just have taken effect
 	for _, s := range c.shuffled() {
@@ -118,7 +118,7 @@ func (c *cluster) settle() bool {
 		c.checkWaiting()
 		c.fail("endless wait: writes commit, but a server does not catch up")
 	}
-	c.run(5 * c.diskLatency) // the servers store that they have recovered
+	c.run(5 * c.diskLatency) // lets the servers store that they have recovered
 	leader := c.leader()
 	if leader == nil {
 		c.fail("lost leader: the leader has stepped down without a fault")

@@ -174,7 +174,7 @@ func allFaults() []fault {
 				must.Succeed(c.t, os.Truncate(name, 20))
 			}
 			a.start()
-			end(0, a) // it exits on its own; roles then follows its advice
+			end(0, a) // the server exits on its own; roles then follows the advice in its log
 		}},
 	}
 	for _, disk := range fixture.DiskFaults {
@@ -194,7 +194,7 @@ func allFaults() []fault {
 			a.start()
 			b.start()
 			fixture.Eventually(c.t, "they run", func() bool { return a.has("tabraft_up 1") && b.has("tabraft_up 1") })
-			time.Sleep(1500 * time.Millisecond) // the two would elect a leader by now, if they could
+			time.Sleep(1500 * time.Millisecond) // long enough for a and b to elect a leader, if they could
 			leader.start()
 		}})
 	}
