@@ -54,9 +54,11 @@ func TestRestartLeavesEvictedEntriesToTheDriver(t *testing.T) {
 	stored := func(change func(last *Snapshot)) Stored {
 		st := Stored{
 			HardState: HardState{Term: 3, Commit: 21},
-			Snapshot:  &Snapshot{Index: 5, Term: 2, Configuration: Configuration{Voters: []ID{1, 2}}, ConfigurationIndex: 1},
-			Evicted:   &Snapshot{Index: 20, Term: 2, Configuration: Configuration{Voters: []ID{1, 3}}, ConfigurationIndex: 9},
-			Entries:   []Entry{{Index: 21, Term: 2}, {Index: 22, Term: 3}},
+			Snapshot: &Snapshot{Index: 5, Term: 2, Configuration: Configuration{Voters: []ID{1, 2}},
+				ConfigurationIndex: 1},
+			Evicted: &Snapshot{Index: 20, Term: 2, Configuration: Configuration{Voters: []ID{1, 3}},
+				ConfigurationIndex: 9},
+			Entries: []Entry{{Index: 21, Term: 2}, {Index: 22, Term: 3}},
 		}
 		change(st.Evicted)
 		return st

@@ -42,7 +42,8 @@ func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	for index := s.log.base + 1; index <= s.core.commitIndex; index++ {
 		committed, _ := h.commitAt(index)
 		if content, _ := s.log.at(index); content != committed {
-			return fmt.Sprintf("server %d commits %s where %s was committed", s.id(), x.showEntry(index, content), x.showEntry(index, committed))
+			return fmt.Sprintf("server %d commits %s where %s was committed", s.id(), x.showEntry(index, content),
+				x.showEntry(index, committed))
 		}
 	}
 	if what := x.checkMachine(h, s.machine, s); what != "" {
@@ -147,7 +148,8 @@ func (x *explorer) checkDisk(h *modelHistory, st *modelState, old, s *modelServe
 			}
 		}
 		if s.core.currentTerm >= by || len(x.targets) == 0 && 2*have <= x.voters {
-			return fmt.Sprintf("server %d in term %d deletes %s, which was committed in term %d", s.id(), s.core.currentTerm, x.showEntry(index, committed), by)
+			return fmt.Sprintf("server %d in term %d deletes %s, which was committed in term %d", s.id(),
+				s.core.currentTerm, x.showEntry(index, committed), by)
 		}
 	}
 	return ""

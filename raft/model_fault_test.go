@@ -116,9 +116,10 @@ var modelFaults = []struct {
 		return nil
 	}}), "leads in term 3 without entry 3"},
 
-	{"a read trusts an old acknowledgement", faulty(oneElection, func(m *model) { m.limits[inRead] = 1 }, fault{keepDead: true,
-		deliver: onReply(AppendEntriesReply, func(c *Core, m *Message) { m.Round = c.reads.round }),
-	}), "when that was asked for"},
+	{"a read trusts an old acknowledgement", faulty(oneElection, func(m *model) { m.limits[inRead] = 1 },
+		fault{keepDead: true,
+			deliver: onReply(AppendEntriesReply, func(c *Core, m *Message) { m.Round = c.reads.round }),
+		}), "when that was asked for"},
 
 	{"a snapshot does not bring its last term", faulty(oneElection, func(m *model) {
 		m.cfg.RetainedBytes, m.limits = -1, limits{inTimeout: 1, inPropose: 1, inCompact: 1, inHeartbeat: 1}

@@ -33,9 +33,10 @@ func TestModelRecovery(t *testing.T) {
 
 func TestModelRecoveryAfterGrowthFromOneServer(t *testing.T) {
 	tier.Long(t)
-	exploreAll(t, &model{cfg: plainRaft, voters: 1, maxTerm: 3, elected: true, sync: true, targets: []uint32{allServers},
-		limits: limits{inTimeout: 1, inReconfigure: 1, inLose: 1, inHelp: 1},
-		covers: "recoveries,sole voters in catch-up"}, maxStates)
+	exploreAll(t, &model{cfg: plainRaft, voters: 1, maxTerm: 3, elected: true, sync: true,
+		targets: []uint32{allServers},
+		limits:  limits{inTimeout: 1, inReconfigure: 1, inLose: 1, inHelp: 1},
+		covers:  "recoveries,sole voters in catch-up"}, maxStates)
 }
 
 // ofRecovery is like ofServer, but tries the inputs for data losses and reports.

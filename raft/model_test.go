@@ -81,23 +81,28 @@ var smallModels = []*model{
 	{name: "pre-vote", cfg: preVote, voters: 3, maxTerm: 3, sync: true,
 		limits: limits{inTimeout: 2, inPropose: 1}, covers: "elections,pre-votes,commits"},
 	{name: "refined", cfg: refined, voters: 3, maxTerm: 3, sync: true, elected: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inLapse: unlimited}, covers: "elections,pre-votes,ignored candidates,commits"},
+		limits: limits{inTimeout: 1, inPropose: 1, inLapse: unlimited},
+		covers: "elections,pre-votes,ignored candidates,commits"},
 	{name: "three to two", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serversOneTwo},
 		limits: limits{inTimeout: unlimited, inReconfigure: 1}, covers: "elections,joint,joint undone,C_new"},
 	{name: "three to one", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serverOne}, sync: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,joint undone,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1},
+		covers: "elections,joint,joint undone,C_new,depositions"},
 	{name: "the leader leaves", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, targets: []uint32{serversTwoThree}, sync: true, distinct: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,joint undone,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1},
+		covers: "elections,joint,joint undone,C_new,depositions"},
 	{name: "two to three", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, targets: []uint32{allServers},
 		limits: limits{inTimeout: unlimited, inReconfigure: 1}, covers: "elections,joint,C_new"},
 	{name: "one for another", cfg: plainRaft, voters: 2, maxTerm: 3, elected: true, targets: []uint32{serversOneThree, serversTwoThree}, sync: true, distinct: true,
-		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1}, covers: "elections,joint,C_new,depositions"},
+		limits: limits{inTimeout: unlimited, inReconfigure: 1, inCrash: 1},
+		covers: "elections,joint,C_new,depositions"},
 	{name: "snapshot", cfg: compacts, voters: 3, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, covers: "compactions,installed,elections"},
 	{name: "snapshot, saves under way", cfg: compacts, voters: 3, maxTerm: 3, elected: true,
 		limits: limits{inTimeout: 1, inPropose: 1, inCompact: 1}, covers: "compactions,installed,elections,conflicts"},
 	{name: "transfer", cfg: refined, voters: 3, maxTerm: 3, elected: true, sync: true,
-		limits: limits{inTimeout: 1, inPropose: 1, inTransfer: 1, inGiveUp: unlimited}, covers: "takeovers,elections,commits"},
+		limits: limits{inTimeout: 1, inPropose: 1, inTransfer: 1, inGiveUp: unlimited},
+		covers: "takeovers,elections,commits"},
 	{name: "read", cfg: plainRaft, voters: 3, maxTerm: 3, elected: true, sync: true,
 		limits: limits{inTimeout: 1, inRead: 1}, covers: "reads,elections,commits"},
 }
@@ -201,7 +206,8 @@ func TestModelMerging(t *testing.T) {
 		t.Fatal(v)
 	}
 	if len(x.parents) != len(y.symmetryClasses.sums) || len(y.parents) < 4*len(x.parents) {
-		t.Errorf("%d merged states, %d distinct ones that make %d", len(x.parents), len(y.parents), len(y.symmetryClasses.sums))
+		t.Errorf("%d merged states, %d distinct ones that make %d", len(x.parents), len(y.parents),
+			len(y.symmetryClasses.sums))
 	}
 }
 
@@ -235,6 +241,7 @@ func TestModelDeadMessages(t *testing.T) {
 				t.Fatalf("%+v: without dead messages %d states, with them %d; but some servers' states are reached only with them", m.limits, states[0], states[1])
 			}
 		}
-		t.Logf("%d states, %d with dead messages, %d of the servers alone", states[0], states[1], len(withoutMessages[0].sums))
+		t.Logf("%d states, %d with dead messages, %d of the servers alone", states[0], states[1],
+			len(withoutMessages[0].sums))
 	}
 }

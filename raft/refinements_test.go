@@ -132,9 +132,9 @@ func TestAnswerToUnknownRound(t *testing.T) {
 func TestReadsEndWithTheLeadership(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	waits := func() {
-		ask(t, c)
+		requestRead(t, c)
 		answers(t, c)
-		ask(t, c)
+		requestRead(t, c)
 	}
 	waits()
 	if c.reads.round != 1 || len(c.reads.asked) != 1 || len(c.reads.waiting) != 1 {

@@ -46,14 +46,16 @@ func eachScenario(t *testing.T, voters, empty int, test func(t *testing.T, s *sc
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			s := &scenario{t: t, random: rand.New(rand.NewPCG(seed, 0)), cores: map[ID]*Core{}, leaders: map[uint64]ID{},
+			s := &scenario{t: t, random: rand.New(rand.NewPCG(seed, 0)), cores: map[ID]*Core{},
+				leaders:   map[uint64]ID{},
 				committed: map[uint64]Entry{}, reads: map[ID][]Read{}}
 			for id := ID(1); int(id) <= voters+empty; id++ {
 				var st Stored
 				if int(id) <= voters {
 					st = storedTerms(voters, 1)
 				}
-				s.cores[id] = newCore(t, Config{ID: id, Rand: rand.New(rand.NewPCG(seed, uint64(id))), RetainedBytes: -1}, st)
+				s.cores[id] = newCore(t, Config{ID: id, Rand: rand.New(rand.NewPCG(seed, uint64(id))),
+					RetainedBytes: -1}, st)
 			}
 			s.heal()
 			s.cores[1].Campaign(0)
@@ -107,7 +109,8 @@ func (s *scenario) process(id ID, c *Core) {
 		}
 		slices.SortStableFunc(s.inFlight, func(a, b delayedMessage) int { return cmp.Compare(a.arrival, b.arrival) })
 		for _, e := range rd.Committed {
-			if first, known := s.committed[e.Index]; known && (first.Term != e.Term || !slices.Equal(first.Data, e.Data)) {
+			if first, known := s.committed[e.Index]; known &&
+				(first.Term != e.Term || !slices.Equal(first.Data, e.Data)) {
 				s.t.Fatalf("server %d commits %v, and another server %v", id, e, first)
 			}
 			s.committed[e.Index] = e
@@ -180,7 +183,8 @@ func TestTransferInAJointConfigurationToAServerThatNeedsASnapshot(t *testing.T) 
 		reconfigure(t, old, []ID{2, 3, 4}, nil)
 		must.Succeed(t, old.Transfer(s.now, 4))
 		s.run(300 * time.Millisecond)
-		if leader := s.commitAmong(2, 3, 4); leader != 4 || target.Configuration().Joint() || target.SnapshotIndex() == 0 {
+		if leader := s.commitAmong(2, 3, 4); leader != 4 || target.Configuration().Joint() ||
+			target.SnapshotIndex() == 0 {
 			t.Fatalf("server %d leads, and the target is %+v", leader, target.Status())
 		}
 		term := target.currentTerm
@@ -211,8 +215,8 @@ func TestVoterLearnsOfItsDemotionFromASnapshot(t *testing.T) {
 		_, err := demoted.ReadIndex(s.now)
 		must.Succeed(t, err)
 		if s.run(3 * time.Second); s.isCommitted(index) || len(s.reads[3]) > 0 || leader.role == Leader {
-			t.Errorf("the learner counts toward a quorum: committed %t, reads %v, server 1 is a %v", s.isCommitted(index),
-				s.reads[3], leader.role)
+			t.Errorf("the learner counts toward a quorum: committed %t, reads %v, server 1 is a %v",
+				s.isCommitted(index), s.reads[3], leader.role)
 		}
 	})
 }
@@ -292,7 +296,8 @@ func TestElectionsSucceedDespiteVotesSlowerThanTheTimeout(t *testing.T) {
 				return usual(m)
 			}
 			s.run(4 * time.Second)
-			leader = s.commitAmong(slices.DeleteFunc([]ID{1, 2, 3, 4, 5}, func(id ID) bool { return id == isolated })...)
+			leader = s.commitAmong(
+				slices.DeleteFunc([]ID{1, 2, 3, 4, 5}, func(id ID) bool { return id == isolated })...)
 		}
 	})
 }

@@ -313,7 +313,8 @@ func (s *script) chunk(m *Message, c *Core) {
 	if s.next(30) == 0 {
 		return
 	}
-	k := &Chunk{Size: uint64(s.next(fuzzSnapshotBytes + 5)), ConfigurationIndex: uint64(s.next(3)), Configuration: s.configuration()}
+	k := &Chunk{Size: uint64(s.next(fuzzSnapshotBytes + 5)), ConfigurationIndex: uint64(s.next(3)),
+		Configuration: s.configuration()}
 	if in := &c.incoming; in.Index > 0 && s.next(4) > 0 {
 		m.Term, m.LogIndex, m.LogTerm, k.Size, k.Offset = in.term, in.Index, in.Term, in.size, s.near(uint64(len(in.Data)))
 	} else if m.LogIndex += uint64(s.next(3)); s.next(4) > 0 {

@@ -28,7 +28,8 @@ func TestRegressionMustExceedTheSpread(t *testing.T) {
 		now.results, then.results = now.rounds, then.rounds
 		s.addSpeed(c.name, "nobody", []*sample{now, then}, load.Result.OpsPerSecond)
 	}
-	want := []string{"slower: 0.81 (0.78 to 0.90) times as fast as v1", "failing: only 5 rounds can be compared with v1"}
+	want := []string{"slower: 0.81 (0.78 to 0.90) times as fast as v1",
+		"failing: only 5 rounds can be compared with v1"}
 	if got := s.regressions(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

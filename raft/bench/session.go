@@ -65,7 +65,8 @@ type program struct {
 	failed  error // why the program cannot take requests
 }
 
-// request sends a request to a contender's program, and returns the result. It builds and starts the program if necessary.
+// request sends a request to a contender's program, and returns the result. It builds and starts the program if
+// necessary.
 func (s *session) request(k contender, req load.Request) (load.Result, error) {
 	key := fmt.Sprint(k.program, k.wasm, k.base)
 	p := s.running[key]

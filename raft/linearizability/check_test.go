@@ -236,11 +236,13 @@ func TestViolationIsDescribedInOneSentence(t *testing.T) {
 		history *historyBuilder
 		want    string
 	}{
-		{new(historyBuilder).put(1, "1").get(2, "1").put(1, "2").get(2, "1"), "Client 2 read x=1 after client 1 had written x=2."},
+		{new(historyBuilder).put(1, "1").get(2, "1").put(1, "2").get(2, "1"),
+			"Client 2 read x=1 after client 1 had written x=2."},
 		{new(historyBuilder).put(1, "1").put(1, "2").get(1, "1"), "Client 1 read x=1 after it had written x=2."},
 		{new(historyBuilder).put(1, "1").get(2, ""), "Client 2 found no key x after client 1 had written x=1."},
 		{new(historyBuilder).put(1, "1").get(2, "7"), "Client 2 read x=7, which no client had written."},
-		{new(historyBuilder).append(1, "a").append(2, "b").get(1, "b"), "Client 1 read key x without a after it had appended a."},
+		{new(historyBuilder).append(1, "a").append(2, "b").get(1, "b"),
+			"Client 1 read key x without a after it had appended a."},
 		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "aab"),
 			"Client 3 read key x with a twice, but client 1 had appended it only once."},
 		{new(historyBuilder).append(1, "a").append(2, "b").get(3, "ab").get(1, "a"),
@@ -251,8 +253,9 @@ func TestViolationIsDescribedInOneSentence(t *testing.T) {
 			"Client 2 read x=a at version 1 after client 1 had written x=b at version 2."},
 		{new(historyBuilder).putVersion(1, "a", 0, NoKey),
 			"Client 1 was told that x did not have version 0, which no order of the writes can produce."},
-		{new(historyBuilder).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).putVersion(2, "c", 1, WrongVersion).getVersion(3, "a",
-			1), "Client 2 was told that x did not have version 1 after client 1 had written x=a at version 1."},
+		{new(historyBuilder).putVersion(1, "a", 0, OK).getVersion(2, "a", 1).
+			putVersion(2, "c", 1, WrongVersion).getVersion(3, "a", 1),
+			"Client 2 was told that x did not have version 1 after client 1 had written x=a at version 1."},
 	} {
 		if v := Check(c.history.ops); v.OK || v.Text != c.want {
 			t.Errorf("%s\ngot  %s\nwant %s", listed(c.history.ops), v.Text, c.want)
@@ -293,7 +296,8 @@ func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 	}
 }
 
-// concurrentHistory returns the history of a correct service with many clients. injectBug makes one result near the end wrong.
+// concurrentHistory returns the history of a correct service with many clients. injectBug makes one result near the end
+// wrong.
 func concurrentHistory(r *rand.Rand, clients, n int, kinds []Kind, injectBug bool) []Op {
 	var ops []Op
 	value, version := "", uint64(0)

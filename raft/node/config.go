@@ -24,7 +24,8 @@ type Config struct {
 	// its own goroutine. After an error the server stops.
 	Admitted func(cluster uint64) error
 	// Bootstrap, if set, makes a server whose Cluster is 0 one of the initial voters of a new cluster: see
-	// bootstrap.go. Start calls it once for such a server, whose Storage must be empty. It is not available in browsers.
+	// bootstrap.go. Start calls it once for such a server, whose Storage must be empty. It is not available in
+	// browsers.
 	Bootstrap func() (Bootstrap, error)
 	// BootstrapWithMajority lets a majority of the initial voters bootstrap, after a short wait for the others. It is
 	// unsafe once the cluster exists: a server that loses its disk and one that never started would begin a second one.

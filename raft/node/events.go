@@ -39,8 +39,8 @@ const (
 	EventSnapshotFailed
 	// EventRecovery: Status.Recovery changed.
 	EventRecovery
-	// EventSlowApply: with Err set, the state machine hangs in the Apply of entry Index. If Peer is set, too, this leader
-	// transfers leadership to Peer for that reason. With a nil Err, the call has returned. See StartConcurrent.
+	// EventSlowApply: with Err set, the state machine hangs in the Apply of entry Index. If Peer is set, too, this
+	// leader transfers leadership to Peer for that reason. With a nil Err, the call has returned. See StartConcurrent.
 	EventSlowApply
 )
 

@@ -70,8 +70,8 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 func TestStableLeaderAndFastFailoverAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
-	for _, d := range []distantNetwork{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0}, {800 * ms, 0},
-		{200 * ms, 1}, {200 * ms, 5}} {
+	for _, d := range []distantNetwork{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0},
+		{800 * ms, 0}, {200 * ms, 1}, {200 * ms, 5}} {
 		for seed := range uint64(3) {
 			t.Run(fmt.Sprintf("%v,lost=%d,seed=%d", d.roundTrip, d.lost, seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { d.test(t, seed) })
@@ -95,7 +95,8 @@ func (d distantNetwork) test(t *testing.T, seed uint64) {
 			}
 		}
 	}
-	extraTerms := uint64(d.lost / 2) // consecutive packet losses can delay all of a leader's replies, and so cause an election
+	// Consecutive packet losses can delay all of a leader's replies, and so cause an election.
+	extraTerms := uint64(d.lost / 2)
 	if now := c.term(); now > term+extraTerms {
 		t.Errorf("%d new terms without a fault", now-term)
 	}

@@ -20,8 +20,8 @@ type Storage interface {
 	Close() error
 }
 
-// Transport carries frames to other servers. It should also exchange storage reports (Node.StorageReport), without which a
-// rollback that leaves no evidence on the disk goes unnoticed.
+// Transport carries frames to other servers. It should also exchange storage reports (Node.StorageReport), without
+// which a rollback that leaves no evidence on the disk goes unnoticed.
 //
 // A transport that does so may have the method Servers() []raft.ID, which lists all servers of the cluster, or nothing
 // if it does not know them. When a majority of the voters recovers at once, their logs may name too few voters, so the

@@ -28,7 +28,8 @@ func (f distantTransport) Send(to raft.ID, frame []byte) bool {
 func TestFarLearnerBecomesVoterUnderLoad(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) {
-			cfg.Transport = distantTransport{cfg.Transport, cfg.ID, NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
+			cfg.Transport = distantTransport{cfg.Transport, cfg.ID,
+				NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
 		}
 		c.three()
 		leader, over := c.leader().Node, make(chan struct{}) // Node is nil after the final crash

@@ -75,7 +75,8 @@ func TestForgedAndReplayedFramesAreRefused(t *testing.T) {
 		leader.PeerUp(nonMember)
 		vote := []raft.Message{{Type: raft.RequestVoteReply, From: other, To: leader.id, Term: before.Term + 5, Reject: true}}
 		forged := wire.AppendRaft(nil, testCluster, vote)
-		long := wire.AppendRaft(nil, testCluster, []raft.Message{{Type: raft.AppendEntries, From: nonMember, To: leader.id, Term: 1}})
+		long := wire.AppendRaft(nil, testCluster,
+			[]raft.Message{{Type: raft.AppendEntries, From: nonMember, To: leader.id, Term: 1}})
 		long = append(long[:wire.HeaderSize], 0xff, 0xff, 0xff, 0xff, 0x0f) // 4 GiB of messages
 		for range 3 {
 			leader.Deliver(nonMember, forged)                                     // a frame of another server, replayed
@@ -139,7 +140,8 @@ func TestCommandsOfANonMemberAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
 		leader.PeerUp(nonMember)
-		leader.Deliver(nonMember, wire.AppendPropose(nil, from(nonMember), []wire.Proposal{{Request: 1, Command: []byte("strange")}}))
+		leader.Deliver(nonMember, wire.AppendPropose(nil, from(nonMember),
+			[]wire.Proposal{{Request: 1, Command: []byte("strange")}}))
 		synctest.Wait()
 		c.propose(leader, "sound")
 		if got := leader.machine.applied(); len(got) != 1 || got[0] != "sound" {

@@ -48,7 +48,8 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 	for seed := *firstFlag; seed < *firstFlag+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &randomRun{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 7)), ended: map[raft.ID]error{}}
+				c := &randomRun{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, 7)),
+					ended: map[raft.ID]error{}}
 				c.configure = func(cfg *Config) {
 					cfg.Rand = rand.New(rand.NewPCG(c.random.Uint64(), uint64(cfg.ID)))
 					cfg.SnapshotBytes, cfg.Raft.RetainedBytes = 20_000, 2000

@@ -137,7 +137,9 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		}
 		if int(id) <= f.size {
 			proposal := f.random.Uint64() | 1
-			cfg.Bootstrap = func() (Bootstrap, error) { return Bootstrap{raft.BootstrapCluster(f.ids()...), 1, proposal}, nil }
+			cfg.Bootstrap = func() (Bootstrap, error) {
+				return Bootstrap{raft.BootstrapCluster(f.ids()...), 1, proposal}, nil
+			}
 		}
 		if f.configure != nil {
 			f.configure(&cfg)

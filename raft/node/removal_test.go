@@ -156,7 +156,8 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 		c.configure = func(cfg *Config) { cfg.RemoveAfter = after }
 		c.form(4)
 		asleep, awake := c.others(c.leader())[0], make(chan struct{})
-		asleep.call(func() { asleep.answers = append(asleep.answers, func() { <-awake }) }, nil) // blocks the event loop
+		// Blocks the event loop.
+		asleep.call(func() { asleep.answers = append(asleep.answers, func() { <-awake }) }, nil)
 		for _, s := range c.others(asleep) {
 			s.PeerDown(asleep.id)
 		}

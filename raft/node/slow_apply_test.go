@@ -82,7 +82,8 @@ func TestLeaderWhoseApplyHangsHandsOver(t *testing.T) {
 		follower := c.anyFollower()
 		stalled[leader.id].Store(true)
 		c.mustProposeAll(follower, strings.Repeat("x", 150_000), 64)
-		if st := leader.Status(); c.leader() != follower || st.ApplySilent < slowApply || follower.Status().ApplySilent > 0 {
+		if st := leader.Status(); c.leader() != follower || st.ApplySilent < slowApply ||
+			follower.Status().ApplySilent > 0 {
 			t.Fatalf("server %d leads, and the old leader's Apply has taken %v", c.leader().id, st.ApplySilent)
 		}
 		stalled[leader.id].Store(false)

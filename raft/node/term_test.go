@@ -50,7 +50,8 @@ func TestReplyOfRemovedServerDoesNotDeposeLeader(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
 		term := leader.Status().Term
 		leader.PeerUp(nonMember)
-		answer := raft.Message{Type: raft.AppendEntriesReply, From: nonMember, To: leader.id, Term: term + 1, Reject: true}
+		answer := raft.Message{Type: raft.AppendEntriesReply, From: nonMember, To: leader.id, Term: term + 1,
+			Reject: true}
 		leader.Deliver(nonMember, wire.AppendRaft(nil, testCluster, []raft.Message{answer}))
 		synctest.Wait()
 		if s := leader.Status(); s.Role != raft.Leader || s.Term != term {

@@ -320,7 +320,8 @@ func TestSlowStateMachineRefusesTooManyCommands(t *testing.T) {
 		slow := c.proposeAll(leader, "sleep 1m", 1)
 		time.Sleep(time.Second)
 		errs := c.proposeAll(leader, "c", maxOutstanding+9)()
-		if len(errs) != 10 || !errors.Is(errs[0], ErrOverloaded) || len(slow()) > 0 || len(c.awaitAgreement()) != maxOutstanding {
+		if len(errs) != 10 || !errors.Is(errs[0], ErrOverloaded) || len(slow()) > 0 ||
+			len(c.awaitAgreement()) != maxOutstanding {
 			t.Errorf("%d applied, %d refused", len(c.awaitAgreement()), len(errs))
 		}
 	})

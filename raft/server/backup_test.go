@@ -65,7 +65,8 @@ func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
 	log, err := wal.Open(dir)
 	must.Succeed(t, err)
 	save := raft.BootstrapCluster(1, 2, 3)
-	for _, command := range []string{"\x01\x00\x00\x00", "\x01\x02\x01\x01a", "\x01\x02\x02\x01b", "\x01\x02\x01\x01a"} {
+	for _, command := range []string{"\x01\x00\x00\x00", "\x01\x02\x01\x01a", "\x01\x02\x02\x01b",
+		"\x01\x02\x01\x01a"} {
 		save.Entries = append(save.Entries, raft.Entry{ // server, session, sequence number, done, command
 			Index: uint64(len(save.Entries) + 1), Term: 1, Kind: raft.EntrySession, Data: []byte(command),
 		})
@@ -91,7 +92,8 @@ func TestBackupDirRefusesADirectoryWithoutALog(t *testing.T) {
 	missing := filepath.Join(empty, "missing")
 	for _, path := range []string{missing, empty, unused} {
 		var b bytes.Buffer
-		if _, err := BackupDir(&b, path, &textMachine{}); err == nil || !strings.Contains(err.Error(), path) || b.Len() > 0 {
+		if _, err := BackupDir(&b, path, &textMachine{}); err == nil || !strings.Contains(err.Error(), path) ||
+			b.Len() > 0 {
 			t.Errorf("%s: %d bytes, %v", path, b.Len(), err)
 		}
 	}

@@ -18,16 +18,16 @@ type Config struct {
 	// computer.
 	ID uint64
 	// Servers has the addresses of the servers as HOST:PORT, in the order of their IDs. The address of a server that is
-	// permanently gone may be empty. List every member, because a server that may have lost data cannot trust its log to
-	// name them all.
+	// permanently gone may be empty. List every member, because a server that may have lost data cannot trust its log
+	// to name them all.
 	Servers []string
 	// Join makes a new server join a cluster. Without Join, a server with an empty directory waits until all Servers
 	// have started, and bootstraps a cluster with them. If they have a cluster already, it recovers its state from them.
 	// A server with Join never bootstraps, so set it on every server once the cluster exists.
 	Join bool
-	// BootstrapWithMajority lets a majority of the Servers start or restore a cluster, after waiting 3 s for the others.
-	// Set it for that start only: with it, a server that loses its directory and one that never started can begin a
-	// second history.
+	// BootstrapWithMajority lets a majority of the Servers start or restore a cluster, after waiting 3 s for the
+	// others. Set it for that start only: with it, a server that loses its directory and one that never started can
+	// begin a second history.
 	BootstrapWithMajority bool
 	// Dir is the directory for the server's log.
 	Dir string

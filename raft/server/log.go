@@ -64,8 +64,8 @@ func (s *Server) logEvent(e node.Event) {
 		case errors.Is(e.Err, node.ErrRemoved):
 			s.log.Warn("this server is not a member of the cluster: to add one, start it with Join and an empty directory")
 		case errors.Is(e.Err, node.ErrSuperseded):
-			s.log.Warn("stopping, because other servers have another history: to follow them, move this directory away "+
-				"and start again with Join. To keep this history instead, restore a backup of this directory on "+
+			s.log.Warn("stopping, because other servers have another history: to follow them, move this directory "+
+				"away and start again with Join. To keep this history instead, restore a backup of this directory on "+
 				"all servers",
 				"directory", s.dir, "error", e.Err)
 		}
@@ -116,8 +116,8 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 			"directories back, restore a backup, or call AcceptLoss to go on with the most complete log",
 			"reason", r.Reason)
 	case len(r.Waiting) > 0:
-		s.log.Warn("this server may have lost data, and waits for servers that may have it: start the missing servers. "+
-			"If they are gone for good, call AcceptLoss or, if no majority is left, restore a backup",
+		s.log.Warn("this server may have lost data, and waits for servers that may have it: start the missing "+
+			"servers. If they are gone for good, call AcceptLoss or, if no majority is left, restore a backup",
 			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseCatchUp:
 		s.log.Info("recovering: catching up with the leader", "reason", r.Reason)
@@ -128,8 +128,8 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 func (s *Server) logJoining() {
 	if st := s.Status(); st.LastIndex == 0 && st.Recovery.Phase == node.PhaseNormal {
 		others := slices.DeleteFunc(s.network.Servers(), func(id raft.ID) bool { return id == st.ID })
-		s.log.Info("the directory is empty and Join is set: waiting for a running cluster. If there is none, leave out "+
-			"Join to start or restore one", "waiting", decimalIDs(others))
+		s.log.Info("the directory is empty and Join is set: waiting for a running cluster. If there is none, leave "+
+			"out Join to start or restore one", "waiting", decimalIDs(others))
 	}
 }
 

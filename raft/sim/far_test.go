@@ -19,7 +19,8 @@ func (s *Settings) withHighLatency() {
 func TestFarApart(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(20) {
-		set := Settings{Seed: seed, Steps: 10000, Servers: 5, InitialVoters: 5, Clients: 5, Keys: 2, Think: 100 * time.Millisecond,
+		set := Settings{Seed: seed, Steps: 10000, Servers: 5, InitialVoters: 5, Clients: 5, Keys: 2,
+			Think: 100 * time.Millisecond,
 			Reads: 500, Ordered: true, WriteMin: time.Millisecond, WriteMax: 20 * time.Millisecond}
 		set.withHighLatency()
 		w, err := newWorld(set)

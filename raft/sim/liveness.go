@@ -61,7 +61,8 @@ func (w *world) runFaultFreeUntil(what string, reached func() bool) {
 	}
 }
 
-// faultFreeRound advances time to the next deadline, but by at least faultFreeStep. Then every server does its pending work.
+// faultFreeRound advances time to the next deadline, but by at least faultFreeStep. Then every server does its pending
+// work.
 func (w *world) faultFreeRound() {
 	w.passTime()
 	w.exchangeReports()

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// scheduler.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due, and
-// each item becomes one or more events.
+// scheduler.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due,
+// and each item becomes one or more events.
 
 // The kinds of items in the queue. a and b are servers, except that b is a client for the two
 // client kinds.

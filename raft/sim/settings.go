@@ -164,7 +164,8 @@ func Draw(seed uint64, steps int) Settings {
 func (s *Settings) validate() error {
 	switch {
 	case s.Servers < 1 || s.Servers > MaxServers || s.InitialVoters < 1 || s.InitialVoters > s.Servers:
-		return fmt.Errorf("sim: %d initial voters of %d servers, there may be 1 to %d", s.InitialVoters, s.Servers, MaxServers)
+		return fmt.Errorf("sim: %d initial voters of %d servers, there may be 1 to %d", s.InitialVoters, s.Servers,
+			MaxServers)
 	case s.Clients < 0 || s.Clients > MaxClients || s.Keys < 1 || s.Keys > maxKeys:
 		return fmt.Errorf("sim: %d clients and %d keys, there may be up to %d and 1 to %d", s.Clients, s.Keys, MaxClients,
 			maxKeys)

@@ -60,8 +60,8 @@ func (w *World) votedTwice(term uint64) string {
 	return ""
 }
 
-// countCommitted lets a leader with the injected bug commit every entry that a quorum has stored, regardless of the entry's term. A
-// correct core commits by counting replicas only in its own term (section 5.4.2).
+// countCommitted lets a leader with the injected bug commit every entry that a quorum has stored, regardless of the
+// entry's term. A correct core commits by counting replicas only in its own term (section 5.4.2).
 func (w *World) countCommitted(h *host) {
 	if w.bugs[commitByCounting] && h.seen.Role == raft.Leader {
 		match := map[raft.ID]uint64{h.id: lastOf(&h.disk)}

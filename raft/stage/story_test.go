@@ -189,7 +189,8 @@ func TestInvalidCommandDoesNotEndScenario(t *testing.T) {
 	for _, command := range []string{
 		"", "dance", "crash", "crash 9", "crash x", "crash 99999999999999999999", "new 1 2", "join 1", "join 12", "join 0", "play", "play x", "play -1s",
 		"stored 1", "stored 1 terms=()", "stored 1 terms=(3 1)", "deliver 99999", "deliver type=", "delay", "delay 1", "delay 1 x", "propose", "propose 1", "read", "partition", "partition x",
-		"cut", "cut 1-", "heal x", "bug", "bug x", "compact 1 99", "compact 1 0", "save 1 77", "transfer 1", "reconfigure 1 voters=(", "restart 1",
+		"cut", "cut 1-", "heal x", "bug", "bug x", "compact 1 99", "compact 1 0", "save 1 77", "transfer 1",
+		"reconfigure 1 voters=(", "restart 1",
 		"impose 1", "impose 1 voters=()", "crash 1 9", "propose leader x 9=", "elapse 999999h", "tick", "elapse", "run", "settle @", "settle @0s", "settle @x 1", "peer-down 1", "=", "( )", "@1s",
 	} {
 		out, err := s.Do(s.at, command)
@@ -228,7 +229,8 @@ func TestRandomCommands(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		pick := func(from ...string) string { return from[rng.IntN(len(from))] }
 		id := func() string { return pick("1", "2", "3", "4", "leader") }
-		s := openScenario(t, fmt.Sprintf("new 1 2 3 seed=%d timeout=150ms %s\njoin 4\nplay 400ms", seed, pick("", "prevote=off", "stickiness=off checkquorum=off", "append=1 inflight=1 chunk=9", "storage=manual")))
+		s := openScenario(t, fmt.Sprintf("new 1 2 3 seed=%d timeout=150ms %s\njoin 4\nplay 400ms", seed,
+			pick("", "prevote=off", "stickiness=off checkquorum=off", "append=1 inflight=1 chunk=9", "storage=manual")))
 		for range length {
 			command := pick("play 50ms", "play 300ms", "play 300ms", "play 500ms", "run 1s", "settle", "settle quiet @1ms",
 				"restart", "restart", "heal", "heal", "propose leader x y", "propose leader z", "propose "+id()+" x", "read "+id(), "read "+id(),

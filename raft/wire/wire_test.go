@@ -84,7 +84,8 @@ func samples() []sample {
 		{"join", AppendJoin(nil, header(0), Join{Expelled: true}), Frame{Header: header(KindJoin), Join: Join{Expelled: true}}},
 		{"join-reply", AppendJoinReply(nil, header(0), join), Frame{Header: header(KindJoinReply), JoinReply: join}},
 		{"remove", AppendRemove(nil, header(0), 0xdd), Frame{Header: header(KindRemove), Remove: 0xdd}},
-		{"remove-refused", AppendRemoveRefused(nil, header(0), 0xdd), Frame{Header: header(KindRemoveRefused), Remove: 0xdd}},
+		{"remove-refused", AppendRemoveRefused(nil, header(0), 0xdd),
+			Frame{Header: header(KindRemoveRefused), Remove: 0xdd}},
 		{"transfer", AppendTransfer(nil, header(0), 0xdd), Frame{Header: header(KindTransfer), Transfer: 0xdd}},
 		{"greet", AppendGreet(nil, header(0)), Frame{Header: header(KindGreet)}},
 	}

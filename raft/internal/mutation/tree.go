@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -85,8 +86,13 @@ func (t *tree) bugTests() (map[int][]string, error) {
 	return tests, nil
 }
 
-// literal returns the value of a number or string in the source.
+// literal returns the value of a number or string in the source. A string may be a concatenation.
 func literal(e ast.Expr) (string, error) {
+	if sum, ok := e.(*ast.BinaryExpr); ok && sum.Op == token.ADD {
+		left, err1 := literal(sum.X)
+		right, err2 := literal(sum.Y)
+		return left + right, errors.Join(err1, err2)
+	}
 	lit, ok := e.(*ast.BasicLit)
 	if !ok {
 		return "", fmt.Errorf("not a literal")

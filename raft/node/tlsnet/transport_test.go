@@ -118,8 +118,8 @@ func run(t *testing.T, id raft.ID, transport *Transport) *node.Node {
 	t.Helper()
 	storage := node.NewMemoryStorage(0)
 	storage.Put(raft.BootstrapCluster(1, 2, 3))
-	n, err := node.Start(node.Config{ID: id, Cluster: 7, Storage: storage, Transport: transport, Machine: &lastCommandMachine{},
-		Clock: node.NewSystemClock(), Rand: mrand.New(mrand.NewPCG(uint64(id), 0))})
+	n, err := node.Start(node.Config{ID: id, Cluster: 7, Storage: storage, Transport: transport,
+		Machine: &lastCommandMachine{}, Clock: node.NewSystemClock(), Rand: mrand.New(mrand.NewPCG(uint64(id), 0))})
 	must.Succeed(t, err)
 	transport.Attach(n)
 	t.Cleanup(func() {
@@ -222,7 +222,8 @@ func TestUntrustedCertificateIsRefused(t *testing.T) {
 		outsider := Config{ID: 4, Servers: map[raft.ID]string{1: "localhost:1"}, TLS: certificate(t)}
 		for name, config := range map[string]*tls.Config{"its own": outsider.TLS, "no": {InsecureSkipVerify: true}} {
 			outsider.TLS = config.Clone()
-			outsider.TLS.InsecureSkipVerify, outsider.TLS.VerifyConnection = true, func(tls.ConnectionState) error { return nil }
+			outsider.TLS.InsecureSkipVerify, outsider.TLS.VerifyConnection = true,
+				func(tls.ConnectionState) error { return nil }
 			transport := newTransport(outsider, town.listen("localhost:4"), town.dial)
 			transport.node = nodes[1]
 			if l, err := transport.connectTo(1, "localhost:1"); err == nil {

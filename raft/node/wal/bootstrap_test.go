@@ -31,8 +31,8 @@ func TestBootstrappedServerLeadsAtTheFirstStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		port := node.NewMemoryNetwork(time.Millisecond).Port(id)
-		n, err := node.Start(node.Config{ID: id, Cluster: l.Meta().Cluster, Storage: l, Transport: port, Machine: echoMachine{},
-			Clock: node.NewSystemClock(), Rand: rand.New(rand.NewPCG(1, 1))})
+		n, err := node.Start(node.Config{ID: id, Cluster: l.Meta().Cluster, Storage: l, Transport: port,
+			Machine: echoMachine{}, Clock: node.NewSystemClock(), Rand: rand.New(rand.NewPCG(1, 1))})
 		if err != nil {
 			t.Fatal(err)
 		}

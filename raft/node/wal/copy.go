@@ -12,8 +12,8 @@ import (
 // copy.go: a Dir notices that it was replaced by a copy, which may be old. It has two kinds of evidence:
 //
 //   - Its fingerprint, which copying to new files cannot preserve: the time at which the file "origin" was created, and
-//     the inode number of "length". The file "length" records the fingerprint. On Linux, writing over "origin" changes it,
-//     too: see seal.
+//     the inode number of "length". The file "length" records the fingerprint. On Linux, writing over "origin" changes
+//     it, too: see seal.
 //   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
 //     over the existing files brings back a marker with an earlier name, unless the server has run ever since.
 //

@@ -206,8 +206,8 @@ func TestRestartedServerLeadsWhileItAppliesEvictedEntries(t *testing.T) {
 			time.Sleep(time.Second)
 			if st := n.Status(); err != nil || machine.applied.Load() != commands || st.SnapshotIndex == 0 ||
 				st.SnapshotErr != nil {
-				t.Errorf("%d of %d commands, %v; snapshot %d, %v", machine.applied.Load(), commands, err, st.SnapshotIndex,
-					st.SnapshotErr)
+				t.Errorf("%d of %d commands, %v; snapshot %d, %v", machine.applied.Load(), commands, err,
+					st.SnapshotIndex, st.SnapshotErr)
 			}
 		})
 	}
@@ -225,8 +225,9 @@ func TestLeadersSnapshotReplacesEntriesThatAreBeingRead(t *testing.T) {
 			Configuration: raft.Configuration{Voters: []raft.ID{1, 2}}, ConfigurationIndex: 2,
 		}})
 		leader, err := node.Start(node.Config{
-			ID: 2, Cluster: 7, Storage: storage, Transport: port, Machine: &counterMachine{t: t}, Clock: node.NewSystemClock(),
-			Rand: rand.New(rand.NewPCG(2, 1)),
+			ID: 2, Cluster: 7, Storage: storage, Transport: port, Machine: &counterMachine{t: t},
+			Clock: node.NewSystemClock(),
+			Rand:  rand.New(rand.NewPCG(2, 1)),
 		})
 		must.Succeed(t, err)
 		port.Attach(leader)

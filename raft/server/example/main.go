@@ -54,8 +54,9 @@ func main() {
 		return
 	}
 	s, err := server.Start(server.Config{
-		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore, BootstrapWithMajority: *majority,
-		Dir: fmt.Sprintf("server-%d", *id), Certificate: "cert.pem", Key: "key.pem", Machine: state,
+		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore,
+		BootstrapWithMajority: *majority, Dir: fmt.Sprintf("server-%d", *id),
+		Certificate: "cert.pem", Key: "key.pem", Machine: state,
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -157,7 +157,8 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 			shorter++
 		}
 		start := uint64(f.IntN(f.places))
-		if want, got := walk(t, machine, alone(function), start), walk(t, machine, alone(rewritten), start); got != want {
+		want, got := walk(t, machine, alone(function), start), walk(t, machine, alone(rewritten), start)
+		if got != want {
 			t.Fatalf("seed %d: %d instead of %d\n%x\n%x", seed, got, want, function, rewritten)
 		}
 	}

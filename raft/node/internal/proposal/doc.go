@@ -1,8 +1,8 @@
 // Package proposal follows clients' commands from their arrival at any server to their results. It has no goroutine or
 // clock: package node calls it from the event loop, with the server's state in a Round.
 //
-//	client -> Tracker.Add -> Submit -> the log, if this server leads                -> Applied ------> Answer -> client
-//	                                -> a frame to the leader's Forwarded -> its log -> HandleReplies /
+//	client -> Add -> Submit -> the log, if this server leads                -> Applied ------> Answer -> client
+//	                        -> a frame to the leader's Forwarded -> its log -> HandleReplies /
 //
 // If the leader changes or does not reply, the Tracker retries, so the log may contain a command twice. Client sessions
 // make retries idempotent; a command without one is marked AtMostOnce.

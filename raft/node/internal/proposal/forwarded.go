@@ -12,8 +12,8 @@ import (
 // forwarded.go: the leader's side. It appends the commands that other servers forward, and replies with their results.
 
 const (
-	// MaxForwarded and maxForwardedBytes limit the commands of one server that are in the log but not applied, and their
-	// bytes. Further commands are refused. A correct server may have sent each of its pending commands twice.
+	// MaxForwarded and maxForwardedBytes limit the commands of one server that are in the log but not applied, and
+	// their bytes. Further commands are refused. A correct server may have sent each of its pending commands twice.
 	MaxForwarded      = 2 * 8192
 	maxForwardedBytes = 8 << 20
 	// replyOverhead is the memory that a reply takes besides its result.
@@ -42,7 +42,8 @@ type load struct{ commands, bytes int }
 // Handle appends the commands that a member has forwarded, or refuses them.
 func (f *Forwarded) Handle(r *Round, from raft.ID, kind raft.EntryKind, commands []wire.Proposal) {
 	for _, q := range commands {
-		if l := f.loads[from]; l.commands >= MaxForwarded || l.commands > 0 && l.bytes+len(q.Command) > maxForwardedBytes {
+		if l := f.loads[from]; l.commands >= MaxForwarded ||
+			l.commands > 0 && l.bytes+len(q.Command) > maxForwardedBytes {
 			code := wire.CodeOverloaded
 			if f.waiters.First() <= r.Log.View().CommitIndex {
 				code = wire.CodeUnavailable // only this server's state machine is behind, so the sender should retry
@@ -103,7 +104,8 @@ func (f *Forwarded) Applied(self raft.ID, e *raft.Entry, result []byte, executed
 	case !executed || len(result) > wire.MaxCommand:
 		f.reply(w.peer, wire.ProposalReply{Request: w.request, Code: wire.CodeTooLarge, Index: e.Index, Term: e.Term})
 	default:
-		f.reply(w.peer, wire.ProposalReply{Request: w.request, Index: e.Index, Term: e.Term, Leader: self, Result: result})
+		f.reply(w.peer, wire.ProposalReply{Request: w.request, Index: e.Index, Term: e.Term, Leader: self,
+			Result: result})
 	}
 }
 

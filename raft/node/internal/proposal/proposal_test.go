@@ -47,7 +47,8 @@ type server struct {
 
 func newCluster(t *testing.T, leader raft.ID) *cluster {
 	c := &cluster{t: t, now: time.Second, term: 1, leader: leader, servers: map[raft.ID]*server{},
-		tracker: NewTracker[int](Config{Timeout: timeout, MaxPending: 100, FirstRequest: 7}), outcomes: map[int]Outcome{}}
+		tracker:  NewTracker[int](Config{Timeout: timeout, MaxPending: 100, FirstRequest: 7}),
+		outcomes: map[int]Outcome{}}
 	for id := raft.ID(1); id <= 3; id++ {
 		c.servers[id] = &server{cluster: c, id: id}
 	}
@@ -176,7 +177,8 @@ func (c *cluster) checkSums() {
 		}
 	}
 	if inFlight != t.link.inFlight || inFlight > maxUnacknowledged || count != t.count {
-		c.t.Fatalf("%d commands with %d bytes in flight are counted as %d with %d", count, inFlight, t.count, t.link.inFlight)
+		c.t.Fatalf("%d commands with %d bytes in flight are counted as %d with %d", count, inFlight, t.count,
+			t.link.inFlight)
 	}
 	for _, s := range c.servers {
 		var sum load
@@ -237,10 +239,11 @@ func TestOutcomesAreCorrectUnderRandomFaults(t *testing.T) {
 		for client, p := range c.commands {
 			o, answered := c.outcomes[client]
 			seen[o.Failure]++
-			if !answered || p.AtMostOnce && copies[client] > 1 || o.Failure > 0 && o.Failure <= Aborted && copies[client] > 0 ||
+			if !answered || p.AtMostOnce && copies[client] > 1 ||
+				o.Failure > 0 && o.Failure <= Aborted && copies[client] > 0 ||
 				o.Failure == 0 && (c.log[o.Index-1].Term != o.Term || !slices.Equal(o.Value, p.Command[:4])) {
-				t.Fatalf("seed %d: command %d, at most once: %t, is committed %d times; answered: %t, %+v", seed, client,
-					p.AtMostOnce, copies[client], answered, o)
+				t.Fatalf("seed %d: command %d, at most once: %t, is committed %d times; answered: %t, %+v",
+					seed, client, p.AtMostOnce, copies[client], answered, o)
 			}
 		}
 	}

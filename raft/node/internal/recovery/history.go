@@ -33,8 +33,8 @@ type commit struct {
 	Index uint64 `json:"i"`
 	// Before is the term of the entry before it, or 0 if that is unknown.
 	Before uint64 `json:"b,omitempty"`
-	// Nonce is a random number that the leader of Term has drawn, or 0 if that is unknown. After a rollback, two leaders
-	// may have the same term, and only this number tells them apart.
+	// Nonce is a random number that the leader of Term has drawn, or 0 if that is unknown. After a rollback, two
+	// leaders may have the same term, and only this number tells them apart.
 	Nonce uint32 `json:"n,omitempty"`
 }
 

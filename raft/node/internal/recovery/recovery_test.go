@@ -73,9 +73,10 @@ func TestWhichDivergedHistoryStops(t *testing.T) {
 		rivals []Rival
 		stops  bool
 	}{
-		"a returning minority does not stop a quorum":   {three.Voters, []Rival{rival(3, true)}, false},
-		"nor does a removed server without a leader":    {three.Voters, []Rival{rival(4, false)}, false},
-		"a quorum of rivals":                            {three.Voters, []Rival{rival(2, false), rival(3, false)}, true},
+		"a returning minority does not stop a quorum": {three.Voters, []Rival{rival(3, true)}, false},
+		"nor does a removed server without a leader":  {three.Voters, []Rival{rival(4, false)}, false},
+		"a quorum of rivals": {
+			three.Voters, []Rival{rival(2, false), rival(3, false)}, true},
 		"a serving rival outside the voters":            {three.Voters, []Rival{rival(4, true)}, true},
 		"a sole voter that a rival counts as its voter": {[]raft.ID{1}, []Rival{rival(2, false)}, true},
 		"half of the voters, while neither side serves": {[]raft.ID{1, 2}, []Rival{rival(2, false)}, false},

@@ -103,8 +103,8 @@ func (s *server) describe() string {
 		return fmt.Sprintf("  %d: down, error %v", s.id, s.halted)
 	}
 	st := s.Status()
-	return fmt.Sprintf("  %d: %v of term %d, cluster %04x, voters %d %d, learners %d, snapshot %d, commit %d, last %d, "+
-		"recovery %v, %d foreign", s.id, st.Role, st.Term, st.Cluster>>48, st.Configuration.Voters,
+	return fmt.Sprintf("  %d: %v of term %d, cluster %04x, voters %d %d, learners %d, snapshot %d, commit %d, "+
+		"last %d, recovery %v, %d foreign", s.id, st.Role, st.Term, st.Cluster>>48, st.Configuration.Voters,
 		st.Configuration.Outgoing, st.Configuration.Learners, st.SnapshotIndex, st.CommitIndex, st.LastIndex,
 		st.Recovery, len(st.Foreign))
 }
@@ -152,7 +152,8 @@ func (c *cluster) start(s *server) {
 	dir, err := wal.OpenDir(s.dir, node.NoLog{})
 	must.Succeed(c.t, err)
 	inc := &incarnation{
-		id: s.id, network: c.network, machine: &machine{id: s.id, checker: c.checker}, reportNow: make(chan struct{}, 1),
+		id: s.id, network: c.network, machine: &machine{id: s.id, checker: c.checker},
+		reportNow: make(chan struct{}, 1),
 		disk: &disk{Dir: dir, path: s.dir, latency: c.between(time.Millisecond, c.diskLatency), random: c.newRand(),
 			off: make(chan struct{})},
 	}
