@@ -3,7 +3,7 @@
 // If only the colors have changed since the last call, it checks only those.
 (smallest, target, coloursOnly) => {
 	const found = [], seen = new Set();
-	// The page does not change meanwhile, so boxes and styles are cached.
+	// The page does not change during the check, so boxes and styles are cached.
 	const once = (ask) => {
 		const known = new Map();
 		return (element) => {
@@ -86,7 +86,8 @@
 	};
 	// Returns whether an auto-scrolling list clips a line at its top.
 	const isHalfHidden = (line, element) => {
-		const list = element.closest("[role=log], tabraft-log .scroller"), head = list?.querySelector("thead th"); // it stays at the top
+		// The table's header is sticky, so it hides the rows behind it.
+		const list = element.closest("[role=log], tabraft-log .scroller"), head = list?.querySelector("thead th");
 		if (!list || element.closest("thead")) return false;
 		const top = head ? head.getBoundingClientRect().bottom : list.getBoundingClientRect().top;
 		return line.top < top - 4 && line.bottom > top + 4;
@@ -105,7 +106,7 @@
 	while (walker.nextNode()) {
 		const node = walker.currentNode, element = node.parentElement;
 		if (node.data.trim() === "" || element.closest("script, style, option") || !shown(element)) continue;
-		const enlarged = Math.max(1, element.getScreenCTM?.()?.a ?? 1); // by the viewBox of a drawing
+		const enlarged = Math.max(1, element.getScreenCTM?.()?.a ?? 1); // the scale factor of an SVG's viewBox
 		const style = getComputedStyle(element), size = parseFloat(style.fontSize) * enlarged;
 		if (size === 0) continue;
 		if (size < smallest - 0.1) say("small text", element, `${size.toFixed(1)} px`);
@@ -144,7 +145,7 @@
 		if (element instanceof HTMLElement && element.localName !== "input" && element.scrollWidth > element.clientWidth + 2 && element.clientWidth > 0) say("leaves its box", element);
 	}
 	const over = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 3 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 5;
-	// A layer above the page covers it on purpose.
+	// Returns the enclosing overlay, if any. Overlays cover other text on purpose.
 	const layer = (element) => { for (let at = element; at; at = at.parentElement) if (styleOf(at).zIndex > 0) return at; };
 	texts.forEach((a, i) => {
 		for (const b of texts.slice(i + 1)) {

@@ -15,17 +15,17 @@ const nothing = Object.freeze({});
 const joining = { ready: false, waiting: { missing: [], helps: true }, reason: "", device: "" };
 const stopped = ({ message }) => ({ waiting: { missing: [], helps: false }, reason: message });
 
-// A source describes a room, a watch or a machine. It is open while somebody holds it. Sources with one key share a
-// resource, whose `view` is what components render. open(show, resource) returns a function that closes it, and
-// defer(fn) delays the closing, because React often releases a source and holds it again in one commit.
+// A source describes a room, a watch or a machine. Sources with the same key share a reference-counted resource, whose
+// `view` is the data that components render. open(show, resource) returns a function that closes the resource.
+// defer(fn) delays the closing, because React often releases a source and acquires it again in one commit.
 const resources = new Map();
 
-// A component passes `changed`, and an action that is under way does not.
+// Acquires the resource of a source. Components pass the callback `changed`; pending actions pass none.
 function hold(source, changed) {
   const { key } = source, holder = { changed };
   let resource = resources.get(key);
   if (changed && resource?.view.error && resource.holders.size === 0) {
-    resource.close(); // mounting all its components anew tries again
+    resource.close(); // retry after an error, once all of its components have remounted
     resource = undefined;
   }
   if (!resource) {
@@ -66,7 +66,8 @@ function idOf(cluster) {
 
 const roomSource = (key, options, given) => ({
   key,
-  defer: (close) => queueMicrotask(close), // join() accepts other options for a room after a leave() in the same task
+  // Leave within this task, so that a join() in the same task can pass other options for the room.
+  defer: (close) => queueMicrotask(close),
   open(show, resource) {
     let ends = [];
     const follow = (cluster) => {
@@ -97,7 +98,8 @@ const watchSource = (cluster, prefix) => ({
 const machineSource = (cluster, name, definition) => ({
   key: JSON.stringify(["machine", idOf(cluster), name, definition.version ?? 1]),
   definition,
-  defer: (close) => setTimeout(close), // an action from the last cleanup needs some microtasks to get here
+  // A timer leaves time for an action that the last component dispatched in its effect cleanup.
+  defer: (close) => setTimeout(close),
   open(show, resource) {
     const { initial, version, migrate } = definition, current = { initial, version, migrate };
     // The machine calls the functions of the component that mounted last, so that a hot reload takes effect.
@@ -107,7 +109,7 @@ const machineSource = (cluster, name, definition) => ({
     }
     try {
       const machine = resource.machine = cluster.machine(name, current);
-      // The status may report `ready` before the first call of subscribe(), so it brings the state along.
+      // The status may report `ready` before the subscriber gets the first state, so the state is passed along with it.
       machine.onStatus((status) => show(status.ready ? { status, state: machine.state } : { status }));
       machine.subscribe((state) => show({ state }), (error) => show({ error }));
       return machine.close;
@@ -150,7 +152,8 @@ function dispatcher(room, name, definition) {
   const sender = { initial: definition.initial, definition, isUnmounted: false };
   sender.dispatch = async (action) => {
     const held = [], take = (source) => held[held.push(hold(source)) - 1].resource;
-    // A late action must not join a room again that the page has left. But children's effects run before ours.
+    // An action dispatched after unmounting must not rejoin a room that the page has left. A missing room alone does
+    // not show that, because the effects of child components run before this hook has joined.
     const isLate = () => sender.isUnmounted && !resources.has(room.key);
     let joined = isLate() ? undefined : take(room).joined;
     const sent = Promise.resolve(queues.get(name)).then(async () => {

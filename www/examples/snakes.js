@@ -1,6 +1,6 @@
 // The rules of game.html, for cluster.machine(). snakes.test.js tests them.
 
-// A cell is a number: the board has W in a row.
+// The board is W cells wide. A cell is identified by one number, counted row by row.
 export const W = 32;
 const H = 20;
 export const ways = { ArrowUp: [0, -1], ArrowDown: [0, 1], ArrowLeft: [-1, 0], ArrowRight: [1, 0] };
@@ -25,7 +25,8 @@ function move(snakes, apple, random) {
   const taken = new Set(snakes.flatMap(({ cells }) => cells));
   return { snakes: snakes.map((snake, seat) => {
     const [head] = snake.cells, wish = snake.player ? snake.wish : robot(snake, apple, taken, random);
-    const way = step(step(head, wish), snake.way) === head ? snake.way : wish, next = step(head, way); // nobody turns back
+    // A snake cannot reverse.
+    const way = step(step(head, wish), snake.way) === head ? snake.way : wish, next = step(head, way);
     if (taken.has(next)) return { ...snake, ...born(seat) };
     taken.add(next);
     const long = snake.long + (next === apple);
@@ -34,7 +35,7 @@ function move(snakes, apple, random) {
   }), apple };
 }
 
-// A snake without a player goes to the apple, and is a little lazy.
+// Steers a snake that has no player. It usually keeps its direction, and otherwise turns toward the apple.
 function robot({ cells: [head], way }, apple, taken, random) {
   const there = [apple % W > head % W ? "ArrowRight" : "ArrowLeft", apple > head ? "ArrowDown" : "ArrowUp"];
   if (apple % W === head % W) there.reverse();

@@ -1,12 +1,12 @@
-// Text that several people type at once, beside what only one of them may do. Yjs merges the text, tabraft decides
-// who is first, and both are in one room. The text needs no server of its own, and survives closed pages:
+// Collaborative text and locks in one room. Yjs merges concurrent edits, and tabraft stores them and provides mutual
+// exclusion. The text needs no server of its own, and persists when all pages are closed:
 //
 //	import { join } from "tabraft";
 //	const cluster = await join(), doc = new Y.Doc();
 //	keepInRoom(doc, cluster, "text/");                 // give doc.getText() to an editor, as with y-codemirror.next
 //	await cluster.lock("turn", speak, { waitMs: 0 });  // one at a time, or it fails with "taken"
 //
-// Who is offline goes on typing. The changes come to the others when a majority is there again.
+// Users can keep typing while offline. Their changes reach the others once a majority is reachable again.
 
 import * as Y from "yjs";
 
@@ -14,7 +14,8 @@ const encode = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(b
 const decode = (text) => Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
 const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
 
-/** Keeps a Yjs document in the keys that begin with prefix. The function that it returns ends this. */
+/** Stores a Yjs document in the keys that begin with prefix, and keeps it in sync. Returns a function that stops
+ * this. */
 export function keepInRoom(doc, cluster, prefix) {
   const newKey = () => `${prefix}${Date.now()}-${crypto.getRandomValues(new Uint32Array(2)).join("-")}`;
   let all = {}, waiting = [], sends = false;
@@ -25,13 +26,13 @@ export function keepInRoom(doc, cluster, prefix) {
     if (fresh.length > 0) Y.applyUpdate(doc, Y.mergeUpdates(fresh.map((key) => decode(now[key]))), cluster);
   });
 
-  // What is typed while a change is being stored makes the next one.
+  // Edits made while a change is being stored are batched into the next change.
   async function send(change, origin) {
     if (origin === cluster) return;
     waiting.push(change);
     if (sends) return;
     for (sends = true; waiting.length > 0;) {
-      let room = 40_000; // a value has 64 KB, and text needs a third more than bytes
+      let room = 40_000; // a value holds 64 KB, and base64 adds a third to the size
       const full = waiting.findIndex(({ length }) => (room -= length) < 0);
       const part = waiting.splice(0, full < 0 ? waiting.length : Math.max(1, full));
       await store(newKey(), encode(Y.mergeUpdates(part)));
@@ -49,7 +50,7 @@ export function keepInRoom(doc, cluster, prefix) {
   }
   doc.on("update", send);
 
-  // One page joins small changes, so that there are not more and more keys.
+  // One elected page merges small changes, so that the number of keys stays bounded.
   const endLead = cluster.lead(`${prefix}joins`, async ({ signal, updateAll }) => {
     for (; !signal.aborted; await pause(5000)) {
       let room = 48_000;

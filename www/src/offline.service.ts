@@ -31,7 +31,7 @@ const root = new URL("./", location.href).href;
 /** One origin can host several copies of the site. */
 const cacheName = `tabraft ${root}`;
 const sandboxFrame = "lab/frame/";
-/** How long a stored page waits for the server's version. Wi-Fi without an uplink drops packets and reports nothing. */
+/** How long to wait for the network before serving the stored page. Wi-Fi without an uplink drops packets silently. */
 const networkTimeoutMs = 1500;
 
 const searchIndex = "docs/search.json";
@@ -153,14 +153,16 @@ async function fetchPage(path: string): Promise<{ path: string; html: string; he
     throw new Error(`${root}${path} is not available`);
   headers.delete("Content-Encoding");
   headers.delete("Content-Length");
-  if (path === sandboxFrame) headers.append("Content-Security-Policy", "sandbox allow-scripts"); // see sandboxAttributes
+  // This header replaces the iframe's sandbox attribute: see sandboxAttributes.
+  if (path === sandboxFrame) headers.append("Content-Security-Policy", "sandbox allow-scripts");
   return { path, html, headers };
 }
 
 /** Deletes the files that neither a stored page nor the open one needs. */
 async function prune(cache: Cache, inUse: string[]): Promise<void> {
   const windows = await worker.clients.matchAll({ includeUncontrolled: true });
-  if (windows.filter(({ frameType }) => frameType !== "nested").length > 1) return; // one may run an older version
+  // Another window may still be running an older version, and need its files.
+  if (windows.filter(({ frameType }) => frameType !== "nested").length > 1) return;
   const paths = (await cache.keys()).map(({ url }) => url.slice(root.length));
   const documents = paths.filter((path) => !path.startsWith("assets/"));
   const needed = new Set([...documents, ...inUse]);

@@ -1,6 +1,5 @@
-// npm runs this when somebody installs tabraft from a Git address: see package.json. Git has the
-// sources only, so the package is built here. The tags of releases have the built files, and do not
-// need this.
+// npm runs this script when tabraft is installed from a Git URL: see package.json. The repository has only the sources,
+// so the script builds the package. Release tags include the built files, and do not need it.
 
 import { spawnSync } from "node:child_process";
 

@@ -129,7 +129,7 @@ test("a broker introduces students to their teacher, and not to one another", as
   atTom.socket.close();
   assert.deepEqual(await atTeacher.next(), { type: "left", peer: tom });
   atTeacher.socket.close();
-  assert.deepEqual(await atMia.next(), { type: "left", peer: teacher }); // Mia never heard of Tom
+  assert.deepEqual(await atMia.next(), { type: "left", peer: teacher }); // Mia gets no "left" message for Tom
   atMia.socket.close();
   assert.match(BrokerSocket.passed, /^(school\/token\/\w+ )+$/);
 });

@@ -147,7 +147,8 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       publishTo(kind, "ping");
       socket.send(packet(ping, []));
     } else if (first === pong) {
-      // The broker has delivered our ping by now, so allow two more round trips for the replies.
+      // The broker has delivered our MQTT message "ping" by now. Wait two more round trips for the other pages'
+      // replies.
       if (!gather) gather = window.setTimeout(welcome, Math.max(minDiscoveryTime, 2 * (performance.now() - asked)));
       emit({ type: "pong" });
     } else if (first === publish) {

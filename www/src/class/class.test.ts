@@ -64,7 +64,7 @@ test("merging facts is commutative and idempotent", () => {
   assert.deepEqual(all, factsAt({ name: [3, "Eve"], place: [5, "gap 1"], "lesson 1": [2, "done"] }));
   assert.deepEqual(merge(merge(same, one), other), all);
   assert.equal(merge(all, one), all);
-  const again = put(all, "name", "Ann", noon); // this clock is behind
+  const again = put(all, "name", "Ann", noon); // noon is earlier than the stored timestamp
   assert.equal(merge(all, again)["name"]?.[1], "Ann");
 });
 
@@ -215,7 +215,7 @@ test("servers in the class's cluster get the students' names from the board", ()
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["amber-otter-42", "Ann 2"]);
   roster.broadcast("go", "lesson 3", noon);
-  member.receive(roster.messageFor(bob, noon)); // an older teacher's page sends no name
+  member.receive(roster.messageFor(bob, noon)); // earlier versions of the teacher's page send no name
   assert.ok(member.takeCommand());
   assert.deepEqual([member.membership?.room, member.boardName], ["", "Ann 2"]);
 });
@@ -266,7 +266,8 @@ test("a full class admits a new student only by evicting a removed or inactive o
     roster.receive(page(id(n)), { told: factsAt({ "lesson 1": [1, "done"] }) }, noon);
   assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined);
   roster.left(page(id(8)), noon);
-  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined); // student 8 has made progress
+  // Student 8 has made progress, and is not evicted.
+  assert.equal(roster.receive(page(ann), { told: {} }, noon), undefined);
   roster.remove(id(8), true, noon);
   assert.ok(roster.receive(page(ann), { told: {} }, noon));
   assert.deepEqual([Object.keys(roster.people).length, roster.people[id(8)]], [maxStudents, undefined]);

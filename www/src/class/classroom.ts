@@ -16,7 +16,8 @@ import { Signaling } from "./signaling";
 const saveDelay = 1000;
 /** The interval at which the next group of students is told to preload the lab, in milliseconds. */
 const preloadInterval = 2000;
-/** The limits on a failed test run that a student's page sends: its length as JSON, and its number of events. */
+/** The limits on the timeline of a failed test that a student's page sends: its JSON length, and its number of
+ * events. */
 const maxRunLength = 2 << 20;
 const maxRunEvents = 20_000;
 /** How many students are asked for a failed test run, and how many milliseconds they have to reply. */
@@ -58,7 +59,7 @@ export class Classroom {
           this.#opened = Date.now();
           this.changed.emit();
         },
-        joined: () => undefined, // a new page sends its full state by itself
+        joined: () => undefined, // a page that joins sends its full state unasked
         left: (peer) => {
           this.#roster.left(peer, Date.now());
           if (!this.#roster.present.has(peer.id)) this.#ciphers.delete(peer.id);

@@ -8,7 +8,8 @@ import { remembered, rememberedAs } from "../client/web-storage";
 /** The localStorage key of the current class code. Each Membership is stored under this key, a dot and its code. */
 export const classKey = "tabraft.class";
 
-/** Returns the teacher's settings for the lab, the offset of the teacher's clock from ours, and the quiz's seat. */
+/** Returns the teacher's settings for the lab, the offset of the teacher's clock from ours, and the student's seat
+ * number for quizzes. */
 export function membership(): { tells?: string; exam?: string; ahead?: number; seat?: number } {
   const code = remembered(classKey);
   return code ? rememberedAs(`${classKey}.${code}`, {}) : {};

@@ -46,7 +46,7 @@ export interface TeacherMessage {
   said: Facts;
   /** The teacher's copy of the student's facts. It is sent only if the student's message lacked some of them. */
   you?: Facts;
-  /** The student's index in the roster, sent once there is a quiz. It gives each student other questions. */
+  /** The student's index in the roster, sent once there is a quiz. It selects different questions for each student. */
   seat?: number;
   /** The teacher has removed the student. */
   out?: boolean;
@@ -199,7 +199,8 @@ export class Member {
     if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
     this.said = merge(this.said, readFacts(message.said, teacherKeys, message.at + maxClockSkew));
     this.removed = message.out === true;
-    if (message.called) this.#boardName = normalizeName(String(message.called)); // kept until the next cluster
+    // The name is kept until the class forms another cluster.
+    if (message.called) this.#boardName = normalizeName(String(message.called));
     this.#change((kept) => {
       const facts = merge(kept.facts, readFacts(message.you, studentKeys, message.at + maxClockSkew)),
         ahead = message.at - now;

@@ -27,7 +27,7 @@ export interface StoredClass {
 export const maxStudents = 500;
 /** The maximum number of students in the class's cluster. A room holds 64 servers, including the teacher's tabs. */
 const maxClusterStudents = 60;
-/** How many students preload the lab at once, and how many milliseconds the next students wait for them at most. */
+/** The maximum number of students who preload the lab at once, and the timeout of a student's turn in milliseconds. */
 const maxPreloaders = 2;
 const preloadTimeout = 90_000;
 /** A student who joined less than this many milliseconds ago is still loading the lessons. */
@@ -117,7 +117,8 @@ export class Roster {
   /** Sets a broadcast key: see teacherKeys in member.ts. */
   broadcast(key: string, what: string, now: number): void {
     if (key === "go") this.#invited.clear();
-    if (key === "exam") this.said = put(this.said, "exams", quizzesOf(this).join(" "), now); // before "exam" is overwritten
+    // Record the list of quizzes before the previous value of "exam" is overwritten.
+    if (key === "exam") this.said = put(this.said, "exams", quizzesOf(this).join(" "), now);
     // Repeating a navigation command must give it a new timestamp.
     this.said = put(key === "go" ? put(this.said, key, "", now) : this.said, key, what, now);
   }

@@ -39,7 +39,7 @@ const frequent = ["apply", "commit", "message"];
 
 /** How long leave() waits for the server before terminating its Worker, in milliseconds. */
 const leaveTimeout = 2000;
-/** How long it waits before that for the server to hand over its vote. The server itself gives up after 3 s. */
+/** How long leave() first waits for the server to hand over its vote. The server itself gives up after 3 s. */
 const resignTimeout = 4000;
 
 /** Waits for a promise, but for at most `ms` milliseconds. */
@@ -153,7 +153,7 @@ export class Client implements Tabraft {
       { value } = kept;
     const isWanted = () => this.#ephemeral.get(key) === kept && this.#post === post;
     for (const old of [null, value]) {
-      // The previous server's key may not have expired yet.
+      // The key that the previous server set may not have expired yet.
       try {
         await retry(
           () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }),
@@ -348,7 +348,8 @@ export class Client implements Tabraft {
   async leave(): Promise<void> {
     if (this.#state?.voting?.host) {
       this.#emit("resigning", null);
-      await atMost(resignTimeout, this.#call("resign")).catch(() => {}); // the server may have been replaced
+      // The call fails if a new server has replaced this one.
+      await atMost(resignTimeout, this.#call("resign")).catch(() => {});
     }
     await atMost(leaveTimeout, this.#call("leave"));
     this.#stop();

@@ -18,7 +18,8 @@ export async function loadProgram(
   }
   if (!arrived) return WebAssembly.compileStreaming(asProgram(response));
   const copy = response.clone();
-  const timer = setTimeout(() => void countBytes(copy, arrived), after); // counting slows loading by 10%
+  // Counting the bytes slows loading by 10%, so it starts only if the download is slow.
+  const timer = setTimeout(() => void countBytes(copy, arrived), after);
   try {
     return await WebAssembly.compileStreaming(asProgram(response));
   } finally {

@@ -179,7 +179,7 @@ test("lead() runs in one page at a time, and fails over to the next", async () =
   const endB = page("b");
   await changed;
   changed = next();
-  cluster.end(); // a was suspended, and queues again behind b
+  cluster.end(); // a loses the lock, as if suspended, and queues again behind b
   await changed;
   changed = next();
   endB();

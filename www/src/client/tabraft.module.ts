@@ -127,7 +127,8 @@ function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<
     const refuse = (reason: string, code: string) => {
       over();
       const refused = () => reject(failure(code, reason));
-      cluster.leave().then(refused, refused); // the caller gets no handle with which to stop it
+      // Stop the server here, because the caller gets no handle with which to stop it.
+      cluster.leave().then(refused, refused);
     };
     const ends = [
       cluster.on("end", ({ message, details }) => {

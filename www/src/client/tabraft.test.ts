@@ -199,9 +199,10 @@ for (const [how, transferable, want] of [
     setUp();
     const [own] = IdleWorker.all;
     const ports: MessagePort[] = [];
+    // An open port would keep Node running.
     context.after(() => {
       for (const port of ports) port.close();
-    }); // an open port keeps Node running
+    });
     const done: string[] = [];
     own!.postMessage = (message: string | { state?: string }, hand: unknown[] = []) => {
       const relays = hand.filter((one) => one instanceof MessagePort);

@@ -49,7 +49,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
 
   /** Returns the configuration for the next server. */
   function now(): Page {
-    const last = client.state(); // of the previous server, if there was one
+    const last = client.state(); // the state of the previous server, if there was one
     if (last?.room.link) page = { ...page, fragment: new URL(last.room.link).hash, settings: last.settings };
     return { ...page, hidden: document.hidden, memory: rememberedInTab() };
   }
@@ -100,5 +100,5 @@ function leadsHere(state?: State): boolean {
  * page waits until it has stored something.
  */
 function keepStorage(): void {
-  navigator.storage?.persist?.().catch(() => {}); // missing on plain http
+  navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
 }

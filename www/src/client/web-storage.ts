@@ -51,6 +51,6 @@ export function rememberInTab(name: string, value: string): void {
     if (value) sessionStorage.setItem(name, value);
     else sessionStorage.removeItem(name);
   } catch {
-    // After a reload, the tab may then run a different server.
+    // Storage is unavailable, so the tab may run a different server after a reload.
   }
 }

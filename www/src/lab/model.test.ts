@@ -583,7 +583,7 @@ test("switching services cancels the previous service's tests, and deselects the
   assert.deepEqual([runs.idle, runs.selected, runs.part, busy], [true, undefined, "F", []]);
 });
 
-test("assigning blame passes each failure to the program, and stops running tests once the answer is known", async () => {
+test("assigning blame passes each failure to the program, and runs no tests once the answer is known", async () => {
   const fails = (harm: string) => ({ verdict: "failed", service: true, failure: { kind: "k", message: "m", harm } });
   const failure = (harm: string) => ({ kind: "k", message: "m", harm });
   const questions = [

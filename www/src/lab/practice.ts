@@ -1,4 +1,4 @@
-// Makes one place of the two kinds of practice, which are separate pages: /lab/bugs/ and /lab/exam/.
+// Links the two practice pages, /lab/bugs/ and /lab/exam/, with a shared pair of tabs.
 
 import { h } from "../ui/dom";
 import { at } from "../ui/site";
@@ -8,7 +8,7 @@ const kinds = [
   ["exam", "Questions"],
 ] as const;
 
-/** Adds the tabs for both kinds to the page's header. */
+/** Adds the tabs of both practice pages to the header. */
 export function addPracticeTabs(here: (typeof kinds)[number][0]): void {
   const tabs = kinds.map(([page, label]) =>
     h("a", { href: at(`lab/${page}/`), "aria-current": page === here && "page" }, label),

@@ -4,11 +4,11 @@
 import type { TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat } from "../pictures/words";
 
-/** The indexes of the events from start up to, but not including, end. They are one input to one server. */
+/** The events that one input to one server causes, as the range of indexes from start up to, but not including, end. */
 interface Instant {
   start: number;
   end: number;
-  /** The instant at which the message that it receives was sent. */
+  /** If the input is a message, the instant at which that message was sent. */
   cause?: Instant;
 }
 

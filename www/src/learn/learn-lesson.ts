@@ -196,6 +196,7 @@ export class LearnLesson extends HTMLElement {
     this.#why.hidden = !revealed;
     const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
     if (revealed) say(this.#why, verdict + question.why);
-    if (news) this.#why.scrollIntoView({ block: "nearest" }); // the question scrolls on a small screen
+    // On a small screen the question has a scrollbar, which can hide the explanation.
+    if (news) this.#why.scrollIntoView({ block: "nearest" });
   }
 }

@@ -77,7 +77,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       back: () => void player.back(),
     });
     mark();
-    player.redraw(); // tells the new buttons whether safety is violated
+    player.redraw(); // disables the new buttons if safety is violated
   };
   document
     .querySelector(".lessons")!

@@ -12,7 +12,8 @@ export interface Scene {
   moment: Moment;
   /** The time to show. */
   at: number;
-  /** The time that positions the messages. Null if the user prefers reduced motion; messages are then drawn halfway. */
+  /** The time at which to draw messages in flight. Null if the user prefers reduced motion; they are then drawn
+   * halfway. */
   moving: number | null;
   playing: boolean;
   /** The index of the first event added since the last scene, or Infinity if there is none. */

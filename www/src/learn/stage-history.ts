@@ -15,7 +15,7 @@ const stepsAround = 30;
 /** While the scenario plays, the trace is redrawn at most once in this many milliseconds. */
 const redrawInterval = 200;
 
-/** A lesson's start commands take less than this many virtual milliseconds to set the scene. Those steps are folded. */
+/** A lesson's setup commands run within this many virtual milliseconds. Their steps are folded. */
 const setupTime = 1;
 
 /** The first lesson is about elections only. The log is introduced in the next one. */
@@ -98,7 +98,7 @@ function trackOf(whole: Timeline, highlights: Highlights): Track {
   return { timeline, steps, tags, visible: new Set(), lanes: timeline.servers.map((_, i) => i) };
 }
 
-/** Gives the note about a user's action a row of its own, unless the step that follows says the same. */
+/** Gives the note about a user's action its own row, unless the next step already describes that action. */
 function ownRow(event: TimelineEvent): TimelineEvent {
   if (event.kind !== "note" || event.by !== "person") return event;
   if (event.server !== null && /^client |(cut off|reconnected|restarted)$/.test(event.text))
@@ -106,7 +106,7 @@ function ownRow(event: TimelineEvent): TimelineEvent {
   return { ...event, server: null, text: event.text.replace(/^[a-z](?!=)/, (first) => first.toUpperCase()) };
 }
 
-/** Returns an event without what it says about the log. */
+/** Returns a copy of an event without its log details. */
 function withoutLog(event: TimelineEvent): TimelineEvent {
   if (event.kind === "log") return noChange(event.at, event.server);
   if (event.kind === "sent") {

@@ -37,7 +37,7 @@ export class StageScene extends HTMLElement {
   /** True once the user has clicked a server or a message. */
   #tried = false;
   #last = 0;
-  /** The last caption and its place in the timeline. It stays until something important happens. */
+  /** The last caption and its index in the timeline. It is shown until the next important event. */
   #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
   #trouble = 0;
@@ -60,7 +60,7 @@ export class StageScene extends HTMLElement {
     document.addEventListener("pointerdown", ({ target }) => {
       if (!(target as Element).closest("stage-scene .menu, cluster-ring, cluster-logs button")) this.#close();
     });
-    addEventListener("hashchange", () => this.#close(false)); // another lesson
+    addEventListener("hashchange", () => this.#close(false)); // another lesson is opening
     this.#ring.addEventListener("click", (event) => {
       if ((event.target as Element).closest("[role=button]") === null) this.#close();
     });
@@ -111,10 +111,11 @@ export class StageScene extends HTMLElement {
     if (caption !== "") this.#caption = { text: caption, place };
     set(this.#narration, "data-caption", caption !== "");
     set(this.#continue, "hidden", caption === "");
+    // Once all goals are reached, "Next lesson" is the primary button instead.
     this.#continue.classList.toggle(
       "primary",
       stage.goals().some(({ done }) => !done),
-    ); // otherwise "Next lesson" is primary
+    );
     if (same || this.#trouble > 0) return;
     if (caption !== "") return say(this.#said, caption);
     const lines =

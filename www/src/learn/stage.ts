@@ -240,7 +240,8 @@ export class Stage {
     const frame = async (time: number) => {
       const passed = Math.min(longestFrame, Math.max(0, time - last)) * this.speed;
       last = time;
-      await this.#enqueue(() => this.#move(passed)).catch(() => this.pause()); // a safety violation, or the length limit
+      // Playback pauses if the simulator reports a safety violation or reaches the scenario's length limit.
+      await this.#enqueue(() => this.#move(passed)).catch(() => this.pause());
       if (this.playing) this.#frame = requestAnimationFrame(frame);
     };
     this.#frame = requestAnimationFrame(frame);

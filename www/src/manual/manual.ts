@@ -1,4 +1,5 @@
-// The script of the manual's pages: theme, header, search, the table of contents, code blocks, and examples that run in place.
+// The script of the manual's pages: theme, header, search, the table of contents, code blocks, and examples that run
+// in place.
 
 import { button, h } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
@@ -23,11 +24,12 @@ if (contents) {
 
 for (const code of document.querySelectorAll<HTMLElement>("pre > code:not(.language-text, .language-mermaid)")) {
   const text = code.textContent;
-  const parts = text.split(/("[^"\n]*"|(?<=^|\s)(?:\/\/|#) .*)/); // strings and comments are at the odd positions
+  // After the split, strings and comments are at the odd positions.
+  const parts = text.split(/("[^"\n]*"|(?<=^|\s)(?:\/\/|#) .*)/);
   code.replaceChildren(
     ...parts.map((part, i) => (i % 2 ? h("span", { class: part.startsWith('"') ? "string" : "comment" }, part) : part)),
   );
-  if (!isSecureContext) continue; // no clipboard
+  if (!isSecureContext) continue; // the clipboard API needs a secure context
   const copy = button("Copy", () => void navigator.clipboard.writeText(text).then(() => (copy.textContent = "Copied")));
   copy.addEventListener("blur", () => (copy.textContent = "Copy"));
   const listing = h("div", { class: "listing" });

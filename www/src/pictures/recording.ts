@@ -48,16 +48,16 @@ export interface Recording {
   waiters?: Remark[];
   /** The holders of other locks, and the goroutines that wait for those. */
   locks?: Remark[];
-  /** The group whose servers are the timeline's, if the test has several. */
+  /** The group whose servers the timeline shows, if the test has several groups. */
   group?: string;
   /** The tables that events and writes refer to by index. `end` is a statement's last line. */
   sites: (Code & { end: number })[] | null;
   variables: Variable[] | null;
-  /** The writes that are in no event: those before the timeline begins, and those of other groups. */
+  /** The writes that belong to no event: those before the timeline begins, and those of other groups. */
   writes: Write[] | null;
 }
 
-/** What one goroutine did without pausing. */
+/** The code that one goroutine ran without blocking. */
 export interface Ran {
   server: number;
   /** The sites that ran, in order. */

@@ -68,7 +68,8 @@ export function layOut(n: number, width: number, height: number, em: number, nam
   const highest = Math.max(0.01, -Math.min(...spots.map((s) => s.sin)));
   const lowest = Math.max(0.01, Math.max(...spots.map((s) => s.sin)));
   const aside = outer + Math.min(widest * em, clamp((name + 0.2) * em, width * 0.185, width * 0.24));
-  const below = Math.max(outer, clamp((name + 0.4) / 2, 2.8, n <= 5 ? 4 : 2.8) * em); // or above
+  // The horizontal space for a label above or below its disc.
+  const below = Math.max(outer, clamp((name + 0.4) / 2, 2.8, n <= 5 ? 4 : 2.8) * em);
   const room = spots.map(
     (s) => (width / 2 - (s.side === "left" || s.side === "right" ? aside : below)) / Math.max(0.01, Math.abs(s.cos)),
   );

@@ -165,7 +165,8 @@ export class ClusterRing extends HTMLElement {
     const target = server.leader ?? server.votedFor;
     const other = target === null ? undefined : servers[target];
     const vote = server.leader === null;
-    const isCut = cuts?.some((link) => link.includes(index) && link.includes(target!)) ?? false; // the cut is drawn instead
+    // A cut link is drawn instead of this line.
+    const isCut = cuts?.some((link) => link.includes(index) && link.includes(target!)) ?? false;
     const shown =
       !isCut &&
       server.up &&

@@ -15,7 +15,7 @@ interface Options {
 
 /** Returns the table for the moment after the first `place` events of a timeline. */
 export function stateTable(timeline: Timeline, place: number, { columns, index, server }: Options): HTMLElement {
-  // Columns that are not Raft servers come last, so filtering them out keeps the indexes.
+  // Columns that are not Raft servers come last, so filtering them out does not change the servers' indexes.
   const servers = momentOf(timeline, place).servers.filter((_, i) => !timeline.servers[i]!.notRaft);
   const longest = Math.max(0, ...servers.map(({ firstIndex, log }) => firstIndex + log.length - 1));
   const last = Math.min(longest, index === undefined ? Infinity : Math.max(columns, index + Math.floor(columns / 2)));

@@ -98,7 +98,8 @@ function group(timeline: Timeline, initial: Span): Step[] {
 function startsStep(event: TimelineEvent, last: Step): boolean {
   if (event.kind === "note") return event.service !== undefined;
   if (event.kind === "server") return event.up !== undefined || event.cut !== undefined;
-  if (event.kind === "log") return !last.received || last.received.reply === true; // a call of Start
+  // A log change that no request caused comes from a call of Start.
+  if (event.kind === "log") return !last.received || last.received.reply === true;
   return event.kind === "received" || event.kind === "asked" || event.kind === "answered";
 }
 

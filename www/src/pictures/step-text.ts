@@ -96,7 +96,8 @@ function stateChanges({ received, sent }: Step, before: LaneState, after: LaneSt
   const newTerm = after.term !== before.term;
   if (after.role === "leader" && (before.role !== "leader" || newTerm))
     return [link, `becomes leader of term ${after.term}`];
-  if (sent.some(({ type, reply }) => type === "RequestVote" && !reply)) return [link]; // the sent message describes it
+  // The sentence about the sent RequestVote already describes this change.
+  if (sent.some(({ type, reply }) => type === "RequestVote" && !reply)) return [link];
   if (before.role === "leader" && after.role !== "leader")
     return [link, newTerm ? `steps down in term ${after.term}` : "steps down"];
   const termIsNamed = received?.type === "RequestVote" && received.term === after.term;
@@ -109,7 +110,7 @@ function logChange(event: TimelineEvent, { received }: Step, after: ServerNow): 
   if (event.kind !== "server") return "";
   if (event.firstIndex !== undefined && received?.type === "InstallSnapshot" && !received.reply) return "installs it";
   if (event.firstIndex !== undefined) return `takes a snapshot up to index ${event.firstIndex - 1}`;
-  if (event.lastApplied !== after.lastApplied) return ""; // of several in a row, the last one is described
+  if (event.lastApplied !== after.lastApplied) return ""; // describe only the last of several applied entries
   const command =
     appliedInstead(after, after.lastApplied) ??
     commands(after.log.slice(after.lastApplied - after.firstIndex).slice(0, 1));

@@ -50,7 +50,7 @@ export interface ServerChange {
   votes?: number[];
   commitIndex?: number;
   lastApplied?: number;
-  /** By index, the commands that it has applied where its log has shown other ones. Only a faulty Raft has any. */
+  /** The applied commands that differ from the log's entry at the same index. Only a faulty Raft has any. */
   appliedCommands?: Record<number, string>;
   /** Index of the oldest entry in the log. Earlier entries are in the snapshot. */
   firstIndex?: number;
@@ -95,7 +95,8 @@ export type TimelineEvent = { at: number } & (
   /** A client invokes an operation, such as "get x", and waits for the result. */
   | { kind: "asked"; operation: number; client: number; text: string }
   | { kind: "answered"; operation: number; text: string }
-  /** An action of the user, or a remark of a server or a test. `service` is its part in explaining a service's bug. */
+  /** An action of the user, or a remark of a server or a test. `service` marks the note as evidence of a service's bug,
+   * or as the fault itself. */
   | {
       kind: "note";
       server: number | null;

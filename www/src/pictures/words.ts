@@ -132,7 +132,7 @@ export function configurationLabels(servers: readonly ServerNow[]): Map<string, 
 
 function change(is: ServerChange, who: string, name: (index: number) => string): string {
   const said: string[] = [],
-    asks = is.role === "candidate"; // implies a vote for itself
+    asks = is.role === "candidate"; // a candidate implicitly votes for itself
   if (is.up !== undefined) return is.up ? `${who} is back` : `${who} stops`;
   if (is.cut !== undefined) said.push(is.cut ? "is cut off" : "is connected again");
   if (is.role === "leader") said.push("leads");

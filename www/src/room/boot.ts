@@ -51,7 +51,7 @@ export async function boot(report: BootReport): Promise<void> {
   }
   const meta = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="tabraft-${name}"]`)!;
   const address = (name: string) => new URL(meta(name).content, location.href).href;
-  const size = Number(meta("wasm").dataset["bytes"]); // after decompression
+  const size = Number(meta("wasm").dataset["bytes"]); // the size after decompression
   const page = {
     signal: signalAddress(),
     storage: "tabraft",
@@ -74,12 +74,13 @@ export async function boot(report: BootReport): Promise<void> {
   const first = server.on("state", () => {
     first();
     report.up(server);
+    // Keep a copy of the scripts, so that a new Worker can start offline.
     loadScript(...scripts).then(
       (script) => {
         parts.script = script;
       },
       () => {},
-    ); // so that a new Worker can start offline
+    );
   });
   try {
     await program;
@@ -113,6 +114,7 @@ function keepSettings(server: Tabraft): void {
     return settings;
   };
   window.addEventListener("storage", ({ key }) => {
-    if (key === settingsKey || key === null) choose(storedSettings()).catch(() => {}); // it fails if there is no server
+    // Choose fails if this tab has no server, which is harmless.
+    if (key === settingsKey || key === null) choose(storedSettings()).catch(() => {});
   });
 }

@@ -7,8 +7,8 @@ import { adaptToTouch } from "../ui/dom";
 import { at } from "../ui/site";
 import { live } from "./live";
 
-/** Stores the last completed step: "begun" after the introduction, "sent" after a write, "seen" at the end.
- * "failover" comes before the last step, a partition. */
+/** The storage key for the last completed step: "begun" after the introduction, "sent" after a write, "failover" after
+ * a change of leader, and "seen" after the last step, a partition. */
 const key = "tabraft.welcome";
 const order = ["begun", "sent", "failover", "seen"] as const;
 type Step = (typeof order)[number];

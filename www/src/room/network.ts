@@ -16,7 +16,8 @@ export function cutLinks(
   { teaching: { groups } }: Pick<State, "teaching">,
 ): [number, number][] {
   const largest = groups.reduce((most, group) => (group.length > most.length ? group : most), groups[0] ?? []);
-  const groupOf = ({ id }: Member) => groups.find((group) => group.includes(id)) ?? largest; // a new server is in the largest group
+  // A server that no group lists, such as a new one, is in the largest group.
+  const groupOf = ({ id }: Member) => groups.find((group) => group.includes(id)) ?? largest;
   return members.flatMap((a, i) =>
     members
       .slice(0, i)

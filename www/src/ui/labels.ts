@@ -110,7 +110,7 @@ export function teachingText({ slow, preVote, checkQuorum, stickiness }: Teachin
     .join(" · ");
 }
 
-// The next two functions do not use Intl, whose first call takes 20 ms: during the page's start, or a failover.
+// The next two functions avoid Intl, whose first call takes 20 ms and would delay the page's start or a failover.
 
 /** Joins names for a sentence: "A and B", or "A, B, and C". */
 export function formatList(names: readonly string[]): string {
@@ -246,7 +246,8 @@ export function healthyStatus(state: State): string {
   const { alive, needed, voters } = state.quorum;
   if (state.role === "joining" || (alive < needed && state.teaching.groups.length === 0))
     return "Looking for the room's other servers.";
-  const here = state.members.filter((member) => hostText(member, state) === "in this tab").length; // besides its own
+  // The number of extra servers that this tab hosts in addition to its own.
+  const here = state.members.filter((member) => hostText(member, state) === "in this tab").length;
   const standbys = state.members.filter((member) => member.role === "standby" && member.reachable).length;
   const all = standbys > 0 ? `${voters + standbys} servers (${voters} vote)` : count(voters, "server");
   const servers =

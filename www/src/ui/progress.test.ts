@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { gapOfLesson, lessonOfGap, lessons } from "./progress";
 
 test("the list of lessons is complete, and the gaps refer to existing lessons", () => {
-  // Sorted as text, lesson 105 comes between 10 and 11.
+  // The file names are sorted as text, so lesson 105 comes between 10 and 11.
   const digits = readdirSync("raft/stage/lessons").map((name) => name.split("_")[0]!);
   assert.deepEqual(lessons, digits.sort().map(Number));
   for (const lesson of lessonOfGap) assert.ok(lessons.includes(lesson), `lesson ${lesson}`);

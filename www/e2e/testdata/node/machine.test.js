@@ -162,7 +162,8 @@ test("a page stops if only its own reducer throws, and erases nothing", async (t
       await author.dispatch("new");
       author.close();
       await odd.dispatch("if not new");
-      // A machine that takes longer for its snapshot shows that the diverging page's timer has expired.
+      // A second machine with a larger state takes its snapshots later. Once it has them, the diverging page's snapshot
+      // timer must have expired too.
       const slower = member.machine(`${name} 2`, rules());
       await slower.dispatch("x".repeat(55_000));
       await snapshotAfter(member, 1, `${name} 2`);

@@ -38,7 +38,7 @@ test("a device arrives before its first action, and departs with its last replic
   assert.deepEqual(reloaded.state, host.state);
   assert.deepEqual(host.status, { ready: true, waiting: null, reason: "", device: m, present: [m] });
 
-  // With no page left to notice it, the next one reports the departure.
+  // If no page is open when a device departs, the next page that opens reports the departure.
   for (const machine of [host, reloaded]) machine.close();
   await room.settled();
   assert.deepEqual((await tom.machine("m", journal).dispatch("back")).slice(5),

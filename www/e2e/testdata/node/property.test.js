@@ -53,7 +53,7 @@ const operations = {
   refuse: () => { throw new Error("refused by the rules"); },
 };
 
-/** Describes all that a reducer can observe of a value: the order of keys, and which objects are the same. */
+/** Describes everything that a reducer can observe in a value, including the order of keys and object identity. */
 function describe(value, seen = new Map([[constant, "constant"]])) {
   if (!isObject(value)) return Object.is(value, -0) ? "-0" : JSON.stringify(value);
   if (seen.has(value)) return `#${seen.get(value)}`;
@@ -61,7 +61,7 @@ function describe(value, seen = new Map([[constant, "constant"]])) {
   return `{${Reflect.ownKeys(value).map((key) => `${String(key)}:${describe(value[key], seen)}`)}}`;
 }
 
-/** Returns a definition that uses some of the operations, and whose states depend on all that it can observe. */
+/** Returns a random machine definition whose states depend on everything that its reducer can observe. */
 function anyDefinition(pick) {
   const names = ["insert", ...Object.keys(operations).filter(() => pick(3) > 0)], shared = [anyValue(pick)];
   const reduce = ({ data, sum }, seed, { random, seq }) => {
@@ -91,7 +91,7 @@ async function check(room, seed) {
     }
     if (round < 2) await snapshotAfter(member, latest.seq, name);
   }
-  pages.push(open()); // it loads a snapshot and the actions after it
+  pages.push(open()); // this page loads a snapshot and the actions after it
   await pages.at(-1).ready;
   await room.settled();
   assert.ok(live.state.seq >= latest.seq, "an acknowledged action is lost");

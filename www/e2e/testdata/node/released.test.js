@@ -1,4 +1,5 @@
-// Machines of a released build work together with today's. The argument is its machine/machine.ts, bundled.
+// Tests that machines of a released build work together with those of the current build. The argument is the released
+// build's machine/machine.ts, bundled.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,7 +8,7 @@ import { counter, failureOf, list, roomOf, snapshotAfter, stored } from "./helpe
 
 const { machine } = await import(pathToFileURL(process.argv[2]));
 
-/** Runs the released build's machine on a member, through calls with the same effects as its own. */
+/** Runs the released build's machine on a current member, by emulating the server calls of that build. */
 const released = (member, name, definition) => machine({
   id: () => member.state().id,
   async append(log, entry) {

@@ -29,7 +29,7 @@ test("a migrate that fails harms no other page, and its page's actions are never
     [() => new Map(), /migrate.*instance of Map/],
     [async () => { throw new Error("later"); }, /migrate returned a Promise/],
     [() => Array(200).fill("x".repeat(60_000)), /migrate.*at most 10485760/],
-    // This one passes its trial, and fails on the final state.
+    // This migration passes the trial run on the stored snapshot, but fails on the final state.
     [({ n }) => n === 0 ? { n } : assert.fail("only now"), /migrate.*only now/],
   ].map(async ([migrate, message], i) => {
     const name = `m${i}`, old = member.machine(name, counter);

@@ -112,7 +112,7 @@ export function freeze(value: Fields): void {
 class Extent {
   /** The size of the items, each with one comma or bracket. */
   #bytes = 0;
-  /** No item is deeper than #depth. If #isDepthExact, one is that deep, or #depth is 0. */
+  /** #depth is an upper bound on the depth of the items. If #isDepthExact is true, it equals their maximum depth. */
   #depth = 0;
   #isDepthExact = true;
 

@@ -27,7 +27,7 @@ export interface Entry {
 
 /** Metadata that a page sends with its actions. It must fit into 536 bytes, together with the rest of the header. */
 export interface Notes {
-  /** The page's own actions that it rejected in an earlier entry: see rejections.ts. */
+  /** The actions of an earlier entry that this page both dispatched and rejected: see rejections.ts. */
   rejected?: Rejected | undefined;
   /** Devices that no longer have the machine open. */
   departed?: Arrival[] | undefined;
@@ -44,7 +44,8 @@ export interface Position<S = unknown> {
   at: number;
   seq: number;
   state: S;
-  /** The devices that have arrived and not departed. Only a definition that reacts to them tracks them. */
+  /** The devices that have arrived and not departed. They are tracked only if the definition has onArrive or
+   * onDepart. */
   present?: Arrival[] | undefined;
 }
 
@@ -53,10 +54,10 @@ export interface Snapshot extends Omit<Position, "state"> {
   version: number;
   seed: number;
   slot: number;
-  /** The number of parts that hold the state, and of those after them that hold its references. */
+  /** The number of parts that hold the state, and the number of further parts that hold its references. */
   parts: number;
   referenceParts?: number;
-  /** Marks a tombstone, which has only `at` and a version that stops the pages of older builds. */
+  /** True for a tombstone. A tombstone has only `at`, and a version that makes the pages of older builds stop. */
   deleted?: true;
 }
 
@@ -158,7 +159,7 @@ export class Log {
     }));
   }
 
-  /** Returns the command that moves the snapshot past the entries of newer versions that follow it. */
+  /** Returns the command that withdraws an upgrade: it advances the snapshot past the newer version's entries. */
   withdrawal(): Update {
     const snapshot = this.snapshot!;
     while (this.versionOf(snapshot.at + 1) > snapshot.version) snapshot.at++;

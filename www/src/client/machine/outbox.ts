@@ -87,7 +87,8 @@ export class Outbox<S> {
     return this.#sent?.token === token;
   }
 
-  /** Settles the actions of the entry in flight. Any earlier outcomes belong to an arrival or to departures. */
+  /** Settles the actions of the entry in flight. `outcomes` may begin with extra outcomes for departures and an
+   * arrival. */
   settle(outcomes: Outcome<S>[]): void {
     const actions = this.#take();
     outcomes.forEach((outcome, i) => {
@@ -169,7 +170,7 @@ export class Outbox<S> {
     } catch (error) {
       if (this.#sent !== sent) return;
       void this.#backOff();
-      // Otherwise each further entry would wait for its own timeout.
+      // Reject the queued actions too, because otherwise each further entry would wait for its own timeout.
       if (["no-leader", "outdated"].includes((error as Failure).code)) this.rejectAll(error as Error);
       else for (const { reject } of this.#take()) reject(error as Error);
     }

@@ -23,7 +23,7 @@ export class Presence {
     return `${this.#prefix}${device}/${newToken()}`;
   }
 
-  /** Updates `devices` after some keys of the log have changed, or by default all. Reports whether it was affected. */
+  /** Recomputes `devices` and returns true, unless `changed` is given and contains no presence key. */
   update(changed?: Iterable<string>): boolean {
     if (changed && this.#devicesOf(changed).length === 0) return false;
     this.devices = Object.freeze(this.#devicesOf(this.log.values.keys()));

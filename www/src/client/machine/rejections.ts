@@ -16,7 +16,7 @@ export class Rejections<S> {
   unreported: Rejected | undefined;
   /** The latest rejection in this page that no snapshot has confirmed. */
   last: { at: number; error: Error } | undefined;
-  /** The last entry whose author has rejected an action that this page has applied. */
+  /** The number of the last entry with an action that its author rejected but this page applied. */
   contestedAt = 0;
   /** The entries with rejections that their authors have not confirmed, in log order. */
   #unconfirmed = new Map<number, { rejected: Rejected; before: Position<S> }>();
@@ -37,7 +37,8 @@ export class Rejections<S> {
     if (!isOwn && rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
   }
 
-  /** Compares an author's note with this page's outcomes. The first difference counts, since it causes the others. */
+  /** Compares an author's note with this page's outcomes. Only the first difference counts, since later ones may result
+   * from it. */
   #compare([at, hash, ...theirs]: Rejected, isOwn: boolean): void {
     const [, myHash, ...mine] = this.#unconfirmed.get(at)?.rejected ?? [];
     const first = theirs.findIndex((index, i) => index !== mine[i]),

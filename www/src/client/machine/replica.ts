@@ -112,7 +112,8 @@ export class Replica<S, A> {
     return !this.#isClosed;
   }
 
-  /** Stores the initial state. After a deletion it comes after a new entry, so that every page notices the change. */
+  /** Stores the initial state. After a deletion it first appends an empty entry, so that every page notices the
+   * change. */
   #create(tombstone: Snapshot | undefined): void {
     const at = tombstone ? this.log.length : 0;
     if (at === tombstone?.at) this.#scheduler.set(`reserve ${at}`, 0, () => this.owner.announce());
@@ -131,10 +132,10 @@ export class Replica<S, A> {
     }
     this.#applyUpTo(Infinity);
     const { at, state } = this.now!,
-      isPaused = at < this.log.length; // by a newer version's announcement
+      isPaused = at < this.log.length; // a newer version has announced an upgrade
     this.outbox.advanceTo(at);
     this.owner.publish(state);
-    if (this.#isClosed) return; // a subscriber has closed it
+    if (this.#isClosed) return; // a subscriber has closed the replica
     if (at > snapshot.at) this.#scheduleSnapshot(snapshot, isPaused);
     else if (!isPaused) this.#scheduler.cancel();
     else this.#scheduler.set(`withdraw ${at}`, withdrawAfter, () => this.owner.write(this.log.withdrawal()));
@@ -170,8 +171,8 @@ export class Replica<S, A> {
       mine = this.#history.get(at);
     [this.#checked, this.#stateSize, this.#tailSize, this.#seed] = [at, text.length, 0, seed];
     if (mine && (mine.seq !== seq || JSON.stringify(mine.state) !== text)) throw this.#diverged(mine, seq);
-    // A page that cannot compare the states also loads the snapshot, if its own state depends on an unconfirmed
-    // rejection.
+    // If this page has no state to compare with the snapshot, it loads the snapshot when it is behind, or when its own
+    // state depends on an unconfirmed rejection.
     if (!mine && (this.rejections.beforeUnconfirmed ?? this.now ?? { at: -1 }).at < at) {
       const state = parseState(text, this.log.references(snapshot)) as S;
       if (!this.now) this.#warnOfNewFields(state);

@@ -96,7 +96,7 @@ export function migrateState<S, A>(rules: Rules<S, A>, text: string, references:
         state = run(old);
       if (JSON.stringify(old) === text) return state;
     } catch {
-      // The second attempt reports the error.
+      // Fall through to the second attempt, which reports the error.
     }
   }
   try {
@@ -117,7 +117,8 @@ function checkState<S>(call: string, result: S, before?: S): S {
   return frozenCopy("state", result, before);
 }
 
-/** Rejects a frozen state that exceeds a limit. A state that an older build has stored beyond it may still shrink. */
+/** Throws if a frozen state exceeds a limit. A state that an older build stored above the limit is allowed to
+ * shrink. */
 function checkLimits<S>(state: S, before: S | null = null): S {
   const [depth, bytes] = [depthOf(state), bytesOf(state)];
   if (depth > maxDepth && depth > depthOf(before)) {

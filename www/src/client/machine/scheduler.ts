@@ -54,6 +54,8 @@ export class Scheduler {
       }
     }
     this.#isWriting = false;
-    this.done(); // reschedules the write only after a failure, since a success may not be in the log yet
+    // Only a failed write can be scheduled again, because a successful one may not be in the page's copy of the log
+    // yet.
+    this.done();
   }
 }

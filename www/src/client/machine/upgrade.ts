@@ -31,7 +31,7 @@ export async function storeSnapshot(writer: Writer, ...[log, ...args]: [Log, ...
 
 export class Upgrade<S, A> {
   #hasAnnounced = false;
-  /** If migrate has failed on a snapshot that was not up to date: the last entry at that time. */
+  /** The number of the last entry at the time when migrate failed on an outdated snapshot, if it did. */
   #retryAt: number | undefined;
 
   constructor(
@@ -83,7 +83,8 @@ export class Upgrade<S, A> {
     } catch (error) {
       const { code, message } = error as Failure;
       if (code !== "failed" && code !== "refused") throw error;
-      if (withdrawal) await this.writer.write(withdrawal).catch(() => {}); // the older pages can withdraw it, too
+      // A failure is harmless, because the older pages can also withdraw the announcement.
+      if (withdrawal) await this.writer.write(withdrawal).catch(() => {});
       throw code === "failed" ? error : machineFailure(rules, "failed", `cannot store its migrated state: ${message}`);
     }
   }

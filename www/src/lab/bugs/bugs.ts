@@ -39,7 +39,7 @@ interface BuggyFunction {
 }
 
 const storageKey = "tabraft.bugs";
-/** The number of unfolded steps among which the faulty one is hidden. */
+/** The number of unfolded steps from which the reader must pick the faulty one. */
 const suspectSteps = 12;
 /** After this many wrong answers, the page offers the solution. */
 const missesBeforeHelp = 2;
@@ -100,7 +100,7 @@ class PuzzleView {
     this.#state,
     h("div", {}, this.#accuse),
   );
-  /** The feedback, the place for the "Show me" button, and the number of wrong answers of the current question. */
+  /** For the current question: the feedback, the container of the "Show me" button, and the number of wrong answers. */
   #feedback = h("p");
   #help = h("div");
   #misses = 0;
@@ -115,7 +115,7 @@ class PuzzleView {
     const steps = stepsOf(timeline);
     this.#proof = (timeline.events.at(-1) as Violation).proof!.map((place) => stepAt(steps, place)!);
     const notable = steps.filter((step) => !step.routine || this.#proof.includes(step));
-    // The fault's position among the suspects differs between puzzles.
+    // Vary the position of the faulty step among the candidates from puzzle to puzzle.
     const first = Math.max(0, notable.indexOf(this.#fault) - 4 - ((3 * index) % (suspectSteps - 4)));
     const suspects = notable.slice(first, first + suspectSteps);
     this.#track = { timeline, steps, visible: new Set([...this.#proof, ...suspects]), tags: new Map() };

@@ -253,7 +253,7 @@ export class Builds {
     if (this.files.active.text !== text) void this.check(); // the text has changed meanwhile
   }
 
-  /** Shows the result of a type check. A running build keeps the status line. */
+  /** Shows the result of a type check. It leaves the status line alone while a build is running. */
   #showCheckResult(problems: readonly Problem[]): void {
     this.#show(problems);
     if (problems.length === 0 && !this.#compiling) this.#setStatus("No compile errors. Ctrl-Enter runs the tests.");

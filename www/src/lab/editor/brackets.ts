@@ -8,7 +8,7 @@ function skipCloser(view: cm.EditorView, from: number, to: number, typed: string
   if (readOnly || from !== to || selection.ranges.length > 1 || !/^[)\]}]$/.test(typed)) return false;
   const distance = distanceToCloser(doc.toString(), from, typed);
   if (distance === undefined) return false;
-  // If the closer is on the next line, the empty line of the cursor goes.
+  // If the closing bracket is on a later line, delete the blank line that the cursor is on.
   const end = from + distance,
     removed = distance > 0 ? { from: doc.lineAt(from).from, to: doc.lineAt(end).from } : { from, to };
   view.dispatch({

@@ -11,7 +11,7 @@ test("a typed bracket is skipped only if it ends a block that is already closed"
     ["{\n\tif x {\n\t\t‸\n}", "}", undefined], // the inner block is open
     ["{\n\t‸\n\ty()\n}", "}", undefined],
     ["{\n\t‸\n}", ")", undefined],
-    ["f(a‸)", ")", undefined], // the student may add the opening one next
+    ["f(a‸)", ")", undefined], // the student may type the opening bracket next
   ];
   for (const [text, closer, distance] of cases)
     assert.equal(distanceToCloser(text.replace("‸", ""), text.indexOf("‸"), closer), distance, text);

@@ -5,7 +5,8 @@ const commentsAndLiterals = /\/\/.*|\/\*[^]*?\*\/|`[^`]*`|"(?:\\.|[^"\\\n])*"|'(
 
 const openers: Readonly<Record<string, string>> = { ")": "(", "]": "[", "}": "{" };
 
-/** Returns the distance from an offset to the same closing bracket, if typing another there would be one too many. */
+/** Returns the distance from an offset to the next closing bracket, if typing that bracket at the offset would leave
+ * the brackets unbalanced. */
 export function distanceToCloser(text: string, at: number, closer: string): number | undefined {
   const before = text.slice(text.lastIndexOf("\n", at - 1) + 1, at);
   if (!/^[\s)\]}]*$/.test(before)) return undefined;

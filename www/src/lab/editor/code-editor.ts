@@ -22,7 +22,8 @@ const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 /** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
-/** After this many milliseconds, the changes of gofmt are computed less precisely, which can move the cursor. */
+/** The time limit, in milliseconds, for diffing gofmt's output. After it the diff is coarser, which can move the
+ * cursor. */
 const maxDiffTime = 500;
 
 /** The cursor stays this many pixels away from the edges, so that the lines around it are visible. */
@@ -50,11 +51,11 @@ export class CodeEditor extends HTMLElement implements Commands {
   #open = "";
   #overlayHeight = 0;
   #marked: readonly Marked[] = [];
-  /** The positions from which the student has gone to a definition, the latest last. */
+  /** The positions to which goBack returns, the most recent last. */
   #origins: Position[] = [];
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
-  /** Connects the editor to the files. The files in each folder of `parts` are listed apart from all others. */
+  /** Connects the editor to the files. `parts` lists the folders whose files get their own group of tabs. */
   init(files: Files, parts: readonly string[], language: Language): void {
     this.language = language;
     this.#files = files;
@@ -118,7 +119,8 @@ export class CodeEditor extends HTMLElement implements Commands {
     else this.#files.write(file, formatted);
   }
 
-  /** Goes to the declaration of the name at the cursor. That of an imported name is shown in a tooltip. */
+  /** Goes to the declaration of the name at the cursor. An imported name's declaration is shown in a tooltip
+   * instead. */
   async goToDefinition(): Promise<void> {
     const { doc, selection } = this.#view.state,
       found = await this.#command("describe");
@@ -146,7 +148,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     return { file: this.#open, line: number, column: selection.main.head - from + 1 };
   }
 
-  /** Asks the language service about the cursor, for a command that the student is waiting for. */
+  /** Queries the language service at the cursor, for a command that the student has invoked. */
   #command<K extends "format" | "describe">(kind: K) {
     return this.language.ask(kind, this.#open, this.#view.state.selection.main.head).catch((error: unknown) => {
       this.failed.emit(`This command is not available now: ${(error as Error).message}. Try it again.`);

@@ -76,7 +76,8 @@ export class Files {
   get active(): Build & { raft: string } {
     return { ...this.buildOf(this.service), raft: this.raft };
   }
-  /** The folders of the services that the student has. A folder with only subpackages is another service's library. */
+  /** The folders of the services that the student has. A folder that contains only subpackages does not count, because
+   * it is a library of another service. */
   get present(): string[] {
     const folders = new Set([...this.#texts.keys()].map((name) => name.slice(0, name.lastIndexOf("/"))));
     return this.services.filter((folder) => folders.has(folder));

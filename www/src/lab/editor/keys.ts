@@ -14,7 +14,7 @@ export interface Commands {
 
 const isMac = /Mac|iPad/.test(navigator.platform);
 
-/** Returns a text with the names that a Mac has for the keys in it. */
+/** Returns a text with its key names replaced by their Mac equivalents. */
 export function withMacKeys(text: string): string {
   return isMac ? text.replace(/Ctrl-(?!Space|G\b|Minus)/g, "Cmd-").replaceAll("Alt-", "Option-") : text;
 }
@@ -76,7 +76,7 @@ export function keys(commands: Commands): cm.Extension {
     cm.EditorView.clickAddsSelectionRange.of(({ altKey }) => altKey),
     cm.EditorView.domEventHandlers({
       keydown({ key, code, altKey, shiftKey, ctrlKey, metaKey }) {
-        // On a Mac, Shift-Alt-F has the key Ï, which CodeMirror's keymaps take for text.
+        // On a Mac, Shift-Alt-F produces the character Ï, which CodeMirror's keymaps treat as text input.
         const isF = key > "~" ? code === "KeyF" : key.toLowerCase() === "f";
         if (!isF || !altKey || !shiftKey || ctrlKey || metaKey) return false;
         commands.format();

@@ -61,8 +61,8 @@ export class Language {
     readonly load: () => Promise<LanguageProgram>,
   ) {}
 
-  /** False until the first request. Typing and hovering ask nothing until then, because the download would compete
-   * with that of the compiler. */
+  /** False until the first request. Typing and hovering send no requests before then, because downloading the language
+   * service would slow the compiler's download. */
   get started(): boolean {
     return this.#loading !== undefined;
   }

@@ -52,7 +52,7 @@ export class SearchPanel {
       else if (event.key === "Enter" && at === 0) stops[1]?.click();
       else return;
       event.preventDefault();
-      event.stopPropagation(); // the debugger has its own use for these keys
+      event.stopPropagation(); // the debugger also binds these keys
     });
   }
 

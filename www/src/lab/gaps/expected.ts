@@ -10,8 +10,8 @@ import { sharded } from "./services";
 
 const quiet = "prevote=off stickiness=off checkquorum=off timeout=10s";
 
-/** A scenario for each gap, in the simulator's commands. They number the servers from 1, and the picture from S0, as
- * the student's code does. */
+/** A scenario for each gap, as simulator commands. Commands number the servers from 1, but the picture labels them from
+ * S0, as the student's code does. */
 const scenes: readonly { caption: string; commands: string }[] = [
   {
     caption: "S0 asks for votes. S1 and S2 have not voted in this term, so they vote for it.",
@@ -103,7 +103,7 @@ const topics: Readonly<Record<string, string>> = {
   D: "snapshots",
 };
 
-/** Leads a student who has no gaps to the steps of a part. */
+/** Returns a link to the manual's instructions for a part, for a student whose code has no gaps. */
 function partGuide(part: string): HTMLElement[] {
   const heading = `${part}: ${topics[part]}`,
     href = at(`docs/labs/start/#${heading.toLowerCase().replace(/\W+/g, "-")}`);

@@ -314,7 +314,7 @@ export class Gaps {
   go(number: number): void {
     const gap = this.#parse("all", this.files).gaps.find((found) => found.number === number);
     if (!gap) return;
-    this.files.choose(gap.file); // activates the gap's service, and with it the gap's test
+    this.files.choose(gap.file); // also activates the gap's service and its tests
     this.#visited[this.folderOf(gap)] = number;
     const lines = this.files.read(gap.file)!.split("\n");
     let line = gap.line;

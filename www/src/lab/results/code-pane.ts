@@ -12,7 +12,7 @@ const maxValue = 40;
 /** The number of callers that the title names. */
 const maxCallers = 2;
 
-/** Events that are at most this many milliseconds apart happen at the same time. */
+/** Events that are at most this many milliseconds apart count as simultaneous. */
 const sameTime = 0.02;
 
 /** The lines that ran, as indexes of sites, and their writes. */
@@ -25,8 +25,8 @@ export function executionOf(ran: readonly Ran[]): Execution {
   return { lines: ran.flatMap(({ lines }) => lines), writes: ran.flatMap(({ writes = [] }) => writes) };
 }
 
-/** Returns the code that belongs to a step. If the step has none, that is the code of a goroutine that handles its
- * message after waiting for a lock, or the code that a remark about a service describes. */
+/** Returns the code that ran in a step. If none did, it returns the code that handled the step's message later, after
+ * waiting for a lock. For a step without a message, it returns the server's simultaneous code that has remarks. */
 export function ranIn({ events }: Timeline, { ran, received, lane, at }: Step): Ran[] {
   if (ran.length > 0) return ran;
   return events
@@ -46,7 +46,7 @@ export class CodePane {
   constructor(readonly files: Files) {}
 
   /** Shows the functions of an execution, and scrolls to the line `focus`. Without a recording, it shows the function
-   * of that line. The title links to the calls that led to that line, because the wrong value is often a caller's. */
+   * that contains that line. The title links to the callers, because a wrong value often originates there. */
   draw(
     title: string,
     recording: Recording | undefined,

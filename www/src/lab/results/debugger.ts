@@ -99,7 +99,7 @@ export class Debugger {
   );
 
   #drawn: (Outcome | undefined)[] = [];
-  /** The timeline on display. A recording replaces an outcome's timeline. */
+  /** The timeline on display. It can change for the same outcome, when the recorded replay finishes. */
   #timeline: Timeline | undefined;
   #selected: Step | undefined;
   /** The analysis of the current run, and the tracks on display: the run alone, or the run beside its "what if" run. */
@@ -154,7 +154,8 @@ export class Debugger {
       test.filesChanged && offersWhatIf ? "The code has changed. Run the test again first." : running,
     );
     say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
-    this.#code.element.hidden = test.filesChanged || other !== undefined; // the line numbers are those of the run
+    // The recorded line numbers are valid only for the files as they were in the run.
+    this.#code.element.hidden = test.filesChanged || other !== undefined;
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
     if (!outcome || (isSameRun && outcome.story === this.#timeline)) return;
     const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;
@@ -185,7 +186,7 @@ export class Debugger {
     if (step) this.#trace.select(step);
   }
 
-  /** Delays or drops the selected message. While two runs are compared, it changes the same message further. */
+  /** Delays or drops the selected message. While two runs are compared, it applies to the message already changed. */
   askWhatIf(lost: boolean): void {
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     if (this.#tracks.length > 1 && change) {
@@ -261,7 +262,8 @@ export class Debugger {
       const title = `The last change of ${name}, at ${when}, outside this trace`;
       this.#showCode(title, { lines: write.stack, writes: [write] }, code, callers);
     }
-    this.#code.element.scrollIntoView({ block: "nearest" }); // on a phone, the variables are far below it
+    // On a phone, the code pane is far above the variables.
+    this.#code.element.scrollIntoView({ block: "nearest" });
   }
 
   /** Lists the recorded chain of writes, and the goroutines that wait for a lock. */
@@ -274,7 +276,7 @@ export class Debugger {
       const place = timeline.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
       const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
       const time = h("span", { class: "note" }, when(remark) === when(all[i - 1]) ? "" : (when(remark) ?? ""));
-      // The trace says which message was being handled, and the code pane names the function.
+      // The label omits the function's name, which the code pane shows, unless the recording explains a deadlock.
       const label = code && (summary ? placeText(code) : `${code.file}:${code.line}`);
       const link = label ? button(label, go, { title: placeText(code!) }) : "";
       return h("li", {}, time, h("span", {}, link, ` ${withoutOccasion(text)}`));

@@ -11,8 +11,8 @@ import type { Change, Outcome } from "../run/program";
 /** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */
 const targetRows = 9;
 /**
- * The context has at most this many landmarks (such as elections and crashes), and as many other steps of the server at
- * fault.
+ * The maximum number of landmarks (such as elections and crashes) in the context. The same limit applies to the other
+ * steps of the server at fault.
  */
 const contextLimit = 3;
 /** For a failure without evidence, the debugger shows this many of the run's last steps. */
@@ -72,7 +72,7 @@ export function remarksOf({ recording }: Timeline, rule: string | undefined): Re
   return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
 }
 
-/** Removes from a remark the message that its step was handling. */
+/** Removes the clause "while handling ..." from a remark. */
 export function withoutOccasion(text: string): string {
   return text.replace(/ while handling [^,]*/, "");
 }

@@ -5,8 +5,8 @@ import type { TestRuns } from "../run/test-runs";
 
 const maxListed = 3;
 
-/** Returns the most relevant tests of the chosen part: the selected one, that of the current gap, and those that have
- * failed. Without a gap, the first tests fill the list. */
+/** Returns the most relevant tests of the chosen part: the selected test, the current gap's test, and the failed tests.
+ * If there is no current gap, the list is filled with the part's first tests. */
 export function relevantTests({ runs, gaps }: Pick<Model, "runs" | "gaps">): TestRuns[] {
   const { chosen, selected } = runs,
     gap = gaps.current(),

@@ -9,7 +9,7 @@ export class RunDetails {
   #line = h("pre", { class: "line" });
   #report = foldedSection("report", "Full report", h("pre", { tabindex: 0 }));
   #output = foldedSection("output", "Printed output", h("pre", { tabindex: 0 }));
-  /** It has its own place, above the variables, because the cause of a failure is sometimes in it. */
+  /** The other findings are placed separately, above the variables, because they sometimes explain the failure. */
   readonly findings = h("div", { class: "findings" });
   readonly element = h("div", { class: "more" }, this.#report, this.#output);
 

@@ -1,4 +1,4 @@
-// Shows the lab's parts with their scores, and names the tests of the chosen part that matter now.
+// Shows the lab's parts with their scores, and lists the relevant tests of the chosen part.
 
 import { button, h, say, set } from "../../ui/dom";
 import type { Model } from "../model";

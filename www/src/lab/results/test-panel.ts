@@ -266,7 +266,7 @@ export class TestPanel extends HTMLElement {
     this.focus(); // in the editor, the next shortcut would be typed into the code
   }
 
-  /** Moves the cursor to the line at fault, if the editor is beside the debugger. */
+  /** Moves the cursor to the line that caused the failure, if the editor is beside the debugger. */
   revealCode(): void {
     const { debug, files } = this.#model;
     const place = this.#gap ?? this.#test.shown?.code;

@@ -102,15 +102,15 @@ export class TestRunner extends HTMLElement {
       if (runs.all !== shown) syncPanels();
       shown = runs.all;
       const current = runs.selected && panels.get(runs.selected);
-      // While a gap fails its cases, they give the verdict, so a passed test would seem to contradict them.
+      // Hide a passed test while a gap fails its cases, because the test would seem to contradict their verdict.
       const contradicts = model.gaps.wrong && runs.selected?.state === "passed" && !debug.active;
       const previous = [...panels.values()].find(({ hidden }) => !hidden);
       for (const panel of panels.values()) panel.hidden = panel !== current || Boolean(contradicts);
-      if (previous !== current) previous?.draw(); // this stops its background runs
+      if (previous !== current) previous?.draw(); // redrawing the hidden panel stops its background runs
       current?.draw();
       const run = debug.active ? (runs.selected?.shown?.story ?? runs.selected) : undefined;
       const isNew = run !== undefined && run !== debugged;
-      debugged = run; // before revealCode, which causes another draw
+      debugged = run; // set before calling revealCode, which triggers another draw
       if (isNew && !(debug.showsCode && isTyping())) {
         current?.revealCode();
         current?.focus();

@@ -1,5 +1,5 @@
 // The debugger's view of the student's own variables after one step. Each value, and each element of a slice or a map,
-// leads to its last write.
+// links to the step that last wrote it.
 
 import { button, h } from "../../ui/dom";
 import { placeText, type Variable } from "../../pictures/recording";
@@ -39,7 +39,8 @@ export class VariablesPane {
     touch.addEventListener("change", () => this.#redraw());
   }
 
-  /** Draws one table for each recorded type. Below a service, the Raft's is folded unless the Raft is at fault. */
+  /** Draws one table for each recorded type. In a service's test, the Raft's table is folded unless the Raft is at
+   * fault. */
   draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
     this.#redraw = () => this.draw(timeline, step, raftAtFault);
     const written = histories(timeline, step.end, step.at);
@@ -117,8 +118,8 @@ export class VariablesPane {
   }
 
   /**
-   * Returns the buttons for a value that one or more servers have. They lead to the acting server's write, or else to
-   * the most recent one.
+   * Returns the buttons for a value that one or more servers share. They link to the write by the step's own server, or
+   * else to the most recent write.
    */
   #value({ recording }: Timeline, { start }: Step, same: readonly Value[], acting?: string): HTMLElement {
     const { variable, name, key, text } = same[0]!;
@@ -146,7 +147,7 @@ export class VariablesPane {
       link(isList ? value : `${key}: ${value}`, elementName(variable, key), (history) => lastChange(history, key)),
     );
     if (!isList) return h("span", {}, ...buttons);
-    // A write that only removes elements changes none of the others, so it is reached through the opening bracket.
+    // A write that only removes elements has no element to link from, so the opening bracket links to it.
     const latest = (actor[0] ?? same[0]!).history;
     const shrunk = sizeOf(latest.at(-2)?.write.value ?? "") > sizeOf(text);
     const head = omitted > 0 ? `[${omitted} more` : "[";

@@ -35,17 +35,17 @@ export function failureVerdict({ line, story: timeline }: Outcome): Verdict {
   const crash = /^the program ended: (.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(line);
   if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
   const [headline, rest] = splitSentence(line);
-  // The message about a blocked call goes on to guess at the cause, which a recording knows.
+  // The message about a blocked call ends with a guess at the cause. Omit the guess if the recording shows the cause.
   return [headline, timeline?.recording?.summary && rest.includes("lock") ? "" : rest];
 }
 
 /** A line below the failure's message. */
 export interface Result {
-  /** Whose verdict it is, if the course's test and the lab disagree. */
+  /** The origin of the verdict, if the course's test and the lab's checks disagree. */
   source?: string;
-  /** The word that the terminal's report has for it, such as "Broken" or "Perhaps". */
+  /** The label that the terminal's report uses for this line, such as "Broken" or "Perhaps". */
   label: string;
-  /** What happened, and the details. Both are empty if the failure's message says it all. */
+  /** What happened, and the details. Both are empty if they would add nothing to the failure's message. */
   headline: string;
   detail: string;
 }
@@ -62,7 +62,7 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   let [headline, detail] = ["", ""];
   if (summary && !finding?.service) {
     [label, [headline, detail]] = [blocked!, splitSentence(summary)];
-    headline = summary[0]! + headline.slice(1); // it begins with the name of a function
+    headline = summary[0]! + headline.slice(1); // restore the case, because the summary begins with a function name
   } else if (finding && !line.includes(finding.text)) {
     [headline, detail] = splitSentence(finding.text);
     if (!finding.certain) label = "Perhaps";

@@ -8,7 +8,7 @@ import type { Timeline } from "../../pictures/timeline";
 export interface LastWrite {
   write: Write;
   place?: number;
-  /** True if an earlier write, which the recording omits, may be the one. */
+  /** True if the last write may actually be an earlier one that the recording omits. */
   orEarlier?: boolean;
 }
 

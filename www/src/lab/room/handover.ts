@@ -1,5 +1,6 @@
 // Passes a compiled program from the editor to a room's tabs, which forward it to other browsers. The IndexedDB
-// database "tabraft-program" holds two programs: the latest from this browser's editor, and the latest from elsewhere.
+// database "tabraft-program" holds two programs: the latest from this browser's editor, and the latest received from
+// another browser.
 
 import { at } from "../../ui/site";
 import { Database } from "../workspace/indexed-db";

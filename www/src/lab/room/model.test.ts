@@ -270,7 +270,7 @@ test("the continuous writer appends to its own key until it is stopped or its se
   };
   const first = model.toggleWriting();
   await pass();
-  void model.toggleWriting(); // stops it
+  void model.toggleWriting(); // stops the writer
   await pass();
   await first;
   assert.deepEqual([values, model.writing], [["put S01", "append S0 2"], false]);
@@ -296,7 +296,7 @@ test("the continuous writer reports a lost or duplicated write", async () => {
       await new Promise((resolve) => setImmediate(resolve));
       mock.timers.tick(1000);
     }
-    void model.toggleWriting(); // stops it
+    void model.toggleWriting(); // stops the writer
     await new Promise((resolve) => setImmediate(resolve));
     mock.timers.tick(1000);
     await writes;

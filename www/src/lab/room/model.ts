@@ -33,7 +33,7 @@ export interface RoomDependencies {
   openTab(seat: number): void;
   /** Sends a message to the room's program. */
   send(message: ToProgram): void;
-  /** The text to show while the student's program is on its way, or "" if none is expected. */
+  /** The text to show while the student's program is loading, or "" if no program is expected. */
   loading: string;
   /** Tabs of different browsers can connect only if the site has a signaling server and the browser has WebRTC. */
   signaling: boolean;
@@ -131,7 +131,8 @@ export class RoomModel {
         })),
       )
       .sort((a, b) => Number(a.done) - Number(b.done) || a.ageMs - b.ageMs)
-      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done) // leave room for those that succeed
+      // Limit the pending operations, to leave room for completed ones.
+      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done)
       .slice(0, operationsShown);
   }
 
@@ -220,7 +221,8 @@ export class RoomModel {
     };
     const { plain, sharded } = writePause;
     const loops = keys?.map((key, i) => repeat((i * sharded) / keys.length, sharded, (n) => this.#put(key, n)));
-    await Promise.allSettled(loops ?? [repeat(0, plain, (n) => this.#append(`S${seat}`, n))]); // failures are listed
+    // Rejections are ignored here, because the list of operations shows them.
+    await Promise.allSettled(loops ?? [repeat(0, plain, (n) => this.#append(`S${seat}`, n))]);
     if (this.#writer === writer) this.#writer = undefined;
     this.changed.emit();
   }

@@ -84,7 +84,7 @@ export function drawRoom(model: RoomModel, server: RoomServer, expected?: Layout
     });
     if (document.hidden) return;
     say(title, sharding || expected ? "Shards" : hasDatabase ? "Your database" : raft ? "Your Raft" : "Lab room");
-    invite.hidden = model.parts.startExtra !== undefined; // other browsers cannot reach extras
+    invite.hidden = model.parts.startExtra !== undefined; // other browsers cannot connect to extra servers
     say(write, model.writing ? "Stop writing" : "Start writing");
     write.hidden = !hasDatabase || advise(model).action?.label === write.textContent;
     snapshot.hidden = !raft?.snapshots;
@@ -136,7 +136,7 @@ function bannerOf(model: RoomModel): Panel {
   };
 }
 
-/** A new room runs the latest program of this browser, except for the demo. */
+/** Returns the menu that opens a new room. Except for the demo, a new room runs this browser's latest program. */
 function newRoomMenu(): HTMLElement {
   const link = (fields: string, text: string) =>
     h("a", { href: at(`lab/room/#new&${fields}`), target: "_blank", rel: "noopener" }, text);

@@ -152,7 +152,7 @@ function handle(message: FromProgram): void {
   }
 }
 
-/** Offers the room the program that this browser has for it. It is called once the tab has joined. */
+/** Offers this browser's stored program to the room. It is called once the tab has joined. */
 async function enter({ link, ended }: RoomState): Promise<void> {
   if (link) history.replaceState(null, "", link);
   if (ended) return;

@@ -100,11 +100,12 @@ export class Investigation {
   /** Reports whether a "what if" run is worth offering for the current run. */
   get offersWhatIf(): boolean {
     const { outcome, variant } = this.current ?? {};
-    if (this.showsShorter && variant!.changes.length > 0) return true; // only its timing makes it fail
+    // The shorter run fails only because of its timing.
+    if (this.showsShorter && variant!.changes.length > 0) return true;
     return outcome?.verdict === "passed" || this.timingMatters === true;
   }
 
-  /** Sets timingMatters, given the decisive message of the original run. Like a search, it can be stopped. */
+  /** Sets timingMatters, given the decisive message of the original run. stopSearch cancels it. */
   async tryTiming(message: number | undefined): Promise<void> {
     const { shown, filesChanged } = this.test;
     if (this.timingMatters !== undefined || this.#search || filesChanged || !shown?.story) return;

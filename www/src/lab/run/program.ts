@@ -18,7 +18,7 @@ export interface RunRequest {
   seed?: string;
   /** The suite.Mode of the run. By default, a run stops at the first violation that the lab's checks find. */
   mode?: "complete" | "course";
-  /** An earlier result that needs follow-up runs. */
+  /** The result of an earlier run, whose verdict this run must confirm or complete. */
   judge?: object;
   replay?: string;
   record?: boolean;
@@ -109,7 +109,7 @@ export interface Outcome {
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
-  /** True once the run has been replayed for a recording, or if it cannot be. */
+  /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
   /** A note about the replay, if it did not reproduce the run exactly. */
   replay?: string;
@@ -356,8 +356,9 @@ export class Program {
       const end: Exit = { results: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
       let checked = performance.now(),
         ran = 0;
+      // alive is Infinity until the first heartbeat, so that silenceLimit does not apply before it.
       let alive = Infinity,
-        strikes = 0; // the limit applies only after the first heartbeat
+        strikes = 0;
       const finish = (stopped: string) => {
         clearInterval(timer);
         signal.removeEventListener("abort", abort);

@@ -17,8 +17,8 @@ export interface BrokenRule {
 }
 
 /** Random seeds are small enough to read aloud. Half of them are at most seedRange, and keep Go's goroutine scheduling
- * order. The others, from firstDelayed on, randomize that order and add delays. The seeds in between are those of old
- * links, whose recorded replay can differ (see orderSeed in raft/lab/suite). */
+ * order. The others start at firstDelayed, and randomize that order and add delays. Seeds between the two ranges occur
+ * only in old links, and may not replay exactly (see orderSeed in raft/lab/suite). */
 const seedRange = 1_000_000,
   firstDelayed = 2_000_001;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
@@ -31,7 +31,7 @@ const cannotCompare =
   "so it cannot run on the textbook Raft.";
 /** With these seeds, the order of goroutines depends on the exact program, so it differs between releases. */
 const isUnrepeatable = (seed: number) => seed > 1_000_000 && seed <= 2_000_000;
-/** How many other seeds are tried for a link with such a seed, and how many of them at a time. */
+/** How many other seeds are tried for a link whose seed is unrepeatable, and how many of them run at a time. */
 const maxSubstitutes = 200,
   substituteBatch = 4;
 /** The storage key for the part that is shown. */

@@ -64,7 +64,7 @@ export class TestRuns {
   /** The text of the files of the latest run. */
   #text = "";
 
-  /** folder is that of the service under test, or "" for a test of the Raft. */
+  /** folder is the folder of the service under test, or "" for a test of the Raft. */
   constructor(
     readonly test: Test,
     readonly files: Files,
@@ -206,7 +206,7 @@ export class TestRuns {
   async extend(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     this.searching = true;
     this.changed.emit();
-    Object.assign(outcome, await repeat().catch(() => ({}))); // canceled
+    Object.assign(outcome, await repeat().catch(() => ({}))); // a canceled run adds nothing
     this.searching = false;
     this.changed.emit();
   }

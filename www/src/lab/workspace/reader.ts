@@ -38,7 +38,7 @@ export class Reader {
       loadScript(this.parts.exec, this.parts.worker),
       loadProgram(this.parts.program),
     ]).catch((error: unknown) => {
-      this.#loaded = undefined; // the next file tries again
+      this.#loaded = undefined; // the next call retries
       throw error;
     });
     return this.#loaded;

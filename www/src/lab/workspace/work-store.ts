@@ -29,7 +29,7 @@ export interface Work {
   replaced?: { at: number; words: string };
 }
 
-/** Returns another tab's work combined with this tab's position: the open file, the cursors, the gap and the test. */
+/** Returns another tab's work combined with this tab's view state: the open file, the cursors, the gap and the test. */
 export function withPlaceOf(mine: Work, theirs: Work): Work {
   const unchanged = (file: EditedFile) => mine.files.find(({ name, text }) => name === file.name && text === file.text);
   return {
@@ -65,7 +65,7 @@ interface Stored extends Work {
 export interface KnownWork {
   /**
    * The page's random id. An unloading page cannot know whether its last save completed, so the next page in the tab
-   * recognizes that save by this id.
+   * uses this id to recognize that save.
    */
   page: number;
   /** The text that this page last loaded or saved. */
@@ -104,7 +104,8 @@ export class WorkStore {
     const { work, known } = JSON.parse(left) as { work: Work; known: KnownWork };
     const choice = stored ? whichChanged(writeArchive(work.files), known, stored) : "mine";
     if (choice === "theirs") return stored;
-    if (choice === "both" || !stored) this.#known.text = known.text; // the next save keeps the other text as a version
+    // This makes the next save keep the other tab's text as a version.
+    if (choice === "both" || !stored) this.#known.text = known.text;
     return work;
   }
 

@@ -400,7 +400,7 @@ export class Workspace {
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
         this.say(notes.join(" "));
-        this.#whole = true; // do not ask again
+        this.#whole = true; // do not offer the replacement again
       };
       if (whole || alone) {
         await this.#replaceRaft(found, name, notes);

@@ -116,7 +116,8 @@ export class LogTable extends HTMLElement {
     const first = Math.max(state.firstIndex, state.lastIndex - most + 1, 1);
     let from = first;
     while (!many && this.#rows.get(from)?.final) from++;
-    const entries = await live.api!.entriesOf(from, state.lastIndex).catch(() => []); // a stopped server returns none
+    // The call fails if the server has stopped.
+    const entries = await live.api!.entriesOf(from, state.lastIndex).catch(() => []);
     if (many && entries.length > 0) this.#reuse(entries);
     this.#forget(first, state.lastIndex);
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);

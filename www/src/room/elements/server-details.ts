@@ -141,7 +141,7 @@ export class ServerDetails extends HTMLElement {
     const cut = state.teaching.groups.some((group) => group.length === 1 && group[0] === this.#id);
     this.#lead.hidden = !member.voter || member.id === state.leader || !there || cut;
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
-    this.#cut.hidden = members.length < 2 || !there || cut; // the banner offers to heal it
+    this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
     this.#back.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;

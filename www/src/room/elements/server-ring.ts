@@ -65,7 +65,8 @@ export class ServerRing extends HTMLElement {
       if (!("server" in what)) return;
       const { id } = this.#servers[what.server]!;
       if (id === "") openAnotherTab();
-      else this.dispatchEvent(new CustomEvent("server", { detail: id, bubbles: true })); // <tabraft-details> opens for it
+      // This event opens <tabraft-details> for the server.
+      else this.dispatchEvent(new CustomEvent("server", { detail: id, bubbles: true }));
     });
     live.watch((state, at) => this.#draw(state, at));
     live.watchMessages((message) => this.#send(message));
@@ -119,7 +120,8 @@ export class ServerRing extends HTMLElement {
     const now = `${cluster} ${term} ${lastIndex} ${commitIndex} ${from}`;
     if (now === this.#logged) return;
     this.#logged = now;
-    const entries = await live.api!.entriesOf(Math.max(1, from), lastIndex).catch(() => []); // a stopped server returns none
+    // The call fails if the server has stopped.
+    const entries = await live.api!.entriesOf(Math.max(1, from), lastIndex).catch(() => []);
     this.#terms = new Map(entries.map(({ index, term }) => [index, term]));
   }
 

@@ -103,7 +103,7 @@ export class StatusBanner extends HTMLElement {
   #timer = 0;
   #failed = false;
   #debouncer = new TextDebouncer();
-  #greets = true; // until another tab joins
+  #greets = true; // the greeting is shown until another tab joins
 
   connectedCallback(): void {
     this.dataset["mood"] = "busy";

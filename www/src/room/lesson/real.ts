@@ -407,7 +407,7 @@ async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
       });
     }),
   ]);
-  await api.teach({ slow: 10, groups: [[now.leader]] }); // an election would take a minute
+  await api.teach({ slow: 10, groups: [[now.leader]] }); // at a higher slowdown, the election would take a minute
   return written;
 }
 
