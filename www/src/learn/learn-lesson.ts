@@ -6,7 +6,7 @@ import { button, adaptToTouch, h, say, set } from "../ui/dom";
 import { gapOfLesson } from "../ui/progress";
 import { at } from "../ui/site";
 import { stepTime } from "./player";
-import type { Flaw, Goal, Lesson, Opened } from "./stage";
+import type { Bug, Goal, Lesson, Opened } from "./stage";
 
 export interface LessonContext {
   /** The lesson's position, from 1, and the number of lessons. */
@@ -168,10 +168,10 @@ export class LearnLesson extends HTMLElement {
   }
 
   /** Marks the buttons whose injected bugs are active. */
-  flaws(flaws: readonly Flaw[]): void {
+  markBugs(bugs: readonly Bug[]): void {
     this.#lesson?.actions.forEach(({ commands }, i) => {
-      const flaw = flaws.find(({ name }) => commands === `bug ${name}`);
-      if (flaw) set(this.#actions[i]!, "aria-pressed", String(flaw.on));
+      const bug = bugs.find(({ name }) => commands === `bug ${name}`);
+      if (bug) set(this.#actions[i]!, "aria-pressed", String(bug.on));
     });
   }
 

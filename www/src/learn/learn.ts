@@ -90,7 +90,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   document.querySelector<StageRules>("stage-rules")!.start(player);
   player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {
-    panel.flaws(stage.flaws);
+    panel.markBugs(stage.flaws);
     if (number === 0) return;
     const all = panel.goals(stage.goals(), stage.stuck),
       before = reached;

@@ -7,7 +7,7 @@ import type { Player } from "./player";
 export class StageRules extends HTMLElement {
   #sum = h("span");
   #names = h("ul");
-  #flaws = h("div", { class: "flaws" });
+  #bugs = h("div", { class: "flaws" });
 
   start(player: Player): void {
     const { stage } = player;
@@ -15,7 +15,7 @@ export class StageRules extends HTMLElement {
       popover(
         this.#sum,
         this.#names,
-        h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#flaws),
+        h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#bugs),
       ),
     );
     let drawn = "";
@@ -32,15 +32,15 @@ export class StageRules extends HTMLElement {
           h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`),
         ),
       );
-      for (const flaw of stage.flaws) {
-        let box = boxes.get(flaw.name);
+      for (const bug of stage.flaws) {
+        let box = boxes.get(bug.name);
         if (!box) {
           box = h("input", { type: "checkbox" });
-          box.addEventListener("change", () => void stage.run(`bug ${flaw.name} ${box!.checked ? "on" : "off"}`));
-          boxes.set(flaw.name, box);
-          this.#flaws.append(h("label", {}, box, flaw.label));
+          box.addEventListener("change", () => void stage.run(`bug ${bug.name} ${box!.checked ? "on" : "off"}`));
+          boxes.set(bug.name, box);
+          this.#bugs.append(h("label", {}, box, bug.label));
         }
-        box.checked = flaw.on;
+        box.checked = bug.on;
       }
     });
   }

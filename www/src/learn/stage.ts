@@ -49,7 +49,7 @@ export interface Property {
 }
 
 /** A bug that can be injected. The command "bug NAME" enables it, and "bug NAME off" disables it. */
-export interface Flaw {
+export interface Bug {
   name: string;
   label: string;
   on: boolean;
@@ -128,7 +128,7 @@ interface Reply {
   out: string;
   text: string;
   lights: Property[];
-  flaws: Flaw[];
+  flaws: Bug[];
   branches: Branch[];
   /** Whether each goal is reached. */
   done: boolean[];
@@ -179,7 +179,8 @@ export class Stage {
   /** All events of the current history, including those after the playhead. */
   readonly timeline: Timeline = { servers: [], events: [], end: 0 };
   lights: readonly Property[] = [];
-  flaws: readonly Flaw[] = [];
+  /** The bugs that can be injected. The name is that of the JSON field, and scripts may use it. */
+  flaws: readonly Bug[] = [];
   /** The abandoned branches, newest first. */
   branches: readonly Branch[] = [];
   /** The lessons' titles and their stable ids: see raft/stage/lesson.go. */
