@@ -51,9 +51,7 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 		fmt.Fprintln(c.out, line)
 		c.printAdvice(m.Remedy)
 	}
-	for _, mistake := range grade.Mistakes(all) {
-		fmt.Fprintf(c.out, "%d of %d: %q\n", mistake.People, len(all), mistake.Rule)
-	}
+	c.printMistakes(all)
 	fmt.Fprintf(c.out, "\nThe grades are in %s. For details, open %s in a browser.\n",
 		filepath.Join(c.dir, grade.TableFile), filepath.Join(c.options.Folder, "index.html"))
 	if c.similar != "" {
@@ -72,6 +70,20 @@ func (c *gradedClass) finish(all []*grade.Scorecard) error {
 	c.list("0 points, for the reasons above", zero)
 	c.list("NO GRADE yet, for the reasons above", undecided)
 	return err
+}
+
+// printMistakes prints how many students violated each rule. As on the grades page, the total includes only the
+// submissions whose tests ran, because the mistakes of the others are unknown.
+func (c *gradedClass) printMistakes(all []*grade.Scorecard) {
+	ran := 0
+	for _, m := range all {
+		if len(m.Tests) > 0 {
+			ran++
+		}
+	}
+	for _, mistake := range grade.Mistakes(all) {
+		fmt.Fprintf(c.out, "%d of %d: %q\n", mistake.People, ran, mistake.Rule)
+	}
 }
 
 // writeTable writes a copy of the gradebook that -table names, with the grades filled in. Without that flag it returns

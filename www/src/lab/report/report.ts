@@ -69,6 +69,8 @@ if (data) {
 
 function overview({ title, mistakes = [], people, rows = [] }: Report, pages: string[]): HTMLElement[] {
   const tested = people.filter(({ tests, decide }) => tests?.length && !decide);
+  // The mistakes also include those of submissions whose tests ran, but which have no grade yet.
+  const ran = people.filter(({ tests }) => tests?.length).length;
   const open = people.filter(({ decide }) => decide).length,
     hasBeyond = rows.some(({ beyond }) => beyond);
   const mean = tested.reduce((sum, { points }) => sum + points, 0) / Math.max(1, tested.length);
@@ -101,7 +103,7 @@ function overview({ title, mistakes = [], people, rows = [] }: Report, pages: st
             "ol",
             { class: "mistakes" },
             ...mistakes.map(({ rule, people: n }) =>
-              h("li", {}, h("strong", {}, `${n} of ${tested.length}`), h("span", {}, `“${rule}”`)),
+              h("li", {}, h("strong", {}, `${n} of ${ran}`), h("span", {}, `“${rule}”`)),
             ),
           ),
         ]),
