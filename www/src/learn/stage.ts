@@ -15,7 +15,7 @@ import {
 } from "../pictures/timeline";
 import { Requests } from "../client/requests";
 import { linkFields } from "../ui/link";
-import { loadScript } from "../client/program";
+import { loadProgram, loadScript } from "../client/program";
 import { pack, unpack } from "./link";
 import type { Answer, Call, Start } from "./stage.worker";
 
@@ -168,10 +168,11 @@ function parseReply(json: string, first: number): Reply {
   }) as Reply;
 }
 
-/** Starts the Worker. Rejects if it cannot be loaded. */
+/** Starts the simulator in a Worker. Rejects if it cannot be loaded. */
 export async function openStage(files: StageFiles): Promise<Stage> {
   const stage = new Stage(new Worker(await loadScript(files.exec, files.worker)));
-  await stage.start({ program: new URL(files.program, document.baseURI).href });
+  // The page loads the program, because a Worker cannot use the page's <link rel="preload">.
+  await stage.start(loadProgram(files.program));
   return stage;
 }
 
@@ -219,9 +220,9 @@ export class Stage {
     worker.onerror = (event) => this.#fail(event.message || "its Worker could not be loaded");
   }
 
-  async start(start: Start): Promise<void> {
-    this.#worker.postMessage(start);
-    await this.#call("start", 0, "");
+  async start(loading: Promise<WebAssembly.Module>): Promise<void> {
+    const sent = loading.then((program) => this.#worker.postMessage({ program } satisfies Start));
+    await Promise.all([sent, this.#call("start", 0, "")]);
   }
 
   get playing(): boolean {

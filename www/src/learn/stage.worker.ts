@@ -1,11 +1,9 @@
-// The Worker that runs the simulator, wasm/cmd/stage. The first message is a Start and all others are Calls, each
-// answered with the program's JSON. wasm_exec.js is prepended to this script.
+// The Worker that runs the simulator, wasm/cmd/stage. It receives one Start, and answers each Call with the program's
+// JSON. Calls wait until the program runs. wasm_exec.js is prepended to this script.
 
-import { asProgram } from "../client/program";
-
-/** The absolute address of the program. */
+/** The compiled program. */
 export interface Start {
-  program: string;
+  program: WebAssembly.Module;
 }
 
 export interface Call {
@@ -42,15 +40,9 @@ function serve({ call, verb, at, text }: Call): void {
 async function start({ program }: Start): Promise<void> {
   try {
     const go = new world.Go();
-    void go.run(await WebAssembly.instantiate(await load(program), go.importObject));
+    void go.run(await WebAssembly.instantiate(program, go.importObject));
     for (const call of waiting.splice(0)) serve(call);
   } catch (error) {
     answer({ failed: String(error) });
   }
-}
-
-async function load(address: string): Promise<WebAssembly.Module> {
-  const response = await fetch(address);
-  if (!response.ok) throw new Error(`${address}: the server answered ${response.status} ${response.statusText}`);
-  return WebAssembly.compileStreaming(asProgram(response));
 }
