@@ -131,8 +131,7 @@ export class RoomModel {
         })),
       )
       .sort((a, b) => Number(a.done) - Number(b.done) || a.ageMs - b.ageMs)
-      // Limit the pending operations, to leave room for completed ones.
-      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done)
+      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done) // leave room for completed ones
       .slice(0, operationsShown);
   }
 
