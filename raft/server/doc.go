@@ -10,7 +10,7 @@
 // exactly once, even across a failover. The state machine may be slow, and its state may have any size if it is a
 // node.Streamer.
 //
-// The program in the folder example is a complete name registry in 60 lines. The Go guide in www/docs explains how to
+// The program in the folder example is a small but complete name registry. The Go guide in www/docs explains how to
 // run it, and what to do when a disk or a computer is lost.
 //
 // Read config.go and server.go first, then bootstrap.go (how a server finds its cluster), tls.go and backup.go.
