@@ -13,7 +13,7 @@ import (
 // year that a Raft was written for.
 type Year int
 
-// COS418 is the year whose labs COS-418 uses.
+// firstYear is the oldest supported year. COS-418 uses its labs.
 const (
 	firstYear      = 2016
 	COS418    Year = firstYear
@@ -46,7 +46,7 @@ const (
 	Bare      Lines = iota // ... Passed
 	Counted                // ... Passed --   3.6  3    64     6944    11
 	Worded                 // ... Passed --  time  3.6s #peers 3 #RPCs    64 #Ops   10
-	WordedKVs              // the same, but #Ops only counts the operations of key/value services
+	WordedKVs              // like Worded, but #Ops only counts the operations of key/value services
 )
 
 // years lists the labs of each year. CONTRIBUTING.md explains how to add one.
@@ -109,7 +109,7 @@ func (y Year) Labs() Labs {
 	return last
 }
 
-// numbered finds the number of the lab in the name of a test's function.
+// numbered matches the number of the lab in the name of a test's function.
 var numbered = regexp.MustCompile(`^Test.*(\d)[A-D]$`)
 
 // YearOfNumber returns the first year in which a lab had the number that appears in a test function's name, such as 2

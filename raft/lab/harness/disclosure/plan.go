@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// An Opening is the time at which a level of detail becomes visible to students. The zero time means from the start.
+// An Opening makes a level of detail visible to students at a given time. If From is zero, the level is visible from
+// the start.
 type Opening struct {
 	Step Step      `json:"step"`
 	From time.Time `json:"from,omitzero"`
@@ -30,7 +31,7 @@ var (
 // Parse reads a plan as a teacher types it: a comma-separated list of steps, each with an optional date before or after
 // it. A date means midnight in the given time zone.
 func Parse(text string, zone *time.Location) (Plan, error) {
-	if strings.HasSuffix(strings.TrimSpace(text), ",") { // a shell ends the value at a space
+	if strings.HasSuffix(strings.TrimSpace(text), ",") { // the shell probably split the argument at a space
 		return nil, fmt.Errorf("nothing follows the last comma, perhaps because of a space: %s", example)
 	}
 	var p Plan

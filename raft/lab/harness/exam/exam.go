@@ -3,14 +3,14 @@
 //	S1 requests S0's vote for term 5. How does S0 reply?
 //
 // The Raft runs short scenarios on a reliable network. A seed selects the runs and the questions, so no two exams are
-// alike. Each question pauses a run at one event, and has that run to itself, because the picture of a later event
-// would show the answer. Read the files in this order:
+// alike. Each question pauses a run at one event, and no two questions share a run, because the picture of a later
+// event would reveal the answer to an earlier question. Read the files in this order:
 //
 //	exam.go    the kinds of questions, and how an exam is selected
 //	run.go     a recorded run, with each server's state before each event
 //	votes.go   questions about elections
 //	logs.go    questions about replication and commitment
-//	own.go     questions about the student's own code, which no picture answers
+//	own.go     questions about the student's own code, which a picture cannot answer
 //
 // # Why an answer is correct
 //
@@ -109,7 +109,7 @@ func offersOf(timeline *rules.Timeline) (all [][]Question) {
 }
 
 // choose selects one question of each kind, each from a different run. It handles the rarest kinds first, because few
-// runs offer them.
+// runs have a question of those kinds.
 func choose(offers [][][]Question, rng *rand.Rand) []Question {
 	order, runs := rng.Perm(len(kinds)), make([]int, len(kinds))
 	for _, ofRun := range offers {
@@ -184,8 +184,8 @@ func question(place int, text, why string, choices ...choice) (Question, bool) {
 	return q, q.Right >= 0 && len(q.Choices) > 1
 }
 
-// numberChoices returns up to four numeric choices in ascending order: the correct number right, and the first
-// distinct, non-negative numbers from others.
+// numberChoices returns up to four numeric choices in ascending order: the correct answer, which is the argument right,
+// and the first distinct, non-negative numbers in others.
 func numberChoices(right int, others ...int) []choice {
 	const maxChoices = 4
 	all := []int{right}

@@ -10,7 +10,7 @@ import (
 func askAppendReply(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		if a.entries == 0 && a.yes {
-			continue // a heartbeat, which the picture leaves out
+			continue // the picture does not show accepted heartbeats
 		}
 		s := r.before[a.arrived][a.to]
 		isLater, isShort := s.term > a.term, len(s.log) < a.index
@@ -43,7 +43,7 @@ func terms(log []entry) string {
 }
 
 // askLogAfterAppend generates questions about a follower's log after it accepts entries. The reply confirms the log
-// only up to the last new entry, so only logs that end there are used.
+// only up to the last new entry, so a request is skipped if the follower's log extends beyond that entry.
 func askLogAfterAppend(r *run) (all []Question) {
 	for _, a := range r.requests("AppendEntries") {
 		old, now := r.before[a.arrived][a.to].log, r.before[a.sent][a.to].log
@@ -132,7 +132,8 @@ func committable(s server, matched map[int]int, leader, servers int) int {
 	return 0
 }
 
-// nextCommit returns the commit index in a leader's next AppendEntries, or -1 if another reply arrives first.
+// nextCommit returns the commit index in the first AppendEntries that a leader sends after the event with index from,
+// or -1 if another reply arrives first.
 func (r *run) nextCommit(from, leader int) int {
 	replies := map[uint64]bool{}
 	for i, e := range r.Events {

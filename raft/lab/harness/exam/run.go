@@ -23,7 +23,7 @@ type server struct {
 	up       bool
 	leads    bool
 	term     int
-	votedFor int // in this term, or nobody
+	votedFor int // the vote in the current term, or nobody
 	log      []entry
 	applied  int
 }
@@ -44,8 +44,8 @@ func newRun(timeline *rules.Timeline) *run {
 	return r
 }
 
-// step applies event i to now. It reads only the events from which the page draws its table of servers, so a
-// question cannot depend on state that the student does not see.
+// step applies event i to the servers' states in now. It reads only the events from which the page draws its table of
+// servers, so a question cannot depend on state that the student does not see.
 func (r *run) step(now []server, i int) {
 	switch e := r.Events[i]; e["kind"] {
 	case "server":
@@ -82,7 +82,7 @@ func (s *server) last() (index, term int) {
 	return len(s.log), s.log[len(s.log)-1].term
 }
 
-// termAt returns the term of an entry. Index 0 has term 0 in each log.
+// termAt returns the term of an entry. It returns 0 for index 0.
 func (s *server) termAt(index int) int {
 	if index == 0 {
 		return 0

@@ -97,7 +97,7 @@ func askDecidingVote(r *run) (all []Question) {
 }
 
 // votesFor returns the servers that granted a candidate their vote in its current term, in order of arrival, and the
-// indexes of those arrivals. Only votes that arrived before the event with index before are included.
+// indexes of those arrivals. It searches only r.Events[:before].
 func (r *run) votesFor(candidate, before int) (voters, arrivals []int) {
 	term, sent := r.before[before][candidate].term, map[uint64]int{}
 	for i, e := range r.Events[:before] {
@@ -140,7 +140,8 @@ func askTwoLeaders(r *run) (all []Question) {
 	return all
 }
 
-// commits reports whether any server applies an entry that the leader appends in its current term after event from.
+// commits reports whether any server applies an entry that the leader appends in its current term after the event with
+// index from.
 func (r *run) commits(leader, from int) bool {
 	term, index := r.before[from][leader].term, len(r.before[from][leader].log)
 	for _, now := range r.before[from:] {

@@ -3,7 +3,8 @@
 // expected answer. No other server runs.
 //
 // Those functions are unexported, so the lab adds a file to the student's package that registers them (see File). If
-// the student has renamed something that a table needs, the table is skipped and the gap's test decides instead.
+// the student has renamed something that a table needs, the table is skipped and only the gap's Raft or service test
+// checks the answer.
 //
 // Read cases.go, then the tables in elections.go, logs.go and service.go. server.go accesses the student's code by
 // reflection, network.go simulates its peers, and run.go turns panics and hangs into answers.
@@ -66,7 +67,7 @@ func Tables() []Table {
 // added holds the tables registered by Add.
 var added []Table
 
-// A Finder returns a function of the student's service by name. It panics with Missing if there is none.
+// A Finder returns a function of the student's service by name. It panics with Missing if there is no such function.
 type Finder func(name string) any
 
 // Add registers a table that another package defines. ask must run the case with the given index and describe the
@@ -110,7 +111,7 @@ func Ask(student any, report func(Answers), gaps ...int) {
 	}
 }
 
-// runCase runs a case once or, in a randomized table, until it fails or has passed 20 times.
+// runCase runs a case. In a randomized table, it repeats the case until the case fails or has passed 20 times.
 func (t Table) runCase(p *program, r Row) (a Answer, ok bool) {
 	const tries = 20
 	for range tries {

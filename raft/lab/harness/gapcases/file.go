@@ -24,8 +24,8 @@ var Offered = map[string][]string{
 
 var clause = regexp.MustCompile(`(?m)^package\s+(\w+)`)
 
-// File returns the source of a file that registers the package's Offered functions, or "" if it has none. texts are the
-// package's source files. www/src/lab/compile/packages.ts does the same in the browser.
+// File returns the source of a file that registers the package's Offered functions, or "" if the package declares none
+// of them. texts are the package's source files. www/src/lab/compile/packages.ts does the same in the browser.
 func File(folder string, texts ...string) string {
 	var b strings.Builder
 	for _, function := range Offered[folder] {
@@ -43,7 +43,7 @@ func File(folder string, texts ...string) string {
 		clause.FindStringSubmatch(texts[0])[1], b.String())
 }
 
-// declares reports whether a file declares a function. A method has its receiver: (*Raft).persist.
+// declares reports whether a file declares a function. A method is named with its receiver, as in (*Raft).persist.
 func declares(text, function string) bool {
 	pattern := `(?m)^func ` + function + `\(`
 	if receiver, name, ok := strings.Cut(strings.TrimPrefix(function, "(*"), ")."); ok {

@@ -48,7 +48,7 @@ func (o *fakePeers) RoundTrip(request labrpc.Request) ([]byte, bool) {
 	return data, err == nil
 }
 
-// ends returns the ClientEnds for a cluster of the given size.
+// ends returns one ClientEnd for each server of a cluster, all connected to simulated peers.
 func ends(of int, answer peerBehavior) []*labrpc.ClientEnd { return (&fakePeers{answer}).ends(of) }
 
 func (o *fakePeers) ends(of int) []*labrpc.ClientEnd {

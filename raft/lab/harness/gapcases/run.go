@@ -80,8 +80,9 @@ func answer(row func() string) (a Answer, ok bool) {
 	return Answer{You: row()}, true
 }
 
-// panicLocation returns the line of the student's code at which the current panic occurred. It prefers a function that
-// has a gap to the innermost function, which may be code that the student did not write.
+// panicLocation returns the line of the student's code at which the current panic occurred. If the stack includes a
+// function with a gap, the line is in that function, because the innermost function may be code that the student did
+// not write.
 func panicLocation() *rules.Code {
 	var inner *rules.Code
 	calls := make([]uintptr, 64)

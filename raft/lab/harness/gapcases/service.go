@@ -57,10 +57,10 @@ type op struct {
 	Kind, Key, Value string
 }
 
-// read returns a Get of x. It uses an old request number, so it does not depend on gap 12.
+// read returns a Get of x. The Get has an old request number, so its result does not depend on the answer to gap 12.
 func read(id, client int64) op { return op{Id: id, Client: client, Number: 1, Kind: "Get", Key: "x"} }
 
-// write appends 2 to x.
+// write returns a command that appends 2 to x.
 func write(number int) op { return op{Client: 3, Number: number, Kind: "Append", Key: "x", Value: "2"} }
 
 // waiting is the input of a case for gap 11: the IDs of the operations that requests wait for, and the operation to
@@ -243,7 +243,7 @@ func (p *program) startService(maxraftstate int, answer peerBehavior) server {
 	return kv
 }
 
-// raft returns the Raft below a server of the service.
+// raft returns the Raft instance of a key/value server.
 func (s server) raft() server { return serverOf(s.variable("rf"), s.persister) }
 
 // op converts a command to the student's Op type.

@@ -25,8 +25,8 @@ type client struct {
 	known     map[string]uint64 // the last version of each key that this client has seen
 }
 
-// client creates a client that can reach the given servers of the group, or all of them if none are given. It may reuse
-// the ID of a client that has finished.
+// client creates a client that can reach the given servers of the group, or all of them if none are given. id may be
+// the ID of an earlier client that has finished.
 func (l *testRun) client(id int, some ...int) *client {
 	c := &client{l: l, id: id, known: map[string]uint64{}}
 	made := l.clientCount.Add(1)
@@ -67,8 +67,8 @@ func (c *client) reach(some ...int) {
 	}
 }
 
-// awaitRetry waits until a new request from the client reaches a server. It gives up after a while, because the server
-// may still be handling an earlier request.
+// awaitRetry waits until a new request from the client reaches a server. It gives up after a timeout, because a client
+// does not retry while the server is still handling its earlier request.
 func (c *client) awaitRetry(server int) {
 	const longest = 1500 * time.Millisecond
 	begun := c.l.Now()

@@ -11,7 +11,7 @@ type connection struct {
 	l        *testRun
 	client   int64
 	mu       sync.Mutex
-	canReach func(server int) bool // the servers that it can currently reach
+	canReach func(server int) bool // reports whether the caller can currently reach a server
 	ends     map[string]*labrpc.ClientEnd
 	opened   []clientEnd
 }
@@ -20,7 +20,7 @@ func (l *testRun) connect() *connection {
 	return &connection{l: l, client: l.clientCount.Add(1), canReach: everywhere, ends: map[string]*labrpc.ClientEnd{}}
 }
 
-// end returns the end for a server, creating it on first use.
+// end returns the ClientEnd for a server, creating it on first use.
 func (c *connection) end(server string) *labrpc.ClientEnd {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -34,7 +34,7 @@ func (c *connection) end(server string) *labrpc.ClientEnd {
 	return c.ends[server]
 }
 
-// to returns the ends for the given servers.
+// to returns the ClientEnds for the given servers.
 func (c *connection) to(servers []string) (ends []*labrpc.ClientEnd) {
 	for _, server := range servers {
 		ends = append(ends, c.end(server))

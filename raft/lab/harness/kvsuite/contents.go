@@ -38,8 +38,9 @@ func contents(service any) map[string]string {
 	return nil
 }
 
-// findMaps returns the first map[string]string or, unless direct is set, the first map from strings to structs with a
-// string field. For a slice or another map, it returns the matches in all elements. It skips the Raft.
+// findMaps searches v for a map[string]string. Unless direct is set, a map from strings to structs with a string field
+// also matches. It returns the first match in a struct, and the matches in all elements of a slice or another map. It
+// skips the Raft.
 func findMaps(v reflect.Value, direct bool, depth int) (found []reflect.Value) {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		if v.IsNil() || v.Type().Implements(reflect.TypeFor[raftPeer]()) {

@@ -1,13 +1,13 @@
 // Package kvsuite has the lab's versions of the courses' tests for key/value services. They run on package suite, with
 // the same virtual time, seeds, limits and reports as the Raft tests.
 //
-// Most of the course's tests are one test with different parameters: clients write and read while messages are
-// dropped, the network is partitioned, and servers crash. The courses look for lost, duplicated and reordered writes.
-// This package checks the whole history for linearizability, which includes that. It is stricter than the course in two
-// ways: clients keep running while servers crash, and the check always terminates.
+// Most of the course's tests are one test with different parameters: clients write and read while messages are dropped,
+// the network is partitioned, and servers crash. The courses look for lost, duplicated and reordered writes. This
+// package checks the whole history for linearizability, which detects those errors too. It is stricter than the course
+// in two ways: clients keep running while servers crash, and the check always terminates.
 //
-// Package rules observes the student's Raft underneath the service. If it finds a certain violation, the Raft is
-// blamed instead of the service. Otherwise package causes names the violated rule of the service.
+// Package rules observes the student's Raft underneath the service. If it proves that the Raft violated a rule, the
+// Raft is blamed instead of the service. Otherwise package causes names the violated rule of the service.
 //
 // # Reading order
 //
@@ -23,7 +23,7 @@
 //	sharded.go          one run of a sharded service, with its groups and controllers
 //	tests_shards.go     the sharded service since 2025
 //	tests_shardkv.go    the sharded service until 2024
-//	tests_ctrler.go     its shardctrler
+//	tests_ctrler.go     the shardctrler until 2024
 //	running.go          a service outside the tests, as a server in a room; running_shards.go adds shards
-//	contents.go         finds the keys and values in such a service
+//	contents.go         finds the keys and values in a service that runs in a room
 package kvsuite

@@ -32,8 +32,8 @@ type server struct {
 	number int // the server's index among all servers of the test
 	name   string
 
-	current   atomic.Pointer[incarnation] // nil while it is down
-	present   atomic.Int64                // the incarnation number, set before startup ends; 0 while down
+	current   atomic.Pointer[incarnation] // nil while the server is down
+	present   atomic.Int64                // current.number, but also set during startup; 0 while down
 	submits   atomic.Int64                // calls of Submit that have not returned
 	persister *tester.Persister
 	links     []labrpc.Link // the links to the group's servers, from the current or last incarnation

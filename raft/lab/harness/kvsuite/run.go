@@ -51,7 +51,7 @@ type testRun struct {
 	groups  []*group                    // all groups so far; only a sharded service has several
 	written map[string]bool             // the keys that have been written
 	replied map[int64]int               // by client: the server that replied last
-	waits   map[clientEnd]time.Duration // when the request that a server is handling arrived
+	waits   map[clientEnd]time.Duration // the arrival time of each request that is being handled
 }
 
 func newTestRun(b *suite.Base, t test, f functions) *testRun {
@@ -117,7 +117,7 @@ func (l *testRun) Observe(e labrpc.Event) {
 		g.watch.RPC(e)
 	}
 	select {
-	case <-l.Failed(): // events after the failure cannot explain it
+	case <-l.Failed(): // later events cannot have caused the failure
 		g.watch.Stop()
 		return
 	default:
@@ -171,7 +171,7 @@ func (l *testRun) Kills() []func() {
 	return kills
 }
 
-// Commits implements suite.Subject. A service does not show how many entries it has applied.
+// Commits implements suite.Subject. It returns 0, because the tests cannot see how many entries a service has applied.
 func (l *testRun) Commits() int { return 0 }
 
 // RaftFailureKind implements suite.Subject.
@@ -321,7 +321,7 @@ func (l *testRun) availability() string {
 	return fmt.Sprintf("it needs none of the groups that have servers down, %v", down)
 }
 
-// groupNamed matches the first group that the text of a failure mentions.
+// groupNamed matches the number of the first group that the text of a failure mentions.
 var groupNamed = regexp.MustCompile(`\bgroups? (\d+)`)
 
 // drawGroup replaces a failure's diagram, which by default shows the configuration store, with the diagram of the group

@@ -17,7 +17,8 @@ type RunningShards struct {
 	groups [][]int
 }
 
-// groupsOf divides servers into groups: nine servers into three, and fewer into two. Group 1 has the first servers.
+// groupsOf divides servers into groups: three groups for nine servers, and two groups for two to eight servers. Group 1
+// has the first servers.
 func groupsOf(servers int) [][]int {
 	groups := make([][]int, max(1, min(servers, 2), servers/3))
 	for server := range servers {

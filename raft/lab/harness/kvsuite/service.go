@@ -68,7 +68,7 @@ func (all Lab) Subject(b *suite.Base) suite.Subject {
 			if t.course.Name == b.Name {
 				functions, err := s.adapt()
 				if err != nil {
-					panic(err) // Check would have reported it
+					panic(err) // unreachable, because Check reports this error first
 				}
 				return newTestRun(b, t, functions)
 			}
@@ -189,7 +189,7 @@ func (f function) call(given ...any) any {
 // A program is the student's code that runs on a server during one incarnation.
 type program struct {
 	services []any     // the receivers of RPCs
-	named    []any     // the values that the student's function returned, which the tests kill
+	named    []any     // the results of the student's start function; a crash calls their Kill methods
 	raft     raftPeer  // nil if there is no Raft, or if it was not found
 	submit   submitter // only for an RSM
 	counter  *counter  // the state machine of an RSM
@@ -203,7 +203,8 @@ type raftPeer interface {
 type submitter func(req any) (rpc.Err, any)
 
 // rsmOf returns the method Submit and the Raft of a student's RSM. It finds the methods by name, because their result
-// types are defined in the student's checkout: raftapi.Raft differs by year, and students extend both it and rpc.Err.
+// types are defined in the student's checkout: raftapi.Raft differs by year, and students extend both raftapi.Raft and
+// rpc.Err.
 func rsmOf(rsm any) (submitter, any) {
 	submit, raft := reflect.ValueOf(rsm).MethodByName("Submit"), reflect.ValueOf(rsm).MethodByName("Raft")
 	if !submit.IsValid() || !raft.IsValid() {
@@ -269,8 +270,8 @@ func raftIn(service any) any {
 	return nil
 }
 
-// kill stops a program. Since 2026, a service has no Kill because its process exits. Here its goroutines keep running,
-// but their RPCs and saves have no effect.
+// kill stops a program. Since 2026, a service has no Kill because its process exits. In these tests, such a service's
+// goroutines keep running, but their RPCs and saves have no effect.
 func (p program) kill() {
 	for _, s := range p.named {
 		if k, ok := s.(raftapi.Killer); ok {

@@ -37,15 +37,15 @@ const (
 // A shardRun is one run of a test of a sharded service.
 type shardRun struct {
 	*testRun
-	keys        []string    // the keys that the test writes; the first ones cover each shard once
+	keys        []string    // the keys that the test writes; the first NShards keys cover each shard once
 	sck         *controller // the test's own controller
-	first       *client     // writes all keys before groups change
+	first       *client     // the client that writes all keys before the groups change
 	shardKV     *shardKV    // set only for the sharded service until 2024
 	requests    *causes.Shards
-	broken      atomic.Pointer[rules.Finding]        // the violation that a single request revealed
+	broken      atomic.Pointer[rules.Finding]        // a violation detected while the test was running
 	published   atomic.Pointer[shardcfg.ShardConfig] // the configuration after the last change
-	newest      atomic.Int64
-	controllers atomic.Int64
+	newest      atomic.Int64                         // the highest group ID handed out so far
+	controllers atomic.Int64                         // the number of controllers created so far
 }
 
 // newShardRun prepares a run that can start the given number of groups.
@@ -141,8 +141,8 @@ func (s *shardRun) restart(gid tester.Tgid) {
 	g.startAll()
 }
 
-// startGroup starts a group with no state, and returns the names of its servers. It replaces any earlier group with
-// this ID.
+// startGroup starts a group with no state, and returns the names of its servers. It replaces any earlier group with the
+// same ID.
 func (s *shardRun) startGroup(gid tester.Tgid) []string {
 	name := fmt.Sprintf("group %d", gid)
 	g := &group{l: s.testRun, id: int(gid), watch: s.WatchGroup(int(gid), name, perGroup),

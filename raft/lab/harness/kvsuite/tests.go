@@ -32,7 +32,8 @@ func Cases(kind course.Kind, year course.Year) []suite.Case {
 }
 
 // YearOf guesses a service's year from the names of its test functions. It chooses the year with the most matching
-// tests, then the fewest other tests, then the latest. It returns 0 if no test matches.
+// tests. Ties go to the year with the fewest tests, and then to COS-418 or else the latest year. It returns 0 if no
+// test matches.
 func YearOf(kind course.Kind, functions map[string]bool) (year course.Year) {
 	most, others := 0, 0
 	for _, l := range course.Years() {
@@ -153,7 +154,7 @@ func (r row) suffix(year course.Year) string {
 		return ""
 	}
 	if labs.Versions {
-		part++ // part A is the rsm lab
+		part++ // since 2025, the rsm lab is part A, so the other parts shift by one letter
 	}
 	return fmt.Sprintf("%d%c", labs.Service, part)
 }

@@ -45,8 +45,7 @@ func fakeGroups(gids ...int) map[int][]string {
 	return groups
 }
 
-// joins adds groups to the configuration, and leaves removes groups. hasGroups checks the groups of the latest
-// configuration, and returns that configuration.
+// joins adds groups with made-up servers to the configuration.
 func (s *shardRun) joins(gids ...int) {
 	s.change("Join", func(c ctrlerClerk) { c.changes.Join(fakeGroups(gids...)) })
 }
@@ -55,6 +54,7 @@ func (s *shardRun) leaves(gids ...int) {
 	s.change("Leave", func(c ctrlerClerk) { c.changes.Leave(gids) })
 }
 
+// hasGroups checks that the latest configuration has exactly the given groups and is balanced, and returns it.
 func (s *shardRun) hasGroups(gids ...int) *shardcfg.ShardConfig {
 	cfg := s.sck.query()
 	if len(cfg.Groups) != len(gids) {

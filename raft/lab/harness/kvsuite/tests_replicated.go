@@ -18,10 +18,10 @@ const (
 	faultFree = time.Second
 	// down is how long crashed servers stay down.
 	down = time.Second
-	// Each client makes burst calls and then waits for a tick that all clients share, so that their calls overlap and
-	// total about perSecond calls a second. Without this limit, clients could make any number of calls in virtual time,
-	// and a Raft without snapshots persists its whole log for each call. For a service without Raft, the rate is
-	// aloneFactor times higher.
+	// burst is the number of calls that a client makes before it waits for a tick that all clients share. The clients'
+	// calls therefore overlap, and total about perSecond calls per second. Without this limit, clients could make any
+	// number of calls in virtual time, and a Raft without snapshots persists its whole log for each call. For a service
+	// without Raft, the rate is aloneFactor times higher.
 	burst       = 6
 	perSecond   = 50
 	aloneFactor = 20
@@ -103,7 +103,8 @@ func (c *client) work(over *atomic.Bool) {
 	}
 }
 
-// pace limits the rate of a client. It is called after each call; n counts from 0.
+// pace limits the rate of a client. The client calls pace after each operation, with the operation's number n, counted
+// from 0.
 func (l *testRun) pace(n int) {
 	if n%burst == burst-1 {
 		interval := time.Duration(l.clients*burst) * time.Second / perSecond
@@ -114,7 +115,7 @@ func (l *testRun) pace(n int) {
 	}
 }
 
-// randomKeyCount is the number of keys from which versioned clients choose.
+// randomKeyCount is the number of keys from which the clients of a service with versioned values choose.
 const randomKeyCount = 100
 
 // race runs a client that competes with the other clients for the same keys, until over is set. It reads the key's
@@ -187,7 +188,7 @@ func (l *testRun) checkSizes(limit int) {
 func speed(l *testRun) {
 	const writes, interval, each = 1000, 100 * time.Millisecond, 3
 	c := l.client(0)
-	c.get("x") // waits for a leader
+	c.get("x") // blocks until a leader is elected
 	begun := l.Now()
 	for i := range writes {
 		if c.plain != nil {
@@ -250,7 +251,7 @@ func onePartition(l *testRun) {
 	}
 	inside.get("1")
 	inside.write("1", "16")
-	for range 30 { // so that the majority's log is longer
+	for range 30 { // make the majority's log longer than the old leader's
 		inside.get("1")
 	}
 	// Some services tell the client to retry after a timeout. Make sure that the old leader is handling a request when
@@ -296,7 +297,7 @@ func rejectedButExecuted(l *testRun) {
 	}
 	split(0, 0)
 	if l.within(time.Second, &wrote) < 0 {
-		other.write("4", "20") // some services never reject, but wait until the Put's index is applied
+		other.write("4", "20") // some services reply only after an entry is applied at the Put's index
 	}
 	g.heal()
 	l.await(&wrote)

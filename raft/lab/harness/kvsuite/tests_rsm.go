@@ -249,7 +249,7 @@ func rsmLeaderPartition(l *testRun) {
 			l.Failf(Minority, "Submit returned OK on a partitioned leader; nothing may be committed without a majority")
 		}
 	})
-	l.Sleep(10 * time.Millisecond) // so that the old leader has them in its log
+	l.Sleep(10 * time.Millisecond) // let the old leader append the operations to its log
 	l.submit(1, others...)
 	if l.within(time.Second, &waiting) >= 0 {
 		l.Failf(Minority, "all calls to Submit on a partitioned leader have returned; it cannot know their outcome yet")

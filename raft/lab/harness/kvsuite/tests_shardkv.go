@@ -20,7 +20,7 @@ import (
 // This file has the tests of the sharded service until 2024, whose groups poll the shardctrler and migrate shards among
 // themselves.
 
-// shardKVShards is the number of shards. A key's first byte determines its shard.
+// shardKVShards is the number of shards until 2024. A key's first byte determines its shard.
 const shardKVShards = 10
 
 func shardKVShard(key string) int { return int(key[0]) % shardKVShards }
@@ -32,7 +32,7 @@ type shardKV struct {
 	staleClients []*client // by key: clients with a stale configuration
 }
 
-// newShardKV starts the test's groups. Unlike in later years, they are running before they join.
+// newShardKV starts the test's groups. Unlike in later years, all groups start at once, before any of them joins.
 func newShardKV(l *testRun, groups, keys int) *shardRun {
 	s := newShardRun(l, groups)
 	s.keys = nil
@@ -82,9 +82,10 @@ func ctrlerClerkOf(made any) (c ctrlerClerk, ok bool) {
 	return c, ok
 }
 
-// Query returns the latest configuration, and at returns the one with the given number, both in the format of 2025.
+// Query returns the latest configuration.
 func (c ctrlerClerk) Query() *shardcfg.ShardConfig { return c.at(-1) }
 
+// at returns the configuration with the given number, converted to the format of 2025.
 func (c ctrlerClerk) at(num int) *shardcfg.ShardConfig {
 	query := reflect.ValueOf(c.changes).MethodByName("Query")
 	is := query.Call([]reflect.Value{reflect.ValueOf(num)})[0]
@@ -135,7 +136,7 @@ type shardKVRow struct {
 	part        byte
 	unreliable  bool
 	maxState    int
-	// before and during are scripts. Clients run concurrently with the script in during, if it is not empty.
+	// The script in before runs first. The script in during, if any, then runs concurrently with the clients.
 	before, during string
 }
 
@@ -225,7 +226,7 @@ func shardKVTests(year course.Year) (tests []test) {
 	return tests
 }
 
-// suffix returns a year's suffix for test names: "5B", or "_5B" after a digit.
+// suffix returns a year's suffix for test names: "5B", or "_5B" if the name ends in a digit.
 func (r shardKVRow) suffix(year course.Year, part byte) string {
 	labs := year.Labs()
 	if labs.Shards == 0 || r.part == 'C' {
@@ -254,10 +255,8 @@ func (r shardKVRow) line(year course.Year, part byte) string {
 //	without 2                 crash a group, check that only its keys block, and start it again
 //	write, append, read       access all keys; read 3 reads the first 3, and write 1000 writes long values
 //	own 2                     use only the keys of this group from now on
-//
-// old, refused              create clients with the current configuration; check that they are rejected once it is
-// stale
-//
+//	old                       create clients that keep the current configuration
+//	refused                   check that those clients are rejected, now that their configuration is stale
 //	sizes, small              check the size of the persisted state
 //	wait 500, pause           sleep for some milliseconds, or for a random time
 func (s *shardRun) runScript(steps string) {
@@ -401,7 +400,7 @@ func (o *shardKV) checkOthersAvailable(gid tester.Tgid, answered map[string]bool
 	}
 }
 
-// firstOr returns the first number, or other if there is none.
+// firstOr returns the first number, or fallback if numbers is empty.
 func firstOr(numbers []int, other int) int {
 	if len(numbers) == 0 {
 		return other

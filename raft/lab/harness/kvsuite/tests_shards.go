@@ -118,8 +118,8 @@ func (s *shardRun) check() {
 	s.checkShards()
 }
 
-// join and leave add or remove one group. They report whether the change succeeded, because a competing controller may
-// make its own change first.
+// join adds a group to the configuration, and reports whether it succeeded. It can fail if a competing controller makes
+// its own change first.
 func (s *shardRun) join(c *controller, gid tester.Tgid) bool {
 	cfg := c.query().Copy()
 	if !cfg.JoinBalance(map[tester.Tgid][]string{gid: s.of(gid).names()}) {
@@ -130,6 +130,7 @@ func (s *shardRun) join(c *controller, gid tester.Tgid) bool {
 	return s.queryPublished(c).IsMember(gid)
 }
 
+// leave is like join, but removes the group.
 func (s *shardRun) leave(c *controller, gid tester.Tgid) bool {
 	cfg := c.query().Copy()
 	if !cfg.LeaveBalance([]tester.Tgid{gid}) {
@@ -146,7 +147,7 @@ func (s *shardRun) queryPublished(c *controller) *shardcfg.ShardConfig {
 	return cfg
 }
 
-// joinNew starts a group and adds it. leaveAndEnd removes a group and shuts it down.
+// joinNew starts a group and adds it to the configuration.
 func (s *shardRun) joinNew(c *controller, gid tester.Tgid) bool {
 	s.startGroup(gid)
 	joined := s.join(c, gid)
@@ -154,6 +155,7 @@ func (s *shardRun) joinNew(c *controller, gid tester.Tgid) bool {
 	return joined
 }
 
+// leaveAndEnd removes a group from the configuration and shuts it down.
 func (s *shardRun) leaveAndEnd(c *controller, gid tester.Tgid) bool {
 	if !s.leave(c, gid) {
 		return false
@@ -234,7 +236,8 @@ func (s *shardRun) tryAllReads(readers []*client) (answered map[string]bool, rea
 	return answered, reads
 }
 
-// checkWithGroupDown shuts a group down and reads all keys. Reads of that group's shards must block until it restarts.
+// checkWithGroupDown shuts a group down and reads all keys. Reads of that group's shards must block until the group
+// restarts.
 func (s *shardRun) checkWithGroupDown(gid tester.Tgid) {
 	s.of(gid).crashAll()
 	answered, reads := s.tryAllReads(s.readers())
@@ -454,7 +457,8 @@ func whileGroupsChange(s *shardRun) {
 	})
 }
 
-// changeWhileDown checks that a configuration change waits for a group that it needs to come back up.
+// changeWhileDown checks that a configuration change blocks while one of the groups involved is down, and finishes
+// after that group restarts.
 func changeWhileDown(s *shardRun) {
 	const down, limit = 2 * time.Second, 5 * time.Second
 	s.fill(0)
@@ -530,7 +534,7 @@ func competingControllers(s *shardRun) {
 }
 
 // partitionDuringJoin partitions a controller while it waits for a group. The next controller must finish the join, and
-// the old one must change nothing when it returns.
+// the old controller must change nothing when it is reconnected.
 func partitionDuringJoin(s *shardRun) {
 	s.fill(0)
 	old, gid := s.controller(), s.newGid()
@@ -556,7 +560,7 @@ func partitionDuringJoin(s *shardRun) {
 }
 
 // replacedCtrler returns a test that repeatedly partitions a controller in the middle of a configuration change. If
-// returns is set, each controller is reconnected after its successor has finished the change.
+// reconnect is set, each controller is reconnected after its successor has finished the change.
 func replacedCtrler(times int, returns bool) func(*shardRun) {
 	return func(s *shardRun) {
 		if s.clients == 0 {
@@ -573,7 +577,7 @@ func replacedCtrler(times int, returns bool) func(*shardRun) {
 	}
 }
 
-// A change is the configuration change that a controller is in the middle of.
+// A change is the configuration change that a controller is currently making.
 type change struct {
 	gid   tester.Tgid
 	joins bool

@@ -2,8 +2,8 @@
 // The compiler of the lab's page (raft/lab/tool/compiler) inserts a call of Tick into each loop of a student's code.
 package loopcheck
 
-// interval is the number of loop iterations between two calls of Check. It is prime, so that the calls do not always
-// fall into the same one of several nested loops.
+// interval is the number of loop iterations between two calls of Check. It is prime, so that with nested loops, Check
+// is not always called from the same loop.
 const interval = 4099
 
 var count uint32

@@ -47,8 +47,8 @@ func kindOf(message string) rules.Kind {
 	return rules.BadState
 }
 
-// onViolation handles a certain finding about a group's Raft or service. It explains the first finding immediately,
-// while the observer still has the events that led to it.
+// onViolation handles a proven violation by a group's Raft or service. It explains the first finding immediately, while
+// the observer still has the events that led to it.
 func (g *group) onViolation(found rules.Finding) {
 	run.mu.Lock()
 	earlier := run.cluster.found
@@ -95,15 +95,16 @@ func (r *Run) explain(f *suite.Failure) {
 	}
 }
 
-// symptom describes a failure for package causes. The testers have many messages for a wrong value, so a history that
-// is not linearizable determines the kind, unless the failure is clearly something else.
+// symptom describes a failure for package causes. The courses' testers report a wrong value with many different
+// messages. So if the history is not linearizable, the kind becomes Contradiction, unless the message shows that the
+// failure is not about a wrong value.
 func (s *service) symptom(f *suite.Failure) causes.Symptom {
 	symptom := causes.Symptom{Kind: f.Kind, Message: f.Message, At: time.Duration(f.At * float64(time.Second)),
 		Ops: s.history.Ops()}
 	run.mu.Lock()
 	incomplete := s.incomplete
 	run.mu.Unlock()
-	if f.Kind != rules.Panicked && !incomplete { // a panic ends an operation without an answer
+	if f.Kind != rules.Panicked && !incomplete { // a panic leaves an operation without a result
 		symptom.Verdict = linearizability.Check(symptom.Ops)
 	}
 	wrongValue := slices.Contains([]rules.Kind{rules.BadState, causes.WrongAnswer, rules.Contradiction}, f.Kind)
@@ -164,7 +165,8 @@ func (s *service) shardKV() *causes.ShardKV {
 	return o
 }
 
-// knowsOwners reports whether no configuration of a sharded service is missing. The caller holds Run.mu.
+// knowsOwners reports whether every configuration of a sharded service has been recorded, up to the newest one seen.
+// The caller holds Run.mu.
 func (s *service) knowsOwners() bool { return s.newestConfig < max(1, len(s.older.Owners)) }
 
 // checkHistory runs the checks of a service that need the whole history, after the course's test has passed.

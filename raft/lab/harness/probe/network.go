@@ -15,16 +15,17 @@ const (
 	// latency and jitter make up the delay of each request and reply, which is about that of labrpc on a laptop.
 	latency, jitter = 200 * time.Microsecond, 50 * time.Microsecond
 	// messageCost is the minimum interval between two messages. It keeps messages in order unless the course's network
-	// reorders them, and makes a flood slow the network down, as it does in real time.
+	// reorders them, and makes a flood of messages slow the network down, as it does in real time.
 	messageCost = 40 * time.Microsecond
 	// operationCost limits the rate of a replicated service's clients: together they start one operation per
 	// operationCost. The courses' speed tests allow 33 ms per operation, and a service that is slower than this rate is
 	// not delayed further.
 	operationCost = 20 * time.Millisecond
-	// operationCredit limits how much unused time the clients can save up for a burst of operations. maxPause is the
-	// longest that a client is delayed.
+	// operationCredit limits how much idle time the clients can accumulate and then spend on a burst of operations.
+	// maxPause is the longest that a client is delayed.
 	operationCredit, maxPause = 1500 * time.Millisecond, 300 * time.Millisecond
-	// stepsPerMillisecond is the speed of the linearizability checker, whose time limit must be able to expire.
+	// stepsPerMillisecond is the speed of the course's linearizability checker in virtual time. If its steps took no
+	// time, its time limit would never expire.
 	stepsPerMillisecond = 1000
 )
 
@@ -38,7 +39,7 @@ type network struct {
 
 	operations int
 	// round is the time at which the waiting clients start their next operations, all together so that the operations
-	// overlap. free is the earliest time for the round after that.
+	// overlap. free is the earliest start of the following round.
 	round, free time.Duration
 }
 
@@ -75,8 +76,8 @@ func Connect(course, end, server any) {
 	}
 }
 
-// Enable is called when the tester enables or disables an end. A server counts as disconnected if its end to itself is
-// disabled.
+// Enable is called when the tester enables or disables an end. A server counts as disconnected if the end that leads
+// from the server to itself is disabled.
 func Enable(end any, enabled bool) {
 	run.mu.Lock()
 	changed := run.net.disabled != nil && run.net.disabled[end] == enabled
@@ -91,10 +92,10 @@ func Enable(end any, enabled bool) {
 	}
 }
 
-// A Call is an RPC in flight. The course's request carries it to the server.
+// A Call is an RPC in flight. It travels to the server inside the request of the course's labrpc.
 type Call struct {
 	link     link       // set if one Raft server calls another
-	byClient clientCall // set otherwise
+	byClient clientCall // set if the caller is not a Raft server
 	end      any
 	event    labrpc.Event
 	handled  atomic.Bool

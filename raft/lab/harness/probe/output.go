@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// maxKept is the number of bytes kept from the end of each of two outputs: the tester's and the student's.
+// maxKept is the number of trailing bytes that are kept of the tester's output, and likewise of the student's.
 const maxKept = 32 << 10
 
 // output buffers what the program prints. This avoids a system call per line, during which Go could reorder goroutines,
@@ -40,7 +40,7 @@ func (r *Run) Written(f *os.File, b []byte) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
-	case byTester && strings.HasPrefix(text, "        "): // package testing indents the further lines of a message
+	case byTester && strings.HasPrefix(text, "        "): // package testing indents the continuation lines of a message
 		o.tester = keep(o.tester, text)
 	case byTester:
 		o.tester, o.last, o.lastTester = keep(o.tester, text), text, text

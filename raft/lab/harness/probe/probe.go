@@ -1,8 +1,8 @@
 // Package probe is linked into the test binary of a course's own tests. It runs one test in virtual time, passes the
 // events from the hooks to the rules, and reports the result. The verdict comes from package testing alone.
 //
-// The program speaks the protocol of package runner. Every package of the checkout imports this one, so the request is
-// read before any code under test runs.
+// The program speaks the protocol of package runner. Every package of the checkout imports package probe, so the
+// runner's request is read before any code under test runs.
 //
 //	probe.go    the request, the end of the test, the result
 //	output.go   what the tester and the student's code print
@@ -51,8 +51,8 @@ type Settings struct {
 const (
 	// maxLag is how far a run's processor time may exceed its virtual time before the run is repeated in real time.
 	maxLag = 10 * time.Second
-	// The garbage collector reorders goroutines, so it should not run before the heap reaches 64 MB. Near softMemory it
-	// runs as often as needed.
+	// Garbage collection reorders goroutines, so gcPercent delays it until the heap reaches 64 MB. softMemory is the
+	// heap size near which the collector runs as often as needed.
 	gcPercent, softMemory = 1600, 384 << 20
 )
 
@@ -87,8 +87,8 @@ func Begin(s Settings) *Run {
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
 	r.external = suite.NewExternal(r.Test, r.Seed)
 	rules.SetTesterFiles(s.Tester)
-	// The host ends this process on Ctrl-C. This call also creates Go's signal channels outside the bubble, before the
-	// tester of 2025 subscribes to the same signal inside it.
+	// The host ends this process on Ctrl-C. This call also creates Go's signal channels outside the synctest bubble,
+	// before the tester of 2025 subscribes to the same signal inside the bubble.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	settings := os.Getenv("GODEBUG") + ",tracebacklabels=1"
 	if !r.Real {
@@ -148,7 +148,7 @@ func (r *Run) watchLimits() {
 		r.finish(suite.Failed, &suite.Failure{Kind: rules.BadState, Message: message})
 	}()
 	for last := time.Duration(0); ; time.Sleep(500 * time.Millisecond) {
-		now := r.external.Elapsed() // if it does not advance, the watchdog reports the loop
+		now := r.external.Elapsed() // if virtual time stands still, the watchdog reports an endless loop
 		if !r.Real && now > last && r.external.ProcessorTime() > now+maxLag {
 			r.finish(suite.Untested, &suite.Failure{Message: TooSlow})
 		}
@@ -156,7 +156,7 @@ func (r *Run) watchLimits() {
 	}
 }
 
-// Failed is called when the test is marked as failed. Its deferred calls have yet to run.
+// Failed is called when the test is marked as failed. The test's deferred calls have not run yet.
 func (r *Run) Failed() {
 	if stack := debug.Stack(); strings.Contains(string(stack), "\npanic(") {
 		return // package testing is about to end the program, and Panicked reports the reason
@@ -204,8 +204,8 @@ func (r *Run) Panicked(value any) {
 // labPanic matches the stack trace of a panic in the lab's own code. The trace must start at the call of panic.
 var labPanic = regexp.MustCompile(`^\npanic\(.*\n.*\n(runtime\..*\n.*\n)*tabraft/`)
 
-// seconds returns the duration of the run on the clock that the findings use. A goroutine outside the bubble reads a
-// clock that is years away, so it gets an approximation.
+// seconds returns the duration of the run on the clock that the findings use. Outside the synctest bubble, the clock
+// differs from virtual time by years, so a caller there gets an approximation.
 func (r *Run) seconds() float64 {
 	if exact := time.Since(r.began); 0 <= exact && exact < 24*time.Hour {
 		return exact.Seconds()

@@ -25,9 +25,9 @@ type cluster struct {
 	service      *service // nil in the tests of a Raft
 
 	commits int
-	applied applyEvent     // the most recent one
+	applied applyEvent     // the last ApplyMsg that the tester received
 	asked   *group         // the group that a client called last
-	found   *suite.Failure // the first certain finding, explained when it occurred
+	found   *suite.Failure // the first proven violation, with its explanation
 }
 
 // A group holds the servers that run one Raft together.
@@ -42,7 +42,7 @@ type group struct {
 }
 
 // recordsLog reports whether the group's log and snapshots are recorded for package causes. The groups of a sharded
-// service are not recorded, because their rules need neither.
+// service are not recorded, because the rules for shards use neither logs nor snapshots.
 func (g *group) recordsLog() bool { return g.service != nil && g.name == "" }
 
 func (g *group) serverNamed(name any) int {
@@ -51,9 +51,9 @@ func (g *group) serverNamed(name any) int {
 
 type server struct {
 	name     any
-	mark     func() // labels the calling goroutine
+	mark     func() // labels the calling goroutine as this server's
 	current  *incarnation
-	saved    bool // its saved state is not empty
+	saved    bool // the server's saved state is not empty
 	snapshot int  // the last index of its newest snapshot
 }
 
@@ -89,7 +89,8 @@ func addressOf(v any) any {
 	return nil
 }
 
-// running returns the incarnation that a value belongs to, or nil if it has crashed or is unknown.
+// running returns the incarnation that a value belongs to, or nil if that incarnation has crashed or the value is
+// unknown.
 func running(v any) *incarnation {
 	run.mu.Lock()
 	defer run.mu.Unlock()
@@ -106,7 +107,7 @@ const maxServers = 64
 // returned function at the end, with a pointer to Make's result.
 func Make(args ...any) (made func(raft any)) {
 	if !run.Real {
-		time.Sleep(rand.N(latency)) // servers that start at the same instant would stay in step
+		time.Sleep(rand.N(latency)) // servers that start at the same instant would run in lockstep
 	}
 	ends, me, fresh, snapshot := readArguments(args)
 	run.mu.Lock()
@@ -333,7 +334,7 @@ func Applied(applyCh, message any) {
 		l.group.observer.AppliedSnapshot(l.id, l.number, index)
 	case field("CommandValid") == false, field("UseSnapshot") == true:
 		return
-	case index > 0: // some courses apply an entry 0
+	case index > 0: // ignore index 0, at which the Rafts of some courses apply a dummy entry
 		l.group.observer.Applied(l.id, l.number, index, field("Command"))
 	}
 	run.mu.Lock()

@@ -13,8 +13,9 @@ import (
 	"tabraft/raft/linearizability"
 )
 
-// A service records the clients of a key/value service, for the rules of package causes. Without Raft it has no
-// servers, and records only the history. Run.mu guards the maps and slices; the recorders have their own locks.
+// A service records the clients of a key/value service, for the rules of package causes. For a service without Raft,
+// the field servers is empty and only the history is recorded. Run.mu guards the maps and slices; the recorders have
+// their own locks.
 type service struct {
 	history *linearizability.Recorder
 	calls   *causes.Recorder
@@ -84,7 +85,7 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	if c := &run.cluster; c.service == nil && c.incarnations == 0 && !strings.Contains(run.Test, "Mem") {
-		c.service = newService(0) // a single server: record no history, which would distort the memory tests
+		c.service = newService(0) // a single server, except in the memory tests, which a history would distort
 	}
 	s, key := run.cluster.service, addressOf(clerk)
 	if s == nil {
@@ -92,7 +93,8 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	}
 	c := s.clients[key]
 	if busy := c != nil && c.op >= 0; busy || !ok || key == nil {
-		// One method may call another, which is harmless, but a test may also use a Clerk concurrently.
+		// The operation is not recorded. That is harmless if one of the Clerk's methods has called another. In all
+		// other cases, such as concurrent use of a Clerk, the history is incomplete.
 		s.incomplete = s.incomplete || !busy || s.clients[goroutineLabels()] != c
 		return func(...any) {}
 	}
@@ -197,7 +199,7 @@ func (c clientCall) step(e labrpc.Event) {
 		group = c.to.id
 		c.calls.ClientRPC(now(), id, c.to.first+c.server, e)
 		if e.Step == labrpc.Replied && c.op >= 0 {
-			c.history.AnsweredBy(c.op, c.server+1) // the last reply counts
+			c.history.AnsweredBy(c.op, c.server+1) // a later reply overwrites an earlier one
 		}
 	} else if e.Step == labrpc.Handled {
 		c.readConfiguration(e.Reply)

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// instant is the longest pause within a step. Reading the virtual clock moves it slightly.
+	// instant is the longest pause that does not end a step. It is above 0 because each reading of the virtual clock
+	// advances that clock slightly.
 	instant = 10 * time.Microsecond
 	// maxPrinted is the maximum number of output lines that a step keeps, and maxLine the maximum length of a line in
 	// bytes.
@@ -24,8 +25,8 @@ type goroutine struct {
 
 	step  *Step
 	ended bool // the current step is over, so the next line begins a new one
-	// waitsFor is the lock that it has been waiting for since waitsSince. wakesWith points to the sync.Cond on
-	// which it sleeps.
+	// waitsFor is the lock that the goroutine has been waiting for since waitsSince. wakesWith points to the sync.Cond on
+	// which the goroutine is waiting.
 	waitsFor   *lock
 	wakesWith  any
 	waitsSince time.Duration
@@ -38,7 +39,7 @@ type frame struct {
 	owner *root // the server that the function works on, or nil
 }
 
-// An inheritance is the goroutine-local state that the runtime copies to the goroutines that a goroutine starts.
+// An inheritance is goroutine-local state. The runtime copies it from a goroutine to each goroutine that it starts.
 type inheritance struct {
 	g      *goroutine
 	origin *Line // set while g executes a go statement
@@ -183,7 +184,7 @@ var OnPanic func(server string, value any)
 
 // Exit is deferred at the beginning of a function.
 func (f *File) Exit() {
-	catches := true // if the recording has stopped, the hook does not run, and panics are always caught
+	catches := true // stays true if the recording has stopped, because the hook then does not run
 	hookAs(func(r *Recording, g *goroutine, c caller) {
 		if catches = false; len(g.frames) == 0 {
 			return

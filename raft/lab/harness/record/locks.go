@@ -19,8 +19,8 @@ type lock struct {
 	waiters []*goroutine
 }
 
-// lockOf returns the lock that a pointer leads to, or nil: a mutex, a struct that embeds one, or a condition variable.
-// A lock is tracked only while it is held or waited for.
+// lockOf returns the lock behind a pointer to a mutex, to a struct that embeds a mutex, or to a condition variable. It
+// returns nil for other values. A lock is tracked only while it is held or waited for.
 func (r *Recording) lockOf(g *goroutine, pointer any) (l *lock, isCond bool) {
 	for v := reflect.ValueOf(pointer); v.IsValid(); {
 		switch t := v.Type(); {
@@ -117,17 +117,18 @@ type Blockage struct {
 	// Taken is the line that took the lock at the time Since.
 	Taken Line
 	Since time.Duration
-	// Holder is the line at which the holder is now or, if Returned is set, at which it left the student's code.
+	// Holder is the line at which the holder is now or, if Returned is set, at which the holder left the student's
+	// code.
 	Holder   Line
 	Returned bool
 	// Twice is set if the holder itself waits for the lock, and Locking if it waits for any lock.
 	Twice, Locking bool
-	// Waiters has the lines of the other goroutines that wait, longest first.
+	// Waiters has the lines of the other waiting goroutines, starting with the one that has waited longest.
 	Waiters []*Stack
 }
 
-// Blockages returns the locks of running servers that a goroutine has been waiting for since at least the given time,
-// or that will never be released.
+// Blockages returns the locks of running servers that a goroutine has been waiting for during at least the given
+// duration, or whose holder is waiting to lock them again.
 func (r *Recording) Blockages(atLeast time.Duration) (all []Blockage) {
 	for _, l := range r.locks {
 		g := l.holder

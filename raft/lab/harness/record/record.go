@@ -1,15 +1,15 @@
 // Package record records what a student's program does during a replay: the lines that each goroutine runs, the changes
-// of each server's variables, what it prints, and who holds its locks. Package instrument inserts the calls to it, and
-// package rules turns the recording into a report.
+// of each server's variables, what the program prints, and who holds its locks. Package instrument inserts the calls to
+// this package, and package rules turns the recording into a report.
 //
 // A server's variables are the fields of its Raft and of its service, and of the structs that those contain or point
-// to. After each statement that may write, they are compared with their previous values. So a write through an alias or
-// by a library is found too, and the layout of the student's types does not matter.
+// to. After each statement that may write, the variables are compared with their previous values. So a write through an
+// alias or by a library is found too, and the layout of the student's types does not matter.
 //
 // Recording does not change a run. Every hook leaves the test's synctest bubble, so that it neither moves virtual time
 // nor draws random numbers. That needs the runtime of package toolchain; with any other runtime nothing is recorded.
 //
-//	record.go     starting, and access to the recording
+//	record.go     starting and inspecting a recording
 //	sites.go      the statements of the source, and call stacks
 //	hooks.go      the calls in instrumented code
 //	variables.go  finding changed variables; text.go formats their values
@@ -32,8 +32,8 @@ import (
 const (
 	// maxSteps is the number of steps after which a Server drops the older half.
 	maxSteps = 40_000
-	// maxMemory is the heap size at which the garbage collector starts. It reorders goroutines, so it must not run
-	// earlier than in the run that is replayed.
+	// maxMemory is the heap size at which the garbage collector starts. Garbage collection reorders goroutines, so it
+	// must not start earlier in the replay than in the original run.
 	maxMemory = 512 << 20
 )
 
@@ -94,10 +94,10 @@ type Step struct {
 	Printed []string
 	// Origin is the go statement that started the goroutine, or nil.
 	Origin *Line
-	// OfService is set if some of its lines are a service's.
+	// OfService is set if some of the step's lines belong to a service.
 	OfService bool
 
-	listed bool // it is in Server.Steps
+	listed bool // the step has been added to Server.Steps
 }
 
 // A Line is one execution of a statement.
@@ -159,8 +159,8 @@ type caller struct {
 	inBubble bool
 }
 
-// inspect calls f outside the caller's bubble, with the lock held. f reads values of unknown types, so it may panic.
-// That ends the recording, but not the test.
+// inspect calls f outside the caller's synctest bubble, with the lock held. f reads values of unknown types, so it may
+// panic. Such a panic ends the recording, but not the test.
 func inspect(r *Recording, f func(*Recording, caller)) {
 	if r == nil {
 		return
@@ -180,7 +180,7 @@ func inspect(r *Recording, f func(*Recording, caller)) {
 	f(r, caller{id, (**inheritance)(unsafe.Pointer(local)), bubble != nil})
 }
 
-// A Mark is a point of the recording, with the step that belongs to an event at that point.
+// A Mark locates an event in the recording, by its sequence number and the step that caused or handles the event.
 type Mark struct {
 	Seq  int
 	Step *Step // nil if there is none

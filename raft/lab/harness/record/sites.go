@@ -11,13 +11,13 @@ import (
 // A Site is a statement or the head of a function in the student's source.
 type Site struct {
 	File string
-	// Line and End are its first and last line, without any blocks in it.
+	// Line and End are the site's first and last line, excluding any nested blocks.
 	Line, End int
 	// Func is the enclosing declaration, such as "(*Raft).RequestVote".
 	Func string
-	// Names has the fields and methods that it mentions.
+	// Names has the fields and methods that the site mentions.
 	Names []string
-	// Sends is set if it sends on a channel, and InGetter if its function only returns a value.
+	// Sends is set if the site sends on a channel. InGetter is set if the enclosing function only returns a value.
 	Sends, InGetter bool
 
 	writes, starts bool
@@ -72,11 +72,11 @@ type Stack struct {
 	Caller *Stack // nil in a goroutine's outermost function
 
 	callees []*Stack
-	ranIn   *Step // the last step that has it in Lines
+	ranIn   *Step // the last step whose Lines include this stack
 }
 
-// panicking returns the statements that were running when the calling goroutine panicked, or nil. The last statement
-// that it began may be another one: in a function that has returned since, or in a deferred call.
+// panicking returns the statements that were running when the calling goroutine panicked, or nil. It reads Go's call
+// stack, because the last recorded statement may be in a function that has since returned, or in a deferred call.
 func panicking() (stack *Stack) {
 	var calls [128]uintptr
 	var sites []*Site
@@ -113,7 +113,7 @@ func stackOf(caller *Stack, site *Site) *Stack {
 	return caller.callees[i]
 }
 
-// Outermost returns the line of the goroutine's first function.
+// Outermost returns the stack's frame in the goroutine's outermost function.
 func (s *Stack) Outermost() *Stack {
 	for s.Caller != nil {
 		s = s.Caller

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// maxElements is the maximum number of elements shown of a slice, which is cut at the start because the end of a
-	// log matters most. A map with more than maxKeys keys shows only their number.
+	// maxElements is how many trailing elements of a slice are shown, because the end of a log matters most. For a map
+	// with more than maxKeys keys, only the number of keys is shown.
 	maxElements, maxKeys = 8, 24
-	// maxString is the number of bytes shown of the end of a string.
+	// maxString is how many trailing bytes of a string are shown.
 	maxString = 40
-	// maxDepth is the maximum depth of values within values.
+	// maxDepth is the maximum nesting depth that is shown.
 	maxDepth = 6
 )
 
@@ -99,7 +99,7 @@ func (p *printer) count(n int, what string) {
 	p.buf = append(strconv.AppendInt(p.buf, int64(n), 10), what...)
 }
 
-// value appends a value, or nothing if it is not data.
+// value appends a value to the buffer. It returns false and appends nothing if the value is not data.
 func (p *printer) value(v reflect.Value, depth int) bool {
 	switch kind := v.Kind(); {
 	case kind == reflect.Bool:
@@ -155,7 +155,7 @@ func (p *printer) list(v reflect.Value, depth int) {
 		return
 	}
 	first := max(0, v.Len()-maxElements)
-	if v.Kind() == reflect.Array && v.Len() <= maxKeys { // a small array, such as one with an element for each shard
+	if v.Kind() == reflect.Array && v.Len() <= maxKeys { // show a small array in full, such as one indexed by shard
 		first = 0
 	}
 	if p.add("["); first > 0 {
@@ -187,7 +187,7 @@ func (p *printer) mapping(v reflect.Value, depth int) {
 	p.add("{" + strings.Join(texts, " ") + "}")
 }
 
-// fields appends a struct without the fields that are not data. It returns false if none is left.
+// fields appends a struct without the fields that are not data. It returns false if no field is left.
 func (p *printer) fields(v reflect.Value, depth int) bool {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Time]():
@@ -200,7 +200,7 @@ func (p *printer) fields(v reflect.Value, depth int) bool {
 		return v.NumField() > 0 && p.value(v.Field(v.NumField()-1), depth)
 	}
 	start := len(p.buf)
-	named := start == 0 && !p.epoch.IsZero() // within a slice or a map, the names would take too much room
+	named := start == 0 && !p.epoch.IsZero() // in a nested struct, field names would take too much room
 	for i := range v.NumField() {
 		end := len(p.buf)
 		if p.add(" "); named {
@@ -223,7 +223,7 @@ func (p *printer) time(v reflect.Value) {
 	switch {
 	case v.IsZero():
 		p.add("never")
-	case v.CanAddr(): // an unexported field cannot be read with Interface
+	case v.CanAddr(): // use a pointer, because Value.Interface panics on an unexported field
 		since := (*time.Time)(v.Addr().UnsafePointer()).Sub(p.epoch)
 		p.buf = append(strconv.AppendFloat(p.buf, since.Seconds(), 'f', 3, 64), " s"...)
 	default:

@@ -50,7 +50,7 @@ type root struct {
 	value    reflect.Value
 	isRaft   bool
 	server   *Server // nil until a goroutine with a server's label has called a method of the root
-	replaced bool    // the server has restarted
+	replaced bool    // the server has since restarted with a new root
 	tree     node
 }
 
@@ -151,7 +151,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	}
 }
 
-// isServer reports whether a pointer leads to a root, which is compared on its own.
+// isServer reports whether a pointer leads to a root, whose variables are compared separately.
 func (c *comparison) isServer(pointer reflect.Value) bool {
 	return c.values.typeOf(pointer.Type()).isRaft ||
 		slices.ContainsFunc(c.root.server.roots, func(o *root) bool { return o.value.Type() == pointer.Type() })

@@ -59,8 +59,8 @@ func (a *bareRaft) applyAll(ctx context.Context, applyCh chan raftapi.ApplyMsg, 
 	}
 }
 
-// takeSnapshot passes a snapshot of the state machine to the Raft, and returns its index. It returns ErrNothing if
-// last, the previous snapshot, already covers every applied command.
+// takeSnapshot passes a snapshot of the state machine to the Raft, and returns its index. last is the previous
+// snapshot. The error is ErrNothing if last already covers every applied command.
 func (a *bareRaft) takeSnapshot(last []byte) (int, error) {
 	if !a.form.Snapshots {
 		return 0, ErrNoSnapshots

@@ -19,10 +19,9 @@ const (
 	failDelay = 50 * time.Millisecond
 	// maxCalls limits the outgoing calls that wait for a reply. Further calls fail as if they were lost.
 	maxCalls = 1 << 12
-	// maxHandlers is how many requests of other servers may be handled at a time. Further requests
-	// are refused.
+	// maxHandlers limits how many requests from other servers are handled concurrently. Further requests are refused.
 	maxHandlers = 1 << 12
-	// maxMethods is the maximum number of methods with their own counters.
+	// maxMethods is the maximum number of methods that are counted separately.
 	maxMethods = 16
 )
 
@@ -196,7 +195,7 @@ func (p *peers) handle(seat int, f Frame) {
 	p.handlers++
 	p.count(f.Method).Handled++
 	if !isVote(f.Method) {
-		p.leaderTerm = max(p.leaderTerm, f.Term) // the calls of clients have no term
+		p.leaderTerm = max(p.leaderTerm, f.Term) // a client's call has term 0, so it changes nothing
 	}
 	p.mu.Unlock()
 	go func() {

@@ -9,8 +9,9 @@ import (
 	"tabraft/raft/lab/tester"
 )
 
-// saved is a tester.Store that persists the contents of the configuration store along with the Raft's data. It writes
-// their length as a uvarint, then the contents, then the Raft's snapshot, as one snapshot of the underlying Store.
+// saved is a tester.Store that persists the contents of the configuration store along with the Raft's data. The
+// snapshot in the underlying Store consists of the length of those contents as a uvarint, the contents, and the Raft's
+// snapshot.
 type saved struct {
 	store tester.Store
 

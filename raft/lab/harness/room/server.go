@@ -41,8 +41,8 @@ type Config struct {
 	Seats, Me int
 	// Make is the student's Make function, with the signature of any course year.
 	Make any
-	// Database starts the student's key/value service, which starts its own Raft, and returns a Database. If it is nil,
-	// the server is a bare Raft. maxState is the service's maxraftstate.
+	// Database starts the student's key/value service, which starts its own Raft, and returns a value that implements
+	// the interface Database. If this field is nil, the server is a bare Raft. maxState is the service's maxraftstate.
 	Database func(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (any, error)
 	// State and Snapshot are the data that Store held when the server started.
 	State, Snapshot []byte
@@ -61,7 +61,7 @@ type Config struct {
 type Digest struct {
 	Term    int              `json:"term"`
 	Leader  bool             `json:"leader"`
-	Blocked bool             `json:"blocked"` // GetState does not return
+	Blocked bool             `json:"blocked"` // a call of GetState is blocked
 	Index   int              `json:"index"`   // index of the last applied command
 	Hash    uint64           `json:"hash,string"`
 	Recent  []Applied        `json:"recent"`
@@ -70,7 +70,8 @@ type Digest struct {
 	Snap    int              `json:"snapshot"` // bytes of the snapshot
 	RPCs    map[string]Count `json:"rpcs"`
 	Bytes   int64            `json:"bytes"` // total size of the arguments and replies sent
-	// Candidate is inferred from the server's messages, because GetState does not distinguish it from a follower.
+	// Candidate is inferred from the server's messages, because GetState does not distinguish a candidate from a
+	// follower.
 	Candidate bool `json:"candidate"`
 	// Variables are the variables of the student's Raft, by name, in the order of the type's
 	// fields.

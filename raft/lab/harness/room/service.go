@@ -29,7 +29,7 @@ type Applied struct {
 type stateMachine struct {
 	mu sync.Mutex
 	serviceState
-	problem string // the first error of the Raft
+	problem string // the first error detected in the Raft's output
 }
 
 // serviceState is the state of a stateMachine, and the content of its snapshots.
@@ -119,7 +119,7 @@ func (s *stateMachine) view() (state serviceState, problem string) {
 
 func commandText(command any) string { return shorten(fmt.Sprint(command)) }
 
-// shorten truncates a long text for display. shortenStart truncates it at the start instead.
+// shorten cuts off the end of a long text for display.
 func shorten(text string) string {
 	if len(text) > maxText {
 		text = strings.ToValidUTF8(text[:maxText], "") + "…"
@@ -127,6 +127,7 @@ func shorten(text string) string {
 	return text
 }
 
+// shortenStart cuts off the start of a long text for display.
 func shortenStart(text string) string {
 	if len(text) > maxText {
 		text = "…" + strings.ToValidUTF8(text[len(text)-maxText:], "")

@@ -80,7 +80,8 @@ func (s *Server) startShards(ctx context.Context, sharded Sharded) (*shards, err
 	return sh, nil
 }
 
-// ends returns a function that maps a server's name to its ClientEnd. For answered, see peers.ends.
+// ends returns a function that maps a server's name to its ClientEnd. If answered is not nil, it is called with the
+// seat of each reply from a group.
 func (s *shards) ends(answered func(seat int)) func(server string) *labrpc.ClientEnd {
 	byName := map[string]*labrpc.ClientEnd{tester.ServerName(tester.GRP0, 0): s.peers.endOfStore()}
 	seats := s.peers.ends(answered)
@@ -231,7 +232,7 @@ func (e alreadyError) Error() string { return string(e) }
 // change runs "join 2", "leave 1" or "move 7 2" through a controller, and blocks until the shards have moved.
 func (s *shards) change(c shardcfg.Controller, kind, key, value string) error {
 	before := c.Query().Num
-	c.InitController() // finishes any interrupted change, which may be this same one
+	c.InitController() // finishes any interrupted change, possibly the one that is requested now
 	cfg := c.Query().Copy()
 	if err := s.editConfig(cfg, kind, key, value); err != nil {
 		if already := alreadyError(""); errors.As(err, &already) && cfg.Num > before {

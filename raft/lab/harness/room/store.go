@@ -22,8 +22,8 @@ const (
 )
 
 // store runs the student's single-server key/value service as the configuration store. The course never restarts that
-// server, so students keep its data in memory. A tab can be closed, so store persists every Put and replays them after
-// a restart.
+// server, so students keep its data in memory. Because a tab can be closed, this type persists every Put and replays
+// the Puts after a restart.
 type store struct {
 	server *labrpc.Server
 	saved  *saved

@@ -33,8 +33,8 @@ var consequences = []struct {
 	{[]Kind{NoAgreement, BadState, UnexpectedCommit}, []Rule{StartUnwritten}},
 }
 
-// lookBack is, by kind of failure, the longest time between a cause and the failure: the time for which the test
-// waited, plus a margin. For other kinds, the cause may be anywhere in the run.
+// lookBack maps a kind of failure to the longest possible time between the cause and the failure, which is the test's
+// timeout plus a margin. For other kinds, the cause may be anywhere in the run.
 var lookBack = map[Kind]time.Duration{
 	NoLeader: 7 * time.Second, NoAgreement: 14 * time.Second, Panicked: 50 * time.Millisecond,
 }
@@ -70,7 +70,8 @@ func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
 		return since
 	}
 	// When a cluster stalls, a suspected violation that had stopped before the stall began cannot be its cause. If the
-	// leader is stable, this applies only to the rules about elections, because damage to a log persists.
+	// cluster stalls under a stable leader, only violations of the election rules are ruled out like this, because
+	// earlier damage to a log persists.
 	if led := o.lastLed(); o.now-led > settleTime {
 		if led > 0 && catalog[f.Rule].explains[NoLeader] == 0 {
 			return math.MaxInt64 // the rule does not explain why no new leader was elected
@@ -136,9 +137,9 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	return true
 }
 
-// cause selects the finding that best explains a failure, among those that are connected to it. In order of preference,
-// that is the root cause of the first certain finding, the suspected cause with the best rank, or a violation whose
-// assumptions are unconfirmed.
+// cause selects the finding that best explains a failure, among the findings that are connected to that failure. In
+// order of preference, it returns the root cause of the first certain finding, the suspected cause with the best rank,
+// or a violation whose assumptions are unconfirmed.
 func (o *Observer) cause(kind Kind) *Finding {
 	first := func(matches func(Finding) bool) *Finding {
 		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
@@ -177,8 +178,9 @@ func (o *Observer) isPlausible(f Finding) bool {
 	return f.Certain || f.assumes&^assumeVotes&^o.confirmed == 0
 }
 
-// others returns the findings to list beside the cause, which may be nil: all certain ones, and the connected suspected
-// ones. Those that are not connected to the failure are marked as Unrelated, and come last.
+// others returns the findings to list in addition to cause, which may be nil. It includes the certain
+// findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
+// marked as Unrelated, and come last.
 func (o *Observer) others(cause *Finding, kind Kind) (all []Finding) {
 	for _, unrelated := range []bool{false, true} {
 		listed := 0

@@ -29,7 +29,7 @@ func (k *appendChecker) onRestart(s *server) {
 	clear(k.rejected[s.id])
 }
 
-// checkClaim checks that an entry which a request mentions, by index and term, can really be in its sender's log.
+// checkClaim checks that the sender of a request can really have the entry that the request names by index and term.
 func (k *appendChecker) checkClaim(c *call, id entryID) {
 	s := k.servers[c.from]
 	if s.mayHave(id) {
@@ -111,7 +111,7 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 	if !c.reply.no || k.confirmed&assumeAcks == 0 || termRoseMeanwhile || k.isNeutral(c) {
 		s.mayAccept(c)
 	} else if c.reply.term <= c.term {
-		s.possible.addRequest(c) // it may have kept some of the entries
+		s.possible.addRequest(c) // despite the rejection, s may have kept some of the entries
 	}
 	switch {
 	case c.reply.yes && c.term >= s.term && c.reply.term <= c.term:
@@ -128,7 +128,8 @@ func (k *appendChecker) onHandled(c *call, s *server) {
 	}
 }
 
-// isNeutral reports whether a negative reply may mean nothing, because this Raft never answers heartbeats positively.
+// isNeutral reports whether c is a heartbeat whose rejection may be meaningless, because this Raft has not answered any
+// heartbeat positively so far.
 func (k *appendChecker) isNeutral(c *call) bool { return c.count == 0 && !k.heartbeatsSucceed }
 
 func (k *appendChecker) checkAcceptance(c *call, s *server) {
@@ -211,7 +212,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 		k.countUnjustified(c, s)
 	}
 	if !s.log.has(c.logPosition()) && c.term >= s.term {
-		s.log.truncateFrom(c.index, k.now) // it may delete the conflicting entries
+		s.log.truncateFrom(c.index, k.now) // the follower may delete the conflicting entries
 	}
 	if !current || c.overtaken || s.acked != (entryID{c.index, c.term}) || !k.before(s.ackedAt, c.deliveredAt) ||
 		k.isNeutral(c) {
@@ -242,8 +243,8 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 	}
 }
 
-// mayHaveLost reports whether s may have wrongly deleted the entry at an index, so that it is right to reject a request
-// that follows that entry.
+// mayHaveLost reports whether s may have wrongly deleted the entry at an index, in which case s is right to reject a
+// request that follows that entry.
 func (k *appendChecker) mayHaveLost(s *server, index int) bool {
 	return index > 0 && (s.beforeEnd != nil && s.beforeEnd.index+s.beforeEnd.count < index ||
 		slices.ContainsFunc(losesEntries,
@@ -299,7 +300,7 @@ func (k *appendChecker) onSent(c *call) {
 }
 
 // onPanic is called when s has panicked. It reports a suspected missing bounds check if s was handling an AppendEntries
-// whose previous entry it never had.
+// whose entry at prevLogIndex s never had.
 func (k *appendChecker) onPanic(s *server) {
 	for c := range s.handling {
 		if p := &s.possible; c.kind == appendEntries && c.hasLog && !p.entries[c.logPosition()] &&

@@ -21,8 +21,8 @@ type backtrackChecker struct {
 	searches      [][]backtrack // by leader and follower
 	resends       []int         // by leader
 
-	// The number of entries sent in the run, how many of them the receiver had already acknowledged, and the first
-	// request with such entries.
+	// sent counts the entries sent in the run, and resent counts those that the receiver had already acknowledged.
+	// firstResend is the draft finding for the first request with resent entries.
 	sent, resent int
 	firstResend  []Finding
 }
@@ -108,8 +108,8 @@ func (k *backtrackChecker) onSent(c *call, s *server) {
 
 const resendReason = "; that server has acknowledged everything up to index %d in term %d"
 
-// onTooManyBytes reports resent entries if they make up a quarter of all that were sent, even if no request was
-// repeated often.
+// onTooManyBytes reports resent entries if they are at least a quarter of all entries sent, even if no leader reached
+// maxResends.
 func (k *backtrackChecker) onTooManyBytes() {
 	if 4*k.resent >= k.sent {
 		k.add(k.firstResend...)

@@ -16,13 +16,13 @@ type commitChecker struct {
 
 // A commitState is a commitChecker's state for one server.
 type commitState struct {
-	received int  // the highest leaderCommit that it has received
+	received int  // the highest leaderCommit that the server has received
 	diverged bool // the server's service has rejected a command or snapshot, and ignores the Raft's log
 	// The remaining fields apply while the server is leader.
-	committable   int // the last index that it may commit by counting replicas
+	committable   int // the last index that the leader may commit by counting replicas
 	committableAt time.Duration
-	announced     int // the highest leaderCommit that it has sent
-	firstUnsaved  int // the first index from Start that it has not persisted, or 0
+	announced     int // the highest leaderCommit that the leader has sent
+	firstUnsaved  int // the first index that Start returned and that is not persisted yet, or 0
 	// oldTermCommits holds OldTermCommit findings that are delayed until virtual time advances. If the leader meanwhile
 	// commits an entry of its own term without a majority, that violation is reported instead.
 	oldTermCommits []Finding
@@ -57,7 +57,7 @@ func (k *commitChecker) onLocalAppend(s *server, index int, calledAt time.Durati
 func (k *commitChecker) onSaved(s *server) { k.states[s.id].firstUnsaved = 0 }
 
 func (k *commitChecker) resultsOf(cmd any) []entryID {
-	if !isTestCommand(cmd) { // such a command may not be hashable
+	if !isTestCommand(cmd) { // a command of another type might not be a valid map key
 		return nil
 	}
 	return k.startResults[cmd]
@@ -82,7 +82,7 @@ func (k *commitChecker) onSent(c *call, s *server) {
 		return
 	}
 	state := &k.states[s.id]
-	state.announced = max(state.announced, c.commit) // this request may be the retry of an old one
+	state.announced = max(state.announced, c.commit) // a retry may carry an older leaderCommit
 	if age := k.now - s.appliedAt; state.announced < s.lastApplied && age > reactionTime {
 		k.suspect(CommitNotSent, assumeIndexes, s.id,
 			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
@@ -148,8 +148,9 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 	}
 }
 
-// checkCommitted is called when s applies an index that is committed. It checks that a leader has persisted the entry
-// before counting its own copy, and that a follower's log is known to match the leader's up to the index.
+// checkCommitted is called when s applies an index that is committed. It checks that a leader persisted the entry
+// before it counted its own copy toward the majority, and that a follower's log is known to match the leader's up to
+// the index.
 func (k *commitChecker) checkCommitted(s *server, index int) {
 	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
 		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {

@@ -17,14 +17,14 @@ type coverageChecker struct {
 
 // A coverageState is a coverageChecker's state for one incarnation of a server.
 type coverageState struct {
-	highestTerm   int  // the highest term in any message that has reached it
-	gotStaleReply bool // the last such message was a reply with a stale term
-	lateVoteTerm  int  // the term of an election during which a decisive vote from an earlier election arrived
+	highestTerm   int  // the highest term in any message that has reached the server
+	gotStaleReply bool // the last message received was a reply with a stale term
+	lateVoteTerm  int  // the server's election term when a late vote completed an earlier term's majority
 	mustNotApply  []pendingPoint
 }
 
-// A pendingPoint is a coverage point that depends on an entry not being applied. It is recorded if the server has still
-// not applied index when it receives its first message after the deadline.
+// A pendingPoint is a coverage point that depends on an entry not being applied. It is recorded when the server
+// receives its first message after the deadline, provided that the server has still not applied the entry at index.
 type pendingPoint struct {
 	point    CoveragePoint
 	index    int

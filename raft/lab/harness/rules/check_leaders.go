@@ -19,43 +19,43 @@ type leaderChecker struct {
 	*cluster
 	candidates []candidate
 	elected    map[voteRequest]election // by term and server, across restarts
-	claimed    map[int]int              // by term: the first server that said it was leader
+	claimed    map[int]int              // by term: the first server that claimed to be leader
 	// The request.variant and the term of the first RequestVote in the run.
 	firstVariant uint64
 	firstTerm    int
 	// hadTwoLeaders is set if two servers have acted as leaders of one term, each with a majority. hadUnelectedLeader
-	// is set if one of them had none.
+	// is set if two servers have acted as leaders of one term, and at least one of them lacked a majority.
 	hadTwoLeaders, hadUnelectedLeader bool
-	// hasAccepted is set once any Start has accepted a command. Until then, refusedBy lists the servers whose Start
-	// refused a command in a term that they lead, once per call and up to minRefusals.
+	// hasAccepted is set once any Start has accepted a command. Until then, each time that a leader's Start refuses a
+	// command, the leader's ID is appended to refusedBy, up to minRefusals times.
 	hasAccepted bool
 	refusedBy   []int
 }
 
 // A candidate is a leaderChecker's state for one server.
 type candidate struct {
-	// The next fields are reset when the server restarts.
-	firstTerm   int // the first term in which it asked for votes
-	elections   int // how many elections it has started
-	claimedTerm int // the highest term in which it said it was leader
+	// The fields in this first group are reset when the server restarts.
+	firstTerm   int // the first term in which the server asked for votes
+	elections   int // how many elections the server has started
+	claimedTerm int // the highest term in which the server claimed to be leader
 	election    election
-	won         voteMajority
+	won         voteMajority // the last election in which the server got a majority
 
-	startedAt   time.Duration // when it started its last election
+	startedAt   time.Duration // when the server started its last election
 	lastGranted bool          // the last reply in that election granted the vote
-	ignoredWin  voteMajority  // an election that it won without ever becoming leader
+	ignoredWin  voteMajority  // an election that the server won without ever becoming leader
 }
 
 // An election records the votes that a server had received when it first acted as leader of a term.
 type election struct {
 	term, incarnation int
 	replies, votes    int  // both include the server itself
-	votesOfAllTerms   int  // includes the votes from its earlier elections
+	votesOfAllTerms   int  // includes the votes from the server's earlier elections
 	duplicate         bool // some vote arrived more than once
 	lastGranted       bool
-	campaignTerm      int  // the last term in which it had asked for votes
-	previousTerm      int  // the last term in which it had acted as leader
-	justWon           bool // it won the previous term just before it asked for votes in this one
+	campaignTerm      int  // the last term in which the server had asked for votes
+	previousTerm      int  // the last term in which the server had acted as leader
+	justWon           bool // the server won the previous term just before it asked for votes in this term
 }
 
 // A voteMajority records when, and in which term, a candidate had received votes from a majority.
@@ -178,7 +178,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		return
 	}
 	cand := &k.candidates[s.id]
-	if e, resumed := k.elected[voteRequest{term, s.id}]; resumed { // it continues as leader after a restart
+	if e, resumed := k.elected[voteRequest{term, s.id}]; resumed { // s continues as leader after a restart
 		cand.election, s.electedTerm = e, term
 		return
 	}
@@ -209,7 +209,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // the candidate may never reset its vote count
 	}
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
-	if e.previousTerm > 0 && e.campaignTerm != term { // not certain, because some followers forward the leader's entries
+	if e.previousTerm > 0 && e.campaignTerm != term { // only suspected, because some followers forward entries
 		k.suspect(StaysLeader, assumeVotes, s.id, "sent entries in term %d without an election; it was leader of term %d",
 			term, e.previousTerm)
 	}
@@ -217,8 +217,8 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 }
 
 // checkOwnVote checks that the leader of a term persisted its vote for itself, and did not also vote for another
-// server. It applies only if the majority depended on that vote: a candidate that loses may still vote for another
-// server, because nobody else counts its vote for itself.
+// server. The check applies only if the leader's majority depended on its own vote. Otherwise a second vote is
+// harmless, because no other server counts a candidate's vote for itself.
 func (k *leaderChecker) checkOwnVote(s *server, term int) {
 	e := k.elected[voteRequest{term, s.id}]
 	if e.term == 0 || e.campaignTerm != term || k.isMajority(e.votes-1) {
@@ -242,9 +242,9 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 	}
 }
 
-// reportNotAdopted is called when s acts in an earlier term than that of a request that it has accepted. If s has never
-// stated a higher term itself, nothing shows that its term decreased, so reportNotAdopted reports that s did not adopt
-// the request's term, and returns true.
+// reportNotAdopted is called when s acts in the given term, although s has accepted a request with a higher term. If s
+// has never used a higher term itself, it has failed to adopt the request's term, so reportNotAdopted reports
+// TermNotAdopted and returns true. Otherwise it returns false.
 func (k *leaderChecker) reportNotAdopted(s *server, term int, action string) bool {
 	if s.statedTerm > term {
 		return false
@@ -258,8 +258,8 @@ func (k *leaderChecker) reportNotAdopted(s *server, term int, action string) boo
 func (k *leaderChecker) isInitial(term int) bool { return k.firstVariant == 0 || term < k.firstTerm }
 
 // checkElection checks that a leader had a majority. It also confirms assumeVotes if the leader took office on exactly
-// the reply that completed its majority. If some positive replies were not votes, but for example pre-votes, the leader
-// would have needed more replies than a majority.
+// the reply that completed its majority. That shows that every positive reply was a vote: if some had been pre-votes,
+// for example, the leader would have needed more replies.
 func (k *leaderChecker) checkElection(s *server, e election) {
 	if k.isMajority(e.votes) {
 		if !k.isMajority(e.votes-1) && e.lastGranted && !e.duplicate {
@@ -304,7 +304,7 @@ func (k *leaderChecker) onNotLeader(s *server) {
 	}
 }
 
-// minRefusals is the number of commands that leaders must refuse before Start counts as unwritten.
+// minRefusals is the number of commands that leaders must refuse before Start counts as not implemented.
 const minRefusals = 20
 
 // onStart is called with each result of Start.

@@ -3,7 +3,8 @@ package rules
 import "time"
 
 const (
-	// minTimeout is the shortest plausible election timeout: the next heartbeat cannot be expected any sooner.
+	// minTimeout is the shortest plausible election timeout: the lab allows only about ten heartbeats per second, so a
+	// shorter timeout would expire between two heartbeats.
 	minTimeout = 90 * time.Millisecond
 	// maxTimeout is the longest plausible election timeout.
 	maxTimeout = 2500 * time.Millisecond
@@ -28,8 +29,9 @@ type timingChecker struct {
 	samples           int
 	shortest, longest time.Duration
 
-	// These fields detect repeated split votes: the first election in the highest term, its candidate, whether another
-	// election was simultaneous with it, and the number of consecutive terms with simultaneous elections.
+	// These fields detect repeated split votes. firstElection is the first election in the highest term, which
+	// firstCandidate started. isSplit is set if another election started simultaneously. splits counts the consecutive
+	// terms with simultaneous elections.
 	firstElection  termAt
 	firstCandidate int
 	isSplit        bool
@@ -37,9 +39,9 @@ type timingChecker struct {
 }
 
 type linkTiming struct {
-	lastSentAt  time.Duration // the last AppendEntries or InstallSnapshot in the leader's term
+	lastSentAt  time.Duration // when the leader last sent AppendEntries or InstallSnapshot
 	windowStart time.Duration
-	heartbeats  int // since windowStart
+	heartbeats  int // the number of heartbeats since windowStart
 }
 
 func (k *timingChecker) onRestart(s *server) { clear(k.links[s.id]) }
@@ -82,8 +84,9 @@ func (k *timingChecker) onElection(c *call, s *server) {
 		case waited >= minTimeout:
 			k.checkLate(s, waited)
 		}
-		// A server that has since seen a higher term may legitimately start an election early. A server whose timer was
-		// reset just now may have timed out before the reset, and then been delayed.
+		// Report an early election, with two exceptions. A server that has seen a higher term since the reset may
+		// legitimately start early. And a server whose timer was reset just now may have timed out before the reset,
+		// and then been delayed.
 		if waited < minTimeout && t.cause != byRestart && t.cause != byHigherTerm &&
 			k.before(t.resetAt, k.now-2*MaxDelay) &&
 			(t.cause == byElection || s.heard.term == t.term) {
@@ -138,7 +141,7 @@ func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
 }
 
 // checkLate detects an election that started late because the timer was reset by a stale AppendEntries or a refused
-// vote, neither of which may reset it.
+// vote, although Raft forbids both resets.
 func (k *timingChecker) checkLate(s *server, waited time.Duration) {
 	sinceIgnored := k.now - s.timer.ignoredAt
 	if !k.cfg.Virtual || k.samples < minSamples || float64(waited) < lateFactor*float64(k.longest) ||

@@ -10,8 +10,9 @@ const (
 	stickiness = 300 * time.Millisecond
 	// restoreTime is how long GetState may return a stale term after a restart.
 	restoreTime = 100 * time.Millisecond
-	// maxInventedTerms is the number of replies with a term that has had no election at which a finding is reported. A
-	// few are normal, because a server may increment its term shortly before it requests votes.
+	// maxInventedTerms limits the replies that carry a term in which no election has started. A finding is reported at
+	// this count. A few such replies are normal, because a server may increment its term shortly before it requests
+	// votes.
 	maxInventedTerms = 3
 )
 
@@ -24,8 +25,9 @@ type voteChecker struct {
 	forStaleLogs  map[voteRequest]bool // the elections in which a candidate got a vote despite its stale log
 }
 
-// onTermShown is called when s shows which term it is in. It reports an earlier refusal whose term s has not adopted.
-// The refusal alone does not show that, because some Rafts reply with the term that they had before the request.
+// onTermShown is called when s reveals its current term. If s refused a vote earlier and is still below that request's
+// term, onTermShown reports TermNotAdopted. The refusal alone is no evidence, because some Rafts reply with the term
+// that they had before the request.
 func (k *voteChecker) onTermShown(s *server, term int) {
 	if f := s.refusal; term < s.refusedTerm && k.before(f.At+MaxDelay, k.now) {
 		f.provable, s.refusedTerm = false, 0
@@ -60,7 +62,8 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
 			c.term, s.term, seconds(s.termSince))
 	}
-	// A candidate may have increased its term for another reason, for example after losing its election.
+	// Count replies whose term is one above the highest term that s has seen. Skip candidates, which may increment
+	// their term for another reason, for example after losing an election.
 	if c.reply.term == c.term+1 && c.term == s.heard.term && c.term > s.campaignTerm {
 		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
 			k.suspect(TermNotAdopted, assumeNothing, s.id,
@@ -84,8 +87,8 @@ func (k *voteChecker) onHandled(c *call, s *server) {
 	}
 }
 
-// checkSecondVote is called when s votes for a second candidate in a term. It reports a violation, unless s has already
-// heard from the term's leader and its first vote went to a different server, which has therefore lost.
+// checkSecondVote is called when s votes for a second candidate in a term. It reports a violation, unless the first
+// vote no longer matters: s has already heard from the term's leader, and had voted for a candidate that lost.
 func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 	if leader, known := k.leaders[c.term]; known && s.heardLeader.term >= c.term && leader != first.candidate {
 		return
@@ -132,7 +135,8 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 
 func (k *voteChecker) checkVoteSaved(c *call, s *server) {
 	savedAt := s.storage.changedAt
-	// Some Rafts set votedFor when they hear from a leader, and have saved it then.
+	// The vote counts as saved if the state has changed since the request first arrived, or since s heard from the
+	// term's leader, because some Rafts set and save votedFor at that moment.
 	if savedAt >= s.voteRequestAt[voteRequest{c.term, c.from}] ||
 		s.heardLeader.term == c.term && savedAt >= s.heardLeader.at {
 		return
@@ -148,7 +152,8 @@ func (k *voteChecker) checkVoteSaved(c *call, s *server) {
 		k.violation(TermNotSaved, assumeVotes, s.id, "voted for server %d in term %d without persisting the term; "+
 			"its saved state has not changed since it voted for that server in term %d", c.from, c.term, s.lastVoted)
 	}
-	// Some Rafts keep votedFor in a new term. They may refuse other candidates, but this vote is already saved.
+	// The vote is unsaved, unless s voted for the same candidate last time and has not campaigned since. Some Rafts
+	// keep votedFor in a new term, so the earlier save covers such a repeated vote.
 	if !sameCandidate || s.campaignTerm >= s.lastVoted {
 		k.violation(VoteNotSaved, assumeVotes, s.id, "voted for server %d in term %d without persisting the vote; "+
 			"its saved state has not changed since the request arrived", c.from, c.term)

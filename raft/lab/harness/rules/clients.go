@@ -99,7 +99,7 @@ type mergedEvent struct {
 // clientEvents returns the calls and returns of the operations, for a timeline that starts at the given time.
 func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, start float64) (events []mergedEvent) {
 	evidence := slices.Clone(verdict.Ops)
-	for i, op := range ops { // the counterexample for a duplicated append is only the read, so add the append
+	for i, op := range ops { // add any duplicated append, because the counterexample has only the read
 		if last := ops[verdict.Last]; len(verdict.Ops) > 0 && op.Kind == linearizability.Append && op.Key == last.Key &&
 			op.Value != "" && strings.Count(last.Got, op.Value) > 1 {
 			evidence = append(evidence, i)
@@ -108,7 +108,7 @@ func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, sta
 	for i, op := range ops {
 		isEvidence, start := slices.Contains(evidence, i), start
 		if isEvidence {
-			start = 0 // evidence keeps its real times, even if the servers' events from then are no longer shown
+			start = 0 // evidence keeps its real times, even if they precede the start of the timeline
 		}
 		unrelated := len(verdict.Ops) > 0 && (op.Key != ops[verdict.Last].Key || op.Call > ops[verdict.Last].Return)
 		if !isEvidence && (unrelated || op.Return > 0 && milliseconds(op.Return) < start) {
@@ -155,7 +155,7 @@ func (t *Timeline) merge(added []mergedEvent) (proof []int) {
 // It also returns the index of the event that shows this. The text is empty if there is no such event.
 func (t *Timeline) whyStale(server int, until float64) (text string, index int) {
 	terms := map[int]int{}
-	partitioned, elected, leaderTerm := -1, -1, 0 // the first two are indexes of events
+	partitioned, elected, leaderTerm := -1, -1, 0 // partitioned and elected are indexes of events
 	for i, e := range t.Events {
 		if e.at() > until {
 			break

@@ -8,8 +8,7 @@ const MaxDelay = 2 * time.Millisecond
 // Config holds the settings of an Observer.
 type Config struct {
 	Servers int
-	// Group selects the RPCs to observe: their labrpc.Link.Group must be equal to it. Name, if set, is the prefix of
-	// every finding's text.
+	// Only RPCs whose labrpc.Link.Group equals Group are observed. Name, if set, is the prefix of every finding's text.
 	Group int
 	Name  string
 	// StartTime is the start of the test. All times are relative to it.
@@ -37,8 +36,8 @@ type cluster struct {
 
 	termBegan     map[int]time.Duration // when a term was first seen
 	termForgotten bool                  // some server has restarted in an earlier term
-	// contestedSince is set if servers applied different commands at an index. It is the beginning of the first term
-	// that put a command there, before which nothing can have caused the conflict.
+	// contestedSince is set if servers applied different commands at an index. It is the time at which the earliest
+	// term with an entry at that index began. No earlier event can have caused the conflict.
 	contestedSince time.Duration
 }
 

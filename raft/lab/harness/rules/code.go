@@ -67,7 +67,7 @@ func IsStudentCall(pc uintptr, function string) bool {
 	if !IsStudentCode(function) {
 		return false
 	}
-	if testerFiles == nil { // looking up the file draws Go's random numbers, which could change a run in a page
+	if testerFiles == nil { // skip the file lookup, which consumes random numbers and could change a seeded run
 		return true
 	}
 	file, _ := runtime.FuncForPC(pc - 1).FileLine(pc - 1)

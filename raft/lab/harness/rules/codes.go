@@ -2,7 +2,8 @@ package rules
 
 import "cmp"
 
-// releasedCodes maps the name of each renamed rule to its code. The code of any other rule equals its name.
+// releasedCodes maps the name of each renamed rule to its code. A code is the rule's original name, which stored
+// results use. The code of any other rule equals its name.
 var releasedCodes = map[string]Rule{
 	"client-does-not-fail-over":        "client-stays-at-server",
 	"commit-index-not-sent":            "commit-not-told",

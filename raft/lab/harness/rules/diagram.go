@@ -93,7 +93,8 @@ func (e *event) outcome(positive string) (text string) {
 	return text
 }
 
-// diagram draws the events before a certain finding, or else the last events, with one column for each server.
+// diagram draws the events before the finding f if f is certain, or else the last events of the run, with one column
+// for each server.
 func (c *cluster) diagram(f *Finding) string {
 	events, where, when := c.events.forDisplay(), "", "at the end of the run (times in seconds)"
 	if f != nil && f.Certain {

@@ -8,17 +8,18 @@
 // # Certain findings and suspected causes
 //
 // A finding is certain if the run shows two facts that contradict the paper, such as two votes of one server in one
-// term. It is reported even if the course's test passes, but it never decides the course's verdict, and it is only
-// called broken once harm is observed (see suite.Judge). Four principles keep false positives rare:
+// term. It is reported even if the course's test passes, but it never decides the course's verdict, and reports label
+// it "Broken" only after a safety violation is observed (see suite.Judge). Four principles keep false positives rare:
 //
-//   - Only promises that other servers rely on count. For example, a candidate that has lost may give its vote away.
+//   - Only promises that other servers rely on count. For example, a candidate that has lost may vote for another
+//     server in the same term.
 //   - The meaning of a message is guessed from its field names. A finding that depends on such an assumption becomes
 //     certain only after the run has confirmed the assumption.
 //   - A server is assumed to know everything that could have reached it in any field of any message.
 //   - Events at the same instant of virtual time may have happened in either order.
 //
 // All other findings are suspected causes, including everything that only makes a Raft slow. They are shown with
-// "Perhaps", and only after a test has failed on its own.
+// "Perhaps", and only after a test's own checks have failed.
 //
 // # Reading order
 //

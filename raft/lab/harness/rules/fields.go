@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// A namePattern matches normalized field names. A name must contain one substring of each list in with, and no
-// substring in not.
+// A namePattern matches normalized field names. A name must contain one substring from each list in required, and none
+// of the substrings in forbidden.
 type namePattern struct {
 	with [][]string
 	not  []string
@@ -65,7 +65,7 @@ type layout struct {
 	unknown                 []int // scalar fields that may change the meaning of a RequestVote
 	success                 int   // VoteGranted, Success, or the only bool field
 	namedSuccess            bool  // success was found by its name, so the struct is a reply
-	negated                 bool  // success is the only bool field, and its name says that true means no
+	negated                 bool  // success is the only bool field, and its name shows that true means a rejection
 }
 
 var layouts sync.Map // reflect.Type -> *layout
@@ -115,8 +115,8 @@ var containerKinds = []reflect.Kind{
 	reflect.Slice, reflect.Map, reflect.Array, reflect.Struct, reflect.Pointer, reflect.Interface,
 }
 
-// findEntries records field i, a slice with the element type elem, as the field with the log entries if elem is a
-// struct with a term.
+// findEntries checks whether field i, a slice of elem, holds the log entries, and records its position if so. That is
+// the case if elem is a struct with a term.
 func (l *layout) findEntries(i int, elem reflect.Type) {
 	if elem.Kind() == reflect.Pointer {
 		elem = elem.Elem()

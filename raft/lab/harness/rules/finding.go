@@ -13,8 +13,8 @@ import (
 // assumptions is a set of guesses about the meaning of a Raft's messages, whose fields students name freely.
 //
 // Each assumption is confirmed or refuted by data that needs no guessing: the results of Start and GetState, and the
-// applied commands. Whichever happens first is final. A finding becomes certain when all its assumptions are confirmed,
-// and is dropped when one is refuted.
+// applied commands. An assumption that has been confirmed cannot be refuted later, and vice versa. A finding becomes
+// certain when all its assumptions are confirmed, and is dropped when one is refuted.
 type assumptions uint8
 
 const (
@@ -42,7 +42,7 @@ type Finding struct {
 	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
 	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
-	// Label is set if a recording has observed what Text says. It replaces "Perhaps": see Recording.Label.
+	// Label is set if a recording confirms the finding. Reports then show it instead of "Perhaps": see Recording.Label.
 	Label string `json:"label,omitempty"`
 	// Unrelated is set if the run shows no connection between the finding and the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
@@ -58,9 +58,9 @@ type Finding struct {
 
 	provable    bool // the finding becomes certain when its assumptions are confirmed
 	assumes     assumptions
-	position    int   // the number of events when it was found
+	position    int   // the number of events at the time of the finding
 	firstSeen   int   // position of the first finding for this rule
-	evidence    []int // positions of the events that show it, the trigger last
+	evidence    []int // positions of the events that demonstrate the finding; the trigger is last
 	goStatement *Code // where the offending goroutine was started, if the trigger is a request
 }
 
@@ -136,10 +136,10 @@ type reporter struct {
 	occurred           map[Rule]occurrences
 }
 
-// occurrences summarizes all violations of a rule, of which reporter.findings keeps only the first.
+// occurrences summarizes all violations of a rule, because reporter.findings keeps only the first violation.
 type occurrences struct {
 	last    time.Duration
-	servers uint64 // a bit set
+	servers uint64 // a bit set of the offending servers
 }
 
 // violation reports that a server broke a rule, provided that the assumptions hold. The formatted text is prefixed with
@@ -175,7 +175,7 @@ func (r *reporter) draft(rule Rule, assumes assumptions, server int, format stri
 	return f
 }
 
-// add records findings. It skips a finding if its rule already has a finding that is at least as certain.
+// add records findings. It skips a finding if an equally or more certain finding for the same rule exists.
 func (r *reporter) add(findings ...Finding) {
 	for _, f := range findings {
 		if f.assumes&r.refuted != 0 || len(r.findings) >= maxFindings {

@@ -38,8 +38,8 @@ type knownEntry struct {
 
 func (l *knownLog) lastIndex() int { return l.base + len(l.entries) - 1 }
 
-// lastPromised returns the last entry that the server has acknowledged to another server. A deposed leader may drop the
-// entries after it.
+// lastPromised returns the last entry that the server has acknowledged to another server. If the server is a deposed
+// leader, it may drop all later entries.
 func (l *knownLog) lastPromised() entryID {
 	n := len(l.entries) - 1
 	for n > 0 && l.entries[n].local {
@@ -176,10 +176,10 @@ type call struct {
 	fromIncarnation, toIncarnation int
 	sentAt, deliveredAt            time.Duration
 	stack                          stack     // the sender's stack
-	carries                        knowledge // the sender's knowledge; once handled, the receiver's
+	carries                        knowledge // the sender's knowledge in the request, then the receiver's in the reply
 	entries                        []int     // the terms of the entries
 	overtaken                      bool      // a request that was sent later arrived earlier
-	hasNewEntries                  bool      // the receiver cannot have had all the entries before
+	hasNewEntries                  bool      // at least one entry is certainly new to the receiver
 
 	handled bool
 	reply   reply

@@ -36,7 +36,7 @@ type request struct {
 	hasLog  bool // index and logTerm were found
 
 	// AppendEntries only:
-	count     int // the number of entries; if opaque is set, only whether it is 0 is reliable
+	count     int // the number of entries; if opaque is set, a positive count only means "at least one"
 	commit    int
 	hasCommit bool
 	opaque    bool // the entries cannot be decoded
@@ -153,8 +153,8 @@ func ReadEntries(method string, args any) (Entries, bool) {
 	return e, true
 }
 
-// A reply holds the decoded result of an RPC. If all fields of the student's reply are zero, neither yes nor no is set,
-// because that is how killed servers reply.
+// A reply holds the decoded result of an RPC. If all fields of the student's reply are zero, the fields yes and no are
+// both false, because killed servers send such empty replies.
 type reply struct {
 	term    int // 0 if the reply has no term
 	yes, no bool

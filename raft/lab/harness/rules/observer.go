@@ -27,7 +27,7 @@ type Observer struct {
 
 	instant     time.Duration // the start of the current instant of virtual time
 	lastEventAt time.Duration
-	stopped     bool // the test has failed, so later events explain nothing
+	stopped     bool // the test has failed, so later events are ignored
 	panicked    any  // if not nil, a checker has panicked, and the Observer is disabled
 	largestSave int
 }

@@ -95,7 +95,7 @@ func (o *Observer) onElection(c *call, s *server) {
 	o.coverage.onElection(c, s)
 	o.voteChecker.onTermShown(s, c.term-1)
 	o.leaderChecker.onElection(c, s)
-	if c.rawTerm == 0 { // lastLogTerm may be unset, and equal c.term only because terms are shifted
+	if c.rawTerm == 0 { // an unset lastLogTerm can equal c.term after the shift, and must not count as a false claim
 		s.possible.ownTerms[c.term] = true
 	}
 	if s.heard.term < c.term {

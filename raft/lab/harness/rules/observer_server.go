@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// maxStartTime is how long Start may take. It takes no virtual time, but a busy machine may need some real time.
+	// maxStartTime is how long Start may take. A correct Start takes no virtual time, but a busy machine may need some
+	// real time.
 	maxStartTime = 100 * time.Millisecond
 	// maxNoteLength is the maximum number of characters in a note.
 	maxNoteLength = 200
@@ -109,7 +110,7 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 }
 
 // StartReturned records a result of Start. pc is the address of that method, and calledAt is the value of Now before
-// the call. In real time, other goroutines may have run since the call returned.
+// the call. In real time, other goroutines may have run between the return of Start and this call.
 func (o *Observer) StartReturned(
 	id, incarnation int, pc uintptr, cmd any, index, term int, isLeader bool, calledAt, took time.Duration,
 ) {

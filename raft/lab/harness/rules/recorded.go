@@ -17,7 +17,7 @@ import (
 type Recording struct {
 	// Rule is the violated rule that Chain explains, if any.
 	Rule Rule `json:"rule,omitempty"`
-	// Chain has the writes and decisions that led to the failure, in the order of time. It names at most maxPlaces
+	// Chain has the writes and decisions that led to the failure, in chronological order. It names at most maxPlaces
 	// functions. Code is the line to look at first.
 	Chain []Remark `json:"chain,omitempty"`
 	Code  *Code    `json:"code,omitempty"`
@@ -27,19 +27,19 @@ type Recording struct {
 	Summary string   `json:"summary,omitempty"`
 	Label   string   `json:"label,omitempty"`
 	Waiters []Remark `json:"waiters,omitempty"`
-	// Locks has the holders of the other locks that goroutines wait for, each followed by those goroutines.
+	// Locks describes the other contended locks. For each lock, it lists the holder and then the waiting goroutines.
 	Locks []Remark `json:"locks,omitempty"`
 	// Values has the last values of a service's variables, and Printed the last lines of output.
 	Values  []Remark `json:"values,omitempty"`
 	Printed []Remark `json:"printed,omitempty"`
 
-	// Group is the name of the group whose servers are the timeline's, if the test has several.
+	// Group is the name of the group that the timeline shows, if the test has several groups.
 	Group string `json:"group,omitempty"`
 	// Sites and Variables are the tables that writes and "ran" events refer to by index.
 	Sites     []RecordedSite     `json:"sites"`
 	Variables []RecordedVariable `json:"variables"`
-	// Writes has the writes that are in no event: the last ones before the timeline begins, and those of the services
-	// in other groups.
+	// Writes has the writes that belong to no event: the last writes before the timeline begins, and those of the
+	// services in other groups.
 	Writes []RecordedWrite `json:"writes"`
 
 	serviceSteps []serviceStep
@@ -70,7 +70,7 @@ type RecordedVariable struct {
 	OfRaft bool   `json:"ofRaft,omitempty"`
 }
 
-// A RecordedWrite is a change of a variable. Stack has the site that made it, followed by its callers.
+// A RecordedWrite is a change of a variable. Stack has the site that made the change, followed by its callers.
 type RecordedWrite struct {
 	At       float64 `json:"at"`
 	Variable int     `json:"variable"`
@@ -83,10 +83,10 @@ type RecordedWrite struct {
 const (
 	// maxPrinted is the number of printed lines in Recording.Printed.
 	maxPrinted = 12
-	// maxRan is the number of "ran" events in a timeline, counted from its end.
+	// maxRan is the maximum number of "ran" events in a timeline. The latest ones are kept.
 	maxRan = 4 * maxShown
-	// maxEarlierWrites is the number of writes that Recording.Writes has of each variable of a service, and of each
-	// slice, map or struct, whose elements the page traces separately.
+	// maxEarlierWrites limits the writes per variable in Recording.Writes. It applies to a service's variables, and to
+	// slices, maps and structs, because the page traces their elements separately. Other variables get one write.
 	maxEarlierWrites = 30
 )
 
@@ -113,8 +113,9 @@ type recordingBuilder struct {
 	variables map[*record.Variable]int
 }
 
-// addRecording adds the recording, if there is one, to a timeline of events[start:]. ends has the number of timeline
-// events after each of those events. It updates proof, which has indexes of timeline events.
+// addRecording adds the recording, if there is one, to a timeline of events[start:]. ends[i] is the length of t.Events
+// after events[start+i] was converted. proof holds indexes into t.Events, and is updated in place when new events are
+// inserted.
 func (c *cluster) addRecording(t *Timeline, f *Finding, events []event, start int, ends, proof []int) {
 	record.Inspect(func(r *record.Recording) {
 		if len(r.Servers) == 0 {
@@ -141,7 +142,7 @@ func endOf(m record.Mark) int {
 	return max(m.Seq, m.Step.End)
 }
 
-// server returns the recording of one of the group's servers. It is empty if nothing was recorded.
+// server returns the recording of one of the group's servers. The result is empty if nothing was recorded.
 func (b *recordingBuilder) server(id int) *record.Server {
 	label := strconv.Itoa(id)
 	if b.cfg.Name != "" {
@@ -191,7 +192,7 @@ func (b *recordingBuilder) stepsSince(start int) (steps []*record.Step) {
 	return steps[max(0, len(steps)-maxRan):]
 }
 
-// addWrites fills in Writes, Values and Printed. steps are those that become events.
+// addWrites fills in Writes, Values and Printed. The parameter steps lists the steps that become events.
 func (b *recordingBuilder) addWrites(steps []*record.Step) {
 	inEvents := map[*record.Step]bool{}
 	for _, s := range steps {
@@ -208,7 +209,7 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 			if w == nil || v.OfRaft && !inGroup {
 				continue
 			}
-			b.variableIndex(s, v) // in the order of declaration
+			b.variableIndex(s, v) // number the variables in declaration order
 			if !v.OfRaft && w.Previous != nil && !w.Initial && w.Value != "" && inGroup {
 				b.Values = append(b.Values, b.remark(w.Line, w.At, v.Name+" = "+w.Value))
 			}
@@ -226,8 +227,8 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 	slices.Reverse(b.Writes)
 }
 
-// insert adds an event of kind "ran" to the timeline for each step. A step that led to an event follows that event and
-// has its time, so that the page shows them together.
+// insert adds an event of kind "ran" to the timeline for each step. If a step led to an event, the step is placed after
+// that event and gets the same time, so that the page shows both together.
 func (b *recordingBuilder) insert(t *Timeline, steps []*record.Step, events []event, ends, proof []int) {
 	const instant = 10 * time.Microsecond
 	messages := map[*record.Step]uint64{} // the message that each step handles or sends

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// maxPlaces is the number of functions that a chain may name, and maxLinks the number of its remarks.
+	// maxPlaces limits the functions that a chain names, and maxLinks limits the chain's remarks.
 	maxPlaces, maxLinks = 3, 5
 	// longWait is how long a goroutine must have waited for a lock to appear in a report.
 	longWait = 100 * time.Millisecond
-	// maxValue is the number of characters of a value in a remark.
+	// maxValue is the maximum number of characters of a value in a remark.
 	maxValue = 48
 )
 
@@ -24,7 +24,7 @@ const (
 type chainBuilder struct {
 	*recordingBuilder
 	at       *record.Server // the offending server
-	evidence []event        // its events among the finding's evidence, the trigger last
+	evidence []event        // the offending server's events in the evidence; the trigger is last
 	before   int            // the sequence number at which the violation was complete
 	places   []*record.Site // one site in each function that the chain names
 }
@@ -69,7 +69,7 @@ func (q *chainBuilder) explainFinding(f *Finding) {
 	ranInStep(q)
 }
 
-// explainPanic names the line that panicked, and the last writes of the variables that it mentions.
+// explainPanic names the line that panicked, and the last writes of the variables that the line mentions.
 func (q *chainBuilder) explainPanic(line record.Line) {
 	if q.at = line.Step.Server; q.at == nil {
 		q.at = &record.Server{}
@@ -136,7 +136,7 @@ func writeText(w *record.Write) string {
 	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, brief(w.Previous.Value), brief(w.Value))
 }
 
-// brief shortens a value at its start, because the end of a log matters most.
+// brief cuts off the start of a long value, because the end of a log matters most.
 func brief(value string) string {
 	if r := []rune(value); len(r) > maxValue {
 		return "…" + string(r[len(r)-maxValue:])
@@ -203,7 +203,7 @@ func mention(s *record.Site, name pattern) string {
 	return ""
 }
 
-// outsideGetters returns a line, or the line that called it if it is in a getter.
+// outsideGetters returns the given line or, if that line is in a getter, the line that called the getter.
 func outsideGetters(line record.Line) record.Line {
 	for line.InGetter && line.Caller != nil {
 		line.Stack = line.Caller
@@ -217,7 +217,8 @@ func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
 	}
 }
 
-// holderOf says where a lock was taken, and what its holder has done since. The line to look at is second.
+// holderOf says where a lock was taken, and what its holder has done since. The second remark has the line that the
+// student should look at first.
 func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 	taken, now := lock.Taken, lock.Holder
 	if isWrapper := lockMethod.matches(shortName(taken.Func)); isWrapper && taken.Caller != nil {
@@ -259,7 +260,7 @@ func summaryOf(lock record.Blockage, code *Code) string {
 	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
 }
 
-// lockMethod matches the names that students give their own methods around Lock.
+// lockMethod matches the names that students give their own wrappers around Lock.
 const lockMethod pattern = `(?i)^(r?lock|acquire)`
 
 // waitersOf returns one remark for each line at which other goroutines wait for a lock.

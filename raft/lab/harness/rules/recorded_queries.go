@@ -13,7 +13,7 @@ import (
 // A pattern is a regular expression that is compiled when it is first used, because most runs record nothing.
 type pattern string
 
-var compiled map[pattern]*regexp.Regexp // record.Inspect guards it
+var compiled map[pattern]*regexp.Regexp // accessed only within record.Inspect, which holds a lock
 
 func (p pattern) matches(name string) bool {
 	if compiled == nil {
@@ -26,7 +26,7 @@ func (p pattern) matches(name string) bool {
 }
 
 // These patterns recognize the variables of Figure 2 by the names that students give them. They only select what a
-// chain shows, so a wrong match makes it less useful, but never false.
+// chain shows, so a wrong match makes the chain less useful, but never false.
 const (
 	termVar     pattern = `(?i)^(cur(r|rent)?_?|my)?(term|epoch)$`
 	voteVar     pattern = `(?i)^(vot\w*(for|to)\w*|vote|voted|ballot)$`
@@ -134,7 +134,7 @@ func queriesOf(rule Rule) []query {
 // lastWrite adds the last change of a variable.
 func lastWrite(name pattern) query { return earlierWrite(name, 0) }
 
-// earlierWrite adds the change of a variable that precedes its last n changes.
+// earlierWrite is like lastWrite, but skips the variable's last n changes.
 func earlierWrite(name pattern, n int) query {
 	return func(q *chainBuilder) {
 		if writes := q.writes(name); n < len(writes) && !(n > 0 && writes[n].Initial) {
@@ -167,7 +167,8 @@ func missingWrite(name pattern) query {
 	}
 }
 
-// lastWriteAndCallers is like lastWrite. The change may be a setter's, so it also adds the calls that led to it.
+// lastWriteAndCallers is like lastWrite. It also adds the calls that led to the change, because the change may have
+// happened in a setter.
 func lastWriteAndCallers(name pattern) query {
 	return func(q *chainBuilder) {
 		if writes := q.writes(name); len(writes) > 0 {
@@ -195,7 +196,7 @@ func decrease(name pattern) query {
 	}
 }
 
-// writers adds the last change of a variable in each function that has changed it, on the offending server first.
+// writers adds the last change of a variable in each function that has changed it, starting with the offending server.
 func writers(name pattern) query {
 	return func(q *chainBuilder) {
 		offender := q.at
@@ -213,8 +214,8 @@ func writers(name pattern) query {
 	}
 }
 
-// unsavedWrite adds the last change of a variable after which its step saved nothing. Changes during a restart do not
-// count.
+// unsavedWrite adds the last change of a variable that was not followed by a save in the same step. Changes during a
+// restart do not count.
 func unsavedWrite(name pattern) query {
 	return func(q *chainBuilder) {
 		for _, w := range q.writes(name) {
@@ -235,7 +236,7 @@ func unsavedWrite(name pattern) query {
 const twoPositive pattern = `[\[ :][1-9]\d*( .*)?[ :][1-9]\d*[ \]}]`
 
 // initialMatchIndex adds the write with which the last new leader initialized matchIndex, if that credited a follower
-// with entries. The leader may credit itself.
+// with entries. One positive element is allowed, because it may be the leader's own.
 func initialMatchIndex(q *chainBuilder) {
 	takesOffice := func(w *record.Write) bool { return roleVar.matches(shortName(w.Variable.Name)) }
 	for _, w := range q.writes(matchVar) {
@@ -248,16 +249,18 @@ func initialMatchIndex(q *chainBuilder) {
 	}
 }
 
-// saving adds the line that saves the persistent state, and restoring the line that decodes it.
+// saving adds the line that saves the persistent state.
 func saving(q *chainBuilder) {
 	if !q.addSite(saveCall, "saves the state") {
 		q.addSite(encodeCall, "encodes the state")
 	}
 }
 
+// restoring adds the line that decodes the persistent state.
 func restoring(q *chainBuilder) { q.addSite(decodeCall, "decodes the saved state") }
 
-// addSite adds a line of the Raft that makes a certain call: the one that ran last, or else one that never ran.
+// addSite adds a line of the Raft that makes a matching call, and reports whether there is such a line. It prefers the
+// line that ran last, and otherwise uses a line that never ran.
 func (q *chainBuilder) addSite(call pattern, text string) bool {
 	i := slices.IndexFunc(q.at.Variables, func(v *record.Variable) bool { return v.OfRaft })
 	if i < 0 {
@@ -319,7 +322,7 @@ func callOfStart(q *chainBuilder) {
 	}
 }
 
-// applier adds the last send on a channel in a function that deals with applying.
+// applier adds the last send on a channel whose statement or function has "appl" in one of its names, as in applyCh.
 func applier(q *chainBuilder) {
 	applies := func(name string) bool { return strings.Contains(strings.ToLower(name), "appl") }
 	ran := q.lastRan(func(s *record.Site) bool {
@@ -352,8 +355,8 @@ func (q *chainBuilder) addHandler(e *event) {
 	}
 }
 
-// lastOuterLine returns a step's last line in its outermost function, other than an Unlock. After a reply, the first
-// lines may be those of a wrapper around Call.
+// lastOuterLine returns a step's last line in its outermost function, other than an Unlock. That function need not be
+// the step's first, because after a reply the step may begin inside a wrapper around Call.
 func lastOuterLine(step *record.Step) *record.Stack {
 	depth := func(s *record.Stack) (n int) {
 		for ; s != nil; s = s.Caller {
@@ -372,8 +375,8 @@ func lastOuterLine(step *record.Step) *record.Stack {
 
 const unlockCall pattern = `^R?Unlock$`
 
-// ranInStep adds the other functions that ran while the server handled the last message in the evidence. A statement
-// that is missing writes nothing, so it can only be found among them.
+// ranInStep adds the other functions that ran while the server handled the last message in the evidence. If the bug is
+// a missing statement, no write points to it, but the statement belongs in one of these functions.
 func ranInStep(q *chainBuilder) {
 	if e := lastEvent(q.evidence, (*event).isDelivery); e != nil {
 		step := e.mark.Step
@@ -419,7 +422,7 @@ func sender(q *chainBuilder) {
 }
 
 // compaction adds the last changes of the snapshot's index and the log, if a snapshot may explain why a request
-// describes the log wrongly. No snapshot explains an entry from the term of the sender's own election.
+// describes the log wrongly. A snapshot cannot explain a RequestVote that claims an entry from the election's own term.
 func compaction(q *chainBuilder) {
 	ownTerm := func(e *event) bool { return e.is(sent, requestVote) && e.args.logTerm >= e.args.term }
 	if q.hasSnapshots && lastEvent(q.evidence, ownTerm) == nil {

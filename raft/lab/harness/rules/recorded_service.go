@@ -23,11 +23,11 @@ func (b *recordingBuilder) lastActions(s *record.Step) (remarks []Remark) {
 	return append(remarks, b.remark(record.Line{Stack: lastOuterLine(s), Step: s}, s.At, "got as far as this line"))
 }
 
-// explainService replaces the chain by what a service did at the moment of its bug. The cause is found only after the
-// timeline has been built.
+// explainService replaces the chain with the service's actions at the time of the violation. This is a separate step
+// because package causes finds the violation only after the timeline has been built.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 	const tolerance = 0.02                         // milliseconds
-	if r == nil || r.Rule == "" && r.Code != nil { // a deadlock or a panic explains more
+	if r == nil || r.Rule == "" && r.Code != nil { // keep a chain that explains a deadlock or a panic
 		return
 	}
 	for _, e := range events {

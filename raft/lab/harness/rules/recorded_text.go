@@ -36,12 +36,13 @@ func (r *Recording) Text(rule Rule) string {
 	return b.String()
 }
 
-// Explains reports whether Chain and Code are about a report that names the given rule, which may be "".
+// Explains reports whether Chain and Code belong in a report about the given rule. rule is "" if the report names no
+// rule.
 func (r *Recording) Explains(rule Rule) bool {
 	return r.Code != nil && (r.Rule == rule || r.Rule == "")
 }
 
-// place returns a remark's line and function, followed by a gap.
+// place returns a remark's line and function, followed by two spaces.
 func (r Remark) place() string {
 	if r.Code == nil {
 		return ""

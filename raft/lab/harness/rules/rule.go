@@ -54,7 +54,7 @@ type ruleInfo struct {
 	// explains maps each kind of test failure that a violation can cause to a rank. Among several suspected causes, the
 	// rule with the lowest rank is shown.
 	explains ranks
-	// causes lists the rules whose violation may be merely a consequence of violating this rule.
+	// causes lists the rules that a Raft may violate as a consequence of violating this rule.
 	causes []Rule
 
 	// trigger is set for a rule whose violation is detected only some time after it happens. It matches the event in

@@ -29,10 +29,10 @@ type server struct {
 
 // durable holds the facts about a server that remain valid after a restart, because the server may have persisted them.
 type durable struct {
-	heard        termAt        // the highest term that has reached it
-	heardLeader  termAt        // the highest term of a leader that has reached it
-	lastContact  time.Duration // when it last heard from any leader, or was leader itself
-	revealedTerm int           // the highest term that it has sent to others
+	heard        termAt        // the highest term that has reached the server
+	heardLeader  termAt        // the highest term of a leader that has reached the server
+	lastContact  time.Duration // when the server last heard from any leader, or was leader itself
+	revealedTerm int           // the highest term that the server has sent to others
 	// accepted is the term and the time of the last request that the server accepted, which shows that it was in that
 	// term then. acceptedBefore is the last such request in a lower term.
 	accepted, acceptedBefore termAt
@@ -45,44 +45,45 @@ type durable struct {
 	campaigned    map[int]bool // the terms in which it asked for votes, and so may have voted for itself
 	tallies       map[int]tally
 
-	lastAppended entryID // the newest entry that it may have appended
+	lastAppended entryID // the newest entry that the server may have appended
 	// verified holds the last index up to which the server's log has passed a leader's consistency check, and that
 	// leader's term.
 	verified    entryID
-	commitLimit int // the last index that it may treat as committed
+	commitLimit int // the last index that the server may treat as committed
 
 	appliedAt, knownCommitAt time.Duration // when lastApplied and knownCommit last changed
 }
 
 // volatile holds the facts about a server that are reset when it restarts.
 type volatile struct {
-	term      int // the highest term that it has shown it knows
+	term      int // the highest term that the server's behavior shows it has adopted
 	termSince time.Duration
-	// statedTerm is the highest term in its own requests, replies and results of GetState. It is lower than term if the
-	// server has accepted a request, but replied with an earlier term or with none.
+	// statedTerm is the highest term in the server's own requests, replies and results of GetState. It is lower than
+	// term if the server has accepted a request, but replied with an earlier term or with none.
 	statedTerm    int
-	termAtRestart int  // revealedTerm when it restarted
-	forgotTerm    bool // it restarted in a term below termAtRestart
+	termAtRestart int  // the value of revealedTerm at the last restart
+	forgotTerm    bool // the server restarted in a term below termAtRestart
 	// staleReply is the last reply whose term was higher than its request's, but lower than the server's.
 	staleReply termAt
-	// refusal is the finding for the last vote that it refused with a lower term than the request's, refusedTerm.
+	// refusal is a draft finding for the last RequestVote that the server refused with a reply term below the request's
+	// term. refusedTerm is the term of that request.
 	refusal     Finding
 	refusedTerm int
 
-	campaignTerm int // the last term in which it asked for votes
-	electedTerm  int // the last term in which it acted as leader, which includes saying so in GetState or Start
+	campaignTerm int // the last term in which the server asked for votes
+	electedTerm  int // the last term in which the server acted as leader, or claimed to be in GetState or Start
 
-	leaderTerm  int // the highest term in which it sent AppendEntries or InstallSnapshot
+	leaderTerm  int // the highest term in which the server sent AppendEntries or InstallSnapshot
 	leaderSince time.Duration
 	match       []int // by follower: the last index acknowledged in leaderTerm
 
-	// acked holds the last index that the server acknowledged, and the term of the leader to which it did so. The
-	// server must accept the entries that this leader sends next.
+	// acked holds the last index that the server acknowledged, and the term of the leader that received the
+	// acknowledgment. The server must accept the entries that this leader sends next.
 	acked   entryID
 	ackedAt time.Duration
-	proven  entryID // the newest entry that its messages have shown it to have
-	// beforeAcked is the last accepted request whose entries end before acked, and beforeEnd the last whose entries end
-	// before the end of the log. A buggy follower truncates its log after such a request.
+	proven  entryID // the newest entry that the server's messages prove it has
+	// beforeAcked is the last accepted request whose entries end before acked.index. beforeEnd is the last accepted
+	// request whose entries end before the server's log does. A buggy follower truncates its log after such a request.
 	beforeAcked, beforeEnd *call
 
 	// knownCommit is the highest index that is in the server's log and that the server knows to be committed.
@@ -122,7 +123,7 @@ type tally struct {
 type storage struct {
 	hash                     uint64
 	changedAt                time.Duration // -1 until something is saved
-	hadSnapshot, hasSnapshot bool          // whether any save, and the last save, included a snapshot
+	hadSnapshot, hasSnapshot bool          // whether any save included a snapshot, and whether the last save did
 	snapshotIndex            int           // the last index in the newest snapshot
 	restoredIndex            int           // the last index in the snapshot that the service restored at the last restart
 }
@@ -249,7 +250,7 @@ func (s *server) outgoingKnowledge() knowledge {
 }
 
 // majorityIndex returns the highest index that a majority may have received from the leader s in a term. If withOwn is
-// set, the leader counts toward the majority. If withLater is set, so do servers with entries from a later term,
+// set, the leader counts toward the majority. If withLater is set, servers with entries from a later term count too,
 // because they may have had all of this leader's entries before.
 func (s *server) majorityIndex(term int, withOwn, withLater bool) int {
 	has := make([]int, len(s.knows.newest))

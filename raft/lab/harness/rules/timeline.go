@@ -15,7 +15,7 @@ type Timeline struct {
 	Servers []TimelineServer `json:"servers"`
 	Events  []TimelineEvent  `json:"events"`
 	End     float64          `json:"end"`
-	// Calls maps each message to the student's calls that sent it, innermost first. Only a full timeline has them.
+	// Calls maps each message to the student's calls that sent it, innermost first. Only Observer.FullTimeline sets it.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
 	// Commands maps the short names of commands in the events (a, b, c, and so on) to their values.
 	Commands Legend `json:"commands,omitempty"`
@@ -52,8 +52,8 @@ type TimelineEntry struct {
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It starts earlier if
-// the evidence does.
+// timeline returns up to limit events that end at a finding, or at the end of the run if f is nil. It exceeds the limit
+// if that is necessary to include all evidence.
 func (c *cluster) timeline(f *Finding, limit int) *Timeline {
 	return c.timelineOf(c.events.forDisplay(), f, limit)
 }
@@ -126,7 +126,7 @@ func decisiveDelivery(f *Finding, events []event, evidence []int) (delivery *eve
 			delivery = &events[i]
 		}
 	}
-	// A misstated log is not caused by an earlier message.
+	// Fall back to the offending server's last delivery, except for LogMisstated, which no earlier message causes.
 	if delivery == nil && len(evidence) > 0 && f.Rule != LogMisstated {
 		for i := slices.Max(evidence); i >= 0 && delivery == nil; i-- {
 			if isDelivery(i) && int(events[i].server) == f.Server {
@@ -165,8 +165,8 @@ type timelineBuilder struct {
 	states    []TimelineEvent
 	logs      [][]TimelineEntry
 	commands  map[entryID]string
-	// applied has the commands that each server has applied, by index. differing has those at the indexes where its
-	// log has shown another command.
+	// applied has the commands that each server has applied, by index. differing has only the applied commands that
+	// differ from the entry that the timeline shows in that server's log.
 	applied, differing []map[int]string
 	// staleUntil is, by server, the time until which a request with an older term does not change its state.
 	staleUntil []time.Duration
@@ -214,7 +214,7 @@ func (b *timelineBuilder) startRecording(at time.Duration) {
 	}
 }
 
-// visibleEvent returns the index of a timeline event that displays e, searching from index from on. The page hides
+// visibleEvent returns the index of a timeline event that displays e, searching only b.Events[from:]. The page hides
 // heartbeats and saves, so for those events it adds a note and returns the note's index.
 func (b *timelineBuilder) visibleEvent(from int, e *event) int {
 	for i := len(b.Events) - 1; i >= from; i-- {
@@ -302,8 +302,8 @@ func (b *timelineBuilder) addMessage(e *event, message TimelineEvent) {
 // staleSends is how long a server may still send the requests that it had prepared before it stepped down.
 const staleSends = 50 * time.Millisecond
 
-// stepsDown reports whether a server that receives a reply with a higher term becomes a follower in that term. It does,
-// unless its next action shows otherwise.
+// stepsDown reports whether a server that receives a reply with a higher term becomes a follower in that term. The
+// result is true unless the server's next action contradicts it.
 func stepsDown(reply *event, later []event) bool {
 	for i := range later {
 		e := &later[i]

@@ -20,7 +20,7 @@ type electionTimer struct {
 	cause        resetCause
 	term         int           // byAppend, byVote: the term of the request
 	request      *call         // byAppend: the request
-	idleSince    time.Duration // byAppend: since when only heartbeats have reset the timer
+	idleSince    time.Duration // byAppend: the start of the current run of resets by heartbeats alone
 	maybeResetAt time.Duration // the time of the last event that resets the timer in some Rafts only
 
 	// staleAppends and refusedVotes count the requests since resetAt that must not reset the timer. ignoredAt is the

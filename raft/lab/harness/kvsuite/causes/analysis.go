@@ -108,7 +108,8 @@ func (l *analysis) previousWriteIsLogged(op int) bool {
 	return true
 }
 
-// newFinding returns a finding, which is certain only if it has a proof. server is -1 if no single server is at fault.
+// newFinding returns a finding, which is marked as certain if proof is not empty. server is -1 if no single server is
+// at fault.
 func newFinding(rule rules.Rule, at time.Duration, server int, proof, format string, args ...any) *rules.Finding {
 	f := rules.NewFinding(rule, strconv.Itoa(server), fmt.Sprintf(format, args...))
 	f.At, f.Certain, f.Proof = at, proof != "", proof

@@ -19,7 +19,7 @@ const (
 	StaysLarge  rules.Kind = "moved data stays behind"
 )
 
-// A Symptom is the failure of a test, which may be the lab's or a course's own, with the clients' history.
+// A Symptom describes a test failure, together with the clients' history. The test may be the lab's or a course's own.
 type Symptom struct {
 	Kind    rules.Kind
 	Message string
@@ -30,8 +30,8 @@ type Symptom struct {
 
 func (s Symptom) waits() bool { return s.Kind == NoAnswer || s.Kind == rules.Timeout }
 
-// raftKind returns the symptom's kind from the point of view of a Raft that makes progress. No rule of Raft explains
-// NoAnswer.
+// raftKind maps the symptom to the kind of failure that a Raft test would report, assuming that the Raft makes
+// progress. It returns NoAnswer if no rule of Raft can explain the symptom.
 func (s Symptom) raftKind() rules.Kind {
 	switch s.Kind {
 	case rules.Contradiction, WrongAnswer, Minority:
@@ -51,7 +51,7 @@ func (r *Recorder) RaftKind(s Symptom) rules.Kind {
 	return s.raftKind()
 }
 
-// Explain returns the violation by a service with one group that explains a symptom, or nil.
+// Explain returns the violation that explains a symptom of an unsharded service, or nil.
 func (r *Recorder) Explain(s Symptom) *rules.Finding {
 	if r.RaftKind(s) == rules.Stalled {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// RaftKind is like Recorder.RaftKind, for groups of the given number of servers. If a group has no leader or does not
-// reply, it also returns that group, and otherwise 0.
+// RaftKind is like Recorder.RaftKind, for groups of the given number of servers. The result group is the ID of a group
+// that has no leader or does not reply, or 0 if there is none.
 func (r *Shards) RaftKind(s Symptom, servers int) (kind rules.Kind, group int) {
 	if !s.waits() {
 		return s.raftKind(), 0
@@ -23,7 +23,7 @@ func (r *Shards) RaftKind(s Symptom, servers int) (kind rules.Kind, group int) {
 	return s.raftKind(), 0
 }
 
-// Explain returns the violation by the sharded service since 2025 that explains a symptom, or nil.
+// Explain returns the violation that explains a symptom of the sharded service since 2025, or nil.
 func (r *Shards) Explain(s Symptom) *rules.Finding {
 	cause := r.cause(s)
 	if cause != nil {
@@ -52,7 +52,7 @@ func (r *Shards) cause(s Symptom) *rules.Finding {
 	return nil
 }
 
-// Explain returns the violation by the sharded service until 2024 that explains a symptom, or nil.
+// Explain returns the violation that explains a symptom of the sharded service until 2024, or nil.
 func (r *ShardKV) Explain(s Symptom) *rules.Finding {
 	switch s.Kind {
 	case rules.Panicked:

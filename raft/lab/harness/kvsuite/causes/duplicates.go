@@ -68,7 +68,7 @@ func (l *analysis) attempts(write int) (notes []rules.Note) {
 	return notes
 }
 
-// executedTwice explains why a write took effect twice. read is the operation that observed it.
+// executedTwice explains why a write took effect twice. read is the operation that observed the duplicate.
 func (l *analysis) executedTwice(write, read int) *rules.Finding {
 	f := l.duplicateCause(write, read)
 	if f != nil {
@@ -88,7 +88,7 @@ func (l *analysis) duplicateCause(write, read int) *rules.Finding {
 		return nil
 	}
 	at := l.ops[read].Return
-	// The duplicate may have happened on another server, and have arrived in a snapshot.
+	// Another server may have executed the write twice, and then sent the result to this server in a snapshot.
 	for i := range l.servers {
 		server := (id + i) % len(l.servers)
 		for _, snapshot := range [][]byte{l.servers[server].initialSnapshot, l.servers[server].installedSnapshot} {
@@ -160,7 +160,7 @@ func (l *analysis) detectsOtherDuplicates(except int) bool {
 }
 
 // duplicateIDs finds another client that uses the same request ID as the client of an operation. It reports nothing
-// unless that client's own requests all have distinct IDs.
+// unless the requests of the operation's own client all have distinct IDs.
 func (l *analysis) duplicateIDs(op int) *rules.Finding {
 	if len(l.callsOf[op]) == 0 {
 		return nil

@@ -193,8 +193,8 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	return nil
 }
 
-// staleInstall finds an InstallShard that a group executed although it was a duplicate and clients had written
-// meanwhile, or although the group had already seen a newer configuration.
+// staleInstall finds an InstallShard that a group executed but should have ignored. Either the request was a duplicate
+// and clients had written since the original, or the group had already seen a newer configuration.
 func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 	for i, q := range moves {
 		if q.method != install {
@@ -345,8 +345,8 @@ func (r *Shards) neverArrived(shard, group int) bool {
 	})
 }
 
-// Stalled reports whether a client with the current configuration has been rejected for longer than limit, while no
-// controller sent a request. Waiting longer would not change the outcome.
+// Stalled reports whether a client with the current configuration has had its requests rejected for longer than limit,
+// while no controller sent a request. In that case, waiting longer would not change the outcome.
 func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -58,7 +58,7 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 	return all
 }
 
-// maxMoveNotes is the number of notes that AddMoves adds.
+// maxMoveNotes is the maximum number of notes that AddMoves adds.
 const maxMoveNotes = 8
 
 var shardNamed = regexp.MustCompile(`\bshard (\d+)`)
@@ -86,7 +86,8 @@ func (r *Shards) AddMoves(f *rules.Finding) {
 	f.Notes = notes[max(0, len(notes)-maxMoveNotes):]
 }
 
-// describe says what a request did with a shard, or returns "" if it is not about the shard's owner.
+// describe describes a request's effect on a shard. It returns "" if the request does not concern the shard's
+// ownership.
 func (r *Shards) describe(q *request, shard int) string {
 	var config struct {
 		Num    int

@@ -18,28 +18,28 @@ import (
 type Recorder struct {
 	mu        sync.Mutex
 	servers   []*server
-	currentOp map[int64]int    // by Clerk: its current operation
-	open      map[uint64]*call // by RPC number
+	currentOp map[int64]int    // by Clerk: the number of its current operation
+	open      map[uint64]*call // the calls in flight, by RPC number
 	calls     []*call          // in the order they were sent
 
 	entries map[entryID]*entry
 	sending map[uint64][]entryID // by RPC number: the entries of an AppendEntries
 	commit  entryID              // the last entry that is known to be committed
 	leaders []leader             // in the order of their terms
-	// misread is set if two commands had the same entryID, as they do in a Raft that sends indexes relative to its
-	// snapshot. The log is then unknown.
+	// misread is set if two different commands had the same entryID, which happens if a Raft sends indexes relative to
+	// its snapshot. The log then cannot be reconstructed.
 	misread bool
 }
 
 // A call is an RPC of a client.
 type call struct {
 	clerk       int64
-	op          int // the operation for which the client made it
+	op          int // the operation that the RPC belongs to
 	server      int
 	args, reply any // shallow copies of the student's values
 	// The time of each step, or 0 if the call did not get that far. A call ends with a reply or a loss.
 	sent, delivered, handled, ended time.Duration
-	why                             labrpc.Reason // 0 if the reply arrived
+	why                             labrpc.Reason // why the RPC was lost, or 0 if it was not
 	heard                           int           // how many peers the server heard from during the call
 }
 
@@ -51,10 +51,10 @@ type entry struct {
 	entryID
 	before       entryID // the preceding entry
 	command      any
-	from         int             // the server that sent it first
+	from         int             // the server that first sent the entry
 	sent         time.Duration   // when it was first sent
 	got          []time.Duration // by server: when it first arrived, or 0
-	replicatedAt time.Duration   // when a majority had replied to the first leader that sent it, or 0
+	replicatedAt time.Duration   // when a majority had replied to the entry's first sender, or 0
 	has          uint64          // a bit set of the servers that have replied
 }
 
@@ -66,17 +66,17 @@ type leader struct {
 // A server is the observed state of a server's current incarnation.
 type server struct {
 	heard         []time.Duration // by peer: when its last message arrived
-	partitionedAt time.Duration   // since when it has been partitioned from the majority, or 0
+	partitionedAt time.Duration   // when the server was cut off from the majority, or 0 if it is connected
 	startedAt     time.Duration
 	// initialSnapshot is the snapshot from which the server started, and installedSnapshot the last snapshot that it
 	// received from a leader.
 	initialSnapshot, installedSnapshot []byte
 	lastSnapshot                       []byte          // the last snapshot saved
 	snapshotDroppedAt                  time.Duration   // when a save first omitted the snapshot, or 0; survives restarts
-	installs                           map[uint64]bool // the InstallSnapshot RPCs that it is handling
+	installs                           map[uint64]bool // the InstallSnapshot RPCs being handled, by RPC number
 }
 
-// NewRecorder returns a Recorder for a number of servers.
+// NewRecorder returns a Recorder for a group with the given number of servers.
 func NewRecorder(servers int) *Recorder {
 	r := &Recorder{currentOp: map[int64]int{}, open: map[uint64]*call{}, entries: map[entryID]*entry{},
 		sending: map[uint64][]entryID{}}
@@ -160,7 +160,7 @@ func (r *Recorder) ClientRPC(now time.Duration, clerk int64, to int, e labrpc.Ev
 	case labrpc.Replied, labrpc.Lost:
 		c.ended, c.why = now, e.Why
 		if c.handled > 0 || c.delivered == 0 {
-			delete(r.open, e.Call) // otherwise the handler is still running
+			delete(r.open, e.Call) // the call stays open only while its handler is running
 		}
 	}
 }
@@ -261,7 +261,8 @@ func (r *Recorder) leaderAt(at time.Duration) *leader {
 	return nil
 }
 
-// copied returns a shallow copy of the struct that v points to, so that later changes to it have no effect.
+// copied returns a shallow copy of the struct that v points to, so that later changes to the struct do not affect the
+// record.
 func copied(v any) any {
 	rv := reflect.ValueOf(v)
 	for rv.Kind() == reflect.Pointer && !rv.IsNil() {

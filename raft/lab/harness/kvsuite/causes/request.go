@@ -66,7 +66,7 @@ func leaves(v any) []leaf {
 func isCommandOf(command []leaf, op *linearizability.Op) bool {
 	texts := func(want string) bool {
 		return slices.ContainsFunc(command, func(l leaf) bool {
-			// The command may be JSON.
+			// If the command is encoded as JSON, the text appears inside it in quotes.
 			return l.text == want || len(l.text) > len(want) && strings.Contains(l.text, strconv.Quote(want))
 		})
 	}
@@ -110,7 +110,7 @@ const (
 	refused
 )
 
-// rejectionWords occur in the errors with which servers reject a request. "Stale" and "duplicate" are missing because
+// rejectionWords occur in the errors with which servers reject a request. "Stale" and "duplicate" are left out because
 // they can also mean that the request was already executed.
 var rejectionWords = []string{"leader", "timeout", "timedout", "time_out", "retry", "again", "shutdown", "killed",
 	"closed", "lost", "group", "busy"}

@@ -97,7 +97,7 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 		id, o, indexes(entries))
 }
 
-// serverWithWrite returns another server whose reply to a read included the write, or -1.
+// serverWithWrite returns a server whose reply to a read included the write, or -1. It ignores the server except.
 func (l *analysis) serverWithWrite(write, except int) int {
 	o := &l.ops[write]
 	for _, g := range l.ops {
@@ -109,7 +109,8 @@ func (l *analysis) serverWithWrite(write, except int) int {
 	return -1
 }
 
-// committedBefore returns the committed entries of an operation that its server had when it replied.
+// committedBefore returns the committed entries of an operation that the replying server already had when it sent the
+// reply ack.
 func (l *analysis) committedBefore(op int, ack *call) []*entry {
 	return slices.DeleteFunc(l.committedOf(op), func(e *entry) bool {
 		return e.got[ack.server] > ack.handled || e.sent > ack.handled
@@ -143,7 +144,8 @@ func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
 		return f
 	}
 	readable := l.logIsReadable()
-	// A retry may be answered from the deduplication table.
+	// Without a readable log, blame the server only if there was no retry. A correct server may answer a retry from its
+	// deduplication table, without contacting a majority.
 	if !l.majority(ack.heard+1) && (readable || len(l.delivered(write)) == 1) {
 		return newFinding(RepliedBeforeCommit, ack.handled, id, "", "server %d acknowledged %v after %s%s",
 			id, o, millis(ack.handled-ack.delivered), heardOf(ack))
@@ -185,7 +187,8 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 }
 
 // mayHaveProposed reports whether a server may have passed a read to its Raft, in which case the Raft could be at
-// fault. A leader sends a new entry promptly, even if it is partitioned.
+// fault. It looks for an entry with the read's key that the server sent, because even a partitioned leader tries to
+// send a new entry promptly.
 func (l *analysis) mayHaveProposed(o *linearizability.Op, got *call) bool {
 	const soon = 200 * time.Millisecond
 	for p, e := range l.entries {

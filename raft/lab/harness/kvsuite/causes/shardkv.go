@@ -66,7 +66,7 @@ type ShardKV struct {
 type served struct {
 	*call
 	shard, group int
-	num          int // the earliest configuration in which the group can have executed it
+	num          int // the earliest configuration in which the group can have executed the request
 }
 
 // CheckOwnership finds a shard that two groups have served at once, or that a group has served without owning it.
@@ -162,7 +162,7 @@ func (r *ShardKV) executedTwice(l *analysis, write, read int) *rules.Finding {
 		first, &l.ops[write], l.client(write), len(calls))
 }
 
-// groupsOf returns the groups of the first and the last of some calls.
+// groupsOf returns the groups that the first call and the last call were sent to.
 func (r *ShardKV) groupsOf(calls []*call) (first, last int) {
 	if len(calls) == 0 {
 		return 0, 0
@@ -212,7 +212,8 @@ func refusedShard(reply any) bool {
 	})
 }
 
-// ownedSince returns the configuration in which a group last gained a shard that it still owns, or 0.
+// ownedSince returns the number and the time of the configuration that last moved a shard to a group. It returns zeros
+// if the group does not own the shard now.
 func (r *ShardKV) ownedSince(shard, group int) (num int, since time.Duration) {
 	for num = len(r.Owners) - 1; num > 0 && r.Owners[num][shard] == group; num-- {
 		if r.Owners[num-1][shard] != group {

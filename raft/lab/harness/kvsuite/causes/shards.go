@@ -56,11 +56,11 @@ type Shards struct {
 	mu       sync.Mutex
 	names    map[int64]string // by Clerk: its name in reports
 	open     map[uint64]*request
-	requests []*request         // in the order they were sent
-	moved    bool               // a shard was installed
-	moves    map[int][]*request // by shard: the controllers' requests
-	served   map[int][]*request // by shard and group: the last client request served
-	began    map[int]time.Duration
+	requests []*request            // in the order they were sent
+	moved    bool                  // some InstallShard has succeeded
+	moves    map[int][]*request    // by shard: the controllers' requests
+	served   map[int][]*request    // by shard and group: the last client request served
+	began    map[int]time.Duration // by group: when it last started with no state
 	restarts map[int]time.Duration // by group: when one of its servers last restarted from a snapshot
 }
 
@@ -88,8 +88,8 @@ type request struct {
 	got                   string
 	gotVersion            uint64
 	size                  int           // the size of the shard's state in bytes
-	sent, delivered, done time.Duration // when it was sent, delivered and handled
-	ended                 time.Duration
+	sent, delivered, done time.Duration // when the request was sent, arrived, and its handler returned; or 0
+	ended                 time.Duration // when the caller's Call returned with a reply or a loss, or 0
 	lost                  bool
 }
 
@@ -110,14 +110,14 @@ func NewShards() *Shards {
 	}
 }
 
-// NameClerk sets the name by which reports call a Clerk.
+// NameClerk sets a Clerk's name in reports.
 func (r *Shards) NameClerk(clerk int64, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.names[clerk] = name
 }
 
-// GroupStarted records that a group starts with no state. GroupRestored records a restart from a snapshot.
+// GroupStarted records that a group starts with no state.
 func (r *Shards) GroupStarted(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,6 +129,7 @@ func (r *Shards) GroupStarted(now time.Duration, group int) {
 	}
 }
 
+// GroupRestored records that a server of a group restarts from a snapshot.
 func (r *Shards) GroupRestored(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -143,7 +143,7 @@ func (r *Recorder) Versions(ops []linearizability.Op) *rules.Finding {
 	if f := l.missingMaybe(); f != nil {
 		return f
 	}
-	alone := "" // the finding's proof; empty if the service has a Raft, which could be at fault
+	alone := "" // stays empty if the service has a Raft, which could be at fault instead
 	if len(l.servers) == 1 {
 		alone = "No other client was running."
 	}

@@ -51,7 +51,7 @@ var NoSnapshot = rules.Define("no-snapshot",
 	"Where do you compare the size of Raft's persisted state with maxraftstate, and how often?",
 	"Check the size after each applied command, and call Snapshot with that command's index.")
 
-// longWait is the time without progress after which a pending request is considered as the cause of a failure.
+// longWait is how long a request must have been pending before it can count as the cause of a failure.
 const longWait = time.Second
 
 // Unanswered explains why an operation has not returned.
@@ -104,7 +104,8 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 	if len(calls) == 0 {
 		return nil
 	}
-	asked, since := map[int]int{}, calls[len(calls)-1].sent // the most recent requests to a single server, and their start
+	// Count the client's last consecutive requests to the same server. since is the time of the first of them.
+	asked, since := map[int]int{}, calls[len(calls)-1].sent
 	for i := len(calls) - 1; i >= 0 && (len(asked) == 0 || asked[calls[i].server] > 0); i-- {
 		asked[calls[i].server]++
 		since = calls[i].sent
@@ -176,7 +177,7 @@ func (r *Recorder) Slow(ops []linearizability.Op) *rules.Finding {
 		more += len(l.callsOf[op]) - 1
 		total += o.Return - o.Call
 		for _, e := range l.log {
-			if e.sent >= c.delivered && e.sent <= c.handled { // there is only one writer, so this is its entry
+			if e.sent >= c.delivered && e.sent <= c.handled { // with one client, this must be the operation's entry
 				toSend += e.sent - c.delivered
 				if e.replicatedAt > 0 && e.replicatedAt < c.handled {
 					toAnswer += c.handled - e.replicatedAt
