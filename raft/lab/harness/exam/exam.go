@@ -68,8 +68,8 @@ var kinds = []kind{
 	{name: "heartbeat interval", ask: askHeartbeatInterval, own: true},
 }
 
-// scenes is the pattern that selects the suite's scenarios for exams. Those scenarios have three or five servers.
-const scenes = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
+// scenarioPattern selects the suite's scenarios for exams. Those scenarios have three or five servers.
+const scenarioPattern = "SceneCut|SceneRestart|SceneLeaders|SceneMinority"
 
 // maxRounds limits how often the scenarios run for one exam.
 const maxRounds = 5
@@ -83,7 +83,7 @@ func Make(makeRaft any, seed uint64) ([]Question, error) {
 	for round := range uint64(maxRounds) {
 		plain := (2*(seed*maxRounds+round) + 1) % 1_000_000 // small, odd seeds run on one core and without delays
 		report, err := suite.Run(suite.Options{
-			Make: suite.Scenarios(makeRaft), Run: scenes, Seed: plain, Story: true, Lines: true,
+			Make: suite.Scenarios(makeRaft), Run: scenarioPattern, Seed: plain, Story: true, Lines: true,
 		})
 		if err != nil {
 			return nil, err

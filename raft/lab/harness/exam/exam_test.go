@@ -137,7 +137,7 @@ func replyTo(s *rules.Timeline, q Question, method string) string {
 func runScenes(t *testing.T, makeRaft any, seed uint64) []*rules.Timeline {
 	t.Helper()
 	report, err := suite.Run(suite.Options{
-		Make: suite.Scenarios(makeRaft), Run: scenes, Seed: seed, Story: true, Lines: true,
+		Make: suite.Scenarios(makeRaft), Run: scenarioPattern, Seed: seed, Story: true, Lines: true,
 	})
 	must.Succeed(t, err)
 	var timelines []*rules.Timeline

@@ -172,7 +172,7 @@ func askAppliedCommand(r *run) (all []Question) {
 				q, ok := question(i, text, why, choice{min(wins.text, loses.text), wins.text < loses.text},
 					choice{max(wins.text, loses.text), wins.text > loses.text},
 					choice{"Both, one after the other", false}, choice{"Neither of them", false})
-				if ok && wins.term == newest(r.before[i]) {
+				if ok && wins.term == highestTerm(r.before[i]) {
 					all, asked[index] = append(all, q), true
 					break
 				}
@@ -239,8 +239,8 @@ func (r *run) appliesOnly(index int, e entry) bool {
 	return applied
 }
 
-// newest returns the highest term of any server.
-func newest(now []server) (term int) {
+// highestTerm returns the highest term of any server.
+func highestTerm(now []server) (term int) {
 	for _, s := range now {
 		term = max(term, s.term)
 	}

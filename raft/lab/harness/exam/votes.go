@@ -12,7 +12,7 @@ func askCandidateTerm(r *run) (all []Question) {
 			continue
 		}
 		id, term := number(e, "server"), number(e, "term")
-		s, newest := r.before[i][id], newest(r.before[i])
+		s, newest := r.before[i][id], highestTerm(r.before[i])
 		// Skip former leaders. A leader must step down before it can time out, and the timeline does not show that
 		// step.
 		if i == 0 || !s.up || s.leads || term != s.term+1 {

@@ -39,7 +39,7 @@ var elections = []Table{
 			case !granted && vote != given.votedFor:
 				return "no, but votedFor is " + nameOf(vote)
 			}
-			return yes(granted)
+			return yesOrNo(granted)
 		},
 	},
 	{
@@ -120,7 +120,7 @@ var elections = []Table{
 				if len(result) != 1 || result[0].Kind() != reflect.Bool {
 					panic(Missing("upToDate"))
 				}
-				return yes(result[0].Bool())
+				return yesOrNo(result[0].Bool())
 			})
 		},
 	},
@@ -131,7 +131,7 @@ type lastEntry struct{ term, index int }
 
 var threeEntries = state{currentTerm: 4, votedFor: nobody, log: []int{0, 1, 1, 2}}
 
-func yes(b bool) string {
+func yesOrNo(b bool) string {
 	if b {
 		return "yes"
 	}

@@ -40,7 +40,7 @@ var logs = []Table{
 			given.size = len(given.matchIndex)
 			given.log = append([]int{0}, slices.Repeat([]int{1}, given.matchIndex[given.size-1])...)
 			given.currentTerm = 1
-			return committed(p, given)
+			return describeCommit(p, given)
 		},
 	},
 	{
@@ -71,7 +71,7 @@ var logs = []Table{
 			s, from := p.server(given), input.(prev)
 			defer s.kill()
 			if from.log == nil {
-				return yes(field(s.append(from.index, from.term), "Success").Bool())
+				return yesOrNo(field(s.append(from.index, from.term), "Success").Bool())
 			}
 			return s.backUpUntilAccepted(p, from.log)
 		},
@@ -96,7 +96,7 @@ var logs = []Table{
 		run: func(p *program, given state, input any) string {
 			n := input.(int)
 			given.matchIndex = []int{n, n, 0} // advanceCommit sets the leader's own element
-			return committed(p, given)
+			return describeCommit(p, given)
 		},
 	},
 	{
@@ -116,7 +116,7 @@ var logs = []Table{
 		run: func(p *program, given state, _ any) string {
 			s := p.server(given)
 			s.callLocked("persist", nil, func([]reflect.Value) string { return "" })
-			return restarted(p, s)
+			return describeRestart(p, s)
 		},
 	},
 	{
@@ -155,8 +155,8 @@ var logs = []Table{
 	},
 }
 
-// committed calls advanceCommit on a leader, and describes how far it commits.
-func committed(p *program, given state) string {
+// describeCommit calls advanceCommit on a leader, and describes how far it commits.
+func describeCommit(p *program, given state) string {
 	given.role, given.votedFor = leader, max(1, given.size)-1
 	s := p.server(given)
 	before := s.number("commitIndex")
@@ -197,8 +197,8 @@ func (s server) backUpUntilAccepted(p *program, log []int) string {
 	}
 }
 
-// restarted describes the state that a server restores after a crash.
-func restarted(p *program, s server) (text string) {
+// describeRestart describes the state that a server restores after a crash.
+func describeRestart(p *program, s server) (text string) {
 	defer func() {
 		if v := recover(); v != nil {
 			if _, ok := v.(Missing); ok {

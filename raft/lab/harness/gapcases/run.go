@@ -48,7 +48,7 @@ func runInVirtualTime(row func() string) (a Answer, ok bool) {
 		select {
 		case <-over:
 		case <-time.After(timeout):
-			a, ok = stuck(), true
+			a, ok = explainHang(), true
 		}
 	})
 	return a, ok
@@ -56,9 +56,9 @@ func runInVirtualTime(row func() string) (a Answer, ok bool) {
 
 // answer runs a case, and converts a panic into an Answer.
 func answer(row func() string) (a Answer, ok bool) {
-	looks := 0
+	checks := 0
 	loopcheck.Check = func() {
-		if looks++; looks > maxLoopChecks {
+		if checks++; checks > maxLoopChecks {
 			panic(endless{})
 		}
 	}
@@ -110,12 +110,12 @@ func abortedAnswer(you string, code *rules.Code, why string) Answer {
 	return Answer{You: you, Code: code, Why: why + "."}
 }
 
-// stuck explains why a case is blocked, from a goroutine dump. The dump has two lines for each frame:
+// explainHang explains why a case is blocked, from a goroutine dump. The dump has two lines for each frame:
 //
 //	goroutine 12 [chan send (nil chan), synctest bubble 3]:
 //	myraft/kvraft.(*KVServer).apply(0x14000112000, ...)
 //		myraft/kvraft/server.go:159 +0x1c
-func stuck() Answer {
+func explainHang() Answer {
 	buf := make([]byte, maxStack)
 	for text := range strings.SplitSeq(string(buf[:runtime.Stack(buf, true)]), "\n\n") {
 		if !strings.Contains(text, "gapcases.answer(") {

@@ -62,9 +62,9 @@ func (p *program) start(of int, persister *tester.Persister) server {
 		t.In(3).Kind() != reflect.Chan {
 		panic(Missing("Make"))
 	}
-	const room = 64 // applyCh must buffer all entries that a case applies
+	const capacity = 64 // applyCh must buffer all entries that a case applies
 	made := mk.Call([]reflect.Value{reflect.ValueOf(ends(of, silent)), reflect.ValueOf(of - 1),
-		reflect.ValueOf(persister), reflect.MakeChan(mk.Type().In(3), room)})[0]
+		reflect.ValueOf(persister), reflect.MakeChan(mk.Type().In(3), capacity)})[0]
 	return serverOf(made, persister)
 }
 

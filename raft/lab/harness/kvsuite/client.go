@@ -18,8 +18,8 @@ type client struct {
 	id   int
 	ends []clientEnd // one for each server of the group
 	// outside is the connection to all groups of a sharded service.
-	outside *connection
-	plain   stringClerk
+	outside     *connection
+	unversioned stringClerk
 	// versioned is the Clerk of a service since 2025, in which a write must name the key's current version.
 	versioned kvtest.IKVClerk
 	known     map[string]uint64 // the last version of each key that this client has seen
@@ -54,7 +54,7 @@ func (l *testRun) client(id int, some ...int) *client {
 		if err != nil {
 			l.Failf(WrongAnswer, "%v", err)
 		}
-		c.plain, _ = made.(stringClerk)
+		c.unversioned, _ = made.(stringClerk)
 		c.versioned, _ = made.(kvtest.IKVClerk)
 	})
 	return c
@@ -75,7 +75,7 @@ func (c *client) awaitRetry(server int) {
 	arrived := func() bool {
 		c.l.mu.Lock()
 		defer c.l.mu.Unlock()
-		return c.l.waits[c.ends[server]] >= begun
+		return c.l.arrivedAt[c.ends[server]] >= begun
 	}
 	for c.l.Now()-begun < longest && !arrived() {
 		c.l.Sleep(5 * time.Millisecond)
@@ -87,8 +87,8 @@ func (c *client) get(key string) (value string, version uint64) {
 	outcome := linearizability.OK
 	n := c.invoke(linearizability.Op{Client: c.id, Kind: linearizability.Get, Key: key})
 	c.l.CallAsClient(c.id, "Get", func() {
-		if c.plain != nil {
-			value = c.plain.Get(key)
+		if c.unversioned != nil {
+			value = c.unversioned.Get(key)
 			return
 		}
 		v, at, err := c.versioned.Get(key)
@@ -109,8 +109,8 @@ func (c *client) put(key, value string, version uint64) linearizability.Err {
 	outcome := linearizability.OK
 	n := c.invoke(op)
 	c.l.CallAsClient(c.id, "Put", func() {
-		if c.plain != nil {
-			c.plain.Put(key, value)
+		if c.unversioned != nil {
+			c.unversioned.Put(key, value)
 			return
 		}
 		err := c.versioned.Put(key, value, rpc.Tversion(version))
@@ -123,14 +123,14 @@ func (c *client) put(key, value string, version uint64) linearizability.Err {
 // append appends to a value. Only the services until 2024 have this operation.
 func (c *client) append(key, value string) {
 	c.l.markWritten(key)
-	ck, finds := c.plain.(kvsrvAdapter)
+	ck, finds := c.unversioned.(kvsrvAdapter)
 	n := c.invoke(linearizability.Op{Client: c.id, Kind: linearizability.Append, Key: key, Value: value, Finds: finds})
 	before := ""
 	c.l.CallAsClient(c.id, "Append", func() {
 		if finds {
 			before = ck.kvsrvClerk.Append(key, value)
 		} else {
-			c.plain.Append(key, value)
+			c.unversioned.Append(key, value)
 		}
 	})
 	c.returned(n, before, 0, linearizability.OK)

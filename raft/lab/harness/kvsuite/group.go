@@ -19,11 +19,11 @@ const startSpread = time.Millisecond
 
 // A group is a set of servers that run one Raft.
 type group struct {
-	l       *testRun
-	id      int
-	watch   *rules.Observer
-	calls   *causes.Recorder
-	servers []*server
+	l        *testRun
+	id       int
+	observer *rules.Observer
+	calls    *causes.Recorder
+	servers  []*server
 }
 
 // A server is a simulated machine. Its persisted state survives crashes.
@@ -32,11 +32,11 @@ type server struct {
 	number int // the server's index among all servers of the test
 	name   string
 
-	current   atomic.Pointer[incarnation] // nil while the server is down
-	present   atomic.Int64                // current.number, but also set during startup; 0 while down
-	submits   atomic.Int64                // calls of Submit that have not returned
-	persister *tester.Persister
-	links     []labrpc.Link // the links to the group's servers, from the current or last incarnation
+	current        atomic.Pointer[incarnation] // nil while the server is down
+	currentNumber  atomic.Int64                // current.number, but also set during startup; 0 while down
+	pendingSubmits atomic.Int64                // calls of Submit that have not returned
+	persister      *tester.Persister
+	links          []labrpc.Link // the links to the group's servers, from the current or last incarnation
 	// side is the server's side of a network partition, and inMinority is set if that side has no majority.
 	side       int
 	inMinority bool
@@ -46,7 +46,7 @@ type server struct {
 type incarnation struct {
 	number  int
 	program program
-	process chan struct{} // since 2026: closed on a crash, which ends pending calls into the server
+	exited  chan struct{} // since 2026: closed on a crash, which ends pending calls into the server
 	outside *connection   // the connection to other groups, in a ShardKV
 }
 
@@ -66,14 +66,14 @@ func (g *group) names() (names []string) {
 
 // A disk is the store behind an incarnation's Persister. It reports each save to the observers.
 type disk struct {
-	g   *group
-	of  *server
-	run int
+	g           *group
+	of          *server
+	incarnation int
 }
 
 func (d disk) Save(raftstate, snapshot []byte) {
-	d.g.watch.Saved(d.of.id, d.run, raftstate, snapshot)
-	if int64(d.run) == d.of.present.Load() {
+	d.g.observer.Saved(d.of.id, d.incarnation, raftstate, snapshot)
+	if int64(d.incarnation) == d.of.currentNumber.Load() {
 		d.g.calls.SnapshotSaved(d.g.l.Now(), d.of.id, snapshot)
 	}
 }
@@ -82,7 +82,7 @@ func (d disk) Save(raftstate, snapshot []byte) {
 func (g *group) start(i int) {
 	l, s := g.l, g.servers[i]
 	l.Sleep(time.Duration(l.Intn(int(startSpread))))
-	r := &incarnation{number: int(l.startCount.Add(1)), process: make(chan struct{})}
+	r := &incarnation{number: int(l.startCount.Add(1)), exited: make(chan struct{})}
 	s.links = nil
 	ends := make([]*labrpc.ClientEnd, len(g.servers))
 	for to, other := range g.servers {
@@ -92,8 +92,8 @@ func (g *group) start(i int) {
 		l.Net().Connect(link, other.name)
 	}
 	s.persister = tester.NewPersister(s.persister.ReadRaftState(), s.persister.ReadSnapshot(), disk{g, s, r.number})
-	s.present.Store(int64(r.number))
-	g.watch.ServerStarted(s.id, r.number, 0)
+	s.currentNumber.Store(int64(r.number))
+	g.observer.ServerStarted(s.id, r.number, 0)
 	g.calls.ServerStarted(l.Now(), s.id, s.persister.ReadSnapshot())
 	var ctrlers []*labrpc.ClientEnd
 	var end makeEnd
@@ -123,18 +123,18 @@ func (g *group) startAll() {
 func (g *group) crash(i int) {
 	l, s := g.l, g.servers[i]
 	r := s.current.Swap(nil)
-	s.present.Store(0)
+	s.currentNumber.Store(0)
 	g.updateLinks()
 	l.Net().DeleteServer(s.name)
 	s.persister = s.persister.Copy()
 	if r != nil {
-		g.watch.ServerCrashed(s.id)
+		g.observer.ServerCrashed(s.id)
 		if r.outside != nil {
 			r.outside.reach(nowhere)
 		}
 		l.Call(s.number, "Kill", r.program.kill)
 		if l.functions.Year.Labs().Processes {
-			close(r.process)
+			close(r.exited)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func (g *group) split(sides []int) {
 		s.side = sides[i]
 		if alone := 2*size[s.side] <= len(g.servers); alone != s.inMinority {
 			s.inMinority = alone
-			g.watch.SetConnected(s.id, !alone)
+			g.observer.SetConnected(s.id, !alone)
 			g.calls.SetPartitioned(g.l.Now(), s.id, alone)
 		}
 	}
@@ -200,7 +200,7 @@ func (g *group) leader() (leader int, others []int) {
 			var term int
 			var leads bool
 			l.Call(s.number, "GetState", func() { term, leads = r.program.raft.GetState() })
-			g.watch.GetStateReturned(s.id, r.number, term, leads)
+			g.observer.GetStateReturned(s.id, r.number, term, leads)
 			if leads && (leader < 0 || term > highest) {
 				leader, highest = i, term
 			}

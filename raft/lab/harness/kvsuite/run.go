@@ -47,16 +47,16 @@ type testRun struct {
 	// shards is nil for a service without shards.
 	shards shardObserver
 
-	mu      sync.Mutex
-	groups  []*group                    // all groups so far; only a sharded service has several
-	written map[string]bool             // the keys that have been written
-	replied map[int64]int               // by client: the server that replied last
-	waits   map[clientEnd]time.Duration // the arrival time of each request that is being handled
+	mu        sync.Mutex
+	groups    []*group                    // all groups so far; only a sharded service has several
+	written   map[string]bool             // the keys that have been written
+	replied   map[int64]int               // by client: the server that replied last
+	arrivedAt map[clientEnd]time.Duration // the arrival time of each request that is being handled
 }
 
 func newTestRun(b *suite.Base, t test, f functions) *testRun {
 	return &testRun{Base: b, test: t, functions: f, written: map[string]bool{}, replied: map[int64]int{},
-		waits: map[clientEnd]time.Duration{}}
+		arrivedAt: map[clientEnd]time.Duration{}}
 }
 
 // A shardObserver observes the client RPCs of a sharded service, and explains its failures. It takes the place of
@@ -92,7 +92,7 @@ func (l *testRun) groupOf(id int) *group {
 // Start implements suite.Subject.
 func (l *testRun) Start() {
 	l.history, l.calls = linearizability.NewRecorder(l.Now), causes.NewRecorder(l.Servers)
-	g := &group{l: l, watch: l.Watch(), calls: l.calls}
+	g := &group{l: l, observer: l.Watch(), calls: l.calls}
 	for i := range l.Servers {
 		g.add(i)
 	}
@@ -114,17 +114,18 @@ func (l *testRun) Observe(e labrpc.Event) {
 	link, byServer := e.End.(labrpc.Link)
 	g := l.groupOf(link.Group)
 	if byServer {
-		g.watch.RPC(e)
+		g.observer.RPC(e)
 	}
 	select {
 	case <-l.Failed(): // later events cannot have caused the failure
-		g.watch.Stop()
+		g.observer.Stop()
 		return
 	default:
 	}
 	switch end := e.End.(type) {
 	case labrpc.Link:
-		if g.servers[end.From].present.Load() == int64(end.Life) { // goroutines of earlier incarnations may still be running
+		// Goroutines of earlier incarnations may still be running.
+		if g.servers[end.From].currentNumber.Load() == int64(end.Life) {
 			g.calls.ServerRPC(l.Now(), e)
 		}
 	case clientEnd:
@@ -137,12 +138,12 @@ func (l *testRun) Observe(e labrpc.Event) {
 		defer l.mu.Unlock()
 		switch e.Step {
 		case labrpc.Delivered:
-			l.waits[end] = l.Now()
+			l.arrivedAt[end] = l.Now()
 		case labrpc.Replied:
 			l.replied[end.client] = end.server
-			delete(l.waits, end)
+			delete(l.arrivedAt, end)
 		case labrpc.Handled, labrpc.Lost:
-			delete(l.waits, end)
+			delete(l.arrivedAt, end)
 		}
 	}
 }
@@ -224,7 +225,7 @@ func (l *testRun) Report(r *suite.Result) {
 	}
 	if f.Timeline != nil && l.shards == nil && len(verdict.Ops) > 0 {
 		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
-		if t := l.group().watch.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
+		if t := l.group().observer.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
 			f.Timeline = t
 		}
 	}
@@ -342,7 +343,7 @@ func (l *testRun) drawGroup(f *suite.Failure, why *rules.Finding, ops []lineariz
 		id = l.shards.lastAsked(ops[op])
 	}
 	if g := l.groupOf(id); g.id > 0 && !l.HasExplainer() {
-		f.Trace, f.Timeline = g.watch.Trace(), g.watch.Timeline(nil)
+		f.Trace, f.Timeline = g.observer.Trace(), g.observer.Timeline(nil)
 	}
 }
 

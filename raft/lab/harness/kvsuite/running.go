@@ -49,7 +49,7 @@ func (all Lab) Run(ends []*labrpc.ClientEnd, me int, persister *tester.Persister
 func (r *Running) Services() []any { return r.program.services }
 
 // Service returns the student's service.
-func (r *Running) Service() any { return r.program.named[0] }
+func (r *Running) Service() any { return r.program.components[0] }
 
 // Raft returns the student's Raft, or nil if it was not found in the service.
 func (r *Running) Raft() any { return r.program.raft }

@@ -188,11 +188,11 @@ func (f function) call(given ...any) any {
 
 // A program is the student's code that runs on a server during one incarnation.
 type program struct {
-	services []any     // the receivers of RPCs
-	named    []any     // the results of the student's start function; a crash calls their Kill methods
-	raft     raftPeer  // nil if there is no Raft, or if it was not found
-	submit   submitter // only for an RSM
-	counter  *counter  // the state machine of an RSM
+	services   []any     // the receivers of RPCs
+	components []any     // the results of the student's start function; a crash calls their Kill methods
+	raft       raftPeer  // nil if there is no Raft, or if it was not found
+	submit     submitter // only for an RSM
+	counter    *counter  // the state machine of an RSM
 }
 
 type raftPeer interface {
@@ -231,18 +231,18 @@ func (f functions) run(group int, ends []*labrpc.ClientEnd, me int, persister *t
 	p := program{counter: c}
 	if f.Kind == course.RSM {
 		submit, rf := rsmOf(made)
-		p.submit, p.named = submit, []any{rf}
+		p.submit, p.components = submit, []any{rf}
 	} else if list := reflect.ValueOf(made); list.Kind() == reflect.Slice {
 		for i := range list.Len() {
-			p.named = append(p.named, list.Index(i).Interface())
+			p.components = append(p.components, list.Index(i).Interface())
 		}
 	} else {
-		p.named = []any{made}
+		p.components = []any{made}
 		if rf := raftIn(made); rf != nil {
 			p.services = append(p.services, rf)
 		}
 	}
-	p.services = append(p.services, p.named...)
+	p.services = append(p.services, p.components...)
 	for _, s := range p.services {
 		if rf, ok := s.(raftPeer); ok {
 			p.raft = rf
@@ -273,7 +273,7 @@ func raftIn(service any) any {
 // kill stops a program. Since 2026, a service has no Kill because its process exits. In these tests, such a service's
 // goroutines keep running, but their RPCs and saves have no effect.
 func (p program) kill() {
-	for _, s := range p.named {
+	for _, s := range p.components {
 		if k, ok := s.(raftapi.Killer); ok {
 			k.Kill()
 		}

@@ -42,16 +42,16 @@ type shardRun struct {
 	first       *client     // the client that writes all keys before the groups change
 	shardKV     *shardKV    // set only for the sharded service until 2024
 	requests    *causes.Shards
-	broken      atomic.Pointer[rules.Finding]        // a violation detected while the test was running
+	violation   atomic.Pointer[rules.Finding]        // a violation detected while the test was running
 	published   atomic.Pointer[shardcfg.ShardConfig] // the configuration after the last change
-	newest      atomic.Int64                         // the highest group ID handed out so far
+	newestGid   atomic.Int64                         // the highest group ID handed out so far
 	controllers atomic.Int64                         // the number of controllers created so far
 }
 
 // newShardRun prepares a run that can start the given number of groups.
 func newShardRun(l *testRun, groups int) *shardRun {
 	s := &shardRun{testRun: l, keys: keysOfShards(), requests: causes.NewShards()}
-	s.newest.Store(int64(shardcfg.Gid1))
+	s.newestGid.Store(int64(shardcfg.Gid1))
 	for gid := shardcfg.Gid1; int(gid) <= groups; gid++ {
 		for i := range perGroup {
 			s.AddServers(fmt.Sprintf("%d of group %d", i, gid))
@@ -81,7 +81,7 @@ func (s *shardRun) step(w clientEnd, e labrpc.Event) {
 	switch {
 	case s.shardKV != nil && group > 0:
 		s.shardKV.ClientRPC(s.Now(), w.client, w.server, e)
-	case s.shardKV == nil && f != nil && s.broken.CompareAndSwap(nil, f):
+	case s.shardKV == nil && f != nil && s.violation.CompareAndSwap(nil, f):
 		s.Violation(f.Text)
 	}
 }
@@ -98,16 +98,16 @@ func (s *shardRun) groupIn(number int) (group, server int) {
 func (s *shardRun) raftKind(symptom causes.Symptom) rules.Kind {
 	kind, group := s.requests.RaftKind(symptom, perGroup)
 	if group > 0 {
-		s.ExplainWith(s.groupOf(group).watch)
+		s.ExplainWith(s.groupOf(group).observer)
 	}
 	return kind
 }
 
 // explain implements shardObserver.
 func (s *shardRun) explain(f *suite.Failure, symptom causes.Symptom) *rules.Finding {
-	if broken := s.broken.Load(); broken != nil && f.Kind == rules.RuleBroken {
-		s.requests.AddMoves(broken)
-		return broken
+	if violation := s.violation.Load(); violation != nil && f.Kind == rules.RuleBroken {
+		s.requests.AddMoves(violation)
+		return violation
 	}
 	if _, group := s.requests.RaftKind(symptom, perGroup); group > 0 && f.Finding != nil {
 		return nil // the failure is explained by that group's Raft
@@ -145,7 +145,7 @@ func (s *shardRun) restart(gid tester.Tgid) {
 // same ID.
 func (s *shardRun) startGroup(gid tester.Tgid) []string {
 	name := fmt.Sprintf("group %d", gid)
-	g := &group{l: s.testRun, id: int(gid), watch: s.WatchGroup(int(gid), name, perGroup),
+	g := &group{l: s.testRun, id: int(gid), observer: s.WatchGroup(int(gid), name, perGroup),
 		calls: causes.NewRecorder(perGroup)}
 	for i := range perGroup {
 		g.add(s.Servers + int(gid-shardcfg.Gid1)*perGroup + i)
@@ -162,7 +162,7 @@ func (s *shardRun) of(gid tester.Tgid) *group { return s.groupOf(int(gid)) }
 
 // newGid returns an unused group ID.
 func (s *shardRun) newGid() tester.Tgid {
-	gid := tester.Tgid(s.newest.Add(1))
+	gid := tester.Tgid(s.newestGid.Add(1))
 	if gid > maxGroups {
 		s.Failf(rules.Timeout, "the test has started %d groups, because the configuration changes too often", maxGroups)
 	}
@@ -240,7 +240,7 @@ func (s *shardRun) client(id int) *client {
 		if err != nil {
 			s.Failf(WrongAnswer, "%v", err)
 		}
-		c.plain, _ = made.(stringClerk)
+		c.unversioned, _ = made.(stringClerk)
 		c.versioned, _ = made.(kvtest.IKVClerk)
 	})
 	return c

@@ -81,33 +81,34 @@ type row struct {
 	clients, servers                             int
 	unreliable, restarts, partitions, randomKeys bool
 
-	body  func(*testRun) // nil for the generic test
-	title string         // empty if the title is derived as for the generic test
-	old   string         // the title in COS-418
+	body     func(*testRun) // nil for the generic test
+	title    string         // empty if the title is derived as for the generic test
+	cosTitle string         // the title in COS-418
 }
 
 // rows lists the course's tests of its replicated key/value service, in the course's order.
 var rows = []row{
-	{name: "Basic", part: 'A', clients: 1, servers: 5, old: "One client"},
+	{name: "Basic", part: 'A', clients: 1, servers: 5, cosTitle: "One client"},
 	{name: "Speed", part: 'A', clients: 1, servers: 3, body: speed, title: "ops complete fast enough"},
-	{name: "Concurrent", part: 'A', clients: 5, servers: 5, old: "concurrent clients"},
-	{name: "Unreliable", part: 'A', clients: 5, servers: 5, unreliable: true, old: "unreliable"},
+	{name: "Concurrent", part: 'A', clients: 5, servers: 5, cosTitle: "concurrent clients"},
+	{name: "Unreliable", part: 'A', clients: 5, servers: 5, unreliable: true, cosTitle: "unreliable"},
 	{name: "UnreliableOneKey", part: 'A', clients: 5, servers: 3, unreliable: true, body: oneKey,
-		title: "concurrent append to same key, unreliable", old: "Concurrent Append to same key, unreliable"},
+		title: "concurrent append to same key, unreliable", cosTitle: "Concurrent Append to same key, unreliable"},
 	{name: "OnePartition", part: 'A', clients: 4, servers: 5, body: onePartition, title: "progress in majority",
-		old: "Progress in majority"},
-	{name: "ManyPartitionsOneClient", part: 'A', clients: 1, servers: 5, partitions: true, old: "many partitions"},
+		cosTitle: "Progress in majority"},
+	{name: "ManyPartitionsOneClient", part: 'A', clients: 1, servers: 5, partitions: true, cosTitle: "many partitions"},
 	{name: "ManyPartitionsManyClients", part: 'A', clients: 5, servers: 5, partitions: true,
-		old: "many partitions, many clients"},
-	{name: "PersistOneClient", part: 'A', clients: 1, servers: 5, restarts: true, old: "persistence with one client"},
+		cosTitle: "many partitions, many clients"},
+	{name: "PersistOneClient", part: 'A', clients: 1, servers: 5, restarts: true,
+		cosTitle: "persistence with one client"},
 	{name: "PersistConcurrent", part: 'A', clients: 5, servers: 5, restarts: true,
-		old: "persistence with concurrent clients"},
+		cosTitle: "persistence with concurrent clients"},
 	{name: "PersistConcurrentUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true,
-		old: "persistence with concurrent clients, unreliable"},
+		cosTitle: "persistence with concurrent clients, unreliable"},
 	{name: "PersistPartition", part: 'A', clients: 5, servers: 5, restarts: true, partitions: true,
-		old: "persistence with concurrent clients and repartitioning servers"},
+		cosTitle: "persistence with concurrent clients and repartitioning servers"},
 	{name: "PersistPartitionUnreliable", part: 'A', clients: 5, servers: 5, unreliable: true, restarts: true,
-		partitions: true, old: "persistence with concurrent clients and repartitioning servers, unreliable"},
+		partitions: true, cosTitle: "persistence with concurrent clients and repartitioning servers, unreliable"},
 	{name: "PersistPartitionUnreliableLinearizable", part: 'A', clients: 15, servers: 7, unreliable: true, restarts: true,
 		partitions: true, randomKeys: true},
 
@@ -162,7 +163,7 @@ func (r row) suffix(year course.Year) string {
 // line returns the line that a year's tester prints before the test.
 func (r row) line(year course.Year) string {
 	if year.Labs().Service == 0 {
-		return "Test: " + r.old
+		return "Test: " + r.cosTitle
 	}
 	title := r.title
 	if title == "" {

@@ -108,9 +108,9 @@ func (s *shardRun) checkUnchanged(before []*shardcfg.ShardConfig, down int) {
 				differs = fmt.Sprintf("has shard %d in group %d instead of group %d", shard, is.Shards[shard], gid)
 			}
 		}
-		s.broken.Store(causes.ConfigsDiffer(s.Now(),
+		s.violation.Store(causes.ConfigsDiffer(s.Now(),
 			fmt.Sprintf("while server %d is down, configuration %d %s", down, was.Num, differs)))
-		s.Failf(rules.RuleBroken, "%s", s.broken.Load().Text)
+		s.Failf(rules.RuleBroken, "%s", s.violation.Load().Text)
 	}
 }
 

@@ -21,10 +21,10 @@ const (
 	// burst is the number of calls that a client makes before it waits for a tick that all clients share. The clients'
 	// calls therefore overlap, and total about perSecond calls per second. Without this limit, clients could make any
 	// number of calls in virtual time, and a Raft without snapshots persists its whole log for each call. For a service
-	// without Raft, the rate is aloneFactor times higher.
-	burst       = 6
-	perSecond   = 50
-	aloneFactor = 20
+	// without Raft, the rate is noRaftFactor times higher.
+	burst        = 6
+	perSecond    = 50
+	noRaftFactor = 20
 	// Raft's persisted state may be at most stateFactor times as large as maxState.
 	stateFactor = 8
 )
@@ -109,7 +109,7 @@ func (l *testRun) pace(n int) {
 	if n%burst == burst-1 {
 		interval := time.Duration(l.clients*burst) * time.Second / perSecond
 		if l.Servers == 1 {
-			interval /= aloneFactor
+			interval /= noRaftFactor
 		}
 		l.Sleep(interval - l.Now()%interval)
 	}
@@ -191,7 +191,7 @@ func speed(l *testRun) {
 	c.get("x") // blocks until a leader is elected
 	begun := l.Now()
 	for i := range writes {
-		if c.plain != nil {
+		if c.unversioned != nil {
 			c.append("x", fmt.Sprintf("x 0 %d y", i))
 		} else {
 			c.write("x", key(i))

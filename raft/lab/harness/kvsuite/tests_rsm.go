@@ -55,7 +55,7 @@ func (l *testRun) machines() []causes.Machine {
 			c := r.program.counter
 			c.mu.Lock()
 			all = append(all, causes.Machine{Server: s.number, Done: c.done, Restored: c.restored,
-				Waiting: int(s.submits.Load())})
+				Waiting: int(s.pendingSubmits.Load())})
 			c.mu.Unlock()
 		}
 	}
@@ -132,9 +132,9 @@ func (l *testRun) submitIn(s *server, r *incarnation, by int) (int, bool) {
 		result any
 	}
 	answered := make(chan answer, 1)
-	s.submits.Add(1)
+	s.pendingSubmits.Add(1)
 	l.Go(new(sync.WaitGroup), func() {
-		defer s.submits.Add(-1)
+		defer s.pendingSubmits.Add(-1)
 		var a answer
 		l.CallBlocking(s.number, "Submit", func() { a.err, a.result = r.program.submit(Step{by}) })
 		answered <- a
@@ -142,7 +142,7 @@ func (l *testRun) submitIn(s *server, r *incarnation, by int) (int, bool) {
 	var a answer
 	select {
 	case a = <-answered:
-	case <-r.process:
+	case <-r.exited:
 	case <-l.Failed():
 	}
 	l.Sleep(0) // exits the goroutine if the test has failed
@@ -207,14 +207,14 @@ func rsmConcurrent(l *testRun) {
 // together runs f in n goroutines, and waits for all.
 func (l *testRun) together(n int, f func()) {
 	var all sync.WaitGroup
-	l.begin(&all, n, f)
+	l.spawn(&all, n, f)
 	if l.within(answerLimit, &all) < 0 {
 		l.FailWaiting(NoAnswer,
 			"some calls to Submit have not returned after %v, although all servers are up and connected", answerLimit)
 	}
 }
 
-func (l *testRun) begin(all *sync.WaitGroup, n int, f func()) {
+func (l *testRun) spawn(all *sync.WaitGroup, n int, f func()) {
 	for range n {
 		l.Go(all, f)
 	}
@@ -244,7 +244,7 @@ func rsmLeaderPartition(l *testRun) {
 	old := g.servers[leader].current.Load()
 	g.separate(leader)
 	var waiting sync.WaitGroup
-	l.begin(&waiting, n, func() {
+	l.spawn(&waiting, n, func() {
 		if _, ok := l.submitIn(g.servers[leader], old, -1); ok {
 			l.Failf(Minority, "Submit returned OK on a partitioned leader; nothing may be committed without a majority")
 		}
@@ -285,7 +285,7 @@ func rsmShutdown(l *testRun) { l.killWhileSubmitting() }
 func (l *testRun) killWhileSubmitting() {
 	const n, limit = 100, submitLimit + time.Second
 	var waiting sync.WaitGroup
-	l.begin(&waiting, n, func() { l.submit(0) })
+	l.spawn(&waiting, n, func() { l.submit(0) })
 	l.Sleep(20 * time.Millisecond)
 	l.group().crashAll()
 	if l.within(limit, &waiting) < 0 {

@@ -46,8 +46,8 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 	s.sck = s.controller()
 	s.readNewConfigs()
 	for range groups {
-		s.startGroup(tester.Tgid(s.newest.Load()))
-		s.newest.Add(1)
+		s.startGroup(tester.Tgid(s.newestGid.Load()))
+		s.newestGid.Add(1)
 	}
 	return s
 }
@@ -124,7 +124,7 @@ func (s *shardRun) readNewConfigs() {
 // checkOwnership fails the test if a group has served a shard that it did not own.
 func (o *shardKV) checkOwnership(ops []linearizability.Op) {
 	if f := o.CheckOwnership(ops); f != nil {
-		o.s.broken.Store(f)
+		o.s.violation.Store(f)
 		o.s.Violation(f.Text)
 		o.s.Sleep(0) // exits the goroutine if the test has failed
 	}
@@ -401,9 +401,9 @@ func (o *shardKV) checkOthersAvailable(gid tester.Tgid, answered map[string]bool
 }
 
 // firstOr returns the first number, or fallback if numbers is empty.
-func firstOr(numbers []int, other int) int {
+func firstOr(numbers []int, fallback int) int {
 	if len(numbers) == 0 {
-		return other
+		return fallback
 	}
 	return numbers[0]
 }

@@ -219,7 +219,7 @@ func (s *shardRun) readers() (readers []*client) {
 // tryAllReads lets each client read its key, and waits for a limited time. It returns the keys whose reads have
 // finished. The other reads keep running.
 func (s *shardRun) tryAllReads(readers []*client) (answered map[string]bool, reads *sync.WaitGroup) {
-	const patience = 2 * time.Second
+	const timeout = 2 * time.Second
 	reads = &sync.WaitGroup{}
 	ended := make([]atomic.Bool, len(s.keys))
 	for i, k := range s.keys {
@@ -228,7 +228,7 @@ func (s *shardRun) tryAllReads(readers []*client) (answered map[string]bool, rea
 			ended[i].Store(true)
 		})
 	}
-	s.Sleep(patience)
+	s.Sleep(timeout)
 	answered = map[string]bool{}
 	for i, k := range s.keys {
 		answered[k] = ended[i].Load()
@@ -422,7 +422,7 @@ func (s *shardRun) work(c *client, over *atomic.Bool) {
 	keys := s.keys[:min(len(s.keys), shardcfg.NShards)]
 	for n := 0; !over.Load(); n++ {
 		k := keys[s.Intn(len(keys))]
-		if c.plain != nil {
+		if c.unversioned != nil {
 			if !s.randomKeys {
 				k = keys[c.id%len(keys)]
 			}
@@ -525,7 +525,7 @@ func competingControllers(s *shardRun) {
 	s.await(&all)
 	s.check()
 	var up []tester.Tgid
-	for gid := shardcfg.Gid1; gid <= tester.Tgid(s.newest.Load()); gid++ {
+	for gid := shardcfg.Gid1; gid <= tester.Tgid(s.newestGid.Load()); gid++ {
 		if g := s.of(gid); g.servers[0].current.Load() != nil {
 			up = append(up, gid)
 		}
@@ -561,14 +561,14 @@ func partitionDuringJoin(s *shardRun) {
 
 // replacedCtrler returns a test that repeatedly partitions a controller in the middle of a configuration change. If
 // reconnect is set, each controller is reconnected after its successor has finished the change.
-func replacedCtrler(times int, returns bool) func(*shardRun) {
+func replacedCtrler(times int, reconnect bool) func(*shardRun) {
 	return func(s *shardRun) {
 		if s.clients == 0 {
 			s.fill(0)
 		}
 		s.withClients(func() {
 			for range times {
-				s.replace(returns)
+				s.replace(reconnect)
 				if s.clients == 0 {
 					s.check()
 				}
@@ -584,44 +584,44 @@ type change struct {
 	since time.Duration
 }
 
-func (s *shardRun) replace(returns bool) {
-	const works, surely = time.Second, time.Second
+func (s *shardRun) replace(reconnect bool) {
+	const runsFor, stuckAfter = time.Second, time.Second
 	old := s.controller()
 	old.call("InitController", ctrler.InitController)
 	before := s.sck.query().Num
-	var present atomic.Pointer[change]
+	var pending atomic.Pointer[change]
 	var over atomic.Bool
 	var changes sync.WaitGroup
 	s.Go(&changes, func() {
 		for !over.Load() {
 			gid := s.newGid()
 			s.startGroup(gid)
-			present.Store(&change{gid, true, s.Now()})
+			pending.Store(&change{gid, true, s.Now()})
 			joined := s.join(old, gid)
-			present.Store(nil)
+			pending.Store(nil)
 			if !joined || over.Load() {
 				return
 			}
 			s.Sleep(pause)
-			present.Store(&change{gid, false, s.Now()})
+			pending.Store(&change{gid, false, s.Now()})
 			left := s.leave(old, gid)
-			present.Store(nil)
+			pending.Store(nil)
 			if !left {
 				return
 			}
 			s.Sleep(pause)
 		}
 	})
-	s.Sleep(works + time.Duration(s.Intn(400))*time.Millisecond)
+	s.Sleep(runsFor + time.Duration(s.Intn(400))*time.Millisecond)
 	s.of(shardcfg.Gid1).crashAll()
 	// Every change involves this group, so the controller soon blocks in the middle of a change.
-	was := present.Load()
-	for ; was == nil || s.Now()-was.since < surely; was = present.Load() {
+	was := pending.Load()
+	for ; was == nil || s.Now()-was.since < stuckAfter; was = pending.Load() {
 		s.Sleep(10 * time.Millisecond)
 	}
 	old.reach(nowhere)
 	over.Store(true)
-	if returns {
+	if reconnect {
 		s.Sleep(time.Second)
 	}
 	s.restart(shardcfg.Gid1)
@@ -637,7 +637,7 @@ func (s *shardRun) replace(returns bool) {
 	if was.joins && !s.leave(next, was.gid) {
 		s.Failf(WrongConfig, "group %d cannot leave, although no other controller is running", was.gid)
 	}
-	if returns {
+	if reconnect {
 		s.Sleep(pause) // let clients write to the shards that have moved
 		old.reach(everywhere)
 		s.await(&changes)

@@ -185,7 +185,7 @@ func kvsrvTests(year course.Year) []test {
 func (l *testRun) checkRetained(most int, calls func(a, b stringClerk)) {
 	a, b := l.client(0), l.client(1)
 	before := heap()
-	calls(a.plain, b.plain)
+	calls(a.unversioned, b.unversioned)
 	used := (heap() - before) / mib
 	runtime.KeepAlive([]*client{a, b})
 	l.Gauge("MiB", max(used, 0), float64(most), "in memory")
@@ -202,11 +202,11 @@ func (l *testRun) checkRetainedPerClient(most float64, call func(stringClerk)) {
 	all := make([]*client, clients)
 	for i := range all {
 		all[i] = l.client(i)
-		all[i].plain.Get("0") // a warm-up call, so that the client's own allocations are not measured
+		all[i].unversioned.Get("0") // a warm-up call, so that the client's own allocations are not measured
 	}
 	before := heap()
 	for _, c := range all {
-		call(c.plain)
+		call(c.unversioned)
 	}
 	l.checkMemory(all, before, most)
 }

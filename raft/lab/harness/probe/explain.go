@@ -51,7 +51,7 @@ func kindOf(message string) rules.Kind {
 // the observer still has the events that led to it.
 func (g *group) onViolation(found rules.Finding) {
 	run.mu.Lock()
-	earlier := run.cluster.found
+	earlier := run.cluster.violation
 	run.mu.Unlock()
 	f := &suite.Failure{Kind: rules.RuleBroken, Message: found.Text, At: found.At.Seconds()}
 	switch {
@@ -68,8 +68,8 @@ func (g *group) onViolation(found rules.Finding) {
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	if run.cluster.found == earlier {
-		run.cluster.found = f
+	if run.cluster.violation == earlier {
+		run.cluster.violation = f
 	}
 }
 
@@ -77,7 +77,7 @@ func (g *group) onViolation(found rules.Finding) {
 // groups, the diagram shows the group at fault or, if that is unknown, the group that was called last.
 func (r *Run) explain(f *suite.Failure) {
 	r.mu.Lock()
-	last, g, service, found := r.cluster.applied, r.cluster.asked, r.cluster.service, r.cluster.found
+	last, g, service, found := r.cluster.applied, r.cluster.lastCalled, r.cluster.service, r.cluster.violation
 	if g == nil && len(r.cluster.all) > 0 {
 		g = r.cluster.all[len(r.cluster.all)-1] // a test may start several clusters in turn
 	}
@@ -156,7 +156,7 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 
 // shardKV returns the record of a sharded service until 2024, or nil for any other service. The caller holds Run.mu.
 func (s *service) shardKV() *causes.ShardKV {
-	o := &s.older
+	o := &s.configs
 	if o.Owners == nil || run.Shards {
 		return nil
 	}
@@ -167,12 +167,12 @@ func (s *service) shardKV() *causes.ShardKV {
 
 // knowsOwners reports whether every configuration of a sharded service has been recorded, up to the newest one seen.
 // The caller holds Run.mu.
-func (s *service) knowsOwners() bool { return s.newestConfig < max(1, len(s.older.Owners)) }
+func (s *service) knowsOwners() bool { return s.newestConfig < max(1, len(s.configs.Owners)) }
 
 // checkHistory runs the checks of a service that need the whole history, after the course's test has passed.
 func (r *Run) checkHistory() {
 	r.mu.Lock()
-	s, g, found := r.cluster.service, r.cluster.asked, r.cluster.found
+	s, g, found := r.cluster.service, r.cluster.lastCalled, r.cluster.violation
 	r.mu.Unlock()
 	if s == nil {
 		return
@@ -196,5 +196,5 @@ func (r *Run) checkHistory() {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.cluster.found = f
+	r.cluster.violation = f
 }

@@ -39,8 +39,8 @@ type network struct {
 
 	operations int
 	// round is the time at which the waiting clients start their next operations, all together so that the operations
-	// overlap. free is the earliest start of the following round.
-	round, free time.Duration
+	// overlap. nextRound is the earliest start of the following round.
+	round, nextRound time.Duration
 }
 
 func (n *network) bytes() int64 {
@@ -85,7 +85,7 @@ func Enable(end any, enabled bool) {
 		run.net.disabled[end] = !enabled
 	}
 	link := run.cluster.links[end]
-	current := link.from != nil && !link.from.over
+	current := link.from != nil && !link.from.crashed
 	run.mu.Unlock()
 	if changed && current && link.to == link.from.id {
 		link.from.group.observer.SetConnected(link.to, enabled)
@@ -110,7 +110,7 @@ func Send(end any, method string, args any) *Call {
 		c.event.End = labrpc.Link{From: from.id, To: c.link.to, Life: from.number}
 		c.event.From, c.event.To = from.id, c.link.to
 	} else if c.byClient = run.cluster.newClientCall(run.net.leadsTo[end]); c.byClient.isForData() {
-		run.cluster.asked = c.byClient.to
+		run.cluster.lastCalled = c.byClient.to
 	}
 	run.mu.Unlock()
 	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})
@@ -125,15 +125,15 @@ func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value 
 	}
 	run.mu.Lock()
 	to := run.cluster.incarnationOf(in[0].Interface())
-	gone := to != nil && to.over // the server crashed while the request was in flight
+	gone := to != nil && to.crashed // the server crashed while the request was in flight
 	run.mu.Unlock()
 	if gone {
 		return method.Call(in)
 	}
 	if c.link.from != nil {
-		c.link.from.group.servers[c.link.to].mark()
+		c.link.from.group.servers[c.link.to].label()
 	} else if g := c.byClient.to; g != nil {
-		g.servers[c.byClient.server].mark()
+		g.servers[c.byClient.server].label()
 	}
 	c.step(labrpc.Event{Step: labrpc.Delivered, Args: in[1].Interface()})
 	out := method.Call(in)
@@ -195,10 +195,10 @@ func pace() {
 	n := &run.net
 	n.operations++
 	if now >= n.round {
-		n.free = min(max(n.free, now-operationCredit), now+maxPause)
-		n.round = n.free
+		n.nextRound = min(max(n.nextRound, now-operationCredit), now+maxPause)
+		n.round = n.nextRound
 	}
-	n.free += operationCost
+	n.nextRound += operationCost
 	pause, replicated := n.round-now, run.cluster.incarnations > 0
 	run.mu.Unlock()
 	if replicated && !run.Real {

@@ -245,7 +245,7 @@ func (r *Run) finish(verdict suite.Verdict, f *suite.Failure) {
 		Test: r.Test, Seed: r.Seed, Verdict: verdict, Service: r.Service, Seconds: r.seconds(),
 		RPCs: int(r.net.calls), Bytes: r.net.bytes(), Commits: r.cluster.commits, Agreed: r.net.operations,
 	}
-	groups, found := r.cluster.all, r.cluster.found
+	groups, found := r.cluster.all, r.cluster.violation
 	switch {
 	case r.failure != nil:
 		result.Verdict, result.Course, result.Failure = suite.Failed, suite.Failed, r.failure

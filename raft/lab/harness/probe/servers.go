@@ -24,10 +24,10 @@ type cluster struct {
 	incarnations int
 	service      *service // nil in the tests of a Raft
 
-	commits int
-	applied applyEvent     // the last ApplyMsg that the tester received
-	asked   *group         // the group that a client called last
-	found   *suite.Failure // the first proven violation, with its explanation
+	commits    int
+	applied    applyEvent     // the last ApplyMsg that the tester received
+	lastCalled *group         // the group that a client called last
+	violation  *suite.Failure // the first proven violation, with its explanation
 }
 
 // A group holds the servers that run one Raft together.
@@ -37,8 +37,8 @@ type group struct {
 	name     string // empty for the only group of a test
 	id       int    // the group's number in a test of shards, or 0
 
-	service *service // nil if the group's clients are not recorded
-	first   int      // the service-wide number of the group's server 0
+	service     *service // nil if the group's clients are not recorded
+	firstServer int      // the service-wide number of the group's server 0
 }
 
 // recordsLog reports whether the group's log and snapshots are recorded for package causes. The groups of a sharded
@@ -51,7 +51,7 @@ func (g *group) serverNamed(name any) int {
 
 type server struct {
 	name     any
-	mark     func() // labels the calling goroutine as this server's
+	label    func() // labels the calling goroutine as this server's
 	current  *incarnation
 	saved    bool // the server's saved state is not empty
 	snapshot int  // the last index of its newest snapshot
@@ -62,7 +62,7 @@ type incarnation struct {
 	group      *group
 	id, number int
 	applied    int
-	over       bool
+	crashed    bool
 }
 
 // A link is a network end from one Raft server to another.
@@ -94,7 +94,7 @@ func addressOf(v any) any {
 func running(v any) *incarnation {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	if l := run.cluster.incarnationOf(v); l != nil && !l.over {
+	if l := run.cluster.incarnationOf(v); l != nil && !l.crashed {
 		return l
 	}
 	return nil
@@ -119,9 +119,9 @@ func Make(args ...any) (made func(raft any)) {
 	}
 	l := &incarnation{group: c.groupOf(ends, me, fresh), id: me, number: c.incarnations}
 	s, connected := &l.group.servers[me], !run.net.disabled[ends[me]]
-	crashes := s.current != nil && !s.current.over
+	crashes := s.current != nil && !s.current.crashed
 	if crashes {
-		s.current.over = true
+		s.current.crashed = true
 	}
 	s.current, l.applied = l, s.snapshot
 	for to, end := range ends {
@@ -143,7 +143,7 @@ func Make(args ...any) (made func(raft any)) {
 	} else if g.service != nil && len(snapshot) > 0 {
 		g.service.restored(g.id)
 	}
-	s.mark()
+	s.label()
 	return func(raft any) {
 		run.external.AsTester()
 		run.mu.Lock()
@@ -212,7 +212,7 @@ func (c *cluster) groupOf(ends []any, me int, fresh bool) *group {
 		if name != "" {
 			label += " of " + name
 		}
-		g.servers = append(g.servers, server{name: run.net.leadsTo[end], mark: run.external.Server(label)})
+		g.servers = append(g.servers, server{name: run.net.leadsTo[end], label: run.external.Server(label)})
 		c.byName[run.net.leadsTo[end]] = g
 	}
 	g.observer = rules.New(rules.Config{
@@ -247,9 +247,9 @@ func DeleteServer(name any) {
 	if g := run.cluster.byName[name]; g != nil {
 		l = g.servers[g.serverNamed(name)].current
 	}
-	crashes := l != nil && !l.over
+	crashes := l != nil && !l.crashed
 	if crashes {
-		l.over = true
+		l.crashed = true
 	}
 	run.mu.Unlock()
 	if crashes {
@@ -278,7 +278,7 @@ func Start(raft, command any) (returned func(index, term *int, ok *bool)) {
 	}
 	w := l.group.observer
 	began := w.Now()
-	l.group.servers[l.id].mark() // the goroutines that Start creates are the server's
+	l.group.servers[l.id].label() // the goroutines that Start creates are the server's
 	return func(index, term *int, ok *bool) {
 		run.external.AsTester()
 		method, _ := reflect.TypeOf(raft).MethodByName("Start")

@@ -20,20 +20,20 @@ type service struct {
 	history *linearizability.Recorder
 	calls   *causes.Recorder
 	moves   *causes.Shards  // the requests to groups since 2025
-	older   causes.ShardKV  // the configurations of shards until 2024
+	configs causes.ShardKV  // the configurations of shards until 2024
 	clients map[any]*client // by Clerk, and by the labels of the client's goroutines
 	servers []*group        // the group of each server, by the server's number in calls
 	groupOf map[int]*group  // by operation: the group that it was last sent to
 	// incomplete is set if an operation could not be recorded, in which case the history proves nothing.
 	incomplete bool
-	// newestConfig is the highest configuration number in any reply. That configuration is stored in the field older
+	// newestConfig is the highest configuration number in any reply. That configuration is stored in the field configs
 	// only if all earlier ones have been seen too.
 	newestConfig int
 }
 
 func newService(servers int) *service {
 	return &service{history: linearizability.NewRecorder(now), calls: causes.NewRecorder(servers),
-		moves: causes.NewShards(), older: causes.ShardKV{Restarts: map[int]time.Duration{}},
+		moves: causes.NewShards(), configs: causes.ShardKV{Restarts: map[int]time.Duration{}},
 		clients: map[any]*client{}, groupOf: map[int]*group{}}
 }
 
@@ -67,7 +67,7 @@ func (c *cluster) addGroup(g *group) *service {
 		c.service = newService(size)
 	}
 	s := c.service
-	if g.first = len(s.servers); g.first+len(g.servers) > maxSharded {
+	if g.firstServer = len(s.servers); g.firstServer+len(g.servers) > maxSharded {
 		return nil
 	}
 	for range g.servers {
@@ -197,7 +197,7 @@ func (c clientCall) step(e labrpc.Event) {
 	}
 	if c.isForData() {
 		group = c.to.id
-		c.calls.ClientRPC(now(), id, c.to.first+c.server, e)
+		c.calls.ClientRPC(now(), id, c.to.firstServer+c.server, e)
 		if e.Step == labrpc.Replied && c.op >= 0 {
 			c.history.AnsweredBy(c.op, c.server+1) // a later reply overwrites an earlier one
 		}
@@ -217,7 +217,7 @@ func (s *service) restored(group int) {
 	s.moves.GroupRestored(now(), group)
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	s.older.Restarts[group] = now()
+	s.configs.Restarts[group] = now()
 }
 
 // readConfiguration records the next configuration if it appears in a reply of the shard controller. It applies to the
@@ -227,7 +227,7 @@ func (s *service) readConfiguration(reply any) {
 	num, shards := fieldOf(config, "Num"), fieldOf(config, "Shards")
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	o := &s.older
+	o := &s.configs
 	if num.CanInt() {
 		s.newestConfig = max(s.newestConfig, int(num.Int()))
 	}

@@ -23,12 +23,12 @@ type goroutine struct {
 	frames []frame
 	last   *Stack // the last statement that the goroutine began
 
-	step  *Step
-	ended bool // the current step is over, so the next line begins a new one
-	// waitsFor is the lock that the goroutine has been waiting for since waitsSince. wakesWith points to the sync.Cond on
+	step      *Step
+	stepEnded bool // the current step is over, so the next line begins a new one
+	// waitsFor is the lock that the goroutine has been waiting for since waitsSince. cond points to the sync.Cond on
 	// which the goroutine is waiting.
 	waitsFor   *lock
-	wakesWith  any
+	cond       any
 	waitsSince time.Duration
 	holds      []*lock
 }
@@ -109,9 +109,9 @@ func (r *Recording) stepOf(g *goroutine) *Step {
 		server = owner.server
 	}
 	s := g.step
-	if s == nil || g.ended || r.now-s.At > instant && g.waitsFor == nil || s.Server != nil && s.Server != server {
+	if s == nil || g.stepEnded || r.now-s.At > instant && g.waitsFor == nil || s.Server != nil && s.Server != server {
 		s = &Step{Origin: g.origin}
-		g.step, g.ended = s, false
+		g.step, g.stepEnded = s, false
 	}
 	s.Server, s.At, s.End = server, r.now, r.seq
 	s.OfService = s.OfService || server != nil && !g.top().owner.isRaft
@@ -135,7 +135,7 @@ func (f *File) Enter(site int, server any) {
 	hook(func(r *Recording, g *goroutine) {
 		outer := g.top()
 		if outer.Stack == nil {
-			g.ended = true
+			g.stepEnded = true
 		}
 		g.frames = append(g.frames, frame{stackOf(outer.Stack, &f.sites[site]), outer.owner})
 		r.workOn(g, server)
@@ -163,7 +163,7 @@ func (f *File) At(site int) {
 		r.ran(g)
 		g.setInherited(c)
 		if top.Sends {
-			g.step.list()
+			g.step.addToServer()
 		}
 	})
 }
@@ -172,7 +172,7 @@ func (f *File) At(site int) {
 func (g *goroutine) setInherited(c caller) {
 	if top := g.top(); top.Stack != nil && top.starts {
 		*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
-		g.step.list()
+		g.step.addToServer()
 	} else if (*c.local).origin != nil {
 		*c.local = &inheritance{g: g}
 	}
@@ -193,7 +193,7 @@ func (f *File) Exit() {
 			l.leftAt = g.top().Stack
 		}
 		if o := g.top().owner; len(g.frames) == 1 && o != nil && !o.isRaft {
-			g.step.list() // the return from a service's outermost function is a reply to a client
+			g.step.addToServer() // the return from a service's outermost function is a reply to a client
 		}
 		g.frames = g.frames[:len(g.frames)-1]
 		g.setInherited(c) // the call may have been in the arguments of a go statement
@@ -214,7 +214,7 @@ func printed(text string) {
 			return
 		}
 		step := r.stepOf(g)
-		step.list()
+		step.addToServer()
 		for line := range strings.Lines(text) {
 			if line = strings.TrimSpace(line); line != "" && len(step.Printed) < maxPrinted {
 				step.Printed = append(step.Printed, strings.ToValidUTF8(line[:min(len(line), maxLine)], ""))

@@ -72,7 +72,7 @@ func (f *File) Wait(pointer any) {
 	hook(func(r *Recording, g *goroutine) {
 		if l, isCond := r.lockOf(g, pointer); isCond && len(g.frames) > 0 {
 			l.release()
-			g.wakesWith, g.ended = pointer, true
+			g.cond, g.stepEnded = pointer, true
 		}
 	})
 }
@@ -81,14 +81,14 @@ func (f *File) Wait(pointer any) {
 func (f *File) Locked() {
 	hook(func(r *Recording, g *goroutine) {
 		l := g.waitsFor
-		if g.wakesWith != nil {
-			l, _ = r.lockOf(g, g.wakesWith)
+		if g.cond != nil {
+			l, _ = r.lockOf(g, g.cond)
 		}
 		if l != nil {
 			l.release()
 			l.holder, l.taken, l.since = g, Line{g.top().Stack, r.stepOf(g)}, r.now
 			l.waiters = slices.DeleteFunc(l.waiters, func(other *goroutine) bool { return other == g })
-			g.waitsFor, g.wakesWith, g.holds = nil, nil, append(g.holds, l)
+			g.waitsFor, g.cond, g.holds = nil, nil, append(g.holds, l)
 		}
 	})
 }
@@ -147,7 +147,7 @@ func (r *Recording) Blockages(atLeast time.Duration) (all []Blockage) {
 			}
 		}
 		if b.Twice || r.now-l.waiters[0].waitsSince >= atLeast && r.now-l.since >= atLeast {
-			g.step.list()
+			g.step.addToServer()
 			all = append(all, b)
 		}
 	}

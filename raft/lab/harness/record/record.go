@@ -198,8 +198,8 @@ func Now() (m Mark) {
 // EndStep marks an event that ends the calling goroutine's step, such as a request or the return from a handler.
 func EndStep() (m Mark) {
 	hook(func(r *Recording, g *goroutine) {
-		m, g.ended = Mark{r.seq, g.step}, true
-		g.step.list()
+		m, g.stepEnded = Mark{r.seq, g.step}, true
+		g.step.addToServer()
 	})
 	return m
 }
@@ -207,9 +207,9 @@ func EndStep() (m Mark) {
 // BeginStep marks an event that the calling goroutine is about to handle, such as a reply.
 func BeginStep() (m Mark) {
 	hook(func(r *Recording, g *goroutine) {
-		g.ended = true
+		g.stepEnded = true
 		m = Mark{r.seq, r.stepOf(g)}
-		m.Step.list()
+		m.Step.addToServer()
 	})
 	return m
 }
@@ -219,13 +219,13 @@ func Panicked() {
 	hook(func(r *Recording, g *goroutine) {
 		if r.Panic == nil && g.last != nil {
 			r.Panic = &Line{cmp.Or(panicking(), g.last), g.step}
-			g.step.list()
+			g.step.addToServer()
 		}
 	})
 }
 
-// list adds a step to its server's Steps.
-func (s *Step) list() {
+// addToServer adds a step to its server's Steps.
+func (s *Step) addToServer() {
 	if s == nil || s.listed || s.Server == nil {
 		return
 	}

@@ -195,7 +195,7 @@ func (c *comparison) set(n *node, text []byte, size int64) {
 	step := c.stepOf(c.g)
 	v.Last = &Write{Line{c.g.top().Stack, step}, v, string(text), size, c.now, c.seq, c.initial, v.Last}
 	step.Writes = append(step.Writes, v.Last)
-	step.list()
+	step.addToServer()
 }
 
 // variableNamed returns a variable of the root. All incarnations of a server share their variables' histories.

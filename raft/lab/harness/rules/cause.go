@@ -178,10 +178,10 @@ func (o *Observer) isPlausible(f Finding) bool {
 	return f.Certain || f.assumes&^assumeVotes&^o.confirmed == 0
 }
 
-// others returns the findings to list in addition to cause, which may be nil. It includes the certain
+// secondaryFindings returns the findings to list in addition to cause, which may be nil. It includes the certain
 // findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
 // marked as Unrelated, and come last.
-func (o *Observer) others(cause *Finding, kind Kind) (all []Finding) {
+func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) {
 	for _, unrelated := range []bool{false, true} {
 		listed := 0
 		for _, f := range o.findings {

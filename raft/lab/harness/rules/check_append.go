@@ -55,7 +55,7 @@ func (k *appendChecker) onElection(c *call, s *server) {
 		return // the request says nothing about the log
 	}
 	if c.logPosition().olderThan(promised) && k.before(s.log.changedAt, k.now) && s.log.leaderTerm < c.term {
-		rule, cause := truncationRule(s.beforeAcked, s.beforeEnd), ""
+		rule, cause := truncationRule(s.shortOfAcked, s.shortOfLog), ""
 		switch {
 		case s.log.changedAt < s.startedAt && k.cfg.Persistence:
 			rule, cause = LogNotSaved, " in a restart"
@@ -169,10 +169,10 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	if c.count == 0 { // some Rafts skip the log check for heartbeats, so this reply promises nothing
 		s.log.truncateStale(c.index, c.term, k.now)
 		if c.index < s.log.lastIndex() {
-			s.beforeEnd = c
+			s.shortOfLog = c
 		}
 		if c.index < s.acked.index {
-			s.beforeAcked = c
+			s.shortOfAcked = c
 		}
 	} else if c.unverified = c.index > s.log.base && !s.log.has(prev); c.unverified {
 		s.log.truncateFrom(c.index, k.now)
@@ -195,12 +195,12 @@ func (k *appendChecker) acknowledge(c *call, s *server) {
 	s.log.truncateStale(last.index, c.term, k.now)
 	s.log.leaderTerm, s.proven = max(s.log.leaderTerm, c.term), newer(s.proven, last)
 	if last.index < s.log.lastIndex() {
-		s.beforeEnd = c
+		s.shortOfLog = c
 	}
 	if end := (entryID{last.index, c.term}); s.acked.olderThan(end) {
-		s.acked, s.ackedAt, s.beforeAcked = end, k.now, nil
+		s.acked, s.ackedAt, s.shortOfAcked = end, k.now, nil
 	} else if end.index < s.acked.index {
-		s.beforeAcked = c
+		s.shortOfAcked = c
 	}
 }
 
@@ -218,7 +218,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 		k.isNeutral(c) {
 		return
 	}
-	rule := truncationRule(s.beforeAcked)
+	rule := truncationRule(s.shortOfAcked)
 	if rule == "" {
 		rule = AcknowledgedLost
 	}
@@ -246,7 +246,7 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 // mayHaveLost reports whether s may have wrongly deleted the entry at an index, in which case s is right to reject a
 // request that follows that entry.
 func (k *appendChecker) mayHaveLost(s *server, index int) bool {
-	return index > 0 && (s.beforeEnd != nil && s.beforeEnd.index+s.beforeEnd.count < index ||
+	return index > 0 && (s.shortOfLog != nil && s.shortOfLog.index+s.shortOfLog.count < index ||
 		slices.ContainsFunc(losesEntries,
 			func(rule Rule) bool { return rule != LogNotSaved && k.occurred[rule].last > 0 }))
 }

@@ -122,7 +122,7 @@ func (k *coverageChecker) onAppendHandled(c *call, s *server) {
 		k.coverIf(t.cause == byAppend && k.now-t.idleSince > maxTimeout && k.now-t.resetAt < k.timing.shortest,
 			WaitsWhileLeaderIsUp)
 		k.coverIf(k.cfg.Persistence && c.hasNewEntries && s.savedSinceRequest(c), SavesEntries)
-		if short := s.beforeAcked; short != nil && c.count > 0 && c.term == s.acked.term && c.index >= s.acked.index {
+		if short := s.shortOfAcked; short != nil && c.count > 0 && c.term == s.acked.term && c.index >= s.acked.index {
 			k.coverIf(short.count == 0, KeepsAfterHeartbeat)
 			k.coverIf(short.count > 0, KeepsAfterOldAppend)
 		}

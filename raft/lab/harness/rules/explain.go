@@ -47,7 +47,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	if main != nil {
 		e.Code = o.codeOf(main)
 	}
-	e.Also = o.others(main, kind)
+	e.Also = o.secondaryFindings(main, kind)
 	return e
 }
 

@@ -10,14 +10,14 @@ import (
 // A namePattern matches normalized field names. A name must contain one substring from each list in required, and none
 // of the substrings in forbidden.
 type namePattern struct {
-	with [][]string
-	not  []string
+	required  [][]string
+	forbidden []string
 }
 
 func (p namePattern) matches(name string) bool {
 	has := func(part string) bool { return strings.Contains(name, part) }
-	return !slices.ContainsFunc(p.not, has) &&
-		!slices.ContainsFunc(p.with, func(parts []string) bool { return !slices.ContainsFunc(parts, has) })
+	return !slices.ContainsFunc(p.forbidden, has) &&
+		!slices.ContainsFunc(p.required, func(parts []string) bool { return !slices.ContainsFunc(parts, has) })
 }
 
 // normalize converts a name to lower case and removes its underscores.

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxPlaces limits the functions that a chain names, and maxLinks limits the chain's remarks.
-	maxPlaces, maxLinks = 3, 5
+	// maxPlaces limits the functions that a chain names, and maxRemarks limits the chain's remarks.
+	maxPlaces, maxRemarks = 3, 5
 	// longWait is how long a goroutine must have waited for a lock to appear in a report.
 	longWait = 100 * time.Millisecond
 	// maxValue is the maximum number of characters of a value in a remark.
@@ -23,7 +23,7 @@ const (
 // remarks in the order of their relevance until the chain is full.
 type chainBuilder struct {
 	*recordingBuilder
-	at       *record.Server // the offending server
+	offender *record.Server // the offending server
 	evidence []event        // the offending server's events in the evidence; the trigger is last
 	before   int            // the sequence number at which the violation was complete
 	places   []*record.Site // one site in each function that the chain names
@@ -51,7 +51,7 @@ func (b *recordingBuilder) explain(f *Finding) {
 }
 
 func (q *chainBuilder) explainFinding(f *Finding) {
-	q.Rule, q.at = f.Rule, q.server(f.Server)
+	q.Rule, q.offender = f.Rule, q.server(f.Server)
 	if f.Rule == StateMachineSafety {
 		return // the logs may have diverged long before, so the lines that ran last are no evidence
 	}
@@ -71,14 +71,14 @@ func (q *chainBuilder) explainFinding(f *Finding) {
 
 // explainPanic names the line that panicked, and the last writes of the variables that the line mentions.
 func (q *chainBuilder) explainPanic(line record.Line) {
-	if q.at = line.Step.Server; q.at == nil {
-		q.at = &record.Server{}
+	if q.offender = line.Step.Server; q.offender == nil {
+		q.offender = &record.Server{}
 	}
 	q.add(line, line.Step.At, "panicked")
 	if line.InGetter {
 		q.addCallers(line, line.Step.At, 1)
 	}
-	for _, v := range q.at.Variables {
+	for _, v := range q.offender.Variables {
 		if w := v.Before(q.before); w != nil && slices.Contains(line.Names, shortName(v.Name)) {
 			q.addWrite(w)
 		}
@@ -89,7 +89,7 @@ func (q *chainBuilder) explainPanic(line record.Line) {
 func (q *chainBuilder) add(line record.Line, at time.Duration, text string) bool {
 	isNew := !q.names(line.Site)
 	// Reserve one remark for each function that the chain may still name.
-	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxLinks {
+	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxRemarks {
 		return false
 	}
 	r := q.remark(line, at, text)
@@ -184,7 +184,7 @@ func variablesOf(s *record.Server, name pattern) (found []*record.Variable) {
 // writes returns the offending server's writes of the matching variables before the violation, the latest first.
 func (q *chainBuilder) writes(name pattern) (all []*record.Write) {
 	const maxWrites = 500
-	for _, v := range variablesOf(q.at, name) {
+	for _, v := range variablesOf(q.offender, name) {
 		for w, n := v.Before(q.before), 0; w != nil && n < maxWrites; w, n = w.Previous, n+1 {
 			if w.Value != "" {
 				all = append(all, w)

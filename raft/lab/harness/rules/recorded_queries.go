@@ -157,7 +157,7 @@ func writtenInStep(name pattern) query {
 // missingWrite adds the handler of the offending request, if it left a variable unchanged that it should have set.
 func missingWrite(name pattern) query {
 	return func(q *chainBuilder) {
-		e, variables := lastEvent(q.evidence, func(*event) bool { return true }), variablesOf(q.at, name)
+		e, variables := lastEvent(q.evidence, func(*event) bool { return true }), variablesOf(q.offender, name)
 		if e == nil || e.kind != handled || len(variables) == 0 ||
 			slices.ContainsFunc(e.mark.Step.Writes, func(w *record.Write) bool { return w.Variable == variables[0] }) {
 			return
@@ -199,10 +199,10 @@ func decrease(name pattern) query {
 // writers adds the last change of a variable in each function that has changed it, starting with the offending server.
 func writers(name pattern) query {
 	return func(q *chainBuilder) {
-		offender := q.at
+		offender := q.offender
 		for id := -1; id < len(q.servers); id++ {
 			if id >= 0 {
-				q.at = q.server(id)
+				q.offender = q.server(id)
 			}
 			for _, w := range q.writes(name) {
 				if !w.Initial && !q.names(w.Site) {
@@ -210,7 +210,7 @@ func writers(name pattern) query {
 				}
 			}
 		}
-		q.at = offender
+		q.offender = offender
 	}
 }
 
@@ -262,11 +262,11 @@ func restoring(q *chainBuilder) { q.addSite(decodeCall, "decodes the saved state
 // addSite adds a line of the Raft that makes a matching call, and reports whether there is such a line. It prefers the
 // line that ran last, and otherwise uses a line that never ran.
 func (q *chainBuilder) addSite(call pattern, text string) bool {
-	i := slices.IndexFunc(q.at.Variables, func(v *record.Variable) bool { return v.OfRaft })
+	i := slices.IndexFunc(q.offender.Variables, func(v *record.Variable) bool { return v.OfRaft })
 	if i < 0 {
 		return false
 	}
-	raft := q.at.Variables[i].Last.Package()
+	raft := q.offender.Variables[i].Last.Package()
 	matches := func(s *record.Site) bool { return s.Package() == raft && mention(s, call) != "" }
 	if ran := q.lastRan(matches); len(ran) > 0 {
 		n, step := len(q.Chain), ran[0].Step
@@ -281,14 +281,14 @@ func (q *chainBuilder) addSite(call pattern, text string) bool {
 	sites := record.Sites(matches)
 	if len(sites) > 0 {
 		never := record.Line{Stack: &record.Stack{Site: sites[0]}, Step: &record.Step{}}
-		q.addPlace(never, 0, text+", but has not run on "+q.nameOf(q.at))
+		q.addPlace(never, 0, text+", but has not run on "+q.nameOf(q.offender))
 	}
 	return len(sites) > 0
 }
 
 // lastRan returns the most recent executions of the matching statements on the offending server, the latest first.
 func (q *chainBuilder) lastRan(matches func(*record.Site) bool) []record.Line {
-	lines := slices.DeleteFunc(slices.Collect(maps.Values(q.at.Ran)), func(l record.Line) bool {
+	lines := slices.DeleteFunc(slices.Collect(maps.Values(q.offender.Ran)), func(l record.Line) bool {
 		return !matches(l.Site) || l.Step.Server == nil
 	})
 	slices.SortFunc(lines, func(a, b record.Line) int {
@@ -399,7 +399,7 @@ func (q *chainBuilder) addUses(e *event, name pattern) {
 	}
 	step := e.mark.Step
 	for _, line := range step.Lines {
-		for _, v := range variablesOf(q.at, name) {
+		for _, v := range variablesOf(q.offender, name) {
 			if slices.Contains(line.Names, shortName(v.Name)) {
 				used := outsideGetters(record.Line{Stack: line, Step: step})
 				q.addPlace(used, step.At, "used "+v.Name+q.whileHandling(step))
@@ -433,7 +433,9 @@ func compaction(q *chainBuilder) {
 
 // lastAppendSent adds the lines that led to the offending server's last AppendEntries, back to the loop that sends it.
 func lastAppendSent(q *chainBuilder) {
-	e := lastEvent(q.history, func(e *event) bool { return e.is(sent, appendEntries) && e.mark.Step.Server == q.at })
+	e := lastEvent(q.history, func(e *event) bool {
+		return e.is(sent, appendEntries) && e.mark.Step.Server == q.offender
+	})
 	if q.addSender(e); e != nil && e.mark.Step.Origin != nil {
 		q.addCallers(*e.mark.Step.Origin, e.mark.Step.Origin.Step.At, maxPlaces)
 	}

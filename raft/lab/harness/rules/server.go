@@ -82,9 +82,9 @@ type volatile struct {
 	acked   entryID
 	ackedAt time.Duration
 	proven  entryID // the newest entry that the server's messages prove it has
-	// beforeAcked is the last accepted request whose entries end before acked.index. beforeEnd is the last accepted
+	// shortOfAcked is the last accepted request whose entries end before acked.index. shortOfLog is the last accepted
 	// request whose entries end before the server's log does. A buggy follower truncates its log after such a request.
-	beforeAcked, beforeEnd *call
+	shortOfAcked, shortOfLog *call
 
 	// knownCommit is the highest index that is in the server's log and that the server knows to be committed.
 	knownCommit int

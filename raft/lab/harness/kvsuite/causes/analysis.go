@@ -35,7 +35,7 @@ func (r *Recorder) analyze(ops []linearizability.Op) *analysis {
 // answer returns the call whose reply the client used as the result of an operation, or nil.
 func (l *analysis) answer(op int) *call {
 	for _, c := range slices.Backward(l.callsOf[op]) {
-		if c.ended > 0 && c.why == 0 && outcomeOf(c.reply) != refused && c.ended <= l.ops[op].Return {
+		if c.returned > 0 && c.lossReason == 0 && outcomeOf(c.reply) != refused && c.returned <= l.ops[op].Return {
 			return c
 		}
 	}

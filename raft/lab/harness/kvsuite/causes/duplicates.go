@@ -56,7 +56,7 @@ func (l *analysis) attempts(write int) (notes []rules.Note) {
 		notes = append(notes, rules.Note{At: at, Server: server, Text: fmt.Sprintf(format, args...)})
 	}
 	for _, c := range l.delivered(write) {
-		if c.handled > 0 && c.why != 0 && outcomeOf(c.reply) != refused {
+		if c.handled > 0 && c.lossReason != 0 && outcomeOf(c.reply) != refused {
 			add(c.handled, c.server, "replies to %s, but the reply is lost", l.client(write))
 		}
 	}

@@ -95,12 +95,11 @@ func (r *Shards) CheckStore() *rules.Finding {
 		"ErrVersion": linearizability.WrongVersion}
 	var ops []linearizability.Op
 	for _, q := range r.requests {
-		if q.group > 0 || q.done == 0 || errs[q.err] == "" {
+		if q.group > 0 || q.handled == 0 || errs[q.err] == "" {
 			continue
 		}
-		op := linearizability.Op{Call: q.delivered, Return: q.done, Kind: linearizability.Get, Key: q.key, Got: q.got,
-			GotVersion: q.gotVersion,
-			Err:        errs[q.err]}
+		op := linearizability.Op{Call: q.delivered, Return: q.handled, Kind: linearizability.Get, Key: q.key,
+			Got: q.got, GotVersion: q.gotVersion, Err: errs[q.err]}
 		if q.method == put {
 			op.Kind, op.Value, op.Version, op.Got, op.GotVersion = linearizability.PutVersion, q.value, q.version, "", 0
 		}
@@ -135,8 +134,9 @@ func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 			continue
 		}
 		if f := first[i.num]; f != nil && f.group != i.group {
-			return newFinding(TwoConfigs, i.done, -1, proof, "%s installed shard %d in group %d for configuration %d; "+
-				"%s had installed it in group %d for the same number",
+			return newFinding(TwoConfigs, i.handled, -1, proof,
+				"%s installed shard %d in group %d for configuration %d; "+
+					"%s had installed it in group %d for the same number",
 				r.names[i.clerk], shard, i.group, i.num, r.names[f.clerk], f.group)
 		}
 		first[i.num] = i
@@ -174,16 +174,17 @@ func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability
 func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	for i, q := range moves {
 		for _, before := range slices.Backward(moves[:i]) {
-			if before.method != freeze || before.num != q.num || before.done > q.delivered {
+			if before.method != freeze || before.num != q.num || before.handled > q.delivered {
 				continue
 			}
 			if q.method == freeze && q.group == before.group && q.size < before.size {
-				return newFinding(FreezeAgain, q.done, -1, "", "group %d returned only %d bytes when it froze shard %d "+
-					"again for configuration %d; the first freeze returned %d",
+				return newFinding(FreezeAgain, q.handled, -1, "",
+					"group %d returned only %d bytes when it froze shard %d "+
+						"again for configuration %d; the first freeze returned %d",
 					q.group, q.size, q.shard, q.num, before.size)
 			}
 			if q.method == install && q.size < before.size {
-				return newFinding(WrongStateInstalled, q.done, -1, "",
+				return newFinding(WrongStateInstalled, q.handled, -1, "",
 					"%s installed shard %d in group %d with only %d bytes; FreezeShard in group %d had returned %d",
 					r.names[q.clerk], q.shard, q.group, q.size, before.group, before.size)
 			}
@@ -201,17 +202,18 @@ func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 			continue
 		}
 		for _, before := range moves[:i] {
-			if before.group != q.group || before.done > q.delivered || before.delivered < r.began[q.group] {
+			if before.group != q.group || before.handled > q.delivered || before.delivered < r.groupStarts[q.group] {
 				continue
 			}
 			if before.num > q.num {
-				return newFinding(OldMove, q.done, -1, "",
+				return newFinding(OldMove, q.handled, -1, "",
 					"group %d installed shard %d for the stale configuration %d; it had already seen configuration %d",
 					q.group, q.shard, q.num, before.num)
 			}
 			if before.method == install && before.num == q.num && r.written(before, q) {
-				return newFinding(InstallAgain, q.done, -1, "", "group %d installed shard %d for configuration %d a second "+
-					"time; clients had written to it in between", q.group, q.shard, q.num)
+				return newFinding(InstallAgain, q.handled, -1, "",
+					"group %d installed shard %d for configuration %d a second "+
+						"time; clients had written to it in between", q.group, q.shard, q.num)
 			}
 		}
 	}
@@ -222,7 +224,7 @@ func (r *Shards) staleInstall(moves []*request) *rules.Finding {
 func (r *Shards) written(from, to *request) bool {
 	return slices.ContainsFunc(r.requests, func(p *request) bool {
 		return p.method == put && p.ok() && p.group == from.group && p.shard == from.shard &&
-			p.done > from.delivered && p.delivered < to.done
+			p.handled > from.delivered && p.delivered < to.handled
 	})
 }
 
@@ -249,7 +251,7 @@ func (r *Shards) BlockedGroup(now time.Duration) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, q := range slices.Backward(r.requests) {
-		if q.group > 0 && q.delivered > 0 && q.done == 0 && q.ended == 0 && now-q.delivered > longWait {
+		if q.group > 0 && q.delivered > 0 && q.handled == 0 && q.returned == 0 && now-q.delivered > longWait {
 			return q.group
 		}
 	}
@@ -288,8 +290,9 @@ func (r *Shards) shardNotFound(client string, shard int, since, now time.Duratio
 		last := asked[len(asked)-1]
 		for _, q := range slices.Backward(asked) {
 			if q.err == "ErrWrongGroup" {
-				return newFinding(ConfigNotReread, q.done, -1, "", "%s got ErrWrongGroup from group %d for shard %d, but has not "+
-					"read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
+				return newFinding(ConfigNotReread, q.handled, -1, "",
+					"%s got ErrWrongGroup from group %d for shard %d, but has not "+
+						"read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
 			}
 		}
 		return newFinding(AsksDepartedGroup, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the "+
@@ -297,8 +300,10 @@ func (r *Shards) shardNotFound(client string, shard int, since, now time.Duratio
 			client, last.group, shard, seconds(read), len(asked))
 	}
 	if q := r.lastRefusal(client, shard); q != nil && q.sent >= since && r.neverArrived(shard, q.group) {
-		return newFinding(PublishedEarly, q.done, -1, "", "%s waits for shard %d, which never arrived in group %d; the "+
-			"configuration that sends clients there was published before the shard had moved", client, shard, q.group)
+		return newFinding(PublishedEarly, q.handled, -1, "",
+			"%s waits for shard %d, which never arrived in group %d; the "+
+				"configuration that sends clients there was published before the shard had moved",
+			client, shard, q.group)
 	}
 	return r.shardUnavailable(shard, now)
 }
@@ -351,7 +356,7 @@ func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) boo
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if slices.ContainsFunc(r.requests, func(q *request) bool {
-		return strings.HasPrefix(r.names[q.clerk], "controller") && (q.ended == 0 || now-q.ended < limit)
+		return strings.HasPrefix(r.names[q.clerk], "controller") && (q.returned == 0 || now-q.returned < limit)
 	}) {
 		return false
 	}
@@ -361,10 +366,11 @@ func (r *Shards) Stalled(ops []linearizability.Op, now, limit time.Duration) boo
 		}
 		client := fmt.Sprintf("client %d", o.Client)
 		refusal := r.lastRefusal(client, int(shardcfg.Key2Shard(o.Key)))
-		return refusal != nil && now-refusal.done < longWait && slices.ContainsFunc(r.requests, func(q *request) bool {
-			return q.group == 0 && r.names[q.clerk] == client && q.ok() && now-q.sent < 2*longWait && q.ended > 0 &&
-				q.ended <= refusal.sent
-		})
+		return refusal != nil && now-refusal.handled < longWait &&
+			slices.ContainsFunc(r.requests, func(q *request) bool {
+				return q.group == 0 && r.names[q.clerk] == client && q.ok() && now-q.sent < 2*longWait &&
+					q.returned > 0 && q.returned <= refusal.sent
+			})
 	})
 }
 
@@ -375,7 +381,7 @@ func (r *Shards) Leaderless(now time.Duration, servers int) int {
 	defer r.mu.Unlock()
 	for _, q := range r.requests {
 		switch {
-		case q.group == 0 || q.done == 0 || now-q.done > 5*longWait:
+		case q.group == 0 || q.handled == 0 || now-q.handled > 5*longWait:
 		case q.err != "ErrWrongLeader":
 			led[q.group] = true
 		case refusing[q.group] == nil:
@@ -415,18 +421,18 @@ func (r *Shards) shardUnavailable(shard int, now time.Duration) *rules.Finding {
 	case frozen == nil:
 		return nil
 	case installed == nil:
-		return newFinding(ChangeUnfinished, frozen.done, -1, "",
+		return newFinding(ChangeUnfinished, frozen.handled, -1, "",
 			"shard %d is in no group; group %d froze it for configuration %d, and no group has installed it",
 			shard, frozen.group, frozen.num)
-	case deletes != nil && !deletes.ok() && now-installed.done > longWait:
-		return newFinding(PublishedLate, installed.done, -1, "",
+	case deletes != nil && !deletes.ok() && now-installed.handled > longWait:
+		return newFinding(PublishedLate, installed.handled, -1, "",
 			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d",
 			installed.group, shard,
-			seconds(installed.done), r.names[deletes.clerk], deletes.group)
+			seconds(installed.handled), r.names[deletes.clerk], deletes.group)
 	}
-	return newFinding(ChangeUnfinished, installed.done, -1, "",
+	return newFinding(ChangeUnfinished, installed.handled, -1, "",
 		"group %d has had shard %d since %s, but clients do not look for it there",
-		installed.group, shard, seconds(installed.done))
+		installed.group, shard, seconds(installed.handled))
 }
 
 // rejectedMove finds a controller that keeps retrying a move that a group rejects.
@@ -442,7 +448,7 @@ func (r *Shards) rejectedMove(now time.Duration) *rules.Finding {
 		}
 		what := request{clerk: q.clerk, group: q.group, method: q.method, shard: q.shard, num: q.num}
 		if refused[what]++; refused[what] == often {
-			return newFinding(MoveRefused, q.done, -1, "",
+			return newFinding(MoveRefused, q.handled, -1, "",
 				"group %d rejects %s of shard %d for configuration %d; %s keeps retrying it", q.group, q.method, q.shard, q.num,
 				r.names[q.clerk])
 		}
@@ -461,8 +467,9 @@ func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
 		for _, next := range r.requests[i+1:] {
 			if next.clerk == q.clerk && next.group == 0 && next.method == put &&
 				next.err == "ErrVersion" && next.value == q.value && !r.movesAfter(next) {
-				return newFinding(MaybeTreatedAsFailure, next.done, -1, "", "%s gave up although its configuration was stored; "+
-					"the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
+				return newFinding(MaybeTreatedAsFailure, next.handled, -1, "",
+					"%s gave up although its configuration was stored; "+
+						"the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
 			}
 		}
 	}
@@ -493,7 +500,7 @@ func (r *Shards) wasCompleted(q *request) bool {
 // movesAfter reports whether the sender of a request moved any shard afterwards.
 func (r *Shards) movesAfter(q *request) bool {
 	return slices.ContainsFunc(r.requests, func(p *request) bool {
-		return p.clerk == q.clerk && p.sent >= q.done && (p.method == freeze || p.method == install)
+		return p.clerk == q.clerk && p.sent >= q.handled && (p.method == freeze || p.method == install)
 	})
 }
 
@@ -506,22 +513,22 @@ func (r *Shards) Undeleted() *rules.Finding {
 		for _, q := range r.moves[shard] {
 			if q.method == freeze && q.ok() {
 				frozen, deleted = q, nil
-			} else if q.method == remove && q.done > 0 {
+			} else if q.method == remove && q.handled > 0 {
 				deleted = q
 			}
 		}
 		switch {
 		case frozen == nil:
 		case deleted == nil:
-			return newFinding(NotDeleted, frozen.done, -1, "",
+			return newFinding(NotDeleted, frozen.handled, -1, "",
 				"group %d froze shard %d for configuration %d, but never received DeleteShard for it", frozen.group, shard,
 				frozen.num)
 		case deleted.ok():
-			return newFinding(NotDeleted, deleted.done, -1, "",
+			return newFinding(NotDeleted, deleted.handled, -1, "",
 				"group %d replied OK to DeleteShard of shard %d for configuration %d, but still has the data", deleted.group,
 				shard, deleted.num)
 		default:
-			return newFinding(NotDeleted, deleted.done, -1, "", "group %d rejected DeleteShard of shard %d for "+
+			return newFinding(NotDeleted, deleted.handled, -1, "", "group %d rejected DeleteShard of shard %d for "+
 				"configuration %d (%s); it had frozen the shard for that configuration", deleted.group, shard, deleted.num,
 				deleted.err)
 		}

@@ -25,7 +25,7 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 		return nil // the service may move shards with other RPCs
 	}
 	answered := slices.Clone(r.requests)
-	slices.SortStableFunc(answered, func(a, b *request) int { return cmp.Compare(a.done, b.done) })
+	slices.SortStableFunc(answered, func(a, b *request) int { return cmp.Compare(a.handled, b.handled) })
 	var groups [shardcfg.NShards][]int
 	var since [shardcfg.NShards]map[int]time.Duration // by group: when it last started or stopped serving the shard
 	change := func(at time.Duration, shard int, now []int) {
@@ -37,7 +37,7 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 		change(0, shard, []int{int(shardcfg.Gid1)})
 	}
 	for _, q := range answered {
-		if q.done == 0 || q.group == 0 || q.shard < 0 || q.shard >= shardcfg.NShards {
+		if q.handled == 0 || q.group == 0 || q.shard < 0 || q.shard >= shardcfg.NShards {
 			continue
 		}
 		now := slices.Clone(groups[q.shard])
@@ -52,8 +52,8 @@ func (r *Shards) Ownership() (all []rules.ShardChange) {
 		default:
 			continue
 		}
-		since[q.shard][q.group] = q.done
-		change(q.done, q.shard, now)
+		since[q.shard][q.group] = q.handled
+		change(q.handled, q.shard, now)
 	}
 	return all
 }
@@ -74,12 +74,12 @@ func (r *Shards) AddMoves(f *rules.Finding) {
 	defer r.mu.Unlock()
 	var notes []rules.Note
 	for _, q := range r.requests {
-		note := rules.Note{At: q.done, Actor: fmt.Sprint("G", q.group), Text: r.describe(q, shard)}
+		note := rules.Note{At: q.handled, Actor: fmt.Sprint("G", q.group), Text: r.describe(q, shard)}
 		if q.group == 0 {
 			note.Actor = "Store"
 		}
 		isSame := func(n rules.Note) bool { return n.Actor == note.Actor && n.Text == note.Text }
-		if note.Text != "" && !slices.ContainsFunc(notes, isSame) && q.done > 0 && (f.At == 0 || q.done <= f.At) {
+		if note.Text != "" && !slices.ContainsFunc(notes, isSame) && q.handled > 0 && (f.At == 0 || q.handled <= f.At) {
 			notes = append(notes, note)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 func TestServedShowsTransitAndTwoGroups(t *testing.T) {
 	at := func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 	step := func(ms, group int, what method, err string) *request {
-		return &request{method: what, shard: 3, group: group, delivered: at(ms - 1), done: at(ms), err: err}
+		return &request{method: what, shard: 3, group: group, delivered: at(ms - 1), handled: at(ms), err: err}
 	}
 	r := NewShards()
 	r.moved = true
@@ -35,11 +35,11 @@ func TestFindingAboutShardShowsItsMoves(t *testing.T) {
 	r.NameClerk(1, "controller 1")
 	r.NameClerk(2, "client 7")
 	r.requests = []*request{
-		{clerk: 1, method: put, key: "current", value: `{"Num":2,"Shards":[1,2]}`, err: "OK", done: 1},
-		{clerk: 1, group: 1, method: remove, shard: 0, num: 2, err: "OK", done: 2},
-		{clerk: 1, group: 1, method: remove, shard: 1, num: 2, err: "OK", done: 3},
-		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", done: 4},
-		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", done: 5},
+		{clerk: 1, method: put, key: "current", value: `{"Num":2,"Shards":[1,2]}`, err: "OK", handled: 1},
+		{clerk: 1, group: 1, method: remove, shard: 0, num: 2, err: "OK", handled: 2},
+		{clerk: 1, group: 1, method: remove, shard: 1, num: 2, err: "OK", handled: 3},
+		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", handled: 4},
+		{clerk: 2, group: 2, method: get, shard: 1, err: "ErrWrongGroup", handled: 5},
 	}
 	f := newFinding(PublishedEarly, 5, -1, "", "client 7 waits for shard 1")
 	r.AddMoves(f)

@@ -38,9 +38,9 @@ type call struct {
 	server      int
 	args, reply any // shallow copies of the student's values
 	// The time of each step, or 0 if the call did not get that far. A call ends with a reply or a loss.
-	sent, delivered, handled, ended time.Duration
-	why                             labrpc.Reason // why the RPC was lost, or 0 if it was not
-	heard                           int           // how many peers the server heard from during the call
+	sent, delivered, handled, returned time.Duration
+	lossReason                         labrpc.Reason // why the RPC was lost, or 0 if it was not
+	heard                              int           // how many peers the server heard from during the call
 }
 
 // An entryID identifies an entry, because index and term determine its command (Figure 3, Log Matching).
@@ -55,7 +55,7 @@ type entry struct {
 	sent         time.Duration   // when it was first sent
 	got          []time.Duration // by server: when it first arrived, or 0
 	replicatedAt time.Duration   // when a majority had replied to the entry's first sender, or 0
-	has          uint64          // a bit set of the servers that have replied
+	repliedBy    uint64          // a bit set of the servers that have replied
 }
 
 type leader struct {
@@ -158,7 +158,7 @@ func (r *Recorder) ClientRPC(now time.Duration, clerk int64, to int, e labrpc.Ev
 			}
 		}
 	case labrpc.Replied, labrpc.Lost:
-		c.ended, c.why = now, e.Why
+		c.returned, c.lossReason = now, e.Why
 		if c.handled > 0 || c.delivered == 0 {
 			delete(r.open, e.Call) // the call stays open only while its handler is running
 		}
@@ -193,8 +193,8 @@ func (r *Recorder) ServerRPC(now time.Duration, e labrpc.Event) {
 		r.servers[e.From].heard[e.To] = now
 		for _, p := range r.sending[e.Call] {
 			if at := r.entries[p]; at.from == e.From && at.replicatedAt == 0 {
-				at.has |= 1<<e.To | 1<<e.From
-				if r.majority(bits.OnesCount64(at.has)) {
+				at.repliedBy |= 1<<e.To | 1<<e.From
+				if r.majority(bits.OnesCount64(at.repliedBy)) {
 					at.replicatedAt = now
 				}
 			}

@@ -39,14 +39,14 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	}
 	why := ""
 	for _, c := range slices.Backward(calls) {
-		if c.ended == 0 || c.ended > o.Return {
+		if c.returned == 0 || c.returned > o.Return {
 			continue
 		}
-		if c.why == 0 {
+		if c.lossReason == 0 {
 			return newFinding(RejectionTreatedAsResult, o.Return, -1, "No server sent any other reply to this request.",
 				"%s treated a rejection by server %d (%s) as the result of %v", l.client(op), c.server, rejectionText(c), o)
 		}
-		why = fmt.Sprintf(" (%v)", c.why)
+		why = fmt.Sprintf(" (%v)", c.lossReason)
 		break
 	}
 	return newFinding(TimeoutTreatedAsResult, o.Return, -1, "No server replied to this request.",

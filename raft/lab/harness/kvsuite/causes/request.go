@@ -106,7 +106,7 @@ type outcome int
 
 const (
 	unclear outcome = iota // the reply may be a result or a rejection
-	done
+	executed
 	refused
 )
 
@@ -126,7 +126,7 @@ func outcomeOf(reply any) outcome {
 			slices.ContainsFunc(rejectionWords, func(part string) bool { return strings.Contains(text, part) }):
 			return refused
 		case wrongLeader && text == "false", text == "ok" && name != "value":
-			said = done
+			said = executed
 		}
 	}
 	return said

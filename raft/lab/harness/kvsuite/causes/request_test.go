@@ -48,12 +48,12 @@ func TestRead(t *testing.T) {
 		want  outcome
 	}{
 		{struct{ Err, Value string }{"ErrWrongLeader", ""}, refused},
-		{struct{ Err, Value string }{"OK", "the leader"}, done},
+		{struct{ Err, Value string }{"OK", "the leader"}, executed},
 		{struct{ Err, Value string }{"", "leader"}, unclear},
 		{struct{ Err string }{"ErrTimeout"}, refused},
 		{struct{ Err string }{"ErrNoKey"}, unclear},
 		{struct{ WrongLeader bool }{true}, refused},
-		{struct{ WrongLeader bool }{false}, done},
+		{struct{ WrongLeader bool }{false}, executed},
 		{struct{ LeaderHint int }{3}, unclear},
 		{struct{ Code status }{2}, unclear},
 		{nil, unclear},

@@ -252,7 +252,8 @@ func (r *ShardKV) Unanswered(ops []linearizability.Op, now time.Duration) *rules
 			return newFinding(ConfigNotReread, last.sent, -1, "",
 				"%s keeps asking group %d for shard %d; group %d has owned that shard since configuration %d (%s)",
 				l.client(op), r.Group(last.server), shard, owner, num, seconds(since))
-		case len(asked) == 0 || !slices.ContainsFunc(asked, func(c *call) bool { return c.why == 0 && c.ended > 0 }):
+		case len(asked) == 0 ||
+			!slices.ContainsFunc(asked, func(c *call) bool { return c.lossReason == 0 && c.returned > 0 }):
 			continue
 		}
 		what := fmt.Sprintf("group %d has owned shard %d since configuration %d (%s), but still rejects it",

@@ -53,15 +53,15 @@ var UnassignedShardServed = define("unassigned-shard-served",
 // A Shards records the requests to the groups and to the configuration store of the sharded service since 2025. Its
 // methods may be called from any goroutine.
 type Shards struct {
-	mu       sync.Mutex
-	names    map[int64]string // by Clerk: its name in reports
-	open     map[uint64]*request
-	requests []*request            // in the order they were sent
-	moved    bool                  // some InstallShard has succeeded
-	moves    map[int][]*request    // by shard: the controllers' requests
-	served   map[int][]*request    // by shard and group: the last client request served
-	began    map[int]time.Duration // by group: when it last started with no state
-	restarts map[int]time.Duration // by group: when one of its servers last restarted from a snapshot
+	mu          sync.Mutex
+	names       map[int64]string // by Clerk: its name in reports
+	open        map[uint64]*request
+	requests    []*request            // in the order they were sent
+	moved       bool                  // some InstallShard has succeeded
+	moves       map[int][]*request    // by shard: the controllers' requests
+	served      map[int][]*request    // by shard and group: the last client request served
+	groupStarts map[int]time.Duration // by group: when it last started with no state
+	restarts    map[int]time.Duration // by group: when one of its servers last restarted from a snapshot
 }
 
 // A method says which RPC of the sharded service a request calls.
@@ -77,20 +77,20 @@ const (
 
 // A request is an RPC of a client or of a controller.
 type request struct {
-	clerk                 int64
-	group, server         int // group 0 is the configuration store
-	method                method
-	shard                 int
-	num                   int // the configuration number
-	key, value            string
-	version               uint64
-	err                   string // the reply's error, or "" until the handler returns
-	got                   string
-	gotVersion            uint64
-	size                  int           // the size of the shard's state in bytes
-	sent, delivered, done time.Duration // when the request was sent, arrived, and its handler returned; or 0
-	ended                 time.Duration // when the caller's Call returned with a reply or a loss, or 0
-	lost                  bool
+	clerk                    int64
+	group, server            int // group 0 is the configuration store
+	method                   method
+	shard                    int
+	num                      int // the configuration number
+	key, value               string
+	version                  uint64
+	err                      string // the reply's error, or "" until the handler returns
+	got                      string
+	gotVersion               uint64
+	size                     int           // the size of the shard's state in bytes
+	sent, delivered, handled time.Duration // when the request was sent, arrived, and its handler returned; or 0
+	returned                 time.Duration // when the caller's Call returned with a reply or a loss, or 0
+	lost                     bool
 }
 
 func (q *request) ok() bool { return q.err == "OK" }
@@ -106,7 +106,7 @@ func (q *request) wasServed() bool {
 func NewShards() *Shards {
 	return &Shards{
 		names: map[int64]string{}, open: map[uint64]*request{}, moves: map[int][]*request{}, served: map[int][]*request{},
-		began: map[int]time.Duration{}, restarts: map[int]time.Duration{},
+		groupStarts: map[int]time.Duration{}, restarts: map[int]time.Duration{},
 	}
 }
 
@@ -121,7 +121,7 @@ func (r *Shards) NameClerk(clerk int64, name string) {
 func (r *Shards) GroupStarted(now time.Duration, group int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.began[group] = now
+	r.groupStarts[group] = now
 	for _, served := range r.served {
 		if group < len(served) {
 			served[group] = nil
@@ -158,15 +158,15 @@ func (r *Shards) ClientRPC(now time.Duration, clerk int64, group, server int, e 
 	case labrpc.Delivered:
 		q.delivered = now
 	case labrpc.Handled:
-		q.done = now
+		q.handled = now
 		q.readReply(e.Reply)
 		r.moved = r.moved || q.method == install && q.ok()
 		if group > 0 && q.wasServed() {
 			return r.checkServed(q)
 		}
 	case labrpc.Replied, labrpc.Lost:
-		q.ended, q.lost = now, e.Step == labrpc.Lost
-		if q.done > 0 || q.delivered == 0 {
+		q.returned, q.lost = now, e.Step == labrpc.Lost
+		if q.handled > 0 || q.delivered == 0 {
 			delete(r.open, e.Call)
 		}
 	}
@@ -237,16 +237,16 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 	installs := r.installs(q)
 	for _, f := range r.moves[q.shard] {
 		later := func(i *request) bool { return i.num >= f.num }
-		if f.method == freeze && f.group == q.group && f.ok() && f.delivered >= r.began[f.group] &&
-			f.done < q.delivered && !slices.ContainsFunc(installs, later) {
+		if f.method == freeze && f.group == q.group && f.ok() && f.delivered >= r.groupStarts[f.group] &&
+			f.handled < q.delivered && !slices.ContainsFunc(installs, later) {
 			frozen = f
 		}
 	}
 	other := 0
 	for group := range len(r.served[q.shard]) {
 		s := r.served[q.shard][group]
-		later := func(i *request) bool { return !i.ok() || i.done > s.delivered }
-		if s != nil && group != q.group && s.done < q.delivered && !slices.ContainsFunc(installs, later) {
+		later := func(i *request) bool { return !i.ok() || i.handled > s.delivered }
+		if s != nil && group != q.group && s.handled < q.delivered && !slices.ContainsFunc(installs, later) {
 			other = group
 		}
 	}
@@ -255,21 +255,22 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 	const proof = "The shard has not been installed in this group since then."
 	switch {
 	case len(installs) == 0 && q.group != int(shardcfg.Gid1):
-		return newFinding(UnassignedShardServed, q.done, -1, "No InstallShard for this shard has reached the group.",
+		return newFinding(UnassignedShardServed, q.handled, -1, "No InstallShard for this shard has reached the group.",
 			"group %d served shard %d (%s %s: %s), which it never received", q.group, q.shard, q.method, q.key, q.err)
-	case frozen != nil && r.restarts[q.group] > frozen.done:
-		return newFinding(ShardStateNotInSnapshot, q.done, -1, proof,
+	case frozen != nil && r.restarts[q.group] > frozen.handled:
+		return newFinding(ShardStateNotInSnapshot, q.handled, -1, proof,
 			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d",
 			q.shard, q.group, frozen.num)
 	case other > 0 && r.conflictingConfigs(q.shard, "") != nil:
 		return r.conflictingConfigs(q.shard, fmt.Sprintf("Groups %d and %d both serve it.", min(other, q.group),
 			max(other, q.group)))
 	case other > 0:
-		return newFinding(TwoGroups, q.done, -1, proof, "shard %d was served by groups %d and %d%s",
+		return newFinding(TwoGroups, q.handled, -1, proof, "shard %d was served by groups %d and %d%s",
 			q.shard, min(other, q.group),
 			max(other, q.group), frozenSince(frozen))
 	case frozen != nil:
-		return newFinding(FrozenAnswers, q.done, -1, proof, "group %d served shard %d (%s %s: %s)%s", q.group, q.shard,
+		return newFinding(FrozenAnswers, q.handled, -1, proof,
+			"group %d served shard %d (%s %s: %s)%s", q.group, q.shard,
 			q.method, q.key, q.err, frozenSince(frozen))
 	}
 	return nil
@@ -278,7 +279,8 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 // installs returns the requests so far that may have installed q's shard in q's group.
 func (r *Shards) installs(q *request) (all []*request) {
 	for _, i := range r.moves[q.shard] {
-		if i.method == install && i.group == q.group && i.delivered > 0 && i.delivered >= r.began[q.group] && !i.refused() {
+		if i.method == install && i.group == q.group && i.delivered > 0 && i.delivered >= r.groupStarts[q.group] &&
+			!i.refused() {
 			all = append(all, i)
 		}
 	}
@@ -289,6 +291,6 @@ func frozenSince(frozen *request) string {
 	if frozen == nil {
 		return ""
 	}
-	return fmt.Sprintf("; group %d had frozen it at %s for configuration %d", frozen.group, seconds(frozen.done),
+	return fmt.Sprintf("; group %d had frozen it at %s for configuration %d", frozen.group, seconds(frozen.handled),
 		frozen.num)
 }

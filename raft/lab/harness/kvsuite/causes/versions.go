@@ -116,7 +116,7 @@ func (l *analysis) missingMaybe() *rules.Finding {
 			continue
 		}
 		for _, c := range l.callsOf[op] {
-			if c.handled > 0 && c.why != 0 && outcomeOf(c.reply) == done {
+			if c.handled > 0 && c.lossReason != 0 && outcomeOf(c.reply) == executed {
 				return newFinding(MaybeNotReturned, o.Return, -1, "The server had replied OK to it.",
 					"%s returned ErrVersion for %v; server %d had executed it, but the reply was lost", l.client(op), o, c.server)
 			}

@@ -129,8 +129,9 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		return newFinding(WaitsAfterDeposed, last.delivered, last.server, "",
 			"server %d has not replied to %s, which sent %v at %s%s",
 			last.server, l.client(op), o, seconds(last.delivered), why)
-	case last.ended > 0 && last.why == 0 && outcomeOf(last.reply) != refused:
-		return newFinding(AnswerIgnored, last.ended, -1, "", "%s has not returned from %v; server %d has already replied",
+	case last.returned > 0 && last.lossReason == 0 && outcomeOf(last.reply) != refused:
+		return newFinding(AnswerIgnored, last.returned, -1, "",
+			"%s has not returned from %v; server %d has already replied",
 			l.client(op), o, last.server)
 	case len(asked) == 1 && len(l.servers) > 1 && now-since >= 5*longWait && asked[last.server] > 2:
 		why, proof := "", ""
