@@ -26,15 +26,15 @@ type sliceCache struct {
 	all []*cachedSlice
 }
 
-// A cachedSlice is the encoding of a slice. Its elements are immutable numbers, strings and commands, so two elements
-// are equal if their memory is.
+// A cachedSlice is the encoding of a slice. The elements hold only immutable numbers, strings and commands, so two
+// elements are equal if their bytes in memory are equal.
 type cachedSlice struct {
 	array   uintptr       // the address of the elements; only a hint, because they may have changed
 	copied  reflect.Value // a copy of the elements, which also keeps their commands from being freed
 	encoded []byte
 	section        // the section that encoded belongs to
 	begin   int    // the number of types that the stream had described before this slice
-	after   []mark // by element
+	after   []mark // after[i] is the mark after element i
 	// firstMutable is the index of the first element whose command can change in place, for example because it contains
 	// a slice.
 	firstMutable int
@@ -147,7 +147,7 @@ func equalElements(a, b unsafe.Pointer, n int, size uintptr) int {
 		return n
 	}
 	equal := 0
-	for n > equal+1 { // the first difference is between equal and n
+	for n > equal+1 { // the first differing element has an index in [equal, n)
 		if middle := (equal + n) / 2; bytes.Equal(part(a, equal, middle), part(b, equal, middle)) {
 			equal = middle
 		} else {

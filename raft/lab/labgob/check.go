@@ -42,7 +42,7 @@ func checkType(t reflect.Type) {
 		}
 		for i := range t.NumField() {
 			f := t.Field(i)
-			// An embedded field has its type's name.
+			// An embedded field is named after its type, so it is omitted too if that type is unexported.
 			if !f.IsExported() {
 				warn(Warning{LowerCaseField, t.String(), f.Name})
 				continue
@@ -65,8 +65,9 @@ func checkDefault(v reflect.Value) {
 	checkZero(v.Elem(), t, "", false, maxDepth)
 }
 
-// checkZero finds values that would survive decoding, because gob does not send zeros. It ignores a top-level number,
-// string or slice, which gob always overwrites, but not a top-level map, which gob adds to.
+// checkZero warns about nonzero values that could survive decoding, because gob does not send zeros. It ignores a
+// top-level number, string or slice, which gob always overwrites. It checks a top-level map, because gob keeps a map's
+// old entries.
 func checkZero(v reflect.Value, owner reflect.Type, field string, inside bool, depth int) {
 	if depth == 0 {
 		return

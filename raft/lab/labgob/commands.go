@@ -8,9 +8,9 @@ import (
 	"unsafe"
 )
 
-// This file encodes structs in interfaces, such as the commands that a service submits to Raft. gob writes the type's
-// name, its description if the stream does not have it yet, its number, and the value with its length. It starts a new
-// message after each description.
+// This file encodes structs in interfaces, such as the commands that a service submits to Raft. For such a struct, gob
+// writes the type's name, the type's description unless the stream already has it, the type's number, and the value
+// with its length. gob starts a new message after each description.
 
 // A section holds the state of a value that is being encoded: its stream, and the offsets at which its gob messages
 // end.
@@ -19,10 +19,10 @@ type section struct {
 	ends []int
 }
 
-// A stream tracks the types that have been described in a gob stream. If no stream is available, encoding/gob must
-// encode any struct in an interface.
+// A stream tracks the types that have been described in a gob stream. Without this record, the fast encoder must leave
+// structs in interfaces to encoding/gob.
 type stream struct {
-	sent    []string // the prefixes of the descriptions, which hold the type numbers
+	sent    []string // the type descriptions written so far, without their length prefixes
 	types   []reflect.Type
 	mutable bool // the last command is mutable in place, for example through a slice
 }

@@ -10,8 +10,8 @@
 // that is used for a second call, or in a votedFor that was set to -1. labgob checks the variable
 // before it decodes, and warns.
 //
-// Each warning is given once for a type and field. Warnings go to the standard log or to the
-// receiver of [SetSink]. A test runner uses SetSink to show them with the test that caused them.
+// Each warning is reported once per type and field. Warnings go to the standard log, or to the function passed to
+// [SetSink]. A test runner uses SetSink to show them with the test that caused them.
 //
 // Otherwise labgob works like gob: values in interfaces need [Register], a stream describes each
 // type once, and damaged bytes cause an error.

@@ -13,10 +13,9 @@ import (
 // interface. This file writes the same bytes as gob, about ten times as fast. It handles numbers, strings, structs,
 // slices and pointers, and interfaces that hold numbers, strings or such structs. gob encodes all other values.
 //
-// The documentation of encoding/gob describes the format. A message has its length, the number of
-// its type, and the value. A struct has its fields that are not zero, and then a 0. Before each
-// field is the difference between its number and the previous one. Other values have a 0 before
-// them if they are a whole message or in an interface.
+// The documentation of encoding/gob describes the format. A message consists of its length, a type number, and a value.
+// A struct is written as its nonzero fields followed by a 0, and each field is preceded by the difference between its
+// number and the previous field's. Any other value is preceded by a 0 if it is a whole message or is in an interface.
 
 // A plan is the compiled encoder for one type.
 type plan struct {
@@ -34,8 +33,8 @@ type op struct {
 	offset uintptr // for a field: its offset in the struct
 	fields []op    // for a struct: the fields that are sent
 	elem   *op     // for a slice or a pointer: the op of the element
-	// fixed is set if two values are equal exactly when their memory is. That holds if the type has neither slices nor
-	// pointers, and gob sends all of its fields.
+	// fixed is set if a value's own bytes in memory determine its encoding. That holds if the type has neither slices
+	// nor pointers, and gob sends all of its fields.
 	fixed bool
 	cache *sliceCache // for a slice whose elements are fixed: the cached encodings
 }
@@ -180,9 +179,8 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 // maxLengthSize is the maximum size of a message's length prefix, in bytes.
 const maxLengthSize = 9
 
-// message returns the gob message for v, which must have the plan's type. It uses buf if that is large enough. It
-// returns false if encoding/gob must encode the value, as it must for a struct in an interface when the stream to is
-// nil.
+// message returns the gob message for v, which must have the plan's type. It reuses buf if buf is large enough. It
+// returns false if encoding/gob must encode the value, for example if v has a struct in an interface and to is nil.
 func (p *plan) message(buf []byte, v reflect.Value, to *stream) ([]byte, bool) {
 	var at unsafe.Pointer
 	if v.CanAddr() {
@@ -318,7 +316,7 @@ func (o *op) writeStruct(b []byte, at unsafe.Pointer, s *section) ([]byte, bool)
 func writeAny(b []byte, v any, s *section) ([]byte, bool) {
 	const boolID, intID, uintID, floatID, stringID = 1, 2, 3, 4, 6
 	var room [1 + 9]byte
-	short := room[:1] // the 0 and the value, if the value is short
+	short := room[:1] // a 0 followed by the value, for all basic types except string
 	switch x := v.(type) {
 	case nil:
 		return append(b, 0), true

@@ -12,10 +12,10 @@ import (
 // LabEncoder is a gob.Encoder that warns about fields it cannot send.
 type LabEncoder struct {
 	w   io.Writer
-	gob *gob.Encoder // nil as long as the stream needs no gob: see stream
+	gob *gob.Encoder // nil until the stream method first needs encoding/gob
 	// The gob encoder's output goes to descriptions if that is not nil, and otherwise to w.
 	descriptions *byteWriter
-	described    []reflect.Type // types whose descriptions describe has written
+	described    []reflect.Type // the types that have been described in the stream without the gob encoder
 }
 
 // NewEncoder returns an encoder that writes to w.
@@ -40,7 +40,7 @@ func (enc *LabEncoder) EncodeValue(v reflect.Value) error {
 	}
 	if p := planFor(base.Type()); p != nil {
 		room := buffers.Get().(*[]byte)
-		var to *stream // the described types are known only at the start of a stream
+		var to *stream // stays nil after the first value, because only gob then knows which types were described
 		if enc.gob == nil && len(enc.described) == 0 {
 			to = &stream{sent: p.described()} // the plan's descriptions are written before the value
 		}

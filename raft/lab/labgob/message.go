@@ -35,10 +35,9 @@ func Marshal(v any) ([]byte, error) {
 
 // Unmarshal decodes the result of Marshal into the variable that v points to.
 //
-// A gob stream begins with descriptions of its types. In a short stream, most of the time is spent
-// on them. Streams of the same type have the same descriptions. So Unmarshal keeps decoders that
-// have read them, and gives them only the rest of the next stream. As with gob, damaged bytes give
-// an error or some value.
+// A gob stream begins with descriptions of its types, and decoding them takes most of the time for a short stream.
+// Streams of the same type have the same descriptions, so Unmarshal reuses decoders that have already read them, and
+// passes those decoders only the rest of the stream. As with gob, damaged bytes cause an error or an arbitrary value.
 func Unmarshal(data []byte, v any) error {
 	t := reflect.TypeOf(v)
 	checkType(t)

@@ -10,9 +10,9 @@ type netEnd struct {
 	from, to int
 
 	enabled      bool
-	server       any // the name of the server that it is connected to
-	calls        uint64
-	dropsReplies bool // its replies are lost
+	server       any    // the name of the server that receives this end's calls
+	calls        uint64 // the number of calls made through this end
+	dropsReplies bool   // see LoseReplies
 	// These gates delay the end's requests and replies: see Hold and HoldReplies.
 	requests, replies gate
 }
@@ -20,7 +20,7 @@ type netEnd struct {
 // A gate holds messages while it is closed.
 type gate struct {
 	closed  bool
-	waiting []chan time.Duration // one for each message
+	waiting []chan time.Duration // one per held message; receives its delay after the gate opens
 }
 
 func (e *netEnd) Complain(err error) { e.net.complain(err) }
@@ -132,8 +132,8 @@ func (c *call) deliverRequest() (*host, Reason) {
 	return h, 0
 }
 
-// passGate waits until a gate of the call's end opens. If the gate stays closed for deadLongDelay, passGate gives up
-// and returns its argument dropped.
+// passGate waits until a gate of the call's end opens, and returns 0. If the gate stays closed for deadLongDelay,
+// passGate gives up and returns the reason in the parameter dropped.
 func (c *call) passGate(g *gate, dropped Reason) Reason {
 	n := c.end.net
 	n.mu.Lock()
@@ -263,7 +263,7 @@ func (c *call) deliverReply(h *host, size int) Reason {
 	return n.wait(late, 0)
 }
 
-// wait sleeps for d, and returns its argument then. If the network shuts down first, wait returns Closed instead.
+// wait sleeps for d and returns the reason in the parameter then, or Closed if the network shuts down first.
 func (n *Network) wait(d time.Duration, then Reason) Reason {
 	if d <= 0 {
 		return then

@@ -15,14 +15,14 @@
 // Arguments and replies are encoded with labgob, so the two sides share no memory. A call is executed at most once. It
 // may be slow, and replies may arrive out of order. If Call returns false, the request or the reply was lost, or the
 // server is down, slow or disconnected. The caller cannot tell which, and the server may have executed the call. Every
-// call returns eventually, unless its handler never does. [Network] has the delays and loss rates.
+// call returns eventually, unless its handler never does. [Network] sets the delays and loss rates.
 //
 // # Time and randomness
 //
-// All waiting uses package time. So a network that was made inside a testing/synctest bubble runs
-// in virtual time, and only this bubble may use it. What happens to a call depends only on the
-// network's seed, on the number of its end in the order of MakeEnd, and on the number of earlier
-// calls of that end. It does not depend on the order in which goroutines of different servers run.
+// All waiting uses package time, so a network that was created inside a testing/synctest bubble runs in virtual time,
+// and only that bubble may use it. A call's delays and losses depend only on the network's seed, the order in which
+// MakeEnd created the ends, and the number of earlier calls through the same end. They do not depend on the order in
+// which goroutines of different servers run.
 //
 // In virtual time, a program can do any amount of work in no time. [Config].Cost limits this: a
 // server needs that long for each RPC, and handles one after another.
@@ -42,7 +42,6 @@
 //	end := labrpc.NewClientEnd(transport)            // the caller's side
 //	reply, err := server.Handle(method, args)        // the callee's side
 //
-// server is a [Server] with the usual services. A transport over messages gives each request a
-// number and waits for the reply with that number. It returns false after a deadline or when its
-// connection closes.
+// Here, server is a [Server] to which the services were added. A message-based transport numbers each request and waits
+// for the reply with that number. It returns false after a deadline or when its connection closes.
 package labrpc

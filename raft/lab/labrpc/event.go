@@ -79,13 +79,13 @@ type Event struct {
 	// points to the method's reply in step Handled. In other steps they are nil. After Observe returns, the student's
 	// code may change them, so Observe must format or copy the data that it needs.
 	Args, Reply any
-	// Code is the address of the method when Handled, otherwise 0.
+	// Code is the address of the handler method in step Handled, and otherwise 0.
 	Code uintptr
-	// Bytes is the size of the request when Sent, of the reply when Replied, and otherwise 0.
+	// Bytes is the size of the request in step Sent, the size of the reply in step Replied, and otherwise 0.
 	Bytes int
 }
 
-// A Link is a name for an end that states which server calls which. It can be passed to MakeEnd.
+// A Link identifies the caller and the callee of an end. It can be passed to MakeEnd as the end's name.
 type Link struct {
 	From, To int
 	// Group distinguishes several groups of servers, each numbered from 0.

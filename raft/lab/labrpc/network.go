@@ -89,8 +89,8 @@ type Network struct {
 // A host is the network's record of a Server, from AddServer until the server is deleted or replaced.
 type host struct {
 	server *Server
-	gone   chan struct{} // closed when it is deleted or replaced
-	free   time.Time     // when it will have handled all requests that have arrived
+	gone   chan struct{} // closed when the server is deleted or replaced
+	free   time.Time     // when the server will have handled all queued requests
 }
 
 // MakeNetwork returns a network with a random seed.

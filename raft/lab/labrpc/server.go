@@ -43,7 +43,7 @@ func (s *Server) Handle(method string, args []byte) (reply []byte, err error) {
 	return s.handle(method, args, nil, nil)
 }
 
-// handle is like Handle, but also calls the functions before and after around the method.
+// handle is like Handle, but calls the hook before just before the method, and the hook after just after it.
 func (s *Server) handle(
 	method string, args []byte, before func(args any), after func(reply any, code uintptr),
 ) ([]byte, error) {
@@ -111,7 +111,7 @@ type method struct {
 	call        reflect.Value
 	args, reply reflect.Type // the types of the arguments and the reply, without pointers
 	pointer     bool         // whether the arguments are passed as a pointer
-	code        uintptr
+	code        uintptr      // the method's address, for Event.Code
 }
 
 // An Unwrapper is an adapter around another value, such as a student's Raft. MakeService exposes the methods of the

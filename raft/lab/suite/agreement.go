@@ -204,7 +204,7 @@ func rejoin(l *lab) {
 	for _, cmd := range []int{102, 103, 104} {
 		l.start(first, cmd)
 	}
-	l.agree(103, 2, true) // the other servers use the same index
+	l.agree(103, 2, true) // the other servers commit this at the index of the old leader's 102
 
 	second := l.oneLeader()
 	l.disconnect(second)
@@ -220,7 +220,7 @@ func backup(l *lab) {
 	const many = 50
 	l.agree(l.rand(), l.n, true)
 
-	// A leader with one follower takes many commands that cannot be committed.
+	// A leader with only one follower accepts many commands that it cannot commit.
 	first := l.oneLeader()
 	at := func(i int) int { return (first + i) % l.n }
 	for i := 2; i <= 4; i++ {
@@ -253,7 +253,8 @@ func backup(l *lab) {
 	}
 	l.Sleep(electionTimeout / 2)
 
-	// The first two servers lack all these commands. They form a majority with the server that was disconnected last.
+	// The first leader and its follower lack all of the committed commands. Connect them to the server that was
+	// disconnected last, so that the three form a majority.
 	for i := range l.n {
 		l.disconnect(i)
 	}

@@ -64,7 +64,7 @@ type Base struct {
 	testerLabels context.Context
 	serverLabels []context.Context
 
-	opened atomic.Bool // set once the fields above are initialized
+	opened atomic.Bool // set once the network and the observer exist, and the servers have started
 
 	coursePassed, inExtraSteps atomic.Bool
 	// In a run of mode Complete, hasFinding is set when the first finding occurs, and finding is set once its
@@ -90,7 +90,7 @@ type Base struct {
 	failure  *Failure
 	course   Verdict       // see Result.Course
 	failed   chan struct{} // closed when failure is set
-	ended    bool
+	ended    bool          // set by close; later failures are ignored
 }
 
 // A Subject is the system under test, together with the test's steps. All methods except RaftFailureKind and Report are
@@ -147,7 +147,7 @@ func (l *Base) label(who string) context.Context {
 		strconv.FormatUint(l.seed, 10), "server", who))
 }
 
-// nameOf returns the name of a server: "2", or "1 of group 3".
+// nameOf returns the server name in a context's profiler labels, such as "2" or "1 of group 3".
 func nameOf(asServer context.Context) string {
 	name, _ := pprof.Label(asServer, "server")
 	return name
@@ -227,7 +227,7 @@ func (l *Base) randUint64() uint64 {
 	return l.rng.Uint64()
 }
 
-// Text returns a random string of n letters and digits. Like Intn and Perm, any goroutine may call it.
+// Text returns a random string of n letters and digits. Any goroutine may call Text, Intn and Perm.
 func (l *Base) Text(n int) string {
 	const digits = "abcdefghijklmnopqrstuvwxyz0123456789"
 	b := make([]byte, n)

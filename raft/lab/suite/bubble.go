@@ -51,8 +51,8 @@ func (l *Base) markBubble() {
 func (l *Base) setLabels() { pprof.SetGoroutineLabels(l.testerLabels) }
 
 // prepare sets up the process for test runs. The first call of signal.Notify starts a goroutine that waits for signals.
-// If a student's Raft made that call, the goroutine would join the bubble and stop virtual time, so prepare makes it
-// first, with the unused signal 0.
+// If a student's Raft made that call, the goroutine would join the bubble and stop virtual time. So prepare calls
+// signal.Notify first, with the unused signal 0.
 var prepare = sync.OnceFunc(func() {
 	none := make(chan os.Signal, 1)
 	signal.Notify(none, syscall.Signal(0))
@@ -63,8 +63,9 @@ var prepare = sync.OnceFunc(func() {
 // initialGODEBUG is the value of GODEBUG when the process started.
 var initialGODEBUG string
 
-// setGODEBUG enables goroutine labels in stack traces and rand.Seed (see seedGlobal). anyOrder randomizes scheduling in
-// the runtime of package toolchain, and seed is from orderSeed; Go's own runtime ignores both settings.
+// setGODEBUG enables goroutine labels in stack traces, and makes rand.Seed work (see seedGlobal). anyOrder randomizes
+// scheduling, and seed is a result of orderSeed. These two settings affect only the patched runtime of package
+// toolchain.
 func setGODEBUG(anyOrder bool, seed int32) {
 	order := "0"
 	if anyOrder {

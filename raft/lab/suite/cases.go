@@ -15,7 +15,7 @@ const (
 	// electionTimeout is the time that the tests allow for an election without other failures: the
 	// servers notice that the leader is gone, and elect a new one.
 	electionTimeout = time.Second
-	// TestLimit is the longest time of a test.
+	// TestLimit is the maximum duration of a test.
 	TestLimit = 120 * time.Second
 	// agreementLimit is the total time allowed for enough servers to apply a command, over all attempts.
 	agreementLimit = 10 * time.Second
@@ -46,7 +46,7 @@ type Case struct {
 	extra     []func(*lab) // steps after the course's: see extra.go
 }
 
-// ID returns the name with the part, numbered as until 2023: "InitialElection2A".
+// ID returns the test's name with its part, in the numbering used until 2023: "InitialElection2A".
 func (c Case) ID() string {
 	if c.Service {
 		return c.Name

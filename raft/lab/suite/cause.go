@@ -35,9 +35,9 @@ func (f *Failure) takeExplanation(e rules.Explanation) {
 	f.Also, f.Trace, f.Timeline = e.Also, e.Trace, e.Timeline
 }
 
-// ExplainBy merges the first finding of the same run into f, a failure of the course's test. If that finding is also
-// the failure's cause, f gets its diagram, which was drawn when it occurred. Otherwise the finding is listed
-// separately.
+// ExplainBy merges found, the first finding of a run, into f, the failure of the course's test in the same run. If both
+// name the same rule, f takes the finding's diagram, which was drawn when the violation occurred. Otherwise the finding
+// is listed separately.
 func (f *Failure) ExplainBy(found *Failure) {
 	f.Harm = cmp.Or(f.Harm, found.Harm)
 	switch {
@@ -58,9 +58,9 @@ func (f *Failure) listApart(finding rules.Finding) {
 	}
 }
 
-// ExplainByService sets a service's diagnosis, which may be nil, as the cause of f, and reports whether it did. It
-// keeps a better cause: a lock that goroutines wait for or, if the diagnosis is only a suspicion, a proven violation by
-// the Raft.
+// ExplainByService sets a service's diagnosis, which may be nil, as the cause of f, and reports whether it did. It does
+// not replace a stronger cause: either a lock that goroutines wait for, or a proven violation by the Raft when the
+// diagnosis is only a suspicion.
 func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	old := f.Finding
 	if old != nil && (f.Stacks != "" || old.Certain && (why == nil || !why.Certain)) {
@@ -77,8 +77,8 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	return why != nil
 }
 
-// AddHarm records a safety violation that followed f, the first finding of a run. If the observer connects it to
-// another rule, that rule takes the place of the first one.
+// AddHarm records a safety violation that followed f, the first finding of a run. If the observer attributes the
+// violation to a different rule, that rule replaces the one in f.
 func (f *Failure) AddHarm(harm string, watch *rules.Observer) {
 	if f.Harm != "" {
 		return

@@ -13,7 +13,7 @@ func (l *lab) oneLeader() int {
 	begun := l.Now()
 	for range leaderPolls {
 		l.Sleep(450*time.Millisecond + time.Duration(l.Intn(100))*time.Millisecond)
-		leaders := map[int]int{} // by term
+		leaders := map[int]int{} // maps a term to its leader
 		highest := -1
 		for i := range l.n {
 			if !l.connected(i) {
@@ -51,7 +51,7 @@ func (l *lab) noLeader() {
 	}
 }
 
-// agreedTerm returns the term. It fails the test if the connected servers have different terms.
+// agreedTerm returns the term of the connected servers, and fails the test if their terms differ.
 func (l *lab) agreedTerm() int {
 	agreed := -1
 	for i := range l.n {
@@ -96,7 +96,7 @@ func (l *lab) applied(index int) (n int, cmd any) {
 	return n, cmd
 }
 
-// notApplied fails the test if a server has applied an index that a majority cannot have.
+// notApplied fails the test if any server has applied the index, which cannot have reached a majority.
 func (l *lab) notApplied(index int) {
 	if n, _ := l.applied(index); n > 0 {
 		l.Failf(rules.UnexpectedCommit, "%d servers applied index %d, but a majority cannot have it", n, index)
@@ -108,7 +108,7 @@ func (l *lab) notApplied(index int) {
 func (l *lab) agree(cmd any, expected int, retry bool) int {
 	begun := l.Now()
 	starts := 0
-	reached := 0 // the largest number of servers that applied it
+	reached := 0 // the largest number of servers that applied the command
 	accepted := false
 	for l.Now()-begun < agreementLimit {
 		index := 0

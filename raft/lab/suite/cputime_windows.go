@@ -8,7 +8,7 @@ import (
 // processorTime returns how much processor time this process has used.
 func processorTime() time.Duration {
 	var created, exited, kernel, user syscall.Filetime
-	self, _ := syscall.GetCurrentProcess() // a constant, which cannot fail
+	self, _ := syscall.GetCurrentProcess() // returns a constant handle, and cannot fail
 	if err := syscall.GetProcessTimes(self, &created, &exited, &kernel, &user); err != nil {
 		return time.Since(started)
 	}

@@ -8,19 +8,20 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// In virtual time a goroutine starts and takes a free lock instantly, so no message can overtake it. On a real computer
-// one can, which exposes code that acts on a state that it checked earlier. The delays in this file restore that. They
-// are as long as a few round trips, and rare enough that a loop that locks for each entry stays fast.
+// In virtual time, starting a goroutine and taking a free lock take no time, so no message can arrive in between. On a
+// real computer a message can, which exposes code that acts on state that it checked earlier. This file adds random
+// delays to recreate such races. They last a few round trips, and are rare enough that a loop that locks for each entry
+// stays fast.
 //
-// One of goOdds goroutines starts late, and one of lockOdds calls of Lock or RLock waits first.
+// One in goOdds goroutines starts late, and one in lockOdds calls of Lock or RLock is delayed.
 const goOdds, lockOdds = 3, 12
 
-// FirstDelayed is the lowest seed such that it and all higher seeds have delays.
+// FirstDelayed is the start of the range of seeds in which every run has delays.
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
-// start or take a lock. Links and grades of earlier releases have lower seeds than FirstDelayed, and must reproduce
-// their runs. So such a seed has delays only if it runs on all cores, where no run is reproducible.
+// start or take a lock. Links and grades of earlier releases use seeds below FirstDelayed, and their runs must stay
+// reproducible. So a lower seed has delays only if it runs on all cores, where no run is reproducible anyway.
 func HasDelays(seed uint64) bool {
 	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
 }
@@ -67,8 +68,8 @@ func delayLock(pc uintptr, function string) {
 	time.Sleep(drawDelay(pc, function, lockOdds))
 }
 
-// drawDelay returns a delay below rules.MaxDelay in one of odds calls from the student's code, and otherwise 0.
-// Other callers draw no random number, so a change to the lab does not change a seed's delays.
+// drawDelay returns a random delay below rules.MaxDelay with probability 1/odds if the caller is the student's code,
+// and otherwise 0. Other callers draw no random number, so a change to the lab does not change a seed's delays.
 //
 //go:norace
 func drawDelay(pc uintptr, function string, odds uint64) time.Duration {

@@ -32,8 +32,8 @@
 // that the student calls. Under GOOS=js, with harness/seeded in the host, the same seed gives the
 // same run, byte for byte.
 //
-// From seed 1,000,001 on, it also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
-// it also delays some goroutines when they start or take a lock (HasDelays). Both need the runtime of package
+// From seed 1,000,001 on, the seed also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
+// some goroutines are also delayed when they start or take a lock (HasDelays). Both need the runtime of package
 // toolchain.
 //
 // In a native program, Go's scheduler also affects the order of simultaneous events. On one core most runs repeat event
@@ -43,7 +43,8 @@
 // # Extra steps
 //
 // The course's tests leave much to chance. Some tests therefore continue with extra steps (extra.go), in which the
-// network provokes specific bugs, so that one seed finds what used to take twenty. A correct Raft must never fail them.
+// network provokes specific bugs. One run then finds a bug that the course's steps find in one run of twenty. A correct
+// Raft must never fail the extra steps.
 //
 // # Failures and findings
 //

@@ -4,7 +4,8 @@ import "tabraft/raft/lab/harness/rules"
 
 // Part A: elections.
 
-// newTermsWithoutFailure is the number of new terms in two seconds at which the test fails. Fewer only cause a warning.
+// newTermsWithoutFailure is how many new terms fail the test if they begin within two fault-free seconds. Fewer only
+// cause a warning.
 const newTermsWithoutFailure = 3
 
 // initialElection checks that three servers elect a leader, and that the term is stable while nothing fails.

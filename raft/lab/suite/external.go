@@ -18,8 +18,8 @@ func NewExternal(test string, seed uint64) External {
 	return External{newBase(Case{Name: test, Service: true}, seed, false)}
 }
 
-// Begin labels the calling goroutine as the tester's, and arranges for the function each to be called at every tick of
-// virtual time.
+// Begin labels the calling goroutine as the tester's, and starts a goroutine that calls each() at every tick of virtual
+// time.
 func (g External) Begin(each func()) {
 	g.l.markBubble()
 	g.AsTester()
@@ -52,15 +52,15 @@ func (External) ProcessorTime() time.Duration { return processorTime() }
 // run's bubble.
 func (g External) Elapsed() time.Duration { return g.l.ticked() }
 
-// Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, it names the likely
-// holder.
+// Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, the failure names the
+// lock's likely holder.
 func (g External) Hangs(message string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
 	if why, finding, at := s.explainLock(); why != "" {
 		f.Message += ": " + why
 		f.Stacks, f.Finding, f.Code = s.ofLockers().studentsText(), finding, at.code()
 	} else {
-		// A service's own goroutines are labeled "tester" too.
+		// A service's goroutines also carry the label "tester", so omit those that the student's code started.
 		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
 			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })
 		})

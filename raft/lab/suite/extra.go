@@ -7,8 +7,9 @@ import (
 )
 
 // Extra steps. The course's tests leave much to chance: they catch a server that votes in old terms in one run of
-// twenty. So some tests continue after the course's steps with a network that provokes such bugs. It does nothing that
-// a real network could not do: requests are delayed or reach only some servers, and each is delivered at most once.
+// twenty. So some tests continue after the course's steps with a network that provokes such bugs. That network does
+// nothing that a real one could not do: requests are delayed or reach only some servers, and each is delivered at most
+// once.
 //
 // The statistics of the result line are taken before the extra steps, so that students can compare them with the
 // course's.
@@ -217,7 +218,7 @@ func shorterLog(l *lab) {
 	l.waitUntil(electionWait/2, never)
 }
 
-// entryOfLastTerm replicates an entry to all servers without its leader learning of that. The next leader must not
+// entryOfLastTerm replicates an entry to all servers, but drops their replies to the leader. The next leader must not
 // commit the entry by counting replicas.
 func entryOfLastTerm(l *lab) {
 	leader := l.oneLeader()

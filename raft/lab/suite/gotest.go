@@ -29,7 +29,7 @@ var (
 	runFlag    *anyYear // the flag -run of go test
 )
 
-// testsOf is the course year whose tests the function Test runs: see TestsOf.
+// testsOf is the course year that TestsOf has selected.
 var testsOf course.Year
 
 // TestsOf selects the course year for Test, which then prints that year's result lines and skips the tests that the

@@ -166,7 +166,7 @@ func (l *Base) recordFinding(text string) {
 	}
 	r := resultOf(l.Case, l.seed)
 	r.Verdict, r.Failure = Failed, &Failure{Kind: rules.RuleBroken, Message: text, At: l.Now().Seconds()}
-	go func() { // the caller may hold locks of the subject
+	go func() { // in a new goroutine, because the caller may hold the subject's locks
 		l.explain(&r)
 		l.finding.Store(r.Failure)
 		if l.onFinding != nil {

@@ -14,8 +14,8 @@ type loopWatchdog struct {
 	clock func() time.Duration // the real time
 	found func(*Failure)       // does not return
 
-	ticks         int64 // the run's tick count when virtual time last advanced
-	since, looked time.Duration
+	ticks         int64         // the run's tick count when virtual time last advanced
+	since, looked time.Duration // in real time: when ticks last changed, and the last stack sample
 	running       loopFinder
 }
 

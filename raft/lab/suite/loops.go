@@ -107,8 +107,8 @@ func (l Loop) Message(where string) string {
 		"time passes for the others only while a server waits", l.Server, where, l.Still)
 }
 
-// loopFailure returns the failure of a run in which virtual time did not advance for the real duration still. at is the
-// loop that caused this, or nil if no loop was identified.
+// loopFailure returns the failure of a run in which virtual time has stopped. The parameter still says for how long, in
+// real time. The parameter at is the loop that caused the stop, or nil if no loop was identified.
 func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
 	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
 		still.Round(time.Second))

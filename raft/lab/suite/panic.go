@@ -62,7 +62,7 @@ type Crash struct {
 	Message string `json:"message"` // "panic: runtime error: index out of range [5] with length 5"
 	Where   string `json:"where"`   // the innermost call of the student's code
 	Stack   string `json:"stack"`
-	// Code is the location in Where, in structured form for the page.
+	// Code is the same location as Where, in structured form for the page.
 	Code *rules.Code `json:"code,omitempty"`
 }
 

@@ -55,7 +55,7 @@ func runChild(function string, seed uint64, r *Result) error {
 	}
 	file := filepath.Join(temp, "result.json")
 	test.Env = append(test.Env, resultTo+"="+file)
-	output, _ := test.CombinedOutput() // a failure of the test is also in the result
+	output, _ := test.CombinedOutput() // ignore the exit status, because the result file also reports a failed test
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("it produced no result:\n%s", output)

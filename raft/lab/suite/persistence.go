@@ -97,8 +97,8 @@ func (l *lab) pause() {
 	l.Sleep(time.Duration(l.Intn(13)) * time.Millisecond)
 }
 
-// figure8 is the scenario of the paper's Figure 8: leaders crash just after they took a command, so
-// some servers have entries of old terms.
+// figure8 is the scenario of the paper's Figure 8: leaders crash just after they accept a command, so some servers have
+// uncommitted entries of old terms.
 func figure8(l *lab) {
 	l.agree(l.rand(), 1, true)
 	up := l.n

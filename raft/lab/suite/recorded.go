@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/lab/harness/rules"
 )
 
-// lastSharedOrder is the highest seed that released versions of the lab's page have put into links.
+// lastSharedOrder is the highest seed that released versions of the lab's page have put into links. Up to this seed,
+// WebAssembly runs use the runtime's shared random generator: see orderSeed.
 const lastSharedOrder = 2_000_000
 
 // orderSeed returns the seed of the runtime's own random choices, such as those of select. It makes an instrumented
@@ -62,8 +63,8 @@ func (f *Failure) recordedText() (text string) {
 	return text
 }
 
-// TakeRecording copies the recording from the failure of a replay, which may be nil, if that is the same failure as f.
-// exact reports whether it also happened at the same time.
+// TakeRecording copies the recording from a replay's failure into f, if both are the same failure. replay may be nil.
+// exact reports whether both failures also happened at the same time.
 func (f *Failure) TakeRecording(replay *Failure) (taken, exact bool) {
 	if replay == nil || replay.recording() == nil || replay.rule() != f.rule() ||
 		f.Finding == nil && replay.Kind != cmp.Or(f.Kind, rules.Panicked) { // a crash has no kind

@@ -85,7 +85,7 @@ type Failure struct {
 	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
 	// commands at an index, a lost or misordered command, or a history that is not linearizable.
 	Harm string `json:"harm,omitempty"`
-	// Finding is the violation that caused the failure, if one is connected to it. The field Also lists the others.
+	// Finding is the rule violation that caused the failure, if one is known. Also lists the other violations.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
 	// Trace is the end of the timeline as text, with one column per server. Timeline is for the page's diagram.
@@ -93,7 +93,8 @@ type Failure struct {
 	Timeline *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
-	// Replay says how the replay that recorded the student's variables went, unless it simply repeated this run.
+	// Replay is a note about the replay that recorded the student's variables. It is empty if the replay repeated this
+	// run exactly.
 	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`
@@ -264,8 +265,8 @@ func resultOf(c Case, seed uint64) Result {
 		Verdict: Passed}
 }
 
-// result returns the result of the run. stuck is the failure if the watchdog has abandoned the run's goroutines in
-// their bubble. In that case result reads only fields that are safe to read from outside.
+// result returns the result of the run. stuck is nil unless the watchdog has abandoned the run. In that case stuck is
+// the watchdog's failure, and result reads only fields that are safe to read outside the bubble.
 func (l *Base) result(stuck *Failure) Result {
 	r := resultOf(l.Case, l.seed)
 	if stuck == nil {
@@ -287,7 +288,7 @@ func (l *Base) result(stuck *Failure) Result {
 	switch {
 	case r.Failure == nil:
 		r.Timeline = l.timeline
-		if left := l.leakedGoroutines(); left != "" && !l.Service { // a service waits on its applyCh forever
+		if left := l.leakedGoroutines(); left != "" && !l.Service { // services stay blocked on applyCh forever
 			r.Warnings = append(r.Warnings, left)
 		}
 	case r.Failure.Kind == labFailed:

@@ -101,8 +101,8 @@ func (l *Base) blocked(c *studentCall) {
 	}
 }
 
-// failWaiting fails the test because an expected reply or event did not arrive. The report shows goroutines that are
-// still waiting for a lock one tick later.
+// failWaiting fails the test because an expected reply or event did not arrive. In a service's test, the report shows
+// the goroutines that are still waiting for a lock one tick later.
 func (l *Base) failWaiting(kind rules.Kind, message string) {
 	why, finding, at := "", (*rules.Finding)(nil), goroutine{}
 	if first, _, _ := l.stacks().explainLock(); first != "" && l.Service {

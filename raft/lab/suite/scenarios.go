@@ -34,7 +34,7 @@ func (scenarios) Cases() []Case {
 	}
 }
 
-// commands submits n commands to the leader and waits until the last one is applied.
+// commands submits n commands to the leader, and waits until the given number of servers have applied the last one.
 func (l *lab) commands(n, servers int) {
 	for range n - 1 {
 		for i := range l.n {

@@ -16,14 +16,14 @@ type server struct {
 	current   *incarnation // nil after a crash
 	persister *tester.Persister
 	connected bool
-	links     []labrpc.Link // the links to all servers, from the current or last incarnation
+	links     []labrpc.Link // the links from this server's current or last incarnation to all servers
 
 	// The service's state: the commands applied since the last restart, and those in the snapshot
 	// before them.
 	log         []any // command by index; [0] is unused
 	lastApplied int
-	// kept is the longest list of applied commands before any crash. Until 2020, the course let a restarted Raft resume
-	// applying after the end of this list.
+	// kept is the longest list of commands that the server had applied before any crash. Until 2020, the course let a
+	// restarted Raft skip these commands instead of applying them again.
 	kept []any
 }
 
@@ -32,7 +32,7 @@ type incarnation struct {
 	number int
 	rf     raftapi.Raft
 	made   chan struct{} // closed when Make has returned
-	over   bool
+	over   bool          // set when the incarnation has crashed
 }
 
 func newServer(id int) *server {
@@ -78,7 +78,7 @@ func (l *lab) launch(i int) {
 	if lf.rf == nil {
 		l.Failf(rules.BadState, "Make of server %d returned nil", i)
 	}
-	if l.startCode == 0 { // the first server
+	if l.startCode == 0 { // inspect the Raft's type only once
 		if m, ok := reflect.TypeOf(tester.Inner(lf.rf)).MethodByName("Start"); ok {
 			l.startCode = m.Func.Pointer()
 		}

@@ -96,7 +96,8 @@ func (s *shortener) servers(short ShortRun) int {
 }
 
 // try runs a test, and keeps the run if it violates the rule. If note is set, try also collects the messages that later
-// runs may change. Timelines with many servers are hard to read, so at most one run with many servers is kept.
+// runs may change. Timelines with more than three servers are hard to read, so try skips such tests once a run has been
+// found.
 func (s *shortener) try(short ShortRun, note bool) {
 	if s.done() || len(s.found) > 0 && s.servers(short) > 3 {
 		return

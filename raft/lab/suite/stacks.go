@@ -34,8 +34,8 @@ type goroutine struct {
 type frame struct {
 	function string // "tabraft/raft/lab/textbook.(*Raft).ticker"
 	place    string // "raft.go:120"
-	creator  bool   // the go statement that started the goroutine
-	tester   bool   // in a file of a course's own tester
+	creator  bool   // the frame is the go statement that started the goroutine
+	tester   bool   // the frame is in a file of a course's own tester
 }
 
 type stacks []goroutine
@@ -65,7 +65,8 @@ func (l *Base) stacks() stacks {
 	return all
 }
 
-// parseGoroutine parses one goroutine of a dump. Its first line looks like this, until Go 1.26 and since 1.27:
+// parseGoroutine parses one goroutine of a stack dump. The header has the first of these forms until Go 1.26, and the
+// second since Go 1.27:
 //
 //	goroutine 30 [sync.Mutex.Lock, synctest bubble 4 labels:{"lab": "1", "server": "2"}]:
 //	goroutine 30 [sync.Mutex.Lock, synctest bubble 4] {lab: 1, server: 2}:
@@ -288,8 +289,8 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 			lockers[g.server] = append(lockers[g.server], g)
 		}
 	}
-	// A server that holds its lock during an RPC may only be waiting for another stuck server, so prefer the other
-	// servers.
+	// A server that holds its lock during an RPC may just be waiting for another stuck server, so blame a server
+	// without such an RPC if there is one.
 	stuck := maps.Clone(lockers)
 	for _, g := range s {
 		if g.server == "tester" || callsWithLock(g, lockers[g.server]) {

@@ -23,8 +23,8 @@ type Options struct {
 	// Year is the course's year, for the result lines.
 	Year course.Year
 	// Seed determines the tester's and the network's choices; 0 selects a random seed. Each test mixes its name into
-	// it. In virtual time, a native program runs three of four seeds on one core, where runs are mostly repeatable, and
-	// the others on all cores (OnAllCores).
+	// the seed. In virtual time, a native program runs three of four seeds on one core, where runs are mostly
+	// repeatable, and the others on all cores (OnAllCores).
 	Seed uint64
 	// Count is how many times each test runs, with seeds Seed, Seed+1, ...; 0 means once.
 	Count int
@@ -42,7 +42,7 @@ type Options struct {
 	Lines bool
 	// Story includes the timeline in the result of a passed run.
 	Story bool
-	// RealLimit is the longest real time of a test; 0 means the constant RealLimit.
+	// RealLimit is the maximum duration of a test in real time; 0 means the constant RealLimit.
 	RealLimit time.Duration
 	// SpinLimit is how long, in real time, a goroutine may run without letting
 	// virtual time pass; 0 means the constant SpinLimit.
@@ -84,8 +84,8 @@ func (r Report) Passed() bool {
 	return r.Aborted == ""
 }
 
-// RandomSeed returns a seed that is short enough to type. The environment variable TABRAFT_TEST_SEED replaces it, which
-// makes tabraft's own tests of the lab repeatable.
+// RandomSeed returns a random seed that is short enough to type. If the environment variable TABRAFT_TEST_SEED is set,
+// RandomSeed returns its value instead, which makes tabraft's own tests of the lab repeatable.
 func RandomSeed() uint64 {
 	if seed, err := strconv.ParseUint(os.Getenv("TABRAFT_TEST_SEED"), 10, 64); err == nil && seed != 0 {
 		return seed

@@ -13,15 +13,15 @@ import (
 const (
 	// watchEvery is the interval between two checks of the watchdog.
 	watchEvery = 200 * time.Millisecond
-	// deadlockAfter is how long no goroutine may run before the watchdog reports a deadlock.
+	// deadlockAfter is how long virtual time must stand still before the watchdog looks for a deadlock or a loop.
 	deadlockAfter = 2 * time.Second
 	// SpinLimit is how long a goroutine may stay in one loop, without virtual time passing, before it is reported. On
 	// an overloaded machine, the watchdog also waits until the process has used half of SpinLimit in processor time.
 	SpinLimit = 5 * time.Second
 	// spinFactor multiplies SpinLimit if virtual time has stopped but no loop is identified.
 	spinFactor = 4
-	// spinSamples is the number of samples in which student code must be running before a loop is reported. The lab
-	// itself may take long to check a history on a slow computer, while student code runs only briefly.
+	// spinSamples is the number of samples in which student code must be running before a loop is reported. One sample
+	// is too few, because on a slow computer the lab's own check of a history may stop virtual time for long.
 	spinSamples = 5
 	// RealLimit is the default limit for a test in real time.
 	RealLimit = 10 * time.Minute
@@ -29,8 +29,8 @@ const (
 
 var started = time.Now()
 
-// spins reports whether the process is in a busy loop. still is the real time for which virtual time has not advanced,
-// and had is the processor time used in that period.
+// spins reports whether the process is in a busy loop, given the real time for which virtual time has stood still, and
+// the processor time used in that period.
 func spins(still, had, limit time.Duration) bool { return still > limit && had > limit/2 }
 
 // watchdog waits for the end of a run, in real time. It returns nil if the run ends, and otherwise the reason for

@@ -24,8 +24,9 @@ func YearOf(function string) course.Year {
 	return 0
 }
 
-// SelectOf is like Select, but returns the matching tests that did not exist in year y as missing. Such a test is still
-// chosen if the pattern matches its name, as "FollowerFailure" does, rather than only its part, as "3B" does.
+// SelectOf is like Select, but splits the matching tests into those that year y had (chosen) and those that it lacked
+// (missing). A test that the year lacked is still chosen if the pattern matches its name, as "FollowerFailure" does,
+// rather than only its part, as "3B" does.
 func SelectOf(y course.Year, pattern string) (chosen, missing []Case, err error) {
 	all, err := Select(pattern)
 	if err != nil {

@@ -12,8 +12,8 @@ type (
 	stateFunc = func() (term int, isLeader bool)
 )
 
-// An adapted wraps a student's Raft of any year so that it implements raftapi.Raft. The function field for an optional
-// method is nil if the Raft lacks that method.
+// An adapted value wraps a student's Raft of any year so that it implements raftapi.Raft. The function field for an
+// optional method is nil if the Raft lacks that method.
 type adapted struct {
 	raft     any
 	start    startFunc

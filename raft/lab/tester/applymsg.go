@@ -19,7 +19,7 @@ const DrainTime = time.Second
 // A msgForm describes how a student's ApplyMsg type converts to raftapi.ApplyMsg.
 type msgForm struct {
 	msg reflect.Type
-	// same is set if the type differs from raftapi.ApplyMsg only in its name.
+	// same is set if the student's type differs from raftapi.ApplyMsg only in its name.
 	same bool
 	// fields has, for each field of raftapi.ApplyMsg, the index of the student's
 	// field, or -1.
@@ -27,9 +27,10 @@ type msgForm struct {
 	// commandsOnly is set if the student's type has no field CommandValid, as in the first years. Every message is then
 	// a command.
 	commandsOnly bool
-	// lacks names the missing snapshot fields. If there are any, no message counts as a snapshot.
+	// lacks names the snapshot fields that the student's type is missing. If it is not empty, no message counts as a
+	// snapshot.
 	lacks string
-	// old is set if the course's own fields for snapshots are missing, as until 2020.
+	// old is set if the student's type has no field SnapshotIndex, as in the years until 2020.
 	old bool
 }
 

@@ -32,8 +32,8 @@ func MakeClnt(ends map[string]*labrpc.ClientEnd) *Clnt {
 	return ClntTo(func(server string) *labrpc.ClientEnd { return ends[server] })
 }
 
-// ClntTo returns a Clnt for a set of servers that may change. The function end returns the ClientEnd for a server's
-// name, or nil.
+// ClntTo returns a Clnt for a set of servers that may change. The callback returns the ClientEnd for a server's name,
+// or nil.
 func ClntTo(end func(server string) *labrpc.ClientEnd) *Clnt { return &Clnt{end} }
 
 // unknownServerDelay is how long a call to a nonexistent server takes to fail.

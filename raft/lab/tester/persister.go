@@ -92,7 +92,7 @@ func (ps *Persister) save(raftstate, snapshot []byte) {
 	ps.saves++
 }
 
-// ReadRaftState returns Raft's last saved state. As in the course, it is not nil if nothing was
+// ReadRaftState returns Raft's last saved state. As in the course, the result is empty rather than nil if nothing was
 // saved.
 func (ps *Persister) ReadRaftState() []byte {
 	ps.mu.Lock()
@@ -114,7 +114,8 @@ func (ps *Persister) RaftStateSize() int {
 	return len(ps.raftstate)
 }
 
-// ReadSnapshot returns the last saved snapshot. As in the course, it is not nil if nothing was saved.
+// ReadSnapshot returns the last saved snapshot. As in the course, the result is empty rather than nil if nothing was
+// saved.
 func (ps *Persister) ReadSnapshot() []byte {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

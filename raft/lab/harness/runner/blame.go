@@ -26,21 +26,22 @@ const (
 	Unknown Fault = "unknown"
 )
 
-// minFailureRate is the share of the repeated runs that must fail on the student's Raft, while all pass on the textbook
-// Raft, for the student's Raft to be blamed.
+// minFailureRate is the fraction of repeated runs that must fail on the student's Raft before that Raft is blamed. All
+// runs on the textbook Raft must also have passed.
 const minFailureRate = 0.3
 
-// snapshotNotRead is causes.SnapshotNotRead. Importing that package would link it into every Raft's program.
+// snapshotNotRead is a copy of causes.SnapshotNotRead, because importing package causes would link it into every Raft's
+// test program.
 const snapshotNotRead rules.Rule = "snapshot-not-read"
 
 // A Comparison holds the evidence on whether a service or its Raft caused a failure. The page, the terminal and the
-// grader each collect it in their own way, and all decide with Blame.
+// grader each collect the evidence in their own way, and then call the Blame method.
 type Comparison struct {
 	Test    string         `json:"test"`
 	Failure *suite.Failure `json:"failure"`
 	// OnTextbook has the failure of each run of the test on the textbook Raft, or nil for a run that passed.
 	OnTextbook []*suite.Failure `json:"onTextbook"`
-	// Of is the number of runs with the same seeds on the student's Raft, and Failed is how many of them failed.
+	// The test was repeated Of times on the student's Raft, with the seeds of OnTextbook, and failed Failed times.
 	Failed int `json:"failed"`
 	Of     int `json:"of"`
 }
@@ -117,9 +118,9 @@ func onlyInRaft(calls []string) bool {
 	return len(calls) > 0 && !slices.ContainsFunc(calls, func(call string) bool { return !rules.IsInRaft(call) })
 }
 
-// FailAlike reports whether two runs fail alike: both with a panic on the same line, both with a safety violation, or
-// both with neither. Runs that fail differently cannot be compared, because a service may have two bugs. The failure of
-// a passed run is nil.
+// FailAlike reports whether two runs fail in the same way: they panic on the same line or not at all, and either both
+// or neither violate safety. Different failures cannot be compared, because a service may have two bugs. A nil failure
+// stands for a run that passed, and matches nothing.
 func FailAlike(a, b *suite.Failure) bool {
 	line := func(f *suite.Failure) string {
 		if calls := panicStack(f); calls != nil {

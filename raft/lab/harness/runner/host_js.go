@@ -21,7 +21,8 @@ func connect() (*Host, error) {
 	}
 	h := &Host{
 		send: func(kind string, value []byte) { worker.Call("tell", kind, string(value)) },
-		// Reading a number allocates no memory, which would change the run: see suite.Options.Lines.
+		// The time is a plain property because reading a number allocates no memory. An allocation would change the
+		// run: see suite.Options.Lines.
 		clock: func() time.Duration { return time.Duration(worker.Get("now").Float() * float64(time.Millisecond)) },
 	}
 	h.joinRoom = func(makeRaft any, services []suite.Lab) error {

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/lab/suite"
 )
 
-// A Request tells the program what to do. By default it runs a test. Each field from Judge on selects a different task
-// instead.
+// A Request tells the program what to do. By default the program runs a test. Judge and each of the fields after it
+// select a different task.
 type Request struct {
 	// Test names the test. It runs Count times, at least once, with the seeds Seed, Seed+1, and so on.
 	Test  string `json:"test,omitempty"`

@@ -51,7 +51,7 @@ const (
 type Host struct {
 	Request
 	send func(kind string, value []byte)
-	// These two fields are set only in a Worker: the real-time clock for suite.Options, and the handler of
+	// clock and joinRoom are set only in a Worker. clock is the real-time clock for suite.Options, and joinRoom handles
 	// Request.Room.
 	clock    func() time.Duration
 	joinRoom func(makeRaft any, services []suite.Lab) error
@@ -184,7 +184,7 @@ func (h *Host) emitResult(kind string, r suite.Result) {
 	h.Emit(kind, out)
 }
 
-// labFor returns the value for suite.Options.Make that has a test matching the pattern: the Raft or a service.
+// labFor returns the Raft or service whose tests include one that matches the pattern, for use as suite.Options.Make.
 func labFor(makeRaft any, services []suite.Lab, pattern string) any {
 	if _, err := suite.Select(pattern); err != nil {
 		for _, s := range append(slices.Clip(services), suite.Scenarios(makeRaft)) {
@@ -199,7 +199,7 @@ func labFor(makeRaft any, services []suite.Lab, pattern string) any {
 // limitProcess sets up memory limits and signals for running tests.
 func limitProcess() {
 	debug.SetGCPercent(gcPercent)
-	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // the grader's sandbox sets a lower limit
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), softMemoryLimit)) // keep the sandbox's limit, which is lower
 
 	if runtime.GOARCH == "wasm" { // the host enforces a hard limit
 		return

@@ -36,7 +36,7 @@ type cluster struct {
 	leave        bool                                     // group 2 leaves instead of joining
 	refuse       bool                                     // the groups reject moves as outdated
 	budget       int                                      // the number of requests after which the controller crashes
-	published    *int                                     // group 2's shard count at publication, or nil
+	published    *int                                     // shards that group 2 stored at publication, or nil
 	deletedEarly int                                      // shards deleted by group 1 before publication
 }
 

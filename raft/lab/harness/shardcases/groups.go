@@ -106,7 +106,7 @@ type groupCase struct {
 	steps               func(m *member, other otherGroups) string
 }
 
-// otherGroups simulates the groups that own the shard before and after the server under test, using the student's code.
+// otherGroups simulates the shard's previous and next owner, by running more servers with the student's code.
 type otherGroups struct{ find gapcases.Finder }
 
 // frozenWith returns the frozen state of a shard in which x has the given value.

@@ -68,7 +68,7 @@ func (s *Source) EnableRace(ctx context.Context) error {
 		return fmt.Errorf("%w: this Go has none for %s/%s", ErrNoRace, runtime.GOOS, runtime.GOARCH)
 	}
 	s.flags = append(s.flags, "-race")
-	if runtime.GOOS == "darwin" { // only on macOS does the race detector work without cgo
+	if runtime.GOOS == "darwin" { // macOS is the only system on which the race detector needs no cgo
 		return nil
 	}
 	out, err := Output(ctx, Command(ctx, s.dir, "env", "CC"))
@@ -84,8 +84,8 @@ func (s *Source) EnableRace(ctx context.Context) error {
 	return nil
 }
 
-// sourceFolder is the subfolder with the Go files that belong to a folder of patches. The go command ignores it because
-// of the underscore, since its files compile only inside GOROOT. gofmt does not.
+// sourceFolder is the subfolder with the Go files that belong to a folder of patches. These files compile only inside
+// GOROOT, so the name starts with an underscore, which hides them from the go command but not from gofmt.
 const sourceFolder = "_src"
 
 // Apply copies the files in folder/_src to the same paths in GOROOT/src, and then applies the patch files in folder,

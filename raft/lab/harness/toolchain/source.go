@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// Known lists the tested release of each supported Go version, oldest first. go.mod requires the oldest of them, so an
-// even older Go downloads that release. CONTRIBUTING.md explains how to add a version.
+// Known lists the tested release of each supported Go version, oldest first. go.mod requires the first release in the
+// list, so an older go command downloads that release. CONTRIBUTING.md explains how to add a version.
 var Known = []string{"go1.26.8", "go1.27.4"}
 
 // Unknown is the beginning of an UnknownError's text.
@@ -77,7 +77,7 @@ func Unchanged(ctx context.Context, dir, temp string) (*Source, error) {
 
 // checkRelease returns an *UnknownError if a Go release is not supported.
 func checkRelease(release string) error {
-	number, _, _ := strings.Cut(release, " ") // without the list of experiments
+	number, _, _ := strings.Cut(release, " ") // drop the list of experiments that follows the number
 	if slices.ContainsFunc(Known, func(tried string) bool { return version.Lang(tried) == version.Lang(number) }) {
 		return nil
 	}

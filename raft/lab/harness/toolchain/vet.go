@@ -47,7 +47,8 @@ func (s *Source) Vet(ctx context.Context, flags ...string) error {
 	return err
 }
 
-// mirror makes the contents of from appear at to. It links the folders that do not exist there yet, and copies files.
+// mirror makes the contents of the path from appear at the path to. It copies files, and links each folder that does
+// not exist at the destination yet.
 func mirror(from, to string) error {
 	info, err := os.Stat(from)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package reference gives tabraft's own core, package raft, the interface of the course: Make,
 // Start, GetState, Snapshot, Kill, and the RPCs RequestVote, AppendEntries and InstallSnapshot over
-// labrpc. It shows that the core passes the course's tests. Authors of fast Rafts can compare
-// theirs with it. To learn, read package textbook and then package raft.
+// labrpc. It shows that the core passes the course's tests, and is a baseline for the speed of other Rafts. To learn
+// Raft, read package textbook and then package raft.
 //
 // The core differs from the course's Raft in two ways. This package hides the differences:
 //

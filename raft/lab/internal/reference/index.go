@@ -34,7 +34,7 @@ func (x *indexes) apply(entry uint64) int {
 	return x.applied()
 }
 
-// ahead returns the number that the command at a log index will have once it is applied.
+// ahead returns the command number of a log entry that has not been applied yet.
 func (x *indexes) ahead(core *raft.Core, entry uint64) int {
 	n := x.applied()
 	for _, e := range core.Entries(x.last+1, entry) {

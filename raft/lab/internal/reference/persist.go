@@ -11,8 +11,8 @@ import (
 
 // The Persister holds the core's state as one record of package wire, and the service's state as the snapshot.
 
-// load reads the stored state. If there is none, it makes the state of a new cluster: the first
-// entry of each log names all servers.
+// load reads the stored state. If there is none, it returns the state of a new cluster, whose log begins with a
+// configuration of all servers.
 func load(p *tester.Persister, servers int) (raft.Stored, error) {
 	record := p.ReadRaftState()
 	if len(record) == 0 {

@@ -127,7 +127,7 @@ func (rf *Raft) handleReady() (replies []raft.Message) {
 		if rd.Save != nil {
 			rf.save(rd.Save)
 			if err := rf.core.Saved(rf.now(), rd.Save.Seq); err != nil {
-				panic(err) // the core has just returned this save
+				panic(err) // cannot happen, because Seq comes from the core's own Ready
 			}
 		}
 		for _, m := range rd.Messages {
@@ -144,7 +144,7 @@ func (rf *Raft) handleReady() (replies []raft.Message) {
 // deliver queues messages for the service. The caller holds the lock.
 func (rf *Raft) deliver(rd raft.Ready) {
 	if s := rd.Snapshot; s != nil && rf.indexes.covers(s) {
-		// This snapshot was stored when the server started, and the service has it.
+		// Skip the snapshot that was restored at startup, because the service already has it.
 	} else if s != nil {
 		rf.indexes.reset(s)
 		rf.toApply = append(rf.toApply, raftapi.ApplyMsg{SnapshotValid: true, Snapshot: serviceState(s),
@@ -219,7 +219,7 @@ func (rf *Raft) Snapshot(index int, snapshot []byte) {
 	defer rf.mu.Unlock()
 	at, ok := rf.indexes.at(index)
 	if !ok || rf.killed {
-		return // there is a newer snapshot
+		return // a newer snapshot exists, or the server was killed
 	}
 	if err := rf.core.Compact(at, withIndex(index, snapshot)); err != nil {
 		return // there is a newer snapshot

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// blameRuns is the number of times that the test is repeated on each of the two Rafts, and explainRuns the number
-	// of times that Explain runs the lab's version of a test.
+	// blameRuns is how many times Blame repeats a test on each of the two Rafts. explainRuns is how many times Explain
+	// runs the lab's version of a test.
 	blameRuns, explainRuns = 10, 3
 )
 
@@ -77,9 +77,10 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 	return b, nil
 }
 
-// Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain uses
-// the lab's version of the test instead. It returns nil unless that version fails in the same way. If the failure names
-// no violated rule yet, as happens with an rsm, the text begins with the report of the lab's version.
+// Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain runs
+// the lab's version of the test instead, and returns nil unless that version fails in the same way. If the original
+// failure names no violated rule, as happens in the tests of package rsm, the Blame's text begins with the report of
+// the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, explainRuns, nil
 	report, err := Run(ctx, program, o)
@@ -102,7 +103,7 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 // BlameFromReport returns a Blame if the failure's report alone proves which component is at fault, and otherwise nil.
 func BlameFromReport(failed Result) *runner.Blame { return BlameFromRuns(failed, nil, 0, 0) }
 
-// BlameFromRuns is runner.Comparison.Blame for results.
+// BlameFromRuns builds a runner.Comparison from test results, and returns its Blame.
 func BlameFromRuns(failure Result, textbooks []Result, failed, of int) *runner.Blame {
 	c := runner.Comparison{Test: failure.Test, Failure: failure.Failure, Failed: failed, Of: of}
 	for _, r := range textbooks {
@@ -116,8 +117,8 @@ func (p *Package) RaftBelow() string {
 	return submission.RaftBelow(os.DirFS(p.Root), p.folder(), p.module())
 }
 
-// raftPath returns the path of RaftBelow among the student's original files. It relies on a copy keeping the checkout's
-// folder names.
+// raftPath returns the path of the RaftBelow folder among the student's original files. It assumes that a temporary
+// copy has the same folder names as the checkout.
 func (p *Package) raftPath() string {
 	root := p.Root
 	if p.copied {

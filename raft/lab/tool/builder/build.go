@@ -53,7 +53,7 @@ type Package struct {
 	// Offline restricts Build to modules that are already in Go's module cache.
 	Offline bool
 
-	copied bool // Open made a copy in Root
+	copied bool // Root is a temporary copy of the student's files
 }
 
 // runnerPackage provides the main function of the test program.
@@ -151,8 +151,8 @@ func (e *BuildError) Error() string {
 	return text
 }
 
-// completeMod lets the go command complete a go.mod that was derived from a checkout's. Until Go 1.16, go.mod did not
-// have to list indirect dependencies, and older checkouts have no go.mod at all.
+// completeMod lets the go command add missing requirements to a go.mod that was derived from a checkout's go.mod. Until
+// Go 1.16, go.mod did not have to list indirect dependencies, and older checkouts have no go.mod at all.
 const completeMod = "-mod=mod"
 
 // Build compiles the package with runner.Main into a program at out. If the student's code does not

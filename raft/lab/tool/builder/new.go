@@ -29,8 +29,8 @@ const libraryFolder = "tabraft"
 // ErrNotEmpty is returned by New if the folder is not empty.
 var ErrNotEmpty = errors.New("the folder is not empty")
 
-// New makes a module in dir, which must be empty or not exist. The module has the skeleton and a
-// copy of the packages that it needs, so it builds without this repository and without a network.
+// New creates a module in dir, which must be empty or not exist. The module contains the skeleton and a copy of the
+// lab's packages, so it builds without this repository and without a network.
 func New(dir string) error {
 	return create(dir, func(string) (module, error) {
 		files, err := skeleton("raft")
@@ -74,7 +74,7 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 	return work, checkTests(ctx, dir, work)
 }
 
-// serviceTestFile is the generated file with a service's functions for go test.
+// serviceTestFile is the name of the generated file with a service's test functions.
 const serviceTestFile = "service_test.go"
 
 // folderOf returns the given files as an in-memory file system.
@@ -86,7 +86,7 @@ func folderOf(files map[string]string) fs.FS {
 	return all
 }
 
-// addTests adds the functions for go test to the module of a service.
+// addTests adds the test functions to the module of a service, so that go test runs the lab's tests.
 func (m module) addTests(parts []submission.Part, year course.Year) {
 	if own := m.files[serviceTestFile]; own != "" {
 		m.files["own_"+serviceTestFile] = own
@@ -103,7 +103,7 @@ func (m module) addTests(parts []submission.Part, year course.Year) {
 	}
 	text, err := format.Source([]byte(b.String()))
 	if err != nil {
-		panic(err) // the source is generated above
+		panic(err) // cannot happen, because the source generated above is valid
 	}
 	m.files[serviceTestFile] = string(text)
 }
@@ -164,7 +164,7 @@ func dryRun(ctx context.Context, dir string, flags ...string) (output string, er
 	return "", err
 }
 
-// testFile is the skeleton's file with the functions for go test.
+// testFile is the name of the skeleton's file with the test functions.
 const testFile = "raft_test.go"
 
 // skeleton returns the skeleton's files, with the given package name.
@@ -185,12 +185,12 @@ func skeleton(name string) (map[string]string, error) {
 type module struct {
 	embedded map[string]string // the files that go:embed lines name
 	files    map[string]string
-	sum      string           // go.sum, if the module needs packages from elsewhere
+	sum      string           // go.sum, if the module has third-party dependencies
 	work     *submission.Work // nil for the skeleton
 }
 
-// create writes a new module into the empty folder dir, together with the lab's packages. fill returns the module's
-// files, given its name.
+// create writes a new module into the empty folder dir, together with the lab's packages. fill receives the module's
+// name, and returns its files.
 func create(dir string, fill func(name string) (module, error)) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

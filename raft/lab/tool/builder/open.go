@@ -50,7 +50,8 @@ func Copy(at, module string) (*Package, error) {
 	return p, nil
 }
 
-// unreadableGoMod reports whether go.mod has an encoding that the go command rejects, which includes a byte-order mark.
+// unreadableGoMod reports whether go.mod has an encoding that the go command rejects, such as UTF-8 with a byte-order
+// mark.
 func unreadableGoMod(files fs.FS) bool {
 	saved, err := fs.ReadFile(files, "go.mod")
 	text, bad := input.Text(saved)
@@ -87,7 +88,7 @@ func Locate(at string) (string, error) {
 	}
 	switch submission.ServiceIn(os.DirFS(at), ".") {
 	case "":
-	case course.Lock: // its tests need the enclosing service
+	case course.Lock: // a lock's tests need the enclosing service
 		return filepath.Dir(at), nil
 	case course.Shards: // the tests of a group or a controller also need the enclosing service
 		if above := filepath.Dir(at); submission.ServiceIn(os.DirFS(above), ".") == course.Shards {
@@ -180,15 +181,15 @@ func (p *Package) refresh() error {
 }
 
 // Files returns the imported files of a package that Open accepts, without tests. Files of the student's other packages
-// have a folder in their name. It does not need the go command.
+// have a folder in their name. Files does not need the go command.
 func Files(at string) (map[string]string, error) {
 	m, err := importModule(at, submission.Module)
 	maps.DeleteFunc(m.files, func(name, _ string) bool { return strings.HasSuffix(name, "_test.go") })
 	return m.files, err
 }
 
-// PageFiles is like Files, but returns the files in the layout of the lab's page. They include both the Raft and the
-// service on it, whichever of the two at refers to.
+// PageFiles is like Files, but returns the files in the layout of the lab's page. The result includes both the Raft and
+// the service on it, whichever of the two the location refers to.
 func PageFiles(at string) (map[string]string, error) {
 	files, folder, err := Source(at)
 	if err != nil {
@@ -267,7 +268,7 @@ func Source(at string) (files fs.FS, folder string, err error) {
 	return files, folder, nil
 }
 
-// Root returns the directory of the file system that Source returns, or "" for an archive or a link.
+// Root returns the root folder of the checkout that contains a location, or "" for an archive or a link.
 func Root(at string) string {
 	dir, err := filepath.Abs(at)
 	if info, notThere := os.Stat(at); err != nil || notThere != nil || !info.IsDir() {

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// maxOutput is the number of bytes at the end of its input that a Tail is guaranteed to keep.
+	// maxOutput is how many of the most recent bytes a Tail always keeps.
 	maxOutput = 64 << 10
 	// maxEvent is the maximum length of an event, in bytes.
 	maxEvent = 64 << 20
@@ -53,7 +53,7 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 	r.Events = inherit(c, w)
 	request, err := json.Marshal(r)
 	c.Dir, c.Stdout, c.Stderr = p.Dir, &p.Stdout, &p.Stderr
-	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // so that a data race belongs to the current run
+	c.Env = append(c.Environ(), "GORACE=halt_on_error=1") // exit at the first data race, to attribute it to its run
 	c.Env = append(c.Env, p.Env...)
 	c.Stdin = strings.NewReader(fmt.Sprintf("%s\n%s\n", token, request))
 	if err == nil {
@@ -78,7 +78,8 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 		return failed
 	}
 	if p.status = c.ProcessState.String(); !c.ProcessState.Exited() {
-		select { // Ctrl-C reaches all processes of a terminal, and may end the program just before it cancels ctx
+		// Ctrl-C reaches all processes of a terminal, so it may kill the program just before ctx is canceled.
+		select {
 		case <-ctx.Done():
 		case <-time.After(100 * time.Millisecond):
 		}
@@ -109,7 +110,7 @@ func CrashResult(test string, seed uint64, stderr, stdout string) Result {
 		}
 		return r
 	}
-	// A student's println also writes to the standard error.
+	// A student's println also writes to the standard error, so treat everything before a crash report as output.
 	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
 		if i := strings.Index(stderr, begin); i >= 0 {
 			stdout, stderr = stdout+stderr[:i+1], stderr[i+1:]

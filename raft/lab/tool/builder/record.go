@@ -19,10 +19,11 @@ import (
 	"tabraft/raft/lab/tool/instrument"
 )
 
-// maxReplays is how often a failed seed is replayed. Go's scheduler does not always repeat a run.
+// maxReplays is the maximum number of replays of a failed seed. One may not be enough, because Go's scheduler does not
+// always repeat a run.
 const maxReplays = 3
 
-// ReplayLimit is the longest real time of a replay. Recording about doubles the time of a run.
+// ReplayLimit is the maximum duration of a replay in real time. Recording about doubles the duration of a run.
 const ReplayLimit = time.Minute
 
 // A Replay runs a test with a seed in an instrumented program, which records the run.
@@ -59,8 +60,8 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 	}
 }
 
-// ReplayIn returns a Replay for the lab's own tests. program is called when the first run is replayed, and returns the
-// path of the instrumented program. mode is that of the original runs.
+// ReplayIn returns a Replay for the lab's own tests. The function program returns the path of the instrumented program,
+// and is called only once, before the first replay. mode is the mode of the original runs.
 func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 	program = sync.OnceValues(program)
 	return func(ctx context.Context, test string, seed uint64) (r Result, err error) {
@@ -89,7 +90,7 @@ func (p *Package) BuildRecorded(ctx context.Context, out string) error {
 		}
 		_, notNested := fs.Stat(module, path.Join(folder, "go.mod"))
 		if folder != "." && (notNested == nil || folder == "vendor" || strings.HasPrefix(d.Name(), ".")) {
-			return fs.SkipDir // such as the lab's own packages
+			return fs.SkipDir // another module (such as the lab's packages), vendored code, or a hidden folder
 		}
 		if !rules.IsStudentCode(path.Join(p.module(), folder) + ".f") {
 			return nil

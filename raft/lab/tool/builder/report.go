@@ -29,7 +29,7 @@ type Report struct {
 	Blame *runner.Blame `json:"blame,omitempty"`
 
 	cases   []suite.Case // the tests to run
-	missing []suite.Case // the tests that the lab of the year did not have
+	missing []suite.Case // the selected tests that the course did not have in that year
 }
 
 // The values of Report.Tests.

@@ -38,13 +38,13 @@ type Options struct {
 	Count    int
 	Real     bool
 	Parallel int
-	// Judge lets the course's steps run to their end, and reports the lab's findings separately: see suite.Judge.
-	// Without it, the first finding fails a run.
+	// Judge lets the course's steps run to their end, and reports the lab's findings separately: see suite.Judge. If
+	// Judge is false, the first finding fails a run.
 	Judge bool
 	// Once, if not nil, performs each run in place of the test program.
 	Once func(ctx context.Context, test suite.Case, seed uint64) (Result, error)
-	// Done, if not nil, is called after each run, never concurrently and in no particular order. done is the number of
-	// runs so far, and of is the total.
+	// Done, if not nil, is called after each run, never concurrently and in no particular order. Its parameters are the
+	// run's result, the number of finished runs, and the total number of runs.
 	Done func(r suite.Result, done, of int)
 	// Source, if not nil, returns the text of a student's file, so that a report can name the line at
 	// which a loop begins.
@@ -158,7 +158,7 @@ func (o Options) tasks(cases []suite.Case) (all []task) {
 	return all
 }
 
-// skipped returns the results of tests that the lab of the year did not have.
+// skipped returns the results for the tests that the course did not have in the selected year.
 func (o Options) skipped(missing []suite.Case) (all []Result) {
 	for _, c := range missing {
 		for k := range o.Count {
@@ -170,7 +170,7 @@ func (o Options) skipped(missing []suite.Case) (all []Result) {
 	return all
 }
 
-// choose returns the tests to run, and those that the lab of the year did not have.
+// choose returns the tests to run, and the matching tests that the course did not have in the selected year.
 func (o Options) choose() (chosen, missing []suite.Case, err error) {
 	if o.Cases == nil {
 		return suite.SelectOf(o.Year, o.Run)
@@ -239,9 +239,9 @@ func Judge(first Result, again func(suite.Mode) (Result, error)) (r Result, err 
 	return r, err
 }
 
-// staleBubble matches the crash of a program that uses a channel, timer or WaitGroup from an earlier run, which it kept
-// in a package variable, for example for a logging goroutine. Go forbids using such a value in another synctest bubble.
-// This is not the student's mistake, so the run is repeated in a new process.
+// staleBubble matches the crash of a program that reuses a channel, timer or WaitGroup from an earlier run. A student
+// may keep such a value in a package variable, for example for a logging goroutine, but Go forbids using it in another
+// synctest bubble. This is not the student's mistake, so the run is repeated in a new process.
 var staleBubble = regexp.MustCompile(`(?m)^fatal error: .*synctest`)
 
 // runProgram starts the program once and returns the number of runs that it made, at least one.
@@ -276,7 +276,7 @@ func runRequest(
 	}
 	r := p.Crash(request.Test, request.Seed+uint64(ran))
 	r.Title, r.Service, r.Peers = test.Title, test.Service, test.Servers
-	if r.Failure != nil && finding != nil { // after a finding, only the course's steps run
+	if r.Failure != nil && finding != nil { // a finding skips the extra steps, so the course's steps crashed
 		r.Course = suite.Failed
 		r.Failure.ExplainBy(finding)
 	} else if r.Failure != nil && r.Service {

@@ -22,9 +22,9 @@ import (
 )
 
 // Build compiles the package's tests into a program at out (see package probe). target is a GOOS and GOARCH, such as
-// wasip1/wasm, or empty for this computer. explains reports whether the hooks for the rules could be placed. If the
-// code does not compile, the error is a *builder.BuildError. For a submission, Build does not use the network: see
-// Fetch.
+// wasip1/wasm, or empty for this computer. explains reports whether the hooks that let the lab explain failures could
+// be inserted. If the code does not compile, the error is a *builder.BuildError. For a submission, Build does not use
+// the network: see Fetch.
 func (p *Package) Build(ctx context.Context, target, out string) (explains bool, err error) {
 	if out, err = filepath.Abs(out); err != nil {
 		return false, err
@@ -112,9 +112,9 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 var courseLimit = regexp.MustCompile(`took longer than (\d{1,4}) seconds`)
 
 const (
-	// grace is how long after the course's limit a test is stopped.
+	// grace is how long a test may continue beyond the course's time limit before it is stopped.
 	grace = 10 * time.Second
-	// defaultLimit is the time limit if the course's tester has none. The tests of those courses take a minute at most.
+	// defaultLimit is the time limit if the course's tester has none. The tests of such courses take a minute at most.
 	defaultLimit = 5 * time.Minute
 )
 

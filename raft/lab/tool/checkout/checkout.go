@@ -1,9 +1,9 @@
-// Package checkout builds and runs the tests that a course's checkout brings along, in virtual time. Their verdict is
-// the course's, whatever year or university it is from. The lab only explains it.
+// Package checkout builds the tests that are included in a course's checkout, and runs them in virtual time. The
+// verdict is thus the course's own, for any year or university. The lab only explains the verdict.
 //
 // The checkout is never modified. Build compiles a copy of the packages that the tests need, with a patched Go whose
 // test binaries run in virtual time (toolchain.ForCourses). Hooks in the copy report the servers' actions to package
-// probe. They preserve line numbers, and if they do not compile, the tests run without them.
+// probe. The hooks preserve line numbers, and if they do not compile, the tests run without them.
 //
 //	checkout.go  which packages and tests there are
 //	merge.go     a teacher's clean copy with a student's files
@@ -44,7 +44,7 @@ import (
 var (
 	// ErrNoTests means that a folder has no tests that start servers on a course's network.
 	ErrNoTests = errors.New("it has no tests of a course")
-	// ErrProcesses means that the tester starts processes in another way than that of 2026.
+	// ErrProcesses means that the tester starts processes, and is not the tester of 2026, which processes.go adapts.
 	ErrProcesses = errors.New("its tester starts processes, which cannot run in virtual time")
 )
 
@@ -168,8 +168,8 @@ func constructor(files []*file) *ast.FuncDecl {
 	return nil
 }
 
-// readModule reads go.mod. A checkout without one gets the language version of the installed Go release, as it does
-// from go test in GOPATH mode.
+// readModule reads go.mod. A checkout without go.mod gets the language version of the installed Go release, which is
+// also what go test uses in GOPATH mode.
 func (p *Package) readModule(release string) {
 	saved, _ := fs.ReadFile(p.checkout, "go.mod")
 	text, _ := input.Text(saved)
@@ -260,8 +260,7 @@ func hasGo(files fs.FS, folder string) bool {
 // coursePackages lists the packages that belong entirely to the course.
 var coursePackages = strings.Fields("labrpc labgob tester1 kvtest1 models models1 porcupine linearizability shardcfg")
 
-// readFolder returns the files of a folder that Go would compile. Their paths are rewritten as if they were in the
-// folder named by as.
+// readFolder returns the files of a folder that Go would compile. In their paths, the parameter as replaces folder.
 func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	if !hasGo(from, folder) {
 		return nil, nil
@@ -307,8 +306,8 @@ func (f *file) imports() (paths []string) {
 	return paths
 }
 
-// function returns the declaration of the named function in the file, or nil. If of is not empty, it looks for a method
-// of that type.
+// function returns the declaration of a function in the file, or nil. To find a method, pass the name of its receiver's
+// type as the first argument.
 func (f *file) function(of, name string) *ast.FuncDecl {
 	for _, d := range f.tree.Decls {
 		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name == name && submission.Receiver(fn) == of {

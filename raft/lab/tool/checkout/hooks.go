@@ -22,7 +22,7 @@ const probePackage = "tabraft/raft/lab/harness/probe"
 type editor struct {
 	*file
 	edits []edit
-	tail  string          // declarations after the last line
+	tail  string          // declarations to append to the file
 	fits  map[string]bool // the hooks that were placed, in any file
 }
 

@@ -76,7 +76,7 @@ func (p *Package) Relative(file string) string {
 
 // place maps a folder of the course to the corresponding folder in the submission.
 func (s *studentWork) place(folder string) string {
-	relative, _ := filepath.Rel(s.courseFolder, folder) // both are clean and relative
+	relative, _ := filepath.Rel(s.courseFolder, folder) // cannot fail, because both paths are clean and relative
 	return path.Join(s.folder, filepath.ToSlash(relative))
 }
 
@@ -99,7 +99,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 	same := func(a *file) func(*file) bool { return func(b *file) bool { return strings.EqualFold(a.path, b.path) } }
 	own = slices.DeleteFunc(own, func(f *file) bool {
 		if i := slices.IndexFunc(files, same(f)); i >= 0 {
-			f.tester = files[i].tester // regardless of what the student wrote into the file
+			f.tester = files[i].tester // the course's version decides whether a file is the tester's
 		}
 		return f.tester
 	})

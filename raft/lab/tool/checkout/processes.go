@@ -13,9 +13,9 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// The tester of 2026 starts each server as a process and talks to it over sockets. Virtual time needs one process, so
-// the copy replaces those two parts. The servers then use the course's network directly, as they did in 2025, and the
-// tests and their checks stay the course's.
+// The tester of 2026 starts each server as a process and talks to it over sockets. Virtual time needs a single process,
+// so the copy replaces the code that starts processes and the code that opens sockets. The servers then use the
+// course's network directly, as they did in 2025. The tests and their checks are unchanged.
 
 //go:embed processes.txtar
 var oneProcess []byte
@@ -53,7 +53,7 @@ func (e *editor) joinDaemons() {
 	}
 	ast.Inspect(e.tree, func(n ast.Node) bool {
 		switch n := n.(type) {
-		case *ast.CallExpr: // server.SetDispatch(daemon.forward)
+		case *ast.CallExpr: // matches server.SetDispatch(daemon.forward)
 			if method, ok := n.Fun.(*ast.SelectorExpr); ok && e.tester && method.Sel.Name == "SetDispatch" {
 				daemon := strings.TrimSuffix(types.ExprString(n.Args[0]), ".forward")
 				e.replace(n, fmt.Sprintf("%s.serveOn(%s)", daemon, types.ExprString(method.X)))

@@ -99,8 +99,8 @@ func makeProgram(out string) error {
 	return err
 }
 
-// makeLinker builds the patched linker for this computer. It uses the runtime patches for Rafts, which have no effect
-// outside virtual time, so that it shares the cached standard library with the lab's tests.
+// makeLinker builds the patched linker for this computer. It applies the runtime patches for Rafts only to share the
+// cached standard library with the lab's tests. Those patches have no effect outside virtual time.
 func makeLinker(ctx context.Context, out string) error {
 	source, err := toolchain.ForRafts(ctx, ".", filepath.Dir(out))
 	if err == nil {
@@ -135,7 +135,7 @@ func makeBugs(out string) error {
 	return os.WriteFile(out, text, 0o644)
 }
 
-// exams is the number of questions of each kind on the site.
+// exams is the number of seeds from which makeExam generates questions.
 const exams = 6
 
 // makeExam writes questions about runs of the textbook's Raft.

@@ -28,7 +28,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// runner is the package that runs a student's Raft. It contains the suite.
+// runner is the import path of the package that runs the tests on a student's Raft.
 const runner = "tabraft/raft/lab/harness/runner"
 
 // serviceTests is the import path of the tests of key/value services.
@@ -43,7 +43,7 @@ var extraPackages = []string{
 	"container/heap", "container/list", "container/ring", "encoding/hex", "hash/fnv", "maps", "math/bits", "testing",
 }
 
-// roots are the packages in the base program, which also has their dependencies.
+// roots lists the packages that the base program imports directly.
 var roots = append([]string{runner, serviceTests, textbook}, extraPackages...)
 
 // Lab is the content of lab.json, which the page needs before it loads any large file.
@@ -63,8 +63,8 @@ type Lab struct {
 	Figure []mutants.Statement `json:"figure"`
 	// Gaps lists, for each gap, the Raft rules that a wrong answer can violate.
 	Gaps [][]rules.Rule `json:"gaps"`
-	// Help has the hints for all gaps. Offered has, by folder, the functions that the gaps' test cases call in the
-	// student's package: see gapcases.File.
+	// Help has the hints for all gaps. Offered maps each folder of the student's code to the functions in it that the
+	// gaps' test cases call: see gapcases.File.
 	Help    []gaps.Help         `json:"help"`
 	Offered map[string][]string `json:"offered"`
 	// Rules has the statement of each rule.
@@ -148,7 +148,7 @@ func makePackages(folder string) error {
 	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
 		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
-		if !causes.IsShardRule(rule) { // the page has no tests of shards
+		if !causes.IsShardRule(rule) { // the page's base program has no shard tests
 			info.Rules[rule], _ = rule.Statement()
 		}
 	}
@@ -216,7 +216,7 @@ func makePackages(folder string) error {
 	return nil
 }
 
-// outlinesOf returns the content of outlines.json, from which the editor knows the packages.
+// outlinesOf returns the content of outlines.json, which describes the packages' declarations to the editor.
 func outlinesOf(paths []string) ([]byte, error) {
 	goroot, err := goEnv("GOROOT")
 	if err != nil {
@@ -240,7 +240,7 @@ func compilePackages(source *toolchain.Source, roots []string) (paths []string, 
 	archives = map[string]string{}
 	for line := range strings.Lines(listed) {
 		path, archive, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if archive != "" { // unsafe is part of the compiler
+		if archive != "" { // package unsafe has no archive, because it is built into the compiler
 			paths = append(paths, path)
 			archives[path] = archive
 		}
@@ -250,7 +250,7 @@ func compilePackages(source *toolchain.Source, roots []string) (paths []string, 
 
 // exportData truncates an archive after its first member, which is all that the compiler needs to import a package.
 //
-//	"!<arch>\n" | a header of 60 bytes, which has the size in decimal digits at 48 | content
+//	"!<arch>\n" | a 60-byte header, with the content's size in decimal at offset 48 | content
 func exportData(archive []byte) []byte {
 	size, _ := strconv.Atoi(strings.TrimSpace(string(archive[56:66])))
 	return archive[:68+size]
@@ -304,7 +304,7 @@ func emptyService() (Service, error) {
 	return s, nil
 }
 
-// serviceTestTitle finds the title of a test without the part and the network:
+// serviceTestTitle extracts a test's title, without its part and its network type, from lines such as:
 //
 //	Test: one client (4A many clients)
 //	Test (5A): one shard group ... (reliable network)...
@@ -375,8 +375,8 @@ func language(release string) string {
 	return strings.Join(parts[:min(2, len(parts))], ".")
 }
 
-// A container holds files as custom sections of a WebAssembly module that has no code. So browsers
-// can read the sections, and web servers know that compression is worthwhile.
+// A container holds files as custom sections of a WebAssembly module that has no code. Browsers can read such sections
+// natively, and web servers compress .wasm files. Each section has this layout:
 //
 //	section id 0 | size | length of the name | name | content
 //

@@ -37,7 +37,7 @@ func main() { run(student.Make) }
 `
 
 // baseMain is the part of the base program's main.go that follows the imports. When a module is linked against the base
-// program, the linker stores the address of that module's main function in entry.
+// program, the linker stores the address of that module's main function in the variable entry.
 const baseMain = `)
 
 var entry uintptr
@@ -95,7 +95,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		}
 		c := exec.Command(tool, args...)
 		c.Dir = temp
-		c.Env = append(c.Environ(), "GOOS=js", "GOARCH=wasm") // with PWD, which -trimpath must match
+		c.Env = append(c.Environ(), "GOOS=js", "GOARCH=wasm") // Environ sets PWD, which -trimpath must match
 		if said, failed := c.CombinedOutput(); failed != nil {
 			err = fmt.Errorf("%s: %w\n%s", tool, failed, said)
 		}
@@ -127,7 +127,7 @@ func makePrograms(files []File, goVersion string, archives, plain map[string]str
 		write(f.Name, addLoopChecks(f.Text))
 	}
 	compile("student.a", submission.Module, names...)
-	// add links a module against the base. packages are the archives of its packages that are not in the base.
+	// add links a module against the base program. packages holds the archives that the base program does not contain.
 	add := func(out, program string, packages map[string]string) []byte {
 		var own strings.Builder
 		for _, path := range slices.Sorted(maps.Keys(packages)) {

@@ -56,7 +56,7 @@ func addSharded(source *toolchain.Source, temp string) error {
 	return nil
 }
 
-// shardsFile returns the content of shards.wasm: the archives of the packages that are not in base.
+// shardsFile returns the content of shards.wasm, which holds the archives of all packages not listed in base.
 func shardsFile(archives map[string]string, base []string) (names []string, content []byte, err error) {
 	file := newContainer()
 	for _, path := range slices.Sorted(maps.Keys(archives)) {

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// vetPatches vets each set of patches for the platform on which it is used. The flags are those of the real builds, so
-// that they share the build cache.
+// vetPatches vets each set of patches for the platform on which it is used. It uses the same flags as the real builds,
+// in order to share their build cache.
 func vetPatches(ctx context.Context) error {
 	check := func(open func(context.Context, string, string) (*toolchain.Source, error), target string,
 		patch func(*toolchain.Source) error, flags ...string) error {

@@ -1,8 +1,8 @@
 // Package gaps makes the guided version of the lab, in which a student writes a few lines at a time and sees one more
 // test pass after each. It removes those lines from the reference implementations.
 //
-// A gap that earlier tests depend on is not empty: it starts with a plausible but wrong Guess, which the gap's own test
-// detects. Package gapcases checks each answer in isolation.
+// A gap that earlier tests depend on is not empty: it starts with a plausible but wrong Guess, which passes those tests
+// and fails the gap's own test. Package gapcases checks each answer in isolation.
 //
 // Read gaps.go (the nine gaps of the Raft), then service.go (six in the database) and shards.go (five in the sharded
 // service).
@@ -32,7 +32,8 @@ type Gap struct {
 	Test string
 	// Rules lists the Raft rules that a mistake in this gap can violate. The unfilled gap violates the first.
 	Rules []rules.Rule
-	// Kinds is the equivalent of Rules for a gap in a service.
+	// Kinds lists the kinds of failure that a mistake in this gap can cause. Gaps in a service have it instead of
+	// Rules.
 	Kinds []rules.Kind
 	Hint  string
 }
@@ -246,7 +247,8 @@ func openGaps(gaps []Gap, from, before int) []mutants.Patch {
 	return patches
 }
 
-// comment returns the comment that marks the gap in the student's file. The page finds gaps by its first line.
+// comment returns the comment that marks the gap in the student's file. The page finds a gap by this comment's first
+// line.
 func (g Gap) comment(number int) string {
 	test := g.Test
 	if c, err := suite.Find(test); err == nil {
@@ -274,7 +276,7 @@ func Files(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	delete(files, "doc.go") // it describes a complete Raft
+	delete(files, "doc.go") // doc.go describes a complete Raft
 	for name, text := range files {
 		files[name] = strings.Replace(text, "package textbook\n", "package raft\n", 1)
 	}

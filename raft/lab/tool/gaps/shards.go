@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
-	_ "tabraft/raft/lab/harness/shardcases" // the tables of these gaps
+	_ "tabraft/raft/lab/harness/shardcases" // registers the test cases of the shard gaps
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
 )
@@ -179,8 +179,8 @@ func ShardPatches(from int) []mutants.Patch {
 	return openGaps(Shards(), from, len(All())+len(Service()))
 }
 
-// shardSources maps each file in the student's folder to its source below raft/lab/service. The last three are the
-// subject of earlier labs in the course.
+// shardSources maps each file in the student's folder to its source below raft/lab/service. In the course, students
+// write the last three files in earlier labs.
 var shardSources = map[string]string{
 	"client.go":                          Sharded + "/client.go",
 	controller:                           Sharded + "/" + controller,

@@ -1,5 +1,5 @@
-// Package sample has the checkout of a small course of our own, for tests. No real course's code may be in this
-// repository.
+// Package sample provides the checkout of a small invented course, for tests. This repository must not contain the code
+// of any real course.
 package sample
 
 import (
@@ -26,8 +26,8 @@ var processes []byte
 // Files are the files of a checkout, by path.
 type Files map[string]string
 
-// Checkout returns the course with the textbook's Raft in src/raft and the plain service in src/kvraft. root is the
-// folder of the module tabraft. bug names a mutant of package mutants, or is empty.
+// Checkout returns the sample course, with the textbook Raft in src/raft and the unsharded key/value service in
+// src/kvraft. root is the folder of the module tabraft. bug names a mutant of package mutants, or is empty.
 func Checkout(t *testing.T, root, bug string) Files {
 	t.Helper()
 	raft, err := mutants.TextbookFiles(root)
@@ -63,7 +63,7 @@ func (f Files) WithProcesses() Files {
 	return f
 }
 
-// Replace replaces pairs of texts in all files. Some file must have each.
+// Replace applies pairs of old and new text to all files. It fails the test if an old text occurs in no file.
 func (f Files) Replace(t *testing.T, pairs ...string) Files {
 	t.Helper()
 	for pair := range slices.Chunk(pairs, 2) {

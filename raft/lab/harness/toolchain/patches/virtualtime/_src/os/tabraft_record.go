@@ -2,7 +2,7 @@ package os
 
 import _ "unsafe" // for go:linkname
 
-// recordWrite, if package record sets it, receives the standard output and the standard error.
+// recordWrite, if package record has set it, receives everything written to the standard output and standard error.
 //
 //go:linkname recordWrite
 var recordWrite func(text string)

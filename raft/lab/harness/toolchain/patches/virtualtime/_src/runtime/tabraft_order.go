@@ -8,8 +8,8 @@ var (
 	anyOrder  atomic.Int32 // GODEBUG=anyorder=1; requires GOMAXPROCS=1
 	orderSeed atomic.Int32 // GODEBUG=orderseed=N
 
-	// orderState is the generator for scheduling decisions, and randState that for maps and math/rand/v2. If orderState
-	// is 0, the bubble uses the runtime's shared generators instead.
+	// orderState is the state of the random generator for scheduling decisions, and randState is the state of the one
+	// for maps and math/rand/v2. If orderState is 0, the bubble uses the runtime's shared generators instead.
 	orderState, randState uint64
 )
 

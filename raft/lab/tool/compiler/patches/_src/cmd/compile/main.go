@@ -1,5 +1,5 @@
-// This file replaces Go's own, and combines the compiler and the linker in one program. They share most of their
-// packages, so the page downloads little more than one of them.
+// This file replaces the compiler's main.go, and combines the compiler and the linker in one program. The two share
+// most of their packages, so the combined program is hardly larger than either one.
 
 package main
 

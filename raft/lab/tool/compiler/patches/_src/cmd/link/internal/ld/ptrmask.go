@@ -1,5 +1,6 @@
-// The linker tells the garbage collector which words of a module's global variables are pointers. It has no type
-// descriptors of the base program, so the symbol table includes a summary of each type.
+// The linker tells the garbage collector which words of a module's global variables are pointers. When it links a
+// module, the linker cannot read the type descriptors of the base program. So the base program's symbol table includes
+// a summary of each type.
 
 package ld
 

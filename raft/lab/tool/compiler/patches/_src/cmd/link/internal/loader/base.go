@@ -1,4 +1,5 @@
-// The symbol table of a base program, which replaces its object files when a module is linked against it.
+// The symbol table of a base program. When a module is linked, the linker reads this table instead of the base
+// program's object files.
 
 package loader
 
@@ -21,7 +22,7 @@ import (
 //	strings
 //
 // A string is stored as its offset in the file and its length. The symbols of the object files come first, in their
-// original order, because other object files refer to them by index. Those that are referred to by name follow.
+// original order, because other object files refer to them by index. The symbols that are referred to by name follow.
 type BaseTable struct {
 	file     []byte
 	packages map[string]uint32 // the index of each package's first symbol
@@ -63,7 +64,7 @@ const (
 )
 
 const (
-	// isText is set in the length of a function's name.
+	// isText is a flag in the length field of a symbol's name. It marks the symbol as a function.
 	isText = 1 << 31
 	// inBase is set in an element of oReader.pkg that holds a symbol index of Base instead of an object index.
 	inBase = 1 << 31
@@ -211,7 +212,7 @@ func (l *Loader) bindToBase(s Sym, index uint32) {
 }
 
 // ResolveBaseSyms binds the module's undefined symbols to the base program. It also binds the types and itabs that both
-// define, because the runtime compares those by address.
+// the module and the base program define, because the runtime compares those by address.
 func (l *Loader) ResolveBaseSyms() {
 	Base.resolved = true
 	Base.Text, Base.Data = l.NewSection(), l.NewSection()
@@ -240,7 +241,8 @@ func (l *Loader) ResolveBaseSyms() {
 	}
 }
 
-// prefersBase reports whether s is undefined, a type or an itab.
+// prefersBase reports whether the base program's definition of s should be used, because s is undefined, a type or an
+// itab.
 func (l *Loader) prefersBase(s Sym, name string) bool {
 	if l.IsExternal(s) {
 		return name != "" && l.SymType(s) == sym.Sxxx

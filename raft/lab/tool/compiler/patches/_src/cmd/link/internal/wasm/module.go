@@ -33,7 +33,7 @@ var globals = [...]byte{I32, I64, I64, I64, I64, I64, I64, I32}
 func globalName(i int) string { return "g" + string(rune('0'+i)) }
 
 // sharedTypes returns the function types that have the same index in the base program and in every module. The first is
-// that of ordinary Go functions.
+// the type of ordinary Go functions.
 func sharedTypes() []*wasmFuncType {
 	types := []*wasmFuncType{{Params: []byte{I32}, Results: []byte{I32}}}
 	for _, name := range slices.Sorted(maps.Keys(wasmFuncTypes)) {
