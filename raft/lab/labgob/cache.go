@@ -29,12 +29,12 @@ type sliceCache struct {
 // A cachedSlice is the encoding of a slice. The elements hold only immutable numbers, strings and commands, so two
 // elements are equal if their bytes in memory are equal.
 type cachedSlice struct {
-	array   uintptr       // the address of the elements; only a hint, because they may have changed
-	copied  reflect.Value // a copy of the elements, which also keeps their commands from being freed
-	encoded []byte
-	section        // the section that encoded belongs to
-	begin   int    // the number of types that the stream had described before this slice
-	after   []mark // after[i] is the mark after element i
+	array       uintptr       // the address of the elements; only a hint, because they may have changed
+	copied      reflect.Value // a copy of the elements, which also keeps their commands from being freed
+	encoded     []byte
+	section            // the section that encoded belongs to
+	typesBefore int    // the number of types that the stream had described before this slice
+	marks       []mark // marks[i] is the mark after element i
 	// firstMutable is the index of the first element whose command can change in place, for example because it contains
 	// a slice.
 	firstMutable int
@@ -44,13 +44,13 @@ type cachedSlice struct {
 // there.
 type mark struct{ encoded, ends, sent, types int }
 
-// cut truncates the cached slice to its first elements.
-func (p *cachedSlice) cut(elements int) {
-	m := mark{sent: p.begin}
+// truncate shortens the cached encoding to the given number of elements.
+func (p *cachedSlice) truncate(elements int) {
+	m := mark{sent: p.typesBefore}
 	if elements > 0 {
-		m = p.after[elements-1]
+		m = p.marks[elements-1]
 	}
-	p.after, p.encoded, p.ends = p.after[:elements], p.encoded[:m.encoded], p.ends[:m.ends]
+	p.marks, p.encoded, p.ends = p.marks[:elements], p.encoded[:m.encoded], p.ends[:m.ends]
 	if p.stream != nil {
 		p.sent, p.types, p.mutable = p.sent[:m.sent], p.types[:m.types], false
 	}
@@ -62,13 +62,13 @@ func (p *cachedSlice) cut(elements int) {
 func (p *cachedSlice) attach(in *section) bool {
 	if in == nil || in.stream == nil {
 		fits := p.stream == nil
-		p.section, p.begin = section{}, 0
+		p.section, p.typesBefore = section{}, 0
 		return fits
 	}
-	if p.stream != nil && p.begin == len(in.sent) && slices.Equal(p.sent[:p.begin], in.sent) {
+	if p.stream != nil && p.typesBefore == len(in.sent) && slices.Equal(p.sent[:p.typesBefore], in.sent) {
 		return true
 	}
-	p.section, p.begin = section{stream: &stream{sent: slices.Clone(in.sent)}}, len(in.sent)
+	p.section, p.typesBefore = section{stream: &stream{sent: slices.Clone(in.sent)}}, len(in.sent)
 	return false
 }
 
@@ -111,7 +111,7 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 		both := min(p.copied.Len(), v.Len())
 		same = min(p.firstMutable, equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size))
 	}
-	p.cut(same)
+	p.truncate(same)
 	for i := same; i < v.Len(); i++ {
 		var ok bool
 		if p.encoded, ok = elem.write(p.encoded, unsafe.Add(v.UnsafePointer(), uintptr(i)*elem.size), &p.section); !ok {
@@ -124,14 +124,14 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 				p.firstMutable = min(p.firstMutable, i)
 			}
 		}
-		p.after = append(p.after, m)
+		p.marks = append(p.marks, m)
 	}
 	p.copied = reflect.AppendSlice(p.copied.Slice(0, same), v.Slice(same, v.Len()))
 	if p.stream != nil {
 		for _, end := range p.ends {
 			in.ends = append(in.ends, len(b)+end)
 		}
-		in.sent = append(in.sent, p.sent[p.begin:]...)
+		in.sent = append(in.sent, p.sent[p.typesBefore:]...)
 		in.types, in.mutable = append(in.types, p.types...), in.mutable || p.mutable
 	}
 	r.put(p)

@@ -54,7 +54,7 @@ func commandFor(t reflect.Type) *command {
 	if gob.NewEncoder(&buf).Encode([]any{reflect.Zero(t).Interface()}) != nil {
 		return nil // the type is not registered yet
 	}
-	at := descriptions(buf)
+	at := descriptionsLength(buf)
 	for range 2 { // the length of the message, and the number of its type
 		_, n := gobUint(buf[at:])
 		at += n

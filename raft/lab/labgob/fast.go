@@ -98,7 +98,7 @@ func newPlan(t reflect.Type) *plan {
 	if gob.NewEncoder(&buf).EncodeValue(reflect.Zero(t)) != nil {
 		return nil
 	}
-	split := descriptions(buf)
+	split := descriptionsLength(buf)
 	message := buf[split:]
 	_, skip := gobUint(message)
 	_, size := gobUint(message[skip:])

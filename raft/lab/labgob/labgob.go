@@ -102,7 +102,7 @@ func (enc *LabEncoder) missingDescriptions(t reflect.Type) ([]byte, error) {
 	enc.descriptions = &all
 	defer func() { enc.descriptions = nil }()
 	err := to.EncodeValue(reflect.Zero(t))
-	return all[:descriptions(all)], err
+	return all[:descriptionsLength(all)], err
 }
 
 // stream returns the gob.Encoder for the stream, after bringing it up to date with the types that the stream has

@@ -42,7 +42,7 @@ func Unmarshal(data []byte, v any) error {
 	t := reflect.TypeOf(v)
 	checkType(t)
 	checkDefault(reflect.ValueOf(v))
-	split := descriptions(data)
+	split := descriptionsLength(data)
 	pool := poolFor(poolKey{string(data[:split]), t})
 	if pool == nil {
 		return gob.NewDecoder(bytes.NewReader(data)).Decode(v)
@@ -111,9 +111,9 @@ func poolFor(b poolKey) *sync.Pool {
 	return p
 }
 
-// descriptions returns the length, in bytes, of the type descriptions at the beginning of a gob stream. Each message
-// begins with its length and a type number, which is negative if the message is a type description.
-func descriptions(data []byte) int {
+// descriptionsLength returns the length, in bytes, of the type descriptions at the beginning of a gob stream. Each
+// message begins with its length and a type number, which is negative if the message is a type description.
+func descriptionsLength(data []byte) int {
 	at := 0
 	for {
 		size, n := gobUint(data[at:])

@@ -52,7 +52,7 @@ func (e *netEnd) RoundTrip(req Request) ([]byte, bool) {
 		time.Sleep(c.rng.within(deadDelay))
 		return c.lose(why)
 	}
-	defer n.end()
+	defer n.finishCall()
 
 	h, why := c.deliverRequest()
 	if why != 0 {
@@ -91,8 +91,8 @@ func (n *Network) begin(e *netEnd, req Request) (*call, Reason) {
 	return c, 0
 }
 
-// end is called when a call has finished and its handler, if it ran, has returned.
-func (n *Network) end() {
+// finishCall is called when a call has finished and its handler, if it ran, has returned.
+func (n *Network) finishCall() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.inFlight--
@@ -187,11 +187,11 @@ func (n *Network) enqueue(e *netEnd) time.Duration {
 	if h == nil {
 		return 0
 	}
-	if h.free.Before(now) {
-		h.free = now
+	if h.freeAt.Before(now) {
+		h.freeAt = now
 	}
-	h.free = h.free.Add(n.cfg.Cost)
-	return h.free.Sub(now)
+	h.freeAt = h.freeAt.Add(n.cfg.Cost)
+	return h.freeAt.Sub(now)
 }
 
 // execute runs the handler and waits for it to return. It stops waiting if the server or the network shuts down,
@@ -203,7 +203,7 @@ func (c *call) execute(h *host) result {
 	n.inFlight++
 	n.mu.Unlock()
 	go func() {
-		defer n.end()
+		defer n.finishCall()
 		r := result{why: Panicked} // unless run sets another result
 		defer func() { done <- r }()
 		c.run(h.server, &r)

@@ -74,7 +74,7 @@ type Network struct {
 
 	mu             sync.Mutex
 	ends           map[any]*netEnd
-	made           uint64 // the number of ends that were made
+	endsMade       uint64 // the number of calls of MakeEnd
 	servers        map[any]*host
 	unreliable     bool
 	longDelays     bool
@@ -90,7 +90,7 @@ type Network struct {
 type host struct {
 	server *Server
 	gone   chan struct{} // closed when the server is deleted or replaced
-	free   time.Time     // when the server will have handled all queued requests
+	freeAt time.Time     // when the server will have handled all queued requests
 }
 
 // MakeNetwork returns a network with a random seed.
@@ -125,8 +125,8 @@ func (n *Network) Cleanup() {
 func (n *Network) MakeEnd(endname any) *ClientEnd {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.made++
-	e := &netEnd{net: n, name: endname, id: n.made, from: -1, to: -1}
+	n.endsMade++
+	e := &netEnd{net: n, name: endname, id: n.endsMade, from: -1, to: -1}
 	if link, ok := endname.(Link); ok {
 		e.from, e.to = link.From, link.To
 	}

@@ -74,12 +74,12 @@ type Base struct {
 	harm       atomic.Pointer[string] // the first safety violation that an observer has seen
 
 	// The statistics of the result line, taken by measure.
-	measured bool
-	seconds  time.Duration
-	rpcs     int
-	bytes    int64
-	commits  int
-	agreed   int // commands committed by agree, or operations of a service's clients
+	measured    bool
+	runDuration time.Duration
+	rpcs        int
+	bytes       int64
+	commits     int
+	agreed      int // commands committed by agree, or operations of a service's clients
 
 	mu       sync.Mutex
 	rng      *rand.Rand
@@ -321,7 +321,7 @@ func (l *Base) measure() {
 		return
 	}
 	l.measured = true
-	l.seconds, l.commits = l.Now(), l.subject.Commits()
+	l.runDuration, l.commits = l.Now(), l.subject.Commits()
 	if l.net != nil {
 		l.rpcs, l.bytes = l.net.GetTotalCount(), l.net.GetTotalBytes()
 	}

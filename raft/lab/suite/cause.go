@@ -48,11 +48,11 @@ func (f *Failure) ExplainBy(found *Failure) {
 			f.Code = found.Code
 		}
 	default:
-		f.listApart(*found.Finding)
+		f.listSeparately(*found.Finding)
 	}
 }
 
-func (f *Failure) listApart(finding rules.Finding) {
+func (f *Failure) listSeparately(finding rules.Finding) {
 	if finding.Unrelated = true; !f.Names(finding.Rule) {
 		f.Also = append(f.Also, finding)
 	}
@@ -71,7 +71,7 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	}
 	if f.Finding = why; old != nil {
 		if f.Code = nil; old.Certain {
-			f.listApart(*old)
+			f.listSeparately(*old)
 		}
 	}
 	return why != nil

@@ -5,4 +5,4 @@ package suite
 import "time"
 
 // processorTime returns the time since the process began. The processor time is not available here.
-func processorTime() time.Duration { return time.Since(started) }
+func processorTime() time.Duration { return time.Since(processStart) }

@@ -11,7 +11,7 @@ import (
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		return time.Since(started)
+		return time.Since(processStart)
 	}
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

@@ -40,8 +40,9 @@ var (
 // delay or a lookup.
 var (
 	delayState uint64
-	// callers caches rules.IsStudentCall: each element is a pc shifted left by one, with the answer in the lowest bit.
-	callers [1024]uintptr
+	// studentCallCache caches rules.IsStudentCall: each element is a pc shifted left by one, with the answer in the
+	// lowest bit.
+	studentCallCache [1024]uintptr
 )
 
 // setDelays turns the delays on or off for the next run.
@@ -73,7 +74,7 @@ func delayLock(pc uintptr, function string) {
 //
 //go:norace
 func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
-	slot := &callers[(pc^pc>>16)%uintptr(len(callers))]
+	slot := &studentCallCache[(pc^pc>>16)%uintptr(len(studentCallCache))]
 	known := *slot
 	if known&^1 != pc<<1 {
 		if known = pc << 1; rules.IsStudentCall(pc, function) {

@@ -50,7 +50,7 @@ func (External) ProcessorTime() time.Duration { return processorTime() }
 
 // Elapsed returns the approximate duration of the run, in virtual time if the run uses it. It may be called outside the
 // run's bubble.
-func (g External) Elapsed() time.Duration { return g.l.ticked() }
+func (g External) Elapsed() time.Duration { return g.l.roughElapsed() }
 
 // Hangs returns the failure of a test that does not end. If goroutines are waiting for a lock, the failure names the
 // lock's likely holder.

@@ -59,11 +59,11 @@ func init() {
 // `go test -run 3A` also runs TestInitialElection2A.
 type anyYear struct {
 	flag.Value
-	asked string // the pattern that the user gave
+	userPattern string // the pattern before Set extended it
 }
 
 func (v *anyYear) Set(pattern string) error {
-	v.asked = pattern
+	v.userPattern = pattern
 	if cases, err := Select(pattern); err == nil && pattern != "" {
 		var names []string
 		for _, c := range cases {
@@ -99,7 +99,7 @@ func Test(t *testing.T, mk any) {
 	if *lookFlag {
 		t.Skip("the lab accepts this Make")
 	}
-	if !testsOf.Has(c.Name) && !c.named(runFlag.asked) {
+	if !testsOf.Has(c.Name) && !c.named(runFlag.userPattern) {
 		t.Skip(MissingTests(testsOf, []Case{c}))
 	}
 	seed := RandomSeed()

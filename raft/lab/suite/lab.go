@@ -48,8 +48,8 @@ type lab struct {
 	incarnations int
 	// startCode is the address of the student's method Start.
 	startCode uintptr
-	// conditional is set if the Raft has CondInstallSnapshot, as in 2021 and 2022.
-	conditional bool
+	// hasCondInstall is set if the Raft has CondInstallSnapshot, as in 2021 and 2022.
+	hasCondInstall bool
 }
 
 // Start implements Subject.

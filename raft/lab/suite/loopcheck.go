@@ -14,9 +14,9 @@ type loopWatchdog struct {
 	clock func() time.Duration // the real time
 	found func(*Failure)       // does not return
 
-	ticks         int64         // the run's tick count when virtual time last advanced
-	since, looked time.Duration // in real time: when ticks last changed, and the last stack sample
-	running       loopFinder
+	ticks                 int64         // the run's tick count when virtual time last advanced
+	stillSince, sampledAt time.Duration // in real time: when ticks last changed, and the last stack sample
+	running               loopFinder
 }
 
 // watchLoops starts detecting endless loops in a run, and returns a function that stops it.
@@ -33,26 +33,26 @@ const finalWindow = time.Second
 func (w *loopWatchdog) check() {
 	now := w.clock()
 	if t := w.lab.ticks.Load(); t != w.ticks {
-		w.ticks, w.since, w.running = t, now, loopFinder{}
+		w.ticks, w.stillSince, w.running = t, now, loopFinder{}
 		return
 	}
-	still := now - w.since
-	if still < deadlockAfter || now-w.looked < watchEvery && still < SpinLimit-finalWindow {
+	still := now - w.stillSince
+	if still < deadlockAfter || now-w.sampledAt < watchEvery && still < SpinLimit-finalWindow {
 		return
 	}
-	w.looked = now
+	w.sampledAt = now
 	all := w.lab.stacks()
 	// The program has a single thread, so no other goroutine can be running.
 	w.running.sample(slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool { return g.state != "running" }))
-	w.outermost(all)
+	w.keepOutermostLine(all)
 	if still > SpinLimit {
 		w.found(w.lab.loopFailure(w.running.found(), all, still))
 	}
 }
 
-// outermost records the smallest line number at which the looping function was sampled. That line belongs to the
-// outermost loop, because nested loops begin on later lines.
-func (w *loopWatchdog) outermost(s stacks) {
+// keepOutermostLine records the smallest line number at which the looping function was sampled. That line belongs to
+// the outermost loop, because nested loops begin on later lines.
+func (w *loopWatchdog) keepOutermostLine(s stacks) {
 	for _, g := range s {
 		at, calls := w.running.seen[g.id], g.calls()
 		if at == nil || len(at.calls) == 0 || len(at.calls) > len(calls) {

@@ -112,7 +112,7 @@ func (l Loop) Message(where string) string {
 func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
 	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
 		still.Round(time.Second))
-	f := l.stuck(rules.Spin, true, message)
+	f := l.stuckFailure(rules.Spin, true, message)
 	f.Stacks = s.runningText()
 	if at == nil {
 		return f

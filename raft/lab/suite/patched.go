@@ -16,8 +16,8 @@ import (
 // `go test` uses Go's unpatched runtime, in which virtual time can stop even with a correct Raft. Such a test is
 // repeated in a child process with the runtime of package toolchain.
 
-// resultTo is the environment variable that names the file to which the child process writes its result.
-const resultTo = "TABRAFT_LAB_RESULT"
+// resultFileEnv is the environment variable that names the file to which the child process writes its result.
+const resultFileEnv = "TABRAFT_LAB_RESULT"
 
 // announced is set once the user has been told about the child process.
 var announced atomic.Bool
@@ -25,7 +25,7 @@ var announced atomic.Bool
 // runPatched runs a test function with a seed in a child process that has the patched runtime. If that is impossible,
 // it prints the reason and returns false, and the caller keeps its own result.
 func runPatched(function string, seed uint64) (r Result, ok bool) {
-	if os.Getenv(resultTo) != "" {
+	if os.Getenv(resultFileEnv) != "" {
 		return r, false // this is the child process
 	}
 	if !announced.Swap(true) {
@@ -54,7 +54,7 @@ func runChild(function string, seed uint64, r *Result) error {
 		return err
 	}
 	file := filepath.Join(temp, "result.json")
-	test.Env = append(test.Env, resultTo+"="+file)
+	test.Env = append(test.Env, resultFileEnv+"="+file)
 	output, _ := test.CombinedOutput() // ignore the exit status, because the result file also reports a failed test
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -65,7 +65,7 @@ func runChild(function string, seed uint64, r *Result) error {
 
 // reportToParent writes the result for the parent process, if this is the child process.
 func reportToParent(r Result) {
-	if file := os.Getenv(resultTo); file != "" {
+	if file := os.Getenv(resultFileEnv); file != "" {
 		if text, err := json.Marshal(r); err == nil {
 			os.WriteFile(file, text, 0o600)
 		}

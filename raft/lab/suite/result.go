@@ -272,12 +272,12 @@ func (l *Base) result(stuck *Failure) Result {
 	if stuck == nil {
 		l.mu.Lock()
 		r.Failure, r.Course = l.failure, l.course
-		r.Seconds, r.RPCs, r.Bytes = l.seconds.Seconds(), l.rpcs, l.bytes
+		r.Seconds, r.RPCs, r.Bytes = l.runDuration.Seconds(), l.rpcs, l.bytes
 		r.Commits, r.Agreed = l.commits, l.agreed
 		r.Gauges, r.Warnings = l.gauges, l.warnings
 		l.mu.Unlock()
 	} else {
-		r.Failure, r.Seconds, r.Course = stuck, l.ticked().Seconds(), l.courseVerdict(stuck.Kind)
+		r.Failure, r.Seconds, r.Course = stuck, l.roughElapsed().Seconds(), l.courseVerdict(stuck.Kind)
 		if r.Course == Passed {
 			r.Course = "" // this run has no statistics, so Judge repeats it
 		}

@@ -57,7 +57,7 @@ func (l *Base) supervise(over chan struct{}) {
 		l.ticks.Add(1)
 		if !l.opened.Load() {
 			if c := l.slowCall(); c != nil {
-				l.blocked(c)
+				l.failBlocked(c)
 				return
 			}
 			continue
@@ -69,7 +69,7 @@ func (l *Base) supervise(over chan struct{}) {
 			return
 		case l.hasFailed():
 		case c != nil:
-			l.blocked(c)
+			l.failBlocked(c)
 		case l.net.GetTotalCount() > MaxRPCs:
 			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs,
 				l.Now().Seconds()))
@@ -79,8 +79,8 @@ func (l *Base) supervise(over chan struct{}) {
 	}
 }
 
-// blocked fails the test because a call into the student's code does not return.
-func (l *Base) blocked(c *studentCall) {
+// failBlocked fails the test because a call into the student's code does not return.
+func (l *Base) failBlocked(c *studentCall) {
 	name := nameOf(l.serverLabels[c.server])
 	message := fmt.Sprintf("%s of server %s has not returned for %v",
 		c.what, name, time.Since(c.since).Round(time.Second))

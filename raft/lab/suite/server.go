@@ -22,17 +22,17 @@ type server struct {
 	// before them.
 	log         []any // command by index; [0] is unused
 	lastApplied int
-	// kept is the longest list of commands that the server had applied before any crash. Until 2020, the course let a
-	// restarted Raft skip these commands instead of applying them again.
-	kept []any
+	// appliedBeforeCrash is the longest list of commands that the server had applied before any crash. Until 2020, the
+	// course let a restarted Raft skip these commands instead of applying them again.
+	appliedBeforeCrash []any
 }
 
 // An incarnation is one lifetime of a server, from a start until the next crash.
 type incarnation struct {
-	number int
-	rf     raftapi.Raft
-	made   chan struct{} // closed when Make has returned
-	over   bool          // set when the incarnation has crashed
+	number     int
+	rf         raftapi.Raft
+	made       chan struct{} // closed when Make has returned
+	hasCrashed bool
 }
 
 func newServer(id int) *server {
@@ -82,7 +82,7 @@ func (l *lab) launch(i int) {
 		if m, ok := reflect.TypeOf(tester.Inner(lf.rf)).MethodByName("Start"); ok {
 			l.startCode = m.Func.Pointer()
 		}
-		_, l.conditional = tester.Inner(lf.rf).(raftapi.CondInstaller)
+		_, l.hasCondInstall = tester.Inner(lf.rf).(raftapi.CondInstaller)
 	}
 	close(lf.made)
 	srv := labrpc.MakeServer()
@@ -101,7 +101,7 @@ func (l *lab) crash(i int) {
 	s.current = nil
 	s.persister = s.persister.Copy()
 	if lf != nil {
-		lf.over = true
+		lf.hasCrashed = true
 	}
 	l.mu.Unlock()
 	if lf != nil {

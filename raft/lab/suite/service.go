@@ -49,13 +49,13 @@ func (l *lab) handleApply(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 // applyCommand applies a command. It reports whether the command was applied.
 func (l *lab) applyCommand(s *server, lf *incarnation, m raftapi.ApplyMsg) bool {
 	l.mu.Lock()
-	if lf.over || l.ended {
+	if lf.hasCrashed || l.ended {
 		l.mu.Unlock()
 		return false
 	}
-	if l.form.Old && s.lastApplied == 0 && m.CommandIndex > 1 && m.CommandIndex <= len(s.kept) {
+	if l.form.Old && s.lastApplied == 0 && m.CommandIndex > 1 && m.CommandIndex <= len(s.appliedBeforeCrash) {
 		// The service continues from its state before the crash.
-		s.log, s.lastApplied = slices.Clone(s.kept[:m.CommandIndex]), m.CommandIndex-1
+		s.log, s.lastApplied = slices.Clone(s.appliedBeforeCrash[:m.CommandIndex]), m.CommandIndex-1
 	}
 	kind, wrong := s.checkCommand(l.observer, l.chosen, m)
 	if wrong == "" {
@@ -133,7 +133,7 @@ func (l *lab) applySnapshot(s *server, lf *incarnation, m raftapi.ApplyMsg) {
 	}
 	log, err := decodeState(m.Snapshot)
 	l.mu.Lock()
-	if lf.over || l.ended {
+	if lf.hasCrashed || l.ended {
 		l.mu.Unlock()
 		return
 	}
@@ -176,7 +176,7 @@ func (l *lab) restore(s *server, snapshot []byte) int {
 	log := []any{nil}
 	if l.snapshots && len(snapshot) > 0 {
 		var err error
-		if log, err = decodeState(snapshot); err != nil && l.conditional {
+		if log, err = decodeState(snapshot); err != nil && l.hasCondInstall {
 			log, err = l.unwrapSnapshot(snapshot)
 		}
 		if err != nil {
@@ -186,8 +186,8 @@ func (l *lab) restore(s *server, snapshot []byte) int {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(s.log) > len(s.kept) {
-		s.kept = s.log
+	if len(s.log) > len(s.appliedBeforeCrash) {
+		s.appliedBeforeCrash = s.log
 	}
 	s.log, s.lastApplied = log, len(log)-1
 	return s.lastApplied

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// shortRuns is the maximum number of runs that Shortest makes.
-	shortRuns = 400
-	// singleRuns is the number of Shortest's runs that delay or drop one message. Its remaining runs change two
-	// messages.
-	singleRuns = 250
-	// shortResults is the maximum number of runs that Shortest returns.
-	shortResults = 2
+	// maxShortRuns is the maximum number of runs that Shortest makes.
+	maxShortRuns = 400
+	// maxSingleChangeRuns is the number of Shortest's runs that delay or drop one message. Its remaining runs change
+	// two messages.
+	maxSingleChangeRuns = 250
+	// maxShortResults is the maximum number of runs that Shortest returns.
+	maxShortResults = 2
 	// maxDistance is the maximum distance, in the order of sending, between two messages that are changed together.
 	// Messages further apart belong to different elections or entries, and rarely interact.
 	maxDistance = 8
@@ -46,13 +46,13 @@ func Shortest(mk any, rule rules.Rule, progress func(tried int)) []ShortRun {
 	}
 	for _, late := range delays {
 		for _, m := range s.messages {
-			if s.tried < singleRuns {
+			if s.tried < maxSingleChangeRuns {
 				s.try(ShortRun{m.test, 1, []labrpc.Change{m.change(late)}}, false)
 			}
 		}
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	for range shortRuns {
+	for range maxShortRuns {
 		if len(s.messages) == 0 {
 			break
 		}
@@ -87,7 +87,7 @@ func (m message) change(late time.Duration) labrpc.Change {
 	return labrpc.Change{Call: m.call, Reply: m.reply, Late: late, Lost: late == 0}
 }
 
-func (s *shortener) done() bool { return s.tried == shortRuns || len(s.found) == shortResults }
+func (s *shortener) done() bool { return s.tried == maxShortRuns || len(s.found) == maxShortResults }
 
 // servers returns the number of servers in a run.
 func (s *shortener) servers(short ShortRun) int {

@@ -27,11 +27,11 @@ const (
 	RealLimit = 10 * time.Minute
 )
 
-var started = time.Now()
+var processStart = time.Now()
 
 // spins reports whether the process is in a busy loop, given the real time for which virtual time has stood still, and
 // the processor time used in that period.
-func spins(still, had, limit time.Duration) bool { return still > limit && had > limit/2 }
+func spins(still, cpuTime, limit time.Duration) bool { return still > limit && cpuTime > limit/2 }
 
 // watchdog waits for the end of a run, in real time. It returns nil if the run ends, and otherwise the reason for
 // abandoning it. Under GOOS=js it runs only while all goroutines are blocked, so a page must also time out its Worker.
@@ -39,7 +39,7 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 	every := time.NewTicker(watchEvery)
 	defer every.Stop()
 	begun := time.Now()
-	last, since, had, lastStill := int64(-1), begun, processorTime(), ""
+	last, since, cpuTime, lastStill := int64(-1), begun, processorTime(), ""
 	running, seen := loopFinder{}, 0
 	for {
 		select {
@@ -48,10 +48,11 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		case <-every.C:
 		}
 		if time.Since(begun) > realLimit {
-			return l.stuck(rules.Timeout, false, fmt.Sprintf("the test was stopped after %v of real time", realLimit))
+			return l.stuckFailure(rules.Timeout, false,
+				fmt.Sprintf("the test was stopped after %v of real time", realLimit))
 		}
 		if t := l.ticks.Load(); t != last {
-			last, since, had, lastStill = t, time.Now(), processorTime(), ""
+			last, since, cpuTime, lastStill = t, time.Now(), processorTime(), ""
 			running, seen = loopFinder{}, 0
 			continue
 		}
@@ -70,28 +71,28 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 		if students {
 			seen++
 		}
-		if had := processorTime() - had; seen >= spinSamples && spins(still, had, spinLimit) {
-			if at := running.found(); at != nil || students && spins(still, had, spinFactor*spinLimit) {
+		if cpuTime := processorTime() - cpuTime; seen >= spinSamples && spins(still, cpuTime, spinLimit) {
+			if at := running.found(); at != nil || students && spins(still, cpuTime, spinFactor*spinLimit) {
 				return l.loopFailure(at, stacks, still)
 			}
 		}
 	}
 }
 
-// stuck returns the failure of a run that the watchdog abandons.
-func (l *Base) stuck(kind rules.Kind, running bool, message string) *Failure {
-	return &Failure{Kind: kind, Message: message, At: l.ticked().Seconds(), Running: running,
+// stuckFailure returns the failure of a run that the watchdog abandons.
+func (l *Base) stuckFailure(kind rules.Kind, running bool, message string) *Failure {
+	return &Failure{Kind: kind, Message: message, At: l.roughElapsed().Seconds(), Running: running,
 		Stacks: l.stacks().studentsText()}
 }
 
-// ticked returns roughly how much virtual time has passed. It may be called from outside the
+// roughElapsed returns roughly how much virtual time has passed. It may be called from outside the
 // bubble.
-func (l *Base) ticked() time.Duration { return time.Duration(l.ticks.Load()) * tick }
+func (l *Base) roughElapsed() time.Duration { return time.Duration(l.ticks.Load()) * tick }
 
 // deadlock returns the failure of a run in which goroutines wait for locks and no goroutine runs.
 func (l *Base) deadlock(s stacks) *Failure {
 	why, finding, at := s.explainLock()
-	f := l.stuck(rules.Deadlock, false, "deadlock: "+
+	f := l.stuckFailure(rules.Deadlock, false, "deadlock: "+
 		cmp.Or(why, "goroutines wait for the network, or for locks that are never released"))
 	f.Stacks = s.ofLockers().studentsText()
 	f.Finding, f.Code = finding, at.code()

@@ -15,17 +15,17 @@ type (
 // An adapted value wraps a student's Raft of any year so that it implements raftapi.Raft. The function field for an
 // optional method is nil if the Raft lacks that method.
 type adapted struct {
-	raft     any
-	start    startFunc
-	state    stateFunc
-	snapshot func(index int, snapshot []byte)
-	size     func() int
-	install  func(term, index int, snapshot []byte) bool
-	end      func()
+	raft         any
+	start        startFunc
+	state        stateFunc
+	snapshot     func(index int, snapshot []byte)
+	persistBytes func() int
+	install      func(term, index int, snapshot []byte) bool
+	killRaft     func()
 
 	persister *Persister
 	killed    chan struct{} // closed by Kill
-	kill      sync.Once
+	killOnce  sync.Once
 }
 
 var (
@@ -37,8 +37,9 @@ var (
 func adaptRaft(raft any, persister *Persister, killed chan struct{}) *adapted {
 	a := &adapted{raft: raft, persister: persister, killed: killed}
 	a.start, a.state = method[startFunc](raft, "Start"), method[stateFunc](raft, "GetState")
-	a.snapshot, a.size = method[func(int, []byte)](raft, "Snapshot"), method[func() int](raft, "PersistBytes")
-	a.install, a.end = method[func(int, int, []byte) bool](raft, "CondInstallSnapshot"), method[func()](raft, "Kill")
+	a.snapshot, a.persistBytes = method[func(int, []byte)](raft, "Snapshot"), method[func() int](raft, "PersistBytes")
+	a.install = method[func(int, int, []byte) bool](raft, "CondInstallSnapshot")
+	a.killRaft = method[func()](raft, "Kill")
 	return a
 }
 
@@ -100,16 +101,16 @@ func (a *adapted) Snapshot(index int, snapshot []byte) {
 }
 
 func (a *adapted) PersistBytes() int {
-	if a.size == nil {
+	if a.persistBytes == nil {
 		return a.persister.RaftStateSize()
 	}
-	return a.size()
+	return a.persistBytes()
 }
 
 func (a *adapted) Kill() {
-	a.kill.Do(func() { close(a.killed) })
-	if a.end != nil {
-		a.end()
+	a.killOnce.Do(func() { close(a.killed) })
+	if a.killRaft != nil {
+		a.killRaft()
 	}
 }
 

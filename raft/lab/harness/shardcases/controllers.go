@@ -30,8 +30,8 @@ const (
 type cluster struct {
 	began        time.Time
 	store        map[string]entry
-	read         string                                   // the key that was read last
-	current      string                                   // the key with the current configuration
+	lastReadKey  string
+	currentKey   string                                   // the key with the current configuration
 	groups       map[string]*[shardcfg.NShards]shardState // by server
 	leave        bool                                     // group 2 leaves instead of joining
 	refuse       bool                                     // the groups reject moves as outdated
@@ -72,20 +72,20 @@ func (e end) RoundTrip(request labrpc.Request) ([]byte, bool) {
 func (e end) answer(request any) any {
 	switch args := request.(type) {
 	case *rpc.GetArgs:
-		e.read = args.Key
+		e.lastReadKey = args.Key
 		found, ok := e.store[args.Key]
 		if !ok {
 			return rpc.GetReply{Err: rpc.ErrNoKey}
 		}
 		return rpc.GetReply{Value: found.text, Version: found.version, Err: rpc.OK}
 	case *rpc.PutArgs:
-		if args.Key == e.current {
+		if args.Key == e.currentKey {
 			e.countRequest()
 		}
 		if e.store[args.Key].version != args.Version {
 			return rpc.PutReply{Err: rpc.ErrVersion}
 		}
-		if args.Key == e.current {
+		if args.Key == e.currentKey {
 			installed := e.count(newGroup, stored)
 			e.published, e.deletedEarly = &installed, shardcfg.NShards-e.count(oldGroup, stored)
 		}
@@ -207,7 +207,7 @@ func (w *cluster) change(find gapcases.Finder) {
 	sck := w.controller(find)
 	sck.InitConfig(old)
 	sck.Query()
-	w.current = w.read
+	w.currentKey = w.lastReadKey
 	w.wait(func() { sck.ChangeConfigTo(next) })
 }
 
@@ -242,7 +242,7 @@ var changes = []struct {
 	{"Group 2 has left. How many frozen copies are left in it?", "none",
 		cluster{budget: never, leave: true}, (*cluster).leftovers},
 	{"A move fails because another controller has taken over. Do you still publish?",
-		"no", cluster{budget: never, refuse: true}, func(w *cluster) string { return yes(w.published != nil) }},
+		"no", cluster{budget: never, refuse: true}, func(w *cluster) string { return yesOrNo(w.published != nil) }},
 }
 
 func init() {

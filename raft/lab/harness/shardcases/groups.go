@@ -24,9 +24,9 @@ var shard = shardcfg.Key2Shard(key)
 
 // A member is a student's server in a shard group. Group 1 begins with all shards, and group 2 with none.
 type member struct {
-	machine interface{ DoOp(request any) any }
-	version rpc.Tversion // the current version of the key x
-	moved   []byte       // the state returned by the last freeze
+	machine     interface{ DoOp(request any) any }
+	version     rpc.Tversion // the current version of the key x
+	frozenState []byte       // the state returned by the last freeze
 }
 
 type startFunc = func([]*labrpc.ClientEnd, tester.Tgid, int, *tester.Persister, int) []tester.IService
@@ -85,7 +85,7 @@ func errorName(err rpc.Err) string {
 // freeze asks the server to freeze the shard for configuration num, and reports whether it agreed.
 func (m *member) freeze(num shardcfg.Tnum) bool {
 	reply, _ := m.machine.DoOp(shardrpc.FreezeShardArgs{Shard: shard, Num: num}).(shardrpc.FreezeShardReply)
-	m.moved = reply.State
+	m.frozenState = reply.State
 	return reply.Err == rpc.OK
 }
 
@@ -114,7 +114,7 @@ func (o otherGroups) frozenWith(value string) (state []byte) {
 	withServer(o.find, first, func(m *member) string {
 		m.write(value)
 		m.freeze(shardcfg.NumFirst)
-		state = m.moved
+		state = m.frozenState
 		return ""
 	})
 	return state
@@ -126,7 +126,7 @@ func (o otherGroups) receive(m *member, num shardcfg.Tnum) string {
 		return "an error"
 	}
 	return withServer(o.find, second, func(next *member) string {
-		next.install(num, m.moved)
+		next.install(num, m.frozenState)
 		if next.read() == "1" {
 			return "the shard with x=1"
 		}
@@ -189,7 +189,7 @@ func init() {
 		{"Your reply is lost, and the install request is repeated. Do you acknowledge it?", "yes", second,
 			func(m *member, other otherGroups) string {
 				m.install(2, other.frozenWith("1"))
-				return yes(m.install(2, other.frozenWith("1")))
+				return yesOrNo(m.install(2, other.frozenWith("1")))
 			}},
 		{"You install x=4 for configuration 4. A late request for configuration 2 brings x=2. What does Get(x) return?",
 			"4", second, func(m *member, other otherGroups) string {
@@ -242,12 +242,12 @@ func init() {
 			func(m *member, _ otherGroups) string {
 				m.write("1")
 				m.freeze(2)
-				return yes(m.read() == "1")
+				return yesOrNo(m.read() == "1")
 			}},
 	})
 }
 
-func yes(b bool) string {
+func yesOrNo(b bool) string {
 	if b {
 		return "yes"
 	}

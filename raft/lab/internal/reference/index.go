@@ -11,33 +11,33 @@ import (
 // never change, so the numbers of applied commands are stored, and later commands are counted on demand.
 
 type indexes struct {
-	first int      // the number of the last command in the snapshot
-	where []uint64 // the log index of each command that was applied after the snapshot
-	last  uint64   // the last entry that apply or reset has seen
+	snapshotCommand int      // the number of the last command in the snapshot
+	logIndexes      []uint64 // the log index of each command that was applied after the snapshot
+	lastEntry       uint64   // the last entry that apply or reset has seen
 }
 
 // reset restarts the numbering of commands after a snapshot.
 func (x *indexes) reset(s *raft.Snapshot) {
-	*x = indexes{first: int(binary.BigEndian.Uint64(s.Data)), last: s.Index}
+	*x = indexes{snapshotCommand: int(binary.BigEndian.Uint64(s.Data)), lastEntry: s.Index}
 }
 
 // covers reports whether all entries in a snapshot have already been passed to reset or apply.
-func (x *indexes) covers(s *raft.Snapshot) bool { return s.Index <= x.last }
+func (x *indexes) covers(s *raft.Snapshot) bool { return s.Index <= x.lastEntry }
 
 // applied returns the number of the last applied command.
-func (x *indexes) applied() int { return x.first + len(x.where) }
+func (x *indexes) applied() int { return x.snapshotCommand + len(x.logIndexes) }
 
 // apply records that the command at a log index is applied, and returns the command's number.
 func (x *indexes) apply(entry uint64) int {
-	x.where = append(x.where, entry)
-	x.last = entry
+	x.logIndexes = append(x.logIndexes, entry)
+	x.lastEntry = entry
 	return x.applied()
 }
 
-// ahead returns the command number of a log entry that has not been applied yet.
-func (x *indexes) ahead(core *raft.Core, entry uint64) int {
+// numberOf returns the command number of a log entry that has not been applied yet.
+func (x *indexes) numberOf(core *raft.Core, entry uint64) int {
 	n := x.applied()
-	for _, e := range core.Entries(x.last+1, entry) {
+	for _, e := range core.Entries(x.lastEntry+1, entry) {
 		if e.Kind == raft.EntryCommand {
 			n++
 		}
@@ -45,19 +45,19 @@ func (x *indexes) ahead(core *raft.Core, entry uint64) int {
 	return n
 }
 
-// at returns the log index of a command that was applied after the snapshot.
-func (x *indexes) at(command int) (entry uint64, ok bool) {
-	i := command - x.first - 1
-	if i < 0 || i >= len(x.where) {
+// logIndexOf returns the log index of a command that was applied after the snapshot.
+func (x *indexes) logIndexOf(command int) (entry uint64, ok bool) {
+	i := command - x.snapshotCommand - 1
+	if i < 0 || i >= len(x.logIndexes) {
 		return 0, false
 	}
-	return x.where[i], true
+	return x.logIndexes[i], true
 }
 
 // forget drops the numbers of the commands that a snapshot covers.
 func (x *indexes) forget(command int) {
-	x.where = append([]uint64(nil), x.where[command-x.first:]...)
-	x.first = command
+	x.logIndexes = append([]uint64(nil), x.logIndexes[command-x.snapshotCommand:]...)
+	x.snapshotCommand = command
 }
 
 // withIndex prefixes the service's state with a command number, to form the core's snapshot.

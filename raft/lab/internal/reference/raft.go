@@ -202,7 +202,7 @@ func (rf *Raft) Start(command any) (index int, term int, isLeader bool) {
 		return -1, int(v.Term), false
 	}
 	rf.wakeLoop()
-	return rf.indexes.ahead(rf.core, at), int(v.Term), true
+	return rf.indexes.numberOf(rf.core, at), int(v.Term), true
 }
 
 // GetState returns the current term, and whether this server believes that it is the leader.
@@ -217,7 +217,7 @@ func (rf *Raft) GetState() (term int, isLeader bool) {
 func (rf *Raft) Snapshot(index int, snapshot []byte) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
-	at, ok := rf.indexes.at(index)
+	at, ok := rf.indexes.logIndexOf(index)
 	if !ok || rf.killed {
 		return // a newer snapshot exists, or the server was killed
 	}

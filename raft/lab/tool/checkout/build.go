@@ -30,12 +30,12 @@ func (p *Package) Build(ctx context.Context, target, out string) (explains bool,
 		return false, err
 	}
 	args := []string{"-c", "-vet=off", "-ldflags=-s -w", "-o", out}
-	fits := map[string]bool{}
-	err = p.run(ctx, target, fits, "test", args...)
+	placedHooks := map[string]bool{}
+	err = p.run(ctx, target, placedHooks, "test", args...)
 	if refused := (*builder.BuildError)(nil); errors.As(err, &refused) && !p.Recorded {
 		return false, p.run(ctx, target, nil, "test", args...)
 	}
-	return p.settings(fits).Watched, err
+	return p.settings(placedHooks).Watched, err
 }
 
 // Fetch downloads the modules that the course's tests need, so that submissions can be built without a network.
@@ -43,23 +43,25 @@ func (p *Package) Fetch(ctx context.Context) error {
 	return p.run(ctx, "", nil, "list", "-e", "-deps", "-test")
 }
 
-// run runs a go command on a copy of the package. If fits is not nil, hooks are inserted into the copy, and fits
-// records which hooks could be placed.
-func (p *Package) run(ctx context.Context, target string, fits map[string]bool, command string, args ...string) error {
+// run runs a go command on a copy of the package. If placedHooks is not nil, hooks are inserted into the copy, and
+// placedHooks records which hooks could be placed.
+func (p *Package) run(
+	ctx context.Context, target string, placedHooks map[string]bool, command string, args ...string,
+) error {
 	temp, err := os.MkdirTemp("", "tabraft-checkout-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(temp)
 	root := filepath.Join(temp, "checkout")
-	if err := toolchain.WriteFiles(root, p.copy(fits)); err != nil {
+	if err := toolchain.WriteFiles(root, p.copy(placedHooks)); err != nil {
 		return err
 	}
 	source, err := toolchain.ForCourses(ctx, filepath.Join(root, filepath.FromSlash(p.Folder)), temp)
 	if err != nil {
 		return builder.AsBuildError(err)
 	}
-	if err := errors.Join(source.SetTarget(target), addProbe(source, p.settings(fits))); err != nil {
+	if err := errors.Join(source.SetTarget(target), addProbe(source, p.settings(placedHooks))); err != nil {
 		return err
 	}
 	if p.Race {
@@ -87,10 +89,10 @@ func (p *Package) run(ctx context.Context, target string, fits map[string]bool, 
 }
 
 // copy returns the files to compile, by path.
-func (p *Package) copy(fits map[string]bool) map[string]string {
+func (p *Package) copy(placedHooks map[string]bool) map[string]string {
 	files := map[string]string{"go.mod": string(p.mod), "go.sum": string(p.sum)}
 	for f := range p.files {
-		files[f.path] = p.copyOf(f, fits)
+		files[f.path] = p.copyOf(f, placedHooks)
 		for name, text := range f.embedded {
 			files[path.Join(path.Dir(f.path), name)] = text
 		}
@@ -98,7 +100,7 @@ func (p *Package) copy(fits map[string]bool) map[string]string {
 			files[path.Join(path.Dir(f.path), "zz_tabraft.go")] = fmt.Sprintf("package %s\n\nimport _ %q\n", name, probePackage)
 		}
 	}
-	if p.Recorded && fits != nil {
+	if p.Recorded && placedHooks != nil {
 		p.instrument(files)
 	}
 	if p.hasDaemons() {
@@ -118,11 +120,11 @@ const (
 	defaultLimit = 5 * time.Minute
 )
 
-func (p *Package) settings(fits map[string]bool) probe.Settings {
+func (p *Package) settings(placedHooks map[string]bool) probe.Settings {
 	s := probe.Settings{
-		Limit: defaultLimit, Service: p.IsService(), Saves: fits["Persister"],
+		Limit: defaultLimit, Service: p.IsService(), Saves: placedHooks["Persister"],
 		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
-		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !fits[hook] }),
+		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !placedHooks[hook] }),
 	}
 	if p.hasDaemons() {
 		s.Tester = append(s.Tester, path.Join(p.module, socketsFolder, "sockrpc.go"))
@@ -141,8 +143,9 @@ func (p *Package) settings(fits map[string]bool) probe.Settings {
 	return s
 }
 
-// install is the file that connects package probe to the patched Go runtime. It does not compile with an unpatched one.
-const install = `package probe
+// installSource is the file that connects package probe to the patched Go runtime. It does not compile with an
+// unpatched one.
+const installSource = `package probe
 
 import (
 	"os"
@@ -187,5 +190,5 @@ func addProbe(source *toolchain.Source, s probe.Settings) error {
 		}
 	}
 	settings := strings.TrimPrefix(fmt.Sprintf("%#v", s), "probe.")
-	return source.Write(probePackage+"/install.go", fmt.Sprintf(install, settings))
+	return source.Write(probePackage+"/install.go", fmt.Sprintf(installSource, settings))
 }

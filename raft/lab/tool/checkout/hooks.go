@@ -21,9 +21,9 @@ const probePackage = "tabraft/raft/lab/harness/probe"
 // numbers.
 type editor struct {
 	*file
-	edits []edit
-	tail  string          // declarations to append to the file
-	fits  map[string]bool // the hooks that were placed, in any file
+	edits       []edit
+	tail        string          // declarations to append to the file
+	placedHooks map[string]bool // shared by the editors of all files
 }
 
 type edit struct {
@@ -53,15 +53,15 @@ func (e *editor) String() string {
 	return b.String() + e.text[done:] + "\n" + e.tail
 }
 
-// copyOf returns the text that is compiled for a file. If fits is not nil, hooks are inserted into the text, and fits
-// records which hooks could be placed.
-func (p *Package) copyOf(f *file, fits map[string]bool) string {
-	e := &editor{file: f, fits: fits}
+// copyOf returns the text that is compiled for a file. If placedHooks is not nil, hooks are inserted into the text, and
+// placedHooks records which hooks could be placed.
+func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
+	e := &editor{file: f, placedHooks: placedHooks}
 	if p.hasDaemons() {
 		e.joinDaemons()
 	}
 	joined := len(e.edits)
-	if fits != nil {
+	if placedHooks != nil {
 		e.hookNetwork()
 		e.hookPersister()
 		if f.tester {
@@ -133,7 +133,7 @@ func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl
 		operands = append(operands, name)
 	}
 	e.begin(fn.Body, statement, operands...)
-	e.fits[of+"."+name] = true
+	e.placedHooks[of+"."+name] = true
 	return fn
 }
 
@@ -182,7 +182,7 @@ func (e *editor) hookNetwork() {
 		if send, ok := n.(*ast.SendStmt); ok {
 			e.insert(send.Value.Pos(), "_carry(_call, ")
 			e.insert(send.Value.End(), ")")
-			e.fits["request"] = true
+			e.placedHooks["request"] = true
 		}
 		return true
 	})
@@ -192,7 +192,7 @@ func (e *editor) hookNetwork() {
 			if method, ok := c.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "Call" {
 				e.insert(c.Pos(), carrier+"._call.Handle(")
 				e.edits = append(e.edits, edit{method.X.End(), c.Lparen + 1, ", "})
-				e.fits["handler"] = true
+				e.placedHooks["handler"] = true
 			}
 		}
 		return true
@@ -215,7 +215,7 @@ func (e *editor) hookPersister() {
 			strings.HasPrefix(fn.Name.Name, "Save") {
 			e.begin(fn.Body, "defer func() { %[1]s.mu.Lock(); defer %[1]s.mu.Unlock(); "+
 				"_probe.Saved(%[1]s, %[1]s.raftstate, "+snapshot+") }()", e.names(fn.Recv)[0])
-			e.fits["Persister"] = true
+			e.placedHooks["Persister"] = true
 		}
 	}
 }
@@ -243,7 +243,7 @@ func (e *editor) hookStudentCode(fn *ast.FuncDecl, tested bool) {
 	if fn != nil && fn == e.function("", fn.Name.Name) && fn.Type.Results.NumFields() == 1 {
 		e.begin(fn.Body, "defer _probe.Make(%s)(&%s)", strings.Join(e.names(fn.Type.Params), ", "),
 			e.names(fn.Type.Results)[0])
-		e.fits["Make"] = true
+		e.placedHooks["Make"] = true
 	}
 	if !tested {
 		return

@@ -74,14 +74,14 @@ func (p *Package) Relative(file string) string {
 	return strings.TrimPrefix(file, path.Join(p.module, p.Folder)+"/")
 }
 
-// place maps a folder of the course to the corresponding folder in the submission.
-func (s *studentWork) place(folder string) string {
+// folderFor maps a folder of the course to the corresponding folder in the submission.
+func (s *studentWork) folderFor(folder string) string {
 	relative, _ := filepath.Rel(s.courseFolder, folder) // cannot fail, because both paths are clean and relative
 	return path.Join(s.folder, filepath.ToSlash(relative))
 }
 
 func (s *studentWork) has(folder string) bool {
-	return s != nil && fs.ValidPath(folder) && hasGo(s.files, s.place(folder))
+	return s != nil && fs.ValidPath(folder) && hasGo(s.files, s.folderFor(folder))
 }
 
 // read returns the course's files in a folder, merged with the submission's files if there is a submission.
@@ -91,7 +91,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 	if err != nil || !p.submission.has(folder) || isGiven && folder != p.Folder && !p.submission.hasRaft(folder) {
 		return files, err
 	}
-	own, err := readFolder(p.submission.files, p.submission.place(folder), folder)
+	own, err := readFolder(p.submission.files, p.submission.folderFor(folder), folder)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (p *Package) read(folder string) ([]*file, error) {
 // hasRaft reports whether the submission has a Raft in a folder. The teacher's clean copy of that folder may contain
 // only the tester.
 func (s *studentWork) hasRaft(folder string) bool {
-	own, _ := readFolder(s.files, s.place(folder), folder)
+	own, _ := readFolder(s.files, s.folderFor(folder), folder)
 	return constructor(slices.DeleteFunc(own, func(f *file) bool { return f.tester })) != nil &&
 		strings.HasPrefix(path.Base(folder), "raft")
 }

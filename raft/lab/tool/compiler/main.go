@@ -135,13 +135,13 @@ func makeBugs(out string) error {
 	return os.WriteFile(out, text, 0o644)
 }
 
-// exams is the number of seeds from which makeExam generates questions.
-const exams = 6
+// examSeeds is the number of seeds from which makeExam generates questions.
+const examSeeds = 6
 
 // makeExam writes questions about runs of the textbook's Raft.
 func makeExam(out string) error {
 	var all []exam.Question
-	for seed := range uint64(exams) {
+	for seed := range uint64(examSeeds) {
 		asked, err := exam.Make(reference.Make, seed+1)
 		if err != nil {
 			return err
