@@ -103,7 +103,7 @@ func (c *Core) checkAppend(m Message) error {
 }
 
 // contradicts reports whether the entry at the given position in the log of m's sender differs from this server's
-// committed entry at that index. If that entry is compacted, we know only that its term is not later than the
+// committed entry at that index. If the committed entry is compacted, we know only that its term is not later than the
 // snapshot's. The log of a stale leader is allowed to differ.
 func (c *Core) contradicts(m *Message, at Position) bool {
 	if at.Index > c.commitIndex || m.Term < c.currentTerm {

@@ -23,16 +23,16 @@
 //
 // # In a program of your own
 //
-// Tell Go where this repository is. HOST is the beginning of its address, such as github.com/NAME. The
-// second line is for a plain Git server, the third one for a clone beside your program:
+// Tell Go where this repository is. HOST is the beginning of its address, such as github.com/NAME. Use the first line
+// for such a host, the second for a plain Git server, or the third for a clone beside your program:
 //
 //	go mod edit -replace tabraft=HOST/tabraft@main && go get tabraft
 //	go mod edit -replace tabraft=HOST/tabraft.git@main && go get tabraft
 //	go mod edit -replace tabraft=../tabraft && go get tabraft
 //
-// Then import tabraft/raft/server for three programs with one state, tabraft/raft/node for a network or storage of your
-// own, or tabraft/raft for the algorithm alone. A release has the path of its
-// repository. So it needs only this line, and its packages are HOST/tabraft/raft and so on:
+// Then import tabraft/raft/server for a complete replicated server, tabraft/raft/node for a network or storage of your
+// own, or tabraft/raft for the algorithm alone. In a release, the module path is the repository's address, so only this
+// line is needed, and the packages are HOST/tabraft/raft and so on:
 //
 //	go get HOST/tabraft@v1.0.0
 //
@@ -77,15 +77,15 @@
 // time.
 //
 // Bytes passed to the core (commands, the data of entries and snapshots) belong to the core from
-// then on. A message's slice of entries does not. Slices that the core returns must never be
+// then on. A message's Entries slice stays the caller's. Slices that the core returns must never be
 // written. They may be read at any time, except for Ready.Messages.
 //
 // # Trust
 //
 // Raft does not tolerate Byzantine faults: a core believes all messages but the impossible ones,
-// which check.go refuses. It even believes a server that is not in its configuration: its log may
-// be behind, and that server may lead (section 6). The driver must keep out hostile senders, and
-// terms that cannot be true.
+// which check.go refuses. A core even believes a server outside its configuration, because the core's own log may be
+// behind and that server may be the leader (section 6). The driver must filter out hostile senders and implausible
+// terms.
 //
 // # Beyond Figure 2
 //

@@ -3,8 +3,8 @@ package raft
 import "fmt"
 
 // evict.go: keeps the log out of memory between two snapshots. Snapshots of a large state must be rare, because each
-// writes the whole state, so the log between them is large, too. A driver may evict applied entries, which only
-// storage has afterwards. A follower that needs one of them waits until the driver has taken a new snapshot.
+// writes the whole state, so the log between them is large, too. A driver may evict applied entries, which then remain
+// only in storage. A follower that needs an evicted entry waits until the driver has taken a new snapshot.
 
 // Evict deletes the entries up to index from memory, as far as they are applied and durable. The driver must then take
 // a snapshot of a later index whenever NeedsSnapshot returns true.

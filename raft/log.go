@@ -2,9 +2,9 @@ package raft
 
 import "slices"
 
-// raftLog is the log of Figure 2, without the entries up to base, which a snapshot covers. It consists of pieces, so
-// that a growing log is never copied and compaction frees memory piece by piece. Callers hold sub-slices of a piece, so
-// no element may be overwritten. Truncation therefore copies the remainder of its piece.
+// raftLog is the log of Figure 2, without the entries up to base, which a snapshot covers. It is stored in several
+// slices, called pieces, so that a growing log is never copied and compaction frees memory piece by piece. Callers hold
+// sub-slices of a piece, so no element may be overwritten. Truncation therefore copies the remainder of its piece.
 type raftLog struct {
 	base     uint64 // index of the last deleted entry; 0 if the log is complete
 	baseTerm uint64
@@ -30,7 +30,7 @@ func (l *raftLog) lastIndex() uint64 {
 
 func (l *raftLog) lastTerm() uint64 { return l.term(l.lastIndex()) }
 
-// term returns the term of the entry at index. It returns 0, which is the term of no entry, for
+// term returns the term of the entry at index. It returns 0, which is never an entry's term, for
 // index 0, for an index before base and for an index beyond the end.
 func (l *raftLog) term(index uint64) uint64 {
 	switch {
@@ -50,8 +50,8 @@ func (l *raftLog) matches(index, term uint64) bool {
 }
 
 // upToDate reports whether a candidate whose log ends with (index, term) may get this server's vote
-// (section 5.4.1). The log with the later last term is more up-to-date. If the terms are equal, it
-// is the longer log.
+// (section 5.4.1). The log with the later last term is more up-to-date. If the terms are equal, the longer log is more
+// up-to-date.
 func (l *raftLog) upToDate(index, term uint64) bool {
 	return term > l.lastTerm() || term == l.lastTerm() && index >= l.lastIndex()
 }

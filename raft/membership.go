@@ -20,8 +20,8 @@ const MaxMembers = 64
 var (
 	// ErrChangeInProgress: the last membership change is not committed yet.
 	ErrChangeInProgress = errors.New("raft: another change of members is in progress")
-	// ErrTermNotCommitted: the leader has not committed an entry of its term yet. Until then, its
-	// configuration may not be the cluster's.
+	// ErrTermNotCommitted: the leader has not committed an entry of its term yet. Until then, the leader's
+	// configuration may differ from the cluster's.
 	ErrTermNotCommitted = errors.New("raft: the leader has not committed an entry of its term yet")
 	// ErrBadConfiguration: no voters, too many members, or a server named twice.
 	ErrBadConfiguration = errors.New("raft: bad configuration")
@@ -294,8 +294,8 @@ func (c *Core) afterCommit() {
 }
 
 // updatePeers updates the leader's list of followers to the configuration. A removed server
-// receives the log until the new configuration has committed, so that it learns of its removal. The
-// nextIndex of new followers starts at next.
+// receives the log until the new configuration has committed, so that it learns of its removal. The parameter next is
+// the initial nextIndex of new followers.
 func (c *Core) updatePeers(next uint64) {
 	members := c.Configuration().Members()
 	if n := len(c.configurations); n > 1 && c.configurationIndex() > c.commitIndex {

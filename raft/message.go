@@ -156,7 +156,7 @@ func (t MessageType) String() string {
 //	ReadIndex             yes                                                      ticket
 //	ReadIndexReply        yes   read index                                         ticket
 //
-//	* asked for if granted, the voter's currentTerm if refused
+//	* the request's term if granted, the voter's currentTerm if refused
 //
 // In addition, AppendEntries has Entries, InstallSnapshot has a Chunk, and a RequestVote may have
 // Force.
@@ -177,8 +177,8 @@ type Message struct {
 	// Hint is, in a rejection of AppendEntries, the largest index at which the follower's log may still match (end of
 	// section 5.3).
 	Hint uint64
-	// Round is the number of the leader's latest round of heartbeats; see read.go. With the same
-	// number in its reply, a server confirms that it still followed the leader when it was asked.
+	// Round is the number of the leader's latest round of heartbeats; see read.go. By echoing the number, a server
+	// confirms that it still followed the leader when the message arrived.
 	Round   uint64
 	Entries []Entry
 	Chunk   *Chunk
@@ -238,7 +238,7 @@ type Save struct {
 }
 
 // Ready is the output of a core: the state to store, the messages to send and the entries to apply; see doc.go. The
-// driver must not change the data. It may keep all of it except the slice Messages.
+// driver must not change the data. The driver may retain every field except the Messages slice.
 type Ready struct {
 	// Save is nil if there is nothing to store.
 	Save *Save

@@ -6,8 +6,8 @@ import "time"
 // 2), and the messages that it has not answered yet.
 type progress struct {
 	id ID
-	// match is matchIndex: up to here, the follower's log is durable and equal to ours. It never falls
-	// while we lead, except by Forget.
+	// match is matchIndex: up to here, the follower's log is durable and equal to ours. While we lead, only Forget
+	// lowers match.
 	match uint64
 	// next is nextIndex, the index of the next entry to send; next > match.
 	next uint64
@@ -30,9 +30,9 @@ type progress struct {
 	// round is the latest round of heartbeats that the follower has answered; see read.go.
 	round uint64
 
-	// snapshot is the snapshot that we are sending, because the follower needs entries that we have compacted. probing
-	// is then set, too. The next chunk begins at offset, and received is the number of bytes that the follower has
-	// acknowledged. resent is set once we have rewound to a gap that the follower reported.
+	// snapshot is the snapshot that we are sending, because the follower needs entries that we have compacted. While
+	// snapshot is set, probing is set too. The next chunk begins at offset, and received is the number of bytes that
+	// the follower has acknowledged. resent is set once we have rewound to a gap that the follower reported.
 	snapshot         *Snapshot
 	offset, received uint64
 	resent           bool

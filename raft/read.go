@@ -5,12 +5,12 @@ import "time"
 // read.go: linearizable reads by ReadIndex (section 8 of the paper; dissertation, 6.4). A read is linearizable if it
 // sees everything that was committed before the request. So the leader must know what is committed, and that it is
 // still the leader. It knows what is committed once it has committed an entry of its own term. It knows that it still
-// leads once a quorum has answered a round of heartbeats. One round serves all reads that were waiting when it began,
-// of the leader itself and of followers.
+// leads once a quorum has answered a round of heartbeats. One round serves all reads that were waiting when the round
+// began, both the leader's own and the followers'.
 //
 // With Config.LeaseReads, the leader often needs no round. Servers that heard from a leader ignore candidates for an
-// ElectionTimeout. So if a quorum followed the leader at some time, no other server leads for that long. Only these
-// reads depend on clocks; the rest of Raft's safety does not. The rates of the clocks must differ by less than a tenth,
+// ElectionTimeout. So if a quorum followed the leader at some time, no other server leads for that long. Only lease
+// reads depend on clocks; the rest of Raft's safety does not. The rates of the clocks must differ by less than 10%,
 // and the clocks must keep running while a machine sleeps.
 
 // maxReads is how many requests may wait for a round before this server's own calls of ReadIndex fail. It also limits
@@ -23,7 +23,7 @@ const (
 
 // reads is a leader's state for ReadIndex: the current round of heartbeats, the waiting requests and the lease.
 type reads struct {
-	round   uint64 // number of the latest round, from 1 each time a server becomes the leader
+	round   uint64 // number of the latest round; restarts at 1 for each new leader
 	open    bool   // no quorum has answered the round yet
 	began   time.Duration
 	index   uint64        // commitIndex when the round began
@@ -55,7 +55,7 @@ func (c *Core) ReadIndex(now time.Duration) (ticket uint64, err error) {
 		return 0, ErrOverloaded
 	}
 	if c.lastTicket == 0 {
-		// An answer to a request from before a restart must not count.
+		// Tickets start at a random number, so that an answer from before a restart matches no new request.
 		c.lastTicket = c.cfg.Rand.Uint64() >> 1
 	}
 	c.lastTicket++
@@ -132,7 +132,7 @@ func (c *Core) countRound() {
 		return
 	}
 	r.open = false
-	// The lease is a tenth shorter than the timeout, to allow for clock drift.
+	// The lease is 10% shorter than the timeout, to allow for clock drift.
 	r.leaseUntil = r.began + c.cfg.ElectionTimeout*9/10
 	c.answerReads()
 }

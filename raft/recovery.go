@@ -17,7 +17,7 @@ import (
 // Catch-up. The server abstains in the latest term in which its forgotten vote could count. It follows the leader and
 // counts toward commits. In elections it acts as if its log ended at the floor, until it has stored such a log.
 //
-// silent and mayElect are the only places where recovery restricts a server.
+// The methods silent and mayElect are the only places where recovery restricts a server.
 
 // Abstained is the vote of a server that may have voted in the term, and has forgotten for whom. No server has this
 // id.
@@ -52,8 +52,8 @@ type recovery struct {
 	forced bool
 	// waiting lists the servers without which this phase cannot end.
 	waiting []ID
-	// fence is the end of the latest leader's log in its first report of this survey. Every entry after it was appended
-	// after the loss.
+	// fence is where the latest leader's log ended in the first report that this survey received from that leader.
+	// Every entry after the fence was appended after the data loss.
 	fence Position
 	// floor is the log position that the survey has found, and holder is a server whose log reaches that position. Both
 	// are set only in CatchingUp.
@@ -61,8 +61,8 @@ type recovery struct {
 	holder ID
 }
 
-// Recover starts the recovery of a server whose storage may have lost data; lost says that it certainly has. The driver
-// must call it again after each restart until Recovery returns Intact, and must exchange reports: see TakeReport.
+// Recover starts the recovery of a server whose storage may have lost data. Set lost if the loss is certain. The driver
+// must call Recover again after each restart until Recovery returns Intact, and must exchange reports: see TakeReport.
 //
 // servers lists all servers of the cluster, if the driver knows them without the log, as from a list of addresses.
 // Without that list, recovery waits for AcceptLoss whenever a majority of the voters recovers at once.
@@ -89,9 +89,9 @@ func (c *Core) Recovery() (phase RecoveryPhase, waiting []ID) {
 // silent reports whether a server in this phase stays out of Raft altogether.
 func (p RecoveryPhase) silent() bool { return p == Surveying || p == MajorityLost }
 
-// mayElect reports whether this server may help to elect a server whose log ends at last, itself included. It also
-// refuses a log that lacks entries which a connected voter has committed. That matters only after an undetected loss,
-// because otherwise no majority would vote for such a log.
+// mayElect reports whether this server may vote for a server, possibly itself, whose log ends at the given position.
+// Apart from the limits of recovery, it refuses a log that lacks entries which a connected voter has committed. That
+// check matters only after an undetected loss, because otherwise no majority would vote for such a log.
 func (c *Core) mayElect(last Position) bool {
 	r := &c.recovery
 	return !r.phase.silent() && !last.before(r.floor) && !slices.ContainsFunc(r.reports, func(other Report) bool {

@@ -24,8 +24,8 @@ func (c *Core) replicate() {
 		}
 		news = news || p.sentCommit < c.commitIndex && !p.probing
 	}
-	// The next entries tell the followers the new commitIndex. If no entries follow soon, a heartbeat
-	// does. A separate message for each commit would double the traffic of a busy leader.
+	// The next entries carry the new commitIndex to the followers. If no entries follow soon, a heartbeat carries it. A
+	// separate message for each commit would double the traffic of a busy leader.
 	if news {
 		c.heartbeatDeadline = min(c.heartbeatDeadline, c.now+c.cfg.HeartbeatInterval/5)
 	} else {
@@ -69,8 +69,8 @@ func (c *Core) sendAppend(p *progress) {
 	p.next = last + 1
 }
 
-// sendHeartbeat sends an AppendEntries without entries. The follower checks it against the entry
-// before p.next, as it checks every AppendEntries, so a lost message is noticed.
+// sendHeartbeat sends an AppendEntries without entries. The follower runs the usual consistency check on the entry
+// before p.next, so a heartbeat reveals a lost message.
 func (c *Core) sendHeartbeat(p *progress) {
 	switch {
 	case c.awaitsSnapshot(p):
@@ -253,8 +253,8 @@ func (c *Core) hearLeader(m Message) {
 	c.drawElectionDeadline()
 }
 
-// acknowledge tells the leader that our log matches its log up to index. It answers a heartbeat at
-// once, for the durable part of the log: slow storage must not look like a crashed server.
+// acknowledge tells the leader that our log matches its log up to index. A heartbeat is answered at once, acknowledging
+// only the durable part of the log, so that slow storage does not look like a crashed server.
 func (c *Core) acknowledge(m Message, index uint64, heartbeat bool) {
 	reply := Message{Type: AppendEntriesReply, From: c.cfg.ID, To: m.From, Term: c.currentTerm,
 		Round: m.Round, LogIndex: index}
@@ -302,7 +302,7 @@ func (c *Core) handleAppendReply(m Message) {
 	if p.snapshot != nil && m.LogIndex >= p.snapshot.Index {
 		p.probe() // the follower has the snapshot, and needs the log after it
 	}
-	// The reply is to a heartbeat that overtook the probe.
+	// overtook is true if this reply answers a heartbeat that overtook the probe.
 	overtook := p.waiting && m.LogIndex < p.next && c.mayBeInFlight(p)
 	if p.probing && p.snapshot == nil && m.LogIndex >= p.match && !overtook {
 		p.replicate()
@@ -349,7 +349,7 @@ func (c *Core) advanceCommit() {
 	}
 }
 
-// commitTo raises commitIndex; it never falls.
+// commitTo raises commitIndex to index. It never lowers commitIndex.
 func (c *Core) commitTo(index uint64) {
 	if index <= c.commitIndex {
 		return

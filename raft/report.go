@@ -9,7 +9,7 @@ import (
 // report.go: the reports from which a recovering server learns the state of the others. They are sent separately from
 // Raft's messages, in an encoding that the driver chooses.
 
-// maxReports limits the reports that a server keeps. Those of further servers are ignored.
+// maxReports limits the reports that a server keeps. Reports from additional servers are ignored.
 const maxReports = 2 * MaxMembers
 
 // Position is the term and index of a log entry.
@@ -84,5 +84,5 @@ func (r *recovery) find(id ID) (i int, known bool) {
 	return slices.BinarySearchFunc(r.reports, id, func(r Report, id ID) int { return cmp.Compare(r.From, id) })
 }
 
-// position returns the position of the entry at index. Its term is 0 if the log does not have it.
+// position returns the position of the entry at index. The term is 0 if the log lacks that entry.
 func (c *Core) position(index uint64) Position { return Position{c.log.term(index), index} }

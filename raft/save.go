@@ -27,7 +27,7 @@ type pendingSave struct {
 	done      bool
 }
 
-// heldMessage is a message that must not be sent until a save is durable. The field after is that save's number.
+// heldMessage is a message that must not be sent until a save is durable. It records that save's sequence number.
 type heldMessage struct {
 	after uint64
 	m     Message
@@ -55,7 +55,7 @@ func (s *saves) hardIsDurable(hard HardState) bool {
 	return hard.Term == s.hard.Term && hard.Vote == s.hard.Vote && s.hardSeq <= s.durable
 }
 
-// next returns the next Save, or nil if there is nothing to save or limit saves are in flight.
+// next returns the next Save, or nil if there is nothing to save or the number of saves in flight has reached limit.
 func (s *saves) next(hard HardState, log *raftLog, limit int) *Save {
 	if len(s.pending) >= limit || !s.stale(hard, log.lastIndex()) && s.snapshot == nil {
 		return nil
@@ -80,8 +80,8 @@ func (s *saves) next(hard HardState, log *raftLog, limit int) *Save {
 	return save
 }
 
-// truncate is called when the log is truncated at index. Saves in flight may contain the deleted entries. They do not
-// make these indexes durable, even if the same entries are appended again: only a later save does.
+// truncate is called when the log is truncated at index. Saves in flight may contain the deleted entries. Those saves
+// do not make the truncated indexes durable, even if the same entries are appended again: only a later save does.
 func (s *saves) truncate(index uint64) {
 	s.durableIndex = min(s.durableIndex, index-1)
 	s.index = min(s.index, index-1)
@@ -105,8 +105,8 @@ func (s *saves) done(seq uint64) error {
 	return nil
 }
 
-// maxHeld limits the messages that wait for storage. Further messages are dropped. Correct servers
-// wait for answers, so they never cause so many.
+// maxHeld limits the messages that wait for storage. Further messages are dropped. Correct servers wait for answers, so
+// they never reach this limit.
 const maxHeld = 4096
 
 func (s *saves) hold(after uint64, m Message) {

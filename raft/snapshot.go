@@ -12,8 +12,8 @@ import (
 // Every server keeps some entries in memory although its last snapshot covers them: the newest
 // Config.RetainedBytes. So a follower that is a little behind gets entries instead of a snapshot.
 // While a leader sends a snapshot, it keeps all entries after that snapshot, up to
-// retainedWhileSending times as many bytes. Later it keeps what that follower still lacks. So the
-// follower can continue with entries.
+// retainedWhileSending times as many bytes. Afterwards the leader keeps the entries that this follower still lacks, so
+// the follower needs no second snapshot.
 
 const retainedWhileSending = 16
 
@@ -132,8 +132,8 @@ func (c *Core) sendChunk(p *progress, limit int) {
 	c.noteSent(p, len(data))
 }
 
-// handleSnapshotReply records how much of the snapshot has arrived. An AppendEntriesReply reports
-// that all of it is installed and stored.
+// handleSnapshotReply records how much of the snapshot has arrived. Once the whole snapshot is installed and stored,
+// the follower sends an AppendEntriesReply instead.
 func (c *Core) handleSnapshotReply(m Message) {
 	p := c.peer(m.From)
 	if c.role != Leader || p == nil {

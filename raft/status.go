@@ -13,7 +13,7 @@ type View struct {
 	Leader      ID
 	CommitIndex uint64
 	LastIndex   uint64
-	// ConfigurationIndex is the index of the entry with the configuration in force. Above CommitIndex,
+	// ConfigurationIndex is the index of the entry with the configuration in force. If that index is above CommitIndex,
 	// the configuration may still be undone.
 	ConfigurationIndex uint64
 	// LeftOut is set if this server was a member and is not in the configuration in force. That
@@ -77,7 +77,7 @@ type ProgressStatus struct {
 	State     ProgressState
 	Match     uint64 // matchIndex
 	Next      uint64 // nextIndex
-	Commit    uint64 // the highest commitIndex sent to it
+	Commit    uint64 // the highest commitIndex sent to the follower
 	Inflight  int    // unanswered AppendEntries with entries
 	LastHeard time.Duration
 	// SnapshotIndex is the index of the snapshot that is being sent. SnapshotReceived of its

@@ -3,29 +3,31 @@ package raft
 import "slices"
 
 // survey.go: decides when a recovering server knows a floor, which covers everything that it may have promised. Reports
-// from a majority are not enough, because a server outside it could still count a forgotten vote. And no log can be
-// trusted to say who the voters are, because the intact servers may all have moved on to another configuration.
+// from a majority are not enough, because a server outside that majority could still count a forgotten vote. And no log
+// can be trusted to say who the voters are, because the intact servers may all have moved on to another configuration.
 // There are three ways to end a survey.
 //
-// A new commit. A leader has committed an entry that it appended after the loss, and so without this server. That
-// leader has all committed entries. A candidate that still holds a forgotten vote lacks the new entry, so it can no
-// longer win. This argument needs no configuration, and it suffices while a minority of the voters is recovering.
+// A new commit. A leader has committed an entry that it appended after the loss, and so without this server's help.
+// That leader has all committed entries. A candidate that still holds a forgotten vote lacks the new entry, so it can
+// no longer win. This argument needs no configuration, and it suffices while a minority of the voters is recovering.
 //
 // Reports from everybody. If the intact servers cannot elect a leader although all are present, no new commit will
-// come. That happens if half of the voters recover, or if all restart under suspicion. Then every candidate that this
-// server voted for has reported its term, and every entry that it helped to commit is in a reported log, provided that
-// "everybody" is complete. The logs tell who that is only if each majority of their voters includes an intact server,
-// which would know of a later configuration. Otherwise only the driver's list of servers can tell.
+// come. That happens if half of the voters recover, or if all restart with storage that may have lost data. Then every
+// candidate that this server voted for has reported its term, and every entry that it helped to commit is in a reported
+// log, provided that "everybody" is complete. The logs give the complete set of servers only if each majority of their
+// voters includes an intact server, which would know of a later configuration. Otherwise only the driver's list of
+// servers can tell.
 //
 // Force. The operator accepts the loss, and the most up-to-date log that can win an election becomes the floor.
 
 // forcedTermGap is added to the term by a forced recovery. The absent servers may have used later terms than the
-// connected ones know. If both sides had entries of one term, Log Matching would hide the difference between them.
+// connected ones know. If both sides had different entries with the same index and term, the consistency check could
+// not tell them apart.
 const forcedTermGap = 1000
 
-// survey is the input of the decision. It has no other state.
+// survey holds all inputs to the decision whether a survey can end.
 type survey struct {
-	// reports are those of the connected servers, and last the recovering server's own.
+	// reports has the connected servers' reports, followed by the recovering server's own.
 	reports []Report
 	// fence, servers and forced are as in recovery.
 	fence   Position

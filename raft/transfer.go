@@ -12,8 +12,8 @@ import (
 // the leader accepts commands again.
 
 var (
-	// ErrTransferring: the leader is handing leadership to another server. Try again with that server,
-	// or here if it does not take over.
+	// ErrTransferring: the leader is handing leadership to another server. Retry with that server, or with this one if
+	// the transfer fails.
 	ErrTransferring = errors.New("raft: leadership is being transferred")
 	// ErrNotVoter: only a voter can lead.
 	ErrNotVoter = errors.New("raft: that server is not a voter")

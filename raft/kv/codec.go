@@ -19,7 +19,7 @@ const (
 	MaxUpdate = 192 << 10
 )
 
-// Errors of a command or a result, to be found with errors.Is.
+// Errors about an invalid command or result. Test for them with errors.Is.
 var (
 	ErrEmptyKey      = errors.New("the key is empty")
 	ErrKeyTooLarge   = fmt.Errorf("the key is too long, at most %d bytes", MaxKey)

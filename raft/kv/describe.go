@@ -83,7 +83,7 @@ func describeHidden(key string, deleted bool) string {
 	return "lock " + formatKey(lock)
 }
 
-// describeWrites is how many writes of an Update Describe shows.
+// describeWrites limits the number of an Update's writes that Describe shows.
 const describeWrites = 4
 
 func (b *Batch) describe() string {
@@ -135,7 +135,7 @@ func formatValue(s string) string {
 	return short
 }
 
-// shorten cuts s to describeRunes characters. The last one is an ellipsis.
+// shorten cuts s to describeRunes characters. If s is cut, the result ends in an ellipsis.
 func shorten(s string) string {
 	n, last := 0, 0 // last is where the last character that fits begins
 	for i := range s {

@@ -8,10 +8,10 @@
 // map applies it once. For this, clients have sessions, as in section 6.3 of Ongaro's dissertation.
 //
 // A client opens a session by committing an OpenSession command. The log index of this command is
-// the session's id. Each later command has the session's id, a sequence number (from 1), and Done,
-// the lowest number without an answer. The map remembers the session's results from Done on. If a
-// number comes again, the map returns the remembered result. Several commands of one session may be
-// unanswered at the same time, and may be applied in any order. Session does the client's part.
+// the session's id. Each later command has the session's id, a sequence number (from 1), and Done, the lowest number
+// without an answer. The map remembers the session's results from Done on. If a number is repeated, the map returns the
+// remembered result. Several commands of one session may be unanswered at the same time, and may be applied in any
+// order. The type Session implements the client's side.
 //
 // There are at most MaxSessions sessions, with at most MaxResults bytes of results. Beyond that,
 // the session whose last command is the oldest in the log expires. A command of an unknown session
@@ -21,13 +21,13 @@
 // # Transactions and ephemeral keys
 //
 // An Update checks the values of some keys and writes others, atomically. It can give keys to an owner, such as one
-// open page. When the owner is permanently gone, one End command removes its keys: see update.go. Locks follow from
-// both: see lock.go.
+// open page. When the owner is permanently gone, one End command removes its keys: see update.go. Locks are built from
+// transactions and ephemeral keys: see lock.go.
 //
 // An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
 //
-// Older programs do not know these three commands. So a cluster accepts them only after an upgrade, at
-// which older programs stop: see version.go.
+// Older programs do not know Update, End and Append. So a cluster accepts these commands only after an upgrade entry,
+// which older programs refuse: see version.go.
 //
 // # Formats
 //

@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// entries holds the keys with their values, in a hash map and also sorted by key. Snapshots and the page's table need
-// that order, and sorting a full map would block a browser's server for more than a second. With both structures, only
-// the insertion of a new key needs a binary search.
+// entries holds the keys with their values, in a hash map and also sorted by key. Snapshots and the table that the page
+// displays need that order, and sorting a full map would block a browser's server for more than a second. With both
+// structures, only the insertion of a new key needs a binary search.
 type entries struct {
 	byKey map[string]*Entry
 	// pieces hold the entries in order. No piece is empty or longer than maxPiece, so inserting a key moves few others.

@@ -14,9 +14,8 @@ import (
 //	queue of "printer":  entry 12  owner A     holds the lock, with the fencing token 12
 //	                     entry 15  owner B     is next
 //
-// A server that has applied the entry of a key has applied all entries before it, too. So if a key is
-// the first one in one server's copy of the map, it is the first one until it is deleted, however old
-// the copy is.
+// A server that has applied the entry of a key has applied all entries before it, too. So a key that is first in its
+// queue on any replica, however stale, stays first until it is deleted.
 //
 // A holder that was suspended may keep running after its key was removed, without knowing it. So two holders can run
 // at the same time, and there are two ways to fence off the old one:

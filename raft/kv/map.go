@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// MaxMap bounds the keys and values of a Map, in bytes. Each key counts 64 bytes more. A command
+// MaxMap bounds the keys and values of a Map, in bytes. Each key counts an extra 64 bytes. A command
 // that would exceed MaxMap is Refused. So all servers of a cluster must have the same MaxMap. The
 // snapshot of a full map has at most MaxSnapshot bytes, so other servers accept it.
 const MaxMap = 64 << 20
@@ -32,7 +32,7 @@ type Map struct {
 	mu           sync.RWMutex
 	values       entries
 	bytes        int              // size of keys and values, with entryOverhead
-	owners       map[string]owner // by key, of the keys that have an owner
+	owners       map[string]owner // the owner of each ephemeral key
 	version      uint8            // the newest version of commands that the map accepts
 	sessions     sessions
 	ownedChanges uint64 // see OwnedChanges
@@ -186,8 +186,8 @@ func (m *Map) Entries() []Entry {
 	return entries
 }
 
-// Prefixed returns the entries whose keys begin with prefix, in order. Its cost does not depend on the other
-// keys. It returns Hidden keys only for a prefix that is Hidden.
+// Prefixed returns the entries whose keys begin with prefix, in order. Its cost does not depend on the other keys. It
+// returns hidden keys only if prefix begins with Hidden.
 func (m *Map) Prefixed(prefix string) (entries []Entry) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -11,7 +11,7 @@ var ErrOutstanding = errors.New("too many commands are unanswered")
 // Session is the client's side of a session. It numbers commands, and knows which commands were
 // answered. It does no I/O. Only one goroutine at a time may use it.
 //
-// The client stamps and encodes a command once, and sends it until it has an answer.
+// The client calls Stamp and encodes a command once, and resends the same bytes until an answer arrives.
 type Session struct {
 	id       uint64
 	next     uint64              // the next command's number

@@ -6,14 +6,14 @@ import "container/list"
 // cluster must have the same limits.
 const (
 	// MaxSessions is the largest number of sessions. If another one is opened, the least recently
-	// used session expires. The order of use is that of the log.
+	// used session expires. Recency is measured by log index.
 	MaxSessions = 4096
 	// MaxOutstanding limits the distance of a command's Seq from the session's Done. A command at
 	// this distance or further is Refused.
 	MaxOutstanding = 4096
 	// MaxSessionResults limits the remembered results of a session, in bytes. Each result counts
 	// the bytes of its value, and 64 more. In a session that has reached the limit, new commands
-	// are Refused. This answer is remembered, too.
+	// are Refused. The refusal is remembered like any other result.
 	MaxSessionResults = 8 << 20
 	// MaxResults is how many bytes of results all sessions may have, counted in the same way. If
 	// they have more, the least recently used sessions expire.

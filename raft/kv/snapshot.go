@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// snapshot.go: the whole state of a Map as bytes. A server that lacks the beginning of the log
-// starts from it.
+// snapshot.go: the whole state of a Map as bytes. A server that lacks the beginning of the log starts from a snapshot.
 
 const (
 	// SnapshotVersion is the newest version of the snapshot format. The first byte of a snapshot is the newest version
@@ -71,7 +70,7 @@ func (s *session) appendTo(dst []byte) []byte {
 }
 
 // Restore sets the map to a state that Snapshot returned. Any other bytes cause an error, and the
-// map stays as it is. The map does not keep snapshot.
+// map stays as it is. Restore does not retain the slice.
 func (m *Map) Restore(snapshot []byte) error {
 	if len(snapshot) > MaxSnapshot {
 		return fmt.Errorf("kv: snapshot of %d bytes, at most %d", len(snapshot), MaxSnapshot)

@@ -25,8 +25,8 @@ type Batch struct {
 	Writes []Write
 }
 
-// NewBatch returns a batch with these values to check and to write. nil means that the key is absent. If owned is set,
-// the written keys are Owned.
+// NewBatch returns a batch with these values to check and to write. A nil value checks that the key is absent, or
+// deletes the key. If owned is set, the written keys are Owned.
 func NewBatch(checks, writes map[string]*string, owned bool) *Batch {
 	b := &Batch{}
 	for key, value := range checks {
@@ -224,7 +224,7 @@ func checkKey(key, last string) error {
 
 // size returns an upper bound for the length of the encoded batch.
 func (b *Batch) size() (n int) {
-	const each = 6 // two lengths and a kind
+	const each = 6 // bytes per check or write, for two lengths and a kind
 	for _, k := range b.Checks {
 		n += each + len(k.Key) + len(k.Value)
 	}

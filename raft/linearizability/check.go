@@ -71,7 +71,7 @@ func check(ops []Op, find bool) Verdict {
 type keyHistory struct {
 	ops     []Op
 	index   []int // each operation's index in the whole history
-	returns []int // the operations that have returned, in that order
+	returns []int // the indexes in ops of the operations that have returned, in order of return
 	items   []item
 }
 
@@ -85,7 +85,7 @@ func (k *keyHistory) assignPositions() {
 	k.items = make([]item, len(k.ops))
 	type event struct {
 		at   int64
-		rank int // at equal times: returns of earlier calls, then calls, then their returns
+		rank int // breaks ties: 0 for the return of an earlier call, 1 for a call, 2 for an instant return
 		item int
 	}
 	var events []event
@@ -114,7 +114,8 @@ func (k *keyHistory) assignPositions() {
 	}
 }
 
-// prefix returns the history up to a position. The operations marked in free may take effect at any time or never.
+// prefix returns the history up to a position. An operation i for which free[i] is set may take effect at any time or
+// never.
 func (k *keyHistory) prefix(until int, free []bool) []item {
 	items := make([]item, 0, len(k.items))
 	for i, it := range k.items {
@@ -175,7 +176,7 @@ func (k *keyHistory) counterexample(position int) Verdict {
 }
 
 // lostAppend returns a counterexample that needs no search: a read lacks a value that was appended before it, and no
-// later write can have replaced the value. It returns nil if there is none.
+// later write can have replaced the value. It returns nil if there is no such counterexample.
 func (k *keyHistory) lostAppend(answer int) []int {
 	z := &k.items[answer]
 	if z.Kind != Get {

@@ -11,8 +11,8 @@ import (
 // completed the violation.
 func (k *keyHistory) describe(ops []int, last int) string {
 	z := &k.items[last]
-	// The clearest evidence is the latest operation that returned before last was called and that contradicts the
-	// result of last.
+	// The clearest evidence is the latest operation that returned before the final operation z was called, and that
+	// contradicts z's result.
 	var before, beside []*item
 	for _, i := range ops {
 		switch it := &k.items[i]; {

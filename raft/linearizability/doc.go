@@ -1,9 +1,8 @@
 // Package linearizability checks whether the history of a key/value service is linearizable.
 //
 // A [Recorder] collects the calls and returns of concurrent clients. [Check] searches for a linearization: a total
-// order
-// in which each operation takes effect between its call and its return, and has the result that a single copy of the
-// data would give. If there is none, Check returns a minimal counterexample and describes it:
+// order in which each operation takes effect between its call and its return, and has the result that a single copy of
+// the data would give. If there is none, Check returns a minimal counterexample and describes it:
 //
 //	client 1   |-- put x 1 --|  |-- put x 2 --|
 //	client 2                                     |-- get x: 1 --|

@@ -47,7 +47,8 @@ type state struct {
 	overwritten   bool // some write other than an append has taken effect
 }
 
-// origins returns the number of non-append writes whose value can become the current value through appends.
+// origins returns 1 if the current value stems from a non-append write, and 0 if it has grown from the initial empty
+// value. Compare observation.origins.
 func (st state) origins() int {
 	if st.overwritten {
 		return 1
@@ -118,7 +119,7 @@ func linearize(items []item, left *int) (result outcome, position int) {
 	var events []event
 	for i, it := range s.items {
 		if it.indeterminate && it.unobserved {
-			continue // it cannot affect the other operations
+			continue // an unobserved write that may never take effect constrains nothing
 		}
 		events = append(events, event{it.call, i})
 		if it.ret != never {
@@ -330,7 +331,7 @@ func (s *search) linearizeUntil(p config, returning int) {
 	}
 	key := p.key()
 	if !done {
-		key += "\x00" // distinguishes it from the finished config; no operation encodes to 0
+		key += "\x00" // keeps this key distinct from the finished config's; no operation encodes to 0
 	}
 	if s.visited[key] {
 		return
@@ -425,7 +426,7 @@ func (s *search) applyWrite(p config, i int) (config, bool) {
 	return next, true
 }
 
-// destroysObserved reports whether the step from the state was to the config next destroys a value that a future
+// destroysObserved reports whether the step from the previous state to the next config destroys a value that a future
 // operation must observe, and that no other write can recreate.
 func (s *search) destroysObserved(next *config, was state, appended bool) bool {
 	if was.first < 0 && !s.versions {

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// ChoicesFile is the file beside the submissions in which the teacher resolves ambiguous ones: see ReadChoices.
+// ChoicesFile is the file beside the submissions in which the teacher chooses among a student's Rafts: see ReadChoices.
 const ChoicesFile = "choices.txt"
 
 // ReadChoices reads ChoicesFile, and sets the Choice of submissions. Each line has a student, a colon, and a path:

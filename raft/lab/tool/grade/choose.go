@@ -21,7 +21,8 @@ import (
 type candidate struct {
 	*tree
 	folder string
-	// If several files in the folder declare Make, file is this candidate's, and excluded lists the other such files.
+	// If several files in the folder declare Make, file is the one that this candidate uses, and excluded lists the
+	// rest.
 	file     string
 	excluded []string
 }
@@ -44,6 +45,7 @@ func (c candidate) syntaxError() error {
 // maxCandidates limits how many Rafts of one submission are compared with each other and listed for the teacher.
 const maxCandidates = 12
 
+// A chooser picks the Raft or service to grade among the contents of one submission.
 type chooser struct {
 	*contents
 	submission *Submission

@@ -22,7 +22,7 @@ import (
 // clean.go: checks that the teacher's course holds no solution. The files that a student does not submit are taken
 // from the course, so a solution there would earn points for everybody.
 
-// useBuiltIn is the advice for a course that cannot grade.
+// useBuiltIn is the advice for a teacher whose course cannot be used for grading.
 const useBuiltIn = "Omit -course, and tabraft's built-in versions of its tests are used"
 
 // cleanLimit limits the real time of one test on the starter code, which may wait forever for an answer.
@@ -74,7 +74,7 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 }
 
 // addCourseFiles records in s which of the course's files, other than the tester, are compiled with a submission. It
-// returns the submission, or nil if those files could not be checked, in which case the grade stays empty.
+// returns source, or nil if CheckClean could not check those files for a solution, which leaves the grade empty.
 func (c *Course) addCourseFiles(source *staged, s *Selection) (*staged, error) {
 	if c == nil || source == nil {
 		return source, nil
@@ -89,7 +89,7 @@ func (c *Course) addCourseFiles(source *staged, s *Selection) (*staged, error) {
 		s.Remedy, s.Fix = "give -course a clean copy that compiles, and grade again", "add those files"
 		return nil, nil
 	}
-	// The course's util.go is left out if the student has declared one of its names.
+	// The course's util.go is left out if the student has declared one of its names. Supply the rest of that file.
 	util, needed := source.files[submission.UtilFile]
 	if needed && !slices.ContainsFunc(s.Borrowed, func(name string) bool { return path.Dir(name) == c.Folder }) {
 		return source, toolchain.WriteFiles(source.dir, map[string]string{submission.UtilFile: util})

@@ -13,7 +13,7 @@ import (
 
 // clues.go: notices a student's work in files that are not Go files, so that such a submission does not get 0 points.
 
-// clues has the signs of work in a submission's other files.
+// clues records signs that the student's work is in files other than Go files.
 type clues struct {
 	misnamed      []string // files that contain a Raft or a part of one, and archives without an extension
 	patches       []string // the output of diff
@@ -29,8 +29,8 @@ var (
 	documents = []string{".pdf", ".png", ".jpg", ".jpeg", ".gif"}
 )
 
-// classify records what a file shows. content is nil if the file is too large to read. It reports whether the file
-// stands in for the Raft, as opposed to being data or a note beside it.
+// classify records the clues in a file. content is nil if the file is too large to read. classify reports whether the
+// file stands in for the Raft, as opposed to being data or a note beside it.
 func (c *clues) classify(name string, content []byte) (isSubstitute bool) {
 	text, notText := input.Text(content)
 	if errors.Is(notText, input.ErrEncoding) {

@@ -117,7 +117,8 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 	return t
 }
 
-// addPart adds a submitted file, or all files of a submitted folder, to t. all lists every part of the same attempt.
+// addPart adds a submitted file, or all files of a submitted folder, to t. The parameter all lists the parts of p's
+// attempt.
 func (c *contents) addPart(t *tree, p part, all []part) error {
 	if p.receipt {
 		text, _ := readFile(p.path, maxSmallFile)
@@ -240,7 +241,8 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	return nil
 }
 
-// labCopy is a part of the paths of the files that `lab new` copies into a module. They are not the student's.
+// labCopy is a part of the paths of the files that `lab new` copies into a module. Those files are not the student's
+// work.
 const labCopy = "/tabraft/raft/lab/"
 
 // addArchive adds the files of an archive. An unreadable archive is only recorded, because the Raft may be in another

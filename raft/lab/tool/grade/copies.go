@@ -25,8 +25,8 @@ import (
 const (
 	// gramTokens is the length of the token sequences that are compared, about three lines.
 	gramTokens = 24
-	// closeShare is the fraction of a solution's sequences that a submission must contain to get a note. Public Rafts
-	// and services stay far below it.
+	// closeShare is the fraction of a solution's sequences that a submission must contain to be flagged. Independent
+	// Rafts and services from public repositories stay far below it.
 	closeShare = 0.4
 )
 
@@ -42,7 +42,8 @@ func fingerprintOf(files map[string]string) fingerprint {
 			continue
 		}
 		set := token.NewFileSet()
-		tree, _ := parser.ParseFile(set, "", text, parser.SkipObjectResolution) // partial after a syntax error
+		// After a syntax error, ParseFile still returns a partial tree.
+		tree, _ := parser.ParseFile(set, "", text, parser.SkipObjectResolution)
 		for _, d := range tree.Decls {
 			from, to := set.Position(d.Pos()).Offset, set.Position(d.End()).Offset
 			if from < to && !isBoilerplate(d) {
@@ -77,7 +78,7 @@ func (f fingerprint) add(tokens []string) {
 	}
 }
 
-// tokensOf returns the tokens of Go code, without semicolons and with all identifiers alike.
+// tokensOf returns the tokens of Go code, without semicolons and with every identifier replaced by IDENT.
 func tokensOf(code string) (all []string) {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, 0)
@@ -93,8 +94,8 @@ func tokensOf(code string) (all []string) {
 	}
 }
 
-// solutionFolders lists the folders of lab.Services that make up a lab's solution. By default it is the folder with the
-// lab's name.
+// solutionFolders lists the folders of lab.Services that make up a lab's solution. The solution of an unlisted lab is
+// the folder with the lab's name.
 var solutionFolders = map[course.Kind][][]string{
 	course.KVRaft: {{"kvraft"}, {"raftkv"}}, course.ShardKV: {{"shardkv", "shardctrler"}},
 	course.Lock: {{"kvsrv1/lock"}}, course.RSM: {{"kvraft1/rsm"}},
@@ -131,7 +132,7 @@ func embeddedFiles(from embed.FS, folder string) map[string]string {
 	return files
 }
 
-// shareOf returns the share of a solution's sequences that f has too.
+// shareOf returns the fraction of a solution's token sequences that also occur in f.
 func (f fingerprint) shareOf(solution fingerprint) float64 {
 	shared := 0
 	for gram := range solution {

@@ -40,7 +40,8 @@ var partSuffix = regexp.MustCompile(`\d[A-D]$`)
 func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	if located, err := builder.Locate(at); err != nil {
 		return nil, err
-	} else if submission.ServiceIn(os.DirFS(at), ".") == "" { // Locate would replace the lock lab by its parent service
+		// A service's folder stays as given, because Locate would replace the lock lab by its parent service.
+	} else if submission.ServiceIn(os.DirFS(at), ".") == "" {
 		at = located
 	}
 	files, folder, err := builder.Source(at)
@@ -59,7 +60,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 		return nil, fmt.Errorf("%s has no skeleton of a Raft or of a known service", at)
 	}
 	for _, name := range p.Tests() {
-		common, _ := suite.Find(name) // COS-418's names have no part
+		common, _ := suite.Find(name) // supplies the lab part, which COS-418's test names lack
 		if p.IsService() {
 			common = suite.Case{}
 		}

@@ -12,7 +12,7 @@ import (
 
 // disclosure.go: removes from a student's results the details that the teacher withholds (-disclose).
 
-// StudentsFolder is the folder in Options.Folder with the students' versions of their pages.
+// StudentsFolder is the folder in Options.Folder with the feedback pages that students may see.
 const StudentsFolder = "for-students"
 
 // disclosed returns a copy of the scorecard with only the details that students may see at the given disclosure step.

@@ -49,8 +49,8 @@ func readData(dir string) (map[string][]byte, error) {
 	return data, err
 }
 
-// A disk implements sys.FS. Creating a file also creates its parent folders, because those may exist on the student's
-// computer.
+// A disk implements sys.FS. Creating a file also creates its parent folders, because the code may rely on folders that
+// exist on the student's computer.
 type disk struct {
 	sys.UnimplementedFS
 	root        *node

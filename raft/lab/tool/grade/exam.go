@@ -18,7 +18,7 @@ import (
 // ExamFile is the page in Options.Folder with all exams.
 const ExamFile = "exam.html"
 
-// minQuestions is the least number of questions for an exam about the student's own Raft. A Raft that never elects a
+// minQuestions is the minimum number of questions in an exam about the student's own Raft. A Raft that never elects a
 // leader yields no questions.
 const minQuestions = 6
 
@@ -31,7 +31,7 @@ type Sheet struct {
 // Exams generates an exam per student. onTextbook lists the students whose Raft yields too few questions, and who are
 // asked about the textbook Raft instead.
 func Exams(ctx context.Context, submissions []*Submission, o Options) (sheets []Sheet, onTextbook []string, err error) {
-	o.Points = nil // exams always use the lab's own program, also with a course
+	o.Points = nil // exams never use a course's tests
 	g, err := newGrading(o)
 	if err != nil {
 		return nil, nil, err

@@ -21,8 +21,8 @@ import (
 // GradescopeTime is Gradescope's default timeout for a submission.
 const GradescopeTime = 10 * time.Minute
 
-// setupScript installs Go and grades a skeleton with one test. That fills Go's caches, so that no submission pays for
-// compiling the standard library or needs the network.
+// setupScript installs Go and grades the starter code with one test. That fills Go's caches, so that no submission
+// waits for Go to compile the standard library or needs the network.
 const setupScript = `#!/usr/bin/env bash
 set -euo pipefail
 apt-get update && apt-get install -y --no-install-recommends ca-certificates curl

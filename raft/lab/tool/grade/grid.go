@@ -34,8 +34,8 @@ type grid struct {
 	hasFormula func(row, column int) bool
 	// isPercent reports whether a cell has a percent format or, in CSV, whether its column has a cell such as 82%.
 	isPercent func(row, column int) bool
-	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, the rows
-	// before the row with index first are dropped.
+	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, rows[:first]
+	// are dropped.
 	write func(first int, edits []edit) ([]byte, error)
 }
 
@@ -75,7 +75,7 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 // A textFile is the content of a text file, with the encoding that is needed to write it back.
 type textFile struct {
 	bom  string
-	text string // in UTF-8 or in the code page, with its own line ends
+	text string // in UTF-8 or in the code page, with the file's original line endings
 	// wide is set if the file is UTF-16. page is set if it uses a legacy code page, as Excel's plain "CSV" format does.
 	wide encoding.Encoding
 	page *charmap.Charmap

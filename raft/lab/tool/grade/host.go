@@ -64,8 +64,8 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	if len(args) != 2 {
 		return errors.New("this command is for tabraft lab grade only")
 	}
-	// The system backs this buffer only as far as it is used, provided that Go takes it from fresh memory, which needs
-	// no clearing. It counts as live data, so a low percentage is enough to keep collections rare.
+	// Allocate this buffer first: Go does not clear fresh memory, so the OS commits only the pages that are used. The
+	// buffer counts as live heap, so even a low GC percentage keeps collections rare.
 	linear := &memory{all: make([]byte, memoryPages<<16)}
 	debug.SetGCPercent(15)
 	program, err := os.ReadFile(args[0])
@@ -91,7 +91,8 @@ func Host(ctx context.Context, args []string, in io.Reader, out io.Writer) error
 	if err != nil {
 		return err
 	}
-	debug.FreeOSMemory() // the compiler's garbage and a large run together would not fit into Gradescope's container
+	// Release the compiler's garbage, which together with a large run would exceed Gradescope's memory limit.
+	debug.FreeOSMemory()
 	if _, err := fmt.Fprintln(out); err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func (j *job) test(ctx context.Context) error {
 	return nil
 }
 
-// record overwrites the test t with its updated copy done, saves the scorecard and reports progress.
+// record replaces the test t by its updated copy, saves the scorecard and reports progress.
 func (j *job) record(t, done *Test) error {
 	first := t.Runs == 0
 	*t = *done
@@ -135,8 +135,8 @@ func (j *job) newWorker(program string) *worker {
 	return &worker{grading: j.grading, program: program, timeouts: &j.timeouts}
 }
 
-// runTests runs copies of the tests on the worker first, and on more workers if there are spare slots. It calls record
-// with each test and its updated copy. It returns a *noResultError if the sandbox cannot start.
+// runTests runs copies of the tests on the given worker, and on additional workers if there are spare slots. It calls
+// record with each test and its updated copy. It returns a *noResultError if the sandbox cannot start.
 func (j *job) runTests(
 	ctx context.Context, first *worker, tests []*Test, needsRun func(*Test) bool, record func(t, done *Test) error,
 ) (err error) {
@@ -199,8 +199,8 @@ func (g *grading) withSpareSlot(cancel <-chan struct{}, f func()) {
 	}
 }
 
-// blame determines whether a service or its Raft caused each failure. If the failure report does not show it, the test
-// is repeated on the textbook Raft.
+// blame determines whether a service or its Raft caused each failure. If the failure report does not show the cause,
+// the test is repeated on the textbook Raft.
 func (j *job) blame(ctx context.Context) error {
 	m := j.card
 	if j.Points.Service == "" || j.Points.UseTextbook || j.Points.Course != nil {

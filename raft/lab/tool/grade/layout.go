@@ -18,7 +18,7 @@ import (
 type table struct {
 	*grid
 	header   int      // the index of the row with the names of the columns
-	head     []string // that row
+	head     []string // the names of the columns
 	people   []int    // the indexes of the students' rows
 	target   int      // the column for the grades
 	maxGrade float64  // the maximum grade in the target column, or 0 if the table states none
@@ -246,7 +246,8 @@ func (t *table) findPlatform(all []*Scorecard) {
 	case len(students) == 1 && len(ids) == 1:
 		t.platform, t.id, t.names = Canvas, ids[0], students
 	case len(t.head) > 3 && len(t.matching(blackboardMax)) > 0:
-		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0] // in other languages, assume the default position
+		// If the header's language is unknown, assume that the username is in its default column.
+		t.platform, t.id = Blackboard, append(t.matching(username), 2)[0]
 	default:
 		for at := range t.head {
 			if t.hasParticipants(at, all) {
@@ -276,7 +277,7 @@ func (t *table) hasParticipants(at int, all []*Scorecard) bool {
 		}
 	}
 	for _, rows := range labels {
-		if known && 2*rows >= len(t.people) { // teachers add rows with totals
+		if known && 2*rows >= len(t.people) { // half is enough, because teachers add rows with totals
 			return true
 		}
 	}
@@ -313,7 +314,7 @@ func (t *table) findTarget(column string) (int, error) {
 		found = t.columnsNamed(column)
 	case t.platform == Moodle && len(found) == 0:
 		found = t.matching(moodleGradeName)
-		// The header is in an unknown language.
+		// If the header's language is unknown, the grade column is the empty column before the maximum grade.
 		for at := 1; at < len(t.head) && len(t.matching(moodleGradeName)) == 0; at++ {
 			if t.isMoodleMax(at) && len(t.column(at-1)) == 0 {
 				found = append(found, at-1)

@@ -12,7 +12,7 @@ import (
 // and the numbers can collide, so an ID is compared only with the column of student IDs. An ambiguous row gets no
 // grade and is reported to the teacher.
 
-// A person is a student with a scorecard. The members of a Gradescope team share one.
+// A person is a student with a scorecard. The members of a Gradescope team share a scorecard.
 type person struct {
 	*Scorecard
 	name   []string // split into words
@@ -90,7 +90,7 @@ const (
 	certain
 )
 
-// quality compares a student with a row. ids has the IDs of all rows.
+// quality compares a student with a row. ids is the set of student IDs in the table.
 func (t *table) quality(l rowKeys, p person, ids map[string]bool) matchQuality {
 	is := func(name []string) bool { return sameName(name, p.name) }
 	name, hasNumber := is(l.name), p.ID != ""

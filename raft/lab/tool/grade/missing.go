@@ -12,7 +12,8 @@ import (
 	"tabraft/raft/util/input"
 )
 
-// missing.go: explains a submission without a Raft. It gets 0 points only if nothing in it may be the student's work.
+// missing.go: explains a submission without a Raft. Such a submission gets 0 points only if none of its files could be
+// the student's work.
 
 // explainMissing returns the Selection for a submission without a Raft.
 func (ch *chooser) explainMissing() Selection {

@@ -17,8 +17,9 @@ const linux = "linux/amd64"
 var constraintLine = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
 
 // selectPlatformFiles resolves the file names and build constraints that depend on the platform, so that the same
-// files are compiled on every grading computer. A package with a portable fallback (//go:build !linux) uses that,
-// because its Linux file probably needs system calls. It returns the original paths of the files that it has renamed.
+// files are compiled on every grading computer. A package with a portable fallback (//go:build !linux) uses the
+// fallback, because its Linux file probably needs system calls. The result maps the new path of each renamed file to
+// its original path.
 func selectPlatformFiles(files map[string]string) (renamed map[string]string) {
 	specific, hasFallback := map[string]string{}, map[string]bool{}
 	for name, text := range files {

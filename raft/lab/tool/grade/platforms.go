@@ -38,7 +38,7 @@ var (
 	// Full Name_123456_assignsubmission_file_ is a folder, or the prefix of a file name. In a team assignment, students
 	// without a team have no number.
 	moodleName = regexp.MustCompile(`^(.+?)(?:_(\d+))?_assignsubmission_[a-z]+_?(.*)$`)
-	// Lab 3_janedoe_attempt_2026-03-01-23-10-05_raft.zip, and a receipt that ends in .txt after the time
+	// Lab 3_janedoe_attempt_2026-03-01-23-10-05_raft.zip. A receipt has only .txt after the time.
 	blackboardName = regexp.MustCompile(`^.*_([^_]+)_attempt_(\d{4}(?:-\d\d){5})(?:_(.+)|\.txt)$`)
 	// LATE_anon_aB3dE_456_raft.zip, with anonymous grading
 	canvasAnonymous = regexp.MustCompile(`^(LATE_)?(anon_([0-9A-Za-z]+))_(?:(\d+)_(.+)|((?:link|text)\.html))$`)
@@ -121,7 +121,8 @@ func canvasSubmissions(names []string) map[string]*Submission {
 			byFile[best.ID+" "+id] = append(byFile[best.ID+" "+id], name)
 		}
 	}
-	for _, names := range byFile { // lab_3_2026_anna.zip and lab_3_2026_ben.zip: Canvas never repeats a file's number
+	// Canvas never reuses a file ID, so names such as lab_3_2026_anna.zip and lab_3_2026_ben.zip are not from Canvas.
+	for _, names := range byFile {
 		if slices.ContainsFunc(names,
 			func(name string) bool { return submission.Stem(name) != submission.Stem(names[0]) }) {
 			maps.DeleteFunc(found, func(name string, _ *Submission) bool { return slices.Contains(names, name) })
@@ -258,7 +259,8 @@ func deriveLogins(all []*Submission) {
 	if prefix = prefix[:strings.LastIndexAny(prefix, "-_")+1]; prefix == "" {
 		return
 	}
-	for _, s := range all { // logins may share a prefix too, so try every separator in it
+	// The logins themselves may begin alike, so try a split at every separator in the common prefix.
+	for _, s := range all {
 		s.logins = [][]string{nil}
 		for i, r := range prefix {
 			isCount := isNumber(s.Name[i+1:]) && len(s.Name[i+1:]) < 5 // team-1 is not the student with ID 1

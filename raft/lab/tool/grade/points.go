@@ -32,7 +32,7 @@ type Points struct {
 	UseTextbook bool
 	// Runs is how often each test runs, with the same seeds for everybody.
 	Runs int
-	// Adaptive makes Runs an upper bound: a test stops early if its runs agree. See runs.go.
+	// Adaptive makes Runs an upper bound: a test stops early if all its runs have the same verdict. See runs.go.
 	Adaptive bool
 	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
 	// the passed runs.
@@ -156,8 +156,9 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 	for len(lines) > 0 && lines[0].isTitle(p) {
 		lines = lines[1:]
 	}
-	parts, seen := map[byte]float64{}, map[string]int{} // the line of each setting, part and test
-	for _, settings := range []bool{true, false} {      // settings first, because they select the tests
+	// seen has the line number of each setting, part and test.
+	parts, seen := map[byte]float64{}, map[string]int{}
+	for _, settings := range []bool{true, false} { // settings first, because they select the tests
 		for _, l := range lines {
 			if isSetting(l.name) != settings {
 				continue

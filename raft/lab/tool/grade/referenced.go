@@ -79,7 +79,8 @@ func (s *staged) addReferenced(c candidate) error {
 	quoted := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		addQuotedNames(quoted, s.files[name])
-		folder := path.Dir(name) // "." for the graded package; otherwise relative to the checkout
+		// Files of the graded package have bare names. Files of other packages have paths relative to the checkout.
+		folder := path.Dir(name)
 		if folder == "." {
 			folder = c.folder
 		}

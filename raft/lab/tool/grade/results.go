@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/lab/harness/disclosure"
 )
 
-// results.go: the results of one submission for an autograder. Its formats have no empty grade, so the text tells the
-// student whenever the score is not final.
+// results.go: the results of one submission for an autograder. Autograder formats cannot express an empty grade, so the
+// text tells the student whenever the score is not final.
 
 // GradeOne grades the single submission in dir, and rewrites the results file after each test. The format is
 // Gradescope's, or Classroom 50's if its environment variables are set. It returns the summary for the student, which
@@ -38,7 +38,7 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 		}
 		return writeAtomically(results, text)
 	}
-	// If the container is killed or the time is up, the last file stays, so each file must explain itself.
+	// If the container is killed or the time is up, the last results file is final, so each one says what is missing.
 	o.Folder, o.OnTest = temp, func(m *Scorecard) error {
 		interim := *m
 		interim.Note = strings.TrimSpace(m.Note + "\n" + unfinished(m))
@@ -54,7 +54,7 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 	return summary, err
 }
 
-// unfinished says what it means for the score if grading ends at this point.
+// unfinished returns the note for the student in case grading is cut off at this point.
 func unfinished(m *Scorecard) string {
 	var names []string
 	points := 0.0

@@ -10,11 +10,11 @@ import (
 
 // runs.go: decides how often a test runs. An explicit count is always run in full. With "runs auto":
 //
-//   - A test stops once its remaining runs cannot change its points, such as after the second failure under a rule of
-//     19 in 20.
+//   - A test stops once its remaining runs cannot change its points, such as after the second failure if 19 of 20
+//     runs must pass.
 //   - A test with both passes and failures continues until its points are settled.
 //   - A test whose runs all agree stops after a sample. The sample is larger if there is a sign of flakiness: another
-//     test of the same part has both results, or a run nearly missed a deadline.
+//     test of the same part has both passed and failed, or a run nearly missed a deadline.
 //   - A course's own tests cost more, so their samples share a budget, which goes to the cheapest tests first.
 //
 // All of this depends only on results, never on real time, so the grade is the same on every computer.

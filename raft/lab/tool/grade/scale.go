@@ -18,7 +18,7 @@ var (
 	// and not a unit.
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
-	// shortMaxLabel matches a label of the row with the maximum grades that may also be a student's name.
+	// shortMaxLabel matches "Max", which may label the row with the maximum grades or be a student's name.
 	shortMaxLabel = regexp.MustCompile(`(?i)^max(imum|\.)?:?$`)
 	sumLabel      = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
 )
@@ -49,8 +49,8 @@ func (t *table) takeMaxRow(submitted []string) []string {
 	return row
 }
 
-// showsPercent reports whether a row's grade is shown as a percentage. A platform's export never is, because
-// platforms take plain numbers.
+// showsPercent reports whether a row's grade is shown as a percentage. That is never so in a platform's export, because
+// platforms accept only plain numbers.
 func (t *table) showsPercent(row int) bool { return !t.isExport() && t.isPercent(row, t.target) }
 
 // findScale returns the maximum grade of the target column, or 0 if the table states none.
@@ -127,7 +127,7 @@ func parseDecimal(text string) float64 {
 }
 
 var (
-	// thousandOrOne matches numbers such as 1,000, whose value depends on the language.
+	// thousandOrOne matches numbers such as 1,000, whose value depends on the locale.
 	thousandOrOne = regexp.MustCompile(`^[1-9]\d?[.,]\d{3}$`)
 	// grouped matches numbers such as 1,000.00 and 1 000, whose first separator can only be a thousands separator.
 	grouped = regexp.MustCompile(`^(\d{1,3})(?:[ '’](\d{3}(?:[.,]\d+)?)|,(\d{3}\.\d+)|\.(\d{3},\d+))$`)

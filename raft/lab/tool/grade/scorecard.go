@@ -55,7 +55,7 @@ type Test struct {
 
 	// Confirmed is set when a course's test has also failed in real time. Overturned counts the runs that failed in
 	// virtual time only, and so count as passed. Unconfirmed is set while the last run is a failure that still has to
-	// be repeated in real time, and beforeLast is then the test without that run.
+	// be repeated in real time, and beforeLast is then the state of the test before that run.
 	Confirmed   bool `json:"confirmed,omitempty"`
 	Overturned  int  `json:"overturned,omitempty"`
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
@@ -63,7 +63,7 @@ type Test struct {
 
 	part     byte
 	findings bool // Points.Findings
-	ofCourse bool // it is one of the teacher's own tests
+	ofCourse bool // the test is from the teacher's course
 	results  []builder.Result
 	timedOut bool // a run was killed at a time limit
 }

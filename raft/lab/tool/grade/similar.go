@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/harness/toolchain"
 )
 
-// solutionFolder is the folder of tabraft's own solution among the submissions.
+// solutionFolder is the folder in which WriteSimilar puts tabraft's own solution, beside the submissions.
 const solutionFolder = "tabraft-solution"
 
 // WriteSimilar lays out the submissions for a plagiarism checker. The folder hand-ins has a folder per student, and one

@@ -31,8 +31,8 @@ type Selection struct {
 	// Copied tells the teacher, and never the student, what the code resembles. See Compare.
 	Copied string `json:"copied,omitempty"`
 
-	code   fingerprint // nil for the skeleton
-	common []string    // see omitCommon
+	code   fingerprint // nil if the submission is still the starter code
+	common []string    // the unused files that most submissions have: see omitCommon
 }
 
 // setFix leaves the grade empty until the teacher or the student has changed the submission.

@@ -34,12 +34,12 @@ type staged struct {
 	// embedded has the files that go:embed directives name, and leftOut the Go files that are not compiled. Both are
 	// keyed by their paths in the submission.
 	embedded, leftOut map[string]string
-	renamed           map[string]string // see selectPlatformFiles
+	renamed           map[string]string // original paths by new path: see selectPlatformFiles
 }
 
 var errNotCopied = errors.New("its files cannot be copied")
 
-// copy writes a candidate's tree into a new folder. The result names that folder even if there is an error.
+// copy writes a candidate's tree into a new folder. The result's dir is set even if there is an error.
 func (ch *chooser) copy(c candidate) (*staged, error) {
 	if s := ch.copies[c.name()]; s != nil && s.key != "" {
 		return s, nil

@@ -104,6 +104,7 @@ func Find(dir string, own ...string) (*Download, error) {
 // maxWrappers limits how many enclosing folders Find descends through.
 const maxWrappers = 4
 
+// A finder searches the download in top for submissions. It skips the teacher's files, which are listed in own.
 type finder struct {
 	top string
 	own []fs.FileInfo
@@ -182,11 +183,12 @@ func (f *finder) list(dir string) (*Download, error) {
 		s.parts[0].path = at
 		d.Submissions = append(d.Submissions, s)
 	}
-	for _, name := range slices.Sorted(maps.Keys(named)) { // the platform lists them, but their folders are missing
+	// The platform lists the remaining submissions, but their folders are missing.
+	for _, name := range slices.Sorted(maps.Keys(named)) {
 		named[name].parts = nil
 		d.Submissions = append(d.Submissions, named[name])
 	}
-	for _, name := range loose { // anna.pdf belongs to anna.zip
+	for _, name := range loose { // attach a file such as anna.pdf to the submission anna.zip
 		at, person := filepath.Join(dir, name), strings.TrimSuffix(name, filepath.Ext(name))
 		if i := slices.IndexFunc(d.Submissions, func(s *Submission) bool { return s.Name == person }); i >= 0 {
 			d.Submissions[i].parts = append(d.Submissions[i].parts, part{path: at, name: name})
@@ -284,7 +286,8 @@ func holdsCode(dir string) bool {
 			}
 		}
 	}
-	return goFiles > 0 && (rafts < goFiles || rafts < 3) // three or more complete Rafts are a class, one file each
+	// If there are at least three Go files and each is a complete Raft, they are the submissions of different students.
+	return goFiles > 0 && (rafts < goFiles || rafts < 3)
 }
 
 // madeByTabraft reports whether -similar or -gradescope has written a folder.

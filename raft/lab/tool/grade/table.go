@@ -26,8 +26,8 @@ type TableOptions struct {
 
 // Filled is a table with grades, and a summary of the changes for the teacher.
 type Filled struct {
-	// Table is the filled file, in its original format. If that is a workbook and the platform accepts only CSV, the
-	// teacher uploads CSV instead.
+	// Table is the filled file, in its original format. If the file is a platform's export that was saved as a
+	// workbook, CSV has the same table in a form that the platform accepts.
 	Table, CSV []byte
 	// Platform is empty for a teacher's own list. Format describes the file.
 	Platform Platform

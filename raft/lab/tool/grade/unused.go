@@ -11,7 +11,8 @@ import (
 
 // unused.go: lists the submitted files that are not graded.
 
-// courseNames matches the files and folders that every checkout has. Listing them would bury the other names.
+// courseNames matches the files and folders that every checkout has. They are not listed as unused, because they would
+// hide the names that matter.
 var courseNames = regexp.MustCompile(`^(Makefile|(config|persister|test|\w+_test|server|proxy)\.go|` +
 	`labrpc|labgob|raftapi|tester1?|tabraft|main|mr|mrapps|models1?|porcupine|linearizability|kvtest1|` +
 	`kvsrv1?|kvraft1?|shardkv1?|shardctrler|shardmaster|shardcfg)$`)
@@ -27,7 +28,8 @@ func (ch *chooser) unused(chosen candidate, s *staged, all []candidate) (names [
 		_, own := s.files[base]
 		used[path.Join(chosen.prefix, name)] = own && path.Dir(name) == chosen.folder ||
 			base == "go.mod" || base == "go.sum"
-		for other := range s.files { // in s.files, another package's file has only a suffix of its submitted path
+		// In s.files, a file of another package is keyed by a suffix of its submitted path.
+		for other := range s.files {
 			if strings.Contains(other, "/") && strings.HasSuffix("/"+name, "/"+other) {
 				used[path.Join(chosen.prefix, name)] = true
 			}

@@ -38,7 +38,7 @@ type timeouts struct{ stalled, overlong atomic.Int32 }
 // limits returns the CPU time that the next run may use between two heartbeats, and in total.
 func (w *worker) limits() (stall, total time.Duration) {
 	stall = w.Limit / 9
-	if w.Points != nil && w.Points.Service != "" { // checking a history for linearizability has no heartbeats
+	if w.Points != nil && w.Points.Service != "" { // a linearizability check sends no heartbeats
 		stall = w.Limit / 3
 	}
 	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 3)
@@ -160,8 +160,8 @@ func (w *worker) run(ctx context.Context, o runner.Request) (r builder.Result, e
 
 // request sends a request to the sandbox, and returns the reply.
 //
-// A process in an endless loop sends no heartbeats, and its CPU time is known only after it has been killed. If it had
-// used less than the limit, the computer was busy, and the run is repeated with a proportionally longer timeout.
+// A process in an endless loop sends no heartbeats, and its CPU time is known only after it has been killed. If the
+// process used less than the limit, the computer was busy, so the run is repeated with a proportionally longer timeout.
 func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, err error) {
 	stall, total := w.limits()
 	for {
@@ -205,7 +205,7 @@ func (w *worker) stopHost() {
 // A noResultError reports that the sandbox process crashed or was killed before it produced a result.
 type noResultError struct {
 	why      string
-	overlong bool // it exceeded the total limit, as opposed to hanging
+	overlong bool // the run exceeded its total CPU time, as opposed to hanging
 	exited   bool // the process ended without being killed by the grader
 }
 

@@ -27,7 +27,7 @@ const (
 // outFiles are the files in OutFolder.
 var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, FeedbackFile}
 
-// tableStart is the beginning of TableFile. It shows that an existing file was written by tabraft and may be replaced.
+// tableStart is the beginning of TableFile. A file that begins this way was written by tabraft and may be replaced.
 const tableStart = "name,points,of,"
 
 // CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
@@ -285,7 +285,7 @@ type Row struct {
 	Beyond string `json:"beyond"`
 }
 
-// Write writes TableFile and OutFolder into dir. page renders a Report as HTML. A nil in all stands for a submission
+// Write writes TableFile and OutFolder into dir. page renders a Report as HTML. A nil scorecard stands for a submission
 // that has not been graded yet.
 func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, page func(any) ([]byte, error)) error {
 	all = slices.Clone(all)
@@ -315,7 +315,7 @@ func Write(dir string, submissions []*Submission, all []*Scorecard, o Options, p
 	for i, m := range all {
 		folder := folderOf(submissions[i])
 		shown := *m
-		shown.Copied = "" // a teacher may pass this page on
+		shown.Copied = "" // the teacher may forward this page to the student
 		report := Report{Title: m.Name, People: []*Scorecard{&shown}}
 		if o.Disclosure != nil {
 			report.Students = "../" + StudentsFolder + "/" + folder + "/index.html"

@@ -12,8 +12,8 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// maxWorkbook limits the uncompressed size of a workbook, in bytes. excelize then uses no temporary files, so the
-// workbook need not be closed.
+// maxWorkbook limits the uncompressed size of a workbook, in bytes. Within that limit excelize uses no temporary files,
+// so the workbook need not be closed.
 const maxWorkbook = 128 << 20
 
 // maxCells limits the number of cells read from a sheet, including empty cells.
@@ -83,7 +83,7 @@ func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
 // exponent matches a number that a spreadsheet has shortened, such as the student number 2.02612E+11.
 var exponent = regexp.MustCompile(`^\d(\.\d+)?E\+\d+$`)
 
-// inFull returns all digits of a cell's number, or shown if the cell holds no number.
+// inFull returns all digits of a cell's number, or the displayed text if the cell holds no number.
 func inFull(book *excelize.File, sheet, cell, shown string) string {
 	raw, _ := book.GetCellValue(sheet, cell, excelize.Options{RawCellValue: true})
 	if x, err := strconv.ParseFloat(raw, 64); err == nil && raw != shown {
@@ -116,7 +116,7 @@ func writeWorkbook(book *excelize.File, sheet string, edits []edit) ([]byte, err
 			return nil, err
 		}
 	}
-	recalculate := true // sums over the new grades would show their old values
+	recalculate := true // otherwise formulas that use the new grades would show stale values
 	if err := book.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: &recalculate}); err != nil {
 		return nil, err
 	}

@@ -13,7 +13,8 @@
 //		_sites0.At(2); rf.votedFor = id
 //	}
 //
-// No insertion contains a newline, so line numbers stay. The numbers index a table of sites at the end of the file.
+// No insertion contains a newline, so line numbers do not change. The numbers in the calls index a table of sites at
+// the end of the file.
 //
 // The package needs no type information and imports only the standard library, because it is also part of the compiler
 // that the lab's page runs.
@@ -32,8 +33,8 @@ import (
 
 const recordPackage = "tabraft/raft/lab/harness/record"
 
-// Package instruments the files of one package. Their names, which are the keys, appear in reports. Files with syntax
-// errors are returned unchanged.
+// Package instruments the files of one package. The keys of sources are the file names, which appear in reports. Files
+// with syntax errors are returned unchanged.
 func Package(sources map[string]string) map[string]string {
 	set, out := token.NewFileSet(), maps.Clone(sources)
 	var files []*file
@@ -50,7 +51,7 @@ func Package(sources map[string]string) map[string]string {
 	return out
 }
 
-// declarations has what a file needs to know about the rest of its package.
+// declarations has the package-level names that are needed to instrument a file.
 type declarations struct {
 	// servers has the types whose fields are recorded: the Raft if the package has one, and otherwise the services.
 	servers   map[string]bool
@@ -111,8 +112,8 @@ type file struct {
 	table      []string
 	insertions []insertion
 
-	// The declaration that is being instrumented: its name, the expression for its server or "nil", and whether it is a
-	// getter.
+	// The declaration that is being instrumented: its name, the name of its receiver if that is a server (otherwise
+	// "nil"), and whether it is a getter.
 	function, server string
 	getter           bool
 }
@@ -182,7 +183,7 @@ func (f *file) declaration(fn *ast.FuncDecl) {
 			f.server = receiver.Names[0].Name
 		}
 	}
-	// Insertions at one position keep their order, so a node's are made before those of its children.
+	// Insertions at one position keep their order, so a node must be instrumented before its children.
 	ast.Inspect(fn, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncDecl:
@@ -248,9 +249,9 @@ func (f *file) statements(list []ast.Stmt) {
 	}
 }
 
-// lockCall returns the method and the receiver of a call without arguments, such as rf.mu.Lock(), if the receiver has
-// an address. Package record checks whether it is a lock. Calls of the student's own Lock methods are left out, because
-// those methods are instrumented themselves.
+// lockCall returns the method and the receiver of a call without arguments, such as rf.mu.Lock(), if the receiver is
+// addressable. Package record checks whether the receiver is a lock. Calls of the student's own Lock methods are left
+// out, because those methods are instrumented themselves.
 func (f *file) lockCall(e ast.Expr) (method, receiver string) {
 	call, ok := e.(*ast.CallExpr)
 	if !ok || len(call.Args) > 0 {

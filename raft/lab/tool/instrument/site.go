@@ -91,7 +91,8 @@ func (f *file) changesNothing(e ast.Expr) bool {
 		receiver == "time" || receiver == "fmt" || receiver == "log" && strings.HasPrefix(method.Sel.Name, "Print")
 }
 
-// isGetter reports whether a function only returns a value and compares nothing. A report names its caller instead.
+// isGetter reports whether a function only returns a value and compares nothing. A report names the caller of a getter,
+// not the getter itself.
 func isGetter(body *ast.BlockStmt) bool {
 	if len(body.List) != 1 {
 		return false

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A Completion is a name that can stand at the cursor.
+// A Completion is a name that can be inserted at the cursor.
 type Completion struct {
 	Name string `json:"name"`
 	// Kind is one of CodeMirror's: property, method, function, variable, constant, type, namespace or keyword.
@@ -18,7 +18,7 @@ type Completion struct {
 	Doc  string `json:"doc,omitempty"`
 	// Rank is higher for the names that are more likely to be wanted.
 	Rank int `json:"rank"`
-	// Key is true for a field in a struct literal, which a colon follows.
+	// Key is true for a field name in a struct literal, which must be followed by a colon.
 	Key bool `json:"key,omitempty"`
 	// Import is the path of a package that the file must import in order to use the name.
 	Import string `json:"import,omitempty"`
@@ -57,7 +57,7 @@ func (w *Workspace) Complete(name string, offset int) []Completion {
 	return all
 }
 
-// wantsType reports whether only a type can stand at the cursor.
+// wantsType reports whether only a type is valid at the cursor.
 func (f *focus) wantsType() bool {
 	for i := 1; i < len(f.path); i++ {
 		switch child := f.path[i-1]; parent := f.path[i].(type) {
@@ -75,7 +75,8 @@ func (f *focus) wantsType() bool {
 	return false
 }
 
-// focusOnWord checks the declaration at an offset up to the word there, which it replaces by the placeholder.
+// focusOnWord type-checks the declaration that contains an offset, after cutting it at the word at that offset and
+// replacing the word by the placeholder.
 func (w *Workspace) focusOnWord(name string, offset int) *focus {
 	start, _ := w.wordAt(name, offset)
 	f := w.focusOn(name, start, func(before, _ string) string { return closed(before + placeholder) })
@@ -83,7 +84,7 @@ func (w *Workspace) focusOnWord(name string, offset int) *focus {
 		return f
 	}
 	f.close()
-	// The parser drops b from the statement "a, b", which is the beginning of an assignment.
+	// The parser drops b from the statement "a, b", so complete that statement to an assignment.
 	return w.focusOn(name, start, func(before, _ string) string { return closed(before + placeholder + " = 0") })
 }
 
@@ -164,7 +165,7 @@ func (f *focus) lookup(name string) types.Object {
 	return found
 }
 
-// members returns the accessible fields and methods of a type, which may be nil.
+// members returns the accessible fields and methods of a type. t may be nil.
 func (f *focus) members(t types.Type) (all []Completion) {
 	if t == nil {
 		return nil

@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// A level is a bracket that is open at the end of a text, with the unfinished statement directly inside it.
+// A level is one level of nesting at the end of a text: an unclosed bracket, and the unfinished statement directly
+// inside that bracket.
 type level struct {
 	bracket    lexeme
 	commas     int
 	keyword    token.Token // the keyword of a statement that lacks its block, colon or call; otherwise ILLEGAL
-	semicolons int         // in the header of that statement
+	semicolons int         // the number of semicolons in that statement's header
 }
 
 // openLevels returns the levels at the end of a declaration's text, the outermost first. The outermost level has no
@@ -64,7 +65,7 @@ func closed(text string) string {
 		switch l.keyword {
 		case token.IF, token.SWITCH:
 			if l.semicolons == 0 {
-				ends.WriteString("; true") // the text may be an assignment, which is no condition
+				ends.WriteString("; true") // the text may be an assignment, which is not a valid condition
 			}
 			ends.WriteString(" {}")
 		case token.FOR:

@@ -69,7 +69,7 @@ func (w *Workspace) describe(name string, offset int, edit func(before, after st
 	return d
 }
 
-// objectOf returns the object that a name or a selector denotes, or nil. Its package need not be imported yet.
+// objectOf returns the object that a name or a selector denotes, or nil. The object's package need not be imported yet.
 func (f *focus) objectOf(e ast.Expr) types.Object {
 	switch e := e.(type) {
 	case *ast.Ident:
@@ -97,7 +97,8 @@ func (w *Workspace) documented(object types.Object) types.Object {
 	return object
 }
 
-// declarationOf returns the declaration of an object. That of a type is its source, with the comments of its fields.
+// declarationOf returns the declaration of an object. For a type it returns the source text, with the comments of its
+// fields.
 func (f *focus) declarationOf(object types.Object) string {
 	text := strings.ReplaceAll(types.ObjectString(object, f.qualifier), " invalid type", "")
 	switch object := object.(type) {
@@ -142,7 +143,7 @@ func docsOf(root *ast.File) map[token.Pos]string {
 		case *ast.FuncDecl:
 			add([]*ast.Ident{n.Name}, n.Doc)
 		case *ast.Field:
-			add(n.Names, n.Comment, n.Doc) // the comment above a field is often the heading of a group
+			add(n.Names, n.Comment, n.Doc) // prefer the trailing comment: the one above often heads a group of fields
 		case *ast.TypeSpec:
 			add([]*ast.Ident{n.Name}, n.Doc, n.Comment, group)
 		case *ast.ValueSpec:
@@ -169,7 +170,7 @@ func (w *Workspace) Signature(name string, offset int) *Signature {
 		return nil
 	}
 	levels := openLevels(w.files[name].text[d.start:offset])
-	// A brace ends the search, because the call around a function literal is of no interest in its body.
+	// A brace ends the search, because inside the body of a function literal, the enclosing call is irrelevant.
 	for i := len(levels) - 1; i > 0 && levels[i].bracket.token != token.LBRACE; i-- {
 		if l := levels[i]; l.bracket.token == token.LPAREN {
 			if s := w.signature(name, d.start+l.bracket.offset, l.commas); s != nil {

@@ -2,9 +2,9 @@
 // signatures of calls, corrections of misspelled names, and formatting. It runs in the lab's page (wasm/cmd/labfiles).
 //
 // Code that is being typed rarely parses, and an answer must arrive between two keystrokes. So every top-level
-// declaration is parsed as a file of its own, behind a copy of the imports (split.go). A syntax error then damages only
-// its declaration, and an edit parses only that declaration again. For each question, go/types checks the package with
-// a single function body, the one at the cursor. If necessary, that body is cut at the cursor and its brackets are
+// declaration is parsed as a file of its own, preceded by a copy of the imports (split.go). A syntax error then damages
+// only its declaration, and an edit parses only that declaration again. For each question, go/types checks the package
+// with a single function body, the one at the cursor. If necessary, that body is cut at the cursor and its brackets are
 // closed (cut.go).
 //
 // Imported packages are read from outlines, which have no function bodies: see package outline.
@@ -35,7 +35,7 @@ type Workspace struct {
 	files     map[string]*file
 	positions *token.FileSet
 	trees     map[*token.File]*tree
-	imported  map[string]*types.Package // nil while the package is being checked
+	imported  map[string]*types.Package // by import path; an entry is nil while its package is being checked
 }
 
 // A tree is a parsed piece of source text.
@@ -107,8 +107,9 @@ func (w *Workspace) parse(text string) *tree {
 // maxBlankedLines limits the number of times that parseTo starts again.
 const maxBlankedLines = 5
 
-// parseTo parses a text so that the tree has the name at an offset. After a syntax error, the parser skips to the next
-// keyword, which may be beyond that name. Then the last line of code up to the error is blanked, except its braces.
+// parseTo parses a text so that the tree includes the name at an offset. After a syntax error, the parser skips to the
+// next keyword, and may skip that name. In that case parseTo blanks the last line of code up to the error, except for
+// its braces, and parses again.
 func (w *Workspace) parseTo(text string, offset int) *tree {
 	t := w.parse(text)
 	for range maxBlankedLines {
@@ -264,7 +265,7 @@ func (f *focus) typeOf(e ast.Expr) types.Type {
 	return f.info.TypeOf(e)
 }
 
-// qualifier writes the names of other packages as the student does.
+// qualifier is a types.Qualifier that names packages as the student's code does.
 func (f *focus) qualifier(pkg *types.Package) string {
 	if pkg.Path() == f.pkg.Path() || pkg.Path() == builtin {
 		return ""

@@ -8,7 +8,7 @@ import (
 // maxFileSize is the size in bytes of the largest file that is analyzed. A larger one is treated as empty.
 const maxFileSize = 1 << 20
 
-// A Request is a question of www/src/lab/editor/language.ts. As in JavaScript, its offset and the columns of its answer
+// A Request is a query from www/src/lab/editor/language.ts. As in JavaScript, its offset and the columns of its answer
 // count UTF-16 code units.
 type Request struct {
 	// Kind is complete, describe, signature, correct or format.
@@ -63,7 +63,7 @@ func (w *Workspace) Answer(r Request) any {
 	return nil
 }
 
-// byteOffset converts an offset in UTF-16 code units.
+// byteOffset converts an offset in UTF-16 code units to an offset in bytes.
 func byteOffset(text string, units int) int {
 	for i, r := range text {
 		if units <= 0 {

@@ -19,7 +19,8 @@ type file struct {
 	trees        map[string]*tree // the declarations' trees, by their text
 }
 
-// A declaration extends from its doc comment to that of the next one. Its tree has the file's header before it.
+// A declaration extends from its doc comment to the next declaration's doc comment. Its tree is parsed from the file's
+// header followed by that text.
 type declaration struct {
 	start, end int
 	tree       *tree

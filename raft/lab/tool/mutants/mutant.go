@@ -13,7 +13,7 @@ type Mutant struct {
 	Name string
 	// Belief is the misconception behind the bug, in the student's words.
 	Belief string
-	// Patches turn the textbook into the mutant.
+	// Patches turn the textbook Raft into the mutant.
 	Patches []Patch
 	// Package, if set, is the import path of a Raft that is not derived from the textbook.
 	Package string

@@ -147,7 +147,7 @@ func (m Mutant) faultyFunc(textbook map[string]string) (FaultyFunc, error) {
 			for is[from] == was[from] {
 				from++
 			}
-			same := 0 // the number of equal lines at the end
+			same := 0 // the number of trailing lines that the patch leaves unchanged
 			for same < min(len(is), len(was))-from && is[len(is)-1-same] == was[len(was)-1-same] {
 				same++
 			}

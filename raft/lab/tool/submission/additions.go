@@ -76,7 +76,8 @@ func (t *importer) additions(own, left []*file) []*file {
 	var all []*file
 	for _, f := range left {
 		if text := f.textWithOnly(parts); text != "" {
-			name := strings.TrimSuffix(f.name, ".go") + "_own.go" // test.go must not become a test
+			// "own" is a suffix because, as a prefix, it would turn test.go into the test file own_test.go.
+			name := strings.TrimSuffix(f.name, ".go") + "_own.go"
 			all = append(all, parse(name, text))
 			t.advise("Graders put the course's own %s in place of yours. What your Raft uses of it is in %s here: "+
 				"move it to a file of yours.", f.name, name)

@@ -12,14 +12,14 @@ import (
 )
 
 // sharedTypes lists the types in the course's packages rpc and raftapi that the lab's tests also use. Students extend
-// these packages, so the import keeps them and turns these types into aliases of the lab's.
+// these packages, so Import keeps the packages and turns these types into aliases of the lab's.
 var sharedTypes = map[string]map[string]reflect.Type{
 	"rpc":     {"Err": reflect.TypeFor[rpc.Err](), "Tversion": reflect.TypeFor[rpc.Tversion]()},
 	"raftapi": {"ApplyMsg": reflect.TypeFor[raftapi.ApplyMsg](), "Raft": reflect.TypeFor[raftapi.Raft]()},
 }
 
 // aliasSharedTypes turns each of the sharedTypes in a file into an alias of the lab's type, if the two have the same
-// fields or methods. It skips a type that has methods in own, the files of the package.
+// fields or methods. It skips a type on which the package declares methods. own lists the package's files.
 func (t *importer) aliasSharedTypes(f *file, own []*file) {
 	at := ""
 	f.types(func(s *ast.TypeSpec) {

@@ -25,7 +25,7 @@ const (
 	MaxArchive = 64 << 20
 	// MaxSource is the maximum size of all Go files of a submission, in bytes.
 	MaxSource = 64 << 20
-	// maxOther is the number of bytes of other files that are kept, because the code may embed them.
+	// maxOther limits the total size of the non-Go files, in bytes. They are kept because the code may embed them.
 	maxOther = 32 << 20
 )
 
@@ -44,11 +44,11 @@ func Unpack(archive []byte) (fs.FS, error) {
 // An extraction holds the files of an archive.
 type extraction struct {
 	files []txtar.File
-	// isSaved is set if the archive is in the text format that the lab's page saves. In that case the files are exactly
-	// the page's, in the same order.
+	// isSaved is set if the archive is in the text format that the lab's page saves. In that case the files are kept
+	// unfiltered and in their saved order.
 	isSaved bool
-	// wrapper is the path of the inner archive that holds all Go files, or "". It has been removed from the names. Mail
-	// programs and learning platforms wrap uploads in this way.
+	// wrapper is the path of the inner archive that holds all Go files, or "". That path has been stripped from the
+	// file names. Mail programs and learning platforms wrap uploads in this way.
 	wrapper string
 
 	unpacker          Unpacker
@@ -113,7 +113,7 @@ func (x *extraction) addFile(name string, content io.Reader, e Entry) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	const overhead = 1024 // so that empty files count too
+	const overhead = 1024 // bytes added to each file's size, so that empty files count toward the limits
 	if !wanted(name) {
 		x.otherSize += len(data) + overhead
 	} else if x.source += len(data) + overhead; x.source > MaxSource {

@@ -67,11 +67,11 @@ func YearOf(files fs.FS, folder string) course.Year {
 		return 0
 	}
 	if kind := kindOf(found); kind != "" {
-		// A sharded service's year shows in the files of shardgrp.
+		// The files of shardgrp reveal the year of a sharded service.
 		groups, _ := read(files, path.Join(folder, "shardgrp"))
 		return yearOfService(kind, append(found, groups...))
 	}
-	shows := map[string]bool{} // the fields of ApplyMsg, and the packages that are imported
+	shows := map[string]bool{} // the names of ApplyMsg's fields and of the imported packages
 	year := course.Year(0)
 	for _, f := range found {
 		if named := f.statedYear(); named != 0 {

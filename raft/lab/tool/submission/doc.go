@@ -1,5 +1,5 @@
 // Package submission reads a student's Raft or service, and rewrites it to use the lab's packages. The page,
-// `lab new -from` and the lab's own tests need that; a checkout's own tests do not (see package checkout).
+// `lab new -from` and the lab's own tests need this rewriting; a checkout's own tests do not (see package checkout).
 //
 //	walk.go archive.go saved.go upload.go
 //	                                read archives, links and uploads

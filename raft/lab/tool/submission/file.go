@@ -71,7 +71,7 @@ func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[str
 	return all, excluded, nil
 }
 
-// ReadSources calls the function each for every Go file of a folder, passing the text converted to UTF-8 and the
+// ReadSources calls a function for every Go file of a folder, passing the text converted to UTF-8 and the
 // original bytes. Like the go command, it skips names that begin with a dot or an underscore.
 func ReadSources(files fs.FS, folder string, each func(name, text string, saved []byte)) error {
 	entries, err := fs.ReadDir(files, folder)
@@ -163,7 +163,7 @@ func (f *file) imports(match func(at string) bool) bool {
 	return slices.ContainsFunc(f.tree.Imports, func(i *ast.ImportSpec) bool { return match(pathOf(i)) })
 }
 
-// declared returns the file's declarations.
+// declared returns the names that the file declares.
 func (f *file) declared() map[string]bool { return Declarations(f.tree) }
 
 // Declarations returns the names of a file's functions, types, variables and constants, and of its methods in the form

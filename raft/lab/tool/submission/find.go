@@ -23,7 +23,7 @@ const maxFolders = 1000
 // Rafts returns the folders that contain a Raft. If the top folder has a function Make, it returns only that folder.
 // program reports whether the top folder has Go files.
 func Rafts(files fs.FS) (found []string, program bool) {
-	top, _ := read(files, ".") // opening the Raft reports the error
+	top, _ := read(files, ".") // an error is reported later, when the Raft is opened
 	if slices.ContainsFunc(top, (*file).declaresMake) {
 		return []string{"."}, true
 	}
@@ -62,8 +62,8 @@ func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
 }
 
 // Open finds the Raft in an archive that Unpack accepts, which may hold a whole checkout. It returns the checkout's
-// files and the Raft's folder in them. inside, if not empty, names another package instead: by its path in the archive,
-// as the grader prints it, or by its path in the checkout.
+// files and the Raft's folder in them. If inside is not empty, it selects the package to open instead: by its path in
+// the archive, as the grader prints it, or by its path in the checkout.
 func Open(archive []byte, inside string) (files fs.FS, folder string, err error) {
 	x, err := extract(archive)
 	if err != nil {

@@ -111,7 +111,7 @@ func (t *importer) run() (*Work, error) {
 // that the course used in that year. It ignores the go.mod of an unrelated enclosing project. Imports such as
 // "../labrpc" work only in GOPATH mode, where go test uses the version of the installed Go.
 func (t *importer) languageOf(found []*file) string {
-	const oldest = "go1.21" // build constraints cannot select an older one
+	const oldest = "go1.21" // build constraints cannot select an older language version
 	if t.mod != nil && t.mod.Module != nil && t.mod.Go != nil {
 		inModule := func(at string) bool { return labPackage(at) != "" && strings.HasPrefix(at, t.mod.Module.Mod.Path+"/") }
 		if slices.ContainsFunc(found, func(f *file) bool { return f.imports(inModule) }) {
@@ -138,7 +138,7 @@ func (t *importer) languageOf(found []*file) string {
 type importer struct {
 	from   fs.FS
 	main   string // the folder of the imported package
-	folder string // relative imports begin here
+	folder string // the folder against which relative imports are resolved
 	// service is the folder of a service that is imported with its Raft, or "". It becomes a top-level folder of the
 	// Work.
 	service string
@@ -240,8 +240,8 @@ func (t *importer) mapImports(f *file) error {
 	return nil
 }
 
-// find looks for an imported package in the checkout. Its path may begin with the module's path,
-// begin at a GOPATH or an archive, or be relative to the package that imports it.
+// find looks for an imported package in the checkout. The import path may begin with the module's path, or be relative
+// to a GOPATH, to the top of an archive, or to the importing package.
 func (t *importer) find(at string) (folder string, ok bool) {
 	switch {
 	case strings.HasPrefix(at, "./"), strings.HasPrefix(at, "../"):

@@ -39,7 +39,7 @@ func (t *importer) raftBelow(service string) string {
 	}
 	resolve := func(importPath, folder string) (string, bool) {
 		from := *t
-		from.folder = folder // relative imports begin here
+		from.folder = folder // resolve relative imports against the importing folder
 		return from.find(importPath)
 	}
 	return cmp.Or(searchImports(t.from, service, resolve, hasMake(t.from)),

@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab"
 )
 
-// persisterFile is the file that the import generates in place of the course's persister.go. Until 2024, a Raft had a
+// persisterFile is the file that Import generates in place of the course's persister.go. Until 2024, a Raft had a
 // Persister in its own package.
 const persisterFile = "persister.go"
 

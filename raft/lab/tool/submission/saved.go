@@ -168,7 +168,7 @@ func fromLink(work string) (string, error) {
 		work = work[:end]
 	}
 	packed := make([]byte, base64.RawURLEncoding.DecodedLen(len(work)))
-	n, _ := base64.RawURLEncoding.Decode(packed, []byte(work)) // flate ignores any text that follows
+	n, _ := base64.RawURLEncoding.Decode(packed, []byte(work)) // ignore errors: flate stops before any trailing text
 	text, err := readAll(flate.NewReader(bytes.NewReader(packed[:n])), MaxSource)
 	if err != nil {
 		return "", fmt.Errorf("%w: the link is damaged; copy it again, to its end", ErrArchive)

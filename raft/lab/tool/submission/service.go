@@ -62,7 +62,7 @@ func kindOf(found []*file) course.Kind {
 	}
 	start, shards := has["StartKVServer"], has["StartServer"]
 	switch {
-	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // also a group ID, and more
+	case takes(shards, "ClientEnd") && shards.Params.NumFields() > 3: // a shard server also takes a group ID and more
 		return course.ShardKV
 	case takes(shards, "ClientEnd"):
 		return course.ShardCtrler
@@ -87,7 +87,7 @@ func kindOf(found []*file) course.Kind {
 	switch {
 	case !takes(start, "Tgid"):
 		return course.KVRaft
-	case ints > 1: // the second one is maxraftstate
+	case ints > 1: // the second int parameter is maxraftstate
 		return course.KVRaft1
 	}
 	return course.KVSrv1
@@ -106,8 +106,8 @@ func takes(fn *ast.FuncType, name string) bool {
 	return found
 }
 
-// PartsOf returns the parts of the service in a folder of a module, in the order of the course, or nil for a Raft. at
-// is the folder's import path.
+// PartsOf returns the parts of the service in a folder of a module, in the order of the course, or nil for a Raft. The
+// parameter at is the folder's import path.
 func PartsOf(module fs.FS, folder, at string) []Part {
 	found, err := read(module, folder)
 	if err != nil {
@@ -262,7 +262,7 @@ func yearOfService(kind course.Kind, found []*file) (year course.Year) {
 }
 
 // groupFile is the generated file that declares Gid. The services of 2026 use Gid, and the course declares it in its
-// tester, which the import omits.
+// tester, which Import omits.
 const groupFile = "group.go"
 
 // addGid adds groupFile if the student's files need it.

@@ -43,7 +43,8 @@ func Redundant(files map[string][]byte) (names []string) {
 		if path.Ext(base) != ".go" || strings.HasSuffix(base, "_test.go") || strings.HasPrefix(base, "_") {
 			continue
 		}
-		// log_linux.go and log_darwin.go may be equal, but neither is a copy.
+		// log_linux.go and log_darwin.go may be equal without being copies, so a copy's name must contain the
+		// original's.
 		isOriginal := func(other string) bool { return strings.Contains(base, strings.TrimSuffix(other, ".go")) }
 		key := [2]string{path.Dir(name), string(files[name])}
 		if slices.ContainsFunc(copies[key], isOriginal) {
@@ -63,7 +64,7 @@ func Redundant(files map[string][]byte) (names []string) {
 	return append(names, slices.DeleteFunc(skeletons, func(name string) bool { return !hasOwnMake[path.Dir(name)] })...)
 }
 
-// UtilFile is the file that the import generates in place of the skeleton's util.go.
+// UtilFile is the file that Import generates in place of the skeleton's util.go.
 const UtilFile = "skeleton_util.go"
 
 // addUtil adds the names of the skeleton's util.go that the student's files use but do not declare. Students often
@@ -84,7 +85,7 @@ func (t *importer) addUtil(folder string, own []*file) {
 	if missing("Debug") {
 		off := "false"
 		if slices.ContainsFunc(own, (*file).comparesDebug) {
-			off = "0" // until 2020 it was a number
+			off = "0" // until 2020, Debug was a number
 		}
 		text += "\n// Debug is off in the skeleton.\nconst Debug = " + off + "\n"
 	}

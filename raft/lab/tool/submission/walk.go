@@ -40,7 +40,7 @@ type Entry struct {
 	// Depth is the number of archives that enclose the file.
 	Depth int
 
-	isSaved bool // it comes from a text in the format of the lab's page
+	isSaved bool // the entry comes from a txtar text, as the lab's page saves it
 }
 
 // An Unpacker reads the archives of one submission, and limits their total size.
@@ -61,7 +61,7 @@ func (u *Unpacker) Walk(r io.Reader, depth int, visit func(Entry) error) (isArch
 		return true, fmt.Errorf("it is inside %d other archives", depth)
 	}
 	in := bufio.NewReader(&budgeted{r, &u.unpacked})
-	head, _ := in.Peek(512) // the next read returns the error
+	head, _ := in.Peek(512) // if Peek fails, the next read returns the same error
 	begins := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
 	for magic, format := range unsupported {
 		if begins(magic) {
@@ -95,7 +95,8 @@ func (u *Unpacker) Walk(r io.Reader, depth int, visit func(Entry) error) (isArch
 	return false, walkText(in, depth+1, visit)
 }
 
-// openZip opens a zip in place if r is a file, and otherwise reads it into memory from in, which buffers r.
+// openZip opens a zip in place if r is a file, and otherwise reads the zip into memory. The parameter in is a buffered
+// reader of r.
 func openZip(r, in io.Reader) (*zip.Reader, error) {
 	whole, isSeekable := r.(interface {
 		io.ReaderAt

@@ -25,7 +25,7 @@ var forStudents = regexp.MustCompile(
 var skipped = regexp.MustCompile(
 	`(^|/)internal(/|$)|^(compress|runtime|syscall)(/|$)|^(crypto/cipher|flag|regexp/syntax|testing|unicode)$`)
 
-// maxDoc is the length in bytes after which a comment of the standard library is cut at the end of its paragraph.
+// maxDoc limits the standard library's comments: a comment is cut at the first paragraph break after this many bytes.
 const maxDoc = 200
 
 // Packages returns the outlines of the files of packages for GOOS=js, by import path. It skips the packages that
@@ -116,7 +116,7 @@ func strip(f *ast.File, wholeDocs bool) {
 	})
 }
 
-// shorten cuts a comment at the end of the first paragraph that exceeds maxDoc.
+// shorten cuts a comment at the first paragraph break after maxDoc bytes.
 func shorten(comment *ast.CommentGroup) {
 	length := 0
 	for i, line := range comment.List {
