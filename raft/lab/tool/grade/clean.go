@@ -22,11 +22,11 @@ import (
 // clean.go: checks that the teacher's course holds no solution. The files that a student does not submit are taken
 // from the course, so a solution there would earn points for everybody.
 
-// useBuiltIn is the advice for a teacher whose course cannot be used for grading.
-const useBuiltIn = "Omit -course, and tabraft's built-in versions of its tests are used"
+// omitCourseAdvice is the advice for a teacher whose course cannot be used for grading.
+const omitCourseAdvice = "Omit -course, and tabraft's built-in versions of its tests are used"
 
-// cleanLimit limits the real time of one test on the starter code, which may wait forever for an answer.
-const cleanLimit = time.Minute
+// starterTestTimeout limits the real time of one test on the starter code, which may wait forever for an answer.
+const starterTestTimeout = time.Minute
 
 // CheckClean returns an error if the course's own files pass a test that is worth points. If they do not compile,
 // it sets BuildError, unless the error is in a package of the tester, which no submission could fix. The teacher's
@@ -47,7 +47,7 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		file, _, _ := strings.Cut(c.BuildError, ":")
 		file = path.Join(c.Folder, filepath.ToSlash(file))
 		if path.Dir(file) != c.Folder && slices.Contains(c.TesterFiles(), file) {
-			return fmt.Errorf("tabraft cannot build the tester of %s (%s). %s", c.Dir, c.BuildError, useBuiltIn)
+			return fmt.Errorf("tabraft cannot build the tester of %s (%s). %s", c.Dir, c.BuildError, omitCourseAdvice)
 		}
 		return nil
 	}
@@ -58,7 +58,7 @@ func (c *Course) CheckClean(ctx context.Context, p *Points) error {
 		if p.ByTest[test.ID()] == 0 {
 			continue
 		}
-		limited, stop := context.WithTimeout(ctx, cleanLimit)
+		limited, stop := context.WithTimeout(ctx, starterTestTimeout)
 		r, err := program.Run(limited, test.Name, firstSeed)
 		if stop(); ctx.Err() != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return cmp.Or(ctx.Err(), err)

@@ -39,7 +39,7 @@ func (c *clues) classify(name string, content []byte) (isSubstitute bool) {
 	c.hasLink = c.hasLink || hasLink(content)
 	c.hasRepository = c.hasRepository || path.Base(name) == "HEAD" // a bare repository
 	switch ext := strings.ToLower(path.Ext(name)); {
-	case strings.Contains("/"+name, labCopy), slices.Contains(documents, ext):
+	case strings.Contains("/"+name, copiedLabPath), slices.Contains(documents, ext):
 	case ext == ".patch", ext == ".diff", goDiff.MatchString(text):
 		c.patches = append(c.patches, name)
 	case looksLikeRaft([]byte(text)), ext == "" && bytes.HasPrefix(content, []byte(zipMagic)):

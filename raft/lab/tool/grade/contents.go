@@ -241,9 +241,9 @@ func (c *contents) addFile(t *tree, name string, size int64, open func() (io.Rea
 	return nil
 }
 
-// labCopy is a part of the paths of the files that `lab new` copies into a module. Those files are not the student's
+// copiedLabPath occurs in the path of each file that `lab new` copies into a module. Those files are not the student's
 // work.
-const labCopy = "/tabraft/raft/lab/"
+const copiedLabPath = "/tabraft/raft/lab/"
 
 // addArchive adds the files of an archive. An unreadable archive is only recorded, because the Raft may be in another
 // file.

@@ -25,9 +25,9 @@ import (
 const (
 	// gramTokens is the length of the token sequences that are compared, about three lines.
 	gramTokens = 24
-	// closeShare is the fraction of a solution's sequences that a submission must contain to be flagged. Independent
-	// Rafts and services from public repositories stay far below it.
-	closeShare = 0.4
+	// similarityThreshold is the fraction of a solution's sequences that a submission must contain to be flagged.
+	// Independent Rafts and services from public repositories stay far below it.
+	similarityThreshold = 0.4
 )
 
 // A fingerprint has a hash of every sequence of gramTokens tokens within a declaration. It ignores comments, layout,
@@ -169,7 +169,7 @@ func Compare(all []*Scorecard, service course.Kind) (common []string) {
 		for _, solution := range shipped {
 			share = max(share, m.code.shareOf(solution))
 		}
-		if share >= closeShare {
+		if share >= similarityThreshold {
 			notes = append(notes, fmt.Sprintf("it contains %.0f%% of the solution that ships with tabraft", 100*share))
 		}
 		m.Copied = strings.Join(notes, "; ")

@@ -50,7 +50,7 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 	}
 	p, err := checkout.Open(ctx, files, folder)
 	if errors.Is(err, checkout.ErrProcesses) {
-		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. %s", at, err, useBuiltIn)
+		return nil, fmt.Errorf("%s: %w or in the sandbox, so it cannot grade. %s", at, err, omitCourseAdvice)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; name the folder with the tests and the skeleton, such as src/raft", at, err)

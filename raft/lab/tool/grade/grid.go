@@ -76,9 +76,9 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 type textFile struct {
 	bom  string
 	text string // in UTF-8 or in the code page, with the file's original line endings
-	// wide is set if the file is UTF-16. page is set if it uses a legacy code page, as Excel's plain "CSV" format does.
-	wide encoding.Encoding
-	page *charmap.Charmap
+	// utf16 is set if the file is UTF-16. page is set if it uses a legacy code page, as Excel's plain "CSV" does.
+	utf16 encoding.Encoding
+	page  *charmap.Charmap
 }
 
 // codePages are the common legacy encodings. A file does not declare its encoding, so readText picks the code page that
@@ -99,14 +99,14 @@ func readText(file []byte, names []string) (*textFile, error) {
 	}
 	switch {
 	case strings.HasPrefix(t.bom, "\xfe") || t.bom == "" && len(file) > 1 && file[0] == 0:
-		t.wide = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+		t.utf16 = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
 	case strings.HasPrefix(t.bom, "\xff") || t.bom == "" && len(file) > 1 && file[1] == 0:
-		t.wide = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+		t.utf16 = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 	}
 	t.text = string(file)
-	if t.wide != nil {
+	if t.utf16 != nil {
 		var err error
-		t.text, err = t.wide.NewDecoder().String(t.text)
+		t.text, err = t.utf16.NewDecoder().String(t.text)
 		return t, err
 	}
 	if utf8.Valid(file) {
@@ -135,7 +135,7 @@ type span struct{ from, to int }
 func (t *textFile) grid(separator byte) *grid {
 	spans := split(t.text, separator)
 	g := &grid{
-		format: "CSV", separator: separator, utf8: t.wide == nil && t.page == nil,
+		format: "CSV", separator: separator, utf8: t.utf16 == nil && t.page == nil,
 		hasFormula: func(_, _ int) bool { return false },
 	}
 	if t.page != nil {
@@ -178,7 +178,7 @@ func (t *textFile) grid(separator byte) *grid {
 			done = cell.to
 		}
 		out.WriteString(t.text[done:])
-		text, err := cmp.Or(t.wide, encoding.Nop).NewEncoder().String(out.String())
+		text, err := cmp.Or(t.utf16, encoding.Nop).NewEncoder().String(out.String())
 		return []byte(t.bom + text), err
 	}
 	return g

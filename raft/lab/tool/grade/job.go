@@ -109,9 +109,9 @@ func (j *job) test(ctx context.Context) error {
 }
 
 // record replaces the test t by its updated copy, saves the scorecard and reports progress.
-func (j *job) record(t, done *Test) error {
+func (j *job) record(t, updated *Test) error {
 	first := t.Runs == 0
-	*t = *done
+	*t = *updated
 	j.Points.score(j.card)
 	err := save(j.file, j.card)
 	if err == nil {
@@ -138,7 +138,7 @@ func (j *job) newWorker(program string) *worker {
 // runTests runs copies of the tests on the given worker, and on additional workers if there are spare slots. It calls
 // record with each test and its updated copy. It returns a *noResultError if the sandbox cannot start.
 func (j *job) runTests(
-	ctx context.Context, first *worker, tests []*Test, needsRun func(*Test) bool, record func(t, done *Test) error,
+	ctx context.Context, first *worker, tests []*Test, needsRun func(*Test) bool, record func(t, updated *Test) error,
 ) (err error) {
 	// The first sandbox process compiles the program to native code. Later processes load that code from wazero's
 	// cache.
@@ -155,11 +155,11 @@ func (j *job) runTests(
 	var mu sync.Mutex // guards err and the calls of record
 	work := func(w *worker) {
 		for t := range queue {
-			done := *t
-			failed := w.runTest(ctx, &done, needsRun)
+			updated := *t
+			failed := w.runTest(ctx, &updated, needsRun)
 			mu.Lock()
 			if err = cmp.Or(err, failed); err == nil {
-				err = record(t, &done)
+				err = record(t, &updated)
 			}
 			failed = err
 			if mu.Unlock(); failed != nil {
@@ -239,11 +239,11 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 	needsRun := func(t *Test) bool { return t.Runs < original[t.ID].Runs }
 	w := j.newWorker(program)
 	defer w.stopHost()
-	return j.runTests(ctx, w, tests, needsRun, func(_, done *Test) error {
-		t := original[done.ID]
-		t.TextbookPassed, t.Blame = done.Passed,
-			builder.BlameFromRuns(*t.Failure, done.results, t.Runs-t.Passed, t.Runs)
-		if done.timedOut {
+	return j.runTests(ctx, w, tests, needsRun, func(_, updated *Test) error {
+		t := original[updated.ID]
+		t.TextbookPassed, t.Blame = updated.Passed,
+			builder.BlameFromRuns(*t.Failure, updated.results, t.Runs-t.Passed, t.Runs)
+		if updated.timedOut {
 			t.Blame = &runner.Blame{Test: t.ID, Fault: runner.Unknown,
 				Text: "The fault may be in the service or in the Raft: a run on the textbook Raft timed out too."}
 		}

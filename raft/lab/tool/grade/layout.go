@@ -191,8 +191,8 @@ func (t *table) matching(pattern *regexp.Regexp) (found []int) {
 	return found
 }
 
-// amount is a regular expression that captures a number, with optional thousands separators.
-const amount = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
+// numberPattern is a regular expression that captures a number, with optional thousands separators.
+const numberPattern = `(\d+(?:[ '’]\d{3}\b)*(?:[.,]\d+)*)`
 
 // These patterns recognize column names in several languages.
 var (
@@ -222,10 +222,10 @@ var (
 	// maxRowLabel matches the label of the row with each column's maximum grade, as in Canvas.
 	maxRowLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
 	// blackboardMax captures the maximum in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
-	blackboardMax = regexp.MustCompile(`\[[^][]*?` + amount + `[^][]*\] ?\|\d+$`)
+	blackboardMax = regexp.MustCompile(`\[[^][]*?` + numberPattern + `[^][]*\] ?\|\d+$`)
 	// ownListMax captures the maximum in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
-	ownListMax = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + amount + `|` +
-		`[(\[]` + amount + ` ?(?:points|pts|punkte|marks)`)
+	ownListMax = regexp.MustCompile(`(?i)(?:out of |[ (\[]/ ?|max\.?:? ?)` + numberPattern + `|` +
+		`[(\[]` + numberPattern + ` ?(?:points|pts|punkte|marks)`)
 	// columnSuffix matches the ID that Canvas and Blackboard append to a column's title.
 	columnSuffix = regexp.MustCompile(` ?(\(\d+\)|\[.*\] ?\|\d+)$`)
 	// participant is Moodle's identifier of a student: Participant 123

@@ -86,7 +86,7 @@ func (ch *chooser) looseCode() (ignored, partial string) {
 			text, _ := input.Text(t.files[name].Data)
 			isHere := func(c candidate) bool { return c.tree == t && c.folder == path.Dir(name) }
 			switch {
-			case strings.HasSuffix(name, "_test.go"), strings.Contains("/"+name, labCopy):
+			case strings.HasSuffix(name, "_test.go"), strings.Contains("/"+name, copiedLabPath):
 			case ch.service == "" && looksLikeRaft([]byte(text)) && !compilesOn(linux, name, text):
 				ignored = path.Join(t.prefix, name)
 			case method.MatchString(text) && !slices.ContainsFunc(all, isHere) &&

@@ -92,7 +92,7 @@ func canvasSubmissions(names []string) map[string]*Submission {
 	readings := map[string][]*Submission{}
 	var typical []float64
 	for _, name := range names {
-		if readings[name] = canvasReadings(name); len(readings[name]) == 1 && readings[name][0].parts[0].fileID != "" {
+		if readings[name] = canvasParses(name); len(readings[name]) == 1 && readings[name][0].parts[0].fileID != "" {
 			typical = append(typical, magnitude(readings[name][0].parts[0].fileID))
 		}
 	}
@@ -131,8 +131,8 @@ func canvasSubmissions(names []string) map[string]*Submission {
 	return found
 }
 
-// canvasReadings returns all ways to parse a name by Canvas's scheme.
-func canvasReadings(name string) (all []*Submission) {
+// canvasParses returns all ways to parse a name by Canvas's scheme.
+func canvasParses(name string) (all []*Submission) {
 	add := func(person, late, id string, p part) {
 		all = append(all, newSubmission(Canvas, person, id, p))
 		all[len(all)-1].Late = late != ""

@@ -170,7 +170,7 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 			case settings:
 				err = p.parseSetting(key, l.value)
 			default:
-				key, err = p.parseWorth(l.name, l.value, parts)
+				key, err = p.parsePointsLine(l.name, l.value, parts)
 			}
 			if err == nil && seen[key] > 0 {
 				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
@@ -318,9 +318,9 @@ func partOf(c suite.Case) byte {
 	return c.Part
 }
 
-// parseWorth parses a line that gives points to a lab part or a test, and returns the part's letter or the test's ID.
-// It stores a part's points in parts, and a test's in p.ByTest.
-func (p *Points) parseWorth(name, value string, parts map[byte]float64) (string, error) {
+// parsePointsLine parses a line that gives points to a lab part or a test, and returns the part's letter or the test's
+// ID. It stores a part's points in parts, and a test's in p.ByTest.
+func (p *Points) parsePointsLine(name, value string, parts map[byte]float64) (string, error) {
 	x, _, err := parseNumber(value)
 	if err != nil {
 		return "", err

@@ -57,7 +57,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 		for inside, text := range builder.Embedded(c.small, path.Dir(name), files[name]) {
 			at := path.Join(path.Dir(name), inside)
 			files[at] = text
-			if !strings.Contains("/"+name, labCopy) {
+			if !strings.Contains("/"+name, copiedLabPath) {
 				s.embedded[path.Join(c.prefix, at)] = text
 			}
 		}

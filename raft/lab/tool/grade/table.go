@@ -77,7 +77,7 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 			f.Doubts = append(f.Doubts, fmt.Sprintf("%s (perhaps %s)", who, strings.Join(perhaps, " or ")))
 		case m == nil:
 			f.Missing = append(f.Missing, who)
-		case t.shifted(row):
+		case t.hasExtraCells(row):
 			used[m], f.Doubts = true, append(f.Doubts, who+" (the row has more cells than the header)")
 		default:
 			used[m] = true
@@ -157,9 +157,9 @@ func (t *table) describeRow(row int) string {
 	return normalize(strings.Join(cells, " "))
 }
 
-// shifted reports whether a CSV row has more cells than the header although other rows do not, as happens with an
+// hasExtraCells reports whether a CSV row has more cells than the header although other rows do not, as happens with an
 // unquoted comma. Its cells are then in the wrong columns.
-func (t *table) shifted(row int) bool {
+func (t *table) hasExtraCells(row int) bool {
 	if t.sheet != "" || len(t.rows[row]) <= len(t.head) {
 		return false
 	}

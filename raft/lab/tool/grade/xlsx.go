@@ -72,7 +72,7 @@ func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
 		}
 		for column, cell := range row {
 			if exponent.MatchString(cell) {
-				row[column] = inFull(book, sheet, cellName(len(all), column), cell)
+				row[column] = unabbreviatedNumber(book, sheet, cellName(len(all), column), cell)
 			}
 		}
 		all = append(all, row)
@@ -83,8 +83,8 @@ func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
 // exponent matches a number that a spreadsheet has shortened, such as the student number 2.02612E+11.
 var exponent = regexp.MustCompile(`^\d(\.\d+)?E\+\d+$`)
 
-// inFull returns all digits of a cell's number, or the displayed text if the cell holds no number.
-func inFull(book *excelize.File, sheet, cell, shown string) string {
+// unabbreviatedNumber returns all digits of a cell's number, or the displayed text if the cell holds no number.
+func unabbreviatedNumber(book *excelize.File, sheet, cell, shown string) string {
 	raw, _ := book.GetCellValue(sheet, cell, excelize.Options{RawCellValue: true})
 	if x, err := strconv.ParseFloat(raw, 64); err == nil && raw != shown {
 		return formatNumber(x)

@@ -79,13 +79,15 @@ func (f *focus) wantsType() bool {
 // replacing the word by the placeholder.
 func (w *Workspace) focusOnWord(name string, offset int) *focus {
 	start, _ := w.wordAt(name, offset)
-	f := w.focusOn(name, start, func(before, _ string) string { return closed(before + placeholder) })
+	f := w.focusOn(name, start, func(before, _ string) string { return closeDeclaration(before + placeholder) })
 	if f == nil || f.name() != nil {
 		return f
 	}
 	f.close()
 	// The parser drops b from the statement "a, b", so complete that statement to an assignment.
-	return w.focusOn(name, start, func(before, _ string) string { return closed(before + placeholder + " = 0") })
+	return w.focusOn(name, start, func(before, _ string) string {
+		return closeDeclaration(before + placeholder + " = 0")
+	})
 }
 
 func (f *focus) completions() []Completion {

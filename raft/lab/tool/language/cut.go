@@ -56,10 +56,10 @@ func openLevels(text string) []level {
 	return levels
 }
 
-// closed appends what an unfinished declaration needs in order to parse:
+// closeDeclaration appends what an unfinished declaration needs in order to parse:
 //
 //	func f() { if g(rf.x    becomes    func f() { if g(rf.x); true {}}
-func closed(text string) string {
+func closeDeclaration(text string) string {
 	var ends strings.Builder
 	for _, l := range slices.Backward(openLevels(text)) {
 		switch l.keyword {

@@ -26,8 +26,8 @@ func (w *Workspace) Describe(name string, offset int) *Description {
 	if start == end {
 		return nil
 	}
-	upToName := func(before, after string) string { return closed(before + after[:end-start]) }
-	if d := w.describe(name, start, whole); d != nil {
+	upToName := func(before, after string) string { return closeDeclaration(before + after[:end-start]) }
+	if d := w.describe(name, start, noEdit); d != nil {
 		return d
 	}
 	return w.describe(name, start, upToName) // a syntax error may have hidden the name
@@ -183,7 +183,7 @@ func (w *Workspace) Signature(name string, offset int) *Signature {
 
 // signature describes the call whose opening parenthesis is at an offset, if there is one.
 func (w *Workspace) signature(name string, offset, argument int) *Signature {
-	f := w.focusOn(name, offset, func(before, _ string) string { return closed(before + "(") })
+	f := w.focusOn(name, offset, func(before, _ string) string { return closeDeclaration(before + "(") })
 	defer f.close()
 	if len(f.path) == 0 {
 		return nil

@@ -109,7 +109,7 @@ func (w *Workspace) missingImports(name string) (paths []string) {
 			continue
 		}
 		// The name may be that of a variable, such as log.
-		if f := w.focusOn(name, int(selector.Pos()-parsed.FileStart), whole); f != nil {
+		if f := w.focusOn(name, int(selector.Pos()-parsed.FileStart), noEdit); f != nil {
 			if pkg, _ := f.packageNamed(selector.X); pkg != nil && pkg.Scope().Lookup(selector.Sel.Name) != nil {
 				paths, settled[x] = append(paths, pkg.Path()), true
 			}

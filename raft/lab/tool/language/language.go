@@ -228,8 +228,8 @@ func (w *Workspace) focusOn(name string, offset int, edit func(before, after str
 	return &focus{w, t, pkg, info, pos, pathTo(t.File, pos)}
 }
 
-// whole is the edit that leaves a declaration as it is.
-func whole(before, after string) string { return before + after }
+// noEdit is the edit that leaves a declaration as it is.
+func noEdit(before, after string) string { return before + after }
 
 func (f *focus) close() { f.forget(f.tree) }
 

@@ -54,8 +54,9 @@ var puzzles = [][2]string{
 const (
 	// puzzleSeeds is the number of runs that are made for each puzzle. The puzzle uses the shortest of them.
 	puzzleSeeds = 10
-	// past is how long a run continues after the violation, so that the answer is not simply the last event.
-	past = 400 * time.Millisecond
+	// timeAfterViolation is how long a run continues after the violation, so that the answer is not simply the last
+	// event.
+	timeAfterViolation = 400 * time.Millisecond
 )
 
 // Puzzles builds the puzzles' mutants in dir and records their runs. root is the directory of the module tabraft.
@@ -111,7 +112,7 @@ func find(name string) (Mutant, error) {
 // puzzle returns the shortest run in which the mutant violates its rule.
 func (m Mutant) puzzle(ctx context.Context, program, test string) (Puzzle, error) {
 	var best Puzzle
-	request := runner.Request{Test: test, Seed: 1, Count: puzzleSeeds, Past: past}
+	request := runner.Request{Test: test, Seed: 1, Count: puzzleSeeds, Past: timeAfterViolation}
 	err := (&builder.Process{Path: program}).Run(ctx, request, func(_ string, value []byte) error {
 		var r suite.Result
 		err := json.Unmarshal(value, &r)

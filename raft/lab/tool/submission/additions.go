@@ -137,8 +137,8 @@ func typeName(of ast.Expr) string {
 	return ""
 }
 
-// major matches the major version suffix of an import path.
-var major = regexp.MustCompile(`^v\d+$`)
+// majorVersion matches the major version suffix of an import path.
+var majorVersion = regexp.MustCompile(`^v\d+$`)
 
 // textWithOnly returns the text of the file with everything blanked out except the selected declarations, which
 // preserves line numbers. It returns "" if nothing was selected.
@@ -175,7 +175,7 @@ func (f *file) textWithOnly(parts []*declaration) string {
 		unused := func(s ast.Spec) bool {
 			at := pathOf(s.(*ast.ImportSpec))
 			name := path.Base(at)
-			if major.MatchString(name) {
+			if majorVersion.MatchString(name) {
 				name = path.Base(path.Dir(at))
 			}
 			if as := s.(*ast.ImportSpec).Name; as != nil {

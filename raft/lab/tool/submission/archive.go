@@ -51,10 +51,10 @@ type extraction struct {
 	// file names. Mail programs and learning platforms wrap uploads in this way.
 	wrapper string
 
-	unpacker          Unpacker
-	inner             []string // the paths of the archives inside, outermost first
-	unreadable        error    // the error of the first inner archive that cannot be read
-	source, otherSize int
+	unpacker              Unpacker
+	inner                 []string // the paths of the archives inside, outermost first
+	unreadable            error    // the error of the first inner archive that cannot be read
+	sourceSize, otherSize int
 }
 
 func extract(archive []byte) (*extraction, error) {
@@ -76,7 +76,7 @@ func extract(archive []byte) (*extraction, error) {
 // add adds the files of an archive to a folder.
 func (x *extraction) add(folder string, archive io.Reader, depth int) error {
 	_, err := x.unpacker.Walk(archive, depth, func(e Entry) error {
-		name, isSource := path.Join(folder, e.Name), wanted(e.Name)
+		name, isSource := path.Join(folder, e.Name), isSourceFile(e.Name)
 		isInner := !e.isSaved && IsArchive(path.Base(name))
 		isTooLarge := !isSource && !isInner && e.Size+1024 > int64(maxOther-x.otherSize)
 		if e.IsLink || !e.isSaved && HasClutter(e.Name) || isTooLarge {
@@ -106,7 +106,7 @@ func (x *extraction) addInner(name string, archive io.Reader, depth int) {
 
 func (x *extraction) addFile(name string, content io.Reader, e Entry) error {
 	limit := maxOther
-	if wanted(name) {
+	if isSourceFile(name) {
 		limit = MaxFile
 	}
 	data, err := readAll(content, limit)
@@ -114,9 +114,9 @@ func (x *extraction) addFile(name string, content io.Reader, e Entry) error {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	const overhead = 1024 // bytes added to each file's size, so that empty files count toward the limits
-	if !wanted(name) {
+	if !isSourceFile(name) {
 		x.otherSize += len(data) + overhead
-	} else if x.source += len(data) + overhead; x.source > MaxSource {
+	} else if x.sourceSize += len(data) + overhead; x.sourceSize > MaxSource {
 		return fmt.Errorf("its Go files are longer than %d MiB", MaxSource>>20)
 	}
 	x.files, x.isSaved = append(x.files, txtar.File{Name: name, Data: data}), x.isSaved && e.isSaved
@@ -147,21 +147,21 @@ func (x *extraction) keepNeeded() {
 	files, embeds := map[string][]byte{}, false
 	for _, f := range x.files {
 		files[f.Name] = f.Data
-		embeds = embeds || wanted(f.Name) && bytes.Contains(f.Data, []byte("//go:embed"))
+		embeds = embeds || isSourceFile(f.Name) && bytes.Contains(f.Data, []byte("//go:embed"))
 	}
 	for _, name := range Redundant(files) {
 		delete(files, name)
 	}
 	x.files = nil
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if embeds || wanted(name) {
+		if embeds || isSourceFile(name) {
 			x.files = append(x.files, txtar.File{Name: name, Data: files[name]})
 		}
 	}
 }
 
-// wanted reports whether a file is a Go file, a go.mod or a go.sum, judging by its path.
-func wanted(name string) bool {
+// isSourceFile reports whether a file is a Go file, a go.mod or a go.sum, judging by its path.
+func isSourceFile(name string) bool {
 	base := path.Base(name)
 	return !HasClutter(name) && (path.Ext(base) == ".go" || base == "go.mod" || base == "go.sum")
 }

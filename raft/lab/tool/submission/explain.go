@@ -15,8 +15,8 @@ type ErrorHint struct {
 	Text    string `json:"text"`
 }
 
-// character matches the beginning of errors about invalid characters.
-const character = `^(?:syntax error: )?invalid character U\+`
+// invalidCharacter matches the beginning of errors about invalid characters.
+const invalidCharacter = `^(?:syntax error: )?invalid character U\+`
 
 const notBool = "A value of type $1 is neither true nor false. Compare it with something, as in a == b."
 
@@ -43,16 +43,17 @@ var ErrorHints = []ErrorHint{
 	{`^(?:go: .*requires go >= |note: module requires Go )([\d.]+)`, "Your Go is older than $1. " +
 		"Install the latest version from https://go.dev/dl, or set GOTOOLCHAIN=auto so that Go downloads it."},
 
-	{character + `(?:00A0|1680|200[0-9A]|202F|205F|3000)`,
+	{invalidCharacter + `(?:00A0|1680|200[0-9A]|202F|205F|3000)`,
 		"This looks like a space, but is another character from pasted text. Replace it with a normal space."},
-	{`^invalid BOM|` + character + `(?:00AD|061C|180E|200[B-F]|202[A-E]|206[0-9A-F]|FEFF)`,
+	{`^invalid BOM|` + invalidCharacter + `(?:00AD|061C|180E|200[B-F]|202[A-E]|206[0-9A-F]|FEFF)`,
 		"There is an invisible character here, from pasted text. Delete this word and type it again."},
-	{character + `(?:00AB|00B4|00BB|201[89A-F]|203[2-9A]|FF02|FF07)`,
+	{invalidCharacter + `(?:00AB|00B4|00BB|201[89A-F]|203[2-9A]|FF02|FF07)`,
 		"This is a typographic quote from a web page or a word processor. Go uses \" and '."},
-	{character + `(?:201[0-5]|2212|FE58|FE63|FF0D)`,
+	{invalidCharacter + `(?:201[0-5]|2212|FE58|FE63|FF0D)`,
 		"This looks like a minus, but is a dash from a word processor or a web page. Replace it with -."},
-	{character + `(?:00D7|00F7|2026|2260|2264|2265)`, "This is a mathematical symbol. Go uses *, /, ..., !=, <= and >=."},
-	{character + `(?:30|FE|FF)|^identifier cannot begin with digit U\+FF|^undefined: \S*[！-～]`,
+	{invalidCharacter + `(?:00D7|00F7|2026|2260|2264|2265)`,
+		"This is a mathematical symbol. Go uses *, /, ..., !=, <= and >=."},
+	{invalidCharacter + `(?:30|FE|FF)|^identifier cannot begin with digit U\+FF|^undefined: \S*[！-～]`,
 		"This is a full-width character from a Chinese, Japanese or Korean keyboard. Go needs the ASCII one."},
 
 	{`^declared and not used: (\w+)`, "Go does not accept a variable that nothing reads. Use $1, or delete it."},
@@ -94,15 +95,15 @@ var patterns = sync.OnceValue(func() []*regexp.Regexp {
 	return all
 })
 
-// place matches the beginning of an error: file, line, and column if it is known.
-var place = regexp.MustCompile(`^\S+\.go:\d+(?::\d+)?: `)
+// errorLocation matches the beginning of an error: file, line, and column if it is known.
+var errorLocation = regexp.MustCompile(`^\S+\.go:\d+(?::\d+)?: `)
 
 // Explain returns an explanation for each known error in the output of the compiler or the go
 // command. It returns each explanation once.
 func Explain(output string) []string {
 	var hints []string
 	for line := range strings.Lines(output) {
-		line = strings.TrimSpace(place.ReplaceAllString(line, ""))
+		line = strings.TrimSpace(errorLocation.ReplaceAllString(line, ""))
 		for i, p := range patterns() {
 			at := p.FindStringSubmatchIndex(line)
 			if at == nil {

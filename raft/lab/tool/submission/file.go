@@ -59,7 +59,7 @@ func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[str
 		f := parse(name, text)
 		plain := bytes.ReplaceAll(bytes.TrimPrefix(saved, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
 		f.badEncoding = !bytes.Equal(plain, f.text)
-		if f.condition == nil || f.condition.Eval(holds) {
+		if f.condition == nil || f.condition.Eval(isTagSatisfied) {
 			all = append(all, f)
 		} else {
 			excluded[name] = text
@@ -144,8 +144,8 @@ func (f *file) readConstraint() {
 	}
 }
 
-// holds reports whether a build tag is satisfied for the test program.
-func holds(tag string) bool {
+// isTagSatisfied reports whether a build tag is satisfied for the test program.
+func isTagSatisfied(tag string) bool {
 	if strings.HasPrefix(tag, "go1") {
 		return true
 	}

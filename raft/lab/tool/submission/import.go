@@ -84,7 +84,7 @@ func (t *importer) run() (*Work, error) {
 	}))...)
 	t.rename(own)
 	maps.Copy(t.work.Files, excluded)
-	if t.language != "" && version.Compare(t.language, modern) < 0 {
+	if t.language != "" && version.Compare(t.language, modernGoVersion) < 0 {
 		t.work.Version = "//go:build " + t.language
 	}
 	if err := t.add("", own); err != nil {
@@ -126,7 +126,7 @@ func (t *importer) languageOf(found []*file) string {
 		if slices.ContainsFunc(found, (*file).hasVariableFormat) {
 			return "go1.23" // from Go 1.24 on, go test's vet check rejects a non-constant format string
 		}
-		return modern
+		return modernGoVersion
 	}
 	if year := YearOf(t.from, t.main); year != 0 {
 		return year.Labs().Go
@@ -347,9 +347,9 @@ func (t *importer) advise(format string, a ...any) {
 	}
 }
 
-// modern is the oldest Go version whose language semantics and vet checks match those of the lab's own module. Loop
-// variables changed in 1.22, and vet's check of log.Printf(text) in 1.24.
-const modern = "go1.24"
+// modernGoVersion is the oldest Go version whose language semantics and vet checks match those of the lab's own module.
+// Loop variables changed in 1.22, and vet's check of log.Printf(text) in 1.24.
+const modernGoVersion = "go1.24"
 
 // text returns the file with its edits applied, and with a build constraint that keeps the checkout's Go version.
 func (t *importer) text(f *file) string {

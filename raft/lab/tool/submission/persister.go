@@ -28,23 +28,23 @@ func (t *importer) addPersister(folder string, own []*file) {
 		if err != nil {
 			panic(err) // cannot happen, because the file is embedded
 		}
-		if slices.ContainsFunc(own, (*file).extends) {
-			text = extended
+		if slices.ContainsFunc(own, (*file).extendsPersister) {
+			text = extendedPersister
 		}
 		t.work.Files[path.Join(folder, persisterFile)] = Rename(text, t.packageOf(folder, own))
 	}
 }
 
-// extends reports whether the file declares methods on Persister.
-func (f *file) extends() bool {
+// extendsPersister reports whether the file declares methods on Persister.
+func (f *file) extendsPersister() bool {
 	return slices.ContainsFunc(f.tree.Decls, func(d ast.Decl) bool {
 		fn, ok := d.(*ast.FuncDecl)
 		return ok && Receiver(fn) == "Persister"
 	})
 }
 
-// extended is the text of persisterFile for a student who has added methods to Persister.
-const extended = `package raft
+// extendedPersister is the text of persisterFile for a student who has added methods to Persister.
+const extendedPersister = `package raft
 
 import (
 	"sync"
@@ -98,7 +98,7 @@ func (t *importer) rewritePrivateFields(f *file) {
 		case *ast.SelectorExpr:
 			private := n.Sel.Name == "mu" || readers[n.Sel.Name] != ""
 			switch {
-			case !private || !isPersister(n.X) || n.Sel.Name == "mu" && f.extends():
+			case !private || !isPersister(n.X) || n.Sel.Name == "mu" && f.extendsPersister():
 			case written[n] || n.Sel.Name == "mu":
 				t.advise("%s uses %s, a private field of the course's Persister: "+
 					"save with its method Save, and do not use its lock.", f.name, "persister."+n.Sel.Name)

@@ -27,12 +27,12 @@ type Bundle struct {
 // a folder. An archive that the page saved is returned unchanged. A course's checkout is imported.
 func ReadUpload(files []txtar.File) (*Bundle, error) {
 	if len(files) == 1 && path.Ext(files[0].Name) != ".go" {
-		return bringArchive(files[0])
+		return readUploadedArchive(files[0])
 	}
 	var own []txtar.File
 	b := &Bundle{}
 	for _, f := range files {
-		if wanted(f.Name) {
+		if isSourceFile(f.Name) {
 			own = append(own, f)
 		} else {
 			b.Notes = append(b.Notes, f.Name+" is not a Go file and was left out.")
@@ -62,7 +62,7 @@ func ReadUpload(files []txtar.File) (*Bundle, error) {
 	return b, nil
 }
 
-func bringArchive(archive txtar.File) (*Bundle, error) {
+func readUploadedArchive(archive txtar.File) (*Bundle, error) {
 	b := &Bundle{Whole: true}
 	x, err := extract(archive.Data)
 	if err == nil && x.isSaved && (len(x.inner) == 0 || x.wrapper != "") {

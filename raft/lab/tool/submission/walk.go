@@ -60,7 +60,7 @@ func (u *Unpacker) Walk(r io.Reader, depth int, visit func(Entry) error) (isArch
 	if depth >= MaxDepth {
 		return true, fmt.Errorf("it is inside %d other archives", depth)
 	}
-	in := bufio.NewReader(&budgeted{r, &u.unpacked})
+	in := bufio.NewReader(&limitedReader{r, &u.unpacked})
 	head, _ := in.Peek(512) // if Peek fails, the next read returns the same error
 	begins := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
 	for magic, format := range unsupported {
@@ -230,13 +230,13 @@ func readAll(r io.Reader, limit int) ([]byte, error) {
 	return content, nil
 }
 
-// A budgeted is a reader that fails once all readers that share its counter have read maxUnpacked bytes in total.
-type budgeted struct {
+// A limitedReader is a reader that fails once all readers that share its counter have read maxUnpacked bytes in total.
+type limitedReader struct {
 	io.Reader
 	used *int64
 }
 
-func (b *budgeted) Read(p []byte) (int, error) {
+func (b *limitedReader) Read(p []byte) (int, error) {
 	if *b.used > maxUnpacked {
 		return 0, fmt.Errorf("unpacked, it has more than %d MiB", maxUnpacked>>20)
 	}
