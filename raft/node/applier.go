@@ -60,7 +60,7 @@ func (a *applier) executeAll(entries []raft.Entry) error {
 	return nil
 }
 
-// execute gives an entry to the state machine.
+// execute applies the entry of an outcome, and stores the result in that outcome.
 func (a *applier) execute(o *outcome) {
 	e := o.entry
 	switch e.Kind {

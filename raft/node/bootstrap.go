@@ -39,6 +39,7 @@ type bootstrapping struct {
 	first *raft.Save
 }
 
+// beginBootstrap returns the initial state of PhaseBootstrap, for a server with empty storage.
 func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 	if core.View().Term > 0 {
 		return nil, errHalfBootstrapped
@@ -59,6 +60,7 @@ func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 	}}, nil
 }
 
+// storedAfter returns the state of an empty storage after its first save.
 func storedAfter(first *raft.Save) raft.Stored {
 	return raft.Stored{HardState: first.HardState, Snapshot: first.Snapshot, Entries: slices.Clone(first.Entries)}
 }

@@ -74,6 +74,6 @@ var (
 	// ErrRemovedAway is an ErrRemoved for a server that was removed while it was disconnected. Its user probably wants
 	// to join again as a new server.
 	ErrRemovedAway = fmt.Errorf("%w while it was away", ErrRemoved)
-	// ErrOtherCluster: the servers of the room belong to another cluster.
+	// ErrOtherCluster: the other servers in the room belong to another cluster.
 	ErrOtherCluster = errors.New("this server belongs to another cluster")
 )

@@ -22,12 +22,12 @@ import (
 // session of that server. So the table needs only the latest session of each server, and no session that is in use
 // ever expires.
 //
-// The table holds no results, because the server that proposed a command applies it, too. So a result may have any
-// size. A server depends on the leader's reply only if it installs a snapshot that covers its own command: see
-// ErrResultLost.
+// The table holds no results, because the server that proposed a command also applies it and so computes the result,
+// which may have any size. A server depends on the leader's reply only if it installs a snapshot that covers its own
+// command: see ErrResultLost.
 //
-// Older servers refuse such entries. While a cluster may have such a server, commands are plain entries and are never
-// sent twice, so they fail with ErrUncertain if the leader fails.
+// Older servers refuse session entries. While a cluster may have an older server, commands are plain entries and are
+// never sent twice, so they fail with ErrUncertain if the leader fails.
 
 // sessionWindow bounds the distance between a command's Seq and Done, and so the size of the table.
 const sessionWindow = 1 << 20
@@ -62,6 +62,7 @@ func opensSession(data []byte) bool {
 	return n > 0 && n < len(data) && data[n] == 0
 }
 
+// varints reads a sequence of unsigned varints. failed is set once one of them is malformed.
 type varints struct {
 	rest   []byte
 	failed bool
@@ -80,6 +81,8 @@ func (r *varints) next() uint64 {
 // sessionTable is replicated state: the latest session of each server.
 type sessionTable map[raft.ID]*appliedSession
 
+// appliedSession records which commands of a session were executed. id is the Stamp.Session, and done the highest
+// Stamp.Done so far.
 type appliedSession struct {
 	id, done uint64
 	applied  []uint64 // the executed sequence numbers from done on, in ascending order
@@ -165,10 +168,10 @@ func stamper(server raft.ID) func([]byte, Stamp) []byte {
 	}
 }
 
-// maySession reports whether this server may open a session, and whether that is known yet. It may if the log has
-// sessions already, or if all members have announced support for them. In a cluster without commands it is enough that
-// no member is known to be older, because otherwise a new cluster that starts without one of its servers would have no
-// sessions.
+// maySession reports whether this server may open a session, and whether that is known yet. Sessions are allowed if the
+// log already has some, or if all members have announced support for them. In a cluster without commands it is enough
+// that no member is known to be older, because otherwise a new cluster that starts without one of its servers would
+// have no sessions.
 func (w *worker) maySession() (may, known bool) {
 	n := w.n
 	v, conf := n.view()

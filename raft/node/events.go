@@ -15,7 +15,7 @@ const (
 	// EventSent and EventReceived: Message went to or came from Peer.
 	EventSent
 	EventReceived
-	// EventMembers: the configuration in force changed.
+	// EventMembers: the current configuration changed.
 	EventMembers
 	// EventExpired: this leader removes Peer, which was disconnected for Config.RemoveAfter.
 	EventExpired
@@ -40,7 +40,8 @@ const (
 	// EventRecovery: Status.Recovery changed.
 	EventRecovery
 	// EventSlowApply: with Err set, the state machine hangs in the Apply of entry Index. If Peer is set, too, this
-	// leader transfers leadership to Peer for that reason. With a nil Err, the call has returned. See StartConcurrent.
+	// leader transfers leadership to Peer for that reason. With a nil Err, that Apply call has returned. See
+	// StartConcurrent.
 	EventSlowApply
 )
 

@@ -20,7 +20,8 @@ const (
 	// evictStep is how many bytes of entries are evicted together.
 	evictStep = 1 << 20
 	// A server keeps leastKept bytes of entries, or the state's size divided by keptDivisor if that is more. For an
-	// unresponsive follower, a leader keeps leastPostponed bytes, or the state's size divided by awayDivisor.
+	// unresponsive follower, a leader keeps the larger of leastPostponed bytes and the state's size divided by
+	// awayDivisor.
 	leastKept   = 8 << 20
 	keptDivisor = 32
 	awayDivisor = 4
@@ -32,7 +33,8 @@ func (w *worker) isStreamer() bool {
 	return ok && w.sessionsSeen
 }
 
-// noteStep counts the bytes of applied entries, and records an index after every evictStep bytes.
+// noteStep counts the bytes of applied entries, and records an index as a possible eviction point after every evictStep
+// bytes.
 func (w *worker) noteStep(index uint64, size int) {
 	if w.stepBytes += size; w.stepBytes >= evictStep && w.isStreamer() {
 		w.steps, w.stepBytes = append(w.steps, index), 0
@@ -60,8 +62,8 @@ func (w *worker) evict(now time.Duration) {
 	}
 }
 
-// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. It leaves
-// them there only if the log has sessions or an external snapshot.
+// tailLoader is a Storage that can leave the older entries of a long log on the disk: see wal.Log.LoadTail. Entries
+// stay on the disk only if the log has sessions or an external snapshot.
 type tailLoader interface {
 	LoadTail() (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error)
 }
@@ -88,7 +90,7 @@ func (w *worker) loadLog(storage Storage) (st raft.Stored, err error) {
 // queueEvicted reads the entries that follow the last applied one, and puts them at the front of the queue. It runs on
 // the worker's goroutine, which holds mu.
 func (w *worker) queueEvicted() {
-	if len(w.outcomes) > 0 { // outcomes keep their entries in memory, so wait until the loop has taken them
+	if len(w.outcomes) > 0 { // outcomes keep their entries in memory, so wait until the loop has collected the outcomes
 		w.n.inbox.wakeLoop()
 		w.wake.Wait()
 		return
@@ -114,7 +116,7 @@ func (w *worker) queueEvicted() {
 		}
 		w.queue = slices.Insert(w.queue, 0, entries)
 		if entries[len(entries)-1].Index == w.evicted {
-			w.readEvicted = nil // frees its memory
+			w.readEvicted = nil // frees the reader's memory
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (l *Faults) None() bool {
 	return !l.isolated && len(l.faults) == 0
 }
 
-// Isolate blocks or unblocks all links. The faults of single links remain in effect.
+// Isolate blocks or unblocks all links. The faults set for individual links remain in effect.
 func (l *Faults) Isolate(cut bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,7 +138,7 @@ func (l *Faults) Pass(way Way, id raft.ID, extra time.Duration, then func()) {
 	}
 }
 
-// After calls f when all earlier frames of a server are delivered or lost. f must not block.
+// After calls f when all earlier frames from a server are delivered or lost. f must not block.
 func (l *Faults) After(from raft.ID, f func()) {
 	l.mu.Lock()
 	late := l.delay(WayIn, from, 0, f)

@@ -17,11 +17,11 @@ import (
 // heartbeat.
 
 const (
-	// fetchWindow is how many blocks may be requested and not yet written. They fit into maxPeerBytes. A transfer
-	// begins with firstWindow, so that little is wasted if the leader has a newer snapshot soon.
+	// fetchWindow is how many blocks may be requested and not yet written. That many blocks fit into maxPeerBytes. A
+	// transfer starts with the smaller firstWindow, so that little is wasted if the leader soon takes a newer snapshot.
 	fetchWindow = 24
 	firstWindow = 4
-	// fetchTimeout is the silence after which a follower requests blocks again.
+	// fetchTimeout is how long a follower waits without progress before it requests blocks again.
 	fetchTimeout = time.Second
 	// maxBlockRequests bounds the requests that wait for the disk. Further ones are dropped.
 	maxBlockRequests = 4 * fetchWindow
@@ -33,9 +33,10 @@ type fetch struct {
 	install raft.Message // the leader's latest InstallSnapshot that carries the reference
 	// Numbers of blocks, with written <= received <= requested.
 	written, received, requested uint64
-	movedAt                      time.Duration
+	movedAt                      time.Duration // when the transfer last made progress
 	complete                     bool
-	blockQueue                   chan []byte // to the goroutine that writes; closed when the fetch ends
+	// Blocks for the goroutine that writes the file; closed when the fetch ends.
+	blockQueue chan []byte
 }
 
 type blockRequest struct {
@@ -172,7 +173,7 @@ func (w *worker) handleBlock(now time.Duration, frame wire.Frame) {
 	default:
 		return
 	}
-	w.n.core.Heard(now, frame.From) // heartbeats and their answers may wait behind blocks
+	w.n.core.Heard(now, frame.From) // a block counts as contact, because heartbeats may be queued behind blocks
 }
 
 // serveBlocks reads the blocks that followers request. A server whose own file is damaged stops.

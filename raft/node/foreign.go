@@ -54,6 +54,7 @@ func (n *Node) noteForeign(peer raft.ID, cluster uint64) {
 	n.greet(peer)
 }
 
+// notForeign records that a server no longer counts as a member of another cluster.
 func (n *Node) notForeign(peer raft.ID) {
 	if n.foreign[peer] != 0 {
 		n.setForeign(func(m map[raft.ID]uint64) { delete(m, peer) })

@@ -23,9 +23,10 @@ type Storage interface {
 // Transport carries frames to other servers. It should also exchange storage reports (Node.StorageReport), without
 // which a rollback that leaves no evidence on the disk goes unnoticed.
 //
-// A transport that does so may have the method Servers() []raft.ID, which lists all servers of the cluster, or nothing
-// if it does not know them. When a majority of the voters recovers at once, their logs may name too few voters, so the
-// node waits for all listed servers, or else for AcceptLoss. Without that method and Config.Repair, it trusts its log.
+// A transport that exchanges reports may have the method Servers() []raft.ID, which lists all servers of the cluster,
+// or nothing if it does not know them. When a majority of the voters recovers at once, their logs may name too few
+// voters, so the node waits for all listed servers, or else for AcceptLoss. If there is no such method and
+// Config.Repair is off, the node trusts the voters in its log.
 type Transport interface {
 	// Send queues a frame (package wire) for a peer, and reports whether it did. It never blocks. A frame may be lost,
 	// as Raft allows. Frames to one peer arrive in order. The slice must not change afterwards, because several peers
@@ -49,8 +50,8 @@ type StateMachine interface {
 
 // Upgrader is a StateMachine whose commands have several versions. It begins with version 1.
 type Upgrader interface {
-	// Upgrade is called when the cluster has decided that commands of a version may follow. Like a
-	// command, it is a part of the log. After an error the server stops.
+	// Upgrade is called when the cluster has decided that commands of a version may follow. That decision is a log
+	// entry, like a command. After an error the server stops.
 	Upgrade(version uint8) error
 }
 

@@ -17,7 +17,7 @@ import (
 // says that no leader is known.
 
 const (
-	// MinRemoveAfter is the least Config.RemoveAfter. Shorter times are raised to it.
+	// MinRemoveAfter is the minimum of Config.RemoveAfter. Shorter times are raised to it.
 	MinRemoveAfter = time.Second
 	// awayAfter is how long a server hears from no leader before it considers itself disconnected. If it learns of its
 	// removal within awayAfter of hearing from a leader again, it stops with ErrRemovedAway.
@@ -40,7 +40,8 @@ var ErrFull = fmt.Errorf("the cluster is full: %d servers", raft.MaxMembers)
 type memberState struct {
 	joiner membership.Joiner
 	policy membership.Policy // holds requests only while this server is the leader
-	// next is the time of the next membership review. A change of basis causes an earlier review.
+	// next is the time of the next membership review. A change of the state in the field basis causes an earlier
+	// review.
 	next  time.Duration
 	basis reviewBasis
 	// changes counts the changes that the core's state does not show: of connections, requests and settings.
@@ -127,6 +128,7 @@ func (n *Node) SetRemoveAfter(after time.Duration) {
 	}})
 }
 
+// atLeastMin raises a positive duration to MinRemoveAfter, and returns 0 for any other.
 func atLeastMin(after time.Duration) time.Duration {
 	if after <= 0 {
 		return 0
@@ -230,9 +232,10 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 }
 
 // removalError returns ErrRemovedAway if this server was removed while it was disconnected, and otherwise ErrRemoved.
-// It was disconnected if its log does not have the removal and it has heard from no leader for awayAfter, or if it has
-// only just heard from one again: a tab that was suspended finds the notice among its queued messages. A server that
-// has requested its own removal always gets ErrRemoved.
+// The parameter unknown is set if the log does not have the removal. The server counts as disconnected if unknown is
+// set and it has heard from no leader for awayAfter, or if it has only just heard from one again: a tab that was
+// suspended finds the notice among its queued messages. A server that has requested its own removal always gets
+// ErrRemoved.
 func (n *Node) removalError(unknown bool) error {
 	silent := n.heardLeader < 0 || n.now()-n.heardLeader > awayAfter
 	cameBack := n.heardAgain >= 0 && n.now()-n.heardAgain < awayAfter
@@ -282,7 +285,7 @@ func (n *Node) enterCluster(cluster uint64) {
 
 // notifyRemoved tells a server that a committed configuration does not contain it, which stops that server. So the
 // leader first confirms its leadership with a linearizable read, because a newer leader may have admitted the server
-// again. notifyRemoved reports whether the notice may be sent.
+// again. notifyRemoved reports whether such a read is in progress.
 func (n *Node) notifyRemoved(id raft.ID) bool {
 	outside := func() bool {
 		v, conf := n.view()

@@ -29,11 +29,11 @@ type latency struct {
 	next time.Duration // when to measure again
 	// broadcast is the core's broadcast time: the time in which a majority answers, not counting this server.
 	broadcast time.Duration
-	// own is this server's commit latency if it led: the time in which a majority answers, counting this server. It is
-	// 0 if unknown.
+	// own is this server's commit latency if it were the leader: the time in which a majority answers, counting this
+	// server. It is 0 if unknown.
 	own         time.Duration
 	leader      time.Duration // the round trip to the leader
-	nearerSince time.Duration // see placement.go
+	nearerSince time.Duration // since when this server has had a much lower latency than the leader: see placement.go
 }
 
 // measureRoundTrips reads the round-trip times from the Transport, once per measureInterval.

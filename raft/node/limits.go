@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// limits.go: limits the memory that one peer can use here, and the terms that the core accepts.
+// limits.go: limits the memory that one peer can use on this server, and the terms that the core accepts.
 //
 // Anybody with the room's key can be a member, and Raft trusts its members. But no peer gets more than its share of
 // this server's memory, and no peer can impersonate another. A rejected message changes nothing, and is reported to the

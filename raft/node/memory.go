@@ -44,7 +44,7 @@ type MemoryStorage struct {
 	stored  raft.Stored
 	queue   []memorySave
 	working bool
-	epoch   int // crashes so far
+	epoch   int // the number of crashes so far
 	err     error
 	delay   time.Duration
 	stalled bool
@@ -166,8 +166,7 @@ type MemoryNetwork struct {
 	delay time.Duration
 	ports map[raft.ID]*MemoryPort
 	cut   map[[2]raft.ID]bool
-	// For tests: extra returns how much longer than delay a frame takes, and unordered reports whether the frame may
-	// overtake others.
+	// For tests: extra returns a frame's additional delay, and unordered reports whether the frame may overtake others.
 	extra     func(from, to raft.ID, frame []byte) time.Duration
 	unordered func(frame []byte) bool
 }

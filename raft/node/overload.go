@@ -25,12 +25,12 @@ type overload struct {
 	// wanted has the timeout extensions for the longest recent delays, in descending order. Only the smallest is
 	// applied, so a few isolated delays, such as those caused by another tab that wakes up, change nothing.
 	wanted [4]time.Duration
-	at     time.Duration // when wanted last grew, or was halved
+	at     time.Duration // when wanted was last raised or halved
 	added  time.Duration // the current extension of the election timeout
 }
 
-// note records a delay, which asks for the timeout to be extended by late multiplied by times, and returns the
-// extension to apply. Very long delays are ignored, because they mean that a server was suspended or partitioned.
+// note records a delay of length late, which calls for an extension of late*times, and returns the extension to apply.
+// Very long delays are ignored, because they mean that a server was suspended or partitioned.
 func (s *overload) note(now, late, times, timeout time.Duration) (added time.Duration) {
 	for ; now-s.at >= overloadHalfLife && s.wanted[0] > 0; s.at += overloadHalfLife {
 		for i, d := range s.wanted {

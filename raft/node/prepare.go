@@ -3,8 +3,8 @@ package node
 import "tabraft/raft"
 
 // prepare.go: writes most of a snapshot's save in advance. That save contains all entries after the snapshot. Commands
-// are committed while a large snapshot is written, so these entries may be gigabytes, and writing them at once would
-// stall all other saves.
+// are committed while a large snapshot is written, so these entries may amount to gigabytes, and writing them at once
+// would stall all other saves.
 
 const (
 	// prepareBytes is how many bytes of entries one call of Prepare writes. A remainder of less than leastPrepared
@@ -20,9 +20,9 @@ const (
 
 // Preparer is a Storage that can write part of a save in advance, while other saves continue.
 type Preparer interface {
-	// Prepare announces that a later Save will have a snapshot and begin with some committed entries. Further calls,
-	// without a snapshot, announce the entries after these. Prepare may be slow, and must not change what Load returns,
-	// because that Save may never come. An error only makes the Save slower.
+	// Prepare announces that a later Save will have a snapshot and begin with the given committed entries. Further
+	// calls pass a nil snapshot, and announce the entries that follow. Prepare may be slow, and must not change what
+	// Load returns, because that Save may never come. An error only makes the Save slower.
 	Prepare(snapshot *raft.Snapshot, entries []raft.Entry) error
 }
 
@@ -41,7 +41,7 @@ func (w *worker) prepare(at ReadResult, reference []byte) {
 			snapshot.Configuration, snapshot.ConfigurationIndex = n.core.ConfigurationAt(at.Index)
 		}
 		entries := n.core.Entries(next, min(next+prepareEntries, n.core.View().CommitIndex))
-		replaced := n.core.SnapshotIndex() >= at.Index // by a snapshot from the leader
+		replaced := n.core.SnapshotIndex() >= at.Index // a snapshot from the leader has overtaken this one
 		n.mu.Unlock()
 		count, bytes := 0, 0
 		for ; count < len(entries) && bytes < prepareBytes; count++ {

@@ -22,7 +22,7 @@ func (n *Node) processReady(now time.Duration) {
 			n.takeSaveResults(now)
 			continue
 		}
-		// The messages go first: the other servers work while this one stores and applies.
+		// Send the messages first, so that the other servers work while this one saves and applies.
 		n.send(rd.Messages)
 		if rd.Save != nil {
 			if rd.Save.Snapshot != nil {
@@ -39,7 +39,7 @@ func (n *Node) processReady(now time.Duration) {
 		n.apply(rd.Committed)
 		n.reads.Grant(rd.Reads)
 		if rd.Save != nil {
-			n.takeSaveResults(now) // a fast storage has finished the save
+			n.takeSaveResults(now) // a fast storage may have finished the save already
 		}
 	}
 }
@@ -75,8 +75,8 @@ func (n *Node) send(ms []raft.Message) {
 	}
 }
 
-// sameAppend reports whether two messages of one leader are AppendEntries that differ in their
-// receiver only. In one term a leader has one entry at an index.
+// sameAppend reports whether two messages of one leader are AppendEntries that differ in their receiver only. The
+// entries need no comparison, because a leader never changes its own entries.
 func sameAppend(a, b raft.Message) bool {
 	return a.Type == raft.AppendEntries && b.Type == raft.AppendEntries && a.Term == b.Term && a.Round == b.Round &&
 		a.Commit == b.Commit && a.LogIndex == b.LogIndex && len(a.Entries) == len(b.Entries)

@@ -24,7 +24,7 @@ var (
 		"first restart or remove the voters that are down")
 )
 
-// leastRefuseAfter is the least time for which a leader waits for the remaining voters before it refuses a removal.
+// leastRefuseAfter is the minimum time for which a leader waits for the remaining voters before it refuses a removal.
 const leastRefuseAfter = 1500 * time.Millisecond
 
 // removals tracks who waits for a removal. Only the event loop uses it.
@@ -46,7 +46,8 @@ func (r *removals) requested(id raft.ID) bool {
 	return slices.ContainsFunc(r.calls, func(c *removal) bool { return c.id == id })
 }
 
-// refuse ends the calls that wait for the removal of a server, here and on the servers that have asked this leader.
+// refuse fails the calls of Remove that wait for the removal of server id, on this server and on the servers that sent
+// the request to this leader.
 func (r *removals) refuse(id raft.ID, t Transport, h wire.Header) {
 	for _, c := range r.calls {
 		if c.id == id && len(c.refused) == 0 {
@@ -113,7 +114,7 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	case conf.IsMember(from) && conf.IsMember(id):
 		m.policy.Remove(id, n.now())
 		m.changes++
-		// The map can be cleared, because requests are repeated.
+		// Bound the map by clearing it. That is safe, because the members repeat their requests.
 		if m.requesters == nil || len(m.requesters) > raft.MaxMembers {
 			m.requesters = map[raft.ID][]raft.ID{}
 		}

@@ -26,18 +26,19 @@ var (
 const (
 	// askInterval is the shortest time between two requests for reports, over a transport that does not exchange them.
 	askInterval = 250 * time.Millisecond
-	// A rival serves clients if it has had a leader for servesAfter election timeouts. By then CheckQuorum has deposed
-	// a leader that merely resumed after a suspension.
+	// A server with a competing history counts as serving clients if it has had a leader for servesAfter election
+	// timeouts. By then CheckQuorum has deposed a leader that merely resumed after a suspension.
 	servesAfter = 4
 	// maxDiverged limits Report.Diverged, because transports limit the size of a report.
 	maxDiverged = 16
 )
 
-// reports is the state of the exchange. Only the event loop uses it.
+// reports is the state of the exchange of storage reports. Only the event loop uses it.
 type reports struct {
-	// heard has the latest report of each server, until it disconnects.
+	// heard has the latest report of each server, until that server disconnects.
 	heard map[raft.ID]*recovery.Report
-	// ledSince has, for each server whose latest report shows a leader, the time of the first such report in a row.
+	// ledSince has, for each server whose latest report shows a leader, the time since which all its reports have shown
+	// one.
 	ledSince map[raft.ID]time.Duration
 	// carried is set if the transport exchanges the reports itself. Otherwise this server sends them as frames. It does
 	// so at the time askAt while it is not in PhaseNormal, and whenever announce is set, which means that its status
@@ -137,6 +138,7 @@ func (n *Node) handleReport(now time.Duration, f *wire.Frame) {
 	n.takeReport(now, f.From, report)
 }
 
+// takeReport records a server's storage report, and checks it for signs of lost data or a diverged history.
 func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Report) {
 	r := &n.recovery
 	n.noteProtocol(from, report.Protocol)
@@ -176,8 +178,8 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	}
 }
 
-// informCore passes a connected server's latest report to the core, if that server has this server's history. A
-// server without a cluster matters only to a survey, which may be waiting for it.
+// informCore passes a connected server's latest report to the core, if that server shares this server's history. The
+// report of a server without a cluster is passed only during a recovery, which may be waiting for that server.
 func (n *Node) informCore(now time.Duration, from raft.ID) {
 	r := &n.recovery
 	report := r.heard[from]

@@ -32,13 +32,13 @@ var ErrSlowSave = errors.New("the storage has not answered for 5 seconds")
 // saving tracks the saves in flight. Only the event loop uses it.
 type saving struct {
 	inFlight []saveInFlight // unfinished saves, the oldest first
-	begun    int            // number of saves
+	begun    int            // the number of saves started so far
 	began    time.Duration  // when the latest save began
 	stored   raft.HardState // the term, vote and commit index of the finished saves
 	latest   int            // the number of the save that wrote stored
-	slow     bool
-	since    time.Duration // when the oldest save began, if slow is set
-	next     time.Duration // when a leader may try to transfer again
+	slow     bool           // the oldest unfinished save has taken at least SlowSave
+	since    time.Duration  // when the oldest save began, if slow is set
+	next     time.Duration  // when a leader may try to transfer again
 }
 
 type saveInFlight struct {

@@ -32,7 +32,7 @@ type Client struct {
 	kind   raft.EntryKind
 
 	mu      sync.Mutex
-	session *session // nil until it is open
+	session *session // nil until the session is open
 	opening bool
 	waiting []sessionCommand // commands queued until the session is open
 }
@@ -62,7 +62,7 @@ func (s *session) answered(seq uint64) {
 }
 
 type sessionCommand struct {
-	command  []byte // passed to encode, which saves a closure per command
+	command  []byte // the argument for encode; storing it here avoids a closure per command
 	encode   func(command []byte, s Stamp) []byte
 	deadline time.Duration // 0 for ProposeTimeout from now
 	done     func(Result, error)
@@ -149,8 +149,8 @@ func (c *Client) openSession(deadline time.Duration) {
 	})
 }
 
-// opened returns the commands that were queued for the session. Once none is left, new commands use the session
-// directly.
+// opened removes and returns the commands that were queued while the session was being opened. Once none is left, new
+// commands use the session directly.
 func (c *Client) opened(s *session) []sessionCommand {
 	c.mu.Lock()
 	defer c.mu.Unlock()

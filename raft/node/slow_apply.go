@@ -20,7 +20,7 @@ const slowApply = 3 * time.Second
 
 var errSlowApply = errors.New("the state machine's Apply has not returned for 3 seconds")
 
-// applyWatch follows the calls of Apply. Only the event loop uses it.
+// applyWatch detects calls of Apply that hang. Only the event loop uses it.
 type applyWatch struct {
 	// index is the entry that the worker was applying in the last round, or 0, and since is when that was first seen.
 	index uint64

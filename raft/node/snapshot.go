@@ -37,7 +37,7 @@ type snapshots struct {
 	applied int           // bytes applied since the latest snapshot
 	due     int           // the value of applied at which the next snapshot is taken
 	took    time.Duration // duration of the last Machine.Snapshot
-	asked   uint64        // the term in which this leader tried to transfer before the next snapshot
+	asked   uint64        // the term in which this leader last tried to transfer leadership ahead of a snapshot
 	size    int           // size of the latest snapshot
 	err     error         // why the last attempt failed, if it did
 	saves   []snapshotSave

@@ -10,14 +10,15 @@ import (
 	"tabraft/raft"
 )
 
-// snapshot_file.go: the file of an external snapshot. Its content is the length of the session table as a uv, the
-// table (dedup.go), and the state machine's bytes. The content is cut into blocks, each followed by its checksum, so
-// that damage is found before a state machine or another server gets the bytes:
+// snapshot_file.go: the file of an external snapshot. Its content is the length of the session table as an unsigned
+// varint, the table (dedup.go), and the state machine's bytes. The content is cut into blocks, each followed by its
+// checksum, so that damage is found before a state machine or another server gets the bytes:
 //
 //	block: data (blockSize; the last one may be shorter), crc 4
 //
-// crc is CRC-32C, continued from the snapshot's index plus the block's number. The log has only a reference to the
-// file, as raft.Snapshot.Data: the length of the content 8, a hash of all crcs 8. Integers are big-endian.
+// crc is CRC-32C, seeded with the sum of the snapshot's index and the block's number. The log has only a reference to
+// the file, as raft.Snapshot.Data: the length of the content (8 bytes) and a hash of all crcs (8 bytes). Integers are
+// big-endian.
 
 const (
 	blockSize     = 128 << 10
@@ -93,8 +94,8 @@ func readBlock(f io.ReaderAt, index, number uint64, buffer []byte) ([]byte, erro
 	return buffer[:n], checkBlock(index, number, buffer[:n])
 }
 
-// StoreSnapshot writes a state into a store, for a cluster that is to begin with it. It returns an external
-// snapshot, which the caller completes with its term and configuration, and saves.
+// StoreSnapshot writes a state into a store, as the initial state of a new cluster. It returns an external snapshot,
+// which the caller completes with its term and configuration, and saves.
 func StoreSnapshot(store SnapshotStore, index uint64, state func(io.Writer) error) (*raft.Snapshot, error) {
 	ref, err := writeSnapshot(store, index, nil, state, nil)
 	if err != nil {
@@ -110,7 +111,7 @@ func writeSnapshot(
 	w := &blockWriter{ref: reference{index: index}, block: make([]byte, 0, blockSize+crcSize), quit: quit}
 	err := store.Create(func(file io.Writer) (string, error) {
 		w.file = file
-		_, _ = w.Write(append(binary.AppendUvarint(nil, uint64(len(table))), table...)) // w keeps the error
+		_, _ = w.Write(append(binary.AppendUvarint(nil, uint64(len(table))), table...)) // an error stays in w.err
 		if err := state(w); err != nil {
 			return "", err
 		}
@@ -124,6 +125,7 @@ func writeSnapshot(
 	return w.ref, err
 }
 
+// blockWriter writes the content of a snapshot's file as blocks with checksums.
 type blockWriter struct {
 	file  io.Writer
 	ref   reference // covers the blocks so far

@@ -27,12 +27,13 @@ type Status struct {
 	// SnapshotBytes is the size of the latest snapshot. SnapshotErr is the error of a later attempt, or nil.
 	SnapshotBytes int
 	SnapshotErr   error
-	// Outdated has the members that are too old for sessions and external snapshots: see StartConcurrent. While those
-	// are off, it includes the members that this server has not heard from since its start.
+	// Outdated has the members that are too old for sessions and external snapshots: see StartConcurrent. While these
+	// features are off, the list includes the members that this server has not heard from since its start.
 	Outdated []raft.ID
 	// Recovery says whether this server recovers from a loss of storage, or waits to bootstrap.
 	Recovery RecoveryStatus
-	// Silent has the connected servers, this one included, that do not count for a majority until they have recovered.
+	// Silent has the connected servers, possibly including this one, that do not count toward a quorum until they have
+	// recovered.
 	Silent []raft.ID
 }
 
@@ -55,7 +56,7 @@ func (n *Node) Status() Status {
 	return st
 }
 
-// Entries returns the log's entries from..to, both included, as far as they exist. They must not be
+// Entries returns the entries that the log has between the indexes from and to, inclusive. The entries must not be
 // changed.
 func (n *Node) Entries(from, to uint64) []raft.Entry {
 	n.mu.Lock()

@@ -23,9 +23,10 @@ var ErrNotTransferred = errors.New("the server did not take over in time")
 // transfers holds the calls of Transfer that are still waiting for their result.
 type transfers []*handover
 
+// handover is one call of Transfer that waits for its result.
 type handover struct {
 	target raft.ID
-	until  time.Duration
+	until  time.Duration // when the call fails
 	done   func(error)
 	leader raft.ID       // the leader that was last asked
 	again  time.Duration // when that leader's attempt times out, and the request is repeated
@@ -142,8 +143,8 @@ func (ts transfers) fail(err error) {
 	}
 }
 
-// handleTransfer handles another member's request for a transfer. It sends no reply, because that member sees who
-// leads.
+// handleTransfer handles another member's request for a transfer. It sends no reply, because that member learns of the
+// new leader anyway.
 func (n *Node) handleTransfer(f wire.Frame) {
 	v, conf := n.view()
 	if v.Role != raft.Leader || !conf.IsMember(f.From) {

@@ -25,8 +25,8 @@ const (
 )
 
 // background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use Start,
-// such as tabs, do not link it. propose and betweenEntries may be called from any goroutine, and the other methods only
-// from the event loop.
+// such as tabs, do not link the worker's code. propose and betweenEntries may be called from any goroutine, and the
+// other methods only from the event loop.
 type background interface {
 	propose(command []byte, deadline time.Duration, done func(Result, error))
 	betweenEntries(f func(ReadResult, error))
@@ -72,6 +72,7 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	return n, nil
 }
 
+// worker runs the state machine on its own goroutine. It implements background.
 type worker struct {
 	n        *Node
 	store    SnapshotStore
@@ -91,30 +92,30 @@ type worker struct {
 	calls     []func(ReadResult, error)
 	outcomes  []outcome
 	busySince time.Duration // set to never while the worker is idle
-	err       error         // why the state machine gets no more calls
+	err       error         // once set, the state machine gets no more calls
 
 	// Only the worker's goroutine uses these fields.
 	applier
-	readEvicted func() ([]raft.Entry, error) // returns the next entries up to evicted
+	readEvicted func() ([]raft.Entry, error) // returns the next entries from storage, up to the index in evicted
 
 	// Only the event loop uses these fields.
-	spare        []outcome
-	applied      []raft.Entry // for EventApplied
-	sessionsSeen bool         // the committed log has an EntrySession
-	plainSeen    bool         // the log has an EntryCommand, or a snapshot that may cover one
-	seenTerm     uint64       // the term of the last committed entry
-	held         []uint64     // saves that are durable, but not reported to the core
-	acknowledged raft.HardState
-	taking       bool          // a snapshot is being taken
-	goal         uint64        // the index that followers should reach before the next snapshot
-	goalAt       time.Duration // when goal was the last applied entry
-	pruned       uint64        // files of snapshots before this index are removed
-	takenAt      time.Duration // when the last snapshot was finished
-	takeAgain    time.Duration // the earliest retry after an error
-	steps        []uint64      // applied indexes that are not evicted yet: see evict.go
-	stepBytes    int           // bytes applied since the last index in steps
-	fetch        *fetch        // the download of the leader's snapshot, if any
-	fetchAgain   time.Duration // the earliest retry after an error
+	spare        []outcome      // reused buffer for outcomes
+	applied      []raft.Entry   // reused buffer for the entries of EventApplied
+	sessionsSeen bool           // the committed log has an EntrySession
+	plainSeen    bool           // the log has an EntryCommand, or a snapshot that may cover one
+	seenTerm     uint64         // the term of the last committed entry
+	held         []uint64       // saves that are durable, but held back from the core for backpressure
+	acknowledged raft.HardState // the HardState of the last save that was reported to the core
+	taking       bool           // a snapshot is being taken
+	goal         uint64         // the index that followers should reach before the next snapshot
+	goalAt       time.Duration  // when goal was the last applied entry
+	pruned       uint64         // files of snapshots before this index are removed
+	takenAt      time.Duration  // when the last snapshot was finished
+	takeAgain    time.Duration  // the earliest time to retry a failed snapshot
+	steps        []uint64       // applied indexes that are not evicted yet: see evict.go
+	stepBytes    int            // bytes applied since the last index in steps
+	fetch        *fetch         // the download of the leader's snapshot, if any
+	fetchAgain   time.Duration  // the earliest time to retry a failed download
 }
 
 // outcome is the result of applying an entry, or of restoring a snapshot.
@@ -260,7 +261,7 @@ func (w *worker) collect(now time.Duration) {
 	}
 }
 
-// takeOutcomes answers the clients of applied entries. It returns since when the worker has been busy.
+// takeOutcomes answers the clients of applied entries. It returns the time at which the worker became busy.
 func (w *worker) takeOutcomes() (busySince time.Duration) {
 	n := w.n
 	w.mu.Lock()
@@ -268,7 +269,7 @@ func (w *worker) takeOutcomes() (busySince time.Duration) {
 	w.outcomes = w.spare
 	w.mu.Unlock()
 	if n.applied < w.evicted {
-		w.wake.Signal() // for queueEvicted
+		w.wake.Signal() // queueEvicted may be waiting for the outcomes to be collected
 	}
 	clear(w.applied)
 	w.applied = w.applied[:0]

@@ -19,7 +19,7 @@ const (
 	snapshotPause = 3 * time.Second
 	// retryPause is the minimum time after a failed snapshot before a lagging follower may trigger another one.
 	retryPause = 10 * time.Second
-	// leastPostponed is how many bytes of entries a leader keeps at least for a follower that is catching up.
+	// leastPostponed is the minimum number of bytes of entries that a leader keeps for a follower that is catching up.
 	leastPostponed = 64 << 20
 )
 
@@ -27,8 +27,8 @@ const (
 // applied, and never holds them in memory. Both methods use the same encoding as Snapshot and Restore.
 type Streamer interface {
 	// SnapshotStream captures the state. It should be quick, because commands wait meanwhile. write is called once, on
-	// another goroutine, and must write the captured state even though later commands are being applied. It must return
-	// when w fails. Several captures may exist at a time.
+	// another goroutine, and must write the captured state even though later commands are being applied. write must
+	// return as soon as writing to w fails. Several captures may exist at a time.
 	SnapshotStream() (write func(w io.Writer) error)
 	// RestoreStream replaces the state by what a snapshot has written. After an error the server stops.
 	RestoreStream(r io.Reader) error
@@ -38,7 +38,7 @@ type Streamer interface {
 func (w *worker) snapshotIfDue(now time.Duration) {
 	s := &w.n.snapshots
 	if len(s.waiting) > 0 {
-		w.n.snapshotSaved(0) // a snapshot from the leader may satisfy the callers
+		w.n.snapshotSaved(0) // a snapshot from the leader may already satisfy the waiting callers of Snapshot
 	}
 	switch {
 	case w.taking, w.n.applied < w.evicted: // the core cannot compact at an entry that was left in storage
@@ -136,7 +136,7 @@ func (w *worker) prune() {
 	w.pruned = w.n.snapshots.durable
 	name := reference{index: w.pruned}.name()
 	w.running.Go(func() {
-		_ = w.store.RemoveBefore(name) // the next snapshot tries again
+		_ = w.store.RemoveBefore(name) // after an error, the next snapshot's prune tries again
 	})
 }
 

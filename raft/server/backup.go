@@ -22,8 +22,9 @@ import (
 	"tabraft/raft/wire"
 )
 
-// backup.go: the state of a cluster as a file, compressed by gzip, whose checksum shows damage. The content is a save
-// with a snapshot (package wire), which every version reads, or, for a state that is streamed or too large for that:
+// backup.go: the state of a cluster as a file, compressed by gzip, whose checksum detects damage. The content is
+// usually a save with a snapshot (package wire), which every version can read. A state that is streamed or too large
+// for a save has this format:
 //
 //	streamMagic, index 8, term 8, the state
 //
@@ -57,7 +58,7 @@ func BackupDir(w io.Writer, dir string, machine node.StateMachine) (last node.Re
 }
 
 func replayDir(path string, machine node.StateMachine) (last node.ReadResult, err error) {
-	if _, err := os.Stat(filepath.Join(path, "log-a")); err != nil { // OpenDir would create it
+	if _, err := os.Stat(filepath.Join(path, "log-a")); err != nil { // OpenDir would create a missing log
 		return last, err
 	}
 	dir, err := wal.OpenDir(path, slog.Default())
@@ -100,7 +101,7 @@ func captureBackup(machine node.StateMachine, at node.ReadResult) func(io.Writer
 		save := &raft.Save{
 			HardState: raft.HardState{Term: at.Term, Commit: at.Index},
 			Snapshot: &raft.Snapshot{Index: at.Index, Term: at.Term, Data: data, ConfigurationIndex: at.Index,
-				Configuration: raft.Configuration{Voters: []raft.ID{1}}}, // replaced at the restore
+				Configuration: raft.Configuration{Voters: []raft.ID{1}}}, // restoreBackup replaces these voters
 		}
 		head, tail = wire.AppendSaveHead(nil, save), wire.AppendSaveTail(nil, save)
 	}

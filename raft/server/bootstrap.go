@@ -96,8 +96,8 @@ func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
 // proposalName is the file that has a server's proposal for the cluster's id, while the server waits to bootstrap.
 const proposalName = "proposal"
 
-// loadProposal returns a random number that stays the same until dropProposal. So a server that crashes during the
-// bootstrap still recognizes the cluster that the others have created with it.
+// loadProposal returns a random number that stays the same until dropProposal is called. So a server that crashes
+// during the bootstrap still recognizes the cluster that the others have created with its proposal.
 func loadProposal(dir string) (uint64, error) {
 	f, err := os.OpenFile(filepath.Join(dir, proposalName), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -119,7 +119,7 @@ func dropProposal(dir string) {
 	_ = os.Remove(filepath.Join(dir, proposalName)) // the file usually does not exist
 }
 
-// wasRestored reports whether the cluster with an id began with a backup.
+// wasRestored reports whether the cluster with the given id began with a backup.
 func wasRestored(cluster uint64) bool {
 	if cluster&idIsDigest == 0 {
 		return cluster&idRestored != 0
@@ -133,7 +133,7 @@ func wasRestored(cluster uint64) bool {
 	return true
 }
 
-// digestOf identifies the first save of a cluster.
+// digestOf returns a hash of the first save of a cluster.
 func digestOf(first *raft.Save) uint64 {
 	h := sha256.New()
 	if s := first.Snapshot; s != nil {

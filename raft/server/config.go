@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/node"
 )
 
-// RemoveAfter is how long a server may be disconnected before the leader removes it, provided that this lowers the
-// quorum size. That lets a new server replace a lost one. Node.SetRemoveAfter changes it.
+// RemoveAfter is how long a server may be disconnected before the leader removes it, provided that the removal lowers
+// the quorum size. That lets a new server replace a lost one. Node.SetRemoveAfter changes it.
 const RemoveAfter = time.Hour
 
 // Config configures a server.
@@ -54,11 +54,11 @@ type Config struct {
 	// computer.
 	ElectionTimeout time.Duration
 	// HeartbeatInterval is the longest time between two messages of the leader. It must be shorter than
-	// ElectionTimeout. The default is an eighth of that.
+	// ElectionTimeout. The default is an eighth of ElectionTimeout.
 	HeartbeatInterval time.Duration
-	// OnLeaderChange is called when this server learns of another leader or loses its leader, as it does when it stops.
-	// One goroutine makes the calls, in order, and the server does not wait for them. If they fall far behind, the
-	// oldest are skipped.
+	// OnLeaderChange is called when this server learns of another leader or loses its leader, which also happens when
+	// the server stops. One goroutine makes the calls, in order, and the server does not wait for them. If the calls
+	// fall far behind, the oldest are skipped.
 	OnLeaderChange func(Leadership)
 	// AssumeRollback makes the server recover at each start, as if its directory had been replaced by an older copy.
 	// Then no acknowledged command is lost even if the disks of a minority are rolled back undetectably. The price is

@@ -2,9 +2,9 @@ package server
 
 // leader.go: calls Config.OnLeaderChange.
 
-// Leadership is a server's view of who leads. A partitioned leader steps down only after an election timeout, so two
-// servers can briefly both consider themselves the leader. The server with the higher Term is right, so Term can serve
-// as a fencing token.
+// Leadership is a server's view of who the leader is. A partitioned leader steps down only after an election timeout,
+// so two servers can briefly both consider themselves the leader. The server with the higher Term is the real leader,
+// so Term can serve as a fencing token.
 type Leadership struct {
 	// Leader is the leader's ID, or 0 if the server knows no leader.
 	Leader uint64

@@ -133,7 +133,7 @@ func (s *Server) logJoining() {
 	}
 }
 
-// AcceptLoss is node.Node.AcceptLoss, and records the decision in the log.
+// AcceptLoss logs a warning and calls node.Node.AcceptLoss.
 func (s *Server) AcceptLoss() {
 	s.log.Warn("AcceptLoss: if this server is recovering, it goes on with any majority, which can lose commands")
 	s.Node.AcceptLoss()
@@ -167,7 +167,7 @@ func (s *Server) repeatWarnings() {
 	}
 }
 
-// decimalIDs returns ids as the operator wrote them, in decimal.
+// decimalIDs converts ids to plain numbers, so that they are logged in decimal, as in the Config.
 func decimalIDs(ids []raft.ID) []uint64 {
 	all := make([]uint64, len(ids))
 	for i, id := range ids {

@@ -33,7 +33,7 @@ type Server struct {
 }
 
 // Start starts a server, for the first time or again. It does not wait for other servers. If the server can never
-// come back, as after its removal, it stops: see Done and Err.
+// rejoin, for example because it was removed, it stops: see Done and Err.
 func Start(cfg Config) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
@@ -103,8 +103,8 @@ func Start(cfg Config) (_ *Server, err error) {
 }
 
 // View is a linearizable read. It calls look once this server's state machine has applied everything that was committed
-// before the call. No command is applied while look runs, so it must not block. View fails with node.ErrNoLeader if no
-// leader answers within node.ProposeTimeout.
+// before the call. No command is applied while look runs, so look must not block. View fails with node.ErrNoLeader if
+// no leader answers within node.ProposeTimeout.
 func (s *Server) View(look func()) error { return s.ViewContext(context.Background(), look) }
 
 // ViewContext is like View, but fails with the context's error if the context ends first. look is never called after

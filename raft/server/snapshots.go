@@ -25,7 +25,7 @@ func startNode(dir string, cfg node.Config) (*node.Node, error) {
 	return node.StartConcurrent(cfg, store)
 }
 
-// logSnapshot logs the events of snapshots.
+// logSnapshot logs an event if it concerns a snapshot.
 func (s *Server) logSnapshot(e node.Event) {
 	switch {
 	case e.Kind == node.EventSnapshot:
@@ -40,7 +40,7 @@ func (s *Server) logSnapshot(e node.Event) {
 	}
 }
 
-// snapshotMetrics writes the gauges of snapshots and sessions.
+// snapshotMetrics writes the gauges for snapshots and sessions.
 func snapshotMetrics(st node.Status, write func(name, help string, value any)) {
 	failed := 0
 	if st.SnapshotErr != nil {

@@ -39,7 +39,7 @@ func withMutualTLS(given *tls.Config) (*tls.Config, error) {
 		c.ClientCAs = c.RootCAs
 	}
 	if c.VerifyConnection == nil || c.ClientAuth != tls.RequireAnyClientCert {
-		// With the system's CAs, anybody could become a server.
+		// Never fall back to the system's CAs, because then anybody could become a server.
 		if c.RootCAs == nil || c.InsecureSkipVerify {
 			return nil, errors.New("TLS needs RootCAs and no InsecureSkipVerify, " +
 				"or VerifyConnection and RequireAnyClientCert")
@@ -107,7 +107,7 @@ func (w *certificates) read(now time.Time) (own, ca *x509.Certificate, err error
 		}
 	}
 	chains, err := own.Verify(options)
-	if err != nil { // the chain shows which certificate has expired, if any
+	if err != nil { // verify again at a time when the certificate was valid, to get its chain
 		options.CurrentTime = own.NotBefore
 		chains, _ = own.Verify(options)
 	}

@@ -29,7 +29,7 @@ var bugs = map[string]bug{
 	"forget-vote": forgetVote,
 	// A restarted server has forgotten its vote, and knows only the term of its last entry.
 	"forget-term": forgetTerm,
-	// Saves are reported before they are stored.
+	// Saves are reported as durable before they are stored.
 	"report-early": reportEarly,
 	// A crash deletes the last stored entry.
 	"lose-tail": loseTail,

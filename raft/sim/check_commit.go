@@ -5,8 +5,8 @@ import "tabraft/raft"
 // Committed entries are the same on all servers. Only a leader commits an entry for the first time.
 // The entry is then on the disks of a quorum, and stays on the disks of a quorum.
 //
-// A server outside the first quorum may still lose the entry. It does not know the leader's term,
-// so a late message of a former leader can replace the entry.
+// A server outside the committing quorum may still lose the entry. That server may not know the leader's term, so a
+// delayed message from a former leader can replace the entry.
 
 // committed returns the index of the last entry that any server has committed.
 func (w *world) committed() uint64 { return uint64(len(w.commits)) - 1 }
@@ -35,7 +35,8 @@ func (w *world) checkCommit(s *server, was *raft.View) {
 }
 
 // checkQuorum checks that a quorum has stored a committed entry. It does not rely on the core's own count, which is
-// under test. A server that has lost data counts, because it may have stored the entry before the loss.
+// under test. A server that has lost data counts as having the entry, because it may have stored the entry before the
+// loss.
 func (w *world) checkQuorum(index uint64) {
 	f := &w.commits[index]
 	for _, half := range [2][]raft.ID{f.conf.Voters, f.conf.Outgoing} {

@@ -7,22 +7,21 @@ import (
 	"tabraft/raft"
 )
 
-// Log Matching: "if two logs contain an entry with the same index and term, then the logs are
-// identical in all entries up through the given index" (Figure 3). Every entry is checked once when
-// it enters a log. It must be equal to every earlier entry with its index and term, and the entries
-// before the two must have the same term.
+// Log Matching: "if two logs contain an entry with the same index and term, then the logs are identical in all entries
+// up through the given index" (Figure 3). Every entry is checked once when it enters a log. It must be equal to every
+// earlier entry with its index and term, and their preceding entries must have the same term.
 
 // firstSeen is an entry as it first appeared in any log, with the term of the entry before it.
 type firstSeen struct {
 	raft.Entry
 	previous uint64
-	other    uint32 // the next entry with the same index and another term; 0 if none
+	other    uint32 // the number of the next entry with the same index and a different term; 0 if none
 }
 
 // seenEntries has every entry that was ever in a log. The entries with one index form a linked list.
 type seenEntries struct {
-	all   []firstSeen // numbered from 1
-	first []uint32    // number of the first entry, by index
+	all   []firstSeen // the entry with number n is all[n-1]
+	first []uint32    // by log index: the number of the first entry in the linked list
 }
 
 // checkLog checks the changes that an input made to a server's log. It returns the first index at which entries were

@@ -64,8 +64,7 @@ func (w *world) applyToOwn(s *server, e *raft.Entry) {
 	}
 }
 
-// snapshot returns the data for a server's snapshot of an index. Two snapshots of one index are
-// equal.
+// snapshot returns the data for a server's snapshot of an index. It checks that all snapshots of one index are equal.
 func (w *world) snapshot(s *server, index uint64) []byte {
 	if s.machine == nil {
 		return w.snapshotData(index)
@@ -79,7 +78,7 @@ func (w *world) snapshot(s *server, index uint64) []byte {
 	return data
 }
 
-// restore sets a server's state machine to a snapshot, after checkRestored.
+// restore sets a server's state machine to a snapshot. The caller has called checkRestored.
 func (w *world) restore(s *server, snap *raft.Snapshot) {
 	s.applied = snap.Index
 	if s.machine == nil {

@@ -6,7 +6,7 @@ import "tabraft/raft"
 // the leader ("index of highest log entry known to be replicated on server", Figure 2). The exceptions are followers in
 // a later term or with a damaged disk.
 
-// matchSampling is the sampling rate of checkMatch: it checks one of this many acknowledgments in the leader's term.
+// matchSampling is the sampling rate of checkMatch: it checks one in this many acknowledgments in the leader's term.
 const matchSampling = 8
 
 // checkMatch checks a leader's matchIndex against the follower's disk after an acknowledgement.

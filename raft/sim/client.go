@@ -33,13 +33,13 @@ type op struct {
 	kind     opKind
 	key      string
 	value    string
-	expected kv.Result // for a cas: the value that it expects
-	bytes    []byte    // the command
-	seq      uint64    // its sequence number in the session
+	expected kv.Result // for a cas: the value that the operation expects
+	bytes    []byte    // the encoded command
+	seq      uint64    // the command's sequence number in the session
 
 	call, ret int64 // the event numbers of the call and the return
 	result    kv.Result
-	unknown   bool // never answered
+	unknown   bool // the operation has no answer so far
 }
 
 func (o *op) String() string {
@@ -62,10 +62,10 @@ func (o *op) String() string {
 type client struct {
 	name    int
 	session *kv.Session
-	op      *op // the unfinished operation, or nil
-	count   int
-	seen    map[string]kv.Result // by key: the last value that it saw
-	attempt int                  // number of its last read request; replies to earlier ones are ignored
+	op      *op                  // the unfinished operation, or nil
+	count   int                  // how many operations the client has begun
+	seen    map[string]kv.Result // by key: the last value that the client saw
+	attempt int                  // number of the client's last read request; replies to earlier ones are ignored
 	wake    clientSchedule       // used by the random scheduler
 }
 
@@ -82,8 +82,8 @@ type reader struct {
 	attempt int
 }
 
-// act begins an operation at a server, or retries the client's unfinished one. code%8 is the kind of the operation and
-// code/8 its key.
+// act begins an operation at a server, or retries the client's unfinished one. For a new operation, code%8 selects the
+// kind and code/8 the key.
 func (w *world) act(c *client, s *server, code uint64) {
 	switch {
 	case c.session == nil:
@@ -147,7 +147,8 @@ func (w *world) beginOp(c *client, code uint64) {
 	k.ops = append(k.ops, o)
 }
 
-// keyName returns the current key at position base. After historyLength operations a new key takes its place.
+// keyName returns the key that is currently in the slot base. After historyLength operations, a new key takes over the
+// slot.
 func (w *world) keyName(base int) string {
 	name := w.inUse[base]
 	if name == "" || len(w.history[name].ops) >= historyLength {

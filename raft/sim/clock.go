@@ -25,7 +25,7 @@ func (c *clock) set(now, jump time.Duration, rate int64) {
 // never is later than every other time.
 const never = time.Duration(1<<63 - 1)
 
-// when returns the true time at which the clock will have the given reading, or the constant never.
+// when returns the true time at which the clock will have the given reading, or never if the clock is stopped.
 func (c *clock) when(shown time.Duration) time.Duration {
 	switch {
 	case shown <= c.base:

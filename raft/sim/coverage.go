@@ -10,10 +10,10 @@ import (
 
 // coverage remembers earlier events, to detect the situations in Stats that span several events.
 type coverage struct {
-	joint          map[uint64]*server // by index of a joint configuration: the leader that began it
+	joint          map[uint64]*server // by the index of a joint configuration: the leader that appended it
 	timeoutNowTerm map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
 	last           *server            // the last server that was elected
-	cut            bool               // a link is cut
+	cut            bool               // at least one link is cut
 }
 
 func newCoverage() coverage {
@@ -89,7 +89,7 @@ func (w *world) countCommitted(f *committedEntry) {
 		w.coverage.joint[f.Index] = w.leaders[f.Term]
 		return
 	}
-	// If the configuration before this one is joint, this entry has ended it.
+	// Find the previous configuration. If it is joint, this entry completes the membership change.
 	i := f.Index - 1
 	for i > 0 && w.commits[i].Kind != raft.EntryConfiguration {
 		i--

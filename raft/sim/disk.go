@@ -14,11 +14,11 @@ type disk struct {
 	base     uint64       // the snapshot's index, or 0
 	entries  []raft.Entry // from base+1 on
 
-	replayed raft.Stored // with Settings.Wire: the same state, from encoded saves
+	replayed raft.Stored // with Settings.Wire: the same state, rebuilt from encoded saves
 
-	// These belong to the server's current incarnation.
-	writing    []*raft.Save // emitted by the core but not stored yet, in order
-	unreported []uint64     // stored, not yet reported to the core
+	// These fields belong to the server's current incarnation.
+	writing    []*raft.Save // saves that the core has emitted and that are not stored yet
+	unreported []uint64     // numbers of the stored saves that the core has not been told of
 	lastSave   raft.Save    // the last save that the core emitted
 }
 

@@ -1,7 +1,7 @@
 // Package sim is a deterministic simulator for package raft. In virtual time it runs servers with disks and clocks, a
 // network and clients, with one checker for each invariant.
 //
-// Everything that happens is drawn from a seed (scheduler.go, faults.go):
+// Everything that happens is determined by a seed (scheduler.go, faults.go):
 //   - Messages are lost, duplicated, delayed or reordered. Links are slow or partitioned, in one
 //     direction or both.
 //   - Disks are slow, fail, lose unfinished writes at a crash, and report out of order.

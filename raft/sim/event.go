@@ -21,8 +21,7 @@ const (
 	Tick Kind = 1 + iota
 	// Ready: server A's driver calls Ready and carries out the result.
 	Ready
-	// Deliver: B receives a message from A: the oldest whose digest is N or, if there is none, the
-	// newest of type M.
+	// Deliver: B receives a message of type M from A: the oldest whose digest is N or, if there is none, the newest.
 	Deliver
 	// Repeat: like Deliver, but the message also stays on its link, so it is duplicated.
 	Repeat
@@ -34,7 +33,7 @@ const (
 	Report
 	// Crash: A stops. N of its unfinished saves still reach the disk.
 	Crash
-	// DiskError: A's storage fails, which stops A. N as for Crash.
+	// DiskError: A's storage fails, which stops A. N has the same meaning as for Crash.
 	DiskError
 	// Start: A starts from its disk.
 	Start
@@ -59,7 +58,7 @@ const (
 	Copy
 	// Damage: the disk of A, which is down, loses data. N&3 says how: see damageEmpty.
 	Damage
-	// SendReport: A sends B its raft.Report, which replaces the one in flight.
+	// SendReport: A sends B its raft.Report, which replaces any earlier report in flight.
 	SendReport
 	// TakeReport: B receives the report that A sent last.
 	TakeReport
@@ -165,7 +164,7 @@ func ParseEvent(line string) (Event, error) {
 	return e, nil
 }
 
-// parser reads the arguments of a trace line from the front of the field rest.
+// parser reads the arguments of a trace line one by one. rest has the unread arguments, and bad is set after an error.
 type parser struct {
 	rest []string
 	bad  bool

@@ -9,8 +9,8 @@ import (
 
 // liveness.go: the liveness check at the end of a run. In this fault-free phase all servers are up, all messages
 // arrive, and disks are fast. The cluster must then make progress: every client finishes its operation and then a write
-// and a read, the last membership change completes, all members recover and apply everything, and the leader stays in
-// office.
+// and a read, the last membership change completes, all members recover and apply everything, and the leader remains
+// the leader.
 
 const (
 	// faultFreeStep is how long a message takes in the fault-free phase.
@@ -21,7 +21,8 @@ const (
 	faultFreeRetry = 100
 )
 
-// runFaultFreePhase runs the fault-free phase.
+// runFaultFreePhase ends all faults, and checks that the cluster makes progress and that the histories are
+// linearizable.
 func (w *world) runFaultFreePhase() {
 	w.faultFree, w.scheduler = true, nil
 	if w.trace != nil {

@@ -30,7 +30,7 @@ func (l *link) send(m *raft.Message) uint32 {
 	return l.count
 }
 
-// positionOf returns the position of the message with a number, or -1 if it has left the link.
+// positionOf returns the position of the message with the number n, or -1 if it has left the link.
 func (l *link) positionOf(n uint32) int {
 	for i := range l.messages {
 		if l.messages[i].n == n {

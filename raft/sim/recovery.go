@@ -8,14 +8,14 @@ import (
 )
 
 // recovery.go: disks that lose data, and the reports with which their servers recover. Every loss is detected. Losses
-// stay within the guarantee: the servers that have not recovered yet are a minority of every set of voters that may be
-// in force. With Settings.Listed they may be half of such a set.
+// stay within the limit that recovery tolerates: the servers that have not recovered yet are a minority of every set of
+// voters that may be in effect. With Settings.Listed, those servers may be half of such a set.
 
 // The ways in which a Damage event changes a disk.
 const (
 	damageEmpty    = iota // the disk is replaced
-	damageTruncate        // it loses its vote and the last N>>2 entries
-	damageRestore         // it is rolled back to its last Copy
+	damageTruncate        // the disk loses its vote and the last N>>2 entries
+	damageRestore         // the disk is rolled back to its last Copy
 	damageKinds
 )
 
@@ -26,10 +26,10 @@ const reportHeartbeats = 3
 type loss struct {
 	suspect bool // the disk may have lost data
 	real    bool // data was actually lost, whether or not the driver is certain
-	certain bool
+	certain bool // the driver knows that data was lost
 }
 
-// voterSet is the set of voters of a configuration entry. A joint configuration has two.
+// voterSet is the set of voters of a configuration entry. A joint configuration has two such sets.
 type voterSet struct {
 	index  uint64
 	voters []raft.ID
@@ -52,8 +52,8 @@ func (w *world) committedConfiguration() uint64 {
 	return i
 }
 
-// tolerates reports whether a set of voters can tolerate its current data losses, plus a loss at the server given as
-// next, if that is not nil.
+// tolerates reports whether a set of voters can tolerate its current data losses, plus a loss at the server in the
+// parameter next, which may be nil.
 func (w *world) tolerates(voters []raft.ID, next *server) bool {
 	lost := 0
 	for _, id := range voters {
@@ -64,7 +64,7 @@ func (w *world) tolerates(voters []raft.ID, next *server) bool {
 	return 2*lost < len(voters) || w.set.Listed && 2*lost == len(voters)
 }
 
-// mayDamage reports whether a loss at a server stays within the guarantee.
+// mayDamage reports whether a loss at a server stays within the limit that recovery tolerates.
 func (w *world) mayDamage(s *server) bool {
 	committed := w.committedConfiguration()
 	w.voterSets = slices.DeleteFunc(w.voterSets, func(v voterSet) bool { return v.index < committed })
@@ -109,10 +109,10 @@ type vote struct {
 	candidate raft.ID
 }
 
-// beginRecovery is called when a server has started.
+// beginRecovery makes a server that has just started recover, if its disk may have lost data.
 func (w *world) beginRecovery(s *server) {
 	for _, from := range w.servers {
-		from.outgoing[s.id-1].report = nil // the connection is new
+		from.outgoing[s.id-1].report = nil // a restart opens a new connection, so drop the report in flight
 	}
 	if s.loss.suspect = s.loss.suspect || w.set.AssumeRollback && s.incarnation > 1; !s.loss.suspect {
 		return
@@ -154,7 +154,7 @@ func (w *world) exchange(kind Kind, from, to *server) bool {
 	return true
 }
 
-// needsReports reports whether a link carries reports. Between intact servers they are left out, to save events.
+// needsReports reports whether a link carries reports. Two intact servers exchange none, which saves events.
 func (l *link) needsReports() bool {
 	return l.from != l.to && (l.from.loss.suspect || l.to.loss.suspect)
 }

@@ -2,8 +2,9 @@ package sim
 
 import "tabraft/raft"
 
-// rules.go: the invariants, and when they are checked. Each has its own file, check_*.go. Checks look only at what an
-// input changed, because by the Log Matching Property one equal entry proves that all earlier entries are equal.
+// rules.go: the invariants, and when they are checked. Each invariant has its own file, check_*.go. Checks look only at
+// what an input changed, because by the Log Matching Property one equal entry proves that all earlier entries are
+// equal.
 
 // The invariants, as they are named in Broken.Rule.
 const (
@@ -57,7 +58,7 @@ func (w *world) observe(s *server) {
 		w.stats[ConfigurationsUndone]++
 	}
 	if replaced > 0 || now.ConfigurationIndex != was.ConfigurationIndex {
-		s.conf = copyOf(s.core.Configuration()) // a copy, for the check of the next input
+		s.conf = copyOf(s.core.Configuration()) // copied, so that the next input can be checked against it
 		if w.set.DamageEvery > 0 {
 			w.noteVoters(now.ConfigurationIndex, s.conf.Voters)
 			w.noteVoters(now.ConfigurationIndex, s.conf.Outgoing)

@@ -4,7 +4,7 @@ import (
 	"io"
 )
 
-// run.go: one run, drawn from a seed or replayed from a list of events.
+// run.go: one run, generated from a seed or replayed from a list of events.
 
 // Result holds the outcome of one simulation run, including the violated invariant, if any.
 type Result struct {

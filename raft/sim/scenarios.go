@@ -10,7 +10,8 @@ import (
 // any state that a run can leave behind.
 
 const (
-	// scenarioTime is how many election timeouts a leader must keep its leadership, even after a follower reconnects.
+	// scenarioTime is how many election timeouts a leader must stay the leader in a scenario, and how long checkRejoin
+	// keeps a follower partitioned.
 	scenarioTime = 8
 	// transferTime is how long a transfer may take, in election timeouts.
 	transferTime = 2

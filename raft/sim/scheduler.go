@@ -7,39 +7,39 @@ import (
 	"tabraft/raft"
 )
 
-// scheduler.go: the random scheduler, which draws the next events from the seed. A queue holds everything that is due,
-// and each item becomes one or more events.
+// scheduler.go: the random scheduler, which generates the next events from the seed. A queue holds everything that is
+// due, and each item becomes one or more events.
 
-// The kinds of items in the queue. a and b are servers, except that b is a client for the two
-// client kinds.
+// The kinds of items in the queue. The comments refer to the fields of scheduledItem: a and b are servers, except that
+// b is a client in dueClient and dueRetry.
 const (
-	dueMessage     uint8 = iota // from a to b; ref is its number on the link
+	dueMessage     uint8 = iota // a message from a arrives at b; ref is its number on the link
 	dueTimer                    // a's timer fires
 	dueReady                    // a processes its Ready
-	dueWrite                    // on a's disk; ref is a's incarnation
+	dueWrite                    // a's disk completes a write; ref is a's incarnation
 	dueReport                   // a's write is reported as durable; ref is a's incarnation
-	dueClient                   // b acts, if ref is its latest wake-up
+	dueClient                   // b acts, if ref is the number of its latest wake-up
 	dueRetry                    // b retries, if its request has timed out
 	dueStart                    // a starts
 	dueFault                    // ref is the kind of fault
 	dueHeal                     // a partition heals; ref is its number
 	dueClockResume              // a's clock runs again
-	dueSendReports
-	dueTakeReport // from a to b
+	dueSendReports              // all servers send their reports
+	dueTakeReport               // the report from a arrives at b
 )
 
 // timer is the scheduler's state for one server: its next timer event, its pending Ready and its suspension.
 type timer struct {
-	at        time.Duration // when its timer fires next, according to the queue
+	at        time.Duration // when the server's timer fires next, according to the queue
 	ready     bool          // a Ready is queued
-	suspended time.Duration // until when it is suspended
+	suspended time.Duration // when the server's suspension ends
 }
 
 // clientSchedule is the scheduler's state for one client: its wake-up, its timeout and the server that it will ask.
 type clientSchedule struct {
 	n     uint32        // number of the latest wake-up
-	until time.Duration // when it stops waiting for an answer
-	hint  *server       // the server that it asks next; nil: any server
+	until time.Duration // when the client stops waiting for an answer
+	hint  *server       // the server that the client asks next; nil for a random one
 }
 
 type scheduler struct {
@@ -47,7 +47,7 @@ type scheduler struct {
 	rng *rand.Rand
 	queue
 	links     [MaxServers][MaxServers]linkState
-	partition uint32
+	partition uint32    // number of the current partition
 	soon      []*server // servers whose Ready is to be processed now
 }
 
@@ -190,7 +190,8 @@ func (c *scheduler) dispatch(d *scheduledItem) {
 	}
 }
 
-// postpone delays an item until a suspended server resumes. Messages are then delivered before the timer fires.
+// postpone delays an item until a suspended server resumes. A timer is delayed slightly longer, so that the waiting
+// messages are delivered first.
 func (c *scheduler) postpone(d scheduledItem, until time.Duration) {
 	d.at = int64(until)
 	if d.what == dueTimer {
@@ -352,8 +353,8 @@ func (c *scheduler) readChance(cl *client) int {
 	return c.w.set.Reads
 }
 
-// pickServer draws the server that a client sends its request to, which is usually the one that it believes to be the
-// leader. A read may also go to any server, or to any server that believes itself the leader.
+// pickServer chooses the server that a client sends its request to, which is usually the one that it believes to be the
+// leader. A read may also go to any server, or to any server that believes itself to be the leader.
 func (c *scheduler) pickServer(cl *client, read bool) *server {
 	all := c.w.servers
 	switch {

@@ -15,22 +15,22 @@ type server struct {
 	disk        disk
 	clock       clock
 	incarnation uint64
-	copy        raft.Stored // an earlier state of the disk
+	copy        raft.Stored // the disk's state at the last Copy event
 	loss        loss
 
 	// Volatile state, which exists only while the server is running.
 	core    *raft.Core
-	machine *kv.Map // with Settings.Maps
+	machine *kv.Map // nil unless Settings.Maps is set
 	applied uint64
-	waiting []waiting              // commands proposed here
+	waiting []waiting              // commands that were proposed at this server
 	asking  []reader               // reads with no ReadIndex request yet
-	asked   map[uint64]readRequest // reads by ticket
+	asked   map[uint64]readRequest // ReadIndex requests in flight, by ticket
 	reading []reading              // reads that wait until their index is applied
 
-	// The state after its last input.
+	// The server's state after its last input.
 	view          raft.View
-	transferSince time.Duration       // when its transfer began, on its clock
-	conf          *raft.Configuration // the configuration in force
+	transferSince time.Duration       // when its leadership transfer began, by its own clock
+	conf          *raft.Configuration // its current configuration
 	terms         []uint64            // the terms of its log entries, by index
 
 	outgoing [MaxServers]*link

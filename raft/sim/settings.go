@@ -28,54 +28,54 @@ const (
 )
 
 // Settings describe a world. A run depends only on its settings and its events. Probabilities are out of 1000, and
-// durations are in nanoseconds of virtual time. Each field named ...Every is the mean time between faults of its kind,
-// which are at most twice that far apart. 0 disables the fault.
+// durations are in nanoseconds of virtual time. Each field named ...Every is the mean time between two faults of its
+// kind; the longest time is twice the mean. 0 disables the fault.
 type Settings struct {
 	// Seed determines the random election timeouts and, through the random scheduler, everything that happens.
 	Seed uint64
 	// Steps is the number of events before the fault-free phase.
 	Steps int
 
-	Servers       int // 1 to MaxServers
-	InitialVoters int `json:"Founders"` // how many of the servers are initial voters
-	Clients       int // 0 to MaxClients
-	Keys          int // how many keys the clients use at a time
-	Think         time.Duration
-	Reads         int // chance that an operation is a linearizable read
+	Servers       int           // 1 to MaxServers
+	InitialVoters int           `json:"Founders"` // how many of the servers are initial voters
+	Clients       int           // 0 to MaxClients
+	Keys          int           // how many keys the clients use at a time
+	Think         time.Duration // the longest pause between two operations of a client
+	Reads         int           // chance that an operation is a linearizable read
 
 	// The network. A message takes [DelayMin, DelayMax), and ten times as long on a slow link.
 	DelayMin, DelayMax time.Duration
 	Ordered            bool // messages of one link do not overtake each other
-	Drop, Repeat, Late int  // chances; a Late message takes up to Long more
+	Drop, Repeat, Late int  // chances per message; a Late message is delayed by up to Long
 	Long               time.Duration
 	SlowLinks          int // chance that a link is slow
 	PartitionEvery     time.Duration
 
 	// The disks.
 	WriteMin, WriteMax time.Duration
-	FailEvery          time.Duration // a write fails: the server crashes
-	// DamageEvery is for disks that lose data: see recovery.go.
+	FailEvery          time.Duration // a write fails, which crashes the server
+	// DamageEvery is the mean time between two losses of data on a disk: see recovery.go.
 	DamageEvery time.Duration `json:",omitempty"`
 	// If Listed is set, a recovering server gets the list of all servers. If AssumeRollback is set, a server recovers
 	// after every restart; this requires Listed.
 	Listed, AssumeRollback bool `json:",omitempty"`
 
 	// The servers.
-	Pace         time.Duration // the longest wait from input to Ready
+	Pace         time.Duration // the longest wait between an input and the call of Ready
 	CrashEvery   time.Duration
-	DownMax      time.Duration
+	DownMax      time.Duration // the longest time that a crashed server stays down
 	SuspendEvery time.Duration
 	SuspendMax   time.Duration
 	Skew         int // clocks run at 1000 ± Skew thousandths of the true rate
 	JumpEvery    time.Duration
-	Hasty        int           // chance that a core draws the shortest possible timeout
+	Hasty        int           // chance that a core picks the shortest possible timeout
 	PeerDowns    time.Duration // mean time between PeerDown calls; most are false alarms
 
 	// The cluster.
 	ReconfigureEvery time.Duration
 	TransferEvery    time.Duration
 	CompactEvery     time.Duration // snapshots at random times
-	CompactEntries   int           // also after this many applied entries; 0 means never
+	CompactEntries   int           // a snapshot after this many applied entries; 0 means never
 	SnapshotBytes    int           // the largest size of a snapshot
 
 	// The core's own settings (raft.Config).
@@ -88,7 +88,7 @@ type Settings struct {
 	// BroadcastTime is passed to every core's SetBroadcastTime.
 	BroadcastTime time.Duration `json:",omitempty"`
 
-	// If Maps is set, every server has its own map, and takes snapshots of it. Otherwise one map stands in for all
+	// If Maps is set, every server has its own kv.Map, and takes snapshots of it. Otherwise one map stands in for all
 	// servers (check_machine.go), which is faster.
 	Maps bool
 	// If Wire is set, messages and saves are encoded and decoded in transit.
@@ -129,7 +129,7 @@ func Draw(seed uint64, steps int) Settings {
 	s.JumpEvery = ms(0, 0, 500)
 	s.PeerDowns = ms(0, 200, 1000)
 	s.ReconfigureEvery = ms(0, 50, 300)
-	if s.ReconfigureEvery > 0 { // the other servers can join
+	if s.ReconfigureEvery > 0 { // start with fewer voters, so that other servers can join
 		s.InitialVoters = 1 + rng.IntN(s.Servers)
 	}
 	s.TransferEvery = ms(0, 0, 100)

@@ -6,8 +6,8 @@ import "slices"
 // Failure-Inducing Input"). It removes chunks of events, largest first, and keeps each shorter run that violates the
 // same invariant, until no single event can be removed.
 
-// maxShrink limits the events of all replays in one Shrink, so that it takes some tens of seconds
-// at most.
+// maxShrink limits the total number of events that one Shrink replays, so that Shrink takes at most some tens of
+// seconds.
 const maxShrink = 50_000_000
 
 // Shrink minimizes a list of events that violates an invariant. It returns a short list that violates the same
@@ -45,8 +45,8 @@ type shrinker struct {
 	progress func(int)
 }
 
-// try replays events until an invariant is violated, and returns those that had an effect. If the violation is in the
-// fault-free phase, they include that phase up to the violation.
+// try replays events until an invariant is violated, and returns the violation and the events that had an effect. If
+// the violation is in the fault-free phase, the returned events include that phase up to the violation.
 func (s *shrinker) try(events []Event) (*Broken, []Event) {
 	w, err := newWorld(s.set)
 	if err != nil {
@@ -92,8 +92,8 @@ func (s *shrinker) isSame(broken *Broken) bool {
 	return broken != nil && broken.Rule == s.rule && (s.broken.End || !broken.End)
 }
 
-// dropTimes sets the times of all events to 0, if the invariant is still violated. Time then passes only where a timer
-// needs it.
+// dropTimes sets the times of all events to 0, provided that the invariant is then still violated. Time then passes
+// only where a timer needs it.
 func (s *shrinker) dropTimes() {
 	events := slices.Clone(s.events)
 	for i := range events {

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// sweep.go: many runs, on all cores. Each run has one core and is independent of the others. So the
-// results do not depend on the number of cores.
+// sweep.go: many runs, on all CPU cores. Each run uses one CPU core and is independent of the others. So the results do
+// not depend on the number of cores.
 
 // maxBroken is the number of failed runs after which a Sweep stops.
 const maxBroken = 20
@@ -17,7 +17,7 @@ const maxBroken = 20
 type Sweep struct {
 	First, Seeds uint64
 	Steps        int    // events per run, before the fault-free phase
-	Workers      int    // runs at a time, at least 1
+	Workers      int    // the number of concurrent runs, at least 1
 	Bug          string // see Bugs; "" for none
 }
 

@@ -43,7 +43,7 @@ func sameChunk(a, b *raft.Chunk) bool {
 		a.ConfigurationIndex == b.ConfigurationIndex && bytes.Equal(a.Configuration, b.Configuration)
 }
 
-// replay adds an encoded save to the state that a disk would replay.
+// replay encodes a save and applies the encoded form to disk.replayed.
 func (w *world) replay(s *server, save *raft.Save) {
 	if err := wire.ReplaySave(&s.disk.replayed, wire.AppendSave(nil, save)); err != nil {
 		w.fail(ruleWire, "server %d: save %d cannot be replayed: %v", s.name(), save.Seq, err)

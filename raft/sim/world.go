@@ -18,7 +18,7 @@ type Broken struct {
 	What      string
 	Step      int           // number of the event, from 1
 	At        time.Duration // true time
-	FaultFree bool          // it happened in the fault-free phase, after the events
+	FaultFree bool          // the violation happened in the fault-free phase, after the events
 	End       bool          // a check of the whole run failed, rather than one event
 }
 
@@ -48,16 +48,16 @@ type world struct {
 	// The history of the whole cluster, for the checkers.
 	oracle    *kv.Map            // a state machine that has applied all committed entries
 	commits   []committedEntry   // every committed entry, by index from 1
-	results   []kv.Result        // of the committed entries, by index
-	digests   []uint64           // by index: a digest of the committed entries up to it
-	snapshots map[uint64][]byte  // by index; with Settings.Maps
+	results   []kv.Result        // the result of each committed entry, by index
+	digests   []uint64           // by index: a digest of the committed entries up to that index
+	snapshots map[uint64][]byte  // snapshot data by index; only with Settings.Maps
 	seen      seenEntries        // every entry ever in a log
 	leaders   map[uint64]*server // by term
 	votes     map[ballot]raft.ID // the candidate that got a server's vote in a term
 
-	// For disks that lose data.
+	// These fields are used only if disks lose data.
 	forgottenVotes map[vote]bool
-	voterSets      []voterSet // the sets of voters that may be in force
+	voterSets      []voterSet // the sets of voters that may be in effect
 	nextReports    time.Duration
 
 	// The history of the clients' operations.
@@ -125,7 +125,7 @@ func newWorld(set Settings) (*world, error) {
 	return w, nil
 }
 
-// server returns the server with a number, or nil.
+// server returns the server with the number n, or nil.
 func (w *world) server(n uint8) *server {
 	if n < 1 || int(n) > len(w.servers) {
 		return nil

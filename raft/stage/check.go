@@ -19,7 +19,7 @@ type rule struct {
 	text string
 }
 
-// Indexes into rules. The world stops when one is violated.
+// Indexes into rules. The world stops when a rule is violated.
 const (
 	ruleElection = iota
 	ruleAppendOnly
@@ -88,14 +88,14 @@ type history struct {
 	leaders   map[uint64]serverEvent  // by term
 	votes     map[voteKey]serverEvent // the candidate that got a server's vote in a term
 	entries   map[entryID]raft.Entry  // every entry ever in a log
-	prevTerms map[entryID]uint64      // the term of the entry before it
+	prevTerms map[entryID]uint64      // the term of each entry's predecessor
 	commits   []committedEntry        // every committed entry
 	// These fields serve the goal conditions of lessons.
 	written     bool                // a write has been confirmed to a client
 	lastDiscard string              // describes the last command that was deleted from a log
 	lastRefusal string              // describes the last vote that was refused
 	received    map[voteKey]raft.ID // the votes that have reached their candidate
-	refused     map[raft.ID]bool    // servers that were refused a vote
+	refused     map[raft.ID]bool    // candidates whose request for a vote was refused
 }
 
 func newHistory() history {
@@ -275,7 +275,7 @@ func (w *World) checkRestored(h *host, s *raft.Snapshot) {
 	}
 }
 
-// checkWritten checks a disk after a save. The parameter was holds the disk's content before the save.
+// checkWritten checks a disk after a save. The parameter named "was" holds the disk's content before the save.
 func (w *World) checkWritten(h *host, s *raft.Save, was *raft.Stored) {
 	for _, old := range was.Entries {
 		// A server that does not know the committing leader's term may still accept a different

@@ -29,8 +29,8 @@ const (
 // clients holds the requests that are pending at one server.
 type clients struct {
 	writes []pendingWrite
-	asked  map[uint64]pendingRead // by ticket; the index is the commit index at the time of the request
-	reads  []pendingRead
+	asked  map[uint64]pendingRead // ReadIndex requests by ticket; index is the commit index at the request
+	reads  []pendingRead          // reads that wait for the state machine
 }
 
 // pendingWrite is a write that a server has accepted but not confirmed. op is its number in the client history.
@@ -181,7 +181,7 @@ func (w *World) newAnswers() clientHistory {
 		author: map[entryID]int{}, last: map[int]int{}}
 }
 
-// record adds an operation to the history. Without a text it is a read.
+// record adds an operation to the history. The operation is a read if text is empty, and otherwise a write.
 func (w *World) record(client int, text string) int {
 	o := linear.Op{Client: client, Kind: linear.Get, Key: registerKey}
 	if text != "" {

@@ -21,14 +21,14 @@ var conditions = map[string]func(what string) condition{
 	"leads": func(id string) condition {
 		return func(w *World) bool { return w.host(number(id)).leads() }
 	},
-	// newest down: the server that led last is down.
+	// newest down: the most recent leader is down.
 	"newest down": func(string) condition {
 		return func(w *World) bool {
 			newest := w.lastLedTerm()
 			return newest > 0 && w.host(w.leaders[newest].ID).core == nil
 		}
 	},
-	// led: a server leads.
+	// led: some server is the leader.
 	"led": func(string) condition {
 		return func(w *World) bool { return w.currentLeader() != nil }
 	},
@@ -91,7 +91,7 @@ var conditions = map[string]func(what string) condition{
 	// split vote: in some term two servers have half of the votes each.
 	"split vote": func(string) condition {
 		return func(w *World) bool {
-			got := map[voteKey]int{} // by candidate and term, without its own vote
+			got := map[voteKey]int{} // by candidate and term, not counting the candidate's own vote
 			for key, candidate := range w.received {
 				got[voteKey{candidate, key.term}]++
 			}
@@ -119,7 +119,7 @@ var conditions = map[string]func(what string) condition{
 			}) > 0
 		}
 	},
-	// replaced: a command was deleted from a log, because a new leader has another entry there.
+	// replaced: a command was deleted from a log, because a new leader has a different entry at that index.
 	"replaced": func(string) condition { return func(w *World) bool { return w.lastDiscard != "" } },
 	// refused 3: server 3 asked for a vote and was refused.
 	"refused": func(id string) condition { return func(w *World) bool { return w.refused[number(id)] } },
@@ -138,7 +138,7 @@ var conditions = map[string]func(what string) condition{
 			return known && w.ops.Ops()[op].Return > 0
 		}
 	},
-	// has read 2: the last request of client 2 was a read, and it has the reply.
+	// has read 2: the last request of client 2 was a read, and the client has the reply.
 	"has read": func(client string) condition {
 		return func(w *World) bool {
 			op, known := w.last[int(number(client))]

@@ -82,6 +82,7 @@ func appendText(b []byte, s string) []byte {
 // list makes a JSON array of JSON values.
 func list(values []string) string { return "[" + strings.Join(values, ",") + "]" }
 
+// event begins a new event of the given kind at the current time. World.add records it.
 func (w *World) event(kind string) *object {
 	w.buffer = append(w.buffer[:0], '{')
 	w.buffer.time("at", w.at)
@@ -172,8 +173,8 @@ func (w *World) showLost(f *flight, why string) {
 	w.add(o)
 }
 
-// note adds a remark by the user ("person"), a server ("raft") or the scenario ("test"). It is about server h or, if h
-// is nil, about the whole cluster.
+// note adds a remark. by names its source: the user ("person"), a server ("raft") or the scenario ("test"). The remark
+// is about server h or, if h is nil, about the whole cluster.
 func (w *World) note(by string, h *host, text string) {
 	o := w.event("note")
 	if h != nil {
@@ -205,8 +206,8 @@ func (w *World) showBroken(b *Broken) {
 	w.add(o)
 }
 
-// eventRef identifies an event that may become evidence of a violation: the first event at or after index from that
-// contains text.
+// eventRef identifies an event that may become evidence of a violation: the first event that contains the field text,
+// searching from the index in the field from.
 type eventRef struct {
 	from int
 	text string
@@ -222,7 +223,7 @@ type displayedState struct {
 	term, commit, applied uint64
 	first                 uint64
 	vote, leader          raft.ID
-	votes                 uint16 // a bit set of the servers that have voted for it
+	votes                 uint16 // a bit set of the servers that have voted for this server
 	timer                 string
 	timeout, timerEnd     time.Duration
 	log                   log

@@ -20,8 +20,8 @@ type host struct {
 
 	disk       raft.Stored
 	manual     bool         // saves wait for the command "save"
-	writing    []*raft.Save // emitted by the core, not yet on disk
-	unreported []uint64     // on disk, not yet reported to the core
+	writing    []*raft.Save // saves that the core has emitted and that are not on disk yet
+	unreported []uint64     // numbers of the saves that are on disk but not yet reported to the core
 	lastSave   raft.Save    // the last save since the server started
 
 	seen    checkedState
@@ -40,7 +40,7 @@ type checkedState struct {
 
 // log is a view of a core's log at one moment. The core never overwrites entries in memory, so they need not be copied.
 type log struct {
-	base, baseTerm uint64 // the entry before the first one
+	base, baseTerm uint64 // index and term of the entry before the first one
 	entries        []raft.Entry
 }
 
@@ -113,7 +113,7 @@ func (w *World) start(h *host) {
 	w.observe(h)
 }
 
-// crash stops a server. It loses what is not on disk.
+// crash stops a server. The server loses all state that is not on disk.
 func (w *World) crash(h *host) {
 	h.core, h.writing, h.unreported = nil, nil, nil
 	w.show(h)

@@ -6,8 +6,8 @@ import (
 	"tabraft/raft"
 )
 
-// label describes a command's action (not its outcome) in a few words, and returns the server if it concerns exactly
-// one. It returns "" for commands that only print or only let the simulation proceed.
+// label describes a command's action (not its outcome) in a few words, and returns the server if the command concerns
+// exactly one. It returns "" for commands that only print or only let the simulation proceed.
 func (a args) label() (what string, server raft.ID) {
 	of := strings.Join(a.words, ", S")
 	if len(of) == 1 {

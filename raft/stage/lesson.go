@@ -11,8 +11,9 @@ import (
 )
 
 // lesson.go: each file in lessons/ is a lesson, ordered by name. The leading digits are the lesson's permanent id,
-// which links, stored progress and the lessons in real tabs use. Users see and type its position instead, as in
-// /learn/#13. A new lesson needs a three-digit id, such as 130_NAME.txt, so that lesson=13 can also mean the 13th.
+// which links, stored progress and the lessons in real tabs use. Users see and type the lesson's position instead, as
+// in /learn/#13. A new lesson needs a three-digit id, such as 130_NAME.txt, so that its id cannot be confused with a
+// position in lesson=13.
 //
 // A line that starts with one of these keys begins an item, which ends at the next such line:
 //
@@ -34,10 +35,12 @@ import (
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
 //
-// Texts name the servers by their numbers in commands, from S1. The page displays them from S0, as the lab does.
+// Texts name the servers by the numbers that commands use, starting at S1. The page displays the names starting at S0,
+// as the lab does.
 //
 // A goal is reached when all earlier goals are reached and all its conditions hold at once. It stays reached if the
-// student rewinds. Starting over resets all goals, unless the next one is an "again". In the steps, "back" starts over.
+// student rewinds. Starting over resets all goals, unless the next goal is an "again" item. In the "steps" item, "back"
+// starts over.
 
 // lesson is a parsed lesson file.
 type lesson struct {
@@ -55,7 +58,7 @@ type lesson struct {
 }
 
 // question is asked before the experiment. right is the index of the correct choice, and seen is the number of goals
-// after which it is revealed.
+// that must be reached before the answer is revealed.
 type question struct {
 	text    string
 	choices []string
@@ -70,8 +73,8 @@ type goal struct {
 	when  []condition
 	again bool // the student must restart the scenario for this goal
 	hints []string
-	pause string // the caption for the moment when it is reached, or ""
-	stuck []goal // conditions under which it cannot be reached
+	pause string // the caption for the moment when the goal is reached, or ""
+	stuck []goal // conditions under which the goal cannot be reached
 }
 
 // action is a button that runs commands.
@@ -214,7 +217,7 @@ func (g *goal) holds(w *World) bool {
 type attempt struct {
 	lesson  *lesson       // nil if there is none
 	begin   time.Duration // the time at the end of the start commands
-	done    []bool        // by goal: it is reached
+	done    []bool        // whether each goal is reached
 	started bool          // the lesson's "still" condition has held, so time may pass
 	caption string        // the caption of the last goal reached during the current request
 }
@@ -239,7 +242,7 @@ func (s *Story) Begin(number int) error {
 
 // startOver resets the goals, unless the next goal asks the student to start over.
 func (a *attempt) startOver() {
-	done := make([]bool, len(a.done)) // a copy, because Do may roll this back
+	done := make([]bool, len(a.done)) // a new slice, because Story.Do may restore the old one
 	if next := slices.Index(a.done, false); next > 0 && a.lesson.goals[next].again {
 		copy(done, a.done)
 	}

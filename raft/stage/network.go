@@ -103,7 +103,7 @@ func (w *World) settle(a args) {
 }
 
 // propagateCommit advances time to a leader's next heartbeat, which carries its commit index to the followers. It
-// returns false if they already have it.
+// returns false if the followers already have that index.
 func (w *World) propagateCommit() bool {
 	for _, h := range w.runningHosts(nil) {
 		untold := func(p raft.ProgressStatus) bool { return p.State == raft.Replicate && p.Commit < h.seen.CommitIndex }
@@ -173,8 +173,7 @@ func (w *World) partition(a args) {
 	w.printf("ok")
 }
 
-// eachLink calls f for the links that words name: 3 means all links of server 3, 1-4 means one
-// link.
+// eachLink calls f for the links that the given words name: 3 means all links of server 3, 1-4 means one link.
 func (w *World) eachLink(words []string, f func(a, b raft.ID)) {
 	for _, word := range words {
 		if a, b, one := strings.Cut(word, "-"); one {

@@ -23,7 +23,7 @@ const (
 // script is the state of the command that is running.
 type script struct {
 	out   strings.Builder
-	quiet bool // messages are not listed
+	quiet bool // do not print messages
 	doing args // the running command, until its note has been recorded
 }
 
@@ -107,7 +107,7 @@ type args struct {
 	name   string
 	words  []string
 	values map[string]string
-	lasts  time.Duration // the longest time that the command may take; 0: no limit
+	lasts  time.Duration // the longest time that the command may take; 0 for no limit
 }
 
 // parse reads a command: words between spaces, name=value, name=(value value), and optionally
@@ -133,7 +133,7 @@ func parse(line string) (args, error) {
 			if a.name = word; word == "flaw" { // the deprecated name, which older links and scripts use
 				a.name = "bug"
 			}
-		case valued && a.name != "propose" && a.name != "ask": // these take any text
+		case valued && a.name != "propose" && a.name != "ask": // propose and ask take any text, even with a =
 			a.values[name] = strings.Trim(value, "()")
 		case word[0] == '@':
 			d, err := time.ParseDuration(word[1:])
@@ -210,7 +210,7 @@ func duration(s string) time.Duration {
 	return d
 }
 
-// running returns a server, and rejects the command if it is down.
+// running returns a server, and rejects the command if that server is down.
 func (w *World) running(id raft.ID) *host {
 	h := w.host(id)
 	if h == nil || h.core == nil {
@@ -246,7 +246,7 @@ func (w *World) input(h *host, input func(*raft.Core)) {
 	w.printChanges(h, &was)
 }
 
-// output processes a server's Ready until it is empty: messages go to the network, and saves to storage.
+// output processes a server's Ready until nothing is left: messages go to the network, and saves to storage.
 func (w *World) output(h *host) {
 	defer w.show(h)
 	for {
@@ -277,8 +277,8 @@ func (w *World) output(h *host) {
 	}
 }
 
-// completeSaves puts waiting saves on disk and reports them to the core. With seqs, it stops after the
-// highest of them, and reports only these saves, in this order.
+// completeSaves puts waiting saves on disk and reports them to the core. If seqs is not empty, it stops after the
+// highest save number in seqs, and reports only these saves, in this order.
 func (w *World) completeSaves(h *host, seqs []uint64) {
 	for len(h.writing) > 0 && (len(seqs) == 0 || h.writing[0].Seq <= slices.Max(seqs)) {
 		w.write(h)

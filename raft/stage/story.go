@@ -35,7 +35,7 @@ type line struct {
 // branch is a version of the scenario that the user has left by rewinding and acting differently.
 type branch struct {
 	label string
-	at    time.Duration // when the current scenario diverged from it
+	at    time.Duration // when the current scenario diverged from this branch
 	lines []line
 }
 

@@ -10,8 +10,8 @@ import (
 
 // world.go: the servers, the network between them, and time.
 //
-// Every server has its own clock, and the scenario has a further one that orders the events. Each input has a distinct
-// scenario time, even when a command such as deliver leaves the servers' clocks unchanged.
+// Every server has its own clock, and the scenario has a separate clock that orders the events. Each input has a
+// distinct scenario time, even when a command such as deliver leaves the servers' clocks unchanged.
 
 const (
 	// tick is the resolution of the scenario's clock.
@@ -23,7 +23,7 @@ const (
 	// With travel=fixed, the latencies of a server's links differ by fixedStep. Then any two candidates among four
 	// servers are each nearest to a different voter, and split the vote.
 	fixedStep = 2 * time.Millisecond
-	// maxInputs limits the inputs of a scenario, to a few minutes with five servers.
+	// maxInputs limits the number of inputs in a scenario. With five servers, that is a few minutes.
 	maxInputs = 100_000
 	never     = time.Duration(1 << 62)
 )
@@ -32,20 +32,20 @@ const (
 type World struct {
 	hosts    []*host
 	net      []flight // in the order in which they were sent
-	sent     int      // messages so far
+	sent     int      // the number of messages sent so far
 	cutLinks map[link]bool
 	bugs     [bugCount]bool
 	cfg      raft.Config
 	seed     uint64
 	travel   *rand.PCG
-	fixed    bool // each link has its own travel time
+	fixed    bool // each link has a constant latency
 
 	at       time.Duration          // the scenario's clock
-	inputs   int                    // inputs so far
-	until    time.Duration          // when the running command is cut short
+	inputs   int                    // the number of inputs so far
+	until    time.Duration          // when the running command must end, even if it is unfinished
 	arrivals map[link]time.Duration // when the last message of each link is due
 
-	afterInput func(*World) // called after each step
+	afterInput func(*World) // called after each input
 
 	history
 	doubleVotes []secondVote
@@ -95,7 +95,7 @@ func (w *World) host(id raft.ID) *host {
 	return nil
 }
 
-// stopped is the panic that ends a command early.
+// stopped is the panic value that ends a command early.
 type stopped struct{}
 
 // beginInput starts a command's next input, at the given scenario time or as soon after it as possible. The servers'
@@ -126,7 +126,7 @@ func (w *World) countInput() {
 // tooLong is the error of a scenario that has reached maxInputs.
 const tooLong usageError = "this scenario has reached its maximum length. Go back in time, or start over"
 
-// advance advances all clocks.
+// advance moves the scenario's clock and all servers' clocks forward by d.
 func (w *World) advance(d time.Duration) {
 	left := w.until - w.at
 	for _, h := range w.hosts {

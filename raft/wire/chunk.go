@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// ChunkOverhead bounds the length of a chunk in a message without its data, in bytes.
+// ChunkOverhead bounds the encoded length of a chunk, not counting its data, in bytes.
 const ChunkOverhead = 3*binary.MaxVarintLen64 + countSize + MaxConfiguration + countSize
 
 // noChunk is the empty chunk that is encoded for an InstallSnapshot without a chunk.

@@ -7,14 +7,14 @@
 //
 // # Notation
 //
-// Fixed-size integers are big-endian. uv is an unsigned varint as in encoding/binary: 7 bits a
-// byte, low bits first. Only the shortest form is accepted, so equal values have equal bytes. bytes
-// is a uv length followed by that many bytes.
+// Fixed-size integers are big-endian. uv is an unsigned varint as in encoding/binary: 7 bits per byte, low bits first.
+// Only the shortest form is accepted, so equal values have equal bytes. bytes is a uv length followed by that many
+// bytes.
 //
 // # Frame
 //
-// A transport carries frames from one server to another. A frame has at most MaxFrame bytes. The
-// transport knows where it ends.
+// A transport carries frames from one server to another. A frame has at most MaxFrame bytes. The transport knows where
+// each frame ends.
 //
 //	offset  0        1     2          10       18
 //	       +--------+-----+----------+--------+------

@@ -75,8 +75,8 @@ func (r *reader) entries(out []raft.Entry, index, term uint64, limit int) {
 	}
 }
 
-// shortEntry reads the usual entry without a call for each field: it is valid, has the term of its predecessor, and has
-// 1 to 127 bytes of data. For any other entry, it reads nothing and returns nil.
+// shortEntry is the fast path for the usual entry, which is valid, has the term of its predecessor, and has 1 to 127
+// bytes of data. For any other entry, shortEntry reads nothing and returns nil.
 func (r *reader) shortEntry() (raft.EntryKind, []byte) {
 	b := r.buf[r.pos:]
 	if len(b) <= minEntry || b[0] != 0 || raft.EntryKind(b[1]) > raft.EntrySession || b[2] == 0 || b[2] >= 0x80 {

@@ -40,7 +40,7 @@ const (
 // HeaderSize is the length in bytes of the version and the header.
 const HeaderSize = 18
 
-// Errors of decoding, to be found with errors.Is.
+// Errors of decoding, for use with errors.Is.
 var (
 	// ErrVersion: this code does not know the version of the frame or save.
 	ErrVersion = errors.New("unknown format version")
@@ -70,11 +70,11 @@ const (
 	KindJoin
 	// KindJoinReply answers a KindJoin.
 	KindJoinReply
-	// KindRemove asks the leader to remove a server from the cluster. If the leader agrees, the sender
-	// sees the configuration change.
+	// KindRemove asks the leader to remove a server from the cluster. If the leader agrees, it sends no reply, because
+	// the sender sees the configuration change.
 	KindRemove
-	// KindTransfer asks the leader to transfer leadership to a server. It has no answer: the sender
-	// sees who leads.
+	// KindTransfer asks the leader to transfer leadership to a server. It has no answer: the sender learns of the new
+	// leader anyway.
 	KindTransfer
 	// KindGreet names the cluster of its sender. It has no answer.
 	KindGreet
@@ -109,8 +109,7 @@ type Header struct {
 	From    raft.ID
 }
 
-// Frame is a decoded frame. After the header, only the field of its kind is set. Its data aliases
-// the decoded bytes.
+// Frame is a decoded frame. Besides the header, only the field for its kind is set. Its data aliases the decoded bytes.
 type Frame struct {
 	Header
 	Messages  []raft.Message  // KindRaft

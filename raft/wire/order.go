@@ -87,8 +87,8 @@ func checkSnapshotSave(st *raft.Stored, s *raft.Save) error {
 	return keepsCommitted(st, s.Entries, snap.Index+1)
 }
 
-// checkNewEntries checks that the new entries in fresh can be put into the stored log of st. Their first index is at
-// least 1.
+// checkNewEntries checks that the new entries in fresh can be put into the stored log of st. The first index in fresh
+// must be at least 1.
 func checkNewEntries(st *raft.Stored, fresh []raft.Entry) error {
 	first, from := fresh[0].Index, base(st)
 	if first <= from {
@@ -122,8 +122,8 @@ func checkEntriesFollow(entries []raft.Entry, index, term uint64) error {
 	return nil
 }
 
-// keepsCommitted checks that a save does not delete a committed entry. fresh replaces st's log from
-// index first on, so it must have all later entries that st knows to be committed.
+// keepsCommitted checks that a save does not delete a committed entry. The entries in fresh replace st's log from the
+// index first on, so they must include all later entries that st knows to be committed.
 func keepsCommitted(st *raft.Stored, fresh []raft.Entry, first uint64) error {
 	from := base(st)
 	for i := max(first, from+1); i <= min(st.HardState.Commit, from+uint64(len(st.Entries))); i++ {

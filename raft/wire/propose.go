@@ -74,6 +74,7 @@ type JoinReply struct {
 }
 
 const (
+	// minProposal and minReply are the encoded lengths of the shortest proposal and the shortest reply.
 	minProposal = 2
 	minReply    = 6
 )

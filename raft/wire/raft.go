@@ -14,14 +14,14 @@ const (
 	flagReject   = 1
 	flagForce    = 2
 	flagExternal = 4
-	// countSize bounds the length of a count at the beginning of a Raft frame's body.
+	// countSize bounds the encoded length of each count at the beginning of a Raft frame's body.
 	countSize = 3
 )
 
 const (
-	// EntryOverhead bounds the length of an entry in a message without its data, in bytes.
+	// EntryOverhead bounds the encoded length of an entry, not counting its data, in bytes.
 	EntryOverhead = 10 + 1 + 3
-	// MessageOverhead bounds the length of a message without its entries or its chunk, in bytes.
+	// MessageOverhead bounds the encoded length of a message, not counting its entries or its chunk, in bytes.
 	MessageOverhead = 2 + 6*binary.MaxVarintLen64 + countSize
 	// MaxAppend bounds the entries of a message, in bytes, with EntryOverhead for each entry. A
 	// message within this bound always fits into a frame.
@@ -97,9 +97,9 @@ func SizeRaft(messages []raft.Message) int {
 	return n
 }
 
-// FitRaft returns how many messages, from the front, fit into one frame. They have the same From
-// and To, and keep to every limit. The result is at least 1 if there are messages, even if the
-// first one is too large. No message within MaxAppend is too large.
+// FitRaft returns how many messages, from the front, fit into one frame. Those messages have the same From and To, and
+// stay within all limits of a frame. The result is at least 1 if there are messages, even if the first one is too
+// large. No message within MaxAppend is too large.
 func FitRaft(messages []raft.Message) int {
 	if len(messages) == 1 {
 		return 1
@@ -126,7 +126,7 @@ func (r *reader) messages(d *Decoder, from raft.ID) []raft.Message {
 		return nil
 	}
 	d.messages, d.entries = reuse(d.messages, n), reuse(d.entries, total)
-	out, entries := d.messages, d.entries // entries is not cleared, because all its fields are set below
+	out, entries := d.messages, d.entries // only out is cleared, because entries is overwritten below
 	clear(out)
 	for i := range out {
 		m := &out[i]
@@ -162,7 +162,8 @@ func reuse[T any](old []T, n int) []T {
 	return old[:n]
 }
 
-// message reads a message up to its entries, and returns their number, and whether its chunk is external.
+// message reads the fields of a message that precede its entries. It returns the number of entries, and whether the
+// message's chunk is external.
 func (r *reader) message(m *raft.Message, limit int) (entries int, external bool) {
 	m.Type = raft.MessageType(r.byte("message type"))
 	if !m.Type.Known() {
@@ -194,9 +195,9 @@ func (r *reader) message(m *raft.Message, limit int) (entries int, external bool
 	return int(n), flags&flagExternal != 0
 }
 
-// MayOvertake reports whether a frame may be delivered out of order. That is so if it has a single short message: a
-// vote, a heartbeat, a read, or a reply. Such frames need not wait behind large values. A TimeoutNow must stay in
-// order, after the entries that its receiver needs to win.
+// MayOvertake reports whether a frame may be delivered out of order. That is the case if the frame has a single short
+// message: a vote, a heartbeat, a read, or a reply. Such frames need not wait behind large values. A TimeoutNow must
+// stay in order, after the entries that its receiver needs to win.
 func MayOvertake(frame []byte) bool {
 	const first = HeaderSize + 2 // after the counts of messages and entries
 	if len(frame) <= first || frame[0] != Version || Kind(frame[1]) != KindRaft || frame[HeaderSize] != 1 ||

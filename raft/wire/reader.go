@@ -14,7 +14,7 @@ type reader struct {
 	err error
 }
 
-// fail records the first error: err, in the field named what.
+// fail records err unless there is an earlier error. The parameter what names the field that was being read.
 func (r *reader) fail(what string, err error, format string, args ...any) {
 	if r.err == nil {
 		r.err = fmt.Errorf("%s, byte %d: %w: %s", what, r.pos, err, fmt.Sprintf(format, args...))
@@ -112,7 +112,7 @@ func (r *reader) end() {
 	}
 }
 
-// uvSize returns the length of v as a uv.
+// uvSize returns the length of v as an unsigned varint.
 func uvSize(v uint64) int { return (bits.Len64(v|1) + 6) / 7 }
 
 func bytesSize(b []byte) int { return uvSize(uint64(len(b))) + len(b) }

@@ -18,9 +18,8 @@ const (
 	plainVersion   = 2
 )
 
-// AppendSave appends s as a record for storage. The record has no limit of length. The entries must
-// follow one another, and their terms must not fall. The core guarantees this, and ReplaySave
-// refuses other records.
+// AppendSave appends s as a record for storage. The record may have any length. The entries must follow one another,
+// and their terms must not fall. The core guarantees this, and ReplaySave refuses other records.
 func AppendSave(dst []byte, s *raft.Save) []byte {
 	dst = AppendSaveHead(slices.Grow(dst, SaveSize(s)), s)
 	if s.Snapshot != nil {
@@ -29,8 +28,8 @@ func AppendSave(dst []byte, s *raft.Save) []byte {
 	return AppendSaveTail(dst, s)
 }
 
-// AppendSaveHead appends the part of a record that precedes the snapshot's data. With AppendSaveTail, it avoids copying
-// a large snapshot.
+// AppendSaveHead appends the part of a record that precedes the snapshot's data. Together with AppendSaveTail, it lets
+// a caller avoid copying a large snapshot.
 func AppendSaveHead(dst []byte, s *raft.Save) []byte {
 	dst = append(dst, saveVersion(s))
 	dst = binary.AppendUvarint(dst, s.HardState.Term)

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft"
 )
 
-// appendSnapshot encodes a save's snapshot up to its data. s is nil if there is no snapshot.
+// appendSnapshot encodes the fields of a save's snapshot that precede its data. s is nil if there is no snapshot.
 func appendSnapshot(dst []byte, s *raft.Snapshot) []byte {
 	if s == nil {
 		return append(dst, 0)

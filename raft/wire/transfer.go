@@ -6,7 +6,7 @@ import (
 	"tabraft/raft"
 )
 
-// transfer.go: a member's request that the leader transfers leadership to a server.
+// transfer.go: a member's request that the leader transfer leadership to a server.
 
 // AppendTransfer appends a frame that asks the leader to transfer leadership to a server.
 func AppendTransfer(dst []byte, h Header, server raft.ID) []byte {

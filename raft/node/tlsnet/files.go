@@ -56,8 +56,8 @@ func Files(certificate, key, authority string) (*tls.Config, error) {
 	}, nil
 }
 
-// forDialing returns the configuration for an outgoing connection to a host. If VerifyConnection alone verifies
-// incoming connections, it also verifies outgoing ones, in place of RootCAs, which cannot be reloaded. The peer's
+// forDialing returns the configuration for an outgoing connection to a host. If base verifies incoming connections only
+// with VerifyConnection, outgoing ones use that function too, instead of RootCAs, which cannot be reloaded. The peer's
 // certificate must still name the host.
 func forDialing(base *tls.Config, host string) *tls.Config {
 	config := base.Clone()
@@ -74,8 +74,8 @@ func forDialing(base *tls.Config, host string) *tls.Config {
 	return config
 }
 
-// verifyChain verifies a certificate chain against the CAs. It accepts a certificate for server authentication only, as
-// most tools issue them, although our servers also use it as a client certificate.
+// verifyChain verifies a certificate chain against the CAs. It accepts any extended key usage, because most tools issue
+// certificates for server authentication only, while a server also presents its certificate as a client.
 func verifyChain(chain []*x509.Certificate, by *x509.CertPool) error {
 	if len(chain) == 0 {
 		return errors.New("it shows no certificate")

@@ -37,10 +37,10 @@ type link struct {
 	pingNow  chan struct{} // signals that a ping is to be sent early
 	mu       sync.Mutex
 	frames   [][]byte
-	waiting  int       // total bytes of the queued frames
-	pong     bool      // the peer is waiting for a pong
-	pingSent time.Time // when the unanswered ping was sent; zero if there is none
-	trips    []time.Duration
+	waiting  int             // total bytes of the queued frames
+	pong     bool            // the peer is waiting for a pong
+	pingSent time.Time       // when the unanswered ping was sent; zero if there is none
+	trips    []time.Duration // the latest round-trip times, at most rttSamples
 }
 
 func newLink(peer, caller raft.ID, conn *tls.Conn) *link {

@@ -30,8 +30,8 @@ const (
 // Config configures a Transport.
 type Config struct {
 	ID raft.ID
-	// Servers has the addresses, HOST:PORT, of this server and of those that it dials. It listens on its own port, on
-	// all interfaces if HOST is a name. Servers that are not listed can still connect to it.
+	// Servers has the addresses, HOST:PORT, of this server and of those that it dials. This server listens on its own
+	// port, on all interfaces if HOST is a name. Servers that are not listed can still connect to it.
 	Servers map[raft.ID]string
 	TLS     *tls.Config // see Files
 	Logger  node.Logger
@@ -48,14 +48,14 @@ type Transport struct {
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
-	handshakes chan struct{}
+	handshakes chan struct{} // a semaphore for maxHandshakes
 	refusals   failures
 
 	mu    sync.RWMutex
 	links map[raft.ID]*link
 }
 
-// Listen opens the server's port. Then start the node with this Transport, and Attach it.
+// Listen opens the server's port. The caller then starts the node with this Transport, and calls Attach.
 func Listen(cfg Config) (*Transport, error) {
 	host, port, err := net.SplitHostPort(cfg.Servers[cfg.ID])
 	if err != nil {
@@ -93,7 +93,7 @@ func newTransport(
 	return t
 }
 
-// Attach begins to connect a running node. It is called once.
+// Attach starts accepting and dialing connections for a running node. It must be called only once.
 func (t *Transport) Attach(n *node.Node) {
 	t.node = n
 	t.running.Go(t.accept)
@@ -153,7 +153,7 @@ func (t *Transport) link(id raft.ID) *link {
 	return t.links[id]
 }
 
-// accept accepts incoming connections.
+// accept accepts incoming connections until the Transport is closed.
 func (t *Transport) accept() {
 	for {
 		conn, err := t.listener.Accept()

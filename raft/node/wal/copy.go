@@ -12,8 +12,8 @@ import (
 // copy.go: a Dir notices that it was replaced by a copy, which may be old. It has two kinds of evidence:
 //
 //   - Its fingerprint, which copying to new files cannot preserve: the time at which the file "origin" was created, and
-//     the inode number of "length". The file "length" records the fingerprint. On Linux, writing over "origin" changes
-//     it, too: see seal.
+//     the inode number of "length". The file "length" records the fingerprint. On Linux, overwriting "origin" also
+//     changes the fingerprint: see seal.
 //   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
 //     over the existing files brings back a marker with an earlier name, unless the server has run ever since.
 //
@@ -27,8 +27,8 @@ const (
 // identity tells a directory from its copies.
 type identity struct {
 	path string
-	// fingerprints has the current fingerprint, followed by those that the same files had before renew was called or
-	// under older versions.
+	// fingerprints has the current fingerprint, followed by the alternatives that are also accepted: the one from
+	// before renew was called, and the one that older versions computed.
 	fingerprints []uint64
 	markers      []string
 }
@@ -54,7 +54,7 @@ func identify(path string, length *os.File) (identity, error) {
 	return id, nil
 }
 
-// isCopy reports whether the files are not those for which a fingerprint was recorded.
+// isCopy reports whether the directory is a copy, given the fingerprint that was recorded in it.
 func (id *identity) isCopy(recorded uint64) bool {
 	return !slices.Contains(id.fingerprints, recorded) || len(id.markers) > 1
 }
@@ -74,7 +74,8 @@ func (id *identity) renew(length *os.File) error {
 	return err
 }
 
-// renewMarker leaves one marker, with a new name. A rename is atomic, so a crash never adds a marker.
+// renewMarker replaces all marker files with a single one that has a new name. A rename is atomic, so a crash never
+// adds a marker.
 func (id *identity) renewMarker() error {
 	name := filepath.Join(id.path, markerPrefix+strings.ToLower(rand.Text()[:12]))
 	old := id.markers

@@ -21,9 +21,9 @@ type Dir struct {
 	lock         *dirLock
 	length       *os.File // see length.go
 	identity     identity
-	loaded       bool
+	loaded       bool  // Load has succeeded
 	reserved     int64 // where the padding ends: see reserve.go
-	smallRecords int
+	smallRecords int   // how many small records were appended: see reserveAfter
 }
 
 // OpenDir opens a server's directory, and creates it if necessary. It fails with ErrLocked if the
@@ -65,7 +65,7 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 	if err != nil {
 		return nil, err
 	}
-	// A crash must not lose the names of the files either.
+	// Sync the directory, so that a crash cannot lose the files that were just created.
 	return &Dir{Files: NewFiles(files[0], files[1], logger), lock: lock, length: length, identity: id}, syncDir(path)
 }
 
@@ -73,7 +73,7 @@ func OpenDir(path string, logger node.Logger) (_ *Dir, err error) {
 func (d *Dir) Close() error {
 	if d.loaded {
 		d.loaded = false
-		_ = d.identity.renewMarker() // fails if the directory has been moved or deleted, and the next Load retries
+		_ = d.identity.renewMarker() // fails if the directory has been moved or deleted; the next Load tries again
 	}
 	return errors.Join(d.truncatePadding(), d.Files.Close(), d.length.Close(), d.lock.Close())
 }
@@ -88,7 +88,7 @@ func (f diskFile) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// makeDir makes a directory and its parents, durably. An existing directory is no error.
+// makeDir makes a directory and its parents, durably. An existing directory is not an error.
 func makeDir(dir string) error {
 	err := os.Mkdir(dir, 0o700)
 	parent := filepath.Dir(dir)

@@ -25,14 +25,14 @@
 // generation grows with each log. whole is the length of the file when it became the log, which is
 // when its header was written.
 //
-// A Dir's log may be followed by padding (reserve.go). Snapshots keeps external snapshots in files beside it.
-// Only the end of a long log need be in memory (tail.go).
+// A Dir's log may be followed by padding (reserve.go). Snapshots keeps external snapshots in files beside it. Only the
+// end of a long log has to be in memory (tail.go).
 //
 // # Versions
 //
-// Each version reads what released versions have written, from version 3 on. If anything in a log changes its meaning,
-// the version of the header or of a save changes. So a save has a different version if newer commands follow it
-// (raft.EntryUpgrade). An older program then leaves the log as it is, and says that it needs an update (ErrVersion).
+// Each version reads what released versions have written, from version 3 on. If the meaning of anything in a log
+// changes, the version of the header or of a save changes. So a save has a different version if newer commands follow
+// it (raft.EntryUpgrade). An older program then leaves the log as it is, and says that it needs an update (ErrVersion).
 //
 // # After a crash
 //
@@ -50,7 +50,7 @@
 //
 // A damaged last record may also have been acknowledged, if the file was truncated or the disk reported an fsync that
 // it had not done. That is rare, whereas a power cut tears the records of several servers at once, so without further
-// evidence it counts as a crash. A Dir has such evidence: it notices a log that ends too early (length.go) and a
-// directory that was copied (copy.go). Open then sets a field of node.Recovery, and the node asks the other servers
+// evidence such damage counts as a crash. A Dir has such evidence: it notices a log that ends too early (length.go) and
+// a directory that was copied (copy.go). Open then sets a field of node.Recovery, and the node asks the other servers
 // before it votes.
 package wal

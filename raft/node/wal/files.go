@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/node"
 )
 
-// File is a file of a disk, or of a browser's private file system. Only one Store has it open.
+// File is a file on a disk, or in a browser's private file system. Only one Store has it open.
 type File interface {
 	io.ReaderAt
 	io.WriterAt
@@ -134,10 +134,11 @@ func newHeader(generation uint64, whole int64) header {
 	return h
 }
 
-// A long record, such as a snapshot, is copied and written in parts of maxPart, with a pause between two of them.
+// maxPart is the size of the parts in which a long record, such as a snapshot, is copied and written. There is a pause
+// between two parts.
 const maxPart = 4 << 20
 
-// pause yields to the server in a browser, where it shares one thread with its files. Elsewhere it does nothing.
+// pause lets the server run during a long write in a browser, where both share one thread. Elsewhere it does nothing.
 var pause = func() {}
 
 // write writes b at an offset, and syncs the file.
@@ -192,7 +193,7 @@ func (s *Files) Replace(record []byte) error {
 		err = write(next, h.bytes(), 0)
 	}
 	if err != nil {
-		emptyFile(next) // the disk may be full
+		emptyFile(next) // free the space, because the disk may be full
 		return err
 	}
 	s.at, s.header, s.size = 1-s.at, h, h.whole

@@ -7,8 +7,9 @@ import (
 	"unsafe"
 )
 
-// fingerprints uses the birth time, if the file system records one. Unlike the ctime, which commit 2fa023a used, it
-// survives the chown that container runtimes run at every mount.
+// fingerprints returns the accepted fingerprints of a directory. The current one uses the birth time, if the file
+// system records one, which survives the chown that container runtimes run at every mount. The last one uses the ctime,
+// as commit 2fa023a did.
 func fingerprints(path string, origin, length os.FileInfo) []uint64 {
 	inode, born := uint64(length.Sys().(*syscall.Stat_t).Ino), origin.ModTime().UnixNano()
 	if t, known := birthTime(path); known {
@@ -22,7 +23,7 @@ func fingerprints(path string, origin, length os.FileInfo) []uint64 {
 	return all
 }
 
-// preallocated is added to the fingerprint while "origin" has the block that seal has allocated.
+// preallocated is a bit that is flipped in the fingerprint while "origin" has the block that seal has allocated.
 const preallocated = 1 << 63
 
 // seal allocates a block beyond the end of the empty file "origin". A program that overwrites the file truncates it
@@ -30,14 +31,15 @@ const preallocated = 1 << 63
 // lack this evidence.
 func seal(origin *os.File) { _ = syscall.Fallocate(int(origin.Fd()), keepSize, 0, 4096) }
 
-// These constants and birthTime stand in for golang.org/x/sys, because a program that imports package server needs no
-// other module so far, and its go.sum would lack the new one.
+// These constants and birthTime stand in for golang.org/x/sys, because programs that import package server need no
+// other module so far, and a new dependency would be missing from their go.sum.
 const (
 	keepSize   = 0x01  // FALLOC_FL_KEEP_SIZE
 	statxBtime = 0x800 // STATX_BTIME
 	workingDir = -100  // AT_FDCWD
 )
 
+// statxCalls has the system call number of statx(2) for each architecture.
 var statxCalls = map[string]uintptr{"amd64": 332, "386": 383, "arm": 397, "arm64": 291, "riscv64": 291, "loong64": 291}
 
 // birthTime returns when a file was created, in nanoseconds, if statx(2) can tell.

@@ -4,7 +4,7 @@ package wal
 
 import "os"
 
-// fingerprints notices only copies that do not preserve the modification time.
+// fingerprints uses the modification time, so it detects only copies that do not preserve that time.
 func fingerprints(_ string, origin, _ os.FileInfo) []uint64 {
 	return []uint64{uint64(origin.ModTime().UnixNano())}
 }

@@ -31,7 +31,7 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 var (
-	// ErrVersion: a newer version of this package has written the log. Open changes nothing then.
+	// ErrVersion: a newer version of this package has written the log. Open leaves such a log unchanged.
 	ErrVersion = errors.New("written by a newer tabraft: update this program")
 	// ErrCorrupt: a file has damage that no crash can cause.
 	ErrCorrupt = errors.New("damaged")

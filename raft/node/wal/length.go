@@ -11,7 +11,7 @@ import (
 )
 
 // length.go: a Dir notices that its log was truncated. A log that ends after any record is valid, and one that ends
-// within a record may have been torn by a crash, so the log alone cannot show it.
+// within a record may have been torn by a crash, so the log alone cannot show a truncation.
 //
 // The file "length" says how long the log was after the last sync. It is written without a sync of its own, so it
 // may be behind after a power failure, but never ahead:
@@ -50,7 +50,8 @@ func readLength(f *os.File) (length, bool, error) {
 
 // hasRecovery reports whether a record has a node.Recovery.
 func hasRecovery(record []byte) (has bool) {
-	_ = eachItem(record, func(kind byte, item []byte) error { // Open reports a malformed record
+	// An error can be ignored here, because Open reports a malformed record.
+	_ = eachItem(record, func(kind byte, item []byte) error {
 		has = has || kind == itemMeta && bytes.Contains(item, []byte(`"`+fieldSuspect+`":`))
 		return nil
 	})

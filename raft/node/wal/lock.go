@@ -11,8 +11,8 @@ import (
 // ErrLocked: another server has the directory open.
 var ErrLocked = errors.New("in use by another server")
 
-// lockedError returns the error for a directory that is locked. It names the process if the lock file
-// does.
+// lockedError returns the error for a directory that is locked. The error includes the process ID if the lock file
+// contains one.
 func lockedError(path, hint string) error {
 	b, _ := os.ReadFile(path)
 	if pid, err := strconv.Atoi(strings.TrimSpace(string(b))); err == nil {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// MaxPending bounds the saves that wait for the store, in bytes. If a save exceeds it, this
-	// save and all later ones fail: a server cannot run with a disk that is so far behind.
+	// MaxPending bounds the saves that wait for the store, in bytes. If a save exceeds the limit, that save and all
+	// later ones fail: a server cannot run with a disk that is so far behind.
 	MaxPending = 256 << 20
 	// MaxSnapshot bounds a save with a snapshot, in bytes. Such a save does not count towards
 	// MaxPending.
@@ -63,10 +63,10 @@ type Meta struct {
 }
 
 // Log is the write-ahead log of one incarnation of a server. Save may be called from one goroutine at a time, and the
-// other methods from any.
+// other methods from any goroutine.
 type Log struct {
 	store Store
-	// written is closed when the writer has ended.
+	// written is closed when the writer goroutine has ended.
 	written chan struct{}
 
 	mu      sync.Mutex
@@ -144,7 +144,7 @@ func (l *Log) Load() (raft.Stored, error) {
 	return st, nil
 }
 
-// Meta returns the last Meta that SetMeta stored, also before a restart, or else the zero Meta.
+// Meta returns the last Meta that SetMeta stored, even before a restart, or the zero Meta if there is none.
 func (l *Log) Meta() Meta {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -242,8 +242,8 @@ func (l *Log) fail(err error) {
 	}
 }
 
-// write is the goroutine that writes. It takes the pending record, makes it durable, and reports
-// its saves done. It ends when the log is closed and nothing is pending.
+// write is the writer goroutine. It takes the pending record, makes it durable, and calls the callbacks of its saves.
+// It ends when the log is closed and nothing is pending.
 func (l *Log) write() {
 	defer close(l.written)
 	var record []byte
@@ -253,9 +253,10 @@ func (l *Log) write() {
 	for {
 		for len(l.done) == 0 && !l.closed {
 			l.wake.Wait()
-			// An fsync blocks its thread for a while. So we first yield to the goroutines that send the same entries to
-			// the followers, because a commit waits longer for the followers than for this disk. A tab has already sent
-			// them, and yielding there would delay its acknowledgment until it has applied the earlier entries.
+			// An fsync blocks its thread for a while. So first yield to the goroutines that send the same entries to
+			// the followers, because a commit waits longer for the followers than for this disk. In a browser the
+			// entries are already sent, and yielding would delay the acknowledgment until the earlier entries are
+			// applied.
 			if runtime.GOOS != "js" {
 				l.mu.Unlock()
 				runtime.Gosched()

@@ -9,10 +9,10 @@ import (
 	"tabraft/raft/wire"
 )
 
-// prepare.go: replaces a long log without stalling saves. The save of a snapshot contains all entries after it, which
-// are many if the snapshot took long. Prepare writes them to the spare file in advance, while saves continue in the
-// log. The snapshot's save then adds only the remaining entries and the header. The old log is emptied in the
-// background.
+// prepare.go: replaces a long log without stalling saves. The save of a snapshot contains all entries after the
+// snapshot, and there are many if taking the snapshot was slow. Prepare writes those entries to the spare file in
+// advance, while saves continue in the log. The snapshot's save then adds only the remaining entries and the header.
+// The old log is emptied in the background.
 
 var _ node.Preparer = (*Log)(nil)
 
@@ -27,7 +27,7 @@ type stager interface {
 	promote(record []byte) error
 }
 
-// preparation is a staged snapshot with the entries up to last.
+// preparation describes the staged records: a snapshot, and the entries after it up to the index last.
 type preparation struct {
 	snapshot *raft.Snapshot
 	last     uint64
@@ -80,7 +80,7 @@ func (l *Log) unpreparedPart(s *raft.Save) (rest *raft.Save, staged bool) {
 // spare is the file that does not have the log.
 func (s *Files) spare() File { return s.files[1-s.at] }
 
-// clearSpare empties the spare file, unless it is empty. The caller holds s.spareMu.
+// clearSpare empties the spare file, unless it is already empty. The caller holds s.spareMu.
 func (s *Files) clearSpare() error {
 	if s.staged = nil; !s.spareUsed {
 		return nil
@@ -110,7 +110,7 @@ func (s *Files) addStaged(record []byte) error {
 	}
 	finishRecord(record, h.salt[:], h.whole)
 	if err := write(s.spare(), record, h.whole); err != nil {
-		return errors.Join(err, s.clearSpare()) // the disk may be full
+		return errors.Join(err, s.clearSpare()) // free the space, because the disk may be full
 	}
 	h.whole += int64(len(record))
 	return nil
@@ -134,7 +134,7 @@ func (s *Files) promote(record []byte) error {
 		s.spareMu.Lock()
 		defer s.spareMu.Unlock()
 		if s.staged == nil {
-			_ = s.clearSpare() // retried at the spare file's next use
+			_ = s.clearSpare() // after an error, the spare file's next use tries again
 		}
 	})
 	return nil

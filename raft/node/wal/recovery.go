@@ -7,7 +7,7 @@ import (
 )
 
 // recovery.go: stores a node.Recovery. It is an item of the same kind as Meta, with other JSON fields, so older
-// programs skip it. An item changes only the fields that it has.
+// programs skip it. Replaying an item changes only the fields that the item contains.
 
 var _ node.RecoveryStorage = (*Log)(nil)
 

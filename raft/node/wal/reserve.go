@@ -7,10 +7,11 @@ import (
 
 // reserve.go: a busy Dir preallocates its log by writing padding ahead of it. A record that overwrites padding changes
 // neither the file's size nor its blocks, so its fsync needs no commit of the file system's journal and takes about
-// half as long. Close truncates the padding, and after a crash Load does.
+// half as long. Close truncates the padding; after a crash, Load truncates it.
 
 const (
-	// reserveAfter is the number of small records after which preallocation starts. A quiet log is not worth the space.
+	// reserveAfter is the number of small records after which preallocation starts. A log with few writes is not worth
+	// the space.
 	reserveAfter = 256
 	// reserveBytes is how much padding is written at once. Padding doubles the bytes written, so only records of at
 	// most smallRecord bytes cause it.
@@ -28,7 +29,7 @@ func (d *Dir) reserve(size int) {
 	if d.smallRecords++; d.smallRecords < reserveAfter {
 		return
 	}
-	// The padding begins where the record will, so that a crash in between leaves no hole.
+	// The padding begins where the record will begin, so that a crash in between leaves no hole.
 	d.reserved = end + reserveBytes
 	if err := pad(d.log(), d.size, d.reserved); err != nil {
 		// The disk may still have room for the record alone. If truncating fails, too, Load removes the partial
@@ -54,7 +55,7 @@ func pad(f File, from, to int64) error {
 	return nil
 }
 
-// truncatePadding truncates the padding.
+// truncatePadding removes the padding after the last record, if there is any.
 func (d *Dir) truncatePadding() error {
 	if d.reserved <= d.size {
 		return nil

@@ -47,7 +47,7 @@ func (s *Snapshots) Create(write func(io.Writer) (name string, err error)) error
 		err = os.Rename(f.Name(), filepath.Join(s.dir, name))
 	}
 	if err != nil {
-		os.Remove(f.Name()) // the disk may be full
+		os.Remove(f.Name()) // free the space, because the disk may be full
 		return err
 	}
 	return syncDir(s.dir)

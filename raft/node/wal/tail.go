@@ -12,8 +12,8 @@ import (
 )
 
 // tail.go: opens a long log without holding it in memory. The log of a large state can be as large as the state. So
-// Open evicts the older committed entries of a Dir while it checks them, and they are read a second time when they are
-// needed.
+// Open evicts the older committed entries of a Dir as soon as it has checked them. They are read from the disk again
+// when they are needed.
 
 const (
 	// tailBytes is how many bytes of the newest entries stay in memory, for followers that lag a little.
@@ -26,8 +26,8 @@ const (
 
 // rereader is a Store whose records can be read again.
 type rereader interface {
-	// reread returns a function that returns the next of the records that Load has read. It may be called at the same
-	// time as the methods of Store, and fails once the records have been replaced.
+	// reread returns a function that returns the records that Load has read, one per call. That function may be called
+	// at the same time as the methods of Store, and fails once the records have been replaced.
 	reread() (next func() ([]byte, error))
 }
 
@@ -46,19 +46,20 @@ func (d *Dir) reread() func() ([]byte, error) {
 
 // eviction describes the entries that Open has evicted.
 type eviction struct {
-	// last stands in for the evicted entries. It takes the place of snapshot in Log.stored, so that wire.ReplaySave
-	// checks later saves against it.
+	// snapshot is the log's real snapshot. last is a snapshot without data that covers the evicted entries. It replaces
+	// the real one in Log.stored, so that wire.ReplaySave can check later saves.
 	last, snapshot *raft.Snapshot
 	unchecked      int // bytes read since the last attempt to evict
 	records        func() ([]byte, error)
 }
 
-// inEffect reports whether st is missing evicted entries. That stops being so after a later save with a snapshot.
+// inEffect reports whether st is missing evicted entries. That is no longer the case after a later save with a
+// snapshot.
 func (e *eviction) inEffect(st *raft.Stored) bool { return e.last != nil && st.Snapshot == e.last }
 
 // step is called after each record, and evicts the committed entries before the tail. The last committed entry stays. A
-// log without sessions or an external snapshot stays whole, because its cluster may have an older server, which cannot
-// receive an arbitrarily large snapshot in place of the evicted entries.
+// log without sessions or an external snapshot is never evicted, because its cluster may have an older server, which
+// cannot receive an arbitrarily large snapshot in place of the evicted entries.
 func (e *eviction) step(st *raft.Stored, recordSize int) error {
 	if e.unchecked += recordSize; e.unchecked < evictStep {
 		return nil
@@ -97,13 +98,13 @@ func evict(st *raft.Stored, count int) (err error) {
 			last.ConfigurationIndex = e.Index
 		}
 	}
-	clear(st.Entries[:count]) // frees their records
+	clear(st.Entries[:count]) // lets the garbage collector free the entries' records
 	st.Snapshot, st.Entries = last, st.Entries[count:]
 	return nil
 }
 
-// reader returns a function that returns the next of the evicted entries. It replays the saves again, because an
-// entry in an early record may have been overwritten before it was committed.
+// reader returns a function that returns the next batch of evicted entries at each call. That function replays the
+// saves again, because an entry in an early record may have been overwritten before it was committed.
 func (e *eviction) reader() func() ([]raft.Entry, error) {
 	var st raft.Stored
 	records, end := e.records, e.last.Index
@@ -134,7 +135,8 @@ func (e *eviction) reader() func() ([]raft.Entry, error) {
 
 // LoadTail is like Load, but may leave the older committed entries of a long log on the disk. Then it sets
 // raft.Stored.Evicted, and each call of readEvicted returns some more of those entries, in order, up to the last one.
-// readEvicted may be called from any one goroutine. It fails if a save with a snapshot has replaced the log.
+// readEvicted may be called from any goroutine, but not concurrently. It fails if a save with a snapshot has replaced
+// the log.
 func (l *Log) LoadTail() (st raft.Stored, readEvicted func() ([]raft.Entry, error), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

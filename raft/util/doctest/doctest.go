@@ -1,4 +1,4 @@
-// Package doctest gives tests the code blocks of the documentation, so that they run what readers copy.
+// Package doctest gives tests the code blocks of the documentation, so that the tests run what readers copy.
 //
 // The opening fence of each block names the test that runs it, or the reason why none can. Sample output needs neither:
 //
@@ -23,7 +23,7 @@ type Block struct {
 	File     string // relative to the repository, with slashes
 	Language string
 	Test     string // the test that runs the block
-	Untested string // the reason why no test does
+	Untested string // the reason why no test runs the block
 	Code     string
 }
 
@@ -96,7 +96,7 @@ func Lines(t testing.TB) []string {
 	return strings.Split(strings.TrimSpace(strings.Join(Blocks(t), "")), "\n")
 }
 
-// Find returns the code of the only block that contains a text, whichever test it names.
+// Find returns the code of the only block that contains a text, whichever test the block names.
 func Find(t testing.TB, text string) string {
 	t.Helper()
 	var found []string

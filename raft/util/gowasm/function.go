@@ -22,9 +22,9 @@ type segment struct {
 // An exit is a jump to a resume point, or a branch to a block outside the dispatch loop.
 type exit struct {
 	from, to int    // the range of its bytes in the segment
-	op       byte   // opI32Const for a jump
+	op       byte   // opI32Const for a jump, otherwise opBr or opBrIf
 	number   int    // the resume point's number, or the block's relative depth
-	open     int    // the number of the segment's own blocks around it
+	open     int    // how many of the segment's own blocks are open at this exit
 	sets     uint64 // the locals that the segment has set before this exit
 }
 
@@ -70,7 +70,7 @@ func parseGoFunction(function []byte) *goFunction {
 	return &f
 }
 
-// inOrder reports whether a br_table leads to each block in turn.
+// inOrder reports whether a br_table targets every block, in ascending order.
 func inOrder(table []uint64, blocks int) bool {
 	last := uint64(0)
 	for _, block := range table {
@@ -82,8 +82,8 @@ func inOrder(table []uint64, blocks int) bool {
 	return len(table) > 0 && table[0] == 0 && last == uint64(blocks-1)
 }
 
-// segment parses the next segment, including its end instruction. left is the number of the br_table's blocks that are
-// still open.
+// segment parses the next segment, including its end instruction. The parameter left is the number of the br_table's
+// blocks that are still open.
 func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 	begin := in.at
 	var before []uint64 // the locals that were set before each open block

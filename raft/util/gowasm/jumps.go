@@ -28,7 +28,7 @@ const (
 	opI32LtU      = 0x49
 	opI32GeU      = 0x4f
 	opI32Sub      = 0x6b
-	noResult      = 0x40 // the type of a block
+	noResult      = 0x40 // the type of a block that has no result
 	typeI32       = 0x7f
 	typeI64       = 0x7e
 	typeF32       = 0x7d
@@ -43,9 +43,9 @@ const (
 //	end
 //
 // A jump stores the number of a resume point in local 0 and repeats the loop, where br_table dispatches it. All these
-// passes through the loop make V8 treat cold functions as hot, and optimizing a large one takes a second. But seven of
-// eight jumps lead forward, to the end of a block that is still open. These become plain branches, which are also
-// shorter.
+// passes through the loop make V8 treat cold functions as hot, and optimizing a large one takes a second. But seven in
+// eight jumps go forward, to the end of a block that is still open. This file turns those jumps into plain branches,
+// which are also shorter.
 
 // rewriteAllJumps returns a code section in which the forward jumps of all functions are plain branches.
 func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
@@ -70,16 +70,16 @@ func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 // branch for resume point 0, where every call begins, before the br_table.
 func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err error) {
 	in := reader{bytes: function}
-	for locals := in.number(); locals > 0 && !in.short; locals-- { // their types
+	for locals := in.number(); locals > 0 && !in.short; locals-- { // skip the declarations of locals
 		in.number()
 		in.next()
 	}
 	copied := 0  // how much of the function was copied to the output
 	depth := 0   // the number of open blocks
 	loop := 0    // the depth of Go's loop
-	first := 0   // the depth of the block that table entry 0 ends
-	open := 0    // the depth of the innermost block of the table that is open
-	onlyIf := -1 // where the body of the last if begins
+	first := 0   // the depth of the br_table's innermost block, which is its target 0
+	open := 0    // the depth of the table's innermost block that is still open
+	onlyIf := -1 // where the body of the latest if instruction begins
 	var table []uint64
 	for in.at < len(function) {
 		at := in.at
@@ -116,7 +116,7 @@ func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err erro
 				continue // a backward jump needs the loop
 			}
 			jump, outer := byte(opBr), depth-to
-			if end := after; onlyIf == at && end.next() == opEnd { // an if that contains only this jump becomes a br_if
+			if end := after; onlyIf == at && end.next() == opEnd { // an "if" with only this jump becomes a br_if
 				jump, outer, at = opBrIf, outer-1, at-2
 				after = end
 				depth--
@@ -136,7 +136,8 @@ func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err erro
 	return append(rewritten, function[copied:]...), nil
 }
 
-// peekJumpTable peeks at the br_table of Go's dispatch loop, and returns it with the number of blocks before it.
+// peekJumpTable returns the br_table of Go's dispatch loop and the number of blocks before it, without advancing the
+// reader.
 func (r reader) peekJumpTable() (places []uint64, blocks int) {
 	for block := r; block.next() == opBlock && block.next() == noResult; blocks++ {
 		r = block
@@ -150,7 +151,7 @@ func (r reader) peekJumpTable() (places []uint64, blocks int) {
 	return places, blocks
 }
 
-// skip reads the operands of an instruction.
+// skip skips the operands of an instruction.
 func (r *reader) skip(op byte) error {
 	switch {
 	case op == opBrTable:

@@ -8,13 +8,13 @@ import (
 
 // V8 optimizes a function once 13 MB of its machine code have run. Each time that the function returns, V8 counts all
 // code before the return, whether it ran or not. So the functions of Go's compiler, of up to 180 KB, were optimized
-// after some 70 calls, which took longer than compiling a Raft. This file splits large functions:
+// after some 70 calls, which took longer than compiling a student's Raft. This file splits large functions:
 //
 //	function  finds the part with the resume point, and calls it, until the function returns
 //	part      returns 0 or 1 as the function did. To continue in another part, it returns the resume point plus 2
 //
-// A part starts with the locals of the previous part. They pass through global variables, since nothing else runs
-// between two parts.
+// A part starts with the locals of the previous part. The locals are passed in global variables, which is safe because
+// nothing else runs between two parts.
 
 // partSize is the minimum size in bytes of a part of a split function. At half this size, parts call one another too
 // often. At four times this size, V8 spends three times as long optimizing.
@@ -146,8 +146,8 @@ func appendPartCall(code []byte, spans []span) []byte {
 // splitFunction is a function that is being split.
 type splitFunction struct {
 	*goFunction
-	needs []uint64
-	entry map[int]int // by segment: the resume point by which other parts enter it
+	needs []uint64    // by segment: the locals that are live at its start
+	entry map[int]int // by segment: the resume point at which other parts enter that segment
 }
 
 // buildPart returns the code of a new function that contains the segments from begin to end. led lists the segments

@@ -35,7 +35,7 @@ var errProgram = errors.New("this is not a WebAssembly program as Go's linker wr
 // ForBrowser returns an equivalent WebAssembly module that loads and runs faster in a browser.
 //
 // It merges the data segments into one, from address 0. Go's linker leaves out the zeros between data. So tab.wasm has
-// 70,000 segments, most of them two bytes long. Zeros compress to almost nothing, but the 70,000 addresses were a
+// 70,000 segments, most of them two bytes long. Zeros compress to almost nothing, but the 70,000 addresses would be a
 // fifteenth of the bytes that a tab loads. A module that imports its memory keeps its segments, because the data of the
 // main module lies between them.
 //

@@ -2,7 +2,7 @@ package gowasm
 
 import "encoding/binary"
 
-// A reader decodes WebAssembly. If its input ends too early, short is set, and it reads zeros.
+// A reader decodes WebAssembly. If its input ends too early, the reader sets short and returns zeros.
 type reader struct {
 	bytes []byte
 	at    int

@@ -44,7 +44,7 @@ func splitLargeFunctions(sections []section, size int) error {
 		if bodies.short || types.short {
 			return errProgram
 		}
-		if kind == 0 { // Go's linker gives its functions the first type
+		if kind == 0 { // Go's linker gives its functions the type with index 0
 			body = a.split(body)
 		}
 		code = appendSized(code, body)
@@ -73,7 +73,8 @@ func appendCounted(count uint64, content []byte) []byte {
 	return append(binary.AppendUvarint(nil, count), content...)
 }
 
-// importedFunctions returns how many functions a program imports. ok is false if it imports anything else, too.
+// importedFunctions returns how many functions a program imports. ok is false if the program also imports anything
+// other than functions.
 func importedFunctions(in *reader) (count int, ok bool) {
 	if in == nil {
 		return 0, true

@@ -16,8 +16,8 @@ type Link struct {
 	fields []string
 }
 
-// FindLink finds the last link in a text that has a field of the given name. If there is none, the
-// result has no fields, and Page is the text. www/src/ui/link.ts does the same for the pages.
+// FindLink finds the last link with a field of the given name in a text. If there is no such link, the result has no
+// fields, and Page is the text. www/src/ui/link.ts does the same for the pages.
 //
 // Mail and chat programs, shells and users mangle links: they add quotes, brackets, a final period, line breaks or
 // other text, and re-encode some characters.
@@ -82,7 +82,7 @@ func (l Link) Field(name string) string {
 	return ""
 }
 
-// Has reports whether a field is there, with a value or without one: #new&n=5 has new and n.
+// Has reports whether the link has a field, with or without a value: #new&n=5 has new and n.
 func (l Link) Has(name string) bool {
 	return slices.ContainsFunc(l.fields, func(f string) bool {
 		f, _, _ = strings.Cut(f, "=")
@@ -90,8 +90,8 @@ func (l Link) Has(name string) bool {
 	})
 }
 
-// normalizeRune maps a character of pasted text to the character that the link had, or to -1 if no link has it. That
-// includes the > with which mail programs quote lines.
+// normalizeRune maps a character of pasted text to the character that the link had, or to -1 to drop a character that
+// never occurs in links, such as the > with which mail programs quote lines.
 func normalizeRune(r rune) rune {
 	switch {
 	case unicode.IsSpace(r), r == '\\', r == '>', r == '\u00ad', r >= '\u200b' && r <= '\u200f', r >= '\u202a' &&

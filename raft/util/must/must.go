@@ -14,8 +14,8 @@ func Succeed(t testing.TB, err error) {
 	}
 }
 
-// Eventually polls until ok returns true, and ends the test if that takes a minute. It is for tests with real sockets,
-// and only for a stable state, such as a freed resource, because polling can miss a transient one.
+// Eventually polls until ok returns true, and ends the test if that takes a minute. It is for tests with real sockets.
+// Use it only to wait for a stable state, such as a freed resource, because polling can miss a transient state.
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	for hang := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {

@@ -1,5 +1,5 @@
-// Package ratio compares two builds in a benchmark. They take turns, so a disturbance of the machine affects both
-// figures of a round alike, and each round gives one quotient.
+// Package ratio compares two builds in a benchmark. The builds run alternately, so a disturbance of the machine affects
+// both measurements of a round alike, and each round gives one quotient.
 package ratio
 
 import (
@@ -11,15 +11,17 @@ import (
 const (
 	// MinRounds is the fewest rounds that can show a difference.
 	MinRounds = 7
-	// risk is the chance that the true ratio lies below the spread, and also that it lies above.
+	// risk is the probability that the true ratio lies below the confidence interval. It is equally likely to lie
+	// above.
 	risk = 0.01
-	// tolerance is the difference that does not count, because two builds of equally fast code can differ this much
-	// because of their layout in memory.
+	// tolerance is the largest ratio that is ignored. Two builds of equally fast code can differ this much because of
+	// their memory layout.
 	tolerance = 1.05
 )
 
 // A Ratio is the median of the rounds' quotients. Its spread, from Low to High, is the 98% confidence interval of the
-// sign test, which assumes no distribution. With fewer than [MinRounds] it is the quotients' range.
+// sign test, which assumes no distribution. With fewer than [MinRounds] rounds, the spread is the range of the
+// quotients.
 type Ratio struct {
 	Median, Low, High float64
 	Rounds            int

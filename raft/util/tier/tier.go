@@ -1,4 +1,4 @@
-// Package tier lets a test declare which tier of the test suite it belongs to, and gives it its seed.
+// Package tier lets a test declare which tier of the test suite it belongs to, and provides the test's random seed.
 //
 // A test without a declaration is in the fast tier, which is what plain `go test ./...` runs. Any other test calls
 // Lab, Long, Browser, Nightly or Manual as its first statement:
@@ -36,7 +36,7 @@ func Browser(t testing.TB) { t.Helper(); require(t, "browser") }
 func Nightly(t testing.TB) { t.Helper(); require(t, "nightly") }
 
 // Manual declares a measurement or a tool in the form of a test. The test is skipped unless asked is true. The
-// parameter how tells the user how to request it.
+// parameter named how tells the user how to request the test.
 func Manual(t testing.TB, asked bool, how string) {
 	t.Helper()
 	if !asked {
@@ -44,8 +44,8 @@ func Manual(t testing.TB, asked bool, how string) {
 	}
 }
 
-// Once skips a test under -short, so that the race and js tiers do not repeat it. Use it for a test that would be slow
-// there, and whose code shorter tests already cover.
+// Once skips a test under -short, so that the race and js tiers do not repeat it. Use Once for a test that would be
+// slow in those tiers, if shorter tests already cover the same code.
 func Once(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -85,8 +85,8 @@ func init() {
 	}
 }
 
-// Seed returns the seed of a test's random choices, and logs it. It is 1 unless TABRAFT_TEST_SEED names another, which
-// is how `make test SEED=n` and the nightly tier vary it.
+// Seed returns the seed of a test's random choices, and logs it. The seed is 1 unless TABRAFT_TEST_SEED names another,
+// which is how `make test SEED=n` and the nightly tier vary it.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed, err := strconv.ParseUint(os.Getenv(seedVariable), 10, 64)

@@ -21,7 +21,7 @@ import (
 // and a removed server would have to start over under a new id. So the leader keeps the ones that left most recently.
 //
 // The leader removes no member while it does not hear from a majority. Time during which it was suspended does not
-// count, because the core takes it out of LastHeard. A new leader counts from its election.
+// count, because the core advances LastHeard by that time. A new leader measures silence from its election.
 
 const (
 	// silenceShown is how long a member must be silent before Decision.Due shows its upcoming removal.
@@ -42,7 +42,7 @@ func (p *Policy) silentMembers(c *Cluster) (away []raft.ID, due map[raft.ID]time
 	answering := 1                   // responsive voters, including the leader
 	for _, f := range c.Progress {
 		switch silence := c.Now - f.LastHeard; {
-		case !conf.IsMember(f.ID): // being removed
+		case !conf.IsMember(f.ID): // the server is being removed
 		case silence < responsiveWithin && conf.IsVoter(f.ID):
 			answering++
 		case silence >= min(silenceShown, p.RemoveAfter/2) && !c.Connected[f.ID]:

@@ -5,7 +5,7 @@
 //	fixed.go    the voters of a fixed quorum, which suits servers
 //	dynamic.go  the voters of a dynamic quorum, which suits devices that come and go
 //	away.go     the removal of members that stay disconnected
-//	joiner.go   the other side: whom a server asks to admit it
+//	joiner.go   the joining server's side: where to send requests to join
 //
 // Safety does not depend on this package, because the core carries out every change by joint consensus. A bad decision
 // can only cost availability. Each Decision satisfies these invariants, which policy_test.go checks on random clusters:

@@ -15,7 +15,7 @@ import (
 //	devices present   1  2  3  4  5 or more
 //	voters            1  1  3  3  5
 //
-// A voter that disconnects or falls silent is demoted at once, while the others still are a quorum, so the cluster
+// A voter that disconnects or falls silent is demoted at once, while the others still form a quorum, so the cluster
 // survives departures one after another. It remains a learner, and is promoted again when it returns. A wrong suspicion
 // therefore costs only two membership changes.
 

@@ -8,7 +8,7 @@ import (
 )
 
 // fixed.go: with a fixed quorum, every member votes, up to Policy.Voters. Further members remain learners, and soon
-// replace a voter that has disconnected. So most of a large room's guests may leave at once.
+// replace a voter that has disconnected. So a large room keeps its quorum when many of its guests leave.
 
 const (
 	// ReplaceVoterAfter is how long a voter must be disconnected before a learner replaces it. Reloading a page takes

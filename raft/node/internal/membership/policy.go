@@ -16,8 +16,8 @@ const (
 	reviewInterval = 250 * time.Millisecond
 	// growInterval replaces reviewInterval while a change is waiting.
 	growInterval = 50 * time.Millisecond
-	// A learner may be promoted when at most maxLag committed entries have not been sent to it yet. It need not have
-	// acknowledged the others.
+	// A learner may be promoted when at most maxLag committed entries have not been sent to it yet. The learner need
+	// not have acknowledged the entries that were sent.
 	maxLag = 64
 	// responsiveWithin is how recently a member must have answered in order to count as responsive.
 	responsiveWithin = time.Second
@@ -37,7 +37,7 @@ type Policy struct {
 	// leaving has the time at which each member's removal was first requested. After Decide, all are members. It has
 	// at most raft.MaxMembers entries.
 	leaving map[raft.ID]time.Duration
-	// refused has the time at which each removal was last refused. Remove drops expired entries.
+	// refused has the time at which each removal was last refused. Policy.Remove deletes the old ones.
 	refused map[raft.ID]time.Duration
 }
 
@@ -82,8 +82,8 @@ func (p *Policy) Admit(id raft.ID) {
 	p.joining[id] = true
 }
 
-// Remove records a request to remove a member. Repeating a request has no effect. Just after a refusal the request
-// is ignored, because it may have been sent before its sender was told that nothing will change.
+// Remove records a request to remove a member. Repeating a request has no effect. A request that arrives just after a
+// refusal is ignored, because its sender may not have received the refusal yet.
 func (p *Policy) Remove(id raft.ID, now time.Duration) {
 	if p.leaving == nil {
 		p.leaving, p.refused = map[raft.ID]time.Duration{}, map[raft.ID]time.Duration{}
@@ -139,8 +139,9 @@ func (p *Policy) Decide(c *Cluster) (d Decision) {
 
 // reviewRemovals returns the requested removals that are safe now, and those that are refused. The others wait.
 //
-// A configuration is in force as soon as it is in the log, so a change to voters without a live majority can be neither
-// committed nor undone. A server may have failed just before the request, so only later answers count.
+// A configuration takes effect as soon as it is in the log, so a change to voters without a live majority can be
+// neither committed nor undone. A server may have failed just before the request, so only answers after the request
+// count.
 func (p *Policy) reviewRemovals(c *Cluster) (removed, refused []raft.ID) {
 	var since time.Duration // the latest request among the voters in removed
 	for _, id := range slices.Sorted(maps.Keys(p.leaving)) {
@@ -173,8 +174,8 @@ func (p *Policy) assignVotes(c *Cluster, removed []raft.ID) (voters, learners []
 	return p.fixedVoters(c, voters, learners)
 }
 
-// majorityAnswered reports whether a majority of the given voters is connected and has answered after a time. The
-// leader counts if it is one of them.
+// majorityAnswered reports whether a majority of the given voters is connected and has answered later than the given
+// time. The leader counts if it is one of them.
 func (c *Cluster) majorityAnswered(voters []raft.ID, after time.Duration) bool {
 	live := 0
 	if slices.Contains(voters, c.ID) {

@@ -1,4 +1,4 @@
-// Package proposal follows clients' commands from their arrival at any server to their results. It has no goroutine or
+// Package proposal tracks clients' commands from their arrival at any server to their results. It has no goroutine or
 // clock: package node calls it from the event loop, with the server's state in a Round.
 //
 //	client -> Add -> Submit -> the log, if this server leads                -> Applied ------> Answer -> client

@@ -24,12 +24,13 @@ const (
 type Forwarded struct {
 	// waiters has the origin of each command in the log, by index, until that index is applied.
 	waiters seqmap.Map[waiter]
-	// loads sums up the waiters of each server that has any.
+	// loads has the number and total size of each server's waiting commands. Servers without any have no entry.
 	loads map[raft.ID]load
 	// replies has the replies that are not sent yet, in order. Flush limits them to maxForwardedBytes per server.
 	replies map[raft.ID][]wire.ProposalReply
 }
 
+// waiter identifies a forwarded command whose sender waits for the result.
 type waiter struct {
 	peer    raft.ID
 	request uint64
@@ -87,11 +88,11 @@ func (f *Forwarded) count(w waiter, sign int) {
 	}
 }
 
-// Waits reports whether Applied has anything to do.
+// Waits reports whether any forwarded command waits for its entry to be applied.
 func (f *Forwarded) Waits() bool { return !f.waiters.Empty() }
 
 // Applied is called for each entry that the server self has applied. executed is false if the state machine has dropped
-// it as a duplicate.
+// the entry as a duplicate.
 func (f *Forwarded) Applied(self raft.ID, e *raft.Entry, result []byte, executed bool) {
 	w, found := f.waiters.Remove(e.Index)
 	if !found {
@@ -125,8 +126,8 @@ func (f *Forwarded) reply(to raft.ID, r wire.ProposalReply) {
 	f.replies[to] = append(f.replies[to], r)
 }
 
-// Flush sends the replies. If the link to a connected server is full, the rest waits for the next call, up to
-// maxForwardedBytes. Further replies are dropped, and that server sends their commands again.
+// Flush sends the replies. If the link to a connected server is full, up to maxForwardedBytes of replies wait for the
+// next call. Further replies are dropped, and that server sends their commands again.
 func (f *Forwarded) Flush(transport Transport, h wire.Header, connected map[raft.ID]bool) {
 	if len(f.replies) == 0 {
 		return // cheaper than a loop over an empty map

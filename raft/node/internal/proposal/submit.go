@@ -22,14 +22,16 @@ const (
 
 // link is the state of the connection to the leader.
 type link struct {
-	// leader and term are those of the last known leader. leader is None if the connection to it has closed since.
+	// leader and term are those of the last known leader. leader is None if the connection to that leader has since
+	// closed.
 	leader raft.ID
 	term   uint64
-	// inFlight is the sum of the pending commands' weights: the bytes to which this leader has not replied.
+	// inFlight is the total size of the forwarded commands to which the leader has not replied.
 	inFlight  int
 	repliedAt time.Duration
-	// sends numbers the copies that were sent to leaders. passed is the highest such number of an executed command that
-	// was sent only once. Links are ordered, so no copy with a lower number is still in flight.
+	// sends counts the transmissions of commands to leaders, and so gives each transmission a number. passed is the
+	// highest such number of an executed command that was sent only once. Links are ordered, so no transmission with a
+	// lower number is still in flight.
 	sends, passed uint64
 }
 
@@ -38,7 +40,7 @@ type link struct {
 type scan struct {
 	done uint64        // the last request number that Submit has looked at
 	next time.Duration // time of the next check of all commands
-	own  []uint64      // reused buffer
+	own  []uint64      // reused buffer for the requests that this server appends as the leader
 }
 
 // PeerDown is called when the connection to a server has closed. Frames to and from it may be lost.
@@ -48,7 +50,8 @@ func (t *Tracker[C]) PeerDown(peer raft.ID) {
 	}
 }
 
-// Submit sends the leader the pending commands that it does not have yet, in order, and fails those that are late.
+// Submit sends the leader the pending commands that it does not have yet, in order, and fails those that have timed
+// out.
 func (t *Tracker[C]) Submit(r *Round) {
 	if t.count == 0 {
 		return
@@ -201,7 +204,7 @@ func (l *link) noteSent(now time.Duration, a *attempts) {
 	a.leader, a.at, a.order = l.leader, now, l.sends
 }
 
-// hasLost reports whether a command's last copy, or the leader's answer to it, was lost on the way.
+// hasLost reports whether a command's last transmission, or the leader's answer to it, was lost.
 func (l *link) hasLost(r *Round, a *attempts) bool {
 	return a.order < l.passed || r.Now-max(a.at, l.repliedAt, r.ProgressAt) >= ResubmitAfter+l.transitTime(r)
 }

@@ -14,12 +14,12 @@ import (
 
 // Config configures a Tracker.
 type Config struct {
-	// Timeout is how long a command waits for its result, after the last result of any command.
+	// Timeout is how long a command waits for its result, counted from the latest result of any command.
 	Timeout time.Duration
 	// MaxPending limits the commands without a result.
 	MaxPending int
-	// FirstRequest precedes the first request number. It must be random, so that a late reply to a command from before
-	// a restart is not mistaken for the reply to a new command.
+	// FirstRequest is one less than the first request number. It must be random, so that a late reply to a command from
+	// before a restart is not mistaken for the reply to a new command.
 	FirstRequest uint64
 	// MayOpenSession reports whether all members understand sessions, and whether that is known yet. Only a Tracker
 	// that gets commands of the kind raft.EntrySession calls it.
@@ -29,7 +29,7 @@ type Config struct {
 // Stamp is a node.Stamp.
 type Stamp struct{ Session, Seq, Done uint64 }
 
-// Proposal is a command. The Tracker returns Client with the command's Outcome.
+// Proposal is a command. The Tracker hands the field Client back together with the command's Outcome.
 type Proposal[C any] struct {
 	Command []byte
 	// Stamp is the command's place in its session. An EntrySession with the zero Stamp opens a session.
@@ -53,24 +53,24 @@ type Failure uint8
 
 // After these failures, the command was not executed.
 const (
-	NoLeader         Failure = iota + 1 // it timed out without a leader
-	Overloaded                          // it timed out behind other commands
-	LeaderOverloaded                    // the leader refused it
-	TooLarge                            // the leader refused its size
-	NoSessions                          // it would open a session, which a member may not understand
-	Aborted                             // failed by Abort
+	NoLeader         Failure = iota + 1 // the command timed out without a leader
+	Overloaded                          // the command timed out behind other commands
+	LeaderOverloaded                    // the leader refused the command
+	TooLarge                            // the leader refused the command as too large
+	NoSessions                          // the command would open a session, which a member may not understand
+	Aborted                             // Abort was called before the command was sent
 )
 
 // After these failures, the command may have been executed.
 const (
-	NoAnswer        Failure = iota + Aborted + 1 // it timed out after it was sent
-	NotRepeated                                  // it is AtMostOnce, and the leader's answer was lost
-	ResultLost                                   // it was executed, but its result is not available
+	NoAnswer        Failure = iota + Aborted + 1 // the command timed out after it was sent
+	NotRepeated                                  // the command is AtMostOnce, and the leader's answer was lost
+	ResultLost                                   // the command was executed, but its result is not available
 	SessionExpired                               // the state machine has a newer session of this server
-	AbortedInFlight                              // failed by Abort after it was sent
+	AbortedInFlight                              // Abort was called after the command was sent
 )
 
-// Tracker has the commands of this server's clients, from Add to Answer.
+// Tracker tracks the commands of this server's clients, from Add to Answer.
 type Tracker[C any] struct {
 	cfg Config
 
@@ -79,12 +79,12 @@ type Tracker[C any] struct {
 	pending seqmap.Map[pending[C]]
 	count   int
 	last    uint64
-	// stamped has the request number of each pending EntrySession that does not open a session, by its Session
-	// and Seq. A server has one session, unless that expires.
+	// stamped has the request number of each pending EntrySession that does not open a session, by its Session and Seq.
+	// There is usually just one session, and more only after a session has expired.
 	stamped map[uint64]*seqmap.Map[uint64]
 	// appended has the commands that this server has appended as the leader, by log index, until that index is applied.
 	appended seqmap.Map[appended]
-	// finished has the outcomes that Answer has not delivered yet. answeredAt is when it last delivered a result.
+	// finished has the outcomes that Answer has not delivered yet. answeredAt is when Answer last delivered a result.
 	finished   []finished[C]
 	answeredAt time.Duration
 
@@ -92,13 +92,13 @@ type Tracker[C any] struct {
 	scan scan
 }
 
-// pending is a command and its copies in flight to leaders.
+// pending is a command that has no outcome yet.
 type pending[C any] struct {
 	Proposal[C]
 	attempts
 }
 
-// attempts describes the copies of a command that were sent to leaders.
+// attempts describes the transmissions of a command to leaders. Each transmission is called a copy.
 type attempts struct {
 	// sent counts the copies that may still be committed. It is at most 1 for an AtMostOnce command.
 	sent   int
@@ -112,8 +112,10 @@ type attempts struct {
 	executed uint64
 }
 
+// appended identifies a command in this leader's log, by its request number and the term of its entry.
 type appended struct{ request, term uint64 }
 
+// finished is an outcome that waits for delivery to its client.
 type finished[C any] struct {
 	Outcome
 	deadline time.Duration
@@ -125,7 +127,7 @@ func NewTracker[C any](cfg Config) *Tracker[C] {
 	return &Tracker[C]{cfg: cfg, last: cfg.FirstRequest, stamped: map[uint64]*seqmap.Map[uint64]{}}
 }
 
-// Add takes a command, which the next Submit sends. It returns false if Config.MaxPending commands are pending.
+// Add queues a command, which the next Submit sends. It returns false if Config.MaxPending commands are pending.
 func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
 	if t.count >= t.cfg.MaxPending {
 		return false
@@ -151,7 +153,7 @@ func (t *Tracker[C]) Add(now time.Duration, p *Proposal[C]) bool {
 // Idle reports whether neither Submit nor Answer has anything to do.
 func (t *Tracker[C]) Idle() bool { return t.count == 0 && len(t.finished) == 0 }
 
-// Waits reports whether Applied has anything to do.
+// Waits reports whether any command that this server has appended as the leader waits to be applied.
 func (t *Tracker[C]) Waits() bool { return !t.appended.Empty() }
 
 // Deadline returns the time at which Submit must be called even without an input.
@@ -162,7 +164,7 @@ func (t *Tracker[C]) Deadline() time.Duration {
 	return t.scan.next
 }
 
-// finish gives a command its outcome, unless it has one.
+// finish records the outcome of a command, unless the command has finished already.
 func (t *Tracker[C]) finish(request uint64, o Outcome) {
 	p := t.pending.Get(request)
 	if p == nil {
@@ -186,7 +188,8 @@ func (p *pending[C]) refused() {
 	}
 }
 
-// Applied is called for each applied entry. executed is false if the state machine has dropped it as a duplicate.
+// Applied is called for each applied entry. executed is false if the state machine has dropped the entry as a
+// duplicate.
 func (t *Tracker[C]) Applied(e *raft.Entry, result []byte, executed bool) {
 	switch a, found := t.appended.Remove(e.Index); {
 	case !found:
@@ -199,8 +202,8 @@ func (t *Tracker[C]) Applied(e *raft.Entry, result []byte, executed bool) {
 	}
 }
 
-// FinishStamped gives the EntrySession with a Stamp its outcome, and reports whether it was pending. A server thus
-// takes the result from its own state machine, whichever server leads.
+// FinishStamped records the outcome of the command with the Stamp s, and reports whether that command was pending. This
+// lets a server take the result from its own state machine, whichever server leads.
 func (t *Tracker[C]) FinishStamped(s Stamp, o Outcome) bool {
 	session := t.stamped[s.Session]
 	if session == nil {
@@ -229,7 +232,7 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 	for _, reply := range replies {
 		p := t.pending.Get(reply.Request)
 		switch {
-		case p == nil: // it already has an outcome
+		case p == nil: // the command already has an outcome
 		case reply.Code == wire.CodeOK:
 			if p.sent == 1 {
 				t.link.passed = max(t.link.passed, p.order)
@@ -256,8 +259,8 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 	}
 }
 
-// Answer delivers the outcomes. A result waits until this server has applied its entry, so that the client can read its
-// own write here, but not beyond the command's deadline.
+// Answer delivers the outcomes. A result is held back until this server has applied its entry, so that the client can
+// read its own write here. It is not held back beyond the command's deadline.
 func (t *Tracker[C]) Answer(r *Round, deliver func(C, Outcome)) {
 	if len(t.finished) == 0 {
 		return

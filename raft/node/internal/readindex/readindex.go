@@ -1,4 +1,4 @@
-// Package readindex follows linearizable reads at any server, by ReadIndex (raft/read.go). A read sees everything that
+// Package readindex tracks linearizable reads at any server, by ReadIndex (raft/read.go). A read sees everything that
 // was committed before it began. The core determines which index the state machine must have applied, which costs one
 // round of messages for any number of reads, and no log entry. The package has no goroutine or clock: package node
 // calls it from the event loop.
@@ -12,7 +12,7 @@
 // The tests check these invariants:
 //
 //  1. Every read that Add accepts is returned exactly once, by Serve, Expire or Abort.
-//  2. Serve returns a read only if the index of a request that was made after its Add has been applied.
+//  2. Serve returns a read only after the read index of a request made after that read's Add is applied.
 package readindex
 
 import (
@@ -37,9 +37,9 @@ type Core interface {
 
 // Tracker has the pending reads, each of which is a value of type R. The zero value has none.
 type Tracker[R any] struct {
-	fresh      []read[R]   // without a ticket
-	unanswered []ticket[R] // waiting for the core, in the order of their numbers
-	granted    []ticket[R] // waiting for the state machine
+	fresh      []read[R]   // reads that have no ticket yet
+	unanswered []ticket[R] // tickets that wait for the core, in the order of their numbers
+	granted    []ticket[R] // tickets that wait for the state machine
 	count      int         // total number of reads in the three lists
 	// leader and term were current at the last request to the core, and asked is the time of that request.
 	leader  raft.ID
@@ -63,7 +63,7 @@ type ticket[R any] struct {
 // Len returns the number of pending reads.
 func (t *Tracker[R]) Len() int { return t.count }
 
-// Add takes a read.
+// Add queues a read.
 func (t *Tracker[R]) Add(deadline time.Duration, value R) {
 	t.count++
 	t.fresh = append(t.fresh, read[R]{deadline, value})
@@ -125,7 +125,7 @@ func (t *Tracker[R]) Serve(applied uint64, serve func(R)) {
 }
 
 // Expire removes and returns the reads whose deadline has passed by more than grace. It keeps those whose read index is
-// at most applying, because they only wait for the state machine to catch up.
+// at most the parameter applying, because they only wait for the state machine to catch up.
 func (t *Tracker[R]) Expire(now, grace time.Duration, applying uint64) (late []R) {
 	if now < t.recheck {
 		return nil

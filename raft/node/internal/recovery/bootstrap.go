@@ -43,9 +43,10 @@ type Decision struct {
 	// Cluster is the cluster to enter. If InUse is set, the server recovers. Otherwise it stores the first save.
 	Cluster uint64
 	InUse   bool
-	// Proposals is for the History of the new cluster.
+	// Proposals becomes History.Proposals of the new cluster.
 	Proposals []uint64
-	// Waiting lists the servers that it waits for, and Mismatched those of them that have another first save.
+	// Waiting lists the servers that this server waits for, and Mismatched those of them that have a different first
+	// save.
 	Waiting, Mismatched []raft.ID
 }
 
@@ -55,7 +56,7 @@ func (b *Bootstrap) unused(r *Report) bool {
 		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
 }
 
-// Decide decides from the latest reports of the connected servers.
+// Decide returns what to do next, based on the latest reports of the connected servers.
 func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decision {
 	var created, inUse uint64
 	for _, id := range slices.Sorted(maps.Keys(heard)) {
@@ -72,7 +73,7 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 		return Decision{Cluster: inUse, InUse: true}
 	}
 	d := Decision{Proposals: []uint64{b.Proposal}}
-	creator := b.Self // the lowest id among the servers that are willing to proceed
+	creator := b.Self // becomes the lowest id among the servers that are ready to create the cluster
 	for _, id := range b.First.Configuration.Voters {
 		switch r := heard[id]; {
 		case id == b.Self, r != nil && created != 0 && r.Cluster == created && b.unused(r):

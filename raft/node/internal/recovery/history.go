@@ -13,7 +13,8 @@ import (
 // Servers that have committed different entries ignore each other, and one side stops, so that clients are not served
 // from both. No data is deleted, because only a person can decide whose entries to keep.
 
-// maxCommits is the number of terms of which a History keeps a committed entry. The manual states it.
+// maxCommits is the number of recent terms for which a History keeps one committed entry each. The manual states this
+// number.
 const maxCommits = 8
 
 // History is what a server remembers of its cluster's past, even after compaction.
@@ -31,9 +32,9 @@ type History struct {
 type commit struct {
 	Term  uint64 `json:"t"`
 	Index uint64 `json:"i"`
-	// Before is the term of the entry before it, or 0 if that is unknown.
+	// Before is the term of the preceding entry, or 0 if that is unknown.
 	Before uint64 `json:"b,omitempty"`
-	// Nonce is a random number that the leader of Term has drawn, or 0 if that is unknown. After a rollback, two
+	// Nonce is a random number that the leader of Term has generated, or 0 if that is unknown. After a rollback, two
 	// leaders may have the same term, and only this number tells them apart.
 	Nonce uint32 `json:"n,omitempty"`
 }
@@ -96,7 +97,7 @@ func (h *History) add(c commit) {
 	h.Commits = h.Commits[max(0, len(h.Commits)-maxCommits):]
 }
 
-// Contradicts reports whether the sender of a report has committed different entries than core's server.
+// Contradicts reports whether the sender of a report has committed different entries than the server of the given core.
 func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 	own, theirs := core.Report(), r.committed()
 	if r.Apart || slices.Contains(r.Diverged, own.From) {
@@ -128,7 +129,7 @@ type Rival struct {
 	ID     raft.ID
 	Report *Report
 	// Serves is set if the rival competes for this server's clients, and has had a leader for longer than a leader
-	// without a quorum stays in office.
+	// without a quorum can remain the leader.
 	Serves bool
 }
 

@@ -35,7 +35,8 @@ func PhaseOf(p raft.RecoveryPhase) Phase {
 // Silent reports whether a server in this phase counts toward no quorum.
 func (p Phase) Silent() bool { return p != Normal && p != CatchingUp }
 
-// Report is the storage report of a server. It is sent as JSON, and older programs ignore the fields that they lack.
+// Report is the storage report of a server. It is sent as JSON, and older programs ignore the fields that they do not
+// know.
 type Report struct {
 	Cluster uint64  `json:"cluster"`
 	Mine    Durable `json:"mine"`
@@ -92,7 +93,7 @@ type Log struct {
 	MayLead bool `json:"mayLead,omitempty"`
 }
 
-// NewReport returns the parts of a report that come from a core, whose storage has the term and vote in stored.
+// NewReport returns the parts of a report that come from a core. stored has the core's durable term and vote.
 func NewReport(core *raft.Core, stored raft.HardState) *Report {
 	own, durable := core.Report(), core.Status().DurableIndex
 	r := &Report{

@@ -8,10 +8,10 @@ import (
 
 // watermark.go: detects storage that was rolled back. People restore backups and virtual machines, and school computers
 // reset themselves at night, all without leaving evidence on the disk. So servers remember what the others have
-// reported as durable, and tell them when they connect. A server whose state is older than its own earlier report has
-// lost data.
+// reported as durable, and tell each server its own last reported state when it connects. A server whose state is older
+// than its own earlier report has lost data.
 
-// MaxServers is the number of servers of which a node keeps a report or a watermark.
+// MaxServers is the number of servers for which a node keeps a report or a watermark.
 const MaxServers = 2 * raft.MaxMembers
 
 // Watermark is a lower bound of a server's durable state. It never decreases unless storage loses data.
@@ -23,7 +23,7 @@ type Watermark struct {
 	Index uint64  `json:"index"`
 }
 
-// covers reports whether a server can get from the state earlier to the state w without losing data.
+// covers reports whether a server that was in the state earlier can reach the state w without losing data.
 func (w Watermark) covers(earlier Watermark) bool {
 	// A recovery may have erased either vote. In that case it is enough that the server cannot vote again.
 	sameVote := earlier.Vote == raft.None || earlier.Vote == w.Vote ||
@@ -36,7 +36,7 @@ type Watermarks map[raft.ID]*remembered
 
 type remembered struct {
 	Watermark
-	// loaded is set if the watermark was read from storage, until a report received since the restart reaches it.
+	// loaded is set if the watermark was read from storage, and no report since the restart has confirmed it.
 	loaded bool
 }
 
@@ -76,15 +76,16 @@ func (all Watermarks) of(id raft.ID) *remembered {
 	return all[id]
 }
 
-// NoteReport raises a server's watermark to that of its report. The watermark of a server that is catching up is reset
-// instead, because that server has accounted for its loss and may never reach its old term again.
+// NoteReport raises a server's watermark to that of its report. For a server that is catching up, NoteReport accepts
+// even a lower watermark, because that server has accounted for its loss and may never reach its old term again.
 func (all Watermarks) NoteReport(from raft.ID, r *Report) {
 	if m := all.of(from); r.Mine.covers(m.Watermark) || r.Phase == CatchingUp && r.Lost {
 		*m = remembered{Watermark: r.Mine.Watermark}
 	}
 }
 
-// NoteReply raises a server's watermark from one of its Raft replies to core, without waiting for its next report.
+// NoteReply raises a server's watermark from one of its Raft replies to the given core, without waiting for its next
+// report.
 func (all Watermarks) NoteReply(core *raft.Core, m *raft.Message) {
 	mark := Watermark{Term: m.Term}
 	switch {
@@ -121,8 +122,8 @@ func (all Watermarks) Remind(to raft.ID, r *Report) {
 // voter only after it has stored a term.
 const EmptyVoter = "the storage is empty, but this server is a voter"
 
-// ShowsLoss describes the loss of data that a report proves for core's server, or returns "". isNew is set if the
-// server started with empty storage.
+// ShowsLoss describes the loss of data that a report proves for the server of the given core, or returns "". isNew is
+// set if the server started with empty storage.
 func (r *Report) ShowsLoss(core *raft.Core, isNew bool) string {
 	own := core.Report()
 	mark := Watermark{Term: own.Term, Vote: core.View().Vote}

@@ -9,7 +9,7 @@ import (
 // Map uses a slice, because most items are removed in the order of their keys. The zero value is empty.
 type Map[T any] struct {
 	first uint64    // the key of slots[head]
-	slots []slot[T] // unused slots are zero, also those beyond the length
+	slots []slot[T] // unused slots are zero, including those beyond the length
 	head  int       // where the items begin; the slots before it are free
 }
 
@@ -27,7 +27,7 @@ func (q *Map[T]) Empty() bool { return q.head == len(q.slots) }
 // First returns the lowest key, or End if the map is empty.
 func (q *Map[T]) First() uint64 { return q.first }
 
-// End returns the key after that of the last slot.
+// End returns the key that follows the last slot.
 func (q *Map[T]) End() uint64 { return q.first + uint64(len(q.slots)-q.head) }
 
 // Get returns the item with the given key, or nil. The pointer is valid until the next call of Set or Remove.
@@ -50,7 +50,7 @@ func (q *Map[T]) Add(number uint64) *T {
 	switch {
 	case q.Empty():
 		q.first, q.slots, q.head = number, q.slots[:0], 0
-	case number < q.first: // the log was truncated
+	case number < q.first: // keys can go backward, for example after the log was truncated
 		q.slots = append(make([]slot[T], q.first-number), q.slots[q.head:]...)
 		q.first, q.head = number, 0
 	case len(q.slots) == cap(q.slots) && q.head > len(q.slots)/2:
