@@ -48,16 +48,16 @@ func (w *world) checkQuorum(index uint64) {
 		}
 		if len(half) > 0 && 2*have <= len(half) {
 			w.fail(ruleQuorum, "%d/%d is committed by the leader of term %d, and only %d of the voters %d have stored it",
-				index, f.Term, f.by, have, half)
+				index, f.Term, f.committedIn, have, half)
 		}
 	}
 }
 
 // checkReplacing checks that a server is allowed to replace or delete its log entry with the given index and term.
 func (w *world) checkReplacing(s *server, index, term uint64) {
-	if f := &w.commits[index]; f.Term == term && f.by <= s.view.Term {
+	if f := &w.commits[index]; f.Term == term && f.committedIn <= s.view.Term {
 		w.fail(ruleCommitted, "server %d in term %d deletes %d/%d, which the leader of term %d has committed", s.name(),
-			s.view.Term, index, term, f.by)
+			s.view.Term, index, term, f.committedIn)
 	}
 }
 
@@ -73,8 +73,8 @@ func (w *world) checkDeleted(s *server, first uint64, terms []raft.Entry) {
 	}
 }
 
-// checkReplaced checks a save with a snapshot, which replaces everything on the disk.
-func (w *world) checkReplaced(s *server, save *raft.Save) {
+// checkSnapshotSave checks a save with a snapshot, which replaces everything on the disk.
+func (w *world) checkSnapshotSave(s *server, save *raft.Save) {
 	snap := save.Snapshot
 	if snap.Index > w.committed() || w.commits[snap.Index].Term != snap.Term {
 		w.fail(ruleSnapshot, "server %d stores a snapshot of %d/%d, which is not committed", s.name(), snap.Index, snap.Term)

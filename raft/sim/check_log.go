@@ -14,8 +14,8 @@ import (
 // firstSeen is an entry as it first appeared in any log, with the term of the entry before it.
 type firstSeen struct {
 	raft.Entry
-	previous uint64
-	other    uint32 // the number of the next entry with the same index and a different term; 0 if none
+	previous    uint64
+	nextAtIndex uint32 // the number of the next entry with the same index and a different term; 0 if none
 }
 
 // seenEntries has every entry that was ever in a log. The entries with one index form a linked list.
@@ -75,7 +75,7 @@ func (w *world) checkEntry(s *server, index uint64) {
 	for uint64(len(w.seen.first)) <= index {
 		w.seen.first = append(w.seen.first, 0)
 	}
-	for i := w.seen.first[index]; i > 0; i = w.seen.all[i-1].other {
+	for i := w.seen.first[index]; i > 0; i = w.seen.all[i-1].nextAtIndex {
 		b := &w.seen.all[i-1]
 		if b.Term != e.Term {
 			continue

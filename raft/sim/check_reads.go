@@ -12,13 +12,13 @@ import (
 // readRequest is a ReadIndex request to the core: the last committed index at that time, and the waiting clients.
 type readRequest struct {
 	committed uint64
-	askers    []reader
+	readers   []reader
 }
 
 // reading is a group of reads that wait until the server has applied their read index.
 type reading struct {
-	index  uint64
-	askers []reader
+	index   uint64
+	readers []reader
 }
 
 // askReads makes one ReadIndex request for all reads that are waiting at a server.
@@ -52,7 +52,7 @@ func (w *world) checkRead(s *server, r raft.Read) {
 		w.fail(ruleRead, "server %d may serve a read at index %d; %d was committed before it was asked for", s.name(),
 			r.Index, a.committed)
 	}
-	s.reading = append(s.reading, reading{r.Index, a.askers})
+	s.reading = append(s.reading, reading{r.Index, a.readers})
 }
 
 // answerReads answers the reads whose index is applied.
@@ -66,7 +66,7 @@ func (w *world) answerReads(s *server) {
 			kept = append(kept, r)
 			continue
 		}
-		for _, a := range r.askers {
+		for _, a := range r.readers {
 			w.answerRead(a, s)
 		}
 	}

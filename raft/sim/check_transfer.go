@@ -25,6 +25,6 @@ func (w *world) checkTransferEnds(s *server) {
 // leadership transfer, because the target would lack the entry.
 func (w *world) checkNotTransferring(s *server) {
 	if to := s.view.Transferring; to != raft.None {
-		w.fail(ruleMakesWay, "server %d takes a command while it makes way for server %d", s.name(), to)
+		w.fail(ruleTransferRefuses, "server %d takes a command while it makes way for server %d", s.name(), to)
 	}
 }

@@ -12,7 +12,7 @@ import (
 type coverage struct {
 	joint          map[uint64]*server // by the index of a joint configuration: the leader that appended it
 	timeoutNowTerm map[raft.ID]uint64 // by server: the last term in which it got a TimeoutNow
-	last           *server            // the last server that was elected
+	lastElected    *server            // the last server that was elected
 	cut            bool               // at least one link is cut
 }
 
@@ -60,10 +60,10 @@ func (w *world) countInstall(s *server, m *raft.Message) {
 
 func (w *world) countElected(s *server) {
 	w.stats[Leaders]++
-	if w.coverage.last == s {
+	if w.coverage.lastElected == s {
 		w.stats[Reelected]++
 	}
-	w.coverage.last = s
+	w.coverage.lastElected = s
 	if term := w.coverage.timeoutNowTerm[s.id]; term > 0 && term+1 == s.view.Term {
 		w.stats[TransfersDone]++
 	}
@@ -71,7 +71,7 @@ func (w *world) countElected(s *server) {
 
 func (w *world) countCommitted(f *committedEntry) {
 	w.stats[Committed]++
-	if f.Term < f.by {
+	if f.Term < f.committedIn {
 		w.stats[CommittedOlder]++
 	}
 	if w.coverage.cut {
@@ -98,7 +98,7 @@ func (w *world) countCommitted(f *committedEntry) {
 		if began != w.leaders[f.Term] {
 			w.stats[JointByOther]++
 		}
-		if by := w.leaders[f.by]; by != nil && !conf.IsMember(by.id) {
+		if by := w.leaders[f.committedIn]; by != nil && !conf.IsMember(by.id) {
 			w.stats[LeadersRemoved]++
 		}
 	}

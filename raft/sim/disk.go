@@ -66,7 +66,7 @@ func (w *world) write(s *server) {
 		w.replay(s, save)
 	}
 	if save.Snapshot != nil {
-		w.checkReplaced(s, save)
+		w.checkSnapshotSave(s, save)
 		old := d.entries
 		d.snapshot, d.base = save.Snapshot, save.Snapshot.Index
 		d.entries = slices.Clone(save.Entries)

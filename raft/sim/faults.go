@@ -15,7 +15,7 @@ const (
 	faultDisk
 	faultSuspend
 	faultJump
-	faultHint
+	faultPeerDown
 	faultReconfigure
 	faultTransfer
 	faultCompact
@@ -67,7 +67,7 @@ func (c *scheduler) fault(kind int) {
 	case faultJump:
 		c.w.stats[ClockJumps]++
 		c.setClock(s, c.upTo(3*c.w.set.ElectionTimeout), c.randomClockRate())
-	case faultHint:
+	case faultPeerDown:
 		if s.up() && s != other {
 			c.do(Event{Kind: PeerDown, A: uint8(other.id), B: a})
 		}

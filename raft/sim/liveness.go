@@ -46,7 +46,7 @@ func (w *world) runFaultFreePhase() {
 		return w.settled(final)
 	})
 	w.runScenarios()
-	w.end = true
+	w.checkingWholeRun = true
 	w.checkHistories()
 }
 
@@ -55,7 +55,7 @@ func (w *world) runFaultFreePhase() {
 func (w *world) runFaultFreeUntil(what string, reached func() bool) {
 	deadline := w.now + faultFreeTimeout*w.set.ElectionTimeout
 	for !reached() {
-		if w.end = w.now > deadline; w.end {
+		if w.checkingWholeRun = w.now > deadline; w.checkingWholeRun {
 			w.fail(ruleLive, "no %s in %v: %s", what, faultFreeTimeout*w.set.ElectionTimeout, w.describe())
 		}
 		w.faultFreeRound()

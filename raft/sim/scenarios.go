@@ -34,7 +34,7 @@ func (w *world) checkLeaderStays(why string) {
 	term := leader.view.Term
 	w.runFor(scenarioTime * w.set.ElectionTimeout)
 	if leader.view.Role != raft.Leader || leader.view.Term != term {
-		w.end = true
+		w.checkingWholeRun = true
 		w.fail(ruleStable, "%s, and the leader of term %d was deposed: %s", why, term, w.describe())
 	}
 }
@@ -67,7 +67,7 @@ func (w *world) checkHandOver() {
 		w.faultFreeRound()
 	}
 	if w.leaderNow() != target {
-		w.end = true
+		w.checkingWholeRun = true
 		w.fail(ruleTransfer, "server %d was asked to make way for server %d, which does not lead: %s", leader.name(),
 			target.name(), w.describe())
 	}

@@ -155,7 +155,7 @@ func (w *world) ready(s *server) {
 	w.answerReads(s)
 	if w.steps%readyTwice == 0 {
 		if again, more := s.core.Ready(); more {
-			w.fail(ruleAll, "server %d: Ready twice in a row gives %+v", s.name(), again)
+			w.fail(ruleReadyComplete, "server %d: Ready twice in a row gives %+v", s.name(), again)
 		}
 	}
 	if w.scheduler != nil {

@@ -22,7 +22,7 @@ func Shrink(set Settings, events []Event, progress func(left int)) ([]Event, *Br
 	s.rule, s.events, s.broken = broken.Rule, events, broken
 	for {
 		before := len(s.events)
-		s.leaveOutServers()
+		s.leaveOutGroups()
 		for size := max(1, len(s.events)/2); ; size /= 2 {
 			s.leaveOutChunks(size)
 			if size == 1 {
@@ -104,8 +104,8 @@ func (s *shrinker) dropTimes() {
 	}
 }
 
-// leaveOutServers tries to leave out all events of a server, of a client, or of a kind.
-func (s *shrinker) leaveOutServers() {
+// leaveOutGroups tries to leave out all events of a server, of a client, or of a kind.
+func (s *shrinker) leaveOutGroups() {
 	for n := uint8(1); int(n) <= s.set.Servers; n++ {
 		s.leaveOut(func(e *Event) bool {
 			return e.A == n || e.B == n && e.Kind != Client && e.Kind != Reconfigure

@@ -31,19 +31,19 @@ func (b *Broken) Error() string {
 }
 
 type world struct {
-	set       Settings
-	bug       bug
-	now       time.Duration
-	steps     int
-	servers   []*server
-	clients   []*client
-	scheduler *scheduler // the random scheduler; nil in a replay and in the fault-free phase
-	record    *[]Event
-	trace     *transcript
-	faultFree bool    // the fault-free phase has begun
-	cutOff    *server // a server whose messages are all lost during the fault-free phase
-	end       bool    // the current check concerns the whole run
-	stats     Stats
+	set              Settings
+	bug              bug
+	now              time.Duration
+	steps            int
+	servers          []*server
+	clients          []*client
+	scheduler        *scheduler // the random scheduler; nil in a replay and in the fault-free phase
+	record           *[]Event
+	trace            *transcript
+	faultFree        bool    // the fault-free phase has begun
+	cutOff           *server // a server whose messages are all lost during the fault-free phase
+	checkingWholeRun bool    // the current check concerns the whole run
+	stats            Stats
 
 	// The history of the whole cluster, for the checkers.
 	oracle    *kv.Map            // a state machine that has applied all committed entries
@@ -74,8 +74,8 @@ type world struct {
 // had stored it.
 type committedEntry struct {
 	raft.Entry
-	by   uint64
-	conf *raft.Configuration
+	committedIn uint64
+	conf        *raft.Configuration
 }
 
 // ballot is one server's vote in one term.
@@ -146,7 +146,7 @@ func (w *world) guard(f func()) (broken *Broken) {
 		default:
 			broken = &Broken{Rule: rulePanic, What: fmt.Sprintf("%v\n%s", r, debug.Stack())}
 		}
-		broken.Step, broken.At, broken.FaultFree, broken.End = w.steps, w.now, w.faultFree, w.end
+		broken.Step, broken.At, broken.FaultFree, broken.End = w.steps, w.now, w.faultFree, w.checkingWholeRun
 	}()
 	f()
 	return nil

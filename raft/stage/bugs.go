@@ -86,8 +86,8 @@ func quorumHas(ids []raft.ID, match map[raft.ID]uint64, index uint64) bool {
 	return len(ids) == 0 || 2*have > len(ids)
 }
 
-// applyCounted returns the entries that are committed by counting alone, and not applied yet.
-func (w *World) applyCounted(h *host) []raft.Entry {
+// countedEntries returns the entries that are committed by counting alone, and not applied yet.
+func (w *World) countedEntries(h *host) []raft.Entry {
 	if h.counted <= h.seen.applied {
 		return nil
 	}

@@ -176,7 +176,7 @@ type clientHistory struct {
 	overlaps bool // a client read a value while another client was replacing it
 }
 
-func (w *World) newAnswers() clientHistory {
+func (w *World) newClientHistory() clientHistory {
 	return clientHistory{ops: linear.NewRecorder(func() time.Duration { return w.at }),
 		author: map[entryID]int{}, last: map[int]int{}}
 }

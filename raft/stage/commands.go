@@ -32,7 +32,7 @@ func (w *World) create(a args) {
 	}
 	w.cfg, w.seed = cfg, uint64(a.number("seed"))
 	w.travel.Seed(w.seed, 0)
-	w.fixed = a.text("travel", "random") == "fixed"
+	w.fixedLatency = a.text("travel", "random") == "fixed"
 	conf := raft.Configuration{Voters: numbers(a.words), Learners: a.list("learners")}
 	if len(conf.Voters) == 0 {
 		panic(usageError("new needs the numbers of the servers, such as new 1 2 3"))

@@ -169,7 +169,7 @@ func (w *World) ready(h *host) (raft.Ready, bool) {
 		w.checkRestored(h, rd.Snapshot)
 		h.seen.applied = rd.Snapshot.Index
 	}
-	for _, e := range append(w.applyCounted(h), rd.Committed...) {
+	for _, e := range append(w.countedEntries(h), rd.Committed...) {
 		w.apply(h, e)
 	}
 	for _, r := range rd.Reads {

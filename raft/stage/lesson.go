@@ -57,14 +57,14 @@ type lesson struct {
 	steps     []string
 }
 
-// question is asked before the experiment. right is the index of the correct choice, and seen is the number of goals
-// that must be reached before the answer is revealed.
+// question is asked before the experiment. right is the index of the correct choice, and revealAfter is the number of
+// goals that must be reached before the answer is revealed.
 type question struct {
-	text    string
-	choices []string
-	right   int
-	why     string
-	seen    int
+	text        string
+	choices     []string
+	right       int
+	why         string
+	revealAfter int
 }
 
 // goal is one task of a lesson, with the conditions under which the student has completed it.
@@ -159,7 +159,7 @@ func (l *lesson) add(key string, lines []string) error {
 		}
 		q.choices = append(q.choices, text)
 	case "why":
-		q.why, q.seen = text, len(l.goals)
+		q.why, q.revealAfter = text, len(l.goals)
 	case "start":
 		l.start = strings.Join(lines, "\n")
 	case "goal", "again", "still", "stuck":

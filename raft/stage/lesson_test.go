@@ -58,7 +58,7 @@ func TestLessonsCanBeSolved(t *testing.T) {
 			if slices.Contains(solved.attempt.done, false) {
 				t.Errorf("the steps reach %v", solved.attempt.done)
 			}
-			if l.question.seen == 0 {
+			if l.question.revealAfter == 0 {
 				t.Error("its answer is shown before people have seen it: \"why\" belongs below the goal that shows it")
 			}
 			begun := try(t, l.number, nil)

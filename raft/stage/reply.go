@@ -92,7 +92,7 @@ func (a *attempt) json() string {
 	q.raw("choices", texts(l.question.choices))
 	q.number("right", l.question.right)
 	q.text("why", l.question.why)
-	q.number("seen", l.question.seen)
+	q.number("seen", l.question.revealAfter)
 	o.raw("question", q.end())
 	var goals, actions []string
 	for _, g := range l.goals {

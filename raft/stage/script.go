@@ -22,9 +22,9 @@ const (
 
 // script is the state of the command that is running.
 type script struct {
-	out   strings.Builder
-	quiet bool // do not print messages
-	doing args // the running command, until its note has been recorded
+	out            strings.Builder
+	quiet          bool // do not print messages
+	currentCommand args // the running command, until its note has been recorded
 }
 
 // usageError is an error in a command. Commands panic with it, and Run recovers.
@@ -63,15 +63,15 @@ func (w *World) Run(line string) (out string, err error) {
 	case w.broken != nil:
 		return "", usagef("the simulation has stopped: %s. Go back in time, or start over", w.broken.Text)
 	case w.inputs == maxInputs:
-		return "", tooLong
+		return "", errTooLong
 	}
 	if h := w.currentLeader(); h != nil && len(a.words) > 0 && a.words[0] == "leader" {
 		a.words[0] = strconv.Itoa(int(h.id))
 	}
 	w.out.Reset()
-	w.quiet, w.until, w.doing = false, never, a
-	if a.lasts > 0 {
-		w.until = w.at + a.lasts
+	w.quiet, w.until, w.currentCommand = false, never, a
+	if a.timeLimit > 0 {
+		w.until = w.at + a.timeLimit
 	}
 	defer func() {
 		switch r := recover().(type) {
@@ -103,11 +103,11 @@ func plainSpace(r rune) rune {
 
 // args holds a command's positional arguments and its name=value options.
 type args struct {
-	line   string
-	name   string
-	words  []string
-	values map[string]string
-	lasts  time.Duration // the longest time that the command may take; 0 for no limit
+	line      string
+	name      string
+	words     []string
+	values    map[string]string
+	timeLimit time.Duration // the longest time that the command may take; 0 for no limit
 }
 
 // parse reads a command: words between spaces, name=value, name=(value value), and optionally
@@ -140,7 +140,7 @@ func parse(line string) (args, error) {
 			if err != nil || d <= 0 || rest != "" {
 				return a, usagef("%q: @ and a duration may end a command", line)
 			}
-			a.lasts = d
+			a.timeLimit = d
 		default:
 			a.words = append(a.words, word)
 		}

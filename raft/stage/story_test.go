@@ -211,7 +211,7 @@ func TestInvalidCommandDoesNotEndScenario(t *testing.T) {
 	if _, err := s.Do(s.at, "play 1000h"); err != nil || s.at > time.Hour {
 		t.Errorf("a story without end: %v, it ends at %v", err, s.at)
 	}
-	if _, err := s.Do(s.at, "play 1s"); err != tooLong {
+	if _, err := s.Do(s.at, "play 1s"); err != errTooLong {
 		t.Errorf("a story that is too long: %v", err)
 	}
 	if err := s.Open(strings.Repeat("new 1 2 3\n", 10_000)); err == nil {

@@ -30,15 +30,15 @@ const (
 
 // World is a cluster of real Raft cores, driven by commands.
 type World struct {
-	hosts    []*host
-	net      []flight // in the order in which they were sent
-	sent     int      // the number of messages sent so far
-	cutLinks map[link]bool
-	bugs     [bugCount]bool
-	cfg      raft.Config
-	seed     uint64
-	travel   *rand.PCG
-	fixed    bool // each link has a constant latency
+	hosts        []*host
+	net          []flight // in the order in which they were sent
+	sent         int      // the number of messages sent so far
+	cutLinks     map[link]bool
+	bugs         [bugCount]bool
+	cfg          raft.Config
+	seed         uint64
+	travel       *rand.PCG
+	fixedLatency bool // each link has a constant latency
 
 	at       time.Duration          // the scenario's clock
 	inputs   int                    // the number of inputs so far
@@ -68,7 +68,7 @@ type link struct{ from, to raft.ID }
 func New() *World {
 	w := &World{cutLinks: map[link]bool{}, arrivals: map[link]time.Duration{}, travel: rand.NewPCG(0, 0),
 		history: newHistory(), afterInput: func(*World) {}}
-	w.clientHistory = w.newAnswers()
+	w.clientHistory = w.newClientHistory()
 	return w
 }
 
@@ -107,24 +107,25 @@ func (w *World) beginInput(at time.Duration) {
 	}
 	w.at = at
 	w.countInput()
-	if what, server := w.doing.label(); what != "" && w.doing.name != "crash" { // a crash has its own event
+	// A crash needs no note, because it has its own event.
+	if what, server := w.currentCommand.label(); what != "" && w.currentCommand.name != "crash" {
 		w.note("person", w.host(server), what)
 	}
-	w.doing = args{} // one note per command
+	w.currentCommand = args{} // one note per command
 }
 
 // countInput counts an input, and ends the scenario at maxInputs.
 func (w *World) countInput() {
 	w.afterInput(w)
 	if w.inputs == maxInputs {
-		w.note("test", nil, tooLong.Error())
+		w.note("test", nil, errTooLong.Error())
 		panic(stopped{})
 	}
 	w.inputs++
 }
 
-// tooLong is the error of a scenario that has reached maxInputs.
-const tooLong usageError = "this scenario has reached its maximum length. Go back in time, or start over"
+// errTooLong is the error of a scenario that has reached maxInputs.
+const errTooLong usageError = "this scenario has reached its maximum length. Go back in time, or start over"
 
 // advance moves the scenario's clock and all servers' clocks forward by d.
 func (w *World) advance(d time.Duration) {
@@ -143,7 +144,7 @@ func (w *World) send(m raft.Message) {
 	w.applyCountingBug(&m)
 	l := link{m.From, m.To}
 	travel := minLatency + time.Duration(w.travel.Uint64()%uint64(maxLatency-minLatency))
-	if w.fixed {
+	if w.fixedLatency {
 		travel = minLatency + time.Duration((m.From-1)^(m.To-1))*fixedStep
 	}
 	w.arrivals[l] = max(w.at+travel, w.arrivals[l]+tick).Truncate(tick)

@@ -19,16 +19,16 @@ type Block struct {
 
 // AppendFetch appends a frame that requests a block.
 func AppendFetch(dst []byte, h Header, b Block) []byte {
-	return appendBlockName(appendHeader(dst, h, KindFetch), b)
+	return appendBlockID(appendHeader(dst, h, KindFetch), b)
 }
 
 // AppendBlock appends a frame that carries a block.
 func AppendBlock(dst []byte, h Header, b Block) []byte {
 	dst = slices.Grow(dst, HeaderSize+3*binary.MaxVarintLen64+bytesSize(b.Data))
-	return appendBytes(appendBlockName(appendHeader(dst, h, KindBlock), b), b.Data)
+	return appendBytes(appendBlockID(appendHeader(dst, h, KindBlock), b), b.Data)
 }
 
-func appendBlockName(dst []byte, b Block) []byte {
+func appendBlockID(dst []byte, b Block) []byte {
 	dst = binary.BigEndian.AppendUint64(binary.AppendUvarint(dst, b.Index), b.Sum)
 	return binary.AppendUvarint(dst, b.Number)
 }

@@ -9,10 +9,10 @@ import (
 // minEntry is the length of the shortest entry.
 const minEntry = 3
 
-// brokenKind is an invalid entry kind, written for an entry that does not directly follow its predecessor. Indexes are
+// invalidKind is an invalid entry kind, written for an entry that does not directly follow its predecessor. Indexes are
 // not encoded, so the decoder would otherwise give such an entry a wrong index instead of rejecting it. The core never
 // makes such entries.
-const brokenKind = 0xff
+const invalidKind = 0xff
 
 // appendEntries encodes entries that follow the entry (index, term).
 func appendEntries(dst []byte, index, term uint64, entries []raft.Entry) []byte {
@@ -21,7 +21,7 @@ func appendEntries(dst []byte, index, term uint64, entries []raft.Entry) []byte 
 		index++
 		kind := byte(e.Kind)
 		if e.Index != index || e.Term < term {
-			kind = brokenKind
+			kind = invalidKind
 		}
 		dst = binary.AppendUvarint(dst, e.Term-term)
 		dst = append(dst, kind)

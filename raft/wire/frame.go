@@ -17,9 +17,9 @@ const Version = 2
 const (
 	// MaxFrame is the largest frame, in bytes, header included.
 	MaxFrame = 256 << 10
-	// maxShared is the largest frame with several messages. It is small because a receiver handles a frame only when
-	// all of it has arrived.
-	maxShared = 64 << 10
+	// maxBatchFrame is the largest frame with several messages. It is small because a receiver handles a frame only
+	// when all of it has arrived.
+	maxBatchFrame = 64 << 10
 	// MaxCommand is the largest Entry.Data, Proposal.Command and ProposalReply.Result, in bytes. A
 	// frame has room for at least one of this size.
 	MaxCommand = 192 << 10

@@ -84,7 +84,7 @@ func checkSnapshotSave(st *raft.Stored, s *raft.Save) error {
 		return fmt.Errorf("%w: a snapshot up to entry %d of term %d, where entry %d of term %d is committed",
 			ErrOrder, snap.Index, snap.Term, min(snap.Index, committed), term)
 	}
-	return keepsCommitted(st, s.Entries, snap.Index+1)
+	return checkKeepsCommitted(st, s.Entries, snap.Index+1)
 }
 
 // checkNewEntries checks that the new entries in fresh can be put into the stored log of st. The first index in fresh
@@ -101,7 +101,7 @@ func checkNewEntries(st *raft.Stored, fresh []raft.Entry) error {
 	if err := checkEntriesFollow(fresh, first-1, before); err != nil {
 		return err
 	}
-	return keepsCommitted(st, fresh, first)
+	return checkKeepsCommitted(st, fresh, first)
 }
 
 // checkEntriesFollow checks that entries can follow the entry (index, term). The caller ensures that they are
@@ -122,9 +122,9 @@ func checkEntriesFollow(entries []raft.Entry, index, term uint64) error {
 	return nil
 }
 
-// keepsCommitted checks that a save does not delete a committed entry. The entries in fresh replace st's log from the
-// index first on, so they must include all later entries that st knows to be committed.
-func keepsCommitted(st *raft.Stored, fresh []raft.Entry, first uint64) error {
+// checkKeepsCommitted checks that a save does not delete a committed entry. The entries in fresh replace st's log from
+// the index first on, so they must include all later entries that st knows to be committed.
+func checkKeepsCommitted(st *raft.Stored, fresh []raft.Entry, first uint64) error {
 	from := base(st)
 	for i := max(first, from+1); i <= min(st.HardState.Commit, from+uint64(len(st.Entries))); i++ {
 		if i-first >= uint64(len(fresh)) || fresh[i-first].Term != st.Entries[i-from-1].Term {

@@ -109,7 +109,7 @@ func FitRaft(messages []raft.Message) int {
 		m := &messages[i]
 		size += MessageSize(m)
 		entries += len(m.Entries)
-		if i > 0 && (size > maxShared || entries > MaxEntries || i >= MaxMessages ||
+		if i > 0 && (size > maxBatchFrame || entries > MaxEntries || i >= MaxMessages ||
 			m.From != messages[0].From || m.To != messages[0].To) {
 			return i
 		}

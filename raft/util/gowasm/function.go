@@ -32,7 +32,7 @@ type exit struct {
 // linker writes.
 func parseGoFunction(function []byte) *goFunction {
 	f, in := goFunction{types: []byte{typeI32}}, reader{bytes: function}
-	for groups := in.number(); groups > 0 && !in.short; groups-- {
+	for groups := in.number(); groups > 0 && !in.truncated; groups-- {
 		n, kind := in.number(), in.next()
 		if n+uint64(len(f.types)) > 64 {
 			return nil
@@ -87,7 +87,7 @@ func inOrder(table []uint64, blocks int) bool {
 func (f *goFunction) segment(in *reader, left int) (s segment, ok bool) {
 	begin := in.at
 	var before []uint64 // the locals that were set before each open block
-	for !in.short {
+	for !in.truncated {
 		at := in.at - begin
 		switch op := in.next(); op {
 		case opBlock, opLoop, opIf:

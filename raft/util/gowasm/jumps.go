@@ -54,7 +54,7 @@ func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 	rewritten := binary.AppendUvarint(nil, count)
 	for range count {
 		function := functions.lengthPrefixed()
-		if functions.short {
+		if functions.truncated {
 			return nil, errProgram
 		}
 		function, err := rewriteJumps(function, directEntry)
@@ -70,7 +70,7 @@ func rewriteAllJumps(section []byte, directEntry bool) ([]byte, error) {
 // branch for resume point 0, where every call begins, before the br_table.
 func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err error) {
 	in := reader{bytes: function}
-	for locals := in.number(); locals > 0 && !in.short; locals-- { // skip the declarations of locals
+	for locals := in.number(); locals > 0 && !in.truncated; locals-- { // skip the declarations of locals
 		in.number()
 		in.next()
 	}
@@ -130,7 +130,7 @@ func rewriteJumps(function []byte, directEntry bool) (rewritten []byte, err erro
 			}
 		}
 	}
-	if in.short {
+	if in.truncated {
 		return nil, errProgram
 	}
 	return append(rewritten, function[copied:]...), nil
@@ -145,7 +145,7 @@ func (r reader) peekJumpTable() (places []uint64, blocks int) {
 	if r.next() != opLocalGet || r.next() != 0 || r.next() != opBrTable {
 		return nil, 0
 	}
-	for more := r.number() + 1; more > 0 && !r.short; more-- {
+	for more := r.number() + 1; more > 0 && !r.truncated; more-- {
 		places = append(places, r.number())
 	}
 	return places, blocks
@@ -155,7 +155,7 @@ func (r reader) peekJumpTable() (places []uint64, blocks int) {
 func (r *reader) skip(op byte) error {
 	switch {
 	case op == opBrTable:
-		for more := r.number() + 1; more > 0 && !r.short; more-- {
+		for more := r.number() + 1; more > 0 && !r.truncated; more-- {
 			r.number()
 		}
 	case op == opBr, op == opBrIf, op == 0x10, op >= opLocalGet && op <= 0x24: // call, variables

@@ -126,14 +126,14 @@ func (f *goFunction) entrySegments(cuts []int) [][]int {
 }
 
 // A span is a range of resume points that belong to one part of a split function. The field first is the range's first
-// resume point, and the field as is that point's number within the part.
-type span struct{ first, part, as int }
+// resume point, and the field firstInPart is that point's number within the part.
+type span struct{ first, part, firstInPart int }
 
 // appendPartCall appends code that calls the part which has the resume point in local 0, and stores the result in local
 // 0.
 func appendPartCall(code []byte, spans []span) []byte {
 	if len(spans) == 1 {
-		code = appendInt(append(code, opLocalGet, 0), spans[0].first-spans[0].as)
+		code = appendInt(append(code, opLocalGet, 0), spans[0].first-spans[0].firstInPart)
 		code = appendOp(append(code, opI32Sub), opCall, spans[0].part)
 		return append(code, opLocalSet, 0)
 	}

@@ -52,7 +52,7 @@ func rewrite(program []byte, split, directEntry bool) ([]byte, error) {
 	for in.at < len(program) {
 		sections = append(sections, section{in.next(), in.lengthPrefixed()})
 	}
-	if in.short {
+	if in.truncated {
 		return nil, errProgram
 	}
 	if split {
@@ -89,7 +89,7 @@ func readData(section []byte) (memory []byte, err error) {
 		address := int(in.number())
 		form = append(form, in.next())
 		piece := in.lengthPrefixed()
-		if in.short || string(form) != "\x00\x41\x0b" {
+		if in.truncated || string(form) != "\x00\x41\x0b" {
 			return nil, errProgram
 		}
 		if missing := address + len(piece) - len(memory); missing > 0 {

@@ -2,16 +2,16 @@ package gowasm
 
 import "encoding/binary"
 
-// A reader decodes WebAssembly. If its input ends too early, the reader sets short and returns zeros.
+// A reader decodes WebAssembly. If its input ends too early, the reader sets truncated and returns zeros.
 type reader struct {
-	bytes []byte
-	at    int
-	short bool
+	bytes     []byte
+	at        int
+	truncated bool
 }
 
 func (r *reader) next() byte {
 	if r.at >= len(r.bytes) {
-		r.short = true
+		r.truncated = true
 		return 0
 	}
 	r.at++
@@ -22,7 +22,7 @@ func (r *reader) next() byte {
 func (r *reader) number() uint64 {
 	n, size := binary.Uvarint(r.bytes[min(r.at, len(r.bytes)):])
 	r.at += max(size, 0)
-	r.short = r.short || size <= 0
+	r.truncated = r.truncated || size <= 0
 	return n
 }
 
@@ -42,8 +42,8 @@ func (r *reader) signed() int64 {
 // lengthPrefixed reads a length-prefixed sequence of bytes.
 func (r *reader) lengthPrefixed() []byte {
 	size := r.number()
-	if r.short || size > uint64(len(r.bytes)-r.at) {
-		r.short = true
+	if r.truncated || size > uint64(len(r.bytes)-r.at) {
+		r.truncated = true
 		return nil
 	}
 	r.at += int(size)

@@ -41,7 +41,7 @@ func splitLargeFunctions(sections []section, size int) error {
 	newTypes, newGlobals := slices.Clip(types.bytes[types.at:]), slices.Clip(globals.bytes[globals.at:])
 	for range count {
 		kind, body := types.number(), bodies.lengthPrefixed()
-		if bodies.short || types.short {
+		if bodies.truncated || types.truncated {
 			return errProgram
 		}
 		if kind == 0 { // Go's linker gives its functions the type with index 0
@@ -83,7 +83,7 @@ func importedFunctions(in *reader) (count int, ok bool) {
 	for range count {
 		in.lengthPrefixed()
 		in.lengthPrefixed()
-		if in.next() != 0 || in.short {
+		if in.next() != 0 || in.truncated {
 			return 0, false
 		}
 		in.number()

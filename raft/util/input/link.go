@@ -66,17 +66,17 @@ func trimPage(page string) string {
 		len(lower) == len(page) {
 		return page[at:]
 	}
-	return strings.TrimLeft(page, around)
+	return strings.TrimLeft(page, enclosingPunctuation)
 }
 
-// around lists the punctuation that surrounds links and values in prose, and is not part of them.
-const around = "\"'`“”„‟‘’‚‛«»‹›()[]{}<>.,:;!?*|…"
+// enclosingPunctuation lists the punctuation that surrounds links and values in prose, and is not part of them.
+const enclosingPunctuation = "\"'`“”„‟‘’‚‛«»‹›()[]{}<>.,:;!?*|…"
 
 // Field returns the value of a field, or "".
 func (l Link) Field(name string) string {
 	for _, f := range l.fields {
-		if n, value, _ := strings.Cut(f, "="); strings.EqualFold(strings.Trim(n, around), name) {
-			return strings.Trim(value, around)
+		if n, value, _ := strings.Cut(f, "="); strings.EqualFold(strings.Trim(n, enclosingPunctuation), name) {
+			return strings.Trim(value, enclosingPunctuation)
 		}
 	}
 	return ""
@@ -86,7 +86,7 @@ func (l Link) Field(name string) string {
 func (l Link) Has(name string) bool {
 	return slices.ContainsFunc(l.fields, func(f string) bool {
 		f, _, _ = strings.Cut(f, "=")
-		return strings.EqualFold(strings.Trim(f, around), name)
+		return strings.EqualFold(strings.Trim(f, enclosingPunctuation), name)
 	})
 }
 
