@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// bufferBytes is the size of the shared buffers of sockets. Most messages fit.
+// bufferBytes is the size of the pooled read and write buffers. Most messages fit into one.
 const bufferBytes = 8 << 10
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
@@ -24,8 +24,8 @@ type bufferedConn struct {
 	raw syscall.RawConn // used to watch the socket with epoll; nil if the socket cannot be watched
 	in  *bufio.Reader   // has a buffer of smallReader bytes
 
-	reading *[bufferBytes]byte
-	unread  []byte // the part of the buffer reading that Read has not returned yet
+	reading *[bufferBytes]byte // the read buffer, held while it has unread data
+	unread  []byte             // the part of the read buffer that Read has not returned yet
 
 	writing *[bufferBytes]byte // the write buffer, held from cork to uncork
 	unsent  int                // the number of bytes in the write buffer
@@ -47,8 +47,8 @@ func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 		return nil, nil, err
 	}
 	h.sock.Conn, h.sock.raw = conn, rawOf(conn)
-	h.sock.cork()                        // the handshake response is sent together with the welcome
-	if buffered.Reader.Buffered() == 0 { // Upgrade rejects a client that has sent data early
+	h.sock.cork()                        // hold the handshake response back, to send it with the welcome
+	if buffered.Reader.Buffered() == 0 { // otherwise keep the early data, so that Upgrade rejects the client
 		h.sock.in = bufio.NewReaderSize(h.sock, smallReader)
 		buffered.Reader = h.sock.in
 	}

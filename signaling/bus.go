@@ -31,7 +31,8 @@ const (
 	// maxNotices limits the queue of outgoing notices. Further notices are dropped, and the checksum in the next
 	// heartbeat makes the other machines resynchronize.
 	maxNotices = 1 << 14
-	// connsPerNotice keeps a notice well below the 1 MB limit of NATS.
+	// connsPerNotice is the number of connections in one list notice. It keeps the notice well below the 1 MB limit of
+	// NATS.
 	connsPerNotice = 1000
 )
 
@@ -64,12 +65,13 @@ type notice struct {
 	From string     `json:"from"`
 	Kind noticeKind `json:"kind"`
 
-	Checksum uint64     `json:"sum,omitempty"`    // set in a heartbeat
-	Conns    []connInfo `json:"people,omitempty"` // many in a list; one in joined, left and signal
+	Checksum uint64 `json:"sum,omitempty"` // set in a heartbeat
+	// Conns has many connections in a list notice, and one in a joined, left or signal notice.
+	Conns []connInfo `json:"people,omitempty"`
 	// A list notice covers the rooms whose token is in the range After < token <= Upto.
 	After   string          `json:"after,omitempty"`
 	Upto    string          `json:"upto,omitempty"`
-	Message json.RawMessage `json:"message,omitempty"` // signal: the message for the connection in Conns
+	Message json.RawMessage `json:"message,omitempty"` // what a signal notice relays to the connection in Conns
 
 	to *machine // nil for a broadcast
 }
@@ -79,10 +81,10 @@ type noticeKind string
 // The kinds of notices.
 const (
 	noticeHeartbeat   noticeKind = "beat"   // the sender is alive; carries the checksum of its connections
-	noticeRequestList noticeKind = "ask"    // the checksum differs, so the sender requests the list
+	noticeRequestList noticeKind = "ask"    // requests the receiver's list, because its checksum differs
 	noticeList        noticeKind = "people" // the sender's connections
 	noticeJoined      noticeKind = "came"   // a client has connected to the sender
 	noticeLeft        noticeKind = "went"   // a client has disconnected
-	noticeSignal      noticeKind = "signal" // relay Message to a client
+	noticeSignal      noticeKind = "signal" // asks the receiver to relay Message to a client
 	noticeBye         noticeKind = "bye"    // the sender is shutting down, and all its clients have left
 )

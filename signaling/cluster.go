@@ -24,7 +24,7 @@ type cluster struct {
 	s    *Server
 	bus  Bus
 	self *machine
-	out  chan notice   // nil after leave
+	out  chan notice   // the queue of outgoing notices; nil once leave has been called
 	done chan struct{} // closed when the bus is closed
 
 	// Guarded by the server's lock.
@@ -36,7 +36,7 @@ type machine struct {
 	name     string
 	lastSeen time.Duration // when its last notice arrived
 	checksum uint64        // checksum of its connections, as known here
-	conns    int
+	conns    int           // the number of its connections, as known here
 }
 
 // count adds p to the machine's connections if n is 1, or removes it if n is -1.
@@ -239,7 +239,7 @@ func (c *cluster) sendConnList(m *machine) {
 			part = conns[:len(part)+1] // extend the chunk, because a room is never split across chunks
 		}
 		conns = conns[len(part):]
-		upto := "g" // greater than every token
+		upto := "g" // sorts after every token, because tokens are hex digits
 		if len(conns) > 0 {
 			upto = part[len(part)-1].Room
 		}
@@ -251,7 +251,7 @@ func (c *cluster) sendConnList(m *machine) {
 	}
 }
 
-// applyConnList replaces m's connections in a range of rooms by those in a chunk of its list.
+// applyConnList replaces m's connections in a range of rooms with the connections in the list notice n.
 func (c *cluster) applyConnList(m *machine, n notice) {
 	listed := make(map[connInfo]bool, len(n.Conns))
 	for _, p := range n.Conns {

@@ -27,7 +27,7 @@ type conn struct {
 	srv    *Server
 	ws     *websocket.Conn
 	sock   bufferedConn
-	number int32 // identifies the connection to the server and the watcher
+	number int32 // the connection's key in Server.conns and in the watcher
 
 	// Used by the reader only.
 	messages tokenBucket
@@ -36,7 +36,7 @@ type conn struct {
 
 	lastSeen atomic.Int64 // when the last message arrived, as a value of Server.now
 
-	host     string    // the host that the client connected to
+	host     string    // the server's host and port, as the client addressed them
 	presence *presence // nil if the client was refused; set once by join, under the server's lock
 	// hasTURN reports whether the client has TURN credentials. Guarded by the server's lock.
 	hasTURN bool
@@ -49,7 +49,7 @@ type conn struct {
 	reason  *Error     // why the connection ends, set by fail
 }
 
-// outgoing is a message, or a pong with its data.
+// outgoing is a queued WebSocket frame: a text message or a pong.
 type outgoing struct {
 	kind   int // websocket.TextMessage or websocket.PongMessage
 	data   []byte
@@ -61,8 +61,8 @@ const pooledBytes = 2 << 10
 
 var signalBuffers = sync.Pool{New: func() any { return new([pooledBytes]byte) }}
 
-// getBuffer returns an empty slice with a capacity of at least n. Without pooling, signals would be most of the
-// garbage, and collecting it would add latency.
+// getBuffer returns an empty slice with a capacity of at least n. Without pooling, signals would cause most
+// allocations, and garbage collection would add latency.
 func getBuffer(n int) []byte {
 	if n > pooledBytes {
 		return make([]byte, 0, n)
@@ -259,9 +259,10 @@ func (c *conn) readNextMessage() *Error {
 		return c.floodError()
 	}
 	if kind != websocket.TextMessage {
-		b = nil // pass a binary message as nil, which Decode rejects
+		b = nil // binary messages are not allowed, and Decode rejects nil
 	}
-	c.lastSeen.Store(int64(now)) // before replying, so that a client with a reply is never considered idle
+	// Record the activity before replying, so that a client that has received a reply is never considered idle.
+	c.lastSeen.Store(int64(now))
 	refusal := c.handle(b)
 	if refusal == nil || refusal.Code.Close() != 0 {
 		return refusal
@@ -406,5 +407,5 @@ func (c *conn) finish(queue []outgoing, reason *Error) {
 }
 
 // closeReason truncates a reason to fit a close frame: 125 bytes, of which the code takes 2 (RFC 6455, section 5.5).
-// Our texts are ASCII.
+// The reasons are ASCII, so the cut never splits a character.
 func closeReason(text string) string { return text[:min(len(text), 123)] }

@@ -38,7 +38,7 @@ func (c *counters) refused(code Code) slog.Level {
 	}
 	c.refusals[code]++
 	switch code {
-	case CodeNoSuchPeer: // normal when tabs come and go
+	case CodeNoSuchPeer: // the receiver's tab has just closed, which is normal
 		return slog.LevelDebug
 	}
 	// Log only the 1st, 2nd, 4th, ... refusal, so that a flood does not fill the log.

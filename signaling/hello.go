@@ -14,8 +14,8 @@ func Hello(room string, p Peer) string {
 	return strings.Join([]string{"tabraft", strconv.Itoa(Version), room, p.ID, p.Incarnation, string(p.Kind)}, ".")
 }
 
-// parseHello parses a hello. The string is empty if the client is the first version of the page, which sent its hello
-// as a message instead.
+// parseHello parses a hello. An empty hello comes from the first version of the page, which sent its hello as a message
+// instead of a subprotocol.
 func parseHello(hello string) (room string, p Peer, refusal *Error) {
 	text, isHello := strings.CutPrefix(hello, "tabraft.")
 	number, text, _ := strings.Cut(text, ".")

@@ -110,7 +110,7 @@ func publicHost(r *http.Request) string {
 }
 
 // builtinURLs returns the URLs of the built-in STUN and TURN server, for a client that connected to host. The port in
-// host may belong to a proxy or be mapped to ours, so the client gets both ports.
+// host may belong to a proxy or be mapped to the STUN port, so the client gets URLs for both ports.
 func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	if s.stunPort == 0 || len(host) > MaxICEFieldBytes/2 || checkHostPort(host) != nil {
 		return nil, nil
@@ -131,7 +131,7 @@ func (s *Server) builtinURLs(host string) (stun, turn []string) {
 }
 
 // warnUnreached warns once if the STUN server seems unreachable: two peers have met in a room, but no client has
-// contacted it, although browsers do so whenever they connect to each other.
+// contacted the STUN server, although browsers contact it whenever they connect to each other.
 func (s *Server) warnUnreached(now time.Duration) {
 	if s.metAt == 0 || now-s.metAt < s.limits.PingInterval {
 		return
@@ -169,14 +169,14 @@ func (s *Server) renewCredentials() {
 }
 
 // Credential returns a TURN user name and password in the format of coturn's REST API. The user name contains the
-// expiry time and a hash of the room; the password is its HMAC under the shared secret.
+// expiry time and a hash of the room; the password is the user name's HMAC under the shared secret.
 func Credential(secret, room string, until time.Time) (user, password string) {
 	sum := sha256.Sum256([]byte("tabraft relay " + room))
 	user = fmt.Sprintf("%d:%x", until.Unix(), sum[:8])
 	return user, Password(secret, user)
 }
 
-// Password returns the password of a user name.
+// Password returns the TURN password for a user name.
 func Password(secret, user string) string {
 	code := hmac.New(sha1.New, []byte(secret))
 	code.Write([]byte(user))

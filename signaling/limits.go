@@ -38,8 +38,8 @@ const (
 	// CloseGrace is how long a client may take to read its last messages and to close, after the
 	// server has ended the connection.
 	CloseGrace = time.Second
-	// CredentialTTL is how long TURN credentials can create allocations; existing ones stay open. Clients get new
-	// credentials after half of this time.
+	// CredentialTTL is how long TURN credentials can create allocations; existing allocations stay open after that.
+	// Clients get new credentials after half of this time.
 	CredentialTTL = time.Hour
 	// MaxICEServers and MaxICEFieldBytes bound the ICE configuration handed to clients.
 	MaxICEServers    = 16

@@ -80,8 +80,8 @@ type Message struct {
 	Peer    *Peer       `json:"peer,omitempty"`    // set in joined, left, and a signal from the server
 	Peers   []Peer      `json:"peers,omitzero"`    // set in welcome
 	ICE     []ICEServer `json:"ice,omitzero"`      // set in welcome and ice
-	To      string      `json:"to,omitempty"`      // signal from a client: the receiver's id
-	Payload []byte      `json:"payload,omitempty"` // signal: encrypted, base64 in JSON, at most MaxPayloadBytes
+	To      string      `json:"to,omitempty"`      // the receiver's ID, in a signal from a client
+	Payload []byte      `json:"payload,omitempty"` // set in signal; encrypted, at most MaxPayloadBytes before base64
 	Code    Code        `json:"code,omitempty"`    // set in error
 	Text    string      `json:"message,omitempty"` // set in error
 }

@@ -19,9 +19,8 @@ type presence struct {
 	machine *machine // the machine that holds the connection; nil without a bus
 }
 
-// join puts c into its room. It admits a peer even if its id is in use; see the package comment.
-// All messages to the room are queued under the server's lock, so that all clients see the same
-// order.
+// join puts c into its room. It admits a peer even if the peer's ID is in use; see the package comment. All messages to
+// the room are queued under the server's lock, so that all clients see the same order.
 func (s *Server) join(c *conn, p connInfo) *Error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,7 +43,8 @@ func (s *Server) join(c *conn, p connInfo) *Error {
 	return nil
 }
 
-// evictIfFull makes room in a full class, so that a student with hundreds of pages cannot lock others out.
+// evictIfFull closes some connections if a class is full, so that a student with hundreds of pages cannot lock others
+// out.
 func (s *Server) evictIfFull(class map[string]*presence) {
 	var pages []*conn
 	for _, p := range class {
@@ -91,8 +91,8 @@ func presencesOf(room map[string]*presence, who Peer) (presences []*presence) {
 	return presences
 }
 
-// remove takes p out of its room, and announces this if it was the last socket of its incarnation. It reports whether
-// p was present.
+// remove takes p out of its room, and announces the departure if p was its incarnation's last socket. It reports
+// whether p was present.
 func (s *Server) remove(p *presence) bool {
 	room := s.rooms[p.Room]
 	if room[p.Socket] != p {

@@ -36,7 +36,7 @@ type Config struct {
 	// connect. Pages from the same host always may.
 	Origins []string
 	Bus     Bus          // connects to other machines, and is closed by the server; nil for a standalone server
-	Logger  *slog.Logger // nil: no logs. Payloads, keys and whole room tokens are never logged
+	Logger  *slog.Logger // nil disables logging; payloads, keys and whole room tokens are never logged
 	Limits  Limits
 }
 
@@ -90,27 +90,27 @@ type Server struct {
 	started  time.Time
 	mux      *http.ServeMux
 	upgrader websocket.Upgrader
-	running  sync.WaitGroup  // counts the open connections
-	origins  []string        // see Config
-	watcher  func() *watcher // watches idle sockets; created by the first call, and nil without epoll
-	watching atomic.Pointer[watcher]
-	cluster  *cluster      // nil for a standalone server
-	ended    chan struct{} // closed by Shutdown
+	running  sync.WaitGroup          // counts the open connections
+	origins  []string                // Config.Origins
+	watcher  func() *watcher         // returns the watcher of idle sockets (nil without epoll), creating it once
+	watching atomic.Pointer[watcher] // the watcher, once it has been created
+	cluster  *cluster                // nil for a standalone server
+	ended    chan struct{}           // closed by Shutdown
 	ending   sync.Once
-	work     chan func()
-	writes   chan *conn
+	work     chan func() // tasks for the worker pool
+	writes   chan *conn  // connections that have messages to write
 
 	secret   string
 	stunPort int
 	relays   bool
-	reached  func() bool
+	reached  func() bool // Config.STUNContacted; nil after warnUnreached has called it
 	counters counters
 
 	mu     sync.Mutex // guards the fields below; never held during socket I/O
-	open   int        // number of connections, each counted from before its upgrade until its last byte
+	open   int        // the number of connections, including those being upgraded or closed
 	last   int32      // the most recently assigned conn.number
 	conns  map[int32]*conn
-	rooms  map[string]map[string]*presence // token -> socket -> presence; no empty rooms
+	rooms  map[string]map[string]*presence // by room token, then by socket ID; no room is empty
 	closed bool
 	// renewAt is when to renew the TURN credentials. It is wall-clock time, because credentials also expire while
 	// this machine sleeps.
@@ -194,7 +194,7 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "tabraft signaling: shutting down; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	// Setting the field writing holds back the handshake response until the welcome is queued.
+	// Setting conn.writing keeps the writer from starting, so the handshake response waits until the welcome is queued.
 	c := &conn{srv: s, host: publicHost(r), writing: true}
 	hello, _, _ := strings.Cut(r.Header.Get("Sec-Websocket-Protocol"), ",")
 	ws, err := s.upgrader.Upgrade(hijacker{w, &c.sock}, r, http.Header{"Sec-Websocket-Protocol": {hello}})
@@ -213,9 +213,10 @@ func (s *Server) serveSignal(w http.ResponseWriter, r *http.Request) {
 		c.fail(refusal)
 	}
 	c.write(c.sock.raw == nil)
+	// Do not read in this goroutine, because net/http frees its buffers only when the handler returns.
 	if !c.watch() {
 		go c.read()
-	} // returning lets net/http free its buffers
+	}
 }
 
 // reserve counts one more connection. It returns false if the server is closed.
@@ -239,7 +240,7 @@ func (s *Server) release(c *conn) {
 	s.running.Done()
 }
 
-// track gives an open connection its number.
+// track gives an open connection a unique number, and adds it to s.conns.
 func (s *Server) track(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -254,7 +255,7 @@ func (s *Server) track(c *conn) {
 // workers is the size of the worker pool. Reusing goroutines avoids growing a new stack for each task.
 const workers = 16
 
-// runInWorker runs f in a goroutine.
+// runInWorker runs f on an idle worker, or on a new goroutine if all workers are busy.
 func (s *Server) runInWorker(f func()) {
 	select {
 	case s.work <- f:

@@ -15,8 +15,8 @@ type watcher struct {
 	fd    int
 }
 
-// newWatcher returns a watcher. It calls wake with the number of each socket that has new data or
-// has ended.
+// newWatcher returns a watcher. It calls wake with the number of each socket that has new data, or that the client has
+// closed.
 func newWatcher(wake func(number int32, ended bool)) (*watcher, error) {
 	fd, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	if err != nil {
@@ -50,8 +50,8 @@ func (w *watcher) run(wake func(number int32, ended bool)) {
 	})
 }
 
-// watch registers a socket, so that wake is called with number whenever it is readable. It reports whether it
-// succeeded.
+// watch registers a socket, so that wake is called with number whenever it is readable. The result is false if
+// registration fails.
 func (w *watcher) watch(raw syscall.RawConn, number int32) bool {
 	event := syscall.EpollEvent{Events: syscall.EPOLLIN | syscall.EPOLLRDHUP | edgeTriggered, Fd: number}
 	var failed error

@@ -14,8 +14,8 @@ import (
 const dist = "www/dist"
 
 var (
-	mu     sync.Mutex // guards the fields below
-	packed time.Time  // when www/cmd/pack wrote the files in latest
+	mu     sync.Mutex // guards the variables below
+	packed time.Time  // when www/cmd/pack wrote the files that the variable latest serves
 	latest *site.Site
 )
 

@@ -23,8 +23,8 @@ type contender struct {
 	protocol          func(t *tab) string    // the WebSocket subprotocol that a tab requests
 	hello             func(t *tab)           // sends a tab's first messages
 	handle            func(t *tab, b []byte) // handles a message to a tab
-	keepalive         string                 // the keepalive message of the original client
-	keepaliveInterval time.Duration          // the interval between keepalives
+	keepalive         string                 // the keepalive message that the server's own client library sends
+	keepaliveInterval time.Duration
 }
 
 // sdp has the length of a typical offer for a data channel.
@@ -166,4 +166,5 @@ var contenders = []*contender{
 	},
 }
 
+// peerjs returns the PeerJS ID of the tab with the given position in t's room.
 func (t *tab) peerjs(seat int) string { return fmt.Sprintf("room-%d-seat-%d", t.room.number, seat) }

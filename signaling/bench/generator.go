@@ -37,12 +37,12 @@ type room struct {
 type tab struct {
 	generator *generator
 	room      *room
-	seat      int
+	seat      int // the tab's position in its room, from 0
 	fd        int
 	open      bool          // the server has answered the handshake
 	rest      []byte        // the received part of an incomplete message
 	missing   int           // outstanding steps: the welcome, and one answer for each earlier tab
-	began     time.Time     // just before connecting
+	began     time.Time     // when the tab started to connect
 	took      time.Duration // from began until the tab was introduced
 }
 
@@ -54,8 +54,8 @@ func (t *tab) completeStep() {
 	}
 }
 
-// A generator simulates all tabs of one server. One thread serves them with a minimal WebSocket client, so that the
-// generator costs little compared with the kernel's work for its sockets.
+// A generator simulates all tabs that connect to one server. It runs them on one thread with a minimal WebSocket
+// client, so that the generator costs little compared with the kernel's work for its sockets.
 type generator struct {
 	*contender
 	server *syscall.SockaddrInet4
@@ -65,9 +65,9 @@ type generator struct {
 	in     [64 << 10]byte
 	out    []byte // pending output of the tab being served
 
-	quiet []*tab // introduced tabs, which only send keepalives
-	turn  int    // index in quiet, modulo its length, of the next tab to send a keepalive
-	due   float64
+	quiet []*tab    // introduced tabs, which only send keepalives
+	turn  int       // index in quiet, modulo its length, of the next tab to send a keepalive
+	due   float64   // the number of keepalives that are due, including a fraction of the next
 	last  time.Time // when the field due was last updated
 }
 
@@ -89,7 +89,8 @@ func (v *result) quantile(part float64) time.Duration {
 	return v.times[int(part*float64(len(v.times)-1))]
 }
 
-// openTabs opens tabs. It starts a new room after each pause, or as fast as the server allows if pause is 0.
+// openTabs opens the given number of tabs, in rooms whose numbers start at first. It starts a new room after each
+// pause, or as fast as the server allows if pause is 0.
 func (c *generator) openTabs(first, tabs int, pause time.Duration) (*result, error) {
 	v := &result{}
 	began := time.Now()
@@ -140,8 +141,7 @@ func (c *generator) wait(d time.Duration) error {
 	return nil
 }
 
-// join opens a tab. The tabs connect from many addresses of this computer, as they would from
-// outside.
+// join opens a tab. Each tab connects from its own loopback address, as if it were on a different computer.
 func (c *generator) join(r *room, seat int) error {
 	t := &tab{generator: c, room: r, seat: seat, missing: 1 + seat, began: time.Now()}
 	r.tabs[seat] = t
@@ -247,8 +247,8 @@ const (
 	opPong  = 10
 )
 
-// frame cuts the first frame off b if it is complete. Messages are not fragmented. If a frame has a
-// mask, the mask is zero.
+// frame cuts the first frame off b if it is complete. Messages are not fragmented. Only the baseline server sends
+// masked frames, by echoing them. Their mask is zero, so they need no unmasking.
 func frame(b []byte) (op byte, message, rest []byte, whole bool) {
 	if len(b) < 4 { // no server sends such a short frame
 		return 0, nil, b, false
@@ -279,7 +279,7 @@ func (t *tab) write(op byte, message []byte) {
 
 func (t *tab) text(format string, args ...any) { t.write(opText, fmt.Appendf(nil, format, args...)) }
 
-// flush sends all queued messages. They are short enough for the system to take them at once.
+// flush sends all queued messages. They are short enough for the kernel to accept them in one write.
 func (t *tab) flush() error {
 	out := t.generator.out
 	t.generator.out = out[:0]

@@ -5,8 +5,8 @@
 //
 // The workload is the same for each server. A tab connects, learns who is in its room, and exchanges an offer and an
 // answer of 1,000 bytes with each other tab; it is then called introduced. Afterwards it sends keepalives as often as
-// the server's original client does. There is no TLS. Each server runs with its default settings on one core, and the
-// load generator on another.
+// the server's own client library does. There is no TLS. Each server runs with its default settings on one core, and
+// the load generator on another.
 //
 // The first 10,000 tabs join as fast as possible, 100 rooms at a time, which measures throughput. More tabs then join
 // at a rate that every server sustains, which measures p50 and p99 latency. The table also shows the CPU time per
@@ -41,7 +41,7 @@ const (
 // serverCore is the processor core on which the servers run. The generator runs on another one.
 const serverCore = "0"
 
-// firstPort is below the range of ephemeral ports.
+// firstPort is the port of the first server. It is below the range of ephemeral ports, which the tabs use.
 const firstPort = 21500
 
 func main() {

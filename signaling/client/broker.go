@@ -35,7 +35,7 @@ const (
 	// BrokerPrefix, followed by a WebSocket URL, is the address of a broker.
 	BrokerPrefix = "mqtt+"
 
-	// echoTimeout limits the wait for the broker to deliver our first ping back to us.
+	// echoTimeout limits the wait for the broker to deliver this client's first ping back to the client.
 	echoTimeout = 3 * time.Second
 	// minGatherTime is the minimum wait for the other servers to answer that ping.
 	minGatherTime = 200 * time.Millisecond
@@ -64,10 +64,10 @@ type brokerSocket struct {
 	// Used only by the goroutine of run.
 	stream      []byte                       // received bytes that do not form a whole packet yet
 	peers       map[signaling.Peer]time.Time // when each peer was last seen
-	pingedAt    time.Time                    // when we published our ping
-	echoed      bool                         // the broker has delivered our ping back to us
-	welcomed    bool
-	gatherTimer *time.Timer // fires when the wait for answers is over
+	pingedAt    time.Time                    // when this client published its ping
+	echoed      bool                         // the broker has echoed that ping
+	welcomed    bool                         // the session has been sent its welcome
+	gatherTimer *time.Timer                  // fires when the wait for the other servers' answers to the ping is over
 }
 
 // dialBroker connects to a broker and subscribes to the room's topics.
@@ -323,6 +323,6 @@ func (s *brokerSocket) write(b []byte) error {
 func (s *brokerSocket) close() {
 	s.closing.Do(func() {
 		close(s.closed)
-		s.raw.close() // the broker then publishes our MQTT will
+		s.raw.close() // the broker then publishes this client's MQTT will
 	})
 }

@@ -15,8 +15,8 @@ import (
 const (
 	// MaxOutbox bounds the payloads that wait to be sent. At the limit, Send returns [ErrBusy].
 	MaxOutbox = 1024
-	// MaxForged is how many payloads of one incarnation may fail to decrypt on one connection. Further ones are
-	// dropped without decrypting them, to save CPU time.
+	// MaxForged is how many payloads of one incarnation may fail to decrypt on one connection. Further payloads are
+	// dropped without an attempt to decrypt them, to save CPU time.
 	MaxForged = 16
 	// maxForgers limits the number of peer incarnations whose decryption failures are counted.
 	maxForgers = 1024
@@ -70,7 +70,7 @@ type Config struct {
 	// ICE, if set, receives the STUN and TURN servers for new connections, before each Welcome and whenever the
 	// credentials are renewed. Like the Handler's methods, it must not block.
 	ICE    func([]signaling.ICEServer)
-	Logger Logger // nil: no logs
+	Logger Logger // nil disables logging
 }
 
 // Client is a connection to a signaling server that reconnects automatically. It is safe for concurrent use, and its
@@ -82,7 +82,7 @@ type Client struct {
 	backoff backoff
 	ctx     context.Context
 	cancel  context.CancelFunc
-	retry   chan struct{} // buffers one request
+	retry   chan struct{} // signaled by Retry; buffers one request
 	done    chan struct{}
 
 	mu      sync.Mutex

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// maxInbox bounds the messages that wait to be handled. At the limit the client stops reading
-	// the socket, and the server may close it as slow.
+	// maxInbox bounds the messages that wait to be handled. At the limit the client stops reading the socket, and the
+	// server may disconnect the client for being slow.
 	maxInbox     = 256
 	writeTimeout = 5 * time.Second
 )
@@ -85,7 +85,7 @@ func (s *nativeSocket) readLoop() {
 }
 
 // read returns the next message. A broker may put any number of packets into one message [MQTT-6.0.0-2], so a long
-// one is returned in pieces, which the caller treats as a stream.
+// message is returned in pieces, which the caller treats as a stream.
 func (s *nativeSocket) read() (kind int, b []byte, err error) {
 	if s.rest == nil {
 		if kind, s.rest, err = s.ws.NextReader(); err != nil || kind != s.kind {

@@ -87,7 +87,7 @@ func recoverTo(err *error) {
 	}
 }
 
-// on sets an event handler. A panic in it closes the socket instead of crashing the program.
+// on sets an event handler. A panic in the handler closes the socket instead of crashing the program.
 func (s *jsSocket) on(name string, handle func(event js.Value)) {
 	f := js.FuncOf(func(_ js.Value, args []js.Value) any {
 		var err error
@@ -109,7 +109,7 @@ func (s *jsSocket) on(name string, handle func(event js.Value)) {
 func (s *jsSocket) arrived(data js.Value) {
 	switch t := data.Type(); {
 	case s.binary && t == js.TypeObject:
-		// A broker may put any number of packets into one message [MQTT-6.0.0-2], so a long one is delivered in
+		// A broker may put any number of packets into one message [MQTT-6.0.0-2], so a long message is delivered in
 		// pieces, which the receiver treats as a stream.
 		array := js.Global().Get("Uint8Array").New(data)
 		for at, n := 0, array.Length(); at < n && !s.ended; at += maxPacket {

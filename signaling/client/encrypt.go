@@ -28,7 +28,8 @@ var (
 )
 
 // Encrypt encrypts a payload from one incarnation of a peer to another peer, using AES-256-GCM with a random nonce.
-// Without the room's key, nobody can read or alter it, or change its sender or receiver. The error is [ErrTooLarge].
+// Without the room's key, nobody can read or alter the payload, or change its sender or receiver. The error is
+// [ErrTooLarge].
 func (r Room) Encrypt(from, fromIncarnation, to string, payload []byte) ([]byte, error) {
 	if len(payload) > MaxPayload {
 		return nil, ErrTooLarge
@@ -54,8 +55,7 @@ func (r Room) Decrypt(from, fromIncarnation, to string, encrypted []byte) ([]byt
 	return payload, nil
 }
 
-// aead derives the cipher from the room's key. Its errors cannot happen, since all lengths are
-// valid constants.
+// aead derives the cipher from the room's key. The calls in it cannot fail, because all lengths are valid constants.
 func (r Room) aead() cipher.AEAD {
 	key, err := hkdf.Key(sha256.New, r.Key[:], nil, "tabraft signaling seal", 32)
 	if err != nil {

@@ -41,7 +41,7 @@ func packet(first byte, parts ...string) []byte {
 	return append(b, body...)
 }
 
-// field returns s with a two-byte length prefix.
+// field encodes s as an MQTT string, which has a two-byte length prefix.
 func field(s string) string { return string([]byte{byte(len(s) >> 8), byte(len(s))}) + s }
 
 // cutField parses a field from the start of b. ok is false if b is too short.

@@ -58,7 +58,8 @@ func (r Room) RotateKey() Room {
 	return r
 }
 
-// Newer reports whether the key of r comes from a later rotation than the argument's key. Both must be the same room.
+// Newer reports whether the key of r comes from a later rotation than the argument's key. Both rooms must have the same
+// ID.
 func (r Room) Newer(than Room) bool { return int8(r.Key[keyBytes-1]-than.Key[keyBytes-1]) > 0 }
 
 // ID returns an identifier that survives key rotation. It is not secret, and does not allow joining.
@@ -94,7 +95,7 @@ func fromFields(link input.Link) (Room, error) {
 		return Room{}, fmt.Errorf("%w: it should end in #room=%s&key=KEY; %s", ErrNoKey, name, copyAgain)
 	}
 	r := Room{Name: name}
-	// Other text may follow the key; the checksum verifies that we cut at the right place.
+	// Other text may follow the key, so cut it off. The checksum below detects a cut in the wrong place.
 	key = key[:min(len(key), keyChars)]
 	if len(key) != keyChars {
 		return Room{}, fmt.Errorf("%w: it has %d characters instead of %d; %s", ErrDamagedKey, len(key), keyChars,

@@ -10,8 +10,8 @@ import (
 	"tabraft/signaling"
 )
 
-// maxReceived bounds a message from the server, in bytes. The limit is the same as for sending, and
-// MaxPayloadBytes leaves room for the server's larger envelope.
+// maxReceived bounds a message from the server, in bytes. A relayed signal fits too, because MaxPayloadBytes leaves
+// room for the fields that the server adds.
 const maxReceived = signaling.MaxMessageBytes
 
 // socket is one WebSocket, implemented in dial_js.go for browsers and in dial.go otherwise. Its messages are text, or
@@ -20,7 +20,7 @@ type socket interface {
 	// messages returns the messages in order, none longer than maxReceived, or maxPacket with MQTT. The channel is
 	// closed when the socket has ended.
 	messages() <-chan []byte
-	// err returns why the socket ended, once messages is closed. After a closing frame it is a
+	// err returns why the socket ended, once the channel of messages is closed. After a close frame, the error is a
 	// *closeError.
 	err() error
 	// write sends a message. It does not block longer than a write timeout.
@@ -29,7 +29,7 @@ type socket interface {
 	close()
 }
 
-// closeError is a closing frame from the server.
+// closeError is a WebSocket close frame from the server.
 type closeError struct {
 	code   int
 	reason string
@@ -52,7 +52,7 @@ type session struct {
 	refusal *signaling.Error // the last refusal that the server sent
 	forged  map[string]int   // payloads that failed to decrypt, by incarnation
 
-	silence    *time.Timer   // restarted by each message
+	silence    *time.Timer   // fires when the server has been silent for too long
 	unanswered int           // pings since the last message
 	pingWait   time.Duration // the wait before the next ping
 }
@@ -75,7 +75,7 @@ func (s *session) serve() error {
 	defer s.silence.Stop()
 	pace := time.NewTimer(0)
 	defer pace.Stop()
-	var out <-chan []byte // nil while the limiter requires waiting
+	var out <-chan []byte // s.out, or nil while the rate limit forbids sending
 
 	for {
 		select {

@@ -1,6 +1,6 @@
 // Package fair shares a limited number of slots, such as connections, among IP addresses. There is no limit per
-// address. When all slots are in use, the address that holds the most loses those that have been idle the longest. So a
-// school behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
+// address. When all slots are in use, the address with the most slots loses its least recently active ones. So a school
+// behind one NAT can use every slot, while a host that floods the server cannot lock anybody out.
 package fair
 
 import (
@@ -90,7 +90,7 @@ func (s *Slots[H]) Usage() (used, capacity int) {
 	return len(s.holders), s.capacity
 }
 
-// Shrink lowers the capacity, if the new one is positive and below the number of slots in use. It returns the
+// Shrink lowers the capacity, if the new capacity is positive and below the number of slots in use. It returns the
 // evicted holders for the caller to close.
 func (s *Slots[H]) Shrink(capacity int) (evicted []H) {
 	s.mu.Lock()

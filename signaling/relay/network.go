@@ -16,8 +16,9 @@ import (
 	"tabraft/signaling/fair"
 )
 
-// maxAllocations limits the allocations of all clients together. At the limit, package fair chooses which to evict.
-// A tab has one for each peer and each TURN URL, but most of them last only for the seconds of ICE negotiation.
+// maxAllocations limits the allocations of all clients together. At the limit, package fair chooses which to evict. A
+// tab has one allocation for each peer and each TURN URL, but most of them last only for the seconds of ICE
+// negotiation.
 const maxAllocations = 16384
 
 // Limits of one allocation. Packets beyond the rate or the queue's capacity are dropped.
@@ -49,7 +50,7 @@ func newNetwork() *network {
 func (*network) Validate() error { return nil }
 
 // AllocatePacketConn creates the endpoint of a new allocation. Its address is random, because peers may use several
-// servers, and two of them must not hand out the same address.
+// servers, and two servers must not hand out the same address.
 func (n *network) AllocatePacketConn(c turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
 	room, client := parseUserID(c.UserID)
 	if c.Network != "udp4" || room == "" { // pion passes no user ID when it reserves a port (EVEN-PORT)

@@ -1,9 +1,9 @@
 // Package relay is a STUN and TURN server (RFC 8489, RFC 8656) for peers behind NATs and firewalls. The protocol is
 // implemented by pion/turn. This package adds authentication, limits, and an in-memory network for the relayed packets.
 //
-// Relayed addresses exist only in this process, and an allocation reaches only those of the same room. Clients
-// therefore cannot reach the server's network, and the firewall needs no port range. The drawback is that both peers of
-// a relayed connection must use the same server.
+// Relayed addresses exist only in this process, and an allocation reaches only other allocations of the same room.
+// Clients therefore cannot reach the server's network, and the firewall needs no port range. The drawback is that both
+// peers of a relayed connection must use the same server.
 //
 // Package signaling issues the credentials: see [signaling.Credential].
 //
@@ -63,7 +63,7 @@ func New(secret string, udp *net.UDPConn) (*Server, error) {
 }
 
 // authHandler accepts the credentials of [signaling.Credential]. An expired credential cannot create allocations, but
-// can still refresh them, because a connection must not break just because it is an hour old.
+// can still refresh existing ones, because a connection must not break just because it is an hour old.
 //
 // The user ID is the room and the client's IP address, since pion passes nothing else to network.AllocatePacketConn.
 func authHandler(secret string) turn.AuthHandler {
@@ -81,7 +81,7 @@ func authHandler(secret string) turn.AuthHandler {
 // parseUserID splits a user ID made by authHandler.
 func parseUserID(userID string) (room string, client netip.Addr) {
 	ip, room, _ := strings.Cut(userID, " ")
-	client, _ = netip.ParseAddr(ip) // on an error it is the zero Addr, which is treated like any other address
+	client, _ = netip.ParseAddr(ip) // an error yields the zero Addr, which is treated like any other address
 	return room, client
 }
 

@@ -14,8 +14,8 @@ import (
 // because NATs drop replies from any other address.
 //
 // That address comes with each packet as a control message, which must accompany the reply. pion accepts only a
-// *net.UDPAddr as a client's address and passes it unchanged to WriteTo, so the control message is appended to its
-// Zone.
+// *net.UDPAddr as a client's address and passes it unchanged to WriteTo, so the control message is appended to that
+// address's Zone.
 type udpSocket struct {
 	*net.UDPConn
 	reached *atomic.Bool
@@ -30,7 +30,7 @@ func (u *udpSocket) ReadFrom(b []byte) (int, net.Addr, error) {
 		if errors.Is(err, net.ErrClosed) {
 			return 0, nil, err
 		}
-		if err != nil { // such as an ICMP error about an earlier reply; pion would stop serving
+		if err != nil { // for example an ICMP error about an earlier reply; returning it would stop pion's server
 			continue
 		}
 		if stun.IsMessage(b[:n]) {

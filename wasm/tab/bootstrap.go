@@ -31,12 +31,12 @@ func newCluster(generation uint64, unique raft.ID) uint64 {
 	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
-// replacesCluster reports whether the cluster with the ID other supersedes the cluster with the ID old, whose servers
-// must then join it.
+// replacesCluster reports whether one cluster supersedes another, whose servers must then join it. That is the case if
+// the first cluster has the greater ID and was forced.
 func replacesCluster(other, old uint64) bool { return other > old && other>>generationShift > 0 }
 
-// writeForcedCluster copies the log in the store from into the store to, for a new server with the given id. It appends
-// a configuration in which that server is the only voter.
+// writeForcedCluster copies a log from one store to another, for a new server with the given id. It appends a
+// configuration in which that server is the only voter. The parameter after is ForceRequest.After.
 func writeForcedCluster(to, from wal.Store, id raft.ID, after uint64) error {
 	old, err := wal.Open(from)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // Result is the result of a command.
 type Result struct {
-	Value *string `json:"value,omitempty"` // found by a get or delete; nil if there was none
+	Value *string `json:"value,omitempty"` // the value that a get or delete found; nil if there was none
 	// Index and Term identify the command's log entry, which may be that of a deduplicated retry. For a get, they
 	// identify the last applied entry.
 	Index uint64 `json:"index,omitempty"`
@@ -89,7 +89,7 @@ func (inc *incarnation) get(key string, done func(Result, *node.Failure)) {
 	})
 }
 
-// commands is an incarnation's client session.
+// commands submits an incarnation's commands through its client session.
 type commands struct{ client *node.Client }
 
 func newCommands(n *node.Node) commands {

@@ -12,8 +12,8 @@ import (
 
 // This file has the operations that users can perform on a server, other than key-value commands.
 
-// CaughtUp reports whether this server is a member and has applied the latest configuration in its log. It then has
-// everything that was written before it joined.
+// CaughtUp reports whether this server is a member and has applied the latest configuration in its log. If so, its
+// key-value store has everything that was written before the server joined.
 func (s *Server) CaughtUp() bool {
 	inc, _ := s.current()
 	if inc == nil {
@@ -36,7 +36,7 @@ func (s *Server) Faults() *node.Faults {
 	if inc, _ := s.current(); inc != nil {
 		return inc.faults
 	}
-	return node.NewFaults(s.slowClock, nil) // affects no link, so it needs no random source
+	return node.NewFaults(s.slowClock, nil) // a placeholder that affects no link, so it needs no random source
 }
 
 // Remove removes a server from the cluster, and waits until the change is committed.
@@ -70,8 +70,8 @@ func (s *Server) Snapshot(ctx context.Context) (uint64, error) {
 	return inc.node.Snapshot(ctx)
 }
 
-// SetHidden records whether the page is hidden, and publishes it. When the page becomes visible it also calls Retry,
-// so that the user need not wait for a reconnect.
+// SetHidden records whether the page is hidden, and tells the other servers. When the page becomes visible, SetHidden
+// also calls Retry, so that the user need not wait for a reconnect.
 func (s *Server) SetHidden(hidden bool) {
 	s.mu.Lock()
 	shown := s.page.Hidden && !hidden

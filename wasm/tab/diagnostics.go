@@ -18,7 +18,7 @@ type diagnostics struct {
 	members    map[raft.ID]bool
 	conf       raft.Configuration // the current configuration
 	joinErr    error              // why the cluster has not admitted this server, if a peer has said so
-	leaderless time.Duration      // when the leader was lost; negative while one is known
+	leaderless time.Duration      // when the leader was lost; negative while a leader is known
 	refused    string             // the sender of the last refused message, and the reason
 	refusedAt  time.Duration      // when a refusal was last reported
 	// The received and the total size of an incoming snapshot, in bytes.

@@ -20,7 +20,7 @@ type electionRecorder struct {
 	term      uint64
 	votes     []raft.ID
 	successor raft.ID
-	last      *view.Election // immutable, so digests can compare the pointer
+	last      *view.Election // the last change of leader; immutable, so digests can be compared by pointer
 }
 
 // leaderSeen is a leader, its term, and the time of its latest message.
@@ -52,7 +52,7 @@ func (e *electionRecorder) observeMessage(m *raft.Message, received bool, now fu
 	}
 }
 
-// observeLeader records a message from the leader of a term. The first one of a term completes an election.
+// observeLeader records a message from the leader of a term. The first such message of a term completes an election.
 func (e *electionRecorder) observeLeader(id raft.ID, term uint64, isSelf bool, now time.Duration) {
 	previous := e.leader
 	if term < previous.term {

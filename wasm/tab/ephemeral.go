@@ -20,8 +20,8 @@ import (
 //     same server has connected, as after a reload;
 //   - otherwise, as after a crash, when it has been disconnected from the leader for ownerTimeout.
 //
-// Since deletions go through the log, a new leader continues where the old one stopped. A page that was only
-// suspended may find its keys deleted, and restores those that nobody else has written since: see presence.go.
+// Since deletions go through the log, a new leader continues where the old one stopped. A page that was only suspended
+// may find its keys deleted, and restores the keys that nobody else has written since: see presence.go.
 
 const (
 	// ownerTimeout is how long an owner may be disconnected before its keys are deleted.
@@ -33,8 +33,8 @@ const (
 	maxEnded = 256
 )
 
-// ownerKey is the prefix of a hidden ephemeral key that every owner has. An owner that finds it missing knows that
-// the leader has deleted its keys.
+// ownerKey is the prefix of a hidden ephemeral key that every owner has. An owner that finds this key missing knows
+// that the leader has deleted all of the owner's keys.
 const ownerKey = kv.Hidden + "page/"
 
 // ephemeralKeys manages an incarnation's ephemeral keys and locks. On the leader, it also deletes the ephemeral keys of
@@ -57,8 +57,8 @@ type ephemeralKeys struct {
 	expiring map[string]bool
 	// locks holds the locks that have not been unlocked, by key.
 	locks      map[string]*Lock
-	checkedAt  time.Duration // when the locks were last checked; 0 if there are none
-	leaderless time.Duration // when the leader was lost; 0 while one is known
+	checkedAt  time.Duration // when the locks were last checked; 0 if there are no locks
+	leaderless time.Duration // when the leader was lost; 0 while a leader is known
 }
 
 func (p *ephemeralKeys) init(inc *incarnation) {
@@ -193,7 +193,7 @@ func (p *ephemeralKeys) expireOwner(owner string) {
 	})
 }
 
-// close is called when the incarnation ends. The leader will delete its keys.
+// close is called when the incarnation ends. The leader will delete the incarnation's keys.
 func (p *ephemeralKeys) close() {
 	p.timer.Stop()
 	p.mu.Lock()

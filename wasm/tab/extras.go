@@ -12,8 +12,8 @@ import (
 
 // This file lets a single tab restore a quorum.
 //
-// A user may close all tabs of a room and open only one the next day. That server alone has no quorum, but the
-// browser has also stored the other servers. So the page runs them as well, each in a Worker. Such an extra server
+// A user may close all tabs of a room and open only one tab the next day. That tab's server alone has no quorum, but
+// the browser has also stored the other servers. So the page runs them as well, each in a Worker. Such an extra server
 // has its own storage and vote like any other, so Raft's rules hold. A new tab takes an extra over: see package disk.
 //
 // On the demo pages, users close tabs on purpose to see a quorum being lost. Those pages must not restart the closed
@@ -28,7 +28,7 @@ const (
 	extrasStartTime = 10 * time.Second
 )
 
-// While no leader is known, extrasSearch periodically searches the browser's storage for servers that the page could
+// extrasSearch periodically searches the browser's storage, while no leader is known, for servers that the page could
 // run as extras to restore a quorum.
 type extrasSearch struct {
 	inc         *incarnation
@@ -148,7 +148,7 @@ func (inc *incarnation) findExtras(links []mesh.LinkStatus) {
 	extras.Run(missing)
 }
 
-// hasOlderTab reports whether another tab of this browser has been running a server for longer.
+// hasOlderTab reports whether another tab of this browser has been running a server for longer than this tab.
 func (inc *incarnation) hasOlderTab(links []mesh.LinkStatus) bool {
 	return slices.ContainsFunc(links, func(k mesh.LinkStatus) bool {
 		return k.SameBrowser &&

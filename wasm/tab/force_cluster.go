@@ -12,17 +12,17 @@ import (
 // This file forces a new cluster from the storage of one server, like etcd's --force-new-cluster. Users do this when
 // the quorum is permanently lost, or to recover the state of a server that was removed or replaced.
 //
-// A new server inherits the old one's whole log, including uncommitted entries, because the lost majority may have
-// acknowledged some of them. It is the only voter of the new cluster. The old server and all others are archived, and
-// their tabs join as new servers. So no server, ID or message belongs to two clusters, and packages raft and node
-// need no special code.
+// A new server inherits the old server's whole log, including uncommitted entries, because the lost majority may have
+// acknowledged some of them. The new server is the only voter of the new cluster. The old server and all others are
+// archived, and their tabs join as new servers. So no server, ID or message belongs to two clusters, and packages raft
+// and node need no special code.
 //
 // # Which cluster wins
 //
-// A cluster's ID starts with its generation, which counts the forced clusters. When two clusters meet and the one
-// with the greater ID was forced, the servers of the other join it. So the room converges even if two users force a
-// cluster at the same time. Two clusters of generation 0 result from copied or deleted storage, and both keep running
-// until a user forces a new one.
+// A cluster's ID starts with its generation, which counts the forced clusters. When two clusters meet and the one with
+// the greater ID was forced, that cluster wins, and the other's servers join it. So the room converges even if two
+// users force a cluster at the same time. Two clusters of generation 0 result from copied or deleted storage, and both
+// keep running until a user forces a new one.
 
 // ForceNewCluster forces a new cluster from an archived server in State.Kept or, if from is raft.None, from the
 // connected member with the most up-to-date log. It does not wait for completion.
@@ -53,7 +53,7 @@ func (s *Server) ForceNewCluster(from raft.ID) error {
 	return nil
 }
 
-// forceNewCluster stops this server, and starts a new cluster from the log of the server from.
+// forceNewCluster stops this server, and starts a new cluster from the given server's log.
 func (inc *incarnation) forceNewCluster(from raft.ID) {
 	st := inc.node.Status()
 	after := st.Cluster
@@ -63,8 +63,9 @@ func (inc *incarnation) forceNewCluster(from raft.ID) {
 	inc.s.endAndForce(inc.number, ForceRequest{From: from, After: after})
 }
 
-// handleForeignClusters stops this server if a forced cluster has replaced its own. It also sends a digest to servers
-// of its own cluster whose committed entries diverge, since they may not have noticed yet.
+// handleForeignClusters stops this server if a forced cluster has replaced this server's cluster. It also sends a
+// digest to members whose committed entries diverge from this server's, since they may not have noticed the divergence
+// yet.
 func (inc *incarnation) handleForeignClusters() {
 	st := inc.node.Status()
 	for id, cluster := range st.Foreign {
@@ -79,8 +80,9 @@ func (inc *incarnation) handleForeignClusters() {
 }
 
 // bestLogSource returns the server whose log should start a forced cluster: the leader or, without one, the connected
-// member with the most up-to-date log (section 5.4.1). If committed histories have diverged, the user chooses one by
-// using its tab, so this server is chosen unless it follows a leader.
+// member with the most up-to-date log (section 5.4.1). If committed histories have diverged, the user picks a history
+// by forcing the cluster from a tab that has it. So in that case the result is this server's leader or, without one,
+// this server.
 func (inc *incarnation) bestLogSource() raft.ID {
 	st := inc.node.Status()
 	switch {

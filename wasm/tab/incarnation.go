@@ -20,7 +20,7 @@ import (
 // incarnation is one run of a server, from a start to a crash or stop. It holds all volatile state.
 type incarnation struct {
 	s           *Server
-	number      int // counts from 1
+	number      int // the server's first incarnation has the number 1
 	self        mesh.Peer
 	startedAt   time.Duration
 	storage     node.Storage
@@ -42,7 +42,8 @@ type incarnation struct {
 	polledAt    time.Duration
 }
 
-// newIncarnation opens the storage, and creates the mesh and the node. The node receives nothing until open.
+// newIncarnation opens the storage, and creates the mesh and the node. The node receives no messages until
+// incarnation.open is called.
 func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	storage, err := s.cfg.Store.Begin(func(err error) {
 		go s.end(number, fmt.Errorf("storage failed: %w", err))
@@ -51,7 +52,8 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 		return nil, err
 	}
 	random := rand.New(rand.NewPCG(s.cfg.Seed, uint64(s.id)+uint64(number)))
-	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) } // one per consumer
+	// Each component gets its own random source.
+	newRand := func() *rand.Rand { return rand.New(rand.NewPCG(random.Uint64(), random.Uint64())) }
 	self := mesh.Peer{ID: s.id, Incarnation: mesh.NewIncarnation(random.Uint64()), Kind: s.cfg.Kind}
 	inc := &incarnation{s: s, number: number, self: self, startedAt: s.cfg.Clock.Now(), storage: storage,
 		faults:  node.NewFaults(s.slowClock, newRand()),
@@ -99,7 +101,7 @@ func (inc *incarnation) open() {
 	go inc.mesh.Run(inc.handle)
 	go func() {
 		<-inc.node.Done()
-		inc.mesh.Close() // before the server can be restarted
+		inc.mesh.Close() // close the connections before the server can be restarted
 		inc.s.end(inc.number, inc.stopError())
 	}()
 }
@@ -203,7 +205,7 @@ func (inc *incarnation) observe(e node.Event) {
 	}
 }
 
-// reportStorage reports that the storage has become slow or, if slow is nil, has recovered.
+// reportStorage reports that the storage has become slow or, if the error is nil, that it has recovered.
 func (inc *incarnation) reportStorage(slow error) {
 	if slow == nil {
 		inc.s.cfg.Logger.Info("the storage answers again")

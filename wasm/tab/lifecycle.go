@@ -74,7 +74,8 @@ func (s *Server) retryLater(number int) {
 	})
 }
 
-// start starts the next incarnation, unless it is stopped in the meantime. The caller holds mu, and start unlocks it.
+// start starts the next incarnation, unless the server is stopped in the meantime. The caller holds mu, and start
+// unlocks mu.
 func (s *Server) start() error {
 	s.number++
 	number := s.number
@@ -141,7 +142,7 @@ func (s *Server) stop(number int, e stopReason) bool {
 	inc, _ := s.current()
 	var last node.Status
 	if inc != nil {
-		last = inc.node.Status() // without s.mu, for which the node's loop may be waiting
+		last = inc.node.Status() // called without s.mu, because the node's loop may be waiting for that lock
 	}
 	s.mu.Lock()
 	if s.inc != inc { // the incarnation changed in the meantime
@@ -201,7 +202,7 @@ func (s *Server) lastIndex() uint64 {
 	return s.last.LastIndex
 }
 
-// current returns the running incarnation or, if the server is stopped, the reason.
+// current returns the running incarnation or, if the server is stopped, the reason why it stopped.
 func (s *Server) current() (*incarnation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

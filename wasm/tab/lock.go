@@ -14,7 +14,8 @@ import (
 // This file implements distributed locks; kv/lock.go states their guarantees.
 //
 // A running server learns from its copy of the key-value store that it has acquired or lost a lock. It also gives its
-// locks up if it has known no leader, or has been suspended, for lockDoubtAfter, since others may soon hold them.
+// locks up if it has known no leader, or has been suspended, for lockDoubtAfter, since other servers may soon acquire
+// them.
 
 // Lock is a server's request for a distributed lock: an entry in the lock's FIFO queue, which is kept in the key-value
 // store.
@@ -25,7 +26,7 @@ type Lock struct {
 	held, lost chan struct{}
 	fence      uint64
 	isLost     bool        // lost is closed
-	lease      *time.Timer // unlocks a lock that is not renewed; nil without a lease
+	lease      *time.Timer // releases the lock unless the lease is renewed; nil without a lease
 }
 
 // Lock requests a lock. It waits until the queue entry is committed, not until the lock is held.
@@ -127,8 +128,8 @@ func (l *Lock) deleteKey() {
 	})
 }
 
-// Wait waits until this server holds the lock, and returns the fencing token. If the timeout expires first, it leaves
-// the queue. The timeout may be 0 or [Forever].
+// Wait waits until this server holds the lock, and returns the fencing token. If the timeout expires first, Wait
+// removes l from the lock's queue. The timeout may be 0 or [Forever].
 func (l *Lock) Wait(ctx context.Context, timeout time.Duration) (fence uint64, err error) {
 	var late <-chan time.Time
 	switch {

@@ -27,7 +27,7 @@ import (
 //	           record: length 4, check 4, crc of the payload 4, payload
 //	           payload: saves, each: length 4, the bytes of wire.AppendSave
 //
-// The fields check and whole, and the damage that a crash can cause, are as described in package wal.
+// The fields "check" and "whole" work as in package wal, which also describes the damage that a crash can cause.
 
 type meta2 struct {
 	Room    string  // the token in the room's link

@@ -45,7 +45,7 @@ type Page struct {
 	WantsMessages func() bool `json:"-"`
 }
 
-// Remembered is one value of Page.Memory. An empty Value deletes it.
+// Remembered is one value of Page.Memory. An empty Value deletes the key.
 type Remembered struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
@@ -122,7 +122,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 	return s, err
 }
 
-// OpenExtra starts the server Page.Extra on behalf of Page.Host. When the server has ended, it asks the page to
+// OpenExtra starts the server Page.Extra on behalf of Page.Host. When the server has ended, OpenExtra asks the page to
 // terminate this program.
 func (p *Page) OpenExtra() *Server {
 	d, c, err := p.openRoom()

@@ -7,8 +7,8 @@ type phase int
 
 const (
 	same      phase = iota // no transition
-	stopped                // crashed or failed; the user can restart it
-	pausing                // the storage is busy or full; it restarts automatically
+	stopped                // the server crashed or failed; the user can restart it
+	pausing                // the storage is busy or full; the server restarts automatically
 	opening                // opening the storage for the next incarnation
 	cancelled              // stopped while opening
 	postponed              // the storage became busy or full while opening

@@ -11,13 +11,13 @@ import (
 	"tabraft/raft/node"
 )
 
-// presence restores the ephemeral keys that this server's page has written. The cluster deletes them while the page
-// is still open if the page is suspended or its server restarts. Keys that others have since written or deleted are
-// not restored.
+// presence restores the ephemeral keys that this server's page has written. If the page is suspended or its server
+// restarts, the cluster deletes these keys although the page is still open. Keys that other pages have since written or
+// deleted are not restored.
 type presence struct {
 	mu      sync.Mutex
 	values  map[string]string
-	writing bool
+	writing bool // a command that restores keys is in flight
 	// expired is true if the keys in values must be restored even though the ownerKey exists, because a later write has
 	// recreated the ownerKey.
 	expired bool

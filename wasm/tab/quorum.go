@@ -18,17 +18,18 @@ import (
 
 // This file tells the node which devices may vote in a room whose guests come and go: see node.Config.Devices.
 //
-// The room's kind of quorum and its host are a hidden key of the key-value store, so every leader follows the same
-// rule. The browser that created the room sets the kind, and is the host whenever it is present. While it is away and
-// has no vote, the leader's device is the host. Servers announce in their digests on which device they run, and whether
-// they are about to leave.
+// The room's kind of quorum and its host are stored under a hidden key of the key-value store, so every leader follows
+// the same rule. The browser that created the room sets the kind, and is the host whenever it is present. While that
+// browser is away and has no vote, the leader's device is the host. Servers announce in their digests on which device
+// they run, and whether they are about to leave.
 //
 // All of this only chooses configurations, which Raft then changes by joint consensus. So a stale or wrong view can
-// delay commits, but cannot lose one or split the room.
+// delay commits, but cannot lose a commit or split the room.
 
 // quorumKey holds the kind of quorum, a space and the host's device. It is unset in a room whose quorum has always been
 // fixed. actingMark is appended if that device is only a substitute for the room's creator. The creator reclaims the
-// role of host only in that case; otherwise two copies of its profile would take the role from each other forever.
+// role of host only in that case; otherwise two copies of the creator's browser profile would take the role from each
+// other forever.
 const (
 	quorumKey  = kv.Hidden + "quorum"
 	actingMark = " acting"
@@ -40,7 +41,7 @@ const (
 	resignPoll    = 20 * time.Millisecond
 )
 
-// quorumState is a server's state for a dynamic quorum. It outlasts incarnations.
+// quorumState is a server's state for a dynamic quorum. It survives restarts of the server.
 type quorumState struct {
 	// pending is set until the room's kind of quorum equals Config.Quorum. After that, another page may change the
 	// kind.
@@ -70,7 +71,7 @@ func (inc *incarnation) quorumRule() (rule view.Voting, stored string) {
 // placement says where a server runs.
 type placement struct {
 	device  raft.ID
-	page    raft.ID // the ID of the hosting page's own server; differs from the server's ID only for an extra
+	page    raft.ID // the ID of the page's own server, which is another server only for an extra
 	leaving bool
 }
 
@@ -90,8 +91,9 @@ func (inc *incarnation) placements() map[raft.ID]placement {
 	return all
 }
 
-// candidates returns the servers that may vote, grouped by device, beginning with the host's. If all of them are
-// leaving, the vote goes to the host, which is the most likely device to return, or else stays with the leader.
+// candidates returns the servers that may vote, grouped by device, beginning with the host's device. If all such
+// servers are leaving, the vote goes to the host, which is the most likely device to return, or else stays with the
+// leader.
 func candidates(r view.Voting, servers map[raft.ID]placement, leader raft.ID) [][]raft.ID {
 	staying, onHost := map[raft.ID][]raft.ID{}, []raft.ID(nil)
 	for id, p := range servers {
@@ -174,8 +176,8 @@ func (inc *incarnation) hostIsGone(host raft.ID, conf raft.Configuration) bool {
 	return !conf.Joint() && !slices.ContainsFunc(conf.Voters, unknown)
 }
 
-// Resign hands over the votes of this server and of its page's extras, before Leave. It blocks until the others can
-// continue without them, for at most resignTimeout. It returns at once if the quorum is fixed or lost.
+// Resign hands over the votes of this server and of its page's extras, before Leave. It blocks until the other servers
+// can continue without those votes, for at most resignTimeout. It returns at once if the quorum is fixed or lost.
 func (s *Server) Resign() {
 	inc, _ := s.current()
 	if inc == nil {
@@ -186,8 +188,8 @@ func (s *Server) Resign() {
 	}
 	s.quorum.leaving.Store(true)
 	inc.sendDigest(inc.digest().frame(), true)
-	// The leader may be promoting this server right now, so use a no-op write as a barrier. It reaches the leader after
-	// the digest, and so comes after any such promotion in the log.
+	// The leader may be promoting this server right now, so use a no-op write as a barrier. The write reaches the
+	// leader after the digest, and so comes after any such promotion in the log.
 	var barrier atomic.Uint64
 	s.Do(kv.Command{Op: kv.Delete, Key: kv.Hidden + "departure"}, func(r Result, _ *node.Failure) {
 		barrier.Store(max(r.Index, 1))
@@ -205,8 +207,8 @@ func (s *Server) Resign() {
 	}
 }
 
-// hasResigned reports whether the handover is complete: this page has no voter or, if no other device stays to take the
-// vote, it has the only voter.
+// hasResigned reports whether the handover is complete. That is the case when this page runs no voter. If no other
+// device stays to take the vote, it is complete when this page runs the only voter.
 func (inc *incarnation) hasResigned(st node.Status, servers map[raft.ID]placement) bool {
 	conf := st.Configuration
 	if conf.Joint() || st.ConfigurationIndex > st.CommitIndex {

@@ -11,11 +11,12 @@ import (
 
 // This file rotates a room's key, which invalidates the old invite link.
 //
-// The key is a hidden entry of the key-value store, so the log orders concurrent rotations. Each server that applies
-// the entry stores the key, and moves to the matching room on the signaling server. Connections to members are kept.
+// The room's key is stored in a hidden entry of the key-value store, so the log orders concurrent rotations. Each
+// server that applies the entry stores the key, and moves to the matching room on the signaling server. Connections to
+// members are kept.
 //
-// A server that is offline misses the key, and finds nobody when it returns. If its user opens the new link in the
-// same browser, it continues as the same server, since its storage does not depend on the key.
+// A server that is offline misses the key, and finds nobody when it returns. If its user opens the new link in the same
+// browser, the server continues with the same identity, since its storage does not depend on the key.
 
 // linkKey holds the fragment of the room's newest link. It is unset until the first rotation.
 const linkKey = kv.Hidden + "link"

@@ -15,7 +15,7 @@ import (
 
 // Config configures a Server.
 type Config struct {
-	Room   client.Room // NewLink may change it
+	Room   client.Room // the initial room; NewLink may later rotate its key
 	Guest  bool        // the room is not this browser's default room
 	Name   string      // a display name to use instead of the one derived from the ID; may be empty
 	Signal string      // address of the signaling WebSocket
@@ -23,19 +23,20 @@ type Config struct {
 	Kind   signaling.Kind
 	Store  Store
 	Clock  node.Clock // real time, even in slow motion
-	// Device identifies the browser whose storage holds the server. None means that the server is a device of its own.
+	// Device identifies the browser whose storage holds the server. raft.None means that the server counts as a
+	// separate device.
 	Device raft.ID
 	// Quorum, if set, becomes the room's kind of quorum, provided that this browser created the room: see quorum.go.
 	Quorum view.QuorumKind
 	// Seed determines the server's random choices: election timeouts, retries, injected faults and incarnations. 0
-	// means a random seed. IDs and keys do not depend on it; they come from the Store and the Room.
+	// means a random seed. IDs and keys do not depend on the seed; they come from the Store and the Room.
 	Seed   uint64
 	Logger node.Logger
 	// Observer is called for each event, in order, from goroutines of the server. It must not block
 	// or call the Server. AppliedEvent.Keys are valid during the call only.
 	Observer func(view.Event)
-	// WantsMessages, if set, reports whether the Observer wants events of kind message, of which there can be
-	// thousands per second. It must not block.
+	// WantsMessages, if set, reports whether the Observer wants "message" events, of which there can be thousands per
+	// second. It must not block.
 	WantsMessages func() bool
 	// Broadcaster, NoWebRTC and Loopback: see mesh.Config.
 	Broadcaster mesh.Broadcaster
@@ -83,7 +84,7 @@ type Server struct {
 	id        raft.ID
 	slowClock *slowClock // slower than Config.Clock in slow motion: see slowmotion.go
 
-	// mu guards the fields below. It is never held while blocking, since the page reads the state from callbacks.
+	// mu guards the fields below. The lock is never held while blocking, since the page reads the state from callbacks.
 	mu       sync.Mutex
 	phase    phase
 	inc      *incarnation // nil unless the phase is running
@@ -108,7 +109,7 @@ type Server struct {
 //
 // The election timeout matters only when the leader is suspended or partitioned, because a closed tab is detected
 // sooner: see raft.Core.PeerDown. On a slow machine the node raises the timeout automatically. An idle cluster sends
-// a quarter of the heartbeats, to save CPU time.
+// only a quarter as many heartbeats, to save CPU time.
 var tuning = raft.Config{
 	ElectionTimeout:     350 * time.Millisecond,
 	IdleInterval:        200 * time.Millisecond,

@@ -17,7 +17,7 @@ type slowClock struct {
 	real node.Clock
 
 	mu       sync.Mutex
-	factor   time.Duration // how many times slower it is
+	factor   time.Duration // how many times slower this clock runs than the real one
 	at, from time.Duration // the slow and the real time when factor was last set
 	timers   map[*slowTimer]bool
 }
@@ -47,7 +47,7 @@ func (c *slowClock) slowDown(factor int) {
 	}
 }
 
-// realTime converts a duration of this clock to the real one.
+// realTime converts a duration of this clock to real time.
 func (c *slowClock) realTime(d time.Duration) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

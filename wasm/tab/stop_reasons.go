@@ -27,7 +27,7 @@ type stopReason struct {
 	event   event        // for the state machine in phases.go
 	// archive is set if the storage is archived, so that no tab starts this server again.
 	archive bool
-	// rejoins is set if a new server replaces this one.
+	// rejoins is set if a new server replaces the stopped one.
 	rejoins bool
 }
 
@@ -61,9 +61,9 @@ func classify(why error) stopReason {
 	}
 	e := stopReason{why: why, problem: view.Storage, event: fail}
 	switch view.CauseOf(why) {
-	case view.CauseBusy, view.CauseFull: // until the other tab resumes or closes, or space is freed
+	case view.CauseBusy, view.CauseFull: // wait until the blocking tab resumes or closes, or until space is freed
 		e.event = pause
-	case view.CauseTaken: // another tab got no answer from this one, and now owns the storage
+	case view.CauseTaken: // this tab did not answer, so another tab has taken over its storage
 		e.event, e.rejoins = finish, true
 	}
 	return e

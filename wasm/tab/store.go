@@ -54,7 +54,7 @@ type Store interface {
 type logStore struct {
 	records *archivingStore
 	mu      sync.Mutex
-	log     *wal.Log // opened for the latest incarnation or, before the first one, to read Meta
+	log     *wal.Log // the latest incarnation's log; before the first incarnation, it serves to read Meta
 	used    bool     // log has been loaded, so the next incarnation must reopen it
 }
 

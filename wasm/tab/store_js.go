@@ -138,7 +138,7 @@ func (p *Page) openServer(d *disk.Disk, room client.Room, s disk.Server) (*brows
 	return h, nil
 }
 
-// openExtraStore opens a server to run as an extra. It fails with disk.ErrTaken if a tab is running it.
+// openExtraStore opens a server to run as an extra. It fails with disk.ErrTaken if a tab is running that server.
 func (p *Page) openExtraStore(d *disk.Disk, room client.Room, id raft.ID) (*browserStore, error) {
 	s, err := d.Unused(room.ID(), id)
 	if err != nil {
@@ -247,7 +247,8 @@ func (h *browserStore) Close() {
 	h.disk.Close()
 }
 
-// A tab remembers its server's ID across reloads in sessionStorage. A duplicated tab starts with a copy of it.
+// A tab remembers its server's ID across reloads in sessionStorage. A duplicated tab starts with a copy of that
+// sessionStorage.
 
 func sessionKey(room string) string { return "tabraft/" + room }
 

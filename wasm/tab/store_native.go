@@ -100,11 +100,11 @@ func (h *DirStore) checkRoom(path string) error {
 	return nil
 }
 
-// Archive implements Store. It does nothing, because the directory's owner archives it.
+// Archive implements Store. It does nothing, because the program that opened the directory archives it.
 func (h *DirStore) Archive(view.Problem, uint64) error { return nil }
 
-// ForceNewCluster implements Store. It only records the request: the directory's owner gets it from ForceRequested,
-// calls ForceRequest.WriteDir, and archives this directory.
+// ForceNewCluster implements Store. It only records the request: the program that opened the directory gets the request
+// from ForceRequested, calls ForceRequest.WriteDir, and archives this directory.
 func (h *DirStore) ForceNewCluster(f ForceRequest, _ uint64) error {
 	h.forceRequest.Store(&f)
 	return nil
@@ -117,8 +117,8 @@ func (h *DirStore) ForceRequested() *ForceRequest { return h.forceRequest.Load()
 // Archived implements Store.
 func (h *DirStore) Archived() []view.Kept { return nil }
 
-// WriteDir creates the new cluster's first server at path, from the log in the directory from. Anything already at
-// path is deleted.
+// WriteDir creates the new cluster's first server at path, from the log in another directory. Anything already at path
+// is deleted.
 func (f *ForceRequest) WriteDir(path, from string, logger *slog.Logger) error {
 	old, err := wal.OpenDir(from, logger)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 
 // This file has the settings that a lesson changes for a whole room: slow motion, partitions, and Raft's extensions.
 //
-// The settings spread by gossip: each server keeps the newest that it knows, and includes them in its digests, which
-// cross partitions. They are not in the log, because users must be able to heal a partition without a quorum. They
-// are not stored, so they end with the room's last tab.
+// The settings spread by gossip: each server keeps the newest settings that it knows, and includes them in its digests,
+// which cross partitions. The settings are not in the log, because users must be able to heal a partition without a
+// quorum. They are not stored, so they end with the room's last tab.
 
 // travelTime is a message's latency in slow motion, on the slow clock, so that users can see it move.
 const travelTime = 20 * time.Millisecond

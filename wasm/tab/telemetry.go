@@ -13,8 +13,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Servers send each other digests of their state, for display and for quorum.go. They never reach the Raft core. A
-// server broadcasts one soon after a change, and every digestIdle otherwise. Lost digests are not retransmitted.
+// Servers send each other digests of their state, for display and for quorum.go. Digests never reach the Raft core. A
+// server broadcasts a digest soon after a change, and every digestIdle otherwise. Lost digests are not retransmitted.
 //
 // In a large room digests would dominate the traffic, so only voters exchange them at this rate, and the other
 // servers get them less often.
@@ -90,8 +90,8 @@ type telemetry struct {
 	clock node.Clock
 	// own returns the digest of this server.
 	own func() digest
-	// send sends a frame to all connected servers or, unless toAll is set, only between voters. It does not block,
-	// and may drop the frame. It returns the number of other servers in the room.
+	// send sends a frame to all connected servers if toAll is set, and otherwise only from a voter to the other voters.
+	// It does not block, and may drop the frame. It returns the number of other servers in the room.
 	send  func(frame []byte, toAll bool) int
 	timer node.Timer
 
@@ -105,7 +105,7 @@ type telemetry struct {
 	idle     time.Duration // maximum time from sentAt to the next broadcast
 	firedAt  time.Duration // when the timer last fired
 	dueAt    time.Duration // when the timer is to fire; 0 if it is not set
-	// isChanged is set if the method changed has set the timer since the timer last fired.
+	// isChanged is set once telemetry.changed has scheduled a digest, and is cleared when the timer fires.
 	isChanged bool
 }
 
@@ -136,7 +136,7 @@ func (t *telemetry) open() {
 func (t *telemetry) changed() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.opened && !t.isChanged { // changed is called several times per commit, and reading the clock is slow
+	if t.opened && !t.isChanged { // skip repeated calls, because reading the clock is slow
 		t.isChanged = true
 		t.arm(max(t.firedAt+digestGap, t.clock.Now()+digestAfter))
 	}
@@ -160,7 +160,7 @@ func (t *telemetry) arm(at time.Duration) {
 
 // report sends this server's digest if one is due, and sets the timer again. It is called when the timer fires.
 func (t *telemetry) report() {
-	d := t.own() // without the lock, because own waits for the node, which calls changed
+	d := t.own() // called without t.mu, because own waits for the node, which calls telemetry.changed
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()

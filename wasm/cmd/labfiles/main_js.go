@@ -46,7 +46,7 @@ func main() {
 	}
 	text, err := json.Marshal(a)
 	if err != nil {
-		panic(err) // it contains only strings and a bool
+		panic(err) // an answer contains only strings and a bool
 	}
 	host.Call("answer", string(text))
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Cuts is the set of links that users have cut in a room. The set with the highest version wins. It is gossiped in
+// Cuts is the set of links that users have cut in a room. The set with the highest version wins. The set is gossiped in
 // digests, which are delivered even over cut links, so every partition can be healed.
 type Cuts struct {
 	Version uint64   `json:"version"`
-	Links   [][2]int `json:"links"` // the lower seat first
+	Links   [][2]int `json:"links"` // each link is a pair of seats, with the lower seat first
 }
 
 // link returns the link between two seats in canonical form, with the lower seat first.

@@ -5,7 +5,7 @@
 //
 // A room has one seat for each server. A seat's id is derived from the room and the seat's number, so the mesh detects
 // two browsers that take the same seat. A page can run extra seats besides its own, each with its own instance of this
-// program, and hands one over when a new tab asks for it (see package disk).
+// program, and hands an extra seat over when a new tab asks for it (see package disk).
 //
 // Read room.go (message routing), cuts.go (partitions), share.go (distribution of the program), saved.go (persistence)
 // and view.go (the state for the page). These are tested natively. The _js.go files connect them to the browser,

@@ -49,7 +49,7 @@ type tab struct {
 		Signal, Base, Fragment string
 		Memory                 map[string]string
 		// Seat is the number of the server that the page prefers to run, or -1 for any. If Extra is set, the page hosts
-		// this server besides its main one, until another tab takes it over.
+		// this server besides its own, until another tab takes it over.
 		Seat  int
 		Extra bool
 	}
@@ -60,10 +60,10 @@ type tab struct {
 	seat       int
 	saved      *saved
 	mesh       *mesh.Mesh
-	room       *Room // nil if it could not be opened
+	room       *Room // nil if the room could not be joined
 
 	port js.Value // connected to the student's program, or undefined if none is running
-	off  func()
+	off  func()   // removes the message handler of port
 }
 
 // notify sends a message to the page.
@@ -160,7 +160,8 @@ const (
 
 var errSeats = fmt.Errorf("a room has %d to %d servers: use n=3 in its address, for example", minSeats, maxSeats)
 
-// chooseRoom returns the room that an address names. #new and #new&n=5 create a room.
+// chooseRoom returns the room that a URL fragment names, and its number of seats. The fragments #new and #new&n=5
+// create a room.
 func chooseRoom(hash string) (room client.Room, seats int, err error) {
 	link := input.FindLink(hash, "n")
 	seats = defaultSeats

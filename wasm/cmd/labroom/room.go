@@ -22,8 +22,8 @@ type Config struct {
 	Seats, Me int
 	// Headless is set if nothing displays this Room. It then skips decoding the state of the other servers.
 	Headless bool
-	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if it
-	// dropped the message.
+	// Send sends a message of at most MaxMessage bytes to the tab on a seat. It returns false if the message was
+	// dropped.
 	Send func(seat int, message []byte) bool
 	// Deliver passes an RPC request or reply (an encoded room.Frame) from another seat to the student's server in this
 	// tab. Down tells that server that a seat has become unreachable.
@@ -93,7 +93,7 @@ func (r *Room) SetStatus(digest, trouble string) {
 	if digest != "" {
 		d = &room.Digest{}
 		if len(digest) > maxDigest || json.Unmarshal([]byte(digest), d) != nil {
-			return // the student's program is untrusted
+			return // ignore an invalid digest, because the student's program is untrusted
 		}
 	}
 	r.mu.Lock()
@@ -120,7 +120,7 @@ func (r *Room) Forward(to int, frame []byte) {
 
 // refusal returns the encoded reply that makes an RPC fail at once because its request cannot be delivered.
 func refusal(f room.Frame) []byte {
-	b, _ := f.Refusal().Encode() // cannot fail: it is smaller than the request
+	b, _ := f.Refusal().Encode() // cannot fail, because the reply is smaller than the request
 	return b
 }
 
@@ -151,7 +151,8 @@ func (r *Room) Receive(from int, b []byte) {
 	}
 }
 
-// reply calls answer to build a message, and sends the message to a seat unless it is empty.
+// reply calls the function answer with r.mu held, and sends the resulting message to a seat unless the message is
+// empty.
 func (r *Room) reply(to int, answer func() message) {
 	r.mu.Lock()
 	m := answer()

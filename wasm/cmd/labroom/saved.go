@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/node/wal"
 )
 
-// maxSaved is how many bytes a Raft may save.
+// maxSaved limits the total size of the state and the snapshot that a student's Raft saves, in bytes.
 const maxSaved = 64 << 20
 
 // saved is the persistent state of the student's server in this tab. The store holds one record, which each save
@@ -28,7 +28,7 @@ func openSaved(store wal.Store) (*saved, error) {
 	return s, err
 }
 
-// load returns the state that a program saved last.
+// load returns the state and the snapshot that the given program saved last, or nil if it saved nothing.
 func (s *saved) load(program uint64) (state, snapshot []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

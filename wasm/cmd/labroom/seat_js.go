@@ -19,9 +19,9 @@ const seatWait = time.Second
 
 var errFull = errors.New("every server of this room already has a tab: close one of them, or create a new room")
 
-// takeSeat acquires a seat for this tab, among the seats with the given ids. It prefers the seat own, then a seat whose
-// data is stored in this browser (even if another page runs it as an extra), and then any free seat. present lists the
-// room's members in all browsers.
+// takeSeat acquires a seat for this tab, among the seats with the given ids. It prefers the seat whose ID is the
+// parameter own, then a seat whose data is stored in this browser (even if another page runs it as an extra), and then
+// any free seat. The callback present lists the room's members in all browsers.
 func takeSeat(
 	d *disk.Disk, room string, ids []raft.ID, own raft.ID, present func() []signaling.Peer,
 ) (seat int, s *saved, err error) {
@@ -58,7 +58,7 @@ func takeSeat(
 	}
 }
 
-// takeExtra takes one particular seat for a page that runs it in addition to its own.
+// takeExtra takes one particular seat for a page that runs it in addition to the page's own seat.
 func takeExtra(d *disk.Disk, room string, id raft.ID) (*saved, error) {
 	for end := time.Now().Add(seatWait); time.Now().Before(end); time.Sleep(seatWait / 10) {
 		server, err := d.Unused(room, id)

@@ -10,12 +10,12 @@ import (
 // This file talks to the student's program, which is untrusted and runs in the page's sandbox. Package
 // raft/lab/harness/runner lists the messages.
 
-// serve connects a new program with the room, and gives it its saved state.
+// serve connects a newly started program to the room, and sends the program its saved state.
 func (t *tab) serve(program uint64, port js.Value) {
 	t.disconnect()
 	t.port = port
 	t.off = browser.On(port, "onmessage", func(event js.Value) { t.handleProgram(program, event.Get("data")) })
-	go func() { // load waits for any save of the previous program
+	go func() { // in a goroutine, because load waits for any save of the previous program
 		state, snapshot := t.saved.load(program)
 		port.Call("postMessage", []any{"begin", browser.Array(state), browser.Array(snapshot)})
 	}()
@@ -51,7 +51,7 @@ func (t *tab) handleProgram(program uint64, message js.Value) {
 	}
 }
 
-// save persists a program's state, and acknowledges it on port once it is durable.
+// save persists a program's state, and sends an acknowledgment on port once the state is durable.
 func (t *tab) save(port js.Value, program uint64, state, snapshot []byte) {
 	if err := t.saved.save(program, state, snapshot); err != nil {
 		t.notify("broken", "its state cannot be saved: "+err.Error())

@@ -7,9 +7,10 @@ const (
 	MaxProgram = 16 << 20
 	// chunkSize is the size of one chunk of a program. Larger chunks would delay Raft's messages.
 	chunkSize = 64 << 10
-	// retryAfter is how long to wait for a chunk before requesting it again. Requests are made only while some seat
-	// advertises the program, so a transfer without a request for forgetAfter is abandoned.
-	retryAfter  = time.Second
+	// retryAfter is how long to wait for a chunk before requesting it again.
+	retryAfter = time.Second
+	// forgetAfter is how long a download may go without a request before it is abandoned. Requests stop when no seat
+	// advertises the program any more.
 	forgetAfter = 3 * retryAfter
 )
 
@@ -26,7 +27,7 @@ type share struct {
 
 	incoming Program // the program being downloaded, or zero
 	received []byte
-	asked    time.Time
+	asked    time.Time // when the last chunk was requested
 }
 
 // requestChunk returns a request for the next chunk of program p, or an empty message if p is not needed or the chunk

@@ -22,11 +22,11 @@ type View struct {
 
 // A Seat is the last known state of one server.
 type Seat struct {
-	Up    bool  `json:"up"`    // it is connected
+	Up    bool  `json:"up"`    // the seat is connected to this tab
 	AgeMs int64 `json:"ageMs"` // the age of Digest; 0 for the local seat
 	// Digest is the server's latest status report, or nil if none has arrived.
-	Digest *Digest `json:"digest"`
-	heard  time.Time
+	Digest *Digest   `json:"digest"`
+	heard  time.Time // when Digest arrived
 }
 
 // View returns the room as it is now.

@@ -23,7 +23,7 @@ type event struct {
 	Data any    `json:"data"`
 }
 
-// answer is the answer to a call: a Result for a command, Returned for other calls, or a Failure.
+// answer is the reply to a call. It carries Result for a command, Returned for any other call, or Failure.
 type answer struct {
 	ID uint64 `json:"id"`
 	tab.Result
@@ -33,7 +33,7 @@ type answer struct {
 }
 
 // appendTo appends the batch as JSON. The answers to writes are encoded by hand, because there are thousands per
-// second, and encoding/json took a twentieth of a busy leader's time.
+// second, and encoding/json took 5% of a busy leader's time.
 func (b batch) appendTo(text []byte) []byte {
 	answers := b.Answers
 	if b.Answers = nil; answers == nil {

@@ -18,7 +18,7 @@ import (
 // than commands, the first argument is a JSON object with all arguments.
 const stringsPerCall = 5
 
-// handleBatch executes a batch of calls: see #queue in www/src/client/client.ts.
+// handleBatch executes a batch of calls: see the private member #queue in www/src/client/client.ts.
 func (p *page) handleBatch(batch string) {
 	texts, err := parseStringArray(batch)
 	for ; err == nil && len(texts) > 0; texts = texts[stringsPerCall:] {
@@ -28,7 +28,7 @@ func (p *page) handleBatch(batch string) {
 		}
 	}
 	if err != nil {
-		panic(err) // the batch comes from our own code
+		panic(err) // the batch comes from client.ts, so it is always well formed
 	}
 }
 

@@ -14,7 +14,7 @@ func main() {
 	host := js.Global().Get("tabraftHost")
 	from := tab.Page{Settings: view.DefaultSettings}
 	if err := json.Unmarshal([]byte(host.Get("page").String()), &from); err != nil {
-		panic(err) // the value comes from our own code
+		panic(err) // the JSON comes from tabraft's own client library
 	}
 	if from.Delete {
 		text, _ := json.Marshal(from.DeleteRoom()) // null, or a Failure

@@ -26,12 +26,12 @@ type page struct {
 	watches   watches
 	midRound  bool        // the last message ended in the middle of a round (see watch.go); used only by run
 	encoded   []byte      // the last message; used only by run
-	throttled atomic.Bool // true for changesGap after changes were sent
+	throttled atomic.Bool // set when key changes are sent, and cleared changesGap later
 
 	mu        sync.Mutex
 	out       batch
-	messages  []event         // message events, sent after messagesGap
-	roles     []event         // role events, sent with the state update that reflects them
+	messages  []event         // "message" events, which are batched for messagesGap
+	roles     []event         // "role" events, which wait for the state update that reflects them
 	wanted    map[string]bool // frequent events that the page listens to
 	term      uint64
 	leader    raft.ID
@@ -102,8 +102,8 @@ func (p *page) wake() {
 }
 
 // run sends messages to the page. It is scheduled when all other goroutines are blocked, so each message contains the
-// results of a whole iteration of the server. A state update is expensive, so answers to commands are sent ahead of
-// it. Events, and answers to calls that changed the state, are sent with it.
+// results of a whole iteration of the server. A state update is expensive, so answers to commands are sent ahead of the
+// update. Events, and answers to calls that changed the state, are sent with the update.
 func (p *page) run() {
 	p.timer = time.AfterFunc(updateIdle, p.wake)
 	for range p.flush {
@@ -129,14 +129,15 @@ func (p *page) run() {
 	}
 }
 
-// changes returns the changes of watched keys for the next message, or nil. They are throttled by changesGap, unless
-// the parameter anyway is set because a message is being sent for another reason.
+// changes returns the changes of watched keys for the next message, or nil. It returns changes at most once per
+// changesGap, unless the argument is true, which means that a message is being sent anyway.
 func (p *page) changes(anyway bool) *changes {
 	if !anyway && !p.midRound && p.throttled.Load() {
 		return nil
 	}
 	var values *kv.Map
-	if p.server != nil && p.watches.needMap() && p.server.CaughtUp() { // otherwise the room's keys would seem absent
+	// Wait until the server has caught up, because until then the room's keys would seem absent.
+	if p.server != nil && p.watches.needMap() && p.server.CaughtUp() {
 		values = p.server.Map()
 	}
 	part := p.watches.next(values)
@@ -169,7 +170,7 @@ func (p *page) log(s view.State) []view.LogEntry {
 
 func (p *page) send(out batch) {
 	if out.State == nil && out.Map == nil && out.Events == nil && out.Answers == nil {
-		return // there is nothing new to send
+		return
 	}
 	p.encoded = out.appendTo(p.encoded[:0])
 	p.post(string(p.encoded))
@@ -293,7 +294,7 @@ func (p *page) event(kind string, data any) {
 	p.wake()
 }
 
-// batchMessage queues a message event. These are batched, since even an idle cluster has many.
+// batchMessage queues a message event. Such events are batched, since even an idle cluster sends many messages.
 func (p *page) batchMessage(message event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -22,7 +22,8 @@ type watches struct {
 
 type watch struct {
 	prefix string
-	// changed holds the keys that were written since the last round. It is nil if the page needs all keys.
+	// changed holds the keys that were written since the last round. A nil value marks a deleted key. The map itself is
+	// nil if the page needs all keys.
 	changed map[string]*string
 	// shown is the log index up to which the page has seen the watched keys. A restarted server replays its log, and
 	// the page must not see older values in the meantime.
@@ -39,7 +40,7 @@ type changes struct {
 type change struct {
 	ID     uint64             `json:"id"`
 	All    bool               `json:"all,omitempty"` // the round contains all of the watch's keys
-	Values map[string]*string `json:"values"`        // nil if the key was deleted
+	Values map[string]*string `json:"values"`        // by key; a nil value means that the key was deleted
 	rest   []keyValue         // values not sent yet
 }
 

@@ -8,7 +8,7 @@ const MaxScratch = 256 << 10
 var (
 	uint8Array = js.Global().Get("Uint8Array")
 	scratch    = uint8Array.New(MaxScratch)
-	// views caches the short views of scratch by size, because each new one costs a call and a finalizer.
+	// views caches the short views of scratch by size, because each new view costs a call and a finalizer.
 	views [512]js.Value
 )
 
@@ -19,8 +19,8 @@ func Array(b []byte) js.Value {
 	return array
 }
 
-// Bytes copies the bytes of a Uint8Array or an ArrayBuffer. It returns nil if v has another type, or if its length
-// exceeds the limit most.
+// Bytes copies the bytes of a Uint8Array or an ArrayBuffer. It returns nil if v has another type, or is longer than the
+// given number of bytes.
 func Bytes(v js.Value, most int) []byte {
 	if v.Type() != js.TypeObject {
 		return nil

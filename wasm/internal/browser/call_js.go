@@ -37,8 +37,8 @@ func Func(f func(argument js.Value)) js.Func {
 	})
 }
 
-// On sets the event handler property name of target, such as onclose, and returns a function that removes it. f must
-// not block.
+// On sets f as target's event handler with the given name, such as onclose, and returns a function that removes the
+// handler. f must not block.
 func On(target js.Value, name string, f func(event js.Value)) (off func()) {
 	call := Func(f)
 	target.Set(name, call)

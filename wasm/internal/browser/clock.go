@@ -31,7 +31,8 @@ type Clock struct {
 	up    uptime
 }
 
-// NewClock returns a clock that starts at 0. Browsers throttle the timers of a hidden page, but not of its Workers.
+// NewClock returns a clock that starts at 0. Its timers are punctual only in a Worker, because browsers throttle the
+// timers of a hidden page.
 func NewClock() *Clock {
 	now := time.Now()
 	return &Clock{start: now, up: uptime{wall: time.Duration(now.UnixNano())}}

@@ -65,7 +65,7 @@ func (c *claims) unclaimed(known []Server) []Server {
 	return known
 }
 
-// claim tells the other tabs that this one has taken a server.
+// claim tells the other tabs that this tab has taken a server.
 func (c *claims) claim(id raft.ID) {
 	c.id = id
 	c.post("took " + id.String())

@@ -12,9 +12,9 @@
 // servers.
 //
 // Otherwise the records are in IndexedDB, under consecutive numbers, and are never overwritten. A tab takes a server
-// over by adding the next number. This fences off the previous tab if that was only suspended: its next save fails
-// because the number exists, and it rejoins as a new server. To make this rare, a tab first asks which servers are
-// running (claims_js.go).
+// over by adding the next number. This fences off the previous tab in case that tab was only suspended: its next save
+// fails because the number exists, and the tab rejoins as a new server. To make this rare, a tab first asks which
+// servers are running (claims_js.go).
 //
 // A page can also run the servers of closed tabs, each in a Worker with its own Disk. The Worker keeps such an extra
 // server until a tab requests it (extras_js.go).
@@ -33,8 +33,8 @@
 //
 // # Deleted data
 //
-// Users can clear a site's data, and a server must never come back without its votes and entries. So its first record
-// holds its ID (wal.Meta), and no tab runs a server that lacks this record. Clearing the data also closes the
+// Users can clear a site's data, and a server must never come back without its votes and entries. So a server's first
+// record holds its ID (wal.Meta), and no tab runs a server that lacks this record. Clearing the data also closes the
 // connection to the database. That stops the server, which would otherwise keep writing to unlinked files.
 //
 // # Transactions

@@ -63,8 +63,7 @@ func translate(err error) error {
 	return err
 }
 
-// domError converts a DOMException, or null, which is the error of a transaction that was aborted
-// without a reason.
+// domError converts a DOMException to an error. v is null if a transaction was aborted without a reason.
 func domError(v js.Value) error {
 	if v.Type() != js.TypeObject {
 		return errors.New("the browser aborted it without a reason")

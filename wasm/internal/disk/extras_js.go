@@ -47,8 +47,8 @@ func (d *Disk) Unused(room string, id raft.ID) (Server, error) {
 // lockTake serializes calls of Take for one server across tabs, using a Web Lock that is held until unlock is called.
 //
 // Take opens the files first, and only then records that the server is an extra. A tab that looked in between would
-// find the server neither free nor an extra, and would create a new one. That loses no data, so lockTake gives up
-// after handoverTimeout, or if the browser refuses the lock.
+// find the server neither free nor an extra, and would create a new server. That race loses no data, so lockTake gives
+// up after handoverTimeout, or if the browser refuses the lock.
 func (d *Disk) lockTake(id raft.ID) (unlock func()) {
 	locks := js.Global().Get("navigator").Get("locks")
 	if d.claims != nil || !locks.Truthy() {

@@ -12,9 +12,10 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// filesCanCrash reports whether this is Firefox. If its Worker is terminated during a write, as by a reload, it
-// may close the FileSystemSyncAccessHandle before the write's callback runs, and that crashes the tab's process
-// (seen in ESR 153). A page cannot delay the end of its Worker, so new storage does not use files there.
+// filesCanCrash reports whether OPFS files can crash this browser, which is true for Firefox (seen in ESR 153). If a
+// Worker is terminated during a write, as by a reload, Firefox may close the FileSystemSyncAccessHandle before the
+// write's callback runs, and that crashes the tab's process. A page cannot delay the end of its Worker, so new storage
+// does not use files in Firefox.
 func filesCanCrash() bool {
 	return strings.Contains(js.Global().Get("navigator").Get("userAgent").String(), "Firefox/")
 }
@@ -35,7 +36,7 @@ func openFolder(name string) js.Value {
 	if err == nil {
 		folder, err = await(folder.Call("getDirectoryHandle", name, map[string]any{"create": true}))
 	}
-	if err != nil { // fails in some private windows
+	if err != nil { // OPFS is unavailable in some private windows
 		return js.Undefined()
 	}
 	return folder

@@ -88,7 +88,7 @@ func (t *tx) moveRoom(old room2) Room {
 	if link, err := client.ParseFragment(old.Key); err == nil {
 		r.ID, r.Made = link.ID(), old.Made
 	}
-	// Use the cluster's ID as the bootstrapper. It matches no server, so no server bootstraps a second cluster.
+	// Use the cluster's ID as the bootstrapper. That ID matches no server, so no server bootstraps a second cluster.
 	r.Bootstrapper, _ = raft.ParseID(old.Cluster)
 	t.put(storeRooms, r)
 	return r
@@ -121,8 +121,8 @@ func (t *tx) moveServers(database js.Value, servers []server2, rooms map[string]
 	})
 }
 
-// moveSaves converts a server's saves to records, preceded by one with its Meta. It calls done with the last index of
-// the log.
+// moveSaves converts a server's saves to records, preceded by a record with the server's Meta. It calls done with the
+// last index of the log.
 func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 	from, all := t.store(savesOf2(meta.ID)), keysBelow(meta.ID, math.MaxInt)
 	var keys, saves, owner js.Value
@@ -150,7 +150,7 @@ func (t *tx) moveSaves(meta wal.Meta, done func(lastIndex uint64)) {
 			t.putItem(meta.ID, i+2, 1, save)
 			wire.ReplaySave(&log, save) // any error is reported when the server is opened
 		}
-		// Some saves are missing, so leave a gap that Load will report.
+		// If some saves are missing, leave a gap in the record numbers, which Load will report as damage.
 		if owner.IsUndefined() || !last.Equal(js.ValueOf(first+count-1)) {
 			t.putItem(meta.ID, count+3, 1, nil)
 		}

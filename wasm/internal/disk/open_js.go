@@ -21,9 +21,9 @@ const schemaVersion = 7
 type Disk struct {
 	name    string
 	value   js.Value      // the IDBDatabase
-	folder  js.Value      // the OPFS directory; undefined with IndexedDB records
+	folder  js.Value      // the OPFS directory; undefined if the records are in IndexedDB
 	timeout time.Duration // busyTimeout, except in tests
-	claims  *claims       // nil with OPFS
+	claims  *claims       // nil if the records are in OPFS
 
 	outdated bool        // a newer page has upgraded the database; the files remain usable
 	broken   error       // why the storage can no longer be used
@@ -86,7 +86,7 @@ func open(name string, version int) (*Disk, error) {
 		return nil, err
 	}
 	answer := make(chan error, 4) // has room for one result from each kind of event
-	late := false                 // set once open has returned
+	late := false                 // set if open has returned an error, so nobody uses a later result
 	t := &tx{limit: time.NewTimer(busyTimeout)}
 	defer t.limit.Stop()
 	off := []func(){
@@ -110,7 +110,7 @@ func open(name string, version int) (*Disk, error) {
 		}),
 		browser.On(request, "onsuccess", func(js.Value) {
 			if late {
-				request.Get("result").Call("close") // otherwise it would block the next tab
+				request.Get("result").Call("close") // an unused connection would block another tab's upgrade
 			}
 			answer <- nil
 		}),
@@ -163,7 +163,8 @@ func makeStores(database js.Value) {
 func newDisk(value js.Value) *Disk {
 	d := &Disk{value: value, timeout: busyTimeout}
 	// Another page is deleting or upgrading the database, and waits until this connection is closed. That stops a
-	// server whose records are in IndexedDB. A server with files keeps running, and the newer page cannot open them.
+	// server whose records are in IndexedDB. A server with files keeps running, and the newer page cannot open those
+	// files.
 	browser.On(value, "onversionchange", func(event js.Value) {
 		switch {
 		case event.Get("newVersion").IsNull():
@@ -210,8 +211,8 @@ func (d *Disk) watchNewer() {
 // running, but everything else fails with ErrNewer.
 func (d *Disk) Outdated() bool { return d.outdated }
 
-// OnLost sets a function that is called, in a goroutine, when this page loses its storage: the
-// site's data was deleted, or another tab took its server over.
+// OnLost sets a function that is called, in a goroutine, when this page loses its storage: the site's data was deleted,
+// or another tab took this page's server over.
 func (d *Disk) OnLost(f func(error)) {
 	d.lost = f
 	if d.broken != nil && f != nil {

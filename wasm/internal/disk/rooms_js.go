@@ -26,8 +26,8 @@ type Room struct {
 }
 
 // LastRoomOr returns the most recently used room that this browser created, which is where the page's URL without a
-// fragment leads. Rooms joined by invitation and rooms of classes do not count. If there is none, LastRoomOr stores
-// and returns fresh. Tabs that open concurrently all get the same room.
+// fragment leads. Rooms joined by invitation and rooms of classes do not count. If there is none, LastRoomOr stores and
+// returns the given room. Tabs that open concurrently all get the same room.
 func (d *Disk) LastRoomOr(fresh Room) (last Room, err error) {
 	err = d.run(storeRooms, func(t *tx) {
 		var known []Room
@@ -103,7 +103,7 @@ func (d *Disk) changeRoom(id string, change func(r *Room)) error {
 // browser did not create, and ignore it.
 const deviceKey = "device"
 
-// DeviceOr returns the ID that all servers in this storage share. If there is none, it stores and returns fresh.
+// DeviceOr returns the ID that all servers in this storage share. If there is none, it stores and returns the given ID.
 func (d *Disk) DeviceOr(fresh raft.ID) (raft.ID, error) {
 	type record struct {
 		ID     string  `json:"id"`
@@ -139,8 +139,8 @@ func (d *Disk) DeleteRoom(room string) error {
 	return err
 }
 
-// retireRoom atomically deletes a room's record and archives its servers with an empty log. No tab starts them
-// afterwards, and Servers deletes them if the caller fails to. It returns those servers.
+// retireRoom atomically deletes a room's record, marks the room's servers as archived with an empty log, and returns
+// those servers. No tab starts them afterwards. If the caller fails to delete them, Disk.Servers does so later.
 func (d *Disk) retireRoom(room string) ([]Server, error) {
 	var servers []Server
 	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {

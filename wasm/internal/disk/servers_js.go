@@ -80,9 +80,9 @@ func (d *Disk) InRoom(room string) ([]Server, error) {
 	return slices.DeleteFunc(known, func(s Server) bool { return s.Files != (d.claims == nil) }), err
 }
 
-// Choose offers the room's idle servers to the callback take, until take accepts one. It first offers own, which is the
-// server that this tab ran before a reload, then the remaining servers by most recent use, and finally the servers that
-// other pages run as extras.
+// Choose offers the room's idle servers to the callback take, until take accepts one. It first offers the server that
+// this tab ran before a reload (the parameter own), then the remaining servers by most recent use, and finally the
+// servers that other pages run as extras.
 func (d *Disk) Choose(room string, own raft.ID, take func(Server) (accepted bool, err error)) (accepted bool,
 	err error) {
 	asked := map[raft.ID]bool{}
@@ -136,8 +136,8 @@ func sortCandidates(known []Server, own raft.ID) []Server {
 	return slices.SortedStableFunc(slices.Values(known), func(a, b Server) int { return rank(a) - rank(b) })
 }
 
-// Take acquires a server for this tab until the store is closed or the tab ends, creating it if it is new. It fails
-// with ErrTaken if another tab has the server, or has had it since Servers returned s.
+// Take acquires a server for this tab until the store is closed or the tab ends. It creates the server if s is new. It
+// fails with ErrTaken if another tab runs the server, or has taken it since s was read from the database.
 func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 	defer d.lockTake(s.ID)()
 	store, err := d.Records(s.ID)
@@ -191,7 +191,7 @@ func (d *Disk) Draft(room string, id raft.ID) (wal.Store, error) {
 	return d.Records(id)
 }
 
-// Records opens a server's records. No other tab may be running it.
+// Records opens a server's records. No other tab may be running the server.
 func (d *Disk) Records(id raft.ID) (wal.Store, error) {
 	if d.claims != nil {
 		return &records{disk: d, id: id}, nil
@@ -199,7 +199,7 @@ func (d *Disk) Records(id raft.ID) (wal.Store, error) {
 	return d.openFiles(id)
 }
 
-// Delete deletes a server and its records. No tab may be running it.
+// Delete deletes a server and its records. No tab may be running the server.
 func (d *Disk) Delete(id raft.ID) error {
 	err := d.run([]any{storeServers, storeRecords}, func(t *tx) {
 		t.store(storeServers).Call("delete", id.String())

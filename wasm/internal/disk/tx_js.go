@@ -27,12 +27,12 @@ type tx struct {
 	value js.Value
 	off   []func() // each removes an event handler
 	limit *time.Timer
-	err   error // why we aborted it
+	err   error // why this program aborted the transaction
 }
 
-// run opens a transaction over stores, which is a name or an array of names, and lets body issue the first requests.
-// It waits until the transaction is durable or aborted. A transaction that does not start in time is aborted with
-// ErrBusy, although in rare cases it has still taken effect.
+// run opens a transaction over one object store or an array of them, given by name, and lets body issue the first
+// requests. It waits until the transaction is durable or aborted. A transaction that does not start in time is aborted
+// with ErrBusy, although in rare cases it has still taken effect.
 func (d *Disk) run(stores any, body func(t *tx)) error {
 	if d.broken != nil {
 		return d.broken
@@ -117,7 +117,7 @@ func (t *tx) read(store string, key, to any, then func()) {
 	})
 }
 
-// put writes a value, which contains its key.
+// put writes a value to an object store, which takes the key from the value's field "id".
 func (t *tx) put(store string, v any) {
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 //	tabraft/TOKEN              for discovery, shared by all tabs in the room
 //	tabraft/TOKEN/PEER-PEER    the link between two tabs, the lower ID first
 //
-// A new tab posts a hello on the discovery channel: its PEER and a question mark. The other tabs open a link to it,
-// and answer the question mark with their own PEER. All other messages use the links, so only two tabs process them.
+// A new tab posts a hello on the discovery channel: its PEER and a question mark. The other tabs open a link to the new
+// tab, and reply with their own PEER. All other messages use the links, so only two tabs process each message.
 //
 // The browser reports a crashed tab immediately, so the others need not wait for a ping timeout.
 //
@@ -57,7 +57,8 @@ func (m *Mesh) roomChannelName() string { return "tabraft/" + m.cfg.Room.Token()
 
 func (p Peer) key() string { return p.ID.String() + p.Incarnation }
 
-// hello announces this incarnation on the discovery channel. With wantReply, the other tabs announce theirs.
+// hello announces this incarnation on the discovery channel. If wantReply is set, the other tabs announce themselves in
+// reply.
 func (m *Mesh) hello(wantReply bool) {
 	if m.roomChannel == nil {
 		return

@@ -9,9 +9,9 @@ import (
 	"tabraft/signaling"
 )
 
-// This file establishes the WebRTC connections, and reconnects as long as the signaling server lists the peer. In
-// each pair of servers the same side always makes the offer. Offers are numbered, so both sides can ignore signals
-// that belong to an earlier one.
+// This file establishes the WebRTC connections, and reconnects as long as the signaling server lists the peer. In each
+// pair of servers the same side always makes the offer. Offers are numbered, so both sides can ignore signals that
+// belong to an earlier offer.
 
 const (
 	// The labels of the data channels, which appear in a browser's diagnostics.
@@ -37,7 +37,7 @@ const (
 type signal struct {
 	To     string `json:"to"` // the receiver's incarnation
 	Kind   string `json:"kind"`
-	Number uint32 `json:"number,omitempty"` // the number of the offer that it belongs to
+	Number uint32 `json:"number,omitempty"` // the number of the offer that the signal belongs to
 	Text   string `json:"text,omitempty"`
 }
 
@@ -53,7 +53,7 @@ const (
 )
 
 // offers reports whether this server makes the offers to a peer. Tabs offer to native servers, because older native
-// servers need 1 s instead of 0.2 s to connect when they offer.
+// servers need 1 s instead of 0.2 s to connect when they make the offer.
 func (m *Mesh) offers(p *peer) bool {
 	if m.cfg.Self.Kind != p.Kind {
 		return m.cfg.Self.Kind == signaling.KindTab
@@ -72,7 +72,7 @@ func (m *Mesh) dial(now time.Duration, p *peer) {
 	}
 }
 
-// initiate sends an offer to a peer that has no connection, or requests one from it.
+// initiate sends an offer to a peer that has no connection, or asks the peer for an offer.
 func (m *Mesh) initiate(now time.Duration, p *peer) {
 	switch {
 	case !m.started() || !p.listed || p.webrtc != nil:

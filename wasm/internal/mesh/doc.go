@@ -24,7 +24,7 @@
 //
 // Two tabs of one browser have two links. WebRTC carries the frames; if it goes silent, the BroadcastChannel takes over
 // within half a second, until WebRTC answers again. The tabs of a browser without WebRTC connect only to each other,
-// and tell the other servers why.
+// and tell the other servers that they lack WebRTC.
 //
 // # Incarnations
 //
@@ -51,8 +51,8 @@
 // A BroadcastChannel is connectionless, so one tab can close and reopen its link without the other noticing. Fragments
 // therefore carry their offset: pieces of different frames are never joined, and the rest of a broken frame is dropped.
 //
-// This is version 2 of the protocol. Version 1 peers echo a ping's number unchanged and have no unordered channel.
-// They split a large frame into fragments of kind 1, which have no header, and a last one of kind 0.
+// This is version 2 of the protocol. Version 1 peers echo a ping's number unchanged and have no unordered channel. They
+// split a large frame into fragments of kind 1, which have no header, and a last fragment of kind 0.
 //
 // # Signals
 //
@@ -62,7 +62,7 @@
 //	offer      a session description for a new connection, numbered higher than any before
 //	answer     the session description that answers the offer with this number
 //	candidate  an ICE candidate for the connection with this number
-//	request    asks for an offer: none arrived, the connection was lost, or only the sender needs one
+//	request    asks for an offer: none arrived, the connection was lost, or only the sender needs the connection
 //	unable     answers an offer or request: the sender lacks WebRTC
 //	prove      a challenge that only an older incarnation of the same server can answer
 //	proof      the response to that challenge

@@ -14,9 +14,9 @@ import (
 // or a data directory. The copy lacks the votes and entries that the original has acknowledged since, so it could
 // violate Raft's safety, and its messages would look valid.
 //
-// A server therefore connects to nobody until the signaling server has listed the room. If an older incarnation of
-// the same server is listed, then or later, the server sends it a challenge. A valid response stops the newer
-// incarnation.
+// A server therefore connects to nobody until the signaling server has listed the room's peers. If the list includes an
+// older incarnation of the same server, at that time or later, the newer incarnation sends the older one a challenge. A
+// valid response stops the newer incarnation.
 //
 // The signaling server may list incarnations that no longer exist, which delays the start by at most startTimeout. If
 // the signaling server is unreachable, the tabs of one browser connect after the same timeout.

@@ -45,7 +45,7 @@ func (w *sendWindow) requestAck() (sent uint64) {
 	return w.sent
 }
 
-// onAck records that the peer has handled the given total of bytes. With mayGrow, and while more data is in flight, the
+// onAck records that the peer has handled the given total of bytes. If mayGrow is set and more data is in flight, the
 // window grows by the newly acknowledged bytes. Otherwise it shrinks to minWindow.
 func (w *sendWindow) onAck(sent uint64, mayGrow bool) {
 	if mayGrow && sent != w.sent {

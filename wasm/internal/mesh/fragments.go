@@ -121,8 +121,8 @@ func (r *reassembler) addFragment(body []byte) (frame []byte, accepted bool, err
 	return frame, true, nil
 }
 
-// onPing drops a version 1 peer's incomplete frame if its ping numbers have restarted. That is the only sign that it
-// has reopened its link, since its fragments carry no offset.
+// onPing drops a version 1 peer's incomplete frame if the peer's ping numbers have restarted. That is the only sign
+// that the peer has reopened its link, since its fragments carry no offset.
 func (r *reassembler) onPing(number uint32) {
 	if number <= r.lastPing {
 		r.partialV1 = nil

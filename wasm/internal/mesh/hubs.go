@@ -67,7 +67,7 @@ func (m *Mesh) chooseNeeded(now time.Duration) {
 	}
 }
 
-// isBusy reports whether maxConcurrentDials is reached.
+// isBusy reports whether maxConcurrentDials dials are in progress.
 func (m *Mesh) isBusy(now time.Duration) bool {
 	making := 0
 	for _, p := range m.peers {

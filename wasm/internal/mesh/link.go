@@ -14,8 +14,8 @@ const (
 	MaxFrame = 256 << 10
 	// maxMessage is the largest message on a link. Every browser and pion support this size.
 	maxMessage = 16 << 10
-	// maxUnread limits a link's received bytes that Run has not handled yet, counting unreadOverhead for each
-	// message. A peer that exceeds it has ignored flow control, and is disconnected.
+	// maxUnread limits a link's received bytes that Run has not handled yet, plus unreadOverhead for each message. A
+	// peer that exceeds the limit has ignored flow control, and is disconnected.
 	maxUnread      = 1 << 20
 	unreadOverhead = 128
 )
@@ -52,11 +52,11 @@ type link struct {
 	channel       Channel
 	postUnordered func(message []byte) error // nil if the transport has no unordered channel
 	buffer        []byte                     // for the message being sent
-	unread        atomic.Int64               // see maxUnread
+	unread        atomic.Int64               // received bytes that Run has not handled yet: see maxUnread
 
-	since  time.Duration // when the link was created or, later, opened
-	ready  bool          // the channel accepts messages
-	isOpen bool
+	since  time.Duration // when the link opened or, before that, when it was created
+	ready  bool          // the channel can send messages
+	isOpen bool          // a message has been received from the peer
 
 	liveness    liveness
 	window      sendWindow
@@ -180,8 +180,8 @@ func (l *link) sendUnordered(frame []byte, mayOvertake func([]byte) bool) bool {
 	return l.postUnordered(l.buffer) == nil
 }
 
-// flush sends as much of the queue as the window allows, and requests acknowledgments. A nearby peer has only one
-// request outstanding, because on a fast link more requests would cost CPU time for little gain.
+// flush sends as much of the queue as the window allows, and requests acknowledgments. For a nearby peer only one such
+// request is in flight, because on a fast link more requests would cost CPU time for little gain.
 func (l *link) flush(now time.Duration) {
 	distant, limit := l.distant(), maxMessage
 	if distant {
@@ -264,7 +264,7 @@ func (m *Mesh) dispatch(now time.Duration, l *link, message []byte) error {
 		}
 		m.arm() // the next ping may now be due earlier
 		if p := l.peer; m.up[p.ID] == p {
-			m.chooseLink(now, p) // otherwise a peer that gets few frames would stay on the fallback
+			m.chooseLink(now, p) // if WebRTC answers again, switch back without waiting for the next frame
 		}
 	case messageBye:
 		l.peer.ended = true

@@ -32,8 +32,8 @@ const (
 const (
 	// If a timer fires at least suspendedAfter late, this tab or machine must have been suspended.
 	suspendedAfter = 1500 * time.Millisecond
-	// suspectAfter is how long a link may be silent after a ping before frames switch to the other transport. It spans
-	// several heartbeats, but is shorter than an election timeout.
+	// suspectAfter is how long a link may be silent after a ping before frames switch to the other transport. This time
+	// spans several heartbeats, but is shorter than an election timeout.
 	suspectAfter = 200 * time.Millisecond
 )
 
@@ -52,7 +52,7 @@ type liveness struct {
 	lastPingAt  time.Duration
 	outstanding []outstandingPing // oldest first
 
-	awaited      uint32 // a pong for this ping or a later one clears the deadline
+	awaited      uint32 // the awaited ping's number; its pong or a later one clears the deadline
 	waitingSince time.Duration
 	deadline     time.Duration // for the awaited pong, or for connecting; 0 if there is none
 }
@@ -60,7 +60,7 @@ type liveness struct {
 type outstandingPing struct {
 	number uint32
 	at     time.Duration
-	sent   uint64 // the bytes that its pong acknowledges
+	sent   uint64 // the total bytes sent before the ping, which its pong acknowledges
 }
 
 // onPing records an outgoing ping, and returns its number. sent is the total of frame bytes sent before the ping. If an
@@ -96,8 +96,8 @@ func (v *liveness) onPong(now time.Duration, number uint32) (sent uint64, conges
 }
 
 // onSend records that a frame is about to be sent. It reports whether to send a ping as well, which is the case when
-// nothing has arrived since earlier frames were sent. Without an unanswered ping, the method suspected could not detect
-// a dead link.
+// nothing has arrived since earlier frames were sent. That ping is needed because liveness.suspected detects a dead
+// link only by an unanswered ping.
 func (v *liveness) onSend(now time.Duration) (needsPing bool) {
 	if v.lastReceived >= v.silentSince {
 		v.silentSince = now

@@ -44,8 +44,8 @@ type Config struct {
 	Clock     node.Clock
 	// Rand provides the jitter for reconnecting. The mesh must be its only user.
 	Rand *rand.Rand
-	// Prove answers a challenge using a secret in this server's storage, and fails if another tab has taken the
-	// storage over. It may block. If Prove is nil, knowing the room's key is proof enough.
+	// Prove answers a challenge using a secret in this server's storage, and fails if another tab has taken the storage
+	// over. It may block. If Prove is nil, any incarnation that knows the room's key passes the challenge.
 	Prove func(challenge string) (code []byte, err error)
 	// Greet, if set, returns the first frame for a server that has come up, or nil. Run calls it before reporting Up,
 	// and until then Send refuses frames to that server.
@@ -93,8 +93,8 @@ type Event struct {
 	Reason    string    // for Down: why the peer is down
 	Ended     bool      // for Down: the peer announced the end of its incarnation, so it will not reconnect
 
-	link   *link // for Frame and pinged: the link on which the message arrived
-	number uint32
+	link   *link  // for Frame and pinged: the link on which the message arrived
+	number uint32 // for pinged: the number of the ping
 }
 
 // Mesh connects a server with the other servers of its room. It is safe for concurrent use, and only Run blocks.
@@ -114,7 +114,9 @@ type Mesh struct {
 	armedAt time.Duration // when the timer fires; 0 if it is not armed
 	pings   uint32        // pings sent on all links
 
-	startAt     time.Duration     // when to start connecting at the latest; never once started: see duplicate.go
+	// startAt is the latest time to start connecting to peers (see duplicate.go). Once the mesh has started, startAt ==
+	// never.
+	startAt     time.Duration
 	challenges  map[string]string // challenges sent to older incarnations of this server, by incarnation
 	roomChannel Channel           // shared by the tabs of this browser; nil without a Broadcaster
 	releaseLive func()            // undoes Broadcaster.Live; nil until the mesh has started
@@ -350,8 +352,8 @@ func (m *Mesh) tick(now time.Duration) {
 	}
 }
 
-// arm sets the timer to the earliest deadline. It leaves an earlier timer alone, because setting a timer costs a call
-// into JavaScript.
+// arm sets the timer to the earliest deadline. If the timer is already set to fire earlier, arm leaves it alone,
+// because setting a timer costs a call into JavaScript.
 func (m *Mesh) arm() {
 	first := m.startAt
 	if m.started() {

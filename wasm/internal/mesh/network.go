@@ -8,7 +8,7 @@ import (
 // Network is the mesh's access to other computers. Package meshtest simulates it. The types in its methods are
 // aliases, so that meshtest can name them without importing this package, whose tests import meshtest.
 type Network interface {
-	// Connect creates one end of a WebRTC connection. For loopback, see Config.
+	// Connect creates one end of a WebRTC connection. The parameter loopback is Config.Loopback.
 	Connect(servers []signaling.ICEServer, loopback bool, r Callbacks) (Connection, error)
 	// Signal starts a signaling client.
 	Signal(client.Config) Signaler

@@ -33,9 +33,9 @@ type peer struct {
 
 	// See hubs.go.
 	involvesSpoke bool          // the room is large, and at least one of the two servers is not a hub
-	needed        bool          // this server dials the peer
+	needed        bool          // this server needs a connection to the peer, and so dials it
 	throttled     bool          // dials to the peer count against maxConcurrentDials
-	busyUntil     time.Duration // until when the latest dial counts as in progress
+	busyUntil     time.Duration // the latest dial counts as in progress until this time
 }
 
 func (p *peer) links() []*link {
@@ -48,7 +48,8 @@ func (p *peer) links() []*link {
 	return lines
 }
 
-// activeLink returns the link that carries the frames, or that will once it is open.
+// activeLink returns the link that carries the frames or, if the peer is down, the WebRTC link, which may be nil or
+// still connecting.
 func (p *peer) activeLink() *link {
 	if p.transport == Broadcast {
 		return p.broadcast

@@ -50,14 +50,14 @@ func newConnection(servers []signaling.ICEServer, loopback bool, r Callbacks) (C
 		return nil, err
 	}
 	s.SetNet(guardedNet{sockets})
-	s.DetachDataChannels() // see readChannel
+	s.DetachDataChannels() // so that readChannel can replace pion's own reader
 	s.SetDTLSRetransmissionInterval(dtlsRetransmission)
 	// ICE has already verified the peer's address, so the DTLS cookie exchange would only cost a round trip.
 	s.SetDTLSInsecureSkipHelloVerify(true)
-	// Accept a peer-reflexive candidate immediately. pion would wait a second for a better one.
+	// Accept a peer-reflexive candidate immediately. By default, pion would wait a second for a better candidate.
 	s.SetPrflxAcceptanceMinWait(0)
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6})
-	// Browsers hide their addresses behind mDNS names. We resolve such names, but publish none.
+	// Browsers hide their addresses behind mDNS names. Resolve such names, but publish none.
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeQueryOnly)
 	if loopback {
 		s.SetIncludeLoopbackCandidate(true)

@@ -9,7 +9,7 @@ import (
 // single samples. The window spans at least two seconds. A slow sample makes liveness ping more often, so the estimate
 // follows a slower network within seconds.
 type rttEstimator struct {
-	buckets   [8]time.Duration // a ring; each holds the minimum over one minMeasureInterval
+	buckets   [8]time.Duration // a ring buffer; each bucket holds the minimum over one minMeasureInterval
 	count     int              // buckets started so far
 	bucketAt  time.Duration    // when the latest bucket was started
 	changedAt time.Duration    // when the link was opened, or when the last slow sample arrived

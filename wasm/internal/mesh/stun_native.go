@@ -14,12 +14,13 @@ import (
 // the port.
 const shortestAddress = 4
 
-// receiveBuffer holds a burst from a distant server, because after a loss pion retransmits only one packet per round
-// trip. The system may grant less.
+// receiveBuffer is the size of a socket's receive buffer, in bytes. It must hold a burst from a distant server, because
+// after a loss pion retransmits only one packet per round trip. The system may grant less.
 const receiveBuffer = 2 << 20
 
 // guardedNet creates sockets that drop STUN messages with a truncated address attribute. pion/stun v0.6, which
-// pion/webrtc v3 requires, panics on these in its own goroutine, so a single packet could crash the program.
+// pion/webrtc v3 requires, panics on such messages in one of its own goroutines, so a single packet could crash the
+// program.
 type guardedNet struct{ *stdnet.Net }
 
 func (n guardedNet) ListenPacket(network, address string) (net.PacketConn, error) {

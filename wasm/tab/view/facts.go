@@ -22,12 +22,13 @@ type Facts struct {
 	Room   client.Room
 	Page   string // address of the page that invitations open
 	Guest  bool   // the room was not created in this browser
-	// InApplication is set if the page is not tabraft's own, but has called join().
+	// InApplication is set if the server belongs to an application that has called join(), not to one of tabraft's own
+	// pages.
 	InApplication bool
 	Tab
 	LastOpened float64
 	Settings   Settings
-	Teaching   Teaching // the State gets a copy
+	Teaching   Teaching // the room's teaching settings, which Facts.State copies
 	Storage    string   // the kind of storage
 	Kept       []Kept
 	Outdated   bool        // a newer version of the program shares the storage
@@ -76,9 +77,9 @@ type Run struct {
 // Report is the status that another server last sent about itself.
 type Report struct {
 	Standing
-	At   time.Duration // when it arrived
+	At   time.Duration // when the report arrived
 	Rate float64       // entries that the sender applies per second
-	Via  raft.ID       // the hub that forwarded it; None if it came directly
+	Via  raft.ID       // the hub that forwarded the report; None if it came directly
 	// Election is the sender's record of the election that it won, or nil.
 	Election *Election
 	Device   raft.ID // None if the sender has an older version

@@ -15,8 +15,8 @@ import (
 // lost.
 const StaleAfter = 5 * time.Second
 
-// members returns the cluster's servers sorted by id, including this server even if it is not a member yet. own is this
-// server's Standing.
+// members returns the cluster's servers sorted by id, including this server even if it is not a member yet. The
+// parameter own is this server's Standing.
 func (f *Facts) members(own Standing) []Member {
 	conf, ids := &f.Node.Configuration, f.Node.Configuration.Members()
 	if !slices.Contains(ids, f.ID) {

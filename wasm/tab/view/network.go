@@ -14,8 +14,8 @@ import (
 // offlineText is the explanation for a device that has lost its network.
 const offlineText = "This device seems to be offline. It will reconnect automatically."
 
-// isOffline reports whether this device has probably lost its network. Browsers do not always notice, so it also counts
-// as offline if neither the signaling server nor any server outside this browser is reachable.
+// isOffline reports whether this device has probably lost its network. Browsers do not always notice, so the device
+// also counts as offline if neither the signaling server nor any server outside this browser is reachable.
 func (f *Facts) isOffline() bool {
 	r := f.Run
 	if r.LocalSignaling || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
@@ -25,8 +25,9 @@ func (f *Facts) isOffline() bool {
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline
 }
 
-// countMissingVoters counts unreachable voters. elsewhere is the number whose data is not stored in this browser.
-// listed is the number that the signaling server still lists and to which a connection is being attempted.
+// countMissingVoters counts two kinds of unreachable voters. The result elsewhere counts those whose data is not stored
+// in this browser. The result listed counts those that the signaling server still lists and to which a connection is
+// being attempted.
 func (f *Facts) countMissingVoters(members []Member) (elsewhere, listed int) {
 	isSeen := f.Run.Mesh.Signaling == mesh.SignalingConnected
 	for _, m := range members {

@@ -10,8 +10,8 @@ import (
 )
 
 // This file explains why a server is stopped, and what the user can do. A storage failure stops a server like a crash,
-// so it has acknowledged nothing that is not durable. Storage that merely does not respond has not failed: a running
-// server waits, and a starting server retries, as it does with a full disk.
+// so the server has acknowledged nothing that is not durable. Storage that merely does not respond has not failed: a
+// running server waits, and a starting server retries, as it does with a full disk.
 
 // Stopped is the reason why a server is not running.
 type Stopped struct {

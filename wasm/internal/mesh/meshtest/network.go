@@ -41,8 +41,8 @@ func (n *Network) Made() (made int) {
 	return made
 }
 
-// A Host is a server's access to a Network. It implements mesh.Network. The methods of Tab delay, freeze or cut its
-// data channels, and leave signaling alone.
+// A Host is a server's access to a Network. It implements mesh.Network. The methods of the embedded Tab delay, freeze
+// or cut the host's data channels, but do not affect signaling.
 type Host struct {
 	*Tab
 	network *Network
@@ -70,7 +70,8 @@ type (
 	}
 )
 
-// connection is one end of a WebRTC connection. Its session description is its name. Network.mu guards it.
+// connection is one end of a WebRTC connection. Its name serves as its session description. Network.mu guards all
+// fields.
 type connection struct {
 	host               *Host
 	callbacks          Callbacks

@@ -22,7 +22,7 @@ var errUnreachable = errors.New("signaling: the server is unreachable")
 type Socket struct {
 	network *Network
 	cfg     client.Config
-	calls   chan func(client.Handler) // nil once it is closed
+	calls   chan func(client.Handler) // pending calls of the handler; nil once the Socket is closed
 }
 
 // Signal implements mesh.Network. Each call of the handler takes a millisecond.
