@@ -22,18 +22,17 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 type bufferedConn struct {
 	net.Conn
 	raw syscall.RawConn // used to watch the socket with epoll; nil if the socket cannot be watched
-	in  *bufio.Reader   // has a buffer of smallReader bytes
+	in  *bufio.Reader   // has a buffer of readerBytes bytes
 
-	reading *[bufferBytes]byte // the read buffer, held while it has unread data
+	readBuf *[bufferBytes]byte // the read buffer, held while it has unread data
 	unread  []byte             // the part of the read buffer that Read has not returned yet
 
-	writing *[bufferBytes]byte // the write buffer, held from cork to uncork
-	unsent  int                // the number of bytes in the write buffer
+	writeBuf *[bufferBytes]byte // the write buffer, held from cork to uncork
+	unsent   int                // the number of bytes in the write buffer
 }
 
-// smallReader is the size of the smallest reader that gorilla/websocket does not replace by a
-// larger one.
-const smallReader = 257
+// readerBytes is the smallest size of a bufio.Reader that gorilla/websocket does not replace with a larger one.
+const readerBytes = 257
 
 // hijacker gives gorilla/websocket a bufferedConn in place of the real connection.
 type hijacker struct {
@@ -49,7 +48,7 @@ func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	h.sock.Conn, h.sock.raw = conn, rawOf(conn)
 	h.sock.cork()                        // hold the handshake response back, to send it with the welcome
 	if buffered.Reader.Buffered() == 0 { // otherwise keep the early data, so that Upgrade rejects the client
-		h.sock.in = bufio.NewReaderSize(h.sock, smallReader)
+		h.sock.in = bufio.NewReaderSize(h.sock, readerBytes)
 		buffered.Reader = h.sock.in
 	}
 	return h.sock, buffered, nil
@@ -71,8 +70,8 @@ func (w *bufferedConn) Read(p []byte) (int, error) {
 	}
 	n := copy(p, w.unread)
 	if w.unread = w.unread[n:]; len(w.unread) == 0 {
-		buffers.Put(w.reading)
-		w.reading, w.unread = nil, nil
+		buffers.Put(w.readBuf)
+		w.readBuf, w.unread = nil, nil
 	}
 	return n, nil
 }
@@ -106,7 +105,7 @@ func (w *bufferedConn) fill() error {
 		buffers.Put(b)
 		return err
 	}
-	w.reading, w.unread = b, b[:n]
+	w.readBuf, w.unread = b, b[:n]
 	return nil
 }
 
@@ -118,7 +117,7 @@ func (w *bufferedConn) tryFill() bool {
 		buffers.Put(b)
 		return true
 	}
-	w.reading, w.unread = b, b[:n]
+	w.readBuf, w.unread = b, b[:n]
 	return n < bufferBytes
 }
 
@@ -127,13 +126,13 @@ const maxFrameHeader = 10
 
 // cork makes Write buffer data until uncork, so that several messages share a packet.
 func (w *bufferedConn) cork() {
-	if w.writing == nil {
-		w.writing = buffers.Get().(*[bufferBytes]byte)
+	if w.writeBuf == nil {
+		w.writeBuf = buffers.Get().(*[bufferBytes]byte)
 	}
 }
 
 func (w *bufferedConn) flush() error {
-	_, err := w.Conn.Write(w.writing[:w.unsent])
+	_, err := w.Conn.Write(w.writeBuf[:w.unsent])
 	w.unsent = 0
 	return err
 }
@@ -144,16 +143,16 @@ func (w *bufferedConn) uncork() error {
 	if w.unsent > 0 {
 		err = w.flush()
 	}
-	buffers.Put(w.writing)
-	w.writing = nil
+	buffers.Put(w.writeBuf)
+	w.writeBuf = nil
 	return err
 }
 
 // tryUncork is the non-blocking form of uncork. If the socket does not accept all data, tryUncork keeps the rest and
 // returns false.
 func (w *bufferedConn) tryUncork() bool {
-	n := tryWrite(w.raw, w.writing[:w.unsent])
-	w.unsent = copy(w.writing[:], w.writing[n:w.unsent])
+	n := tryWrite(w.raw, w.writeBuf[:w.unsent])
+	w.unsent = copy(w.writeBuf[:], w.writeBuf[n:w.unsent])
 	if w.unsent > 0 {
 		return false
 	}
@@ -170,7 +169,7 @@ func (w *bufferedConn) Write(p []byte) (int, error) {
 	if len(p) > bufferBytes {
 		return w.Conn.Write(p)
 	}
-	w.unsent += copy(w.writing[w.unsent:], p)
+	w.unsent += copy(w.writeBuf[w.unsent:], p)
 	return len(p), nil
 }
 

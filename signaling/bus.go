@@ -45,7 +45,7 @@ type connInfo struct {
 	Socket string `json:"socket"`
 }
 
-func newSocket() string {
+func newSocketID() string {
 	var b [8]byte
 	rand.Read(b[:])
 	return hex.EncodeToString(b[:])

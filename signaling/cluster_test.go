@@ -126,7 +126,7 @@ func (w *world) kill(i int) {
 			h.conn = nil
 		}
 	}
-	s.ending.Do(s.stop)
+	s.stopOnce.Do(s.stop)
 }
 
 func (w *world) participant(room, id int) *participant {
@@ -138,7 +138,7 @@ func (w *world) participant(room, id int) *participant {
 // join sends a hello to a machine, with a new socket.
 func (h *participant) join(machine int) {
 	s := h.machines[machine]
-	h.person.Socket = newSocket()
+	h.person.Socket = newSocketID()
 	c := &conn{srv: s, writing: true} // writing is set so that no writer empties the queue
 	c.sock.Conn, _ = net.Pipe()
 	h.conn, h.at, h.present = c, machine, nil

@@ -304,7 +304,7 @@ func (c *conn) hello(text string) *Error {
 	room, peer, refusal := parseHello(text)
 	if refusal == nil {
 		c.room = room
-		refusal = c.srv.join(c, connInfo{Room: room, Peer: peer, Socket: newSocket()})
+		refusal = c.srv.join(c, connInfo{Room: room, Peer: peer, Socket: newSocketID()})
 	}
 	if refusal != nil {
 		return refusal
@@ -339,7 +339,7 @@ func (c *conn) write(wait bool) {
 	for {
 		c.mu.Lock()
 		queue, reason := c.queue, c.reason
-		if len(queue) == 0 && reason == nil && c.sock.writing == nil {
+		if len(queue) == 0 && reason == nil && c.sock.writeBuf == nil {
 			c.writing = false
 			c.mu.Unlock()
 			return

@@ -130,24 +130,24 @@ func (s *Server) builtinURLs(host string) (stun, turn []string) {
 	return stun, turn
 }
 
-// warnUnreached warns once if the STUN server seems unreachable: two peers have met in a room, but no client has
-// contacted the STUN server, although browsers contact it whenever they connect to each other.
-func (s *Server) warnUnreached(now time.Duration) {
-	if s.metAt == 0 || now-s.metAt < s.limits.PingInterval {
+// warnIfSTUNUnreachable warns once if the STUN server seems unreachable: two peers have met in a room, but no client
+// has contacted the STUN server, although browsers contact it whenever they connect to each other.
+func (s *Server) warnIfSTUNUnreachable(now time.Duration) {
+	if s.peersMetAt == 0 || now-s.peersMetAt < s.limits.PingInterval {
 		return
 	}
-	if s.reached != nil && !s.reached() {
+	if s.stunContacted != nil && !s.stunContacted() {
 		s.log.Warn("no client has reached the STUN and TURN port, so peers in different networks cannot connect: "+
 			"let its port through the firewall, over UDP and TCP, even behind a proxy", "port", s.stunPort)
 	}
-	s.metAt, s.reached = 0, nil
+	s.peersMetAt, s.stunContacted = 0, nil
 }
 
 // issueCredentials sends TURN credentials to the clients that lack them, unless a client is alone in the room.
 func (s *Server) issueCredentials(room map[string]*presence) {
 	for _, p := range room {
-		if s.metAt == 0 && len(room) > 1 && !p.Peer.Kind.inClass() {
-			s.metAt = s.now()
+		if s.peersMetAt == 0 && len(room) > 1 && !p.Peer.Kind.inClass() {
+			s.peersMetAt = s.now()
 		}
 		if c := p.conn; c != nil && s.secret != "" && len(room) > 1 && !c.hasTURN && !p.Peer.Kind.inClass() {
 			c.hasTURN = true

@@ -84,38 +84,38 @@ func orDefault[T comparable](v *T, d T) {
 
 // Server is the signaling server: an http.Handler for [Path] and /healthz.
 type Server struct {
-	ice      []string
-	log      *slog.Logger
-	limits   Limits
-	started  time.Time
-	mux      *http.ServeMux
-	upgrader websocket.Upgrader
-	running  sync.WaitGroup          // counts the open connections
-	origins  []string                // Config.Origins
-	watcher  func() *watcher         // returns the watcher of idle sockets (nil without epoll), creating it once
-	watching atomic.Pointer[watcher] // the watcher, once it has been created
-	cluster  *cluster                // nil for a standalone server
-	ended    chan struct{}           // closed by Shutdown
-	ending   sync.Once
-	work     chan func() // tasks for the worker pool
-	writes   chan *conn  // connections that have messages to write
+	ice            []string
+	log            *slog.Logger
+	limits         Limits
+	started        time.Time
+	mux            *http.ServeMux
+	upgrader       websocket.Upgrader
+	running        sync.WaitGroup          // counts the open connections
+	origins        []string                // Config.Origins
+	watcher        func() *watcher         // returns the watcher of idle sockets (nil without epoll), creating it once
+	createdWatcher atomic.Pointer[watcher] // the watcher, once it has been created
+	cluster        *cluster                // nil for a standalone server
+	ended          chan struct{}           // closed by Shutdown
+	stopOnce       sync.Once
+	work           chan func() // tasks for the worker pool
+	writes         chan *conn  // connections that have messages to write
 
-	secret   string
-	stunPort int
-	relays   bool
-	reached  func() bool // Config.STUNContacted; nil after warnUnreached has called it
-	counters counters
+	secret        string
+	stunPort      int
+	relays        bool
+	stunContacted func() bool // Config.STUNContacted; nil after warnIfSTUNUnreachable has called it
+	counters      counters
 
-	mu     sync.Mutex // guards the fields below; never held during socket I/O
-	open   int        // the number of connections, including those being upgraded or closed
-	last   int32      // the most recently assigned conn.number
-	conns  map[int32]*conn
-	rooms  map[string]map[string]*presence // by room token, then by socket ID; no room is empty
-	closed bool
+	mu         sync.Mutex // guards the fields below; never held during socket I/O
+	open       int        // the number of connections, including those being upgraded or closed
+	lastNumber int32      // the most recently assigned conn.number
+	conns      map[int32]*conn
+	rooms      map[string]map[string]*presence // by room token, then by socket ID; no room is empty
+	closed     bool
 	// renewAt is when to renew the TURN credentials. It is wall-clock time, because credentials also expire while
 	// this machine sleeps.
-	renewAt time.Time
-	metAt   time.Duration // when two peers first met in a room; 0 before that, and after warnUnreached
+	renewAt    time.Time
+	peersMetAt time.Duration // when two peers first met in a room; 0 before that, and after warnIfSTUNUnreachable
 }
 
 // New returns a server. It returns an error if the ICE configuration is invalid, or if the server
@@ -134,10 +134,10 @@ func New(cfg Config) (*Server, error) {
 		conns:   map[int32]*conn{},
 		rooms:   map[string]map[string]*presence{},
 
-		secret:   cfg.Secret,
-		stunPort: cfg.STUNPort,
-		relays:   cfg.Relay,
-		reached:  cfg.STUNContacted,
+		secret:        cfg.Secret,
+		stunPort:      cfg.STUNPort,
+		relays:        cfg.Relay,
+		stunContacted: cfg.STUNContacted,
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -245,8 +245,8 @@ func (s *Server) track(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c.number == 0 || s.conns[c.number] != nil {
-		s.last++
-		c.number = s.last
+		s.lastNumber++
+		c.number = s.lastNumber
 	}
 	s.conns[c.number] = c
 	c.lastSeen.Store(int64(s.now()))
@@ -315,7 +315,7 @@ func (s *Server) newWatcher() *watcher {
 		s.log.Debug("each connection takes a goroutine", "error", err)
 		return nil
 	}
-	s.watching.Store(w)
+	s.createdWatcher.Store(w)
 	return w
 }
 
@@ -335,7 +335,7 @@ func (s *Server) maintain() {
 			s.renewCredentials()
 		}
 		now := s.now()
-		s.warnUnreached(now)
+		s.warnIfSTUNUnreachable(now)
 		for _, c := range s.conns {
 			silent := now - time.Duration(c.lastSeen.Load())
 			switch {
@@ -397,7 +397,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		}
 		s.mu.Unlock()
 	}
-	s.ending.Do(s.stop)
+	s.stopOnce.Do(s.stop)
 	return ctx.Err()
 }
 
@@ -419,7 +419,7 @@ func sleep(ctx context.Context, d time.Duration) {
 func (s *Server) stop() {
 	close(s.ended)
 	s.cluster.leave()
-	if w := s.watching.Load(); w != nil {
+	if w := s.createdWatcher.Load(); w != nil {
 		w.close()
 	}
 	s.mu.Lock()

@@ -41,14 +41,14 @@ type tab struct {
 	fd        int
 	open      bool          // the server has answered the handshake
 	rest      []byte        // the received part of an incomplete message
-	missing   int           // outstanding steps: the welcome, and one answer for each earlier tab
+	stepsLeft int           // outstanding steps: the welcome, and one answer for each earlier tab
 	began     time.Time     // when the tab started to connect
 	took      time.Duration // from began until the tab was introduced
 }
 
 // completeStep counts one of the steps that the tab is waiting for.
 func (t *tab) completeStep() {
-	if t.missing--; t.missing == 0 {
+	if t.stepsLeft--; t.stepsLeft == 0 {
 		t.took = time.Since(t.began)
 		t.generator.ready = append(t.generator.ready, t)
 	}
@@ -65,10 +65,10 @@ type generator struct {
 	in     [64 << 10]byte
 	out    []byte // pending output of the tab being served
 
-	quiet []*tab    // introduced tabs, which only send keepalives
-	turn  int       // index in quiet, modulo its length, of the next tab to send a keepalive
-	due   float64   // the number of keepalives that are due, including a fraction of the next
-	last  time.Time // when the field due was last updated
+	idle          []*tab    // introduced tabs, which only send keepalives
+	nextKeepalive int       // index in idle, modulo its length, of the next tab to send a keepalive
+	due           float64   // the number of keepalives that are due, including a fraction of the next
+	last          time.Time // when the field due was last updated
 }
 
 func newGenerator(c *contender, port int) (*generator, error) {
@@ -111,7 +111,7 @@ func (c *generator) openTabs(first, tabs int, pause time.Duration) (*result, err
 		}
 		for _, t := range c.ready {
 			heard = time.Now()
-			c.quiet = append(c.quiet, t)
+			c.idle = append(c.idle, t)
 			if t.seat > 0 {
 				v.times = append(v.times, t.took)
 			}
@@ -143,7 +143,7 @@ func (c *generator) wait(d time.Duration) error {
 
 // join opens a tab. Each tab connects from its own loopback address, as if it were on a different computer.
 func (c *generator) join(r *room, seat int) error {
-	t := &tab{generator: c, room: r, seat: seat, missing: 1 + seat, began: time.Now()}
+	t := &tab{generator: c, room: r, seat: seat, stepsLeft: 1 + seat, began: time.Now()}
 	r.tabs[seat] = t
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {
@@ -174,9 +174,9 @@ func (c *generator) join(r *room, seat int) error {
 // serve sends keepalives and handles messages. It waits until the given time, but at most keepalivePoll.
 func (c *generator) serve(until time.Time) error {
 	now := time.Now()
-	for c.due += float64(len(c.quiet)) * float64(now.Sub(c.last)) / float64(c.keepaliveInterval); c.due >= 1; c.due-- {
-		t := c.quiet[c.turn%len(c.quiet)]
-		c.turn++
+	for c.due += float64(len(c.idle)) * float64(now.Sub(c.last)) / float64(c.keepaliveInterval); c.due >= 1; c.due-- {
+		t := c.idle[c.nextKeepalive%len(c.idle)]
+		c.nextKeepalive++
 		t.write(opText, []byte(c.keepalive))
 		if err := t.flush(); err != nil {
 			return err

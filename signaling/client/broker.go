@@ -55,11 +55,11 @@ type brokerSocket struct {
 	topic string
 	ice   []signaling.ICEServer
 
-	writing sync.Mutex
-	inbox   chan []byte
-	closed  chan struct{}
-	closing sync.Once
-	end     error // why the socket ended; set before inbox is closed
+	writeMu   sync.Mutex
+	inbox     chan []byte
+	closed    chan struct{}
+	closeOnce sync.Once
+	endErr    error // why the socket ended; set before inbox is closed
 
 	// Used only by the goroutine of run.
 	stream      []byte                       // received bytes that do not form a whole packet yet
@@ -171,8 +171,8 @@ func (s *brokerSocket) next() (first byte, body []byte, err error) {
 }
 
 func (s *brokerSocket) send(b []byte) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	return s.raw.write(b)
 }
 
@@ -194,18 +194,18 @@ func (s *brokerSocket) run() {
 	defer s.gatherTimer.Stop()
 	announce := time.NewTicker(announceEvery)
 	defer announce.Stop()
-	for s.end == nil {
+	for s.endErr == nil {
 		select {
 		case b, ok := <-s.raw.messages():
 			if !ok {
-				s.end = s.raw.err()
+				s.endErr = s.raw.err()
 				return
 			}
 			s.stream = append(s.stream, b...)
-			s.end = s.handlePackets()
+			s.endErr = s.handlePackets()
 		case <-s.gatherTimer.C:
 			if !s.echoed && !s.welcomed {
-				s.end = refusedBy("the broker does not pass on what this user writes to " + s.topic)
+				s.endErr = refusedBy("the broker does not pass on what this user writes to " + s.topic)
 			} else if !s.welcomed {
 				s.welcome()
 			}
@@ -215,7 +215,7 @@ func (s *brokerSocket) run() {
 					s.removePeer(p)
 				}
 			}
-			s.end = s.publish(s.topic, signaling.TypeJoined, nil)
+			s.endErr = s.publish(s.topic, signaling.TypeJoined, nil)
 		}
 	}
 }
@@ -304,7 +304,7 @@ func (s *brokerSocket) deliver(m signaling.Message) {
 
 func (s *brokerSocket) messages() <-chan []byte { return s.inbox }
 
-func (s *brokerSocket) err() error { return s.end }
+func (s *brokerSocket) err() error { return s.endErr }
 
 // write translates a message of the signaling protocol to MQTT.
 func (s *brokerSocket) write(b []byte) error {
@@ -321,7 +321,7 @@ func (s *brokerSocket) write(b []byte) error {
 }
 
 func (s *brokerSocket) close() {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		close(s.closed)
 		s.raw.close() // the broker then publishes this client's MQTT will
 	})

@@ -252,8 +252,8 @@ func (c *Client) connect() (lasted time.Duration, err error) {
 	}
 	s := newSession(c, sock)
 	err = s.serve()
-	if !s.since.IsZero() {
-		lasted = time.Since(s.since)
+	if !s.welcomedAt.IsZero() {
+		lasted = time.Since(s.welcomedAt)
 	}
 	return lasted, err
 }

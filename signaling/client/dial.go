@@ -23,14 +23,14 @@ const (
 
 // nativeSocket is a socket over gorilla/websocket.
 type nativeSocket struct {
-	ws    *websocket.Conn
-	kind  int       // the expected WebSocket message type
-	rest  io.Reader // the unread part of the current message
-	inbox chan []byte
-	end   error // why the socket ended; set before inbox is closed
+	ws     *websocket.Conn
+	kind   int       // the expected WebSocket message type
+	rest   io.Reader // the unread part of the current message
+	inbox  chan []byte
+	endErr error // why the socket ended; set before inbox is closed
 
-	closing sync.Once
-	closed  chan struct{}
+	closeOnce sync.Once
+	closed    chan struct{}
 }
 
 // dial opens a WebSocket. The subprotocol is either a hello (see signaling.Hello) or mqttProtocol.
@@ -72,13 +72,13 @@ func (s *nativeSocket) readLoop() {
 			err = fmt.Errorf("%w: a message of the wrong kind", ErrProtocol)
 		}
 		if err != nil {
-			s.end = err
+			s.endErr = err
 			return
 		}
 		select {
 		case s.inbox <- b:
 		case <-s.closed:
-			s.end = ErrNotConnected
+			s.endErr = ErrNotConnected
 			return
 		}
 	}
@@ -101,7 +101,7 @@ func (s *nativeSocket) read() (kind int, b []byte, err error) {
 
 func (s *nativeSocket) messages() <-chan []byte { return s.inbox }
 
-func (s *nativeSocket) err() error { return s.end }
+func (s *nativeSocket) err() error { return s.endErr }
 
 func (s *nativeSocket) write(b []byte) error {
 	s.ws.SetWriteDeadline(time.Now().Add(writeTimeout))
@@ -112,7 +112,7 @@ func (s *nativeSocket) write(b []byte) error {
 }
 
 func (s *nativeSocket) close() {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		close(s.closed)
 		// WriteControl gives up if another write blocks for 100 ms.
 		s.ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""),

@@ -30,7 +30,7 @@ type jsSocket struct {
 	opened chan struct{} // closed when the WebSocket has opened or ended
 	isOpen bool
 	ended  bool
-	end    error // why the socket ended; set before inbox is closed
+	endErr error // why the socket ended; set before inbox is closed
 	funcs  []js.Func
 }
 
@@ -138,11 +138,11 @@ func (s *jsSocket) deliver(b []byte) {
 
 func (s *jsSocket) messages() <-chan []byte { return s.inbox }
 
-func (s *jsSocket) err() error { return s.end }
+func (s *jsSocket) err() error { return s.endErr }
 
 func (s *jsSocket) write(b []byte) (err error) {
 	if s.ended {
-		return s.end
+		return s.endErr
 	}
 	defer recoverTo(&err)
 	if s.ws.Get("bufferedAmount").Int() > maxBuffered {
@@ -174,7 +174,7 @@ func (s *jsSocket) finish(err error) {
 	if s.ended {
 		return
 	}
-	s.ended, s.end = true, err
+	s.ended, s.endErr = true, err
 	for _, name := range []string{"onopen", "onmessage", "onclose", "onerror"} {
 		s.ws.Set(name, js.Null())
 	}

@@ -45,12 +45,12 @@ func (e *closeError) Error() string {
 // session is the protocol state of one socket. Only the client's goroutine uses it, except that Send writes to out.
 type session struct {
 	*Client
-	sock    socket
-	out     chan []byte
-	limiter *rate.Limiter
-	since   time.Time        // when the welcome arrived; zero before that
-	refusal *signaling.Error // the last refusal that the server sent
-	forged  map[string]int   // payloads that failed to decrypt, by incarnation
+	sock       socket
+	out        chan []byte
+	limiter    *rate.Limiter
+	welcomedAt time.Time        // when the welcome arrived; zero before that
+	refusal    *signaling.Error // the last refusal that the server sent
+	forged     map[string]int   // payloads that failed to decrypt, by incarnation
 
 	silence    *time.Timer   // fires when the server has been silent for too long
 	unanswered int           // pings since the last message
@@ -122,7 +122,7 @@ func (s *session) serve() error {
 
 // retryRequests returns the channel on which Retry sends its requests, or nil while the client is not in the room.
 func (s *session) retryRequests() <-chan struct{} {
-	if s.since.IsZero() {
+	if s.welcomedAt.IsZero() {
 		return nil
 	}
 	return s.retry
@@ -130,7 +130,7 @@ func (s *session) retryRequests() <-chan struct{} {
 
 // resetSilence restarts the silence timer.
 func (s *session) resetSilence() {
-	if s.since.IsZero() {
+	if s.welcomedAt.IsZero() {
 		return // other messages do not extend the wait for the welcome
 	}
 	s.unanswered, s.pingWait = 0, PingInterval
@@ -139,7 +139,7 @@ func (s *session) resetSilence() {
 
 // sendPing sends a ping. It returns ErrSilent instead after two unanswered pings, or if the welcome never came.
 func (s *session) sendPing() error {
-	if s.since.IsZero() || s.unanswered == 2 {
+	if s.welcomedAt.IsZero() || s.unanswered == 2 {
 		return ErrSilent
 	}
 	s.unanswered++
@@ -168,7 +168,7 @@ func (s *session) receive(b []byte) error {
 		s.log.Warn("signaling: refused", "code", m.Code, "reason", m.Text)
 		return nil
 	}
-	if s.since.IsZero() != (m.Type == signaling.TypeWelcome) {
+	if s.welcomedAt.IsZero() != (m.Type == signaling.TypeWelcome) {
 		return fmt.Errorf("%w: unexpected %s message", ErrProtocol, m.Type)
 	}
 	handler := s.cfg.Handler
@@ -195,7 +195,7 @@ func (s *session) receive(b []byte) error {
 }
 
 func (s *session) welcome(m signaling.Message) {
-	s.since = time.Now()
+	s.welcomedAt = time.Now()
 	s.resetSilence()
 	s.mu.Lock()
 	closed := s.ctx.Err() != nil

@@ -15,12 +15,12 @@ const refusedInterval = time.Second
 type diagnostics struct {
 	mu sync.Mutex
 	// members holds every server that has been a member during this incarnation, up to maxKnown.
-	members    map[raft.ID]bool
-	conf       raft.Configuration // the current configuration
-	joinErr    error              // why the cluster has not admitted this server, if a peer has said so
-	leaderless time.Duration      // when the leader was lost; negative while a leader is known
-	refused    string             // the sender of the last refused message, and the reason
-	refusedAt  time.Duration      // when a refusal was last reported
+	members         map[raft.ID]bool
+	conf            raft.Configuration // the current configuration
+	joinErr         error              // why the cluster has not admitted this server, if a peer has said so
+	leaderlessSince time.Duration      // when the leader was lost; negative while a leader is known
+	refused         string             // the sender of the last refused message, and the reason
+	refusedAt       time.Duration      // when a refusal was last reported
 	// The received and the total size of an incoming snapshot, in bytes.
 	snapshotReceived, snapshotSize uint64
 }
@@ -85,12 +85,12 @@ func (n *diagnostics) recordRefusal(from raft.ID, why error, now time.Duration) 
 func (n *diagnostics) setLeader(known bool, now time.Duration) (changed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if known == (n.leaderless < 0) {
+	if known == (n.leaderlessSince < 0) {
 		return false
 	}
-	n.leaderless = now
+	n.leaderlessSince = now
 	if known {
-		n.leaderless = -1
+		n.leaderlessSince = -1
 	}
 	return true
 }
@@ -99,6 +99,6 @@ func (n *diagnostics) setLeader(known bool, now time.Duration) (changed bool) {
 func (n *diagnostics) describe(f *view.Run) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f.JoinError, f.Refused, f.LeaderlessSince, f.SnapshotReceived, f.SnapshotSize = n.joinErr, n.refused, n.leaderless,
-		n.snapshotReceived, n.snapshotSize
+	f.JoinError, f.Refused, f.LeaderlessSince = n.joinErr, n.refused, n.leaderlessSince
+	f.SnapshotReceived, f.SnapshotSize = n.snapshotReceived, n.snapshotSize
 }

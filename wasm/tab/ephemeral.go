@@ -44,8 +44,8 @@ type ephemeralKeys struct {
 	self  string // the owner name of this incarnation's keys
 	timer node.Timer
 
-	arming sync.Mutex
-	due    time.Duration // when the timer is to fire; 0 if it is not set
+	timerMu sync.Mutex
+	due     time.Duration // when the timer is to fire; 0 if it is not set
 
 	mu      sync.Mutex
 	changes uint64 // the last seen value of kv.Map.OwnedChanges
@@ -56,9 +56,9 @@ type ephemeralKeys struct {
 	missing  map[string]time.Duration
 	expiring map[string]bool
 	// locks holds the locks that have not been unlocked, by key.
-	locks      map[string]*Lock
-	checkedAt  time.Duration // when the locks were last checked; 0 if there are no locks
-	leaderless time.Duration // when the leader was lost; 0 while a leader is known
+	locks           map[string]*Lock
+	checkedAt       time.Duration // when the locks were last checked; 0 if there are no locks
+	leaderlessSince time.Duration // when the leader was lost; 0 while a leader is known
 }
 
 func (p *ephemeralKeys) init(inc *incarnation) {
@@ -87,8 +87,8 @@ func (p *ephemeralKeys) checkSoon() { p.checkAt(p.inc.s.slowClock.Now()) }
 
 // checkAt schedules a check no later than the given time.
 func (p *ephemeralKeys) checkAt(at time.Duration) {
-	p.arming.Lock()
-	defer p.arming.Unlock()
+	p.timerMu.Lock()
+	defer p.timerMu.Unlock()
 	if p.due == 0 || at < p.due {
 		p.due = max(at, 1)
 		p.timer.Reset(at)
@@ -122,9 +122,9 @@ func (p *ephemeralKeys) onPeerDown(e mesh.Event) {
 
 // check updates the locks, expires the keys of dead owners, and restores this page's own keys.
 func (p *ephemeralKeys) check() {
-	p.arming.Lock()
+	p.timerMu.Lock()
 	p.due = 0
-	p.arming.Unlock()
+	p.timerMu.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.isOpen {

@@ -58,7 +58,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	inc := &incarnation{s: s, number: number, self: self, startedAt: s.cfg.Clock.Now(), storage: storage,
 		faults:  node.NewFaults(s.slowClock, newRand()),
 		machine: kv.NewMap(), changed: make(chan struct{}, 1),
-		diagnostics: diagnostics{leaderless: s.cfg.Clock.Now()}}
+		diagnostics: diagnostics{leaderlessSince: s.cfg.Clock.Now()}}
 	inc.mesh = mesh.Open(mesh.Config{
 		Self: self, Room: s.currentRoom(), Signal: s.cfg.Signal, Broadcaster: s.cfg.Broadcaster,
 		NoWebRTC: s.cfg.NoWebRTC, Network: s.cfg.network,
@@ -192,7 +192,7 @@ func (inc *incarnation) observe(e node.Event) {
 	case node.EventRejected:
 		inc.diagnostics.setJoinError(e.Err)
 		if inc.diagnostics.wasMember(e.Peer) {
-			go inc.refuseMember(e.Peer, e.Err)
+			go inc.reportMemberRefusal(e.Peer, e.Err)
 		} else {
 			inc.reportRefusal(e.Peer, e.Err)
 		}
@@ -215,9 +215,9 @@ func (inc *incarnation) reportStorage(slow error) {
 	inc.s.emit("error", view.ErrorEvent{Message: slow.Error()})
 }
 
-// refuseMember is like reportRefusal, but ignores a removed member, which is not faulty but has not learned of its
-// removal yet.
-func (inc *incarnation) refuseMember(from raft.ID, why error) {
+// reportMemberRefusal is like reportRefusal, but ignores a removed member, which is not faulty but has not learned of
+// its removal yet.
+func (inc *incarnation) reportMemberRefusal(from raft.ID, why error) {
 	if conf := inc.node.Status().Configuration; conf.IsMember(from) {
 		inc.reportRefusal(from, why)
 	}

@@ -28,10 +28,10 @@ func NewServer(cfg Config) (*Server, error) {
 // transition applies an event, and reports whether it changed the phase. The caller holds mu.
 func (s *Server) transition(e event) bool {
 	next := phases[s.phase][e]
-	if next != same {
+	if next != noTransition {
 		s.phase = next
 	}
-	return next != same
+	return next != noTransition
 }
 
 var (

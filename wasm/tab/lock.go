@@ -224,11 +224,11 @@ func (p *ephemeralKeys) add(l *Lock) {
 func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bool) {
 	switch {
 	case st.Leader != raft.None:
-		p.leaderless = 0
-	case p.leaderless == 0:
-		p.leaderless = now
+		p.leaderlessSince = 0
+	case p.leaderlessSince == 0:
+		p.leaderlessSince = now
 	}
-	doubt := p.leaderless > 0 && now-p.leaderless >= lockDoubtAfter || p.checkedAt > 0 &&
+	doubt := p.leaderlessSince > 0 && now-p.leaderlessSince >= lockDoubtAfter || p.checkedAt > 0 &&
 		now-p.checkedAt >= lockDoubtAfter
 	p.checkedAt = now
 	for _, l := range p.locks {

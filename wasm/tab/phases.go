@@ -6,12 +6,12 @@ package tab
 type phase int
 
 const (
-	same      phase = iota // no transition
-	stopped                // the server crashed or failed; the user can restart it
-	pausing                // the storage is busy or full; the server restarts automatically
-	opening                // opening the storage for the next incarnation
-	cancelled              // stopped while opening
-	postponed              // the storage became busy or full while opening
+	noTransition phase = iota // the event leaves the phase unchanged
+	stopped                   // the server crashed or failed; the user can restart it
+	pausing                   // the storage is busy or full; the server restarts automatically
+	opening                   // opening the storage for the next incarnation
+	cancelled                 // stopped while opening
+	postponed                 // the storage became busy or full while opening
 	running
 	ended // stopped permanently
 )

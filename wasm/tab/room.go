@@ -71,8 +71,8 @@ func (inc *incarnation) followLink() {
 
 // changeRoom stores a new key and enters the room with it. It blocks on storage, and retries later if that fails.
 func (s *Server) changeRoom(link string) {
-	s.moving.Lock()
-	defer s.moving.Unlock()
+	s.roomChangeMu.Lock()
+	defer s.roomChangeMu.Unlock()
 	room, err := client.ParseFragment(link)
 	if now := s.currentRoom(); err != nil || room.ID() != now.ID() || now.Newer(room) {
 		return // an old entry is being replayed, or the value is invalid

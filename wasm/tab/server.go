@@ -97,10 +97,10 @@ type Server struct {
 	presence presence
 	lesson   *lesson // never nil
 
-	quorum     quorumState
-	applying   sync.Mutex  // held by applyTeaching
-	moving     sync.Mutex  // held by changeRoom
-	seenOthers atomic.Bool // a leader or an older tab of this browser has been seen
+	quorum       quorumState
+	teachingMu   sync.Mutex  // held by applyTeaching
+	roomChangeMu sync.Mutex  // held by changeRoom
+	seenOthers   atomic.Bool // a leader or an older tab of this browser has been seen
 }
 
 // tuning holds the core's parameters, as measured in tabs. On a data channel the cost is per message rather than per

@@ -52,10 +52,10 @@ type Store interface {
 
 // logStore is the part of a Store that tabs and native servers share.
 type logStore struct {
-	records *archivingStore
-	mu      sync.Mutex
-	log     *wal.Log // the latest incarnation's log; before the first incarnation, it serves to read Meta
-	used    bool     // log has been loaded, so the next incarnation must reopen it
+	records   *archivingStore
+	mu        sync.Mutex
+	log       *wal.Log // the latest incarnation's log; before the first incarnation, it serves to read Meta
+	logLoaded bool     // log has been loaded, so the next incarnation must reopen it
 }
 
 // openLog opens the log in a store. A new store has the zero Meta.
@@ -134,7 +134,7 @@ func (h *logStore) Cluster() uint64 { return h.meta().Cluster }
 func (h *logStore) Begin(func(error)) (node.Storage, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.used {
+	if h.logLoaded {
 		failed := h.log.Close() // the previous incarnation may still be writing
 		log, err := wal.Open(h.records)
 		if err == nil && failed != nil {
@@ -148,7 +148,7 @@ func (h *logStore) Begin(func(error)) (node.Storage, error) {
 		}
 		h.log = log
 	}
-	h.used = true
+	h.logLoaded = true
 	return h.log, nil
 }
 
@@ -180,7 +180,7 @@ func (h *logStore) bootstrap() error {
 	if err != nil {
 		return err
 	}
-	h.used = true
+	h.logLoaded = true
 	if stored.Snapshot == nil && len(stored.Entries) == 0 {
 		if err := saveAndWait(h.log, raft.Bootstrap(h.ID())); err != nil {
 			return err

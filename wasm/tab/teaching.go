@@ -73,8 +73,8 @@ func (s *Server) adoptLesson(to *lesson) {
 
 // applyTeaching applies the settings to the clock and the node.
 func (s *Server) applyTeaching() {
-	s.applying.Lock()
-	defer s.applying.Unlock()
+	s.teachingMu.Lock()
+	defer s.teachingMu.Unlock()
 	s.mu.Lock()
 	to, inc := s.lesson, s.inc
 	s.mu.Unlock()

@@ -29,14 +29,14 @@ func main() {
 	if err := json.Unmarshal([]byte(host.Get("page").String()), &t.page); err != nil {
 		panic(err) // the JSON comes from this site's own page
 	}
-	t.failed = t.open()
+	t.openErr = t.open()
 	host.Call("up", browser.Func(t.handlePage))
 	// Every server decodes the digests of all other servers, so larger rooms send digests less often.
 	for ; ; time.Sleep(digestInterval * time.Duration(max(1, len(t.ids)/defaultSeats))) {
 		if t.room != nil {
 			t.room.SendDigest()
 		}
-		if !t.page.Extra || t.failed != nil {
+		if !t.page.Extra || t.openErr != nil {
 			t.notify("state", t.state())
 		}
 	}
@@ -53,7 +53,7 @@ type tab struct {
 		Seat  int
 		Extra bool
 	}
-	failed error // why the room could not be joined
+	openErr error // why the room could not be joined
 
 	link, name string
 	ids        []raft.ID // the servers' ids, by seat
@@ -219,8 +219,8 @@ func (t *tab) state() string {
 		unreachable := func(k mesh.LinkStatus) bool { return k.Listed && k.State == "down" }
 		out.Beyond = slices.ContainsFunc(others.Links, unreachable)
 	}
-	if t.failed != nil {
-		out.Ended = t.failed.Error()
+	if t.openErr != nil {
+		out.Ended = t.openErr.Error()
 	}
 	text, err := json.Marshal(out)
 	if err != nil {

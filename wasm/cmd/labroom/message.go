@@ -20,10 +20,10 @@ type message struct {
 
 // The kinds of a message.
 const (
-	msgCall   = iota + 1 // body is a frame of package room
-	msgDigest            // body is a Digest as JSON
-	msgWant              // requests the packed program, starting at offset
-	msgPiece             // body is the chunk of the packed program that starts at offset
+	msgFrame        = iota + 1 // body is a frame of package room
+	msgDigest                  // body is a Digest as JSON
+	msgChunkRequest            // requests the packed program, starting at offset
+	msgChunk                   // body is the chunk of the packed program that starts at offset
 )
 
 const (

@@ -111,7 +111,7 @@ func (r *Room) Forward(to int, frame []byte) {
 	number := r.share.Number
 	open := r.seats[to].Up && !r.own.Cuts.has(r.cfg.Me, to)
 	r.mu.Unlock()
-	sent := open && r.send(to, message{kind: msgCall, program: number, body: frame})
+	sent := open && r.send(to, message{kind: msgFrame, program: number, body: frame})
 	r.cfg.OnFrame(r.cfg.Me, to, f, !sent)
 	if !sent && f.Kind == room.Request {
 		r.cfg.Deliver(to, refusal(f))
@@ -130,7 +130,7 @@ func (r *Room) Receive(from int, b []byte) {
 		return
 	}
 	switch m := readMessage(b); m.kind {
-	case msgCall:
+	case msgFrame:
 		r.receiveFrame(from, m.program, m.body)
 	case msgDigest:
 		d := &Digest{}
@@ -144,10 +144,10 @@ func (r *Room) Receive(from int, b []byte) {
 		if len(m.body) <= maxDigest && json.Unmarshal(m.body, into) == nil {
 			r.receiveDigest(from, d)
 		}
-	case msgWant:
+	case msgChunkRequest:
 		r.reply(from, func() message { return r.share.serveChunk(m) })
-	case msgPiece:
-		r.receivePiece(from, m)
+	case msgChunk:
+		r.receiveChunk(from, m)
 	}
 }
 
@@ -176,20 +176,20 @@ func (r *Room) receiveFrame(from int, number uint64, frame []byte) {
 		r.cfg.OnFrame(from, r.cfg.Me, f, false)
 		r.cfg.Deliver(from, frame)
 	} else if f.Kind == room.Request {
-		r.send(from, message{kind: msgCall, program: number, body: refusal(f)})
+		r.send(from, message{kind: msgFrame, program: number, body: refusal(f)})
 	}
 }
 
 func (r *Room) receiveDigest(from int, d *Digest) {
 	r.mu.Lock()
 	seat := &r.seats[from]
-	seat.heard, seat.Digest = time.Now(), d
+	seat.digestAt, seat.Digest = time.Now(), d
 	r.mu.Unlock()
 	r.learnCuts(d.Cuts)
 	r.reply(from, func() message { return r.share.requestChunk(d.Program) })
 }
 
-func (r *Room) receivePiece(from int, m message) {
+func (r *Room) receiveChunk(from int, m message) {
 	var packed []byte
 	r.reply(from, func() (next message) {
 		next, packed = r.share.storeChunk(m)

@@ -25,35 +25,36 @@ type share struct {
 	Program
 	packed []byte
 
-	incoming Program // the program being downloaded, or zero
-	received []byte
-	asked    time.Time // when the last chunk was requested
+	incoming    Program // the program being downloaded, or zero
+	received    []byte
+	requestedAt time.Time // when the last chunk was requested
 }
 
 // requestChunk returns a request for the next chunk of program p, or an empty message if p is not needed or the chunk
 // was just requested.
 func (s *share) requestChunk(p Program) (m message) {
-	if p.Number <= s.Number || p.Number < s.incoming.Number && time.Since(s.asked) < forgetAfter ||
+	if p.Number <= s.Number || p.Number < s.incoming.Number && time.Since(s.requestedAt) < forgetAfter ||
 		p.Size < 1 || p.Size > MaxProgram {
 		return m
 	}
 	if p != s.incoming {
 		s.incoming, s.received = p, nil
-	} else if time.Since(s.asked) < retryAfter {
+	} else if time.Since(s.requestedAt) < retryAfter {
 		return m
 	}
-	return s.ask()
+	return s.requestNextChunk()
 }
 
-func (s *share) ask() message {
-	s.asked = time.Now()
-	return message{kind: msgWant, program: s.incoming.Number, offset: len(s.received)}
+func (s *share) requestNextChunk() message {
+	s.requestedAt = time.Now()
+	return message{kind: msgChunkRequest, program: s.incoming.Number, offset: len(s.received)}
 }
 
-// serveChunk returns a message with the chunk that a msgWant requests, or an empty message if it is not available.
+// serveChunk returns a message with the chunk that a msgChunkRequest asks for, or an empty message if it is not
+// available.
 func (s *share) serveChunk(want message) (m message) {
 	if want.program == s.Number && want.offset < len(s.packed) {
-		m = message{msgPiece, s.Number, want.offset, s.packed[want.offset:min(want.offset+chunkSize, len(s.packed))]}
+		m = message{msgChunk, s.Number, want.offset, s.packed[want.offset:min(want.offset+chunkSize, len(s.packed))]}
 	}
 	return m
 }
@@ -67,7 +68,7 @@ func (s *share) storeChunk(m message) (next message, packed []byte) {
 	}
 	s.received = append(s.received, m.body...)
 	if len(s.received) < s.incoming.Size {
-		return s.ask(), nil
+		return s.requestNextChunk(), nil
 	}
 	return next, s.received
 }

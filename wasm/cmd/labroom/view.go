@@ -25,8 +25,8 @@ type Seat struct {
 	Up    bool  `json:"up"`    // the seat is connected to this tab
 	AgeMs int64 `json:"ageMs"` // the age of Digest; 0 for the local seat
 	// Digest is the server's latest status report, or nil if none has arrived.
-	Digest *Digest   `json:"digest"`
-	heard  time.Time // when Digest arrived
+	Digest   *Digest   `json:"digest"`
+	digestAt time.Time // when Digest arrived
 }
 
 // View returns the room as it is now.
@@ -39,7 +39,7 @@ func (r *Room) View() View {
 			own := r.own
 			seat = Seat{Up: true, Digest: &own}
 		} else if seat.Digest != nil {
-			seat.AgeMs = time.Since(seat.heard).Milliseconds()
+			seat.AgeMs = time.Since(seat.digestAt).Milliseconds()
 		}
 		v.Seats = append(v.Seats, seat)
 	}

@@ -50,12 +50,12 @@ func await(promise js.Value) (js.Value, error) {
 	return value, translate(err)
 }
 
-var fileNames = [2]string{"-a", "-b"}
+var fileSuffixes = [2]string{"-a", "-b"}
 
 // openFiles opens a server's files exclusively.
 func (d *Disk) openFiles(id raft.ID) (wal.Store, error) {
 	var files [2]wal.File
-	for i, end := range fileNames {
+	for i, end := range fileSuffixes {
 		f, err := d.openFile(id.String() + end)
 		if err != nil {
 			if i > 0 {
@@ -81,7 +81,7 @@ func (d *Disk) openFile(name string) (*file, error) {
 }
 
 func (d *Disk) deleteFiles(id raft.ID) error {
-	for _, end := range fileNames {
+	for _, end := range fileSuffixes {
 		_, err := await(d.folder.Call("removeEntry", id.String()+end))
 		if err != nil && !errors.Is(err, ErrCleared) { // ErrCleared means that the file does not exist
 			return err

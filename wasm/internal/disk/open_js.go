@@ -68,15 +68,15 @@ func (d *Disk) chooseBackend(name string) error {
 	return nil
 }
 
-// currentVersion makes open accept whichever version the database has.
-const currentVersion = 0
+// anyVersion makes open accept whichever version the database has.
+const anyVersion = 0
 
 func open(name string, version int) (*Disk, error) {
 	var request js.Value
 	err := try(func() {
 		// The getter may throw, which js.Value.Get cannot handle.
 		databases := js.Global().Get("Reflect").Call("get", js.Global(), "indexedDB")
-		if version == currentVersion {
+		if version == anyVersion {
 			request = databases.Call("open", name)
 		} else {
 			request = databases.Call("open", name, version)
@@ -93,7 +93,7 @@ func open(name string, version int) (*Disk, error) {
 		browser.On(request, "onupgradeneeded", func(event js.Value) {
 			t.limit.Stop() // the upgrade takes as long as the stored data needs
 			t.value = request.Get("transaction")
-			if version == currentVersion {
+			if version == anyVersion {
 				t.fail(ErrCleared) // the database no longer exists
 				return
 			}
@@ -185,9 +185,9 @@ func newDisk(value js.Value) *Disk {
 
 // watchNewer connects to the database that a newer page has upgraded, only to be notified when it is deleted.
 func (d *Disk) watchNewer() {
-	newer, err := open(d.name, currentVersion)
+	newer, err := open(d.name, anyVersion)
 	for errors.Is(err, ErrBusy) { // the newer page is still migrating
-		newer, err = open(d.name, currentVersion)
+		newer, err = open(d.name, anyVersion)
 	}
 	if err != nil {
 		d.closeWith(err)

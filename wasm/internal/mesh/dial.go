@@ -65,7 +65,7 @@ func (m *Mesh) offers(p *peer) bool {
 func (m *Mesh) dial(now time.Duration, p *peer) {
 	switch {
 	case !p.needed || p.webrtc != nil || now < p.dialAt:
-	case p.throttled && m.isBusy(now):
+	case p.throttled && m.atDialLimit(now):
 		p.dialAt = now + dialPollInterval
 	default:
 		m.initiate(now, p)
@@ -79,13 +79,13 @@ func (m *Mesh) initiate(now time.Duration, p *peer) {
 	case m.cfg.NoWebRTC || p.noWebRTC:
 		p.dialAt = never
 	case m.offers(p):
-		p.busyUntil = now + requestAfter
+		p.dialingUntil = now + requestAfter
 		// Using the clock keeps the number increasing even if the peer was forgotten since the last offer.
 		p.offerNumber = max(p.offerNumber+1, uint32(now/time.Millisecond))
 		m.connectTo(now, p, nil)
 	default:
 		m.signal(p.Peer, signal{Kind: signalRequest})
-		p.dialAt, p.busyUntil = now+requestAfter, now+requestAfter
+		p.dialAt, p.dialingUntil = now+requestAfter, now+requestAfter
 	}
 }
 

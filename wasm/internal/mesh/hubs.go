@@ -67,11 +67,11 @@ func (m *Mesh) chooseNeeded(now time.Duration) {
 	}
 }
 
-// isBusy reports whether maxConcurrentDials dials are in progress.
-func (m *Mesh) isBusy(now time.Duration) bool {
+// atDialLimit reports whether maxConcurrentDials dials are in progress.
+func (m *Mesh) atDialLimit(now time.Duration) bool {
 	making := 0
 	for _, p := range m.peers {
-		if now < p.busyUntil && !p.webrtc.open() {
+		if now < p.dialingUntil && !p.webrtc.open() {
 			making++
 		}
 	}

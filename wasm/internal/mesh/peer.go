@@ -35,7 +35,7 @@ type peer struct {
 	involvesSpoke bool          // the room is large, and at least one of the two servers is not a hub
 	needed        bool          // this server needs a connection to the peer, and so dials it
 	throttled     bool          // dials to the peer count against maxConcurrentDials
-	busyUntil     time.Duration // the latest dial counts as in progress until this time
+	dialingUntil  time.Duration // the latest dial counts as in progress until this time
 }
 
 func (p *peer) links() []*link {

@@ -10,9 +10,9 @@ import (
 	"github.com/pion/transport/v2/stdnet"
 )
 
-// shortestAddress is the length of a STUN address attribute without the IP address: a reserved byte, the family and
+// addressHeaderBytes is the length of a STUN address attribute without the IP address: a reserved byte, the family and
 // the port.
-const shortestAddress = 4
+const addressHeaderBytes = 4
 
 // receiveBuffer is the size of a socket's receive buffer, in bytes. It must hold a burst from a distant server, because
 // after a loss pion retransmits only one packet per round trip. The system may grant less.
@@ -69,7 +69,7 @@ func safeToParse(raw []byte) bool {
 	for _, a := range m.Attributes {
 		switch a.Type {
 		case stun.AttrXORMappedAddress, stun.AttrXORPeerAddress, stun.AttrXORRelayedAddress:
-			if len(a.Value) < shortestAddress {
+			if len(a.Value) < addressHeaderBytes {
 				return false
 			}
 		}

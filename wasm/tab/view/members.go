@@ -59,7 +59,7 @@ func (f *Facts) roleOf(id raft.ID) string {
 // describeMember fills in another member's connection state and last reported status.
 func (f *Facts) describeMember(m *Member) {
 	k, st := LinkTo(m.ID, f.Run.Mesh.Links), f.Node
-	report, hasTold := f.Run.Reports[m.ID]
+	report, hasReport := f.Run.Reports[m.ID]
 	if k.Transport == "" && k.Listed && !k.Needed && report.Via != raft.None && f.Now-report.At <= StaleAfter {
 		k, m.Via = LinkTo(report.Via, f.Run.Mesh.Links), report.Via
 		k.RTT = 0
@@ -75,7 +75,7 @@ func (f *Facts) describeMember(m *Member) {
 		ms := float64(k.RTT.Microseconds()) / 1000
 		m.RTTMs = &ms
 	}
-	if hasTold {
+	if hasReport {
 		age, role := max(0, f.Now-report.At), m.Role
 		ms := age.Milliseconds()
 		m.AgeMs, m.Stale, m.AppliedPerSecond = &ms, age > StaleAfter, report.Rate

@@ -91,11 +91,11 @@ const blockedAfter = 20 * time.Second
 
 // peerSummary summarizes the other servers that are online.
 type peerSummary struct {
-	present int  // servers that signaling lists, or that are connected
-	beyond  int  // present servers that are unreachable because one of the two browsers has no WebRTC
-	near    int  // servers in other tabs of this browser
-	settled bool // a server in this browser has been connected by BroadcastChannel for settleTime
-	far     bool // a server is connected by WebRTC
+	present      int  // servers that signaling lists, or that are connected
+	noWebRTC     int  // present servers that are unreachable because one of the two browsers has no WebRTC
+	sameBrowser  int  // servers in other tabs of this browser
+	viaBroadcast bool // a server in this browser has been connected by BroadcastChannel for settleTime
+	viaWebRTC    bool // a server is connected by WebRTC
 }
 
 func (f *Facts) summarizePeers() (n peerSummary) {
@@ -104,13 +104,13 @@ func (f *Facts) summarizePeers() (n peerSummary) {
 			n.present++
 		}
 		if k.Listed && k.State == "down" {
-			n.beyond++
+			n.noWebRTC++
 		}
 		if k.SameBrowser {
-			n.near++
+			n.sameBrowser++
 		}
-		n.far = n.far || k.Transport == mesh.WebRTC
-		n.settled = n.settled || k.Transport == mesh.Broadcast && f.Now-k.Since >= settleTime
+		n.viaWebRTC = n.viaWebRTC || k.Transport == mesh.WebRTC
+		n.viaBroadcast = n.viaBroadcast || k.Transport == mesh.Broadcast && f.Now-k.Since >= settleTime
 	}
 	return n
 }
@@ -135,10 +135,10 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Alone, "This browser has no WebRTC, so only its own tabs can admit this server, and none has yet. " +
 			"If the room is elsewhere, allow WebRTC in the browser's settings and extensions, or open the link " +
 			"in another browser."
-	case n.near > 0 && signals == mesh.SignalingOffline:
+	case n.sameBrowser > 0 && signals == mesh.SignalingOffline:
 		return Joining, "Asking the other tabs of this browser to admit this server." + notYet +
 			" The signaling server cannot be reached, so servers elsewhere cannot be found."
-	case n.near > 0 && signals != mesh.SignalingConnected:
+	case n.sameBrowser > 0 && signals != mesh.SignalingConnected:
 		return Joining, "Asking the other tabs of this browser to admit this server." + notYet
 	case versionMismatch(refused) != "":
 		return Outdated, "The signaling server rejects this server: " + versionMismatch(refused) + "."
@@ -152,17 +152,17 @@ func (f *Facts) joiningProblem() (Problem, string) {
 		return Signaling, reason
 	case signals == mesh.SignalingConnecting:
 		return Joining, "Connecting to the signaling server, to find the other servers."
-	case n.near == 0 && signals == mesh.SignalingNone:
+	case n.sameBrowser == 0 && signals == mesh.SignalingNone:
 		return Alone, "This page connects the tabs of one browser only, and no other tab of this browser is in " +
 			"this room. Make a room of your own" + f.howToCreateRoom()
-	case n.present == 0 && n.near == 0:
+	case n.present == 0 && n.sameBrowser == 0:
 		return Alone, "No server of this room is online. This server joins automatically when one appears. If " +
 			"the room has a new link, ask for it. Safari also deletes rooms that were not visited for seven " +
 			"days. If no server can come back, make a new room" + f.howToCreateRoom()
 	case f.onlyNewcomers():
 		return Alone, "The other servers here are also waiting to join, and no member of the cluster is online. " +
 			"Open the room in a browser that has one. If there is none, make a new room" + f.howToCreateRoom()
-	case n.beyond == n.present && n.near == 0:
+	case n.noWebRTC == n.present && n.sameBrowser == 0:
 		return Alone, "All servers that are here now are in a browser without WebRTC, so only tabs of that " +
 			"browser can join them. Ask the room's owner to create it in another browser."
 	}
@@ -216,7 +216,7 @@ func (f *Facts) noQuorum(s *State) (Problem, string) {
 			" The signaling server still sees the others, and this server keeps trying to connect."
 	}
 	reason += " If a tab was closed, open the room again in its browser: that brings the server back."
-	if f.limitedToBrowser() && f.summarizePeers().beyond > 0 {
+	if f.limitedToBrowser() && f.summarizePeers().noWebRTC > 0 {
 		reason += " This browser has no WebRTC, so it cannot reach servers in other browsers."
 	}
 	if f.linkMayBeOld(s.Members) {
@@ -246,7 +246,7 @@ func (f *Facts) reachProblem() (Problem, string) {
 		return Signaling, "The signaling server cannot be reached. The cluster keeps running without it, but no " +
 			"server from elsewhere can join until it is back. " +
 			"If it also serves this page over plain http, do not reload now: the page would not open again."
-	case signals != mesh.SignalingNone && n.settled && !n.far:
+	case signals != mesh.SignalingNone && n.viaBroadcast && !n.viaWebRTC:
 		return Broadcast, "The cluster works, but WebRTC has not connected this tab with others yet. " +
 			"Tabs of this browser use BroadcastChannel instead. " +
 			"If this persists, servers elsewhere cannot take part: check the network."

@@ -14,7 +14,7 @@ type Network struct {
 	// LosesSignal, if set, reports whether the signaling server drops a payload. Set it before starting a host.
 	LosesSignal func(from signaling.Peer, payload []byte) bool
 
-	wires *Browser // carries the messages of data channels
+	dataChannels *Browser // carries the messages of data channels
 
 	mu          sync.Mutex
 	unreachable bool      // whether the signaling server is unreachable
@@ -26,7 +26,7 @@ type Network struct {
 
 // NewNetwork returns a network without hosts, whose signaling server runs.
 func NewNetwork() *Network {
-	return &Network{wires: NewBrowser(), connections: map[string]*connection{}}
+	return &Network{dataChannels: NewBrowser(), connections: map[string]*connection{}}
 }
 
 func (n *Network) locked(do func()) {
@@ -49,7 +49,7 @@ type Host struct {
 }
 
 // Host adds a host to the network.
-func (n *Network) Host() *Host { return &Host{n.wires.Tab(), n} }
+func (n *Network) Host() *Host { return &Host{n.dataChannels.Tab(), n} }
 
 // Connection and Callbacks are the same types as in package mesh.
 type (
