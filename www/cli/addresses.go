@@ -57,8 +57,8 @@ func announce(w io.Writer, o serveOptions, actual net.Addr, local []net.IP) {
 	}
 }
 
-// serveAddresses serves the site's URLs for other machines as JSON, which a page opened as localhost needs for invite
-// links. Other requests are refused, so that they do not learn this machine's addresses.
+// serveAddresses serves the site's URLs for other machines as JSON. A page that was opened as localhost needs these
+// URLs for its invite links. Requests for any other host name are refused, to keep this machine's addresses private.
 func serveAddresses(others func() []string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !site.Local(r.Host) {
@@ -71,8 +71,8 @@ func serveAddresses(others func() []string) http.HandlerFunc {
 	}
 }
 
-// localAddrs returns the addresses at which other machines can reach this one: IPv4, or else IPv6. A container with
-// its own network cannot know them.
+// localAddrs returns the addresses at which other machines can reach this one: IPv4, or else IPv6. It returns nil in a
+// container with its own network, where those addresses are unknown.
 func localAddrs() (v4 []net.IP) {
 	if inContainer(os.DirFS("/")) {
 		return nil
@@ -98,8 +98,9 @@ func localAddrs() (v4 []net.IP) {
 	return v4
 }
 
-// inContainer reports whether this process runs in a container with its own network, which others reach only through
-// a published port. A container on the host's network sees physical devices. root is the file system.
+// inContainer reports whether this process runs in a container with its own network, which is reachable only through a
+// published port. A container that shares the host's network is recognized by its physical network devices, and does
+// not count. root is the root file system.
 func inContainer(root fs.FS) bool {
 	marks := []string{".dockerenv", "run/.containerenv", "var/run/secrets/kubernetes.io"} // Docker, Podman, Kubernetes
 	if !slices.ContainsFunc(marks, func(name string) bool { _, err := fs.Stat(root, name); return err == nil }) {

@@ -24,9 +24,10 @@ type natsBus struct {
 	close    context.CancelFunc
 }
 
-// busOptions returns the options of the NATS connection. The client uses the first server in the list that answers,
-// which should be the local one. It fails over from a silent server within 1.5 s, before the other machines consider
-// this one dead (signaling.MachineTimeout). Messages sent in the meantime are dropped, since they would be stale.
+// busOptions returns the options of the NATS connection. The client uses the first NATS server in the list that
+// answers, which should be the local one. If that server stops responding, the client fails over within 1.5 s, before
+// the other machines consider this machine dead (signaling.MachineTimeout). Messages sent in the meantime are dropped,
+// since they would be stale.
 func busOptions(log *slog.Logger) []nats.Option {
 	return []nats.Option{
 		nats.Name("tabraft"), nats.NoEcho(), nats.Timeout(2 * time.Second), nats.DontRandomize(),

@@ -44,7 +44,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return runSubcommand(ctx, "tabraft", commands, usage, args, stdout, stderr)
 }
 
-// runSubcommand runs the subcommand that args start with. parent is the command that they belong to.
+// runSubcommand runs the subcommand named by args[0]. parent is the name of the enclosing command, for error messages.
 func runSubcommand(ctx context.Context, parent string, commands []command, usage func(io.Writer), args []string, stdout,
 	stderr io.Writer) int {
 	if len(args) == 0 {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// newFlags returns a flag set. parseFlags prints its errors and its help.
+// newFlags returns a flag set that prints nothing itself, because parseFlags prints the errors and the help.
 func newFlags(name, about string) *flag.FlagSet {
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
@@ -105,8 +105,8 @@ func envName(flag string) string {
 	return "TABRAFT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// fromEnvironment sets the flags that are missing on the command line from the environment. PORT,
-// which many hosting services set, is used for -addr if TABRAFT_ADDR is not set.
+// fromEnvironment reads the flags that the command line did not set from environment variables. PORT, which many
+// hosting services set, is used for -addr if TABRAFT_ADDR is not set.
 func fromEnvironment(flags *flag.FlagSet) error {
 	given := make(map[string]bool)
 	flags.Visit(func(f *flag.Flag) { given[currentName(f)] = true })
@@ -128,7 +128,7 @@ func fromEnvironment(flags *flag.FlagSet) error {
 	return err
 }
 
-// parse parses the leading flags of a command line, accepting lenient values.
+// parse parses the flags at the start of a command line, and accepts their values in the forms of lenientValue.
 func parse(flags *flag.FlagSet, args []string) error {
 	values := map[*flag.Flag]flag.Value{}
 	flags.VisitAll(func(f *flag.Flag) { values[f], f.Value = f.Value, lenientValue{f.Value} })
@@ -186,7 +186,7 @@ func (t lenientValue) Set(text string) error {
 	text = unquote(strings.TrimSpace(text))
 	getter, ok := t.Value.(flag.Getter)
 	if !ok {
-		return t.Value.Set(text) // our own types return helpful errors
+		return t.Value.Set(text) // this package's flag types already return helpful errors
 	}
 	advice := ""
 	switch getter.Get().(type) {

@@ -118,7 +118,8 @@ func printImportNotes(w io.Writer, work *submission.Work) {
 	}
 }
 
-// shellWord quotes an argument for a shell. It replaces a link that contains a whole Raft with a placeholder.
+// shellWord quotes an argument for a shell. A very long argument, which is a link with a Raft's source code in it, is
+// replaced with a placeholder.
 func shellWord(arg string) string {
 	const longest = 500
 	switch {

@@ -248,7 +248,7 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 	return err
 }
 
-// readPoints reads points.txt, or returns the default points if there is none.
+// readPoints returns the parsed points.txt and its text, or the default points if the file does not exist.
 func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []byte, error) {
 	name := cmp.Or(f.points, filepath.Join(dir, pointsFile))
 	text, err := os.ReadFile(name)

@@ -66,8 +66,8 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// Fill the table with a dummy score of -1. No real cell holds that value, so this reports every cell that
-		// already has a grade.
+		// The plan fills the gradebook with a dummy score of -1. No real cell holds that value, so every cell that
+		// already has a grade is reported as a conflict.
 		planned = append(planned, &grade.Scorecard{Identity: h.Identity, Selection: selection, Points: -1})
 	}
 	common := grade.Compare(planned, c.options.Points.Service)
@@ -181,7 +181,7 @@ func (c *gradedClass) fillTable(all []*grade.Scorecard) (*grade.Filled, error) {
 	return filled, nil
 }
 
-// tableCopy returns the path for the copy of -table, which is never the path of an input.
+// tableCopy returns the path for the filled-in copy of -table. The path never names an input file.
 func (c *gradedClass) tableCopy(extension string) string {
 	name := filepath.Join(c.options.Folder, strings.TrimSuffix(filepath.Base(c.table), filepath.Ext(c.table)))
 	for grade.SameFile(name+extension, c.table) || grade.SameFile(name+extension, c.points) {

@@ -123,8 +123,8 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	return report.Passed() && !(o.strict && report.Found()), err
 }
 
-// replay returns a function that builds the command for repeating a run. pattern returns the value of -run that selects
-// a test.
+// replay returns a function that formats the command line for repeating a run. The parameter pattern maps a test's name
+// to the value of -run that selects that test.
 func (o *labRunOptions) replay(dir string, pattern func(test string) string) func(suite.Result) string {
 	flags := ""
 	if o.Real {
@@ -230,8 +230,8 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	return report, err
 }
 
-// A reporter formats the results of a run. One bug can fail many tests, and a leaked goroutine shows up in all of them,
-// so it shows each rule's diagram and each warning only once.
+// A reporter formats the results of a run. It shows each rule's diagram and each warning only once, because one bug can
+// fail many tests, and a leaked goroutine shows up in every test.
 type reporter struct {
 	rules    map[rules.Rule]string // for each violated rule, the first test that violated it
 	warnings map[string]bool       // the warnings already shown, keyed by their first line without a leading number

@@ -27,8 +27,9 @@ type ownTests struct {
 	service  bool
 }
 
-// openOwn returns the packages with the course's tests for the argument of lab run, and the checkout's root if it is a
-// directory. The error is checkout.ErrNoTests if there are none.
+// openOwn opens the packages that contain the course's tests. at is the FOLDER argument of lab run. root is the
+// checkout's root directory, or "" if the checkout is not a directory. If there are no tests, the error is
+// checkout.ErrNoTests.
 func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root string, err error) {
 	open := func(at string) error {
 		files, folder, err := builder.Source(at)
@@ -55,7 +56,7 @@ func openOwn(ctx context.Context, at string) (packages []*checkout.Package, root
 	return packages, root, err
 }
 
-// buildOwn compiles the checkout's tests that -run selects into temp.
+// buildOwn compiles the checkout's tests that match -run. It writes the programs to the folder temp.
 func (o *labRunOptions) buildOwn(ctx context.Context, at, temp string, stderr io.Writer) (*ownTests, error) {
 	packages, root, err := openOwn(ctx, at)
 	if err != nil {

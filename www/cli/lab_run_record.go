@@ -62,7 +62,7 @@ func builtinReplay(ctx context.Context, p *builder.Package, temp string) builder
 	}, suite.Complete)
 }
 
-// ownReplay returns the Replay for the tests of a checkout's package. plain is the program that has run them.
+// ownReplay returns the Replay for the tests of a checkout's package. plain is the test program without recording.
 func ownReplay(ctx context.Context, p *checkout.Package, plain *checkout.Program) builder.Replay {
 	program := &checkout.Program{Path: toolchain.Executable("", plain.Path+"-recorded"), Dir: plain.Dir}
 	build := sync.OnceValue(func() error {

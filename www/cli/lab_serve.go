@@ -98,7 +98,7 @@ func (l *labFolder) mount(mux *http.ServeMux) {
 const waitForChange = time.Second
 
 // awaitChange waits for a change in the folder, and reports whether there was one. It does not watch imported packages
-// elsewhere, which the page's next request reads anyway.
+// outside the folder, because the page's next request rereads those anyway.
 func (l *labFolder) awaitChange(ctx context.Context) bool {
 	before := l.fingerprint()
 	for end := time.Now().Add(waitForChange); ctx.Err() == nil && time.Now().Before(end); {
@@ -110,7 +110,8 @@ func (l *labFolder) awaitChange(ctx context.Context) bool {
 	return false
 }
 
-// fingerprint returns the names, sizes and modification times of the Go files, which is much cheaper than reading them.
+// fingerprint returns the names, sizes and modification times of the Go files. This is much cheaper than reading the
+// files.
 func (l *labFolder) fingerprint() string {
 	var all strings.Builder
 	_ = filepath.WalkDir(l.dir, func(path string, entry fs.DirEntry, err error) error {
@@ -122,7 +123,7 @@ func (l *labFolder) fingerprint() string {
 				fmt.Fprintln(&all, path, info.Size(), info.ModTime().UnixNano())
 			}
 		}
-		return nil // a file that was just deleted also counts as a change
+		return nil // ignore errors: a deleted file drops out of the fingerprint, which counts as a change
 	})
 	return all.String()
 }
@@ -133,8 +134,7 @@ func (l *labFolder) answer() (answer []byte, version string) {
 	return answer, fmt.Sprintf(`"%x"`, sha256.Sum256(answer))
 }
 
-// labFiles are the files of the student's Raft and service, and of the student's other packages that they
-// import.
+// labFiles holds the files of the student's Raft and service, and of any other student packages that those import.
 type labFiles struct {
 	Folder string    `json:"folder"` // only the base name, because the page must not learn local paths
 	Files  []labFile `json:"files"`
@@ -149,8 +149,8 @@ type labFile struct {
 	Text string `json:"text"`
 }
 
-// files returns the files of the packages. Editors and git write files one at a time, so it rereads them until two
-// reads agree, to avoid sending a mixture of old and new files.
+// files returns the files of the packages. Editors and git write files one at a time, so files rereads the packages
+// until two reads agree, to avoid sending a mixture of old and new files.
 func (l *labFolder) files() labFiles {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -33,7 +33,7 @@ const (
 // harmless: a page reopens an idle connection on demand, and a tab that loses its signaling socket stays in its
 // cluster.
 //
-// STUN and TURN over TCP share the port with HTTP, so they pass every firewall that the page passes.
+// STUN and TURN over TCP share the port with HTTP, so they get through any firewall that lets the page through.
 type listener struct {
 	net.Listener
 	log     *slog.Logger
@@ -110,7 +110,7 @@ type socket struct {
 	*net.TCPConn
 	listener   *listener
 	lastActive atomic.Int64 // when it was last read or written, in Unix nanoseconds
-	sniffed    bool         // its first bytes have been inspected
+	sniffed    bool         // whether the first bytes have been checked for STUN
 	handedOver atomic.Bool  // the relay owns the connection, so this socket must look closed to the HTTP server
 	first      []byte       // bytes read before the handover, to be replayed to the relay
 
@@ -229,8 +229,8 @@ func withSocket(ctx context.Context, c net.Conn) context.Context {
 }
 
 // behindProxies attributes a WebSocket that a trusted proxy forwards to the real client, for logs and for eviction.
-// That is possible because a WebSocket has a connection to itself. Other connections are attributed to the proxy,
-// which shares them among clients.
+// That is possible because each WebSocket has its own connection. Other connections are attributed to the proxy, which
+// shares them among clients.
 func behindProxies(trusted networks, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if a, ok := trusted.origin(r); ok {

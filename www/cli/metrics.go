@@ -12,7 +12,7 @@ import (
 	"tabraft/signaling/relay"
 )
 
-// metrics serves /metrics in Prometheus's text format. The manual lists the names, too.
+// metrics serves /metrics in Prometheus's text format. The manual also lists the metric names.
 type metrics struct {
 	signals  *signaling.Server
 	relay    *relay.Server

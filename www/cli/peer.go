@@ -27,7 +27,7 @@ The same command restarts the same server. If it was removed, if others forced a
 it is already running from a copy of its directory, it archives its data in a sibling directory
 and joins as a new server.`
 
-// maxLinkFile bounds the file of an invite link, in bytes.
+// maxLinkFile is the maximum size of a file that holds an invite link, in bytes.
 const maxLinkFile = 4096
 
 type peerOptions struct {
@@ -112,7 +112,7 @@ func (o *peerOptions) complete() error {
 		room, base, err = client.ParseLink(o.link)
 	}
 	switch {
-	case errors.Is(err, client.ErrNoKey): // an unquoted & ends the shell command
+	case errors.Is(err, client.ErrNoKey): // the shell cuts an unquoted link at the &, before the key
 		return fmt.Errorf("-room: %w, and put it in quotes", err)
 	case err != nil:
 		return fmt.Errorf("-room: %w", err)
@@ -165,7 +165,7 @@ func readLink(name string) (string, error) {
 }
 
 // runPeer runs the server until ctx is done or the server stops. If the server can only rejoin under a new identity,
-// runPeer archives its directory and starts a new one.
+// runPeer archives its directory and starts a new server.
 func runPeer(ctx context.Context, o peerOptions, stdout, stderr io.Writer) (status int, err error) {
 	level := slog.LevelWarn
 	if o.verbose {
@@ -209,7 +209,7 @@ func exitCode(err error) int {
 	return exitOK
 }
 
-// stoppedServer describes a stopped server that a new one should replace.
+// stoppedServer describes a server that has stopped and should be replaced by a new server.
 type stoppedServer struct {
 	id    string
 	why   error

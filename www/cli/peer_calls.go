@@ -31,7 +31,8 @@ import (
 //	["watch", "item/"]                        {}, followed by notifications: see peer_watch.go
 //	["state"]                                 what state() returns to a page
 
-// maxCallLine bounds a line: an update can have 192 KiB, and JSON can write a byte as six characters.
+// maxCallLine is the maximum length of an input line. An update can be 192 KiB, and JSON may escape each byte as six
+// characters.
 const maxCallLine = 2 << 20
 
 // joinPoll is the interval for checking whether the server has caught up.
@@ -53,13 +54,13 @@ func newPeerCalls() *peerCalls {
 
 // callAnswer is the answer to a successful call.
 type callAnswer struct {
-	Value *string `json:"value,omitempty"` // found by a get or delete
+	Value *string `json:"value,omitempty"` // the value that a get or delete found
 	Index uint64  `json:"index,omitempty"`
 	Term  uint64  `json:"term,omitempty"`
 	Fence uint64  `json:"fence,omitempty"` // the fencing token of an acquired lock
 }
 
-// serve answers the calls from in, until it ends or ctx is done.
+// serve reads calls from in and writes the answers to out, until the input ends or ctx is done.
 func (p *peerCalls) serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxCallLine)
@@ -155,7 +156,8 @@ func invalidCall(text string) *node.Failure {
 	return &node.Failure{Code: tab.CodeInvalid, Message: text}
 }
 
-// callForm describes a key-value call. command builds it from the arguments, in which nil stands for null.
+// callForm describes the syntax of a key-value call. Its function command converts the call's arguments to a
+// kv.Command. A nil argument is a JSON null.
 type callForm struct {
 	arguments string
 	count     int
@@ -213,7 +215,8 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 	return c, nil
 }
 
-// withoutOptions parses the options that may follow a call's count arguments, and returns the arguments without them.
+// withoutOptions decodes the optional object after the first count arguments into options, and returns the arguments
+// without that object.
 func withoutOptions(arguments []json.RawMessage, count int, options any) []json.RawMessage {
 	if len(arguments) == count+1 {
 		decoder := json.NewDecoder(bytes.NewReader(arguments[count]))

@@ -23,7 +23,7 @@ import (
 //	["delete", "item/1"]      {"value":"milk","index":12,"term":3}
 //	                          {"watch":"item/","values":{}}
 
-// maxWatches limits the prefixes that a program can watch.
+// maxWatches limits the number of prefixes that a program can watch.
 const maxWatches = 64
 
 // watches holds the watched prefixes, and whether each needs a notification. Changes that happen while the program is
@@ -34,7 +34,7 @@ type watches struct {
 	wake  chan struct{} // signaled when a prefix becomes stale
 }
 
-// observe handles an event of the server.
+// observe marks the watched prefixes that a server event has changed as stale.
 func (w *watches) observe(e view.Event) {
 	written := func(string) bool { return false }
 	switch data := e.Data.(type) {
@@ -76,7 +76,7 @@ func (w *watches) take() (changed []string) {
 	return changed
 }
 
-// keysLine has keys and their values. Watch is nil in the answer to entries.
+// keysLine is an output line with keys and their values. Watch is the watched prefix, or nil in an answer to entries.
 type keysLine struct {
 	Watch  *string           `json:"watch,omitempty"`
 	Values map[string]string `json:"values"`
@@ -102,7 +102,7 @@ func (p *peerCalls) notifyLoop(ctx context.Context, to *answerWriter) {
 	}
 }
 
-// entries returns the keys that begin with prefix, as the server has applied them.
+// entries returns the keys that begin with prefix, and their values, from the server's applied state.
 func entries(server *tab.Server, prefix string) map[string]string {
 	values := map[string]string{}
 	for _, e := range server.Map().Entries() {

@@ -57,7 +57,7 @@ type serveOptions struct {
 	bus     string
 	logs    logFlag
 	verbose bool
-	mount   func(*http.ServeMux) // adds a student's files, for requests that forHosts accepts; may be nil
+	mount   func(*http.ServeMux) // adds the routes for a student's files, guarded by forHosts; may be nil
 	page    string               // path of the page to announce, without the leading /
 	hint    string               // the end of the announcement, such as "in three tabs"
 }
@@ -108,7 +108,7 @@ func listenAndServe(ctx context.Context, o serveOptions, stdout, stderr io.Write
 		return err
 	}
 	config := signaling.Config{ICE: o.ice, Secret: o.secret, Origins: o.origins, Logger: logger}
-	if err := config.CheckICE(); err != nil { // check before -turn generates a secret that other TURN servers lack
+	if err := config.CheckICE(); err != nil { // must come first, or -turn's random secret would hide a missing one
 		return err
 	}
 	o.addr = strings.TrimSuffix(strings.TrimPrefix(o.addr, "http://"), "/") // accepts a URL copied from a browser
@@ -210,7 +210,7 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 	wait, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	closed := make(chan error, 1)
-	go func() { closed <- server.Shutdown(wait) }() // runs concurrently, so that disconnected tabs cannot reconnect
+	go func() { closed <- server.Shutdown(wait) }() // concurrently, so that disconnected tabs cannot reconnect
 	if err := errors.Join(signals.Shutdown(wait), <-closed); err != nil {
 		logger.Warn("some clients did not close in time and were cut off", "error", err)
 		server.Close()
@@ -219,7 +219,8 @@ func serveUntil(ctx context.Context, server *http.Server, serve func() error, si
 	return nil
 }
 
-// startRelay starts the STUN and TURN server, on the same port number for UDP as for TCP if that is free.
+// startRelay starts the STUN and TURN server. It listens on the UDP port with the same number as the TCP port, if that
+// port is free.
 func startRelay(address net.Addr, config signaling.Config, logger *slog.Logger) (*relay.Server, error) {
 	secret := config.Secret
 	if !config.Relay {
@@ -259,8 +260,8 @@ func (o *serveOptions) forHosts(next http.Handler) http.Handler {
 
 // listen listens on addr. Its errors say what to do.
 func listen(addr string) (net.Listener, error) {
-	// TCP keep-alives are off, because our own timeouts close silent connections sooner. The relay, which has none,
-	// turns them on: see socket.giveToRelay.
+	// TCP keep-alives are off, because our own timeouts close idle connections sooner. The relay has no idle timeout,
+	// so socket.giveToRelay turns keep-alives on for the relay's connections.
 	config := net.ListenConfig{KeepAlive: -1}
 	tcp, err := config.Listen(context.Background(), "tcp", addr)
 	if err == nil {
@@ -288,7 +289,7 @@ func inUse(err error) bool {
 	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, wsaeAddrInUse)
 }
 
-// otherPort suggests another port if this one is in use.
+// otherPort suggests a replacement for a port that is in use.
 func otherPort(port string) string {
 	n, err := net.LookupPort("tcp", port)
 	if err != nil || n >= 65535 {

@@ -23,7 +23,7 @@ networks, and checks Raft's invariants after every event. A failing run is shrun
 const (
 	defaultSimSeeds = 2000
 	defaultSimSteps = 20_000
-	// simShrinks is how many failed runs are shrunk.
+	// simShrinks is the maximum number of failed runs to shrink.
 	simShrinks = 3
 	// simProgress is the time between two reports of progress.
 	simProgress = 2 * time.Second

@@ -16,7 +16,7 @@ type artifact struct {
 	name     string
 	doing    string      // a progress message, printed before the step
 	needs    []*artifact // built first; their outputs are inputs
-	inputs   []string    // files and folders, without the tests in them
+	inputs   []string    // files and folders; test files are ignored
 	except   []string    // folders below the inputs that do not count as inputs
 	settings []string    // anything else that the result depends on
 	outputs  []string

@@ -23,12 +23,12 @@ import (
 type testRun struct {
 	*shell
 	all []test
-	// pattern and folder are the settings RUN and PKG, which narrow the tests down.
+	// pattern and folder are the settings RUN and PKG, which select a subset of the tests.
 	pattern, folder string
 	seed            string
 	nightly         bool      // tests run their longer, nightly variants
 	verbose         bool      // print all output, not only that of failures
-	deadline        time.Time // if set, tests that are still running then are stopped
+	deadline        time.Time // if set, tests that are still running at this time are stopped
 
 	passed, skipped int
 	failed          []string
@@ -75,8 +75,8 @@ func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
 	}
 }
 
-// noMatch returns the error for a RUN or PKG that selects no tests. The error names the tiers in which they would
-// match.
+// noMatch returns the error for a RUN or PKG that selects no tests. The error names the tiers that do have matching
+// tests.
 func (r *testRun) noMatch(name string) error {
 	text := "no test of the " + name + " tier matches RUN and PKG"
 	for _, t := range r.selectTests(func(test) bool { return true }) {
@@ -140,7 +140,8 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 	return sh.ctx.Err()
 }
 
-// arguments returns the tiers to enable, and the flags and packages of go test that select some tests of one module.
+// arguments returns what go test needs to run the given tests of one module: the tiers to enable, the flags, and the
+// packages.
 func (r *testRun) arguments(tests []test) (tiers string, args, packages []string) {
 	enabled, folders, names := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, t := range tests {
@@ -160,11 +161,11 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), args, slices.Sorted(maps.Keys(folders))
 }
 
-// otherTier is a part of the message with which package tier skips a test of a disabled tier.
+// otherTier is a substring of the message that package tier prints when it skips a test of a disabled tier.
 const otherTier = "not in this tier"
 
-// report prints the events of go test -json as they come: a line for each package or, if eachTest is set, for each
-// test, and the output of what fails.
+// report prints the events of go test -json as they arrive. It prints one line per package, or per test if eachTest is
+// set, and the output of every failure.
 func (r *testRun) report(events io.Reader, eachTest bool) {
 	type key struct{ pkg, test string }
 	output := map[key][]string{}   // output of the packages and top-level tests that are still running

@@ -11,7 +11,7 @@ import (
 
 // A test is a test, an example or a fuzz target of the repository.
 type test struct {
-	module, file, name string // the module is named by its folder
+	module, file, name string // module is the folder of the test's Go module
 	tier               string
 }
 
@@ -36,8 +36,8 @@ func defaultTier(module string) string {
 	return ""
 }
 
-// declaration matches a test function and the call of package tier that may be its first statement. A pattern is
-// enough for formatted code, and TestEveryTestHasATier compares the result with the syntax trees.
+// declaration matches a test function and, if its first statement calls package tier, that call. A regular expression
+// is enough for gofmt-formatted code, and TestEveryTestHasATier checks the result against the syntax trees.
 var declaration = regexp.MustCompile(`(?m)^func ((?:Test|Example|Fuzz)\w*)\((?:\w+ \*testing\.[TF])?\) +\{` +
 	`(?:\s+tier\.(Lab|Long|Browser|Nightly|Manual)\()?`)
 

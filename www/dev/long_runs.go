@@ -29,8 +29,8 @@ func testMutants(r *testRun) error {
 	return nil
 }
 
-// selectByName selects the test with the given name. The setting RUN selects among its subtests, and defaults to the
-// parameter parts.
+// selectByName selects the test with the given name. The setting RUN selects among its subtests. If RUN is not set, the
+// pattern parts does.
 func (r *testRun) selectByName(name, parts string) []test {
 	r.verbose, r.pattern = true, "^"+name+"$/"+setting("RUN", parts)
 	return r.selectTests(func(test) bool { return true })

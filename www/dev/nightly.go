@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// defaultMinutes is the budget unless MINUTES sets one. A part starts only if it is expected to end within the budget,
-// and it is stopped at twice the budget.
+// defaultMinutes is the time budget if MINUTES is not set. A part starts only if it is expected to end within the
+// budget. Tests that are still running after twice the budget are stopped.
 const defaultMinutes = "45"
 
 // slowTests maps each test that takes more than a minute in the nightly tier to its duration on two cores.
@@ -67,7 +67,7 @@ var quickParts = []struct {
 	{"the browser tier", inBrowser("browser"), 5 * time.Second, false},
 }
 
-// tabsBenchmark is the nightly test that needs a build of the last release.
+// tabsBenchmark is the name of the nightly test that needs a build of the last release.
 const tabsBenchmark = "TestTabsAreNoSlowerThanBase"
 
 // A part is a set of tests that runs as a whole or not at all.
@@ -117,17 +117,17 @@ func testNightly(r *testRun) error {
 		minutes = 24 * 60 // an explicitly selected test always runs
 	}
 	r.freshSeed()
-	r.nightly, r.shell = true, r.with("MINUTES=") // TestSoak reads MINUTES as its own duration
+	r.nightly, r.shell = true, r.with("MINUTES=") // unset for TestSoak, which reads MINUTES as its own duration
 	r.shell = r.with("BASE=" + setting("BASE", r.lastRelease()))
 	seed, _ := strconv.ParseUint(r.seed, 10, 64)
 	parts := plan(r.selectTests(func(test) bool { return true }), seed)
 	return r.runParts(parts, time.Duration(minutes*float64(time.Minute)), r.runPart)
 }
 
-// untaggedRelease is the last release before the first tag.
+// untaggedRelease is the commit of the last release that was made before releases had tags.
 const untaggedRelease = "2fa023a"
 
-// lastRelease returns the newest tag before this commit, which the benchmarks compare with.
+// lastRelease returns the newest tag before this commit. The benchmarks use that release as their baseline.
 func (sh shell) lastRelease() string {
 	sh.err = io.Discard
 	if tag, err := sh.output("git", "describe", "--tags", "--abbrev=0", "HEAD^"); err == nil {
@@ -149,7 +149,7 @@ func (r *testRun) runPart(p part) error {
 	return r.goTest(r.shell, p.tests, "-count=1")
 }
 
-// runParts runs the parts that fit into the budget, also after a failure, and then prints a line about each.
+// runParts runs the parts that fit into the budget, continuing after failures, and then prints a line about each part.
 func (r *testRun) runParts(parts []part, budget time.Duration, run func(part) error) error {
 	began := time.Now()
 	r.deadline = began.Add(2 * budget)
@@ -186,8 +186,8 @@ func (r *testRun) runParts(parts []part, budget time.Duration, run func(part) er
 	return nil
 }
 
-// repeat returns the command that reproduces a failure of the nightly tier, given its import path and optionally its
-// test. It returns "" for other failures, such as a missing tool.
+// repeat returns the command that reproduces a failure of the nightly tier. failure is an import path, optionally
+// followed by a test name. For other failures, such as a missing tool, repeat returns "".
 func (r *testRun) repeat(failure string) string {
 	pkg, name, _ := strings.Cut(failure, " ")
 	folder, ok := strings.CutPrefix(pkg, "tabraft/")

@@ -41,8 +41,8 @@ func (n notices) addWasm(sh *shell, packages ...string) error {
 	return n.addModules(js, packages...)
 }
 
-// addModules adds Go and the modules that some packages link. Replaced modules are skipped, because they are our own
-// stubs.
+// addModules adds the licenses of Go and of the modules that the given packages depend on. Replaced modules are
+// skipped, because they are our own stubs.
 func (n notices) addModules(sh *shell, packages ...string) error {
 	goLicense, err := os.ReadFile("www/vendor/go-licence.txt") // some installations of Go have none in GOROOT
 	if err != nil {
@@ -66,8 +66,8 @@ func (n notices) addModules(sh *shell, packages ...string) error {
 
 var licenseFile = regexp.MustCompile(`(?i)^((un)?licen[cs]e|copying|notice)([-_.]\w+)?(\.txt|\.md)?$`)
 
-// addPackage adds the license files of a package's folder and of those above it, up to its module's root. Code that a
-// module has copied from elsewhere keeps its license there.
+// addPackage adds the license files in a package's folder and in its parent folders, up to the module's root.
+// Subfolders matter because code that a module has copied from elsewhere keeps its own license file.
 func (n notices) addPackage(module, root, folder string) error {
 	found := false
 	for ; strings.HasPrefix(folder, root); folder = filepath.Dir(folder) {
@@ -93,7 +93,8 @@ func (n notices) addPackage(module, root, folder string) error {
 	return nil
 }
 
-// addVendored adds the JavaScript libraries in a folder. Each begins with a comment that has its license.
+// addVendored adds the licenses of the JavaScript libraries in a folder. Each library has its license in its first
+// comment.
 func (n notices) addVendored(folder string) error {
 	files, err := filepath.Glob(folder + "/*.mjs")
 	for _, file := range files {

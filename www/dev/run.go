@@ -13,7 +13,7 @@ import (
 )
 
 // run serves the first page as soon as it can, and builds the other pages meanwhile. The server is built with the tag
-// live, so it reads www/dist again whenever that has been packed.
+// live, so it rereads www/dist each time the site is repacked.
 func run(sh *shell) error {
 	first := !exists(quickSite.stamp())
 	programs := []string{"./signaling/cmd/tabraft"}
@@ -49,7 +49,8 @@ func run(sh *shell) error {
 	})
 }
 
-// buildLive builds what the first page needs: tab.wasm, and programs with the tag live, which go into a folder.
+// buildLive builds what the first page needs: tab.wasm, and the given programs. The programs are built with the tag
+// live and written to folder.
 func (sh *shell) buildLive(folder string, programs ...string) error {
 	tags := "live"
 	if os.Getenv("TABRAFT_BUS") != "" {

@@ -16,11 +16,12 @@ import (
 	"time"
 )
 
-// goFlags are the flags of every go command, so that all targets share Go's build cache. The Makefile compiles this
-// program with the same ones, and so does the lab. Leaving out DWARF saves a sixth of the compile time.
+// goFlags are the flags of every go command, so that all targets share Go's build cache. The Makefile and the lab
+// compile with the same flags. Leaving out DWARF saves a sixth of the compile time.
 const goFlags = "-buildvcs=false -trimpath -gcflags=all=-dwarf=false"
 
-// stopGrace is how long an interrupted command may take to end. A server waits 5 s for its clients.
+// stopGrace is how long an interrupted command may take to exit. It must exceed the 5 s that a server waits for its
+// clients.
 const stopGrace = 15 * time.Second
 
 // A shell runs commands in a given folder and environment. The methods "with" and "in" return modified copies.
@@ -29,13 +30,13 @@ type shell struct {
 	out, err io.Writer
 	dir      string
 	env      []string // added to the environment
-	nice     bool     // run with the lowest priority, where the system has nice
+	nice     bool     // run with the lowest priority, if the nice command is installed
 
 	root              string // the repository's root folder
 	goroot, goVersion string
 }
 
-// newShell returns a shell whose go commands ignore the user's settings for other projects, also those of `go env -w`.
+// newShell returns a shell whose go commands override the user's own Go settings, including those made by `go env -w`.
 func newShell(ctx context.Context) (*shell, error) {
 	flags := goFlags
 	if slices.Contains(strings.Fields(os.Getenv("GOFLAGS")), "-modcacherw") {
@@ -129,7 +130,7 @@ func executable(name, goos string) string {
 	return name
 }
 
-// writeFile writes a file and makes its folder. It leaves the file alone if it has that content.
+// writeFile writes a file and creates its folder. It leaves the file alone if the content is unchanged.
 func writeFile(name, content string) error {
 	if old, err := os.ReadFile(name); err == nil && string(old) == content {
 		return nil

@@ -56,7 +56,7 @@ func (sh *shell) pack(flags ...string) error {
 	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(nil, flags...)...)...)
 }
 
-// packPlain writes the site as plain files. PACK=-fast compresses quickly.
+// packPlain writes the site as uncompressed and compressed files, for a static host. PACK=-fast compresses quickly.
 func (sh *shell) packPlain(folder, signal string) error {
 	if err := sh.build(pageFiles...); err != nil {
 		return err
@@ -81,7 +81,7 @@ func writeSite(sh *shell) error {
 	return nil
 }
 
-// fromHome expands ~/ in a path, which not every shell does after "NAME=".
+// fromHome expands a leading ~/ in a path, because some shells do not expand it in an argument such as DIR=~/site.
 func fromHome(path string) string {
 	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
 		return filepath.Join(home, path[2:])
@@ -106,7 +106,7 @@ func buildForLinux(sh *shell) error {
 	return sh.link(sh.anySite(), "build/tabraft-linux-amd64", "GOOS=linux", "GOARCH=amd64")
 }
 
-// link builds tabraft with a site in it. `tabraft version` names the commit if git knows it.
+// link builds tabraft with the site embedded. In a git repository, it also embeds the commit for `tabraft version`.
 func (sh *shell) link(site *artifact, out string, env ...string) error {
 	if err := sh.build(site); err != nil {
 		return err

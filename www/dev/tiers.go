@@ -22,7 +22,7 @@ var (
 		"signaling", "signaling/client", "signaling/relay",
 		"wasm/internal/browser", "wasm/cmd/labroom", "wasm/internal/mesh", "wasm/tab", "www/cli",
 	}
-	// jsPackages run again under GOOS=js in Node, because they run in pages and need no browser.
+	// jsPackages are tested again under GOOS=js in Node. They ship in pages, but their tests need no browser.
 	jsPackages = []string{
 		"raft", "raft/kv", "raft/node", "raft/sim", "raft/stage", "raft/wire",
 		"raft/lab/labgob", "raft/lab/labrpc", "raft/lab/tester", "signaling/client",
@@ -49,7 +49,8 @@ func inBrowser(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == browserModule && slices.Contains(tiers, t.tier) }
 }
 
-// skipMissing skips a part that needs a program which is not installed. With TABRAFT_TEST_STRICT, as in CI, it fails.
+// skipMissing records that a part was skipped because a program that it needs is not installed. With
+// TABRAFT_TEST_STRICT, as in CI, the part fails instead.
 func (r *testRun) skipMissing(part, advice string) error {
 	if os.Getenv("TABRAFT_TEST_STRICT") != "" {
 		r.failed = append(r.failed, part+": "+advice)
@@ -124,8 +125,8 @@ func testPages(r *testRun) error {
 	return nil
 }
 
-// smoke runs the fast tier's browser tests. It packs the first page for a separate server, so that it does not
-// overwrite the site of a `make run` in another terminal.
+// smoke runs the fast tier's browser tests. It packs the first page into a separate folder, to avoid overwriting the
+// site that a `make run` in another terminal is serving.
 func smoke(r *testRun) error {
 	const part, folder = "the smoke test in a browser", "build/smoke/"
 	tests := r.selectTests(inBrowser("fast"))
@@ -146,7 +147,8 @@ func smoke(r *testRun) error {
 	return r.goTest(sh.with("TABRAFT_BIN="+sh.abs(folder+"tabraft")), tests)
 }
 
-// withChromium returns a shell whose environment names the browser for the tests, or an error that says how to get one.
+// withChromium returns a shell whose environment names the browser for the tests. If there is no browser, it returns
+// advice for the user instead.
 func (r *testRun) withChromium() (_ *shell, advice string) {
 	if runtime.GOOS == "windows" {
 		return nil, "the browser tests run on Linux and macOS only"
@@ -159,7 +161,8 @@ func (r *testRun) withChromium() (_ *shell, advice string) {
 	return r.with("TABRAFT_CHROMIUM=" + browser), ""
 }
 
-// findChromium returns the browser that the user has named, or else one in PATH or in a folder of macOS applications.
+// findChromium returns named if it is not empty. Otherwise it looks for Chrome or Chromium in PATH and in the given
+// macOS application folders.
 func findChromium(named string, applications ...string) string {
 	candidates := []string{"chromium", "google-chrome", "google-chrome-stable", "chromium-browser"}
 	for _, folder := range applications {
@@ -202,7 +205,7 @@ func testBrowser(r *testRun) error {
 	return r.inBrowsers(r.selectTests(inBrowser("browser")), r.anySite())
 }
 
-// testsToRepeat returns the gating tests of some packages, for a tier that repeats them in another configuration.
+// testsToRepeat returns the given packages' tests in the given tiers, to be run again in another configuration.
 func (r *testRun) testsToRepeat(packages []string, tiers ...string) []test {
 	return r.selectTests(func(t test) bool { return native(tiers...)(t) && slices.Contains(packages, path.Dir(t.file)) })
 }
@@ -227,9 +230,9 @@ func testRace(r *testRun) error {
 
 const pion = "github.com/pion/webrtc/v3"
 
-// pion/webrtc 3.3.6 reads ICETransport.mux without its lock while it closes. That is harmless, as
-// TestClosedWhileConnecting shows, but the race detector would report it once in some hundred runs. So the race tier
-// uses a copy in which that line takes the value that was read under the lock.
+// pion/webrtc 3.3.6 reads ICETransport.mux without the lock while closing a connection. That is harmless, as
+// TestClosedWhileConnecting shows, but the race detector would report it once in a few hundred runs. So the race tier
+// uses a patched copy of the module, which uses the value that was read under the lock.
 var pionWithoutRace = &artifact{
 	name: "webrtc", doing: "copying pion/webrtc", inputs: []string{"go.mod"}, outputs: []string{"build/webrtc/go.mod"},
 	step: func(sh *shell) error {

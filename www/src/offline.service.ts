@@ -1,11 +1,11 @@
 // The site's service worker, which lets the first page, the lessons, the lab and the manual reload without a network.
 // It is at the site's root because its location determines its scope.
 //
-// It precaches nothing. Once a page has finished loading, it asks to be stored (ui/offline.ts).
+// The worker precaches nothing. A page asks to be stored once it has finished loading (ui/offline.ts).
 //
-// Versions cannot mix. A page names all its files in its HTML, including the Workers and programs that it loads late,
-// and each name contains a content hash. The HTML is stored last, so a stored page is always complete. Files are
-// deleted only when no stored page needs them and no other window is open.
+// Files of different versions never mix. A page names all its files in its HTML, including the Workers and programs
+// that it loads later, and each name contains a content hash. The HTML is stored last, so a stored page is always
+// complete. Files are deleted only when no stored page needs them and no other window is open.
 
 import type { StoreRequest } from "./ui/offline";
 
@@ -28,7 +28,7 @@ const worker = globalThis as unknown as {
 };
 
 const root = new URL("./", location.href).href;
-/** One origin can host several copies of the site. */
+/** The name includes the root URL, because one origin can host several copies of the site. */
 const cacheName = `tabraft ${root}`;
 const sandboxFrame = "lab/frame/";
 /** How long to wait for the network before serving the stored page. Wi-Fi without an uplink drops packets silently. */
@@ -36,7 +36,10 @@ const networkTimeoutMs = 1500;
 
 const searchIndex = "docs/search.json";
 
-/** The pages that can be stored, besides the manual's, each with the pages that it shows in frames or as help. */
+/**
+ * Maps each page that can be stored to the documents that it shows in frames or as help. The manual's pages can be
+ * stored too: see companionsOf.
+ */
 const pages = new Map([
   ["", []],
   ["learn/", []],
@@ -44,7 +47,9 @@ const pages = new Map([
   ["lab/bugs/", []],
   ["lab/exam/", []],
 ]);
-/** The site's folders. Offline, a page in them that is not stored says why it is missing. */
+/**
+ * Matches the site's folders. Offline, a request for a page in these folders that is not stored gets an explanation.
+ */
 const folders = /^(class|docs|embed|join|lab|learn)\//;
 
 let storing: Promise<unknown> = Promise.resolve();
@@ -73,7 +78,7 @@ function companionsOf(path: string): string[] | undefined {
   return /^docs\/(.*\/)?$/.test(path) ? [searchIndex] : pages.get(path);
 }
 
-/** Returns a page that explains that the network is needed, and lists the pages that work without it. */
+/** Returns a page that says that the network is needed, and lists the pages that work offline. */
 async function notStored(): Promise<Response> {
   const names = { "": "Real tabs", "learn/": "Learn", "lab/": "Lab" };
   let links = "";
@@ -153,7 +158,7 @@ async function fetchPage(path: string): Promise<{ path: string; html: string; he
     throw new Error(`${root}${path} is not available`);
   headers.delete("Content-Encoding");
   headers.delete("Content-Length");
-  // This header replaces the iframe's sandbox attribute: see sandboxAttributes.
+  // In the stored frame, this header takes the place of the iframe's sandbox attribute: see sandboxAttributes.
   if (path === sandboxFrame) headers.append("Content-Security-Policy", "sandbox allow-scripts");
   return { path, html, headers };
 }

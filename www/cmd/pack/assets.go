@@ -18,9 +18,9 @@ import (
 // hashDigits is how many hex digits of its SHA-256 an asset's file name contains: 48 bits.
 const hashDigits = 12
 
-// assets are the files that pages refer to, by the names that the pages use.
+// assets holds the files that pages refer to, keyed by the names that the pages use.
 type assets struct {
-	names  []string // in the order in which pages name them
+	names  []string // in the order of first use
 	pieces map[string]*siteFile
 }
 
@@ -64,8 +64,8 @@ func (a *assets) add(name string, raw []byte) {
 	a.pieces[name] = &siteFile{source: base + ext, raw: raw, target: target}
 }
 
-// WebAssembly programs of more than largeProgram bytes have their large functions split (package gowasm). A browser
-// optimizes little in a smaller program, such as tab.wasm, so splitting would only make it 3 % larger.
+// WebAssembly programs of more than largeProgram bytes have their large functions split (package gowasm). A smaller
+// program, such as tab.wasm, gives a browser little to optimize, so splitting would only make the program 3 % larger.
 const largeProgram = 16 << 20
 
 // readAssets reads or bundles all files that the pages and the module refer to.
@@ -125,7 +125,7 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 		entries[i] = api.EntryPoint{InputPath: filepath.Join(src, filepath.FromSlash(name)), OutputPath: fmt.Sprint(i)}
 	}
 	options.EntryPointsAdvanced, options.Outdir, options.Bundle = entries, out, true
-	// package.json declares that the npm package has no side effects. The pages do have them.
+	// Ignore "sideEffects" in package.json: the npm package has no side effects, but the pages do.
 	options.IgnoreAnnotations = true
 	options.Charset, options.Target, options.LogLevel = api.CharsetUTF8, api.ES2022, api.LogLevelWarning
 	options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = true, true, true

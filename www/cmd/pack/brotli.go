@@ -12,7 +12,7 @@ import (
 const (
 	fastBrotli = 5
 	bestBrotli = brotli.BestCompression
-	// brotliWindow is the largest window that browsers must accept: 16 MiB.
+	// brotliWindow is the base-2 logarithm of the largest window that browsers must accept, 16 MiB.
 	brotliWindow = 24
 )
 

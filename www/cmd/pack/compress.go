@@ -24,7 +24,7 @@ type compressor struct {
 	encode func(raw []byte, level int) ([]byte, error)
 }
 
-// encodeGzip writes no name and no time, so the output depends only on the input.
+// encodeGzip omits the file name and the timestamp from the header, so the output depends only on the input.
 func encodeGzip(raw []byte, level int) ([]byte, error) {
 	var b bytes.Buffer
 	w, err := gzip.NewWriterLevel(&b, level)
@@ -40,7 +40,7 @@ func encodeGzip(raw []byte, level int) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// compressAll compresses every file of the site in each encoding, all concurrently, because there are few files.
+// compressAll compresses every file of the site in each encoding. There are few files, so it starts all jobs at once.
 func compressAll(pieces []*siteFile, cache string, fast bool) error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err

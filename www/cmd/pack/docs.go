@@ -42,7 +42,7 @@ type chapter struct {
 	all      manual
 	source   []byte
 	title    string
-	headings []navLink // the headings below the title; Address is each heading's id
+	headings []navLink // the headings other than the title; Address is each heading's id
 }
 
 // navLink is a link in the navigation.
@@ -69,8 +69,8 @@ type manualPage struct {
 var markdown = goldmark.New(goldmark.WithExtensions(extension.GFM),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 
-// findManual returns the chapters, the redirects and the search index. Top-level documents such as SECURITY.md are
-// chapters too if the table of contents lists them.
+// findManual returns the chapters, the redirects and the search index. Documents in the repository's root, such as
+// SECURITY.md, are chapters too if the table of contents lists them.
 func findManual(folder string) ([]page, error) {
 	all := make(manual)
 	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, _ fs.DirEntry, err error) error {
@@ -110,7 +110,7 @@ func (all manual) read(folder, name string) (err error) {
 	return err
 }
 
-// topLevel reports whether a name, relative to the manual, is that of a document at the top of the repository.
+// topLevel reports whether a path, relative to the manual, names a document in the repository's root folder.
 func topLevel(name string) bool { return path.Dir(name) == "../.." && path.Ext(name) == ".md" }
 
 func (c *chapter) address() string {
@@ -199,7 +199,7 @@ func (c *chapter) navigation() (sections []navSection) {
 
 var stageComment = regexp.MustCompile(`^<!-- stage: ([\w=&.-]+) -->\s*$`)
 
-// embedSimulators replaces each stage comment with a frame.
+// embedSimulators replaces each <!-- stage: … --> comment with an iframe that shows the simulator.
 func (c *chapter) embedSimulators(doc ast.Node) {
 	for _, block := range descendants[*ast.HTMLBlock](doc) {
 		found := stageComment.FindSubmatch(block.Lines().Value(c.source))

@@ -19,8 +19,8 @@ type redirect struct {
 	Fragments map[string]string // the new addresses of its sections, keyed by their former ids
 }
 
-// findRedirects reads moved.txt. Each line has a former address and a chapter, both with an optional fragment. A
-// page's own line precedes those of its sections.
+// findRedirects reads moved.txt. Each line has an old address and the chapter that replaces it, both with an optional
+// fragment. The line for a page comes before the lines for that page's sections.
 func findRedirects(folder string, all manual) (pages []page, _ error) {
 	list, err := os.ReadFile(filepath.Join(folder, "moved.txt"))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// The examples are pages that users copy and put beside the site's files. The site itself serves them at
-// examples/NAME.html. Its Content Security Policy forbids inline scripts and styles, so those are moved into separate
-// files.
+// The examples are pages that users copy and put beside the site's files. The site also serves them at
+// examples/NAME.html. The site's Content Security Policy forbids inline scripts and styles, so pack moves those into
+// separate files.
 
 var (
 	exampleStyle  = regexp.MustCompile(`(?s)<style>(.*?)</style>`)

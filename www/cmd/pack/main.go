@@ -16,14 +16,13 @@
 // CSS are bundled with their imports. Each file becomes assets/NAME-HASH.EXT, where HASH is the
 // start of the SHA-256 of its content. Only a service worker, NAME.service.ts, stays in its folder.
 //
-// www/src/client/tabraft.module.ts is for other people's pages: module.go. -package writes only this module
-// and its program, for npm.
+// www/src/client/tabraft.module.ts is the JavaScript library for other people's pages (see module.go). -package writes
+// only this library and its WebAssembly program, for npm.
 //
-// The manual is www/docs: docs.go. It shows the examples for other people's pages: examples.go.
+// The manual is built from www/docs (see docs.go), and the library's example pages from www/examples (see examples.go).
 //
-// The program `tabraft` embeds the result (www/dist). So a file that compresses well is there only
-// in its .br and .gz forms. With -plain, which `make site` uses, the uncompressed files are there,
-// too, for plain file servers.
+// The program `tabraft` embeds the result (www/dist), so a file that compresses well is written only in its .br and .gz
+// forms. With -plain, which `make site` uses, the uncompressed files are written too, for static file servers.
 //
 // The same input gives the same output, byte for byte. Compressed forms are kept in build/pack
 // under the hash of their input, because brotli at its best level takes some 15 s for the wasm.

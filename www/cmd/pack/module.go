@@ -9,8 +9,8 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 )
 
-// "The module" here means the JavaScript library. The site serves it as tabraft.js, and it makes up the npm package.
-// Its Worker's script is inlined as a string, so it loads only one other file, tab.wasm.
+// "The module" here means the JavaScript library, which the site serves as tabraft.js and the npm package contains. The
+// Worker's script is inlined as a string, so the library loads only one other file, tab.wasm.
 const (
 	moduleSource  = "client/tabraft.module.ts"
 	moduleTypes   = "tabraft.d.ts"
@@ -56,7 +56,7 @@ func runPackage(o options) error {
 		return err
 	}
 	pieces := []*siteFile{a.pieces[moduleSource], a.pieces[moduleTypes], a.pieces[moduleProgram]}
-	for _, name := range []string{"react.js", "react.d.ts"} { // an example that the package also ships
+	for _, name := range []string{"react.js", "react.d.ts"} { // the package also ships the React example
 		text, err := os.ReadFile(filepath.Join(o.docs, "../examples", name))
 		if err != nil {
 			return err

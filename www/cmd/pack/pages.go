@@ -29,7 +29,7 @@ type templateContext struct {
 	asset  func(name string) (*siteFile, error)
 }
 
-// templatePage is the index.html of a folder. Its value is the folder's address.
+// templatePage is a page rendered from a folder's index.html. The string is the folder's address.
 type templatePage string
 
 func findPages(src string) ([]page, error) {
@@ -72,7 +72,7 @@ func rootFrom(address string) string {
 func socketOf(signal string) string {
 	u, err := url.Parse(strings.TrimPrefix(signal, client.BrokerPrefix))
 	if err != nil {
-		return "" // main has validated it
+		return "" // unreachable: main has validated the address
 	}
 	u.User, u.Fragment, u.RawQuery = nil, "", ""
 	return u.String()

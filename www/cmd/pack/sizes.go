@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// sizes returns the table of sizes that pack prints. All pages together have one line.
+// sizes returns the table of sizes that pack prints. The HTML pages are summed up in one line.
 func sizes(pieces []*siteFile) string {
 	var b strings.Builder
 	var pages, total [3]int

@@ -39,8 +39,8 @@ func (p waitingPage) render(s templateContext) ([]byte, error) {
 	return s.fill("waiting/waiting.html", p.address(), p)
 }
 
-// leaveOutUnmade moves the files that could not be built from o.built to o.later and o.unmade. For such a file,
-// raft/lab/tool/compiler has written the reason in place of the content.
+// leaveOutUnmade moves the files that could not be built out of o.built, and into o.later and o.unmade.
+// raft/lab/tool/compiler marks such a file by replacing its content with the reason.
 func (o *options) leaveOutUnmade() {
 	o.unmade = map[string]string{}
 	o.built = slices.DeleteFunc(o.built, func(name string) bool {

@@ -16,7 +16,7 @@ import (
 // checksums is the name of the file that lists the SHA-256 of every release file, for sha256sum --check.
 const checksums = "checksums.txt"
 
-// writeFiles writes the files of the release from its tree.
+// writeFiles writes the release's downloads to o.out. tree is the checkout of the release commit.
 func (o options) writeFiles(tree string) error {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err

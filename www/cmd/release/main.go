@@ -10,8 +10,8 @@
 //	go install HOST/PATH/tabraft/signaling/cmd/tabraft@v1.0.0
 //	npm install --allow-git=root git+https://HOST/PATH/tabraft.git#v1.0.0
 //
-// In -out it writes an archive of the program for each platform, the npm package, the folder -site as a
-// zip, and the checksums of all these. The tag and the programs' archives have the file -notices.
+// It writes to the folder -out: an archive of the program for each platform, the npm package, a zip of the folder
+// -site, and the checksums of all these. The tagged commit and the program's archives include the file -notices.
 package main
 
 import (

@@ -46,7 +46,8 @@ func addBuiltFiles(tree string, o options) error {
 	if err := os.WriteFile(filepath.Join(tree, "Makefile"), []byte(makefile), 0o644); err != nil {
 		return err
 	}
-	// npm keeps the order of the fields, which matters because TypeScript takes the first matching entry of exports.
+	// Edit package.json with npm, which preserves the order of the fields. TypeScript uses the first matching entry of
+	// "exports".
 	if err := run(tree, nil, "npm", "pkg", "set", "version="+strings.TrimPrefix(o.tag, "v")); err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func renameModule(tree, path string) error {
 	})
 }
 
-// renameImports changes the imports of one file from the module old to the module path.
+// renameImports rewrites one file's imports, replacing the module path old with path.
 func renameImports(name, old, path string) error {
 	text, err := os.ReadFile(name)
 	if err != nil {

@@ -1,7 +1,8 @@
 // Package site serves a folder that www/cmd/pack wrote.
 //
 // A page is a folder with an index.html. Other files are under assets/ and have a content hash in their name, so
-// browsers may cache them forever. Pages name their assets, so browsers revalidate a page on every load.
+// browsers may cache them forever. A page contains the hashed names of its assets, so browsers must revalidate it on
+// every load.
 package site
 
 import (
@@ -17,7 +18,8 @@ import (
 	"strings"
 )
 
-// Written is the manifest of all files that www/cmd/pack wrote into the folder. It is written last.
+// Written is the name of the manifest that lists all files that www/cmd/pack wrote into the folder. pack writes the
+// manifest last.
 const Written = ".tabraft-files"
 
 const (
@@ -159,13 +161,13 @@ func Local(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// ServeHTTP serves pages and assets. It redirects /lab to /lab/. The redirect is relative, since a
-// proxy may have cut off the beginning of the path.
+// ServeHTTP serves pages and assets. It redirects /lab to /lab/. The redirect is relative, since a proxy may have
+// stripped a prefix from the path.
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	SetPolicy(h)
-	// Over plain http to another machine, browsers ignore this header and log a warning. In exactly that case they also
-	// omit Sec-Fetch-Mode, which is how it is detected here.
+	// Over plain HTTP to another machine, browsers ignore Cross-Origin-Opener-Policy and log a warning, so the header
+	// is omitted. Such requests are recognized by their missing Sec-Fetch-Mode.
 	if r.TLS != nil || r.Header.Get("Sec-Fetch-Mode") != "" || Local(r.Host) {
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	}
@@ -174,7 +176,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(name, embedPrefix): // other sites may embed these pages
 		h.Set("Content-Security-Policy", Policy(""))
 		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
-	case strings.HasPrefix(name, examplesPrefix): // the manual embeds them
+	case strings.HasPrefix(name, examplesPrefix): // the manual embeds the examples
 		h.Set("Content-Security-Policy", Policy("")+"; frame-ancestors 'self'")
 	case strings.HasPrefix(name, framePrefix):
 		// The sandbox directive also applies if someone opens the frame's URL directly.

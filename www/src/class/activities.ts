@@ -32,7 +32,7 @@ export interface Lab {
 const quizDuration = 10 * 60_000;
 
 export class Activities {
-  /** The lessons and the lab's description are empty until they have been loaded. */
+  /** `lessons` and `lab` are empty until they have been loaded. */
   lessons: readonly LessonTitle[] = [];
   lab: Lab = { tests: [], gaps: [], rules: {} };
   /** Fires with the outcome of the teacher's last action. */
@@ -90,12 +90,14 @@ export class Activities {
     else {
       this.room.broadcast("exam", JSON.stringify({ at: now, ends: now + quizDuration }));
       this.room.broadcast("go", "exam");
-      for (const poll of ["ask", "answer"]) this.room.broadcast(poll, ""); // its dialog would cover the quiz
+      for (const poll of ["ask", "answer"]) this.room.broadcast(poll, ""); // a poll's dialog would cover the quiz
     }
   }
 
-  /** Advances the poll: the first call asks a lesson's question, the second reveals the answer, and the third closes
-   * it. */
+  /**
+   * Advances the poll: the first call asks a lesson's question, the second reveals the answer, and the third closes the
+   * poll.
+   */
   async advancePoll(lesson: number): Promise<void> {
     const { room } = this,
       asked = readQuestion(room.broadcastValue("ask"));
@@ -136,7 +138,9 @@ export class Activities {
     });
   }
 
-  /** Returns the projector's state. link is the join link, and address is the one to type. */
+  /**
+   * Returns the projector's state. `link` is the URL in the QR code, and `address` is the address for students to type.
+   */
   projectorState(link: string, address: string): ProjectorState {
     const { room, question, quiz: test } = this,
       { people } = room;

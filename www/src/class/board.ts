@@ -40,12 +40,12 @@ export interface Student {
 const reloadGrace = 20_000;
 /** A student counts as stuck after this many milliseconds without progress. */
 export const stuckAfter = 5 * 60_000;
-/** A mistake that fewer students than this have made is not shown on the projector, because it could identify them. */
+/** The projector shows a mistake only if at least this many students have made it, so that nobody can be identified. */
 const minAnonymousGroup = 2;
 
 /**
  * Returns the board's rows, sorted by name. `present` holds the ids of the students who have a page open. `opened` is
- * when the teacher's page connected; no student counts as away before having had time to reconnect.
+ * when the teacher's page connected. Students get reloadGrace from then on to reconnect before they count as away.
  */
 export function studentsOf(
   { people }: Pick<StoredClass, "people">,
@@ -136,8 +136,10 @@ export function isStuck({ here, lastProgress: moved, activity: work }: Student, 
   return here && work !== "" && work !== inClassCluster && now - moved >= stuckAfter;
 }
 
-/** Returns the label of an activity. Lessons are labeled by their position in lessons, not by their permanent number:
- * lesson 105 may be the eleventh. */
+/**
+ * Returns the label of an activity. A lesson is labeled by its position in `lessons`, not by its permanent number:
+ * lesson 105 may be the eleventh.
+ */
 function activityLabel(work: string, lessons: readonly number[]): string {
   if (work === inClassCluster) return "class cluster";
   const at = lessons.findIndex((number) => work === `lesson ${number}`);
@@ -227,7 +229,7 @@ export interface Mistake {
   people: number;
 }
 
-/** Returns the currently violated rules, most frequent first. sentences has the statement of each rule. */
+/** Returns the currently violated rules, most frequent first. `sentences` maps each rule to its description. */
 export function mistakes(people: readonly Student[], sentences: Readonly<Record<string, string>>): Mistake[] {
   const all = new Map<string, number>();
   for (const rule of people.flatMap((one) => one.broken))
@@ -258,11 +260,11 @@ export interface ProjectorState {
   totals: StepTotal[];
   mistakes: Mistake[];
   question?: Poll;
-  /** During a quiz: when it ends, and how many of the students have submitted. */
+  /** Set during a quiz: its end time, the number of students who have submitted, and the number who take part. */
   test?: { ends: number; done: number; of: number };
 }
 
-/** A poll with its votes so far. right is set once the answer is revealed. */
+/** A poll with its votes so far. `right`, the index of the correct choice, is set once the answer is revealed. */
 export interface Poll {
   about: string;
   text: string;

@@ -1,8 +1,8 @@
 // Connects a class through an MQTT broker instead of the signaling server. A broker does not track peers, so pages
 // announce themselves, as in signaling/client/broker.go. Payloads are already encrypted (crypto.ts).
 //
-// TOPIC/teacher and TOPIC/student reach all pages of one kind, and TOPIC/ID the pages of one person. Each message is
-// JSON, with its sender in peer, and has one of these types:
+// The topics TOPIC/teacher and TOPIC/student reach all pages of that kind, and TOPIC/ID reaches the pages of one
+// person. Each message is JSON, names its sender in the field `peer`, and has one of these types:
 //
 //   ping    asks the other pages to reply with joined
 //   joined  announces the sender; it is repeated every announceEvery
@@ -36,7 +36,7 @@ const keepAliveSeconds = 15;
 const announceEvery = 10_000;
 const goneAfter = 35_000;
 const minDiscoveryTime = 200;
-/** The maximum packet size, in bytes, and the maximum number of peers. */
+/** The maximum packet size, in bytes. */
 const maxPacketSize = 1 << 17;
 const maxPeers = 1024;
 
@@ -55,7 +55,9 @@ export function packet(first: number, body: number[]): Uint8Array<ArrayBuffer> {
   return Uint8Array.from([first, ...length, ...body]);
 }
 
-/** Splits the first packet off a stream. Returns undefined if it is incomplete, and throws if it is too long. */
+/**
+ * Splits the first packet off a stream. Returns undefined if the packet is incomplete, and throws if it is too long.
+ */
 export function splitPacket(stream: Uint8Array): { first: number; body: Uint8Array; rest: Uint8Array } | undefined {
   let size = 0,
     at = 1;
@@ -147,8 +149,8 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       publishTo(kind, "ping");
       socket.send(packet(ping, []));
     } else if (first === pong) {
-      // The broker has delivered our MQTT message "ping" by now. Wait two more round trips for the other pages'
-      // replies.
+      // The broker answers in order, so it has already delivered our "ping" message to the other pages. Wait two more
+      // round trips for their replies.
       if (!gather) gather = window.setTimeout(welcome, Math.max(minDiscoveryTime, 2 * (performance.now() - asked)));
       emit({ type: "pong" });
     } else if (first === publish) {
@@ -156,7 +158,7 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       try {
         onMessage(JSON.parse(text) as Partial<Message>);
       } catch {
-        // Another application publishes on this topic.
+        // Ignore a message that is not ours: another application may publish on this topic.
       }
     }
   };

@@ -20,7 +20,7 @@ import { formatCode } from "./crypto";
 
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
 
-/** Returns the menu and its hidden file input. report shows the outcome of an action. */
+/** Returns the menu and its hidden file input. `report` shows the outcome of an action. */
 export function classMenu(room: Classroom, report: (text: string) => void): { menu: HTMLElement; pick: HTMLElement } {
   const pick = h("input", { type: "file", accept: ".json,.txt", hidden: true });
   const fileName = () => `class-${room.code}-${new Date().toISOString().slice(0, 10)}`;

@@ -30,7 +30,7 @@ interface StatusOptions {
   id: string;
   /** The link that joins the class as the same student on another device. */
   link: string;
-  /** Returns why the name was refused, or "". */
+  /** Returns why the name was refused, or "" if it was accepted. */
   rename(name: string): string;
   setNumber(number: string): void;
   leave(): void;
@@ -138,7 +138,7 @@ export class ClassStatus extends HTMLElement {
     drawOnce(this.#dots, dots, () => dots.flatMap(([what, how]) => [h("dt", {}, what!), h("dd", {}, how!)]));
   }
 
-  /** Covers or uncovers the page, and pauses a lesson's simulation meanwhile. */
+  /** Covers or uncovers the page. A lesson's simulation is paused while the page is covered. */
   pause(on: boolean): void {
     if (on === this.#paused) return;
     this.#paused = on;
@@ -153,8 +153,10 @@ export class ClassStatus extends HTMLElement {
     }
   }
 
-  /** Shows a poll question or its answer, or closes the dialog if asked is empty. A student who has already answered
-   * this question in the lesson is not asked again. */
+  /**
+   * Shows a poll question or its answer. `asked` is the Question as JSON, or "" to close the dialog. A student who has
+   * already answered this question in the lesson is not asked again.
+   */
   showPoll(asked: string, guessed: (lesson: number, choice: number) => void): void {
     if (asked === this.#asked) return;
     this.#asked = asked;

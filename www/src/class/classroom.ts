@@ -16,8 +16,10 @@ import { Signaling } from "./signaling";
 const saveDelay = 1000;
 /** The interval at which the next group of students is told to preload the lab, in milliseconds. */
 const preloadInterval = 2000;
-/** The limits on the timeline of a failed test that a student's page sends: its JSON length, and its number of
- * events. */
+/**
+ * Limits on the timeline of a failed test that a student's page sends: the length of its JSON, and the number of
+ * events.
+ */
 const maxRunLength = 2 << 20;
 const maxRunEvents = 20_000;
 /** How many students are asked for a failed test run, and how many milliseconds they have to reply. */
@@ -59,7 +61,7 @@ export class Classroom {
           this.#opened = Date.now();
           this.changed.emit();
         },
-        joined: () => undefined, // a page that joins sends its full state unasked
+        joined: () => undefined, // a page that joins sends its full state without being asked
         left: (peer) => {
           this.#roster.left(peer, Date.now());
           if (!this.#roster.present.has(peer.id)) this.#ciphers.delete(peer.id);
@@ -126,15 +128,15 @@ export class Classroom {
     this.#sendToAll();
   }
 
-  /** Merges a saved copy of this class into it. */
+  /** Merges a saved copy of the class into the open class. */
   add(kept: StoredClass): void {
     this.#roster.add(kept);
     this.#sendToAll(true);
   }
 
   /**
-   * Requests a test run that violated a rule from the students whose Raft violates it. `show` is called with the run,
-   * or with undefined if no student replies.
+   * Asks the students whose Raft violates a rule for a test run that shows the violation. `show` is called with the
+   * run, or with undefined if no student replies.
    */
   requestRun(rule: string, show: (timeline: Timeline | undefined) => void): void {
     const wanted = (this.#runRequest = { rule, show });

@@ -34,8 +34,10 @@ export async function formCluster(room: Classroom, report: (text: string) => voi
   }
 }
 
-/** Transfers leadership to a student's server once there are three voters, so that the class can close the leader
- * without closing the teacher's tab. */
+/**
+ * Transfers leadership to a student's server once there are three voters, so that the class can try closing the
+ * leader's page while the teacher's tab stays open.
+ */
 async function transferToStudent(tab: Window): Promise<void> {
   for (const until = Date.now() + joinTimeout; !tab.closed && Date.now() < until; await sleep(1000)) {
     const { id, leader, members } = tab.tabraft!.state(),

@@ -57,8 +57,10 @@ export function roomOf(code: string): { token: string; teacher: string } {
   return { token: digits.slice(0, 32), teacher: digits.slice(32, 48) };
 }
 
-/** Encrypts the messages between two peers. Both directions use the same key, so the structure of a message must show
- * which side wrote it. */
+/**
+ * Encrypts the messages between two peers. Both directions use the same key, so only the fields of a message tell which
+ * side wrote it.
+ */
 export class Cipher {
   #shared: Uint8Array;
 

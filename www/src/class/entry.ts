@@ -5,11 +5,13 @@ import { h } from "../ui/dom";
 import { linkFields } from "../ui/link";
 import { remembered, rememberedAs } from "../client/web-storage";
 
-/** The localStorage key of the current class code. Each Membership is stored under this key, a dot and its code. */
+/** The localStorage key of the current class code. Each Membership is stored under `${classKey}.${code}`. */
 export const classKey = "tabraft.class";
 
-/** Returns the teacher's settings for the lab, the offset of the teacher's clock from ours, and the student's seat
- * number for quizzes. */
+/**
+ * Returns part of the stored Membership (member.ts): the disclosure plan, the current quiz, the teacher's clock offset,
+ * and the student's seat number.
+ */
 export function membership(): { tells?: string; exam?: string; ahead?: number; seat?: number } {
   const code = remembered(classKey);
   return code ? rememberedAs(`${classKey}.${code}`, {}) : {};

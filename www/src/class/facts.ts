@@ -9,7 +9,7 @@ export type Facts = Readonly<Record<string, Fact>>;
 export const maxFacts = 200;
 const maxValueLength = 1000;
 
-/** Returns the facts with a new value for a key. Its timestamp exceeds the old one even if the clock is behind. */
+/** Returns the facts with a new value for a key. The new timestamp exceeds the old one even if the clock is behind. */
 export function put(facts: Facts, key: string, value: string, now: number): Facts {
   const old = facts[key];
   return old?.[1] === value ? facts : { ...facts, [key]: [Math.max(now, (old?.[0] ?? 0) + 1), value] };

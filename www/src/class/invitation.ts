@@ -26,7 +26,7 @@ export class Invitation {
     button("Copy link", () => void this.#copy(), { class: "quiet" }),
   );
 
-  /** changed is called when the link changes. report shows the outcome of a click. */
+  /** `changed` is called when the link changes. `report` shows the outcome of a click. */
   constructor(
     readonly room: Classroom,
     readonly changed: () => void,
@@ -34,7 +34,7 @@ export class Invitation {
   ) {
     this.link = this.#here = at(`learn/#class=${toLink(room.publicKey)}`);
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
-    // This computer may join another network later.
+    // Look up the addresses again later, because this computer may join another network.
     for (const event of ["online", "focus"]) addEventListener(event, () => void this.#find());
     this.#show(this.link);
     void this.#find();

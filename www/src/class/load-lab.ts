@@ -1,7 +1,7 @@
 // Preloads the lab's compiler (11 MB) into the browser's cache during the lessons. Students take turns, because thirty
 // simultaneous downloads would saturate the Wi-Fi for half a minute.
 
-/** Returns false if this page lists no files to preload. */
+/** Downloads the files that the page lists in <meta name="ahead">. Returns false if there are none. */
 export async function loadLab(): Promise<boolean> {
   const files = [...document.querySelectorAll<HTMLMetaElement>("meta[name=ahead]")];
   for (const { content } of files) {

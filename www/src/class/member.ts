@@ -14,16 +14,18 @@ export interface Membership {
   secret: string;
   facts: Facts;
   /**
-   * The value that this browser last reported for each key. Another device of the student may have reported newer
-   * values.
+   * The value that this browser last reported for each key. It can differ from `facts`, because another of the
+   * student's devices may have reported a newer value.
    */
   noted: Record<string, string>;
   /** The teacher's clock minus ours, in milliseconds, once it is known. */
   ahead?: number;
   /** The timestamp of the last navigation command that this browser followed. */
   followed: number;
-  /** The teacher's disclosure Plan as JSON (ui/disclosure.ts). It is stored so that it applies while the teacher is
-   * offline. */
+  /**
+   * The teacher's disclosure Plan as JSON (ui/disclosure.ts). The plan is stored so that it still applies while the
+   * teacher is offline.
+   */
   tells?: string;
   /** The current quiz, a ClassTest as JSON (lab/exam/paper.ts). */
   exam?: string;
@@ -44,7 +46,7 @@ export interface TeacherMessage {
   at: number;
   /** The teacher's broadcast state: see teacherKeys. */
   said: Facts;
-  /** The teacher's copy of the student's facts. It is sent only if the student's message lacked some of them. */
+  /** The teacher's copy of the student's facts, sent only if the student's message had missing or outdated facts. */
   you?: Facts;
   /** The student's index in the roster, sent once there is a quiz. It selects different questions for each student. */
   seat?: number;
@@ -77,7 +79,7 @@ export const teacherKeys = /^(?:go|pause|tells|exams?|ask|answer)$/;
  * change. */
 export const inClassCluster = "one Raft";
 
-/** A navigation command also applies to students who connect within this many milliseconds. */
+/** Students who connect up to this many milliseconds after a navigation command still follow the command. */
 const commandLifetime = 60 * 60_000;
 /** The largest tolerated clock skew between pages. */
 const maxClockSkew = 24 * 60 * 60_000;
@@ -187,7 +189,7 @@ export class Member {
     return "";
   }
 
-  /** Sets a fact that is not part of this browser's progress. Returns false after leaving the class. */
+  /** Sets a fact that is not part of this browser's progress. Returns false if the student has left the class. */
   setFact(key: string, value: string): boolean {
     return this.#change((kept) => ({ ...kept, facts: put(kept.facts, key, value, this.#now(kept)) }));
   }
@@ -199,7 +201,7 @@ export class Member {
     if (!message?.said || !Number.isSafeInteger(message.at)) return undefined;
     this.said = merge(this.said, readFacts(message.said, teacherKeys, message.at + maxClockSkew));
     this.removed = message.out === true;
-    // The name is kept until the class forms another cluster.
+    // Messages carry `called` only while the class forms a cluster, so keep the last value.
     if (message.called) this.#boardName = normalizeName(String(message.called));
     this.#change((kept) => {
       const facts = merge(kept.facts, readFacts(message.you, studentKeys, message.at + maxClockSkew)),

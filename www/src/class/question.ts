@@ -1,7 +1,9 @@
 // The question of a poll.
 
-/** A poll question, with an introduction in about. Once the answer is revealed, right is the index of the correct
- * choice, and why explains it. */
+/**
+ * A poll question. `about` is its introduction. Once the answer is revealed, `right` is the index of the correct
+ * choice, and `why` is the explanation.
+ */
 export interface Question {
   lesson: number;
   about: string;
@@ -11,7 +13,7 @@ export interface Question {
   why?: string;
 }
 
-/** The answer that every poll offers besides its choices, and the guess that stands for it in a student's facts. */
+/** The extra choice that every poll offers, and the value that represents it in a student's facts. */
 export const unknownText = "I do not know";
 export const unknownGuess = -1;
 

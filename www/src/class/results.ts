@@ -35,8 +35,8 @@ export function quizzesOf({ said, people }: { said: Facts; people: Readonly<Reco
 }
 
 /**
- * Returns a student's facts with the latest quiz result copied to the key for that quiz. A result of an unknown quiz is
- * ignored, because it comes from another class.
+ * Returns a student's facts with the latest quiz result copied to the key for that quiz. A result is ignored if its
+ * quiz is not in `tests`, because such a result comes from another class.
  */
 export function withResultArchived(facts: Facts, tests: readonly string[]): Facts {
   const latest = facts["exam"],
@@ -44,7 +44,7 @@ export function withResultArchived(facts: Facts, tests: readonly string[]): Fact
   return latest && test && tests.includes(test) ? merge(facts, { [prefix + test]: latest }) : facts;
 }
 
-/** Formats the start of a quiz in local time, so that it sorts: "2027-02-10 14:05". */
+/** Formats the start of a quiz in local time, in a sortable form: "2027-02-10 14:05". */
 export function quizTime(test: string): string {
   const at = new Date(Number(test)),
     local = new Date(at.getTime() - at.getTimezoneOffset() * 60_000);

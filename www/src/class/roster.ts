@@ -30,7 +30,7 @@ const maxClusterStudents = 60;
 /** The maximum number of students who preload the lab at once, and the timeout of a student's turn in milliseconds. */
 const maxPreloaders = 2;
 const preloadTimeout = 90_000;
-/** A student who joined less than this many milliseconds ago is still loading the lessons. */
+/** Students start to preload only this many milliseconds after joining, because they first load the lessons. */
 const preloadDelay = 30_000;
 
 const maxClockSkew = 24 * 60 * 60_000;
@@ -93,8 +93,8 @@ export class Roster {
   }
 
   /**
-   * Returns the teacher's message for a student. `has` is the facts that the student's page holds; if any are missing
-   * there, the message includes the teacher's copy.
+   * Returns the teacher's message for a student. `has` holds the facts that the student's page already has. If the
+   * teacher has newer facts, the message includes the teacher's copy.
    */
   messageFor(id: string, now: number, has?: Facts): TeacherMessage {
     const known = has && this.#visibleFacts(id);
@@ -119,7 +119,7 @@ export class Roster {
     if (key === "go") this.#invited.clear();
     // Record the list of quizzes before the previous value of "exam" is overwritten.
     if (key === "exam") this.said = put(this.said, "exams", quizzesOf(this).join(" "), now);
-    // Repeating a navigation command must give it a new timestamp.
+    // Clear "go" first, so that a repeated navigation command gets a new timestamp.
     this.said = put(key === "go" ? put(this.said, key, "", now) : this.said, key, what, now);
   }
 

@@ -34,7 +34,7 @@ const checkEvery = 2000;
 /** The bounds of the randomized exponential backoff, in milliseconds. */
 const firstRetry = 200;
 const longestRetry = 5000;
-/** A token bucket at half of the server's rate limit for one connection. */
+/** The parameters of a token bucket, which keeps this page at half of the server's per-connection rate limit. */
 const sendsPerSecond = 100;
 const sendBurst = 500;
 
@@ -81,8 +81,10 @@ export class Signaling {
     this.#disconnect();
   }
 
-  /** Queues a message, or drops it while disconnected. It replaces a queued message with the same recipient and topic.
-   * payload is evaluated at the time of sending. */
+  /**
+   * Queues a message, or drops it while disconnected. The message replaces any queued one with the same recipient and
+   * topic. `payload` is called when the message is sent.
+   */
   send(to: string, payload: () => Uint8Array, topic = ""): void {
     if (!this.#connected) return;
     this.#queue.set(`${to} ${topic}`, { to, payload });

@@ -8,9 +8,9 @@ import { maxStudents, type StoredClass } from "./roster";
 import { maxQuizzes } from "./results";
 import { codeOf, keysOf, readKey } from "./crypto";
 
-/** The localStorage key of the last class code. Each class is stored under this key, a dot and its code. */
+/** The localStorage key of the code of the class used last. Each class is stored under `${key}.${code}`. */
 const key = "tabraft.teacher";
-/** The largest file that is read, in bytes. */
+/** The maximum size of a class file, in bytes. */
 export const maxFileSize = 8 << 20;
 
 const rosterKeys = new RegExp(`${studentKeys.source}|^\\.(?:came|seen|same|out|exam \\d{1,16})$`);

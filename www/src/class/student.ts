@@ -111,7 +111,7 @@ function start(): void {
     status.pause(contact() === "here" && getValue(member.said, "pause") === "on");
     const asked = getValue(member.said, "ask") || getValue(member.said, "answer");
     status.showPoll(contact() === "here" ? asked : "", (lesson, guess) => {
-      // "I don't know" is only sent to the teacher, so that the lesson still asks the question.
+      // "I do not know" goes to the teacher but is not saved as progress, so the lesson still asks the question.
       if (guess !== unknownGuess) noteLesson(lesson, { guess });
       else if (member.setFact(`guess ${lesson}`, String(guess))) sendState();
     });
@@ -121,8 +121,10 @@ function start(): void {
     else if (where?.startsWith("room ")) location.assign(at(`#${where.slice(5)}`));
   };
 
-  /** Names this page's Raft server after the student in the class's cluster, so that everyone sees whose phone
-   * leads. */
+  /**
+   * In the class's cluster, names this page's Raft server after the student, so that everyone can see whose phone is
+   * the leader.
+   */
   const nameServer = () => {
     const server = window.tabraft as Client | undefined,
       state = server?.state();

@@ -1,8 +1,8 @@
 // Client is the page's end of the connection to its server, which runs in a Worker. It sends calls, and receives
 // answers, events and state updates. The server's end is wasm/cmd/tab/page.go.
 //
-// Each message has a high fixed cost, so all calls of one task are batched, as are all results of one server
-// iteration.
+// Each message has a high fixed cost, so all calls made in one event loop task go into one message, and so do all
+// results of one iteration of the server's loop.
 
 import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
 import { Requests } from "./requests";
@@ -32,14 +32,14 @@ export interface Preview {
 }
 
 /**
- * The server sends these events only while the page listens, since there can be thousands per second. `go generate
- * ./wasm/cmd/tab` writes the list.
+ * The events that the server sends only while the page has a listener for them, since there can be thousands per
+ * second. `go generate ./wasm/cmd/tab` writes this list.
  */
 const frequent = ["apply", "commit", "message"];
 
 /** How long leave() waits for the server before terminating its Worker, in milliseconds. */
 const leaveTimeout = 2000;
-/** How long leave() first waits for the server to hand over its vote. The server itself gives up after 3 s. */
+/** How long leave() waits for the server to hand over its vote before leaving. The server itself gives up after 3 s. */
 const resignTimeout = 4000;
 
 /** Waits for a promise, but for at most `ms` milliseconds. */
@@ -126,7 +126,7 @@ export class Client implements Tabraft {
   /** The reason why the server has stopped permanently, or undefined if it has not. */
   #stopReason: string | undefined;
 
-  /** stop terminates the server's Worker and closes its connections. */
+  /** `stop` terminates the server's Worker and closes its connections. */
   constructor(stop: () => void) {
     this.#stop = stop;
     // Bind the methods, because private fields need the real `this` even if a method is destructured or called
@@ -137,7 +137,7 @@ export class Client implements Tabraft {
     }
   }
 
-  /** Connects to a new server. post sends it a batch of calls. */
+  /** Connects to a new server. `post` sends a batch of calls to that server. */
   open(post: (calls: string) => void): void {
     this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
@@ -153,7 +153,7 @@ export class Client implements Tabraft {
       { value } = kept;
     const isWanted = () => this.#ephemeral.get(key) === kept && this.#post === post;
     for (const old of [null, value]) {
-      // The key that the previous server set may not have expired yet.
+      // The key may be absent, or may still have the value that the previous server set.
       try {
         await retry(
           () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }),
@@ -167,7 +167,7 @@ export class Client implements Tabraft {
     this.#ephemeral.delete(key);
   }
 
-  /** Handles a message from the server. The state comes first, since answers and events refer to it. */
+  /** Handles a message from the server. The state is applied first, since answers and events refer to it. */
   receive(text: string): void {
     const batch = JSON.parse(text) as Batch;
     if (batch.log) this.#logTail = batch.log;
@@ -215,7 +215,9 @@ export class Client implements Tabraft {
   log(from = 1, to = Number.MAX_SAFE_INTEGER) {
     return this.#call("log", { from, to }) as ReturnType<Tabraft["log"]>;
   }
-  /** Returns the log entries from..to inclusive. If they came with the latest state update, it makes no call. */
+  /**
+   * Returns the log entries from..to inclusive. It skips the server call if the latest update included those entries.
+   */
   async entriesOf(from: number, to: number): Promise<LogEntry[]> {
     const [first] = this.#logTail,
       isHere = first !== undefined && first.index <= from && this.#logTail.at(-1)!.index === to;

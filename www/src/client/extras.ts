@@ -1,5 +1,5 @@
-// Runs the servers of closed tabs as extra servers, each in a Worker. The page's own server decides which ones: see
-// wasm/tab/extras.go.
+// Runs the servers of closed tabs as extra servers, each in a Worker. The page's own server decides which servers to
+// run: see wasm/tab/extras.go.
 
 import type { Page, State } from "./api";
 import { Server, type ServerFiles } from "./server";
@@ -60,7 +60,7 @@ export class Extras {
     for (const server of this.#running.values()) server.prepareToClose();
   }
 
-  /** Passes changes to the ID and the settings of the page's own server on to the extras. */
+  /** Sends the ID and the settings of the page's own server to the extras, if either has changed. */
   update({ id, settings }: State): void {
     const now = JSON.stringify([id, settings]);
     if (now === this.#lastSent) return;
@@ -69,7 +69,7 @@ export class Extras {
     this.notify("settings", { change: settings });
   }
 
-  /** Terminates the extras immediately. After notify("leave") they stop by themselves. */
+  /** Terminates the extras immediately. For a graceful stop, use notify("leave") instead. */
   stop(): void {
     for (const server of this.#running.values()) server.stop();
     this.#running.clear();

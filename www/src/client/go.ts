@@ -18,11 +18,11 @@ declare global {
   }
 }
 
-/** Runs a program until it exits. Later calls from its timers and Workers are ignored. */
+/** Runs a program until it exits. After that, calls into the program from its timers and Workers are ignored. */
 export async function runGo(go: GoRuntime, instance: WebAssembly.Instance): Promise<void> {
   await go.run(instance);
-  // Otherwise each call into the exited program would log an error, and a timer would repeat its call for as long as it
-  // is in this map.
+  // Without these two lines, each call into the exited program would log an error, and a timer would keep retrying its
+  // call for as long as the timer is in _scheduledTimeouts.
   go._scheduledTimeouts.clear();
   go._resume = () => {};
 }

@@ -15,8 +15,9 @@ export function live(incarnation: string): () => void {
 }
 
 /**
- * A tab may announce itself before its lock is granted, so a free lock is rechecked with exponential backoff, in
- * milliseconds. Tabs of older versions never take the lock.
+ * A tab may announce itself before it has acquired its lock, so a free lock is rechecked with exponential backoff
+ * between these bounds, in milliseconds. Rechecking stops at the upper bound, because tabs of older versions never take
+ * the lock.
  */
 const firstBackoff = 100;
 const maxBackoff = 10_000;

@@ -4,17 +4,19 @@
 import type { Tabraft } from "./api";
 import { failure } from "./store";
 
-/** The arguments of join(). fragment names the room as in an invite link, or is "" for the room used last. */
+/**
+ * The arguments of join(). `fragment` names the room as in an invite link, or is "" for the most recently used room.
+ */
 interface JoinArguments {
   fragment: string;
   storage: string;
   /** The options that cannot change while a server runs, as the caller passed them. */
   given?: Record<string, string | undefined>;
-  /** The values that a new server has for the options that were omitted. */
+  /** The default values of the options that the caller omitted. */
   defaults?: Record<string, string | undefined>;
 }
 
-/** The fragment that creates a room. That room is then the one used last. */
+/** The fragment that creates a room. The new room becomes the most recently used one. */
 export const newRoom = "#new";
 
 /** A server that the page's components share. `users` counts the calls of join() that have no matching leave() yet. */
@@ -48,7 +50,7 @@ function findServer({ fragment, storage }: JoinArguments): SharedServer | undefi
   return servers.find(isAsked) ?? servers.find((s) => fragment === "" && s.isOwn);
 }
 
-/** Returns the error for a call whose options the running server would ignore, if there are such options. */
+/** Returns an error if a call's options conflict with those of the server that is already running. */
 function conflictOf(args: JoinArguments): Error | undefined {
   const shared = findServer(args);
   for (const [name, value] of Object.entries(args.given ?? {})) {

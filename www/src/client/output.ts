@@ -16,7 +16,7 @@ export class LastLines {
   private panic: string[] = [];
   private partial = "";
 
-  /** kept is the number of lines to keep before a panic, and again from the panic on. */
+  /** `kept` is the maximum number of lines to keep before a panic, and also the maximum for the panic itself. */
   constructor(private readonly kept: number) {}
 
   /** Adds output of the program. */
@@ -62,7 +62,7 @@ export class LastLines {
   }
 }
 
-/** Collects the program's output. If console is true, the browser's console shows it, too. */
+/** Collects the program's output. If `console` is true, the output also goes to the browser's console. */
 export function keepOutput(kept: number, console: boolean): LastLines {
   const output = new LastLines(kept);
   const files = window.fs;

@@ -22,9 +22,10 @@ export function hasWebRTC(): boolean {
 const stuckAfter = 3000;
 
 /**
- * The window whose RTCPeerConnection is used. Chromium hides a page's addresses behind mDNS names. A window that
- * first requests them while offline never gets any, even when the network returns, and its connections gather forever
- * (seen in Chromium 156). After that, connections are created in an empty iframe. The page's own window has no frame.
+ * The window whose RTCPeerConnection class is used. Chromium hides a page's addresses behind mDNS names. A window that
+ * first requests these names while offline never gets any, even when the network returns, and its connections gather
+ * ICE candidates forever (seen in Chromium 156). Once that happens, new connections are created in an empty iframe.
+ * `frame` is that iframe, or undefined for the page's own window.
  */
 interface Realm {
   frame?: HTMLIFrameElement;
@@ -74,9 +75,9 @@ export class Connections {
   }
 
   /**
-   * Closes the connections whose messages pass through the page, because its main thread is about to block. The
-   * Worker learns of this before any later message, and falls back to BroadcastChannel for the tabs of this browser.
-   * All other servers see the connection close immediately.
+   * Closes the connections whose messages pass through the page, because the page's main thread is about to block. The
+   * Worker gets the failure events before any later message, and falls back to BroadcastChannel to reach the tabs of
+   * this browser. All other servers see the connection close immediately.
    */
   closeRelayed(): void {
     for (const [connection, { real, relayed }] of this.#all) {
@@ -151,7 +152,7 @@ function close({ real, realm: realm, began, candidates }: Connection): void {
   real.onicecandidate = real.onconnectionstatechange = null;
   real.close();
   realm.users--;
-  if (stuck && navigator.onLine) realm.broken = true; // without a network this is expected
+  if (stuck && navigator.onLine) realm.broken = true; // offline, finding no candidates is normal
   if (realm.users === 0 && realm.broken) realm.frame?.remove();
 }
 

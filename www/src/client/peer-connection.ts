@@ -103,7 +103,7 @@ type RealChannel = Pick<RTCDataChannel, "bufferedAmount" | "onopen" | "onclose" 
   send(data: Uint8Array<ArrayBuffer>): void;
 };
 
-/** Stands in for a channel that the page could not transfer, and whose messages it relays instead. */
+/** Stands in for a channel that the page could not transfer. The page relays the channel's messages through `port`. */
 function relayedChannel(port: MessagePort): RealChannel {
   const channel: RealChannel = {
     bufferedAmount: 0,
@@ -131,7 +131,7 @@ const channelProperties = [
   "onbufferedamountlow",
 ] as const;
 
-/** A placeholder that forwards to the data channel once the page has transferred it. */
+/** A placeholder that forwards to the real data channel once the page has transferred that channel. */
 class Channel {
   #real: RealChannel | undefined;
   #early = new Map<string, unknown>();

@@ -4,7 +4,8 @@
 export const progressDelay = 250;
 
 /**
- * Downloads and compiles a program. From `after` milliseconds on, `arrived` is called with the bytes received so far.
+ * Downloads and compiles a program. If the download takes longer than `after` milliseconds, `arrived` is called
+ * repeatedly with the number of bytes received so far.
  */
 export async function loadProgram(
   address: string,
@@ -24,13 +25,13 @@ export async function loadProgram(
     return await WebAssembly.compileStreaming(asProgram(response));
   } finally {
     clearTimeout(timer);
-    copy.body?.cancel().catch(() => {}); // rejects if countBytes is reading it
+    copy.body?.cancel().catch(() => {}); // rejects if countBytes is reading the body
   }
 }
 
 /**
  * Returns a response that compileStreaming accepts. Some servers, such as nginx before 2021, send the wrong content
- * type. Otherwise this returns the original response, which lets the browser use its code cache.
+ * type. If the type is correct, this returns the original response, which lets the browser use its code cache.
  */
 export function asProgram(response: Response): Response {
   const type = "application/wasm";
@@ -82,7 +83,7 @@ export async function fetchFile(address: string): Promise<Response> {
   return response;
 }
 
-/** Counts the bytes after decompression. */
+/** Reads a response, and reports the number of decompressed bytes so far to `arrived`. */
 async function countBytes(response: Response, arrived: (bytes: number) => void): Promise<void> {
   const reader = response.body?.getReader();
   if (!reader) return;

@@ -9,7 +9,7 @@ export class Requests<Answer> {
   #waiting = new Map<number, Waiting<Answer>>();
   #last = 0;
 
-  /** Sends a request and resolves to its response. send is called with the request's number, from 1. */
+  /** Sends a request and resolves to its response. `send` is called with the request's number, which starts at 1. */
   ask(send: (number: number) => void): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const number = ++this.#last;

@@ -25,8 +25,8 @@ export class Server<Message extends string | unknown[]> {
   #connections = new Connections((event, transfer) => this.#worker.postMessage(event, transfer));
 
   /**
-   * `page` is the program's configuration. `onMessage` is called with each of its messages, and `end` with the reason
-   * why it exited. The caller must handle a failure to load the program.
+   * `page` is the program's configuration. `onMessage` is called with each message from the program, and `end` with the
+   * reason why the program exited. The caller must handle a failure to load the program.
    */
   constructor(parts: ServerFiles, page: object, onMessage: (message: Message) => void, end: (details: string) => void) {
     this.#worker = newWorker(parts.script);

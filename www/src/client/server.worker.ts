@@ -12,7 +12,7 @@ import { runGo, type GoRuntime } from "./go";
 import { keepOutput } from "./output";
 import * as runs from "./incarnations";
 
-/** The page's first message. connects says whether the page can make WebRTC connections. */
+/** The page's first message. `connects` says whether the page can make WebRTC connections. */
 export interface StartMessage {
   program: WebAssembly.Module;
   page: object;

@@ -6,8 +6,8 @@ import type { Change, Failure, Held, Result, Updated } from "./api";
 type Values = Record<string, string | null>;
 
 /**
- * A transaction. The writes take effect if every key in checks has the given value. In both, null stands for a key
- * that does not exist.
+ * A transaction. The writes take effect if every key in `checks` has the given value. In `checks` and `writes`, null
+ * stands for a key that does not exist.
  */
 export interface Update {
   checks?: Values;
@@ -22,7 +22,7 @@ export interface Server {
   call(name: string, args?: object): Promise<unknown>;
 }
 
-/** The lock that fences an update: its key in the lock's queue, and the signal of its loss. */
+/** The lock that fences an update. `key` is its entry in the lock's queue, and `signal` aborts if the lock is lost. */
 interface Fence {
   key: string;
   signal: AbortSignal;
@@ -41,7 +41,7 @@ export function failure(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
 }
 
-/** Keys and values are text. Numbers and booleans are converted. */
+/** Converts a key or a value to a string. It throws unless the argument is a string, a number or a boolean. */
 export function toText(v: unknown): string {
   if (typeof v !== "string" && typeof v !== "number" && typeof v !== "boolean") {
     throw failure("invalid", "keys and values are text");
@@ -137,8 +137,8 @@ export async function update(
 }
 
 /**
- * The wait for a lock ends after waitMs, or when `end` is aborted. A leased lock is released if the page is blocked
- * for long: see wasm/tab/lock.go.
+ * The wait for a lock ends after `waitMs`, or when `end` is aborted. If `leased` is set, the lock is released when the
+ * page's main thread is blocked for too long: see wasm/tab/lock.go.
  */
 interface LockOptions {
   waitMs?: number | undefined;
@@ -146,7 +146,7 @@ interface LockOptions {
   leased?: boolean;
 }
 
-/** Acquires a lock, calls fn, and releases the lock when its result has settled. Rejects on a timeout. */
+/** Acquires a lock, calls `fn`, and releases the lock when the result of `fn` has settled. Rejects on a timeout. */
 export async function lock<T>(
   server: Server,
   name: string,

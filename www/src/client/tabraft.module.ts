@@ -13,8 +13,8 @@ import { start } from "./tabraft";
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 
 /**
- * Returns the program's URL. Bundlers recognize this expression, copy the file and rewrite the URL. It fails in a
- * bundle that is not an ES module.
+ * Returns the program's URL. Bundlers recognize the `new URL` expression, copy the file and rewrite the URL. In a
+ * bundle that is not an ES module, the expression throws, and this function returns undefined.
  */
 function programURL(): string | undefined {
   try {
@@ -37,8 +37,8 @@ function load(given?: string | URL): Promise<WebAssembly.Module> {
 }
 
 /**
- * Vite 7's development server moves this module into its cache, but not the program. The package may be anywhere, as in
- * a workspace, so this asks the server to resolve it. The answer is a module that exports the URL.
+ * Asks Vite's development server for the program's URL. Vite 7 moves this module into its cache, but leaves the program
+ * in the package, which may be anywhere, as in a workspace. The response is a module that exports the URL.
  */
 async function askVite(cached: string): Promise<string> {
   const base = cached.split(/\/(?:@fs|node_modules)\//)[0]!;
@@ -57,7 +57,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
   const defaults = { signal: signalURL(SIGNAL && new URL(SIGNAL, import.meta.url).href), program: programURL() };
   return shareCluster({ fragment, storage, given, defaults }, async () => {
     const loading = load(options.program);
-    loading.catch(() => {}); // start may throw first
+    loading.catch(() => {}); // avoids an unhandled rejection if start() throws
     const cluster = start(
       { program: loading, script: scriptOf(WORKER) },
       {
@@ -115,7 +115,8 @@ const loadTimeout = 300_000;
 const startTimeout = 30_000;
 
 /**
- * Resolves when the server is running, and rejects if it cannot start. Its Worker may fail before the program loads.
+ * Resolves when the server is running, and rejects if the server cannot start. The server's Worker may fail even before
+ * the program has loaded.
  */
 function waitUntilRunning(cluster: Tabraft, loading: Promise<unknown>): Promise<Tabraft> {
   return new Promise((resolve, reject) => {

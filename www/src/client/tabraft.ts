@@ -8,13 +8,13 @@ import { rememberedInTab, rememberInTab } from "./web-storage";
 import { Server, type ServerFiles } from "./server";
 
 /**
- * How long a closing page blocks, in milliseconds, so that its servers can notify their peers. A leader also
- * transfers its leadership, which takes 1 or 2 ms.
+ * How long a closing page blocks, in milliseconds, so that its servers can notify their peers. A page with the leader
+ * blocks longer, because the leader also transfers its leadership, which takes 1 or 2 ms.
  */
 const closeGrace = 10;
 const leaderCloseGrace = 30;
 
-/** Starts the server. The first "state" event shows that it is up, and an "end" event that it cannot run. */
+/** Starts the server. The first "state" event means that the server is up, and an "end" event that it cannot run. */
 export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">): Client {
   let stop = (): void => {};
   let server: Server<string>;

@@ -15,7 +15,7 @@ export interface Room {
   join(): Promise<Tabraft>;
   /** Resolves to the leader, when all connected members agree on one. */
   leader(): Promise<Tabraft>;
-  /** Crashes a member. It keeps its storage. */
+  /** Crashes a member. The member's storage is preserved. */
   stop(member: Tabraft): Promise<void>;
   /** Restarts a stopped member from its storage. */
   start(member: Tabraft): Promise<void>;
@@ -25,7 +25,7 @@ export interface Room {
   heal(): Promise<void>;
   /** Resolves when the watches and machines of all connected members reflect every acknowledged write. */
   settled(): Promise<void>;
-  /** Stops all members. Until then they keep Node running. */
+  /** Stops all members. Node does not exit while a member is running. */
   close(): Promise<void>;
 }
 

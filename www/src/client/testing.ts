@@ -9,7 +9,7 @@ import { runGo, type GoRuntime } from "./go";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";
 
-/** www/cmd/pack fills this in: the text of wasm_exec.js. */
+/** The text of wasm_exec.js, which www/cmd/pack fills in. */
 declare const RUNTIME: string;
 
 /** A wait longer than this many milliseconds counts as a hang. */
@@ -97,8 +97,8 @@ export async function createRoom(options: RoomOptions = {}): Promise<Room> {
       isolated.clear();
     },
     async settled() {
-      // A linearizable read returns once its member has applied all earlier commits. The watches may then still be
-      // delivering an earlier round, so it takes two reads.
+      // A linearizable read returns once the member has applied all earlier commits. The watches may still be
+      // delivering an earlier round of changes at that point, so a second read is needed.
       const read = (member: Client) =>
         member.get("settled").then(
           () => member.isSettled(),
@@ -222,7 +222,7 @@ interface Channel {
 class Network {
   #byName = new Map<string, Set<(data: unknown) => void>>();
 
-  /** later runs a function in a later task of the channel's owner. */
+  /** Opens a channel. `later` schedules a function on the event loop, on behalf of the member that owns the channel. */
   open(name: string, later: (run: () => void) => void): Channel {
     const all = this.#byName.get(name) ?? new Set();
     this.#byName.set(name, all);

@@ -1,11 +1,11 @@
 // The page's copies of the keys that it watches. The server's end is wasm/cmd/tab/watch.go, which sends changes in
-// rounds of whole commands.
+// rounds. A round holds the changes of one or more complete commands, and may span several messages.
 
 import { callGuarded } from "./store";
 
 /**
- * The key changes in one message from the server, which may be only part of a round. `all` means that the round
- * contains all of the watch's keys.
+ * The key changes in one message from the server. `more` means that the round continues in the next message. `all`
+ * means that the round contains all of a watch's keys, not only the changed ones.
  */
 export interface Changes {
   of: { id: number; all?: boolean; values: Record<string, string | null> }[];
@@ -18,12 +18,12 @@ export interface Changes {
  */
 export type Listener = (values: ReadonlyMap<string, string>, changed: ReadonlyMap<string, string | null>) => void;
 
-/** The keys with one prefix. All listeners of this prefix share them. */
+/** The keys that start with one prefix. All listeners of that prefix share one Feed. */
 interface Feed {
   id: number;
   prefix: string;
   values: Map<string, string>;
-  /** The current server has sent all keys. */
+  /** True once the current server has sent all keys. */
   loaded: boolean;
   listeners: Set<{ listener: Listener; called: boolean }>;
 }
@@ -35,10 +35,10 @@ export class Watches {
   /** The round being received. */
   #round = new Map<Feed, { all: boolean; changed: Map<string, string | null> }>();
 
-  /** send makes a call to the server. */
+  /** `send` makes a call to the server. */
   constructor(private send: (name: string, args: object) => void) {}
 
-  /** Calls a listener once the keys are known, always asynchronously, and after each change. */
+  /** Calls a listener once the keys are known, and again after each change. The first call is always asynchronous. */
   add(prefix: string, listener: Listener): () => void {
     const feed = this.#byPrefix.get(prefix) ?? this.#open(prefix),
       entry = { listener, called: false };

@@ -4,8 +4,10 @@ import type { RuleState } from "./results/figure";
 import type { Outcome } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
 
-/** A run's outcome with the verdict words of `tabraft lab run -json`: the verdict is the course's, and beyond is true
- * if the other fields describe a finding in a run that passes the course's test. */
+/**
+ * A run's outcome, with the same verdicts as `tabraft lab run -json`. `verdict` is the result of the course's test.
+ * `beyond` is true if the run passes that test but the lab has a finding, which the other fields then describe.
+ */
 export type RunResult = Omit<Outcome, "verdict"> & { verdict: Outcome["verdict"] | "untested"; beyond?: boolean };
 
 export function toResult(outcome: Outcome): RunResult {

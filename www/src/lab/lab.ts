@@ -64,7 +64,7 @@ async function main(): Promise<void> {
   const reader = new Reader({ exec: assetUrl("exec"), worker: assetUrl("reader"), program: assetUrl("files") });
   const language = new Language(model.files, () => loadLanguage(reader));
   const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
-  // A student who is typing need not wait for the compiler's warm-up, only for its download.
+  // If the student starts typing, load the language service as soon as the compiler has been downloaded.
   editor.typed.on(() => {
     if (model.builds.loaded && !language.started) void language.warmUp();
   });
@@ -137,7 +137,10 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   await runs.investigation(test).open(variant);
 }
 
-/** Generates questions from the student's Raft and opens them. If it yields too few, the reference Raft is used. */
+/**
+ * Generates questions from the student's Raft and opens the exam page. If there are too few questions, the exam uses
+ * the reference Raft.
+ */
 async function makeExam(builds: Builds, workspace: Workspace): Promise<void> {
   workspace.say("Running your Raft to generate questions…");
   const program = await builds.program(),
@@ -158,7 +161,7 @@ async function runInTabs({ files, builds, gaps }: Model, workspace: Workspace): 
   if (builds.problems.length > 0 && !(await builds.program())) return;
   try {
     const seats = files.service === sharded ? 6 : 3; // two groups of three for shards
-    // Open the tab before compiling, because browsers allow that only right after a click.
+    // Open the tab before compiling, because browsers allow opening a tab only right after a click.
     const { room, opened } = await openRoom(seats);
     if (opened)
       workspace.say(

@@ -11,7 +11,7 @@ import type { Sandbox } from "./run/sandbox";
 
 /** The model's dependencies, which tests replace. */
 export interface Dependencies {
-  /** Starts loading the compiler. progress receives the bytes loaded and the total. */
+  /** Starts loading the compiler. `progress` receives the bytes loaded and the total. */
   compiler(progress: (loaded: number, of: number) => void): CompilerApi;
   sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "withProgram">;
   precompiled?: Precompiled;
@@ -44,8 +44,10 @@ export class Model {
     this.builds.built.on((program) => void this.gaps.check(program));
   }
 
-  /** Loads the compiler when the page is idle. Many students press Run first, and on a slow computer that test would
-   * take three times as long if the compiler were loading. */
+  /**
+   * Loads the compiler once no test is running. Many students press Run first, and on a slow computer their test would
+   * take three times as long if the compiler were loading at the same time.
+   */
   async warmUp(): Promise<void> {
     await this.builds.build();
     do await new Promise((resolve) => setTimeout(resolve, idleCheckInterval));

@@ -87,7 +87,7 @@ export function drawPage(
     h("safari-note" as "div", { for: "lab" }),
     main,
   );
-  main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which the debugger hides
+  main.prepend(h("h1", { class: "offscreen" }, "Write your Raft")); // not in the header, which is hidden in debug mode
   followDebugMode(main, editor, model);
   recordProgress(model);
   bench.addEventListener("copylink", (event) => void workspace.copyLink((event as CustomEvent<string>).detail));
@@ -114,7 +114,7 @@ export function drawPage(
   return { workspace, editor, figure };
 }
 
-/** Switches between the editor with the tests and the debugger. */
+/** Switches the layout between the normal view (editor and tests) and the debugger. */
 function followDebugMode(main: HTMLElement, editor: CodeEditor, { debug, runs }: Model): void {
   debug.showsCode = matchMedia(wideScreen).matches;
   const draw = () => {

@@ -32,7 +32,7 @@ async function succeeds(host: Host, command: Update): Promise<boolean> {
 
 /**
  * Waits until the page's copy of the log no longer has the deleted machine, so that a later machine() cannot load it.
- * Returns the commands that free its space.
+ * Returns the commands that delete the machine's remaining keys.
  */
 async function cleanup(host: Host, log: Log, deleted: Snapshot): Promise<Update[]> {
   const ends: (() => void)[] = [];
@@ -44,7 +44,7 @@ async function cleanup(host: Host, log: Log, deleted: Snapshot): Promise<Update[
           log.values = values;
           const { snapshot } = log;
           if (snapshot?.deleted) resolve(log.cleanup());
-          else if (snapshot && snapshot.seed !== deleted.seed) resolve([]); // a page has created it again
+          else if (snapshot && snapshot.seed !== deleted.seed) resolve([]); // another page has recreated the machine
         }),
       );
     });

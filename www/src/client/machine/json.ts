@@ -28,9 +28,10 @@ export function bytesOf(value: unknown): number {
 export const depthOf = (value: unknown): number => (isObject(value) ? extents.get(value)!.depth : 0);
 
 /**
- * Returns a deeply frozen copy of a JSON value, or throws an error that names the invalid part. Parts that are
- * already such copies are shared, so only the changes in a new state are copied; `before`, the previous state, speeds
- * this up. An object that occurs twice is copied once. Undefined properties and symbol keys are omitted, as in JSON.
+ * Returns a deeply frozen copy of a JSON value, or throws an error that names the invalid part. Parts that are already
+ * frozen copies are reused, so only the changed parts of a new state are copied. Passing the previous state as `before`
+ * makes this faster. An object that occurs twice is copied once. Undefined properties and symbol keys are omitted, as
+ * in JSON.
  */
 export function frozenCopy<T>(name: string, value: T, before?: unknown): T {
   const path: (string | number)[] = [],
@@ -108,9 +109,9 @@ export function freeze(value: Fields): void {
   extent.freeze(value);
 }
 
-/** Computes the size and depth of an object from those of its predecessor, so that unchanged items cost nothing. */
+/** Computes an object's JSON size and depth from those of its previous version, so unchanged items cost nothing. */
 class Extent {
-  /** The size of the items, each with one comma or bracket. */
+  /** The JSON size of the items in bytes, counting one comma or bracket per item. */
   #bytes = 0;
   /** #depth is an upper bound on the depth of the items. If #isDepthExact is true, it equals their maximum depth. */
   #depth = 0;

@@ -10,13 +10,13 @@
 // Snapshots alternate between two slots, so the previous one stays intact until the next is complete. Servers only
 // store these keys and never run a reducer, so `tabraft peer` replicates a machine without knowing its definition.
 //
-// Older builds share this layout. They neither write nor read NOTES, references and presence.
+// Older builds use the same layout, but ignore NOTES, references and the present/ keys.
 
 import type { Update } from "../store";
 import { byteLength } from "./json";
 import { findReferences } from "./references";
 
-/** A log entry: a batch of actions from one page, which recognizes it by its token. */
+/** A log entry: a batch of actions from one page. The page recognizes its own entries by `token`. */
 export interface Entry {
   version: number;
   by: string;
@@ -33,7 +33,7 @@ export interface Notes {
   departed?: Arrival[] | undefined;
 }
 
-/** The number of an entry, a hash of the indexes of its rejected outcomes, and the first of these indexes. */
+/** The number of an entry, a hash of the indexes of all its rejected outcomes, and the first few of those indexes. */
 export type Rejected = [at: number, hash: number, ...indexes: number[]];
 
 /** A device, and the number of the entry with which it arrived. */
@@ -49,7 +49,10 @@ export interface Position<S = unknown> {
   present?: Arrival[] | undefined;
 }
 
-/** The metadata of a stored state. seed initializes the machine's random numbers, and changes only by deletion. */
+/**
+ * The metadata of a stored state. `seed` initializes the machine's random numbers. It changes only when the machine is
+ * deleted and recreated.
+ */
 export interface Snapshot extends Omit<Position, "state"> {
   version: number;
   seed: number;
@@ -57,7 +60,10 @@ export interface Snapshot extends Omit<Position, "state"> {
   /** The number of parts that hold the state, and the number of further parts that hold its references. */
   parts: number;
   referenceParts?: number;
-  /** True for a tombstone. A tombstone has only `at`, and a version that makes the pages of older builds stop. */
+  /**
+   * True for a tombstone, which marks a deleted machine. Its only other fields are `at` and a version so high that
+   * pages of older builds stop.
+   */
   deleted?: true;
 }
 
@@ -119,7 +125,7 @@ export class Log {
     return text === null ? undefined : (JSON.parse(text) as Snapshot);
   }
 
-  /** The progress marker of a page that is writing a snapshot in several commands. It changes with each command. */
+  /** The progress marker of a page that is writing a snapshot in several commands, or null. Each command changes it. */
   get writer(): string | null {
     return this.#get(this.#writer);
   }
@@ -135,9 +141,9 @@ export class Log {
   }
 
   /**
-   * Returns the commands that store a snapshot. Each fails with "mismatch" if another page got there first. They
-   * compact the log only up to the previous snapshot, so that a lagging page can still learn the outcomes of its own
-   * actions.
+   * Returns the commands that store a snapshot. Each fails with "mismatch" if another page has written a snapshot in
+   * the meantime. The commands compact the log only up to the previous snapshot, so that a lagging page can still learn
+   * the outcomes of its own actions.
    */
   commands({ state, ...position }: Position, version: number, seed: number): Update[] {
     const previous = this.snapshot,
@@ -167,9 +173,9 @@ export class Log {
   }
 
   /**
-   * Returns the command that replaces a snapshot by a tombstone. Entries keep their numbers, so that no page mistakes
-   * the entries of a later machine with the same name for this one's. The command works in a full store, because it
-   * also deletes a part.
+   * Returns the command that replaces a snapshot with a tombstone. Entry numbers do not restart, so that no page
+   * confuses this machine's entries with those of a later machine of the same name. The command also deletes the first
+   * part of each slot, so that it succeeds even if the store is full.
    */
   tombstone(snapshot: string, at: number): Update {
     const text = JSON.stringify({ at, version: Number.MAX_SAFE_INTEGER, deleted: true });
@@ -177,7 +183,7 @@ export class Log {
     return { checks: { [this.head]: snapshot }, writes };
   }
 
-  /** Returns the commands that delete the data behind a tombstone. They fail once a page creates the machine again. */
+  /** Returns the commands that delete the keys of a deleted machine. They fail once a page recreates the machine. */
   cleanup(): Update[] {
     const writes = [...this.#deleteEntries(this.snapshot!.at), ...this.#deleteParts(0), ...this.#deleteParts(1)];
     return groupWrites(writes).map((writes) => ({ checks: { ...this.#unchanged, [this.#writer]: null }, writes }));
@@ -218,7 +224,7 @@ export class Log {
   }
 }
 
-/** Splits a string into values, at character boundaries. */
+/** Splits a string into parts that each fit into one value of the store, without splitting a character. */
 function splitIntoValues(text: string): string[] {
   const parts: string[] = [],
     buffer = new Uint8Array(60_000),
@@ -230,7 +236,7 @@ function splitIntoValues(text: string): string[] {
   return parts;
 }
 
-/** Divides writes into commands. */
+/** Groups writes into commands of at most maxCommand bytes. */
 function groupWrites(writes: Write[]): Update["writes"][] {
   const all: Update["writes"][] = [];
   let bytes = Infinity;

@@ -24,7 +24,7 @@ export interface Host {
   /** Sets an ephemeral key, and returns a function that deletes it. */
   hold(key: string): () => void;
   watch(prefix: string, listener: Listener): () => void;
-  /** Calls `replaced` when a new server has replaced this one, and `ended` when it has stopped permanently. */
+  /** Calls `replaced` when a new server replaces this one, and `ended` when the server stops permanently. */
   onServerChange(replaced: () => void, ended: (why: Error) => void): () => void;
 }
 
@@ -83,7 +83,7 @@ class Instance<S, A> {
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = { resolve, reject };
     });
-    this.ready.catch(() => {}); // awaiting it is optional
+    this.ready.catch(() => {}); // avoids an unhandled rejection if nobody awaits `ready`
     this.#log = new Log(rules.name);
     this.#presence = new Presence(this.#log);
     this.#outbox = new Outbox({
@@ -140,8 +140,8 @@ class Instance<S, A> {
   }
 
   /**
-   * Starts a replica from the snapshot. This is repeated whenever a new server replaces the page's server, since its
-   * log may differ.
+   * Starts a replica from the snapshot. This is repeated whenever a new server replaces the page's server, since the
+   * new server's log may differ.
    */
   #restart(): void {
     this.#stopReplica();
@@ -209,7 +209,7 @@ class Instance<S, A> {
     callGuarded(() => subscriber.changed(this.state));
   }
 
-  /** Recomputes the status. It also joins the presence list as soon as the device is known. */
+  /** Recomputes the status. Also creates this replica's presence key as soon as the device ID is known. */
   #updateStatus(): void {
     const { device = "", waiting = { missing: [], helps: true }, reason = "" } = this.host.state() ?? {};
     if (device && this.#replica) this.#deletePresenceKey ??= this.host.hold(this.#presence.newKey(device));

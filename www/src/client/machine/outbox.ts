@@ -1,6 +1,6 @@
 // Queues a page's dispatched actions until their outcomes are known. Only one log entry is in flight at a time, and the
 // actions dispatched in the meantime form the next entry. This keeps a page's actions in order even if messages are
-// lost, and batches them. Nothing is sent before the replica has loaded the machine in its own version.
+// lost, and batches them. Nothing is sent until the replica has loaded a snapshot of the page's machine version.
 
 import type { Failure } from "../api";
 import { failure, sleep } from "../store";
@@ -26,7 +26,7 @@ interface InFlightEntry<S> {
 export interface Sender {
   /** Adds an entry to the log, and resolves to its number. */
   append(token: string, actions: string[], notes: Notes): Promise<number>;
-  /** Returns the notes that are due. They are sent even if no action is waiting. */
+  /** Returns the notes that need to be sent, if any. They are sent even if no action is waiting. */
   notes(): Notes | undefined;
   /** Rejects if the cluster cannot execute commands. */
   probe(): Promise<unknown>;
@@ -34,7 +34,7 @@ export interface Sender {
   idle(): void;
 }
 
-/** The pause between probes, and before notes are sent again, in milliseconds. */
+/** The delay between probes, and before notes are resent after a failure, in milliseconds. */
 const retryAfter = 1000;
 
 /** The maximum size of the queued actions, in bytes. */
@@ -98,7 +98,10 @@ export class Outbox<S> {
     });
   }
 
-  /** Records the replica's position. If it has skipped the entry in flight via a snapshot, the outcomes are unknown. */
+  /**
+   * Records the replica's position. If a snapshot took the replica past the entry in flight, that entry's actions are
+   * rejected as uncertain.
+   */
   advanceTo(at: number): void {
     this.#position = at;
     if ((this.#sent?.at ?? Infinity) <= at) this.rejectUncertain();
@@ -132,14 +135,17 @@ export class Outbox<S> {
   async #flush(): Promise<void> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    // Yield a few times, because callers that were just answered often dispatch again and should share this entry.
+    // Yield a few times, because callers whose dispatch just settled often dispatch again, and those actions should go
+    // into the same entry.
     for (let turn = 0; turn < 8; turn++) await undefined;
     this.#isFlushing = false;
     if (this.isIdle) this.sender.idle();
     else if (!this.#sent) await (this.#position < 0 ? this.#probe() : this.#send());
   }
 
-  /** Rejects the actions that wait for the machine to load, if the cluster is unavailable. */
+  /**
+   * Checks that the cluster is available while the machine is loading. If it is not, the queued actions are rejected.
+   */
   async #probe(): Promise<void> {
     if (this.#isProbing) return;
     this.#isProbing = true;

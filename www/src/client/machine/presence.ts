@@ -1,9 +1,10 @@
-// Tracks the devices that have a machine open. Each replica holds an ephemeral key, which the cluster deletes when its
-// page is gone.
+// Tracks the devices that have a machine open. Each replica holds an ephemeral key, which the cluster deletes when the
+// replica's page is gone.
 //
-// The rules learn of changes through the log, so that all pages see them in one order. A device arrives with its first
-// entry, and so before its first action. It departs with an entry of any page that finds none of its keys. That entry
-// names the arrival that it ends, so repeated and late ones have no effect.
+// The application's onArrive and onDepart are driven by the log, so that all pages see arrivals and departures in the
+// same order. A device arrives with its first entry, and so before its first action. Any page that finds no presence
+// key for a device reports the departure in an entry. The report names the arrival that it ends, so duplicate and late
+// reports have no effect.
 
 import { newToken, type Arrival, type Log, type Notes } from "./log";
 
@@ -37,7 +38,10 @@ export class Presence {
     return [...devices].sort();
   }
 
-  /** Returns the notes of an entry that brings `present` up to date, or undefined if no entry is needed. */
+  /**
+   * Returns the notes for an entry that brings `present` up to date, or undefined if no entry is needed. Empty notes
+   * are enough to report this device's own arrival.
+   */
   notes(self: string, present: Arrival[] = []): Notes | undefined {
     const departed = present.filter(([device]) => device !== self && !this.devices.includes(device));
     if (departed.length > 0) return { departed: departed.slice(0, maxDepartures) };

@@ -1,8 +1,9 @@
-// JSON repeats an object that occurs in several places of a state, but a reducer can tell an object from its copy, as
-// in players.indexOf(turn). So a snapshot also lists the repetitions, and loading turns them into one object again.
+// If one object occurs in several places of a state, JSON stores a copy for each place. But a reducer can tell an
+// object from its copy, as in players.indexOf(turn). So a snapshot also lists these repetitions, and loading turns the
+// copies back into one object.
 //
-// walk() numbers the places of objects from 0. The list has two numbers for each repetition: its own place, and the
-// first place of its object. This is a stored format.
+// walk() numbers the places where objects occur, from 0. The list has two numbers for each repetition: the place of the
+// repetition, and the place where the object first occurs. The list is stored, so its format must not change.
 
 import { freeze, isObject, type Fields } from "./json";
 
@@ -19,7 +20,7 @@ export function findReferences(state: unknown): number[] {
   return references;
 }
 
-/** Parses a stored state, whatever its size and depth. `finish` gets each object after the objects in it. */
+/** Parses a stored state of any size and depth. `finish` is called for each object, children first. */
 export function parseState(text: string, references: number[], finish = freeze): unknown {
   const root = { state: JSON.parse(text) as unknown },
     objects: unknown[] = [];
@@ -34,10 +35,10 @@ export function parseState(text: string, references: number[], finish = freeze):
   return root.state;
 }
 
-/** Visits the object parent[key], and returns whether to visit the objects in it. */
+/** Visits the object parent[key], and returns whether to visit its children. */
 type Enter = (parent: Fields, key: string | number, place: number) => boolean;
 
-/** Visits the objects and arrays in a state depth-first, the last item first. It does not recurse. */
+/** Visits the objects and arrays in a state depth-first, last child first. It uses a stack instead of recursion. */
 function walk(root: { state: unknown }, enter: Enter, leave?: (object: Fields) => void): void {
   const stack: [parent: Fields, key?: string | number][] = isObject(root.state) ? [[root, "state"]] : [];
   for (let place = 0; stack.length > 0;) {

@@ -1,9 +1,10 @@
 // A reducer may throw in one page only, for example because that browser lacks a function. Such a page must not write
 // a snapshot, which would erase an action that the other pages have applied and acknowledged.
 //
-// So a page that rejects an action of its own says so in its next entry. Until that note confirms a rejection, the
-// other pages write no snapshot that includes it. If a page has applied an action that its author has rejected, it
-// writes a snapshot at once. Either way, the state with the action becomes the room's, and the page that threw stops.
+// So a page that rejects one of its own actions reports that in a note in its next entry. Other pages that rejected the
+// action write no snapshot past it until the note confirms the rejection. A page that applied an action which the
+// author rejected writes a snapshot at once. In both cases, the state that includes the action wins, and the page whose
+// reducer threw stops.
 
 import type { Entry, Position, Rejected } from "./log";
 import { mix, type Outcome } from "./rules";
@@ -37,8 +38,10 @@ export class Rejections<S> {
     if (!isOwn && rejected && notes) this.#unconfirmed.set(at, { rejected, before }); // older builds send no notes
   }
 
-  /** Compares an author's note with this page's outcomes. Only the first difference counts, since later ones may result
-   * from it. */
+  /**
+   * Compares the rejections in an author's note with this page's own. Only the first difference counts, since it may
+   * have caused the later ones.
+   */
   #compare([at, hash, ...theirs]: Rejected, isOwn: boolean): void {
     const [, myHash, ...mine] = this.#unconfirmed.get(at)?.rejected ?? [];
     const first = theirs.findIndex((index, i) => index !== mine[i]),

@@ -20,7 +20,10 @@ export interface Owner<S> extends Writer {
   fail(why: Error): void;
 }
 
-/** How many recent states and how many older states a replica remembers, to compare them with snapshots. */
+/**
+ * To compare its state with snapshots, a replica remembers the last recentStates states, and strideStates older states
+ * that are `stride` entries apart.
+ */
 const recentStates = 32,
   strideStates = 16,
   stride = 64;
@@ -32,8 +35,8 @@ const recentStates = 32,
 const snapshotDelay = 500,
   snapshotRate = 100;
 /**
- * A snapshot is due immediately when the entries since the last one exceed both maxTail and the state's size. Each
- * entry counts entryOverhead in addition to its characters.
+ * A snapshot is due immediately when the total size of the entries since the last snapshot exceeds both maxTail and the
+ * state's size. An entry's size is its length plus entryOverhead.
  */
 const maxTail = 512 << 10,
   entryOverhead = 128;
@@ -44,7 +47,7 @@ export class Replica<S, A> {
   readonly rejections = new Rejections<S>();
   #seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
   #history = new Map<number, Position<S>>();
-  /** The position and size of the last snapshot loaded or compared, and the size of the entries since. */
+  /** The entry number and size of the last snapshot that was loaded or compared, and the size of the later entries. */
   #checked = -1;
   #stateSize = 0;
   #tailSize = 0;
@@ -112,8 +115,10 @@ export class Replica<S, A> {
     return !this.#isClosed;
   }
 
-  /** Stores the initial state. After a deletion it first appends an empty entry, so that every page notices the
-   * change. */
+  /**
+   * Stores the initial state. If the machine was deleted, it first appends an empty entry, so that the new snapshot has
+   * a higher entry number than the tombstone and every page notices it.
+   */
   #create(tombstone: Snapshot | undefined): void {
     const at = tombstone ? this.log.length : 0;
     if (at === tombstone?.at) this.#scheduler.set(`reserve ${at}`, 0, () => this.owner.announce());
@@ -164,7 +169,7 @@ export class Replica<S, A> {
     this.#history.delete(now.at - strideStates * stride);
   }
 
-  /** Compares a snapshot with this page's state, or loads it if the page lacks entries before it. */
+  /** Compares a snapshot with this page's state, or loads the snapshot if the page has missed earlier entries. */
   #check(snapshot: Snapshot): void {
     const { at, seq, seed, present } = snapshot,
       text = this.log.text(snapshot),

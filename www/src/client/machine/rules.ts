@@ -9,7 +9,7 @@ import { parseState } from "./references";
 /** The maximum size of a state as JSON, in bytes. The store must hold two snapshots and the entries between them. */
 const maxState = 10 << 20;
 
-/** A checked definition with its defaults. */
+/** A validated definition, with defaults filled in. */
 export interface Rules<S, A> extends Required<Pick<Definition<S, A>, "initial" | "reduce" | "version" | "migrate">> {
   name: string;
   /** undefined if the definition reacts neither to arrivals nor to departures. */
@@ -45,8 +45,8 @@ export function checkDefinition<S, A>(name: string, definition: Definition<S, A>
 }
 
 /**
- * Applies the entry that follows a position, or skips it if it is older than `oldest`. The outcomes are those of its
- * departures and its arrival, and then those of its actions.
+ * Applies the entry that follows a position, or skips the entry if its version is below `oldest`. Returns the outcomes
+ * of the entry's departures, its arrival and its actions, in that order.
  */
 export function applyEntry<S, A>(
   { reduce, presence, version: current }: Rules<S, A>,
@@ -60,7 +60,7 @@ export function applyEntry<S, A>(
     try {
       const context = { by, device, seq: seq + 1, version, random: randomOf(seed, seq + 1) },
         next = checkState(name, call(context), state);
-      state = notes ? checkLimits(next, state) : next; // older builds have acknowledged actions beyond the limits
+      state = notes ? checkLimits(next, state) : next; // older builds send no notes and had no limits
       seq++;
       outcomes.push({ state });
     } catch (error) {
@@ -90,7 +90,8 @@ export function migrateState<S, A>(rules: Rules<S, A>, text: string, references:
   const { migrate } = rules,
     run = (old: unknown) => checkLimits(checkState("migrate", migrate(old, from)));
   if (references.length > 0) {
-    // migrate may mutate its argument, which would change a shared object twice. In that case it gets plain JSON.
+    // If migrate mutates its argument, a shared object would be changed twice. So the result counts only if the
+    // argument is unchanged. Otherwise migrate runs again below, on a state without shared objects.
     try {
       const old = parseState(text, references, () => {}),
         state = run(old);

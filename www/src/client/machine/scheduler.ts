@@ -54,8 +54,8 @@ export class Scheduler {
       }
     }
     this.#isWriting = false;
-    // Only a failed write can be scheduled again, because a successful one may not be in the page's copy of the log
-    // yet.
+    // #scheduled stays set after a successful write, so that the write is not repeated while the page's copy of the log
+    // does not show it yet.
     this.done();
   }
 }

@@ -4,9 +4,9 @@
 //  2. It announces its version with an empty entry. Pages of the older version write a final snapshot there, and pause.
 //  3. It migrates that snapshot and stores the result. Then the older pages stop, and their later entries are skipped.
 //
-// If step 3 fails, the page withdraws its announcement, and if it disappears, an older page does so. The older pages
-// then continue. Step 3 and a withdrawal both replace the same snapshot conditionally, so only one of them succeeds.
-// A page sends no action before step 3 is done, so a failed upgrade leaves none in the log.
+// If step 3 fails, the page withdraws its announcement. If the page disappears first, an older page withdraws it. The
+// older pages then continue. Step 3 and a withdrawal both replace the same snapshot conditionally, so only one of them
+// succeeds. A page sends no action before step 3 is done, so a failed upgrade leaves no actions in the log.
 
 import type { Failure } from "../api";
 import type { Update } from "../store";
@@ -24,14 +24,17 @@ export interface Writer {
   announce(): Promise<unknown>;
 }
 
-/** Stores a snapshot, or fails with "mismatch" if the log's copy of the previous one is out of date. */
+/** Stores a snapshot. Fails with "mismatch" if the page's copy of the previous snapshot is out of date. */
 export async function storeSnapshot(writer: Writer, ...[log, ...args]: [Log, ...Parameters<Log["commands"]>]) {
   for (const command of log.commands(...args)) await writer.write(command);
 }
 
 export class Upgrade<S, A> {
   #hasAnnounced = false;
-  /** The number of the last entry at the time when migrate failed on an outdated snapshot, if it did. */
+  /**
+   * Set if migrate failed on a snapshot that lacked the latest entries: the number of the last entry at that time.
+   * migrate is tried once more, preferably on a snapshot that includes that entry.
+   */
   #retryAt: number | undefined;
 
   constructor(
@@ -41,7 +44,7 @@ export class Upgrade<S, A> {
     private writer: Writer,
   ) {}
 
-  /** Schedules the next step. It fails with the code "failed" if the upgrade is impossible. */
+  /** Schedules the next step of the upgrade. The step fails with the code "failed" if the upgrade is impossible. */
   advance(snapshot: Snapshot): void {
     const { at } = snapshot;
     let end = at; // the last entry of the older version
@@ -83,7 +86,7 @@ export class Upgrade<S, A> {
     } catch (error) {
       const { code, message } = error as Failure;
       if (code !== "failed" && code !== "refused") throw error;
-      // A failure is harmless, because the older pages can also withdraw the announcement.
+      // If this write fails, the pages of the older version withdraw the announcement instead.
       if (withdrawal) await this.writer.write(withdrawal).catch(() => {});
       throw code === "failed" ? error : machineFailure(rules, "failed", `cannot store its migrated state: ${message}`);
     }

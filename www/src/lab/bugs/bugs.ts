@@ -39,7 +39,7 @@ interface BuggyFunction {
 }
 
 const storageKey = "tabraft.bugs";
-/** The number of unfolded steps from which the reader must pick the faulty one. */
+/** The number of candidate steps that are shown unfolded. The reader must pick the faulty step among them. */
 const suspectSteps = 12;
 /** After this many wrong answers, the page offers the solution. */
 const missesBeforeHelp = 2;

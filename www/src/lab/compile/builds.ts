@@ -63,7 +63,7 @@ export class Builds {
   /** The source text of the last build that could not be run, and the reason. */
   #notRun = { text: "", why: "" };
 
-  /** load starts loading the compiler. The precompiled program runs without it. */
+  /** `load` starts loading the compiler. The precompiled program runs without the compiler. */
   constructor(
     readonly files: Files,
     readonly sandbox: Pick<Sandbox, "prepare" | "load" | "start" | "withProgram">,

@@ -28,8 +28,10 @@ export interface Lab {
   meanings: ErrorExplanation[];
 }
 
-/** The JSON of gaps.Help in raft/lab/tool/gaps. rule is the gap's task, and question is the heading of its cases. needs
- * lists other gaps whose bugs can also fail these cases. */
+/**
+ * The JSON of gaps.Help in raft/lab/tool/gaps. `rule` is the gap's task, and `question` is the heading of its test
+ * cases. `needs` lists other gaps whose bugs can also fail these cases.
+ */
 export interface Help {
   gap: number;
   rule: string;
@@ -40,7 +42,7 @@ export interface Help {
   answer: string;
 }
 
-/** A test case of a gap, and its expected result. */
+/** A test case of a gap. `paper` is the result that the Raft paper requires. */
 export interface Row {
   case: string;
   paper: string;
@@ -53,16 +55,18 @@ export interface Service {
   /** The file main.go that runs the tests of the Raft and of the service. */
   program: string;
   tests: Test[];
-  /** The service's gaps, numbered after those of the Raft. kinds lists the kinds of failure that a bug in the gap can
-   * cause. */
+  /**
+   * The service's gaps, numbered after those of the Raft. `kinds` lists the kinds of failure that a bug in the gap can
+   * cause.
+   */
   gaps: { rule: string; kinds: string[] }[];
-  /** The packages of shards.wasm that its programs need. */
+  /** The packages from shards.wasm that the service needs. */
   packages?: string[];
 }
 
 /**
- * A statement of the paper's Figure 2, with the rules under which its violations are reported. `trials` lists the
- * situations that exercise the statement, each with a test that produces that situation.
+ * A statement of the paper's Figure 2. `rules` names the lab's rules that detect violations of the statement. `trials`
+ * lists the situations that exercise the statement, each with a test that produces that situation.
  */
 export interface Statement {
   part: string;
@@ -92,8 +96,10 @@ export interface SizedAsset {
   size: number;
 }
 
-/** Asks the Worker to load the compiler. modules is set if an earlier Worker has already compiled the WebAssembly.
- * shards is the URL of shards.wasm, which is loaded on demand. */
+/**
+ * Asks the Worker to load the compiler. `modules` is set if an earlier Worker has already compiled the WebAssembly.
+ * `shards` is the URL of shards.wasm, which is loaded on demand.
+ */
 export interface Load {
   kind: "load";
   number: number;
@@ -104,9 +110,11 @@ export interface Load {
   modules?: WebAssembly.Module[];
 }
 
-/** Asks the Worker to compile files. Without link, it only type-checks them. With textbook, the service is linked with
- * the reference Raft in place of the student's. With record, the files are instrumented, so that the program can record
- * a run: see raft/lab/harness/record. */
+/**
+ * Asks the Worker to compile files. Without `link`, the files are only type-checked. With `textbook`, the service is
+ * linked with the reference Raft in place of the student's. With `record`, the files are instrumented, so that the
+ * program can record a run: see raft/lab/harness/record.
+ */
 export interface Task {
   kind: "task";
   number: number;
@@ -153,8 +161,8 @@ export function readProblems(output: string, meanings: readonly ErrorExplanation
   return problems;
 }
 
-// Matches the error for a package that is unavailable in the browser. Native builds never report it, so the
-// explanations shared with them do not cover it.
+// Matches the error for a package that is unavailable in the browser. Native builds never report this error, so
+// Lab.meanings, which is shared with them, has no explanation for it.
 const unavailableImport = /^could not import (\S+)/;
 
 function explain(message: string, meanings: readonly ErrorExplanation[]): string {
@@ -171,8 +179,10 @@ function explain(message: string, meanings: readonly ErrorExplanation[]): string
 /** The Worker is terminated after this many idle milliseconds. */
 const idleTimeout = 10_000;
 
-/** The page's handle on the compiler's Worker. The Worker needs 0.3 GB, so it is terminated when idle. The page keeps
- * the compiled WebAssembly modules, and so the browser's optimizations, for the next Worker. */
+/**
+ * The page's handle on the compiler's Worker. The Worker needs 0.3 GB, so it is terminated when idle. The page keeps
+ * the compiled WebAssembly modules for the next Worker, which preserves the browser's optimizations.
+ */
 export class Compiler {
   #requests = new Requests<Result>();
   #packages: ReadonlyMap<string, string>;
@@ -189,7 +199,7 @@ export class Compiler {
     this.#begin = resolve;
   });
 
-  /** scripts are the URLs of the Worker's scripts. progress receives the bytes loaded and the total. */
+  /** `scripts` are the URLs of the Worker's scripts. `progress` receives the bytes loaded and the total. */
   constructor(
     scripts: string[],
     readonly load: Omit<Load, "kind" | "number">,

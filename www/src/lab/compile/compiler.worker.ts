@@ -17,12 +17,12 @@ import { Tool } from "./tool";
 import { loadProgram } from "../../client/program";
 
 const folder = "/work";
-/** The folder of the student's compiled packages. built maps each archive to the sources that it was built from. */
+/** The folder of the student's compiled packages. `built` maps each archive to the sources that it was built from. */
 const archives = "/built",
   built = new Map<string, string>();
 /** Progress is shown only if loading takes longer than this many milliseconds. */
 const progressDelay = 1000;
-/** The linker's result. */
+/** The path of the linker's output. */
 const program = `${archives}/program.wasm`;
 /** The importcfg lines for the compiler and for the linker. The linker treats the base module as a shared library. */
 let config = "",
@@ -41,7 +41,7 @@ let lab: Lab,
   shards = "";
 let compiler: Tool, linker: Tool;
 
-// Tasks run one after another, since they share the memory of the programs.
+// Tasks run one at a time, since they share one instance of the compiler and one of the linker.
 let last: Promise<unknown> = Promise.resolve();
 onmessage = ({ data }: MessageEvent<Load | Task>) => {
   last = last
@@ -49,7 +49,7 @@ onmessage = ({ data }: MessageEvent<Load | Task>) => {
     .catch((error: unknown) => post({ kind: "failed", number: data.number, why: String(error) }))
     .then(() => {
       for (const tool of [compiler, linker]) tool?.reset();
-    }); // after replying, so that the page does not wait for it
+    }); // reset after replying, so that the page does not have to wait
 };
 
 async function load(order: Load): Promise<void> {
@@ -170,8 +170,10 @@ async function build(task: Task): Promise<void> {
   post({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
 }
 
-/** Compiles a package with a generated file that registers its functions for the gap cases. If that file does not
- * compile because the student has changed the functions, the package is compiled without it. */
+/**
+ * Compiles a package together with a generated file, which registers the package's functions for the gaps' test cases.
+ * If the student has changed those functions so that the generated file does not compile, the file is left out.
+ */
 async function compilePackage(out: string, each: Package): Promise<Problem[]> {
   const names = each.sources.map(({ name }) => name),
     offered = registrationSource(each, lab.offered);

@@ -1,10 +1,10 @@
-// Evaluates build constraints, such as "//go:build ignore" on an abandoned attempt.
+// Evaluates build constraints, such as "//go:build ignore" on a file that the student no longer uses.
 
 import type { SourceFile } from "../editor/source";
 
 /** The blank lines and comments before the package clause. */
 const preamble = /^(?:\s|\/\/.*|\/\*[^]*?\*\/)*/;
-/** The build tags that are set in the page. */
+/** Matches the build tags that are true for a build in the browser. */
 const setTags = /^(?:true|js|wasm|gc|go1(?:\.\d+)?)$/;
 const inner = /\(([^()]*)\)/;
 

@@ -16,13 +16,13 @@ const fileMode = 0o100644,
 /** The minimum capacity of a growing file, in bytes. */
 const minCapacity = 1 << 20;
 /**
- * The compiler or linker suspends itself by opening a file whose name matches this pattern. When it is resumed, it
- * reads taskFile instead; see tool.ts.
+ * The compiler or linker suspends itself by opening a file whose name matches this pattern. When the program is
+ * resumed, that call opens taskFile instead; see tool.ts.
  */
 const suspendingName = /^\/(task|exit)\//;
 export const taskFile = "/task";
 
-/** A file's content. bytes has spare capacity beyond length, so that appending does not always copy. */
+/** A file's content. `bytes` has spare capacity beyond `length`, so that appending does not always copy. */
 interface Content {
   bytes: Uint8Array;
   length: number;
@@ -35,12 +35,12 @@ export class MemoryFiles {
   /** The standard output and the standard error of the programs. */
   output = "";
   #decoder = new TextDecoder();
-  /** The open calls that have suspended a program. resume returns when the program suspends again or exits. */
+  /** The calls of open() that have suspended a program. resume() returns when the program suspends again or exits. */
   readonly waiting: { name: string; resume(): void }[] = [];
 
   readonly constants = flags;
 
-  /** folder is the working directory, to which relative names refer. */
+  /** `folder` is the working directory, to which relative names refer. */
   constructor(readonly folder: string) {}
 
   put(name: string, content: Uint8Array | string): void {

@@ -1,4 +1,4 @@
-// The packages of the student's files: the Raft, a service on it, and what they import.
+// Groups the student's files into packages: the Raft, a service built on it, and the packages that those import.
 
 import type { SourceFile } from "../editor/source";
 
@@ -6,9 +6,9 @@ import type { SourceFile } from "../editor/source";
 export const student = "myraft";
 
 /**
- * Returns the folder of the student's key/value service, or "". The folder is named as in the course, and its name
- * identifies the service's interface. The sharded service depends on an earlier service, so the last matching folder
- * wins.
+ * Returns the folder of the student's key/value service, or "". Service folders have the same names as in the course,
+ * and the name identifies the service's interface. If several match, the last one in `folders` wins, because the
+ * sharded service depends on an earlier service.
  */
 export function serviceIn(files: readonly SourceFile[], folders: readonly string[]): string {
   return [...folders].reverse().find((folder) => files.some(({ name }) => name.startsWith(`${folder}/`))) ?? "";

@@ -1,9 +1,9 @@
-// Runs Go's compiler, or its linker, many times in one instance. When the program is ready for its first
-// task, its memory is copied, and every task begins with this copy. So tasks skip the program's startup, and the linker
-// has already read the lab's packages.
+// Runs Go's compiler, or its linker, many times in one WebAssembly instance. When the program is ready for its first
+// task, a snapshot of its memory is taken, and every task starts from that snapshot. So tasks skip the program's
+// startup, and the linker has already read the lab's packages.
 //
-// A program opens one of these files to say that it is ready, or that its task has ended. At the address
-// END it keeps the size of the memory that it uses:
+// A program signals that it is ready, or that its task has ended, by opening one of these files. END is the address of
+// a variable that holds the number of bytes of memory in use:
 //
 //     /task/END    /exit/STATUS
 //
@@ -59,7 +59,7 @@ export class Tool {
     return this.#runUntilSuspended(resume)?.number ?? status;
   }
 
-  /** Restores the memory snapshot for the next task. It is slow enough to be worth calling ahead of time. */
+  /** Restores the memory snapshot for the next task. This is slow, so call it ahead of time if possible. */
   reset(): void {
     if (!this.#ready || !this.#used) return;
     const { go, memory, end, snapshot, values } = this.#ready,
@@ -78,7 +78,7 @@ export class Tool {
     const { Go } = globalThis as unknown as { Go: new () => Runtime },
       go = new Go();
     go.argv = this.argv;
-    // A task takes at most a second, too little for garbage collection to pay off.
+    // A task takes at most a second, which is too short for garbage collection to pay off.
     go.env = { GOOS: "js", GOARCH: "wasm", GOGC: "off", GOROOT: "/go", TMPDIR: "/tmp" };
     const instance = await WebAssembly.instantiate(this.program, go.importObject),
       memory = instance.exports["mem"] as WebAssembly.Memory;

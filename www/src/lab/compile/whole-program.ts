@@ -30,13 +30,13 @@ export function joinPrograms(base: ArrayBuffer, added: ArrayBuffer): Uint8Array<
   return joined(all);
 }
 
-/** Adds a number to the functions of an element section, which has one segment:
+/** Adds `by` to each function index of an element section. The section has one segment:
  *
  *     table 0 | i32.const offset, end | count | functions
  */
 function shift(section: Uint8Array, from: number, by: number): Uint8Array {
   let at = from + 2;
-  while (section[at++]! >= 0x80); // the offset
+  while (section[at++]! >= 0x80); // skip the offset
   at++;
   const all = [section.subarray(from, at)];
   let [count, next] = readVarint(section, at);
@@ -57,7 +57,7 @@ function* sections(module: Uint8Array): Generator<[id: number, body: Uint8Array]
   }
 }
 
-/** Reads an unsigned LEB128. Returns it and the index after it. */
+/** Reads an unsigned LEB128 number. Returns its value and the index of the next byte. */
 function readVarint(bytes: Uint8Array, at: number): [value: number, next: number] {
   let value = 0;
   for (let shift = 0; ; shift += 7) {

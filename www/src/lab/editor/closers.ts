@@ -1,12 +1,14 @@
-// Finds the bracket that the editor has already added, for a student who also types the end of a block. CodeMirror
-// does that only within a line.
+// Lets a student type over a closing bracket that the editor has already inserted. CodeMirror does that itself only if
+// the bracket is on the same line.
 
 const commentsAndLiterals = /\/\/.*|\/\*[^]*?\*\/|`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 
 const openers: Readonly<Record<string, string>> = { ")": "(", "]": "[", "}": "{" };
 
-/** Returns the distance from an offset to the next closing bracket, if typing that bracket at the offset would leave
- * the brackets unbalanced. */
+/**
+ * Returns the distance from `at` to the existing bracket that the typed `closer` should skip over, or undefined if
+ * `closer` should be inserted. A bracket is skipped only if another one would unbalance the brackets.
+ */
 export function distanceToCloser(text: string, at: number, closer: string): number | undefined {
   const before = text.slice(text.lastIndexOf("\n", at - 1) + 1, at);
   if (!/^[\s)\]}]*$/.test(before)) return undefined;

@@ -22,8 +22,10 @@ const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 /** On a phone the editor is read-only, because the on-screen keyboard would leave no room for the code. */
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
-/** The time limit, in milliseconds, for diffing gofmt's output. After it the diff is coarser, which can move the
- * cursor. */
+/**
+ * The time limit, in milliseconds, for diffing gofmt's output. Beyond this limit the diff is coarser, which can move
+ * the cursor.
+ */
 const maxDiffTime = 500;
 
 /** The cursor stays this many pixels away from the edges, so that the lines around it are visible. */
@@ -79,7 +81,7 @@ export class CodeEditor extends HTMLElement implements Commands {
   }
 
   override focus(): void {
-    if (!onPhone.matches) this.#view.focus(); // a phone would scroll away from the result
+    if (!onPhone.matches) this.#view.focus(); // on a phone, focusing would scroll away from the test result
   }
 
   /** True if the files cannot be edited here. */
@@ -101,8 +103,10 @@ export class CodeEditor extends HTMLElement implements Commands {
     this.#search.open(state.doc.sliceString(from, to).split("\n")[0]!);
   }
 
-  /** Runs gofmt on the open file and organizes its imports, as one step of its undo history. If quiet is true, a syntax
-   * error is not reported. */
+  /**
+   * Runs gofmt on the open file and organizes its imports, as a single undo step. If `quiet` is true, a syntax error is
+   * not reported.
+   */
   async format(quiet = false): Promise<void> {
     const file = this.#open,
       text = this.#files.read(file)!;
@@ -170,7 +174,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     else file.state = file.state.update(transaction(file.state)).state;
   }
 
-  /** Applies changes to the files that were made outside the editor. */
+  /** Updates the editor after the files were changed from outside it. */
   #draw(): void {
     this.#saveViewState();
     for (const { name, text } of this.#files.list) {
@@ -205,8 +209,10 @@ export class CodeEditor extends HTMLElement implements Commands {
     if (!quiet) this.#view.focus();
   }
 
-  /** Scrolls to an offset. CodeMirror only estimates the height of lines that it has not rendered, so it scrolls again
-   * after rendering them. */
+  /**
+   * Scrolls to an offset. CodeMirror only estimates the height of lines that it has not rendered, so this method
+   * scrolls a second time in the next frame.
+   */
   #reveal(at: number): void {
     const reveal = () => {
       if (at <= this.#view.state.doc.length)
@@ -257,9 +263,10 @@ export class CodeEditor extends HTMLElement implements Commands {
     if (open) open.state = this.#view.state;
   }
 
-  /** Inserts several lines that an input method, such as dictation, delivers at once. The browser's own editing needs
-   * inline styles for that, which the content security policy blocks, and can lose line breaks elsewhere in the
-   * file. */
+  /**
+   * Inserts multi-line text that an input method, such as dictation, delivers at once. The browser's default handling
+   * needs inline styles, which the content security policy blocks, and it can lose line breaks elsewhere in the file.
+   */
   #insertLines(event: InputEvent): void {
     const inCode = (event.target as Element).closest(".cm-content");
     if (!inCode || event.inputType !== "insertText" || !event.data?.includes("\n") || !event.cancelable) return;
@@ -363,7 +370,7 @@ export class CodeEditor extends HTMLElement implements Commands {
   }
 }
 
-/** Indents text typed into an empty line like the comment above it. An empty gap is such a line. */
+/** Gives text that is typed into an empty line, such as an unfilled gap, the indentation of the comment above. */
 function indentBelowComment(view: cm.EditorView, from: number, to: number, text: string): boolean {
   const { doc } = view.state;
   if (from === 0 || from !== to || doc.lineAt(from).text !== "" || !/^[^\s}]/.test(text)) return false;

@@ -12,8 +12,10 @@ import type { Problem } from "./source";
 /** The maximum number of errors listed. */
 const maxProblems = 10;
 
-/** The list of errors opens only after typing has paused for this many milliseconds, because it covers code, and an
- * unfinished line is always wrong. */
+/**
+ * The list of errors opens only after typing has paused for this many milliseconds, because the list covers code, and
+ * an unfinished line always has errors.
+ */
 const typingPause = 1500;
 
 export function compilerLine({ builds, files }: Model, editor: CodeEditor): HTMLElement {

@@ -18,7 +18,7 @@ export function completion(language: Language, file: string): cm.Extension {
     return found && { from, options: found.map(option), validFor: /^(?:[\p{L}_][\p{L}\p{N}_]*)?$/u };
   };
   return [
-    // This keymap precedes that of autocompletion.
+    // This keymap takes precedence over the keymap of cm.autocompletion.
     cm.Prec.highest(
       cm.keymap.of([
         { key: "Tab", run: cm.acceptCompletion },
@@ -83,7 +83,7 @@ function option({ name, kind, type, doc, rank, key, import: lacks }: Completion)
   };
 }
 
-/** Adds parentheses as if the student had typed the first, which also shows the signature. */
+/** Adds parentheses as if the student had typed "(", which also shows the function's signature. */
 function openCall(view: cm.EditorView): void {
   const from = view.state.selection.main.head;
   const pair = { changes: { from, insert: "()" }, selection: { anchor: from + 1 }, userEvent: "input.type" };

@@ -3,7 +3,7 @@
 import type { Language } from "./language";
 import type { Problem } from "./source";
 
-/** Matches such an error, and captures the name. */
+/** Matches a compile error about an unknown name, and captures the name. */
 const unknownName = /^undefined: (?:\S+\.)?([^\s.]+)|\.([^\s.]+) undefined \(|^unknown field (\S+) in struct/;
 
 /** Returns the offset of an error in the text of its file. The compiler's columns count the bytes of UTF-8. */

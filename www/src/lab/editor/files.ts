@@ -10,7 +10,7 @@ export interface EditedFile extends SourceFile {
   editor?: unknown;
 }
 
-/** A position in a file. Lines and columns count from 1. length is the number of characters to select. */
+/** A position in a file. Lines and columns count from 1. `length` is the number of characters to select. */
 export interface Position {
   file: string;
   line: number;
@@ -36,9 +36,9 @@ export class Files {
   loaded: readonly EditedFile[] = [];
   /** The name of the file that is shown. */
   open = "";
-  /** True if the files are edited in another program. */
+  /** True if the files are edited in an external editor, as with `tabraft lab serve`. */
   readOnly = false;
-  /** The folder of the active service, or "". It is the service whose file was open last. */
+  /** The folder of the active service, or "". Opening one of a service's files makes that service active. */
   service = "";
   /** Emitted when all files have been replaced. */
   readonly replaced = new Emitter();
@@ -52,7 +52,7 @@ export class Files {
   #builds = new Map<string, Build>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** services lists the folder names that a service can have. */
+  /** `services` lists the folder names that a service can have. */
   constructor(readonly services: readonly string[] = []) {}
 
   get list(): SourceFile[] {
@@ -65,7 +65,7 @@ export class Files {
   get text(): string {
     return (this.#text ??= writeArchive(this.list));
   }
-  /** The files of the Raft alone, as one text. The results of the Raft's tests depend only on it. */
+  /** The files of the Raft alone, as one text. The results of the Raft's tests depend only on this text. */
   get raft(): string {
     return this.buildOf("").text;
   }
@@ -145,7 +145,7 @@ export class Files {
     );
   }
 
-  /** Reveals a position whose file is given as for resolve. */
+  /** Like reveal, but position.file may be a path from a stack trace: see resolve. */
   show(position: Position): void {
     const file = this.resolve(position.file);
     if (file) this.reveal({ ...position, file });

@@ -1,4 +1,4 @@
-// Explains a missing import once, instead of once for each use, and adds it.
+// Reports a missing import once, instead of once for each use, and adds imports to a file.
 
 import type { Problem, SourceFile } from "./source";
 
@@ -45,7 +45,7 @@ export function joinImports(
   return joined;
 }
 
-/** Returns the text of a file with another import. */
+/** Returns the text of a file with an import added. */
 export function withImport(text: string, path: string): string {
   if (new RegExp(`^(import )?\\s*"${path}"`, "m").test(text)) return text; // the button was pressed twice
   const { at, add } = placeOfImport(text, path);

@@ -32,14 +32,16 @@ interface Answers {
   format: { text: string; missing?: string[]; error?: string };
 }
 
-/** The URL of the Worker's script, labfiles.wasm, and the text of outlines.json. */
+/**
+ * What the language service needs: the Worker script's URL, the compiled labfiles.wasm, and the text of outlines.json.
+ */
 export interface LanguageProgram {
   script: string;
   program: WebAssembly.Module;
   outlines: string;
 }
 
-/** The messages to and from the Worker. request and answer are JSON. There is no answer if the program has crashed. */
+/** The messages to and from the Worker. `request` and `answer` are JSON. `answer` is undefined after a crash. */
 export interface Question {
   number: number;
   request: string;
@@ -72,8 +74,10 @@ export class Language {
     await this.ask("complete", this.files.open, Number.MAX_SAFE_INTEGER).catch(() => {}); // the next request retries
   }
 
-  /** Asks about an offset in the current text of a file. Resolves to null if there is nothing to say, and rejects if
-   * the service cannot be loaded or has crashed. */
+  /**
+   * Queries the language service about an offset in the current text of a file. Resolves to null if there is no result,
+   * and rejects if the service cannot be loaded or has crashed.
+   */
   async ask<K extends keyof Answers>(kind: K, file: string, offset = 0): Promise<Answers[K] | null> {
     const texts = new Map(
       this.files.list.filter((each) => isUsed(each) || each.name === file).map(({ name, text }) => [name, text]),

@@ -14,7 +14,7 @@ let started: Promise<void>;
 async function start({ program, outlines }: Omit<LanguageProgram, "script">): Promise<void> {
   world.labLanguage = { outlines };
   const go = new world.Go();
-  void go.run(await WebAssembly.instantiate(program, go.importObject)); // sets answer before it returns
+  void go.run(await WebAssembly.instantiate(program, go.importObject)); // defines labLanguage.answer synchronously
 }
 
 onmessage = async ({ data }: MessageEvent<Omit<LanguageProgram, "script"> | Question>) => {

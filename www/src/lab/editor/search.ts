@@ -29,7 +29,7 @@ export class SearchPanel {
   #matches = h("ol", { translate: "no" });
   readonly element: HTMLElement;
 
-  /** closed is called after the student has closed the panel. */
+  /** `closed` is called after the student has closed the panel. */
   constructor(
     readonly files: Files,
     closed: () => void,
@@ -56,7 +56,7 @@ export class SearchPanel {
     });
   }
 
-  /** Opens the panel. A query that is not empty replaces the last one. */
+  /** Opens the panel with a query, or with the previous query if `query` is empty. */
   open(query: string): void {
     this.element.hidden = false;
     this.#query.value = query || this.#query.value;

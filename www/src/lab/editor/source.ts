@@ -5,7 +5,7 @@ export interface SourceFile {
   text: string;
 }
 
-/** An error that the compiler reports. Without a file it concerns all files. */
+/** A compile error. `file` is "" if the error is not in one of the student's files. */
 export interface Problem {
   file: string;
   line: number;

@@ -1,4 +1,5 @@
-// The editor's styles. A style sheet of the page cannot reach into its shadow root.
+// The editor's styles. They are defined here because the page's style sheets cannot reach into the editor's shadow
+// root.
 
 import * as cm from "../../../vendor/codemirror.mjs";
 

@@ -15,7 +15,7 @@ export function documentation(text: string): HTMLElement {
 }
 
 function tooltip(code: (string | Node)[], doc: string): { dom: HTMLElement } {
-  // Code must not be translated, and the status role makes screen readers announce it.
+  // translate="no" keeps browsers from translating the code, and the status role makes screen readers announce it.
   const dom = h("div", { class: "about", role: "status" }, h("code", { translate: "no" }, ...code));
   if (doc) dom.append(documentation(doc));
   return { dom };
@@ -43,7 +43,7 @@ export function hover(language: Language, file: string): cm.Extension {
   };
   const close = (view: cm.EditorView) => {
     view.dispatch({ effects: [cm.closeHoverTooltips, setSignature.of(null)] });
-    return false; // Escape also lets Tab leave the editor
+    return false; // pass Escape on, because it also lets Tab leave the editor
   };
   return [
     cm.hoverTooltip(source, { hideOnChange: true }),

@@ -63,7 +63,7 @@ class Exam {
       this.#print,
     );
     if (exam.test === "" || this.#left === 0) addPracticeTabs("exam");
-    noteWork(""); // the board must not show the student as stuck in a lesson during an exam
+    noteWork(""); // clear the activity, or the board would show the student as stuck in a lesson
     setInterval(() => this.#tick(), 1000);
     this.#tick();
     this.#drawRun();
@@ -80,7 +80,7 @@ class Exam {
     this.#trace.show([track], track.steps.at(-1));
   }
 
-  /** Says which run the current question is about. */
+  /** A sentence that says which run the current question is about. */
   get #origin(): string {
     const { questions, own } = this.exam;
     const runs = runNumbers(questions);
@@ -101,7 +101,9 @@ class Exam {
     return this.exam.done && (this.exam.test === "" || this.#left === 0);
   }
 
-  /** Reports whether the solution of a question may be shown. In practice, it follows the answer. */
+  /**
+   * Reports whether the solution of a question may be shown. In practice mode, it is shown once the student answers.
+   */
   #showsSolution(index: number): boolean {
     return this.#showsSolutions || (this.exam.test === "" && this.exam.given[index] !== null);
   }
@@ -166,7 +168,10 @@ class Exam {
     );
   }
 
-  /** Offers questions about the student's own Raft, once it passes a test. The lab's page generates them. */
+  /**
+   * Returns a link to questions about the student's own Raft, if that Raft has passed a test. The lab page generates
+   * them.
+   */
   #ownQuestions(): (string | HTMLElement)[] {
     const offered = this.exam.test === "" && !this.exam.own && progress().tests > 0;
     return offered ? [" ", h("a", { href: at("lab/#exam") }, "Use my own Raft")] : [];

@@ -5,7 +5,7 @@ import { remember, remembered } from "../../client/web-storage";
 import { noteExam } from "../../ui/progress";
 import type { Timeline } from "../../pictures/timeline";
 
-/** exam.Question of raft/lab/harness/exam. */
+/** The JSON of exam.Question in raft/lab/harness/exam. */
 export interface Question {
   kind: string;
   story: Timeline;
@@ -33,7 +33,7 @@ export interface ClassTest {
   ends: number;
 }
 
-/** The result that the teacher receives: which kinds of questions were answered correctly, and which were left open. */
+/** The result that the teacher receives: which kinds of questions were answered correctly, and which were skipped. */
 export interface Result {
   test: string;
   done: boolean;
@@ -69,7 +69,7 @@ export function readQuestions(given: unknown, most = maxQuestions): Question[] {
   });
 }
 
-/** Chooses one question of each kind. random returns a number in [0, 1). */
+/** Chooses one question of each kind. `random` returns a number in [0, 1). */
 export function choose(pool: readonly Question[], random: () => number): Question[] {
   return [...new Set(pool.map(({ kind }) => kind))].map((kind) => {
     const all = pool.filter((question) => question.kind === kind);
@@ -77,8 +77,10 @@ export function choose(pool: readonly Question[], random: () => number): Questio
   });
 }
 
-/** Chooses one question of each kind for a seat in a class test. Seats share a question, or its wording, only when the
- * pool has no other. */
+/**
+ * Chooses one question of each kind for a seat in a class test. Two seats get the same question, or questions with the
+ * same text, only if the pool has too few different ones.
+ */
 export function chooseForSeat(pool: readonly Question[], seat: number, test: ClassTest): Question[] {
   return [...new Set(pool.map(({ kind }) => kind))].map((kind, k) => {
     const all = pool.filter((question) => question.kind === kind),
@@ -86,13 +88,16 @@ export function chooseForSeat(pool: readonly Question[], seat: number, test: Cla
     const rotated = [...all.slice(start), ...all.slice(0, start)],
       repeats = (i: number) => rotated.slice(0, i).filter(({ text }) => text === rotated[i]!.text).length;
     const order = rotated.map((_, i) => i).sort((a, b) => repeats(a) - repeats(b));
-    // Each further pass over the pool combines the kinds differently.
+    // If there are more seats than questions, shift each kind differently, so that seats get different combinations.
     return rotated[order[(seat + k * Math.floor(seat / all.length)) % all.length]!]!;
   });
 }
 
-/** Numbers the runs that the questions are about, from 1. Two questions share a run if one timeline begins with the
- * other, apart from its last event (the message in question, which a longer timeline may omit). */
+/**
+ * Numbers the runs that the questions are about, from 1. Two questions are about the same run if one timeline is a
+ * prefix of the other. Each timeline's last event is ignored: it is the message that the question asks about, which a
+ * longer timeline may omit.
+ */
 export function runNumbers(questions: readonly Question[]): number[] {
   const texts = questions.map(({ story: timeline }) => JSON.stringify(timeline.events.slice(0, -1)).slice(0, -1));
   const runs: string[] = []; // the longest timeline of each run so far
