@@ -23,8 +23,8 @@ import (
 const (
 	// maxSockets limits all open sockets: for pages, signaling, and TURN over TCP.
 	maxSockets = 16384
-	// otherFiles is the number of file descriptors reserved for other uses.
-	otherFiles = 64
+	// reservedDescriptors is the number of file descriptors reserved for other uses.
+	reservedDescriptors = 64
 	// fullLogEvery rate-limits the warning that maxSockets is reached.
 	fullLogEvery = 10 * time.Second
 )
@@ -87,13 +87,13 @@ func (l *listener) admit(s *socket) {
 // sockets, and reports whether that closed any.
 func (l *listener) lowerLimit() bool {
 	used, _ := l.slots.Usage()
-	evicted := l.slots.Shrink(used - otherFiles)
+	evicted := l.slots.Shrink(used - reservedDescriptors)
 	for _, s := range evicted {
 		s.TCPConn.Close()
 	}
 	if evicted != nil {
 		l.log.Warn("out of file descriptors; raise the limit (ulimit -n, LimitNOFILE) to serve more clients",
-			"connections", used-otherFiles)
+			"connections", used-reservedDescriptors)
 	}
 	return evicted != nil
 }

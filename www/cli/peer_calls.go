@@ -35,8 +35,8 @@ import (
 // characters.
 const maxCallLine = 2 << 20
 
-// joinPoll is the interval for checking whether the server has caught up.
-const joinPoll = 50 * time.Millisecond
+// catchUpInterval is the interval for checking whether the server has caught up.
+const catchUpInterval = 50 * time.Millisecond
 
 // peerCalls executes calls on the current server.
 type peerCalls struct {
@@ -147,7 +147,7 @@ func (p *peerCalls) await(ctx context.Context, isReady func(*tab.Server) bool) *
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(joinPoll):
+		case <-time.After(catchUpInterval):
 		}
 	}
 }

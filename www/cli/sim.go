@@ -23,10 +23,10 @@ networks, and checks Raft's invariants after every event. A failing run is shrun
 const (
 	defaultSimSeeds = 2000
 	defaultSimSteps = 20_000
-	// simShrinks is the maximum number of failed runs to shrink.
-	simShrinks = 3
-	// simProgress is the time between two reports of progress.
-	simProgress = 2 * time.Second
+	// maxSimShrinks is the maximum number of failed runs to shrink.
+	maxSimShrinks = 3
+	// simProgressInterval is the time between two reports of progress.
+	simProgressInterval = 2 * time.Second
 	// simGC is the GC percentage. Runs are small and short-lived, so collecting less often makes them 10% faster.
 	simGC = 800
 )
@@ -54,7 +54,7 @@ func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 		return status
 	}
 	err := runSim(ctx, o, stdout, stderr)
-	if err != nil && !errors.Is(err, errBroken) {
+	if err != nil && !errors.Is(err, errViolated) {
 		fmt.Fprintf(stderr, "tabraft sim: %v\n", err)
 	}
 	if err != nil {
@@ -63,8 +63,8 @@ func simulate(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	return exitOK
 }
 
-// errBroken means that a run violated an invariant, and that the report has been printed.
-var errBroken = errors.New("an invariant is violated")
+// errViolated means that a run violated an invariant, and that the report has been printed.
+var errViolated = errors.New("an invariant is violated")
 
 func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	if o.replay != "" {
@@ -80,7 +80,7 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(simGC))
 	begin, shown := time.Now(), time.Now()
 	sum, err := s.Run(ctx, func(sum *sim.Summary) {
-		if time.Since(shown) > simProgress {
+		if time.Since(shown) > simProgressInterval {
 			shown = time.Now()
 			fmt.Fprintf(stderr, "%d of %d runs, %s, %d failed\n",
 				sum.Runs, s.Seeds, formatSimSpeed(sum, time.Since(begin)),
@@ -101,14 +101,14 @@ func runSim(ctx context.Context, o simOptions, stdout, stderr io.Writer) error {
 	for i, b := range sum.Broken {
 		fmt.Fprintf(stdout, "\nseed %d violates an invariant: %v\nrerun: %s\n", b.Settings.Seed, b.Broken,
 			rerunCommand(o, b.Settings.Seed))
-		if i < simShrinks {
+		if i < maxSimShrinks {
 			if err := shrinkSim(o, b, stdout, stderr); err != nil {
 				return err
 			}
 		}
 	}
 	if len(sum.Broken) > 0 {
-		return errBroken
+		return errViolated
 	}
 	return ctx.Err()
 }
@@ -135,7 +135,7 @@ func shrinkSim(o simOptions, b sim.BrokenRun, stdout, stderr io.Writer) error {
 	}
 	shown := time.Now()
 	short, broken := sim.Shrink(b.Settings, events, func(left int) {
-		if time.Since(shown) > simProgress {
+		if time.Since(shown) > simProgressInterval {
 			shown = time.Now()
 			fmt.Fprintf(stderr, "shrinking: %d events\n", left)
 		}
@@ -175,7 +175,7 @@ func replaySim(name string, stdout io.Writer) error {
 	}
 	if r.Broken != nil {
 		fmt.Fprintf(stdout, "broken: %v\n", r.Broken)
-		return errBroken
+		return errViolated
 	}
 	return nil
 }

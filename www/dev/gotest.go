@@ -161,8 +161,8 @@ func (r *testRun) arguments(tests []test) (tiers string, args, packages []string
 	return strings.Join(slices.Sorted(maps.Keys(enabled)), ","), args, slices.Sorted(maps.Keys(folders))
 }
 
-// otherTier is a substring of the message that package tier prints when it skips a test of a disabled tier.
-const otherTier = "not in this tier"
+// disabledTierMessage is a substring of the message that package tier prints when it skips a test of a disabled tier.
+const disabledTierMessage = "not in this tier"
 
 // report prints the events of go test -json as they arrive. It prints one line per package, or per test if eachTest is
 // set, and the output of every failure.
@@ -188,7 +188,7 @@ func (r *testRun) report(events io.Reader, eachTest bool) {
 		switch {
 		case e.Action == "build-output", e.Action == "output" && r.verbose:
 			fmt.Fprint(r.out, e.Output)
-			if strings.Contains(e.Output, otherTier) {
+			if strings.Contains(e.Output, disabledTierMessage) {
 				output[at] = append(output[at], e.Output)
 			}
 		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
@@ -227,7 +227,7 @@ func (r *testRun) testEnded(action, name string, seconds float64, output []strin
 		if printPass && !r.verbose {
 			r.say("ok  \t%s\t%.1fs", name, seconds)
 		}
-	case !strings.Contains(text, otherTier):
+	case !strings.Contains(text, disabledTierMessage):
 		r.skipped++
 		if n := len(output); n >= 2 { // the reason precedes "--- SKIP"
 			r.say("skip\t%s\t%s", name, strings.TrimSpace(output[n-2]))

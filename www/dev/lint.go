@@ -88,8 +88,8 @@ func lintGo(sh *shell) error {
 		sh.in("raft/bench/load").check("go", "vet", "./..."))
 }
 
-// consequences matches the follow-up errors that every analyzer prints for every package after one compile error.
-var consequences = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prerequisites).*\n`)
+// followUpErrors matches the follow-up errors that every analyzer prints for every package after one compile error.
+var followUpErrors = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prerequisites).*\n`)
 
 // vetOtherSystems vets all packages and tests for the supported operating systems other than this computer's.
 func vetOtherSystems(sh *shell) error {
@@ -108,7 +108,7 @@ func vetOtherSystems(sh *shell) error {
 			vet.err = findings
 			// The native go vet does not have the analyzer scannererr yet.
 			err = errors.Join(err, vet.run(sh.abs(toolPath("vet")), "-scannererr=false", "./..."))
-			fmt.Fprint(sh.err, consequences.ReplaceAllString(findings.String(), ""))
+			fmt.Fprint(sh.err, followUpErrors.ReplaceAllString(findings.String(), ""))
 		}
 	}
 	return err

@@ -69,7 +69,7 @@ func (sh *shell) packPlain(folder, signal string) error {
 }
 
 func writeSite(sh *shell) error {
-	folder, signal := fromHome(setting("DIR", "public")), os.Getenv("SIGNAL")
+	folder, signal := expandHome(setting("DIR", "public")), os.Getenv("SIGNAL")
 	if err := sh.packPlain(folder, signal); err != nil {
 		return err
 	}
@@ -81,8 +81,8 @@ func writeSite(sh *shell) error {
 	return nil
 }
 
-// fromHome expands a leading ~/ in a path, because some shells do not expand it in an argument such as DIR=~/site.
-func fromHome(path string) string {
+// expandHome expands a leading ~/ in a path, because some shells do not expand it in an argument such as DIR=~/site.
+func expandHome(path string) string {
 	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
 		return filepath.Join(home, path[2:])
 	}

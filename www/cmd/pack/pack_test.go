@@ -43,10 +43,10 @@ func tree(t *testing.T, folder string) map[string]string {
 
 // A page's Content Security Policy names the broker, without its password.
 func TestPolicyForBroker(t *testing.T) {
-	if got := socketOf("mqtt+wss://mia:secret@broker:8084/mqtt#stun=x:1"); got != "wss://broker:8084/mqtt" {
+	if got := webSocketURL("mqtt+wss://mia:secret@broker:8084/mqtt#stun=x:1"); got != "wss://broker:8084/mqtt" {
 		t.Error(got)
 	}
-	if got := socketOf("wss://raft.example.org/signal"); got != "wss://raft.example.org/signal" {
+	if got := webSocketURL("wss://raft.example.org/signal"); got != "wss://raft.example.org/signal" {
 		t.Error(got)
 	}
 }

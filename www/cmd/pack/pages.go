@@ -68,8 +68,8 @@ func rootFrom(address string) string {
 	return "./" + strings.Repeat("../", strings.Count(address, "/"))
 }
 
-// socketOf returns the address of the WebSocket at a signaling server or an MQTT broker, without its password.
-func socketOf(signal string) string {
+// webSocketURL returns the address of the WebSocket at a signaling server or an MQTT broker, without its password.
+func webSocketURL(signal string) string {
 	u, err := url.Parse(strings.TrimPrefix(signal, client.BrokerPrefix))
 	if err != nil {
 		return "" // unreachable: main has validated the address
@@ -84,7 +84,7 @@ func (s templateContext) fill(name, address string, data any) ([]byte, error) {
 	signal, elsewhere := s.signal, ""
 	switch {
 	case strings.Contains(signal, "://"):
-		elsewhere = socketOf(signal)
+		elsewhere = webSocketURL(signal)
 	case signal != "":
 		signal = root + signal
 	}

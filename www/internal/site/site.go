@@ -29,8 +29,8 @@ const (
 	examplesPrefix = "examples/"
 	framePrefix    = "lab/frame/"
 
-	cacheForever = "public, max-age=31536000, immutable"
-	cacheAsk     = "no-cache"
+	cacheForever    = "public, max-age=31536000, immutable"
+	cacheRevalidate = "no-cache"
 
 	// permissions disables the browser features that no page uses, which also limits any injected code.
 	permissions = "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()"
@@ -111,7 +111,7 @@ func New(tree fs.FS) *Site {
 		if contentType == "" || s.files[name] != nil {
 			return nil
 		}
-		f := &file{contentType: contentType, cacheControl: cacheAsk}
+		f := &file{contentType: contentType, cacheControl: cacheRevalidate}
 		if strings.HasPrefix(name, assetsPrefix) {
 			f.cacheControl = cacheForever
 		}

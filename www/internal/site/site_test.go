@@ -158,7 +158,7 @@ func TestOpenerPolicyInSecureContextsOnly(t *testing.T) {
 
 func TestTypesAndCaching(t *testing.T) {
 	for _, c := range []struct{ target, contentType, cache string }{
-		{"/", "text/html; charset=utf-8", cacheAsk},
+		{"/", "text/html; charset=utf-8", cacheRevalidate},
 		{"/assets/main-0123.js", "text/javascript; charset=utf-8", cacheForever},
 		{"/assets/tab-4567.wasm", "application/wasm", cacheForever},
 		{"/assets/style-cdef.css", "text/css; charset=utf-8", cacheForever},

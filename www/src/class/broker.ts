@@ -180,14 +180,14 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       socket.close();
     }
   };
-  const endAlive = workerInterval(announceEvery, () => {
+  const stopKeepAlive = workerInterval(announceEvery, () => {
     if (!asked) return;
     for (const { peer, heard } of peers.values()) if (performance.now() - heard > goneAfter) removePeer(peer);
     publishTo(kind, "joined");
     socket.send(packet(ping, []));
   });
   socket.onclose = (event) => {
-    endAlive();
+    stopKeepAlive();
     clearTimeout(gather);
     broker.onclose?.call(socket, event);
   };
@@ -200,7 +200,7 @@ export function openBroker(address: string, token: string, me: Peer): Socket {
       else socket.send(packet(ping, []));
     },
     close: () => {
-      endAlive();
+      stopKeepAlive();
       socket.close();
     },
   };

@@ -42,21 +42,21 @@ export class ClassStatus extends HTMLElement {
   #open = button("", () => this.#toggle(this.#card.hidden), { class: "quiet", "aria-expanded": "false" });
   #field = h("input", { type: "text", maxlength: 30, "aria-label": "Your name in this class", autocomplete: "off" });
   #number = h("input", { type: "text", maxlength: 30, autocomplete: "off" });
-  #refused = h("p", { class: "refused", role: "alert" });
-  #contact = h("p", { role: "status" });
-  #dots = h("dl");
+  #nameError = h("p", { class: "refused", role: "alert" });
+  #connection = h("p", { role: "status" });
+  #counts = h("dl");
   #device = h("div", { class: "device", hidden: true });
   #card = h("div", { class: "card", role: "region", "aria-label": "You in this class", hidden: true });
-  #cover = h(
+  #pauseDialog = h(
     "dialog",
     { class: "class-pause" },
     h("h2", {}, "Eyes up front, please"),
     h("p", {}, "Your teacher has paused the class."),
   );
   #question = h("dialog", { class: "class-ask" });
-  #asked = "";
+  #shownPoll = "";
   #paused = false;
-  #played = false;
+  #wasPlaying = false;
 
   begin({ id, link, rename, setNumber, leave }: StatusOptions): void {
     let tries = 0;
@@ -69,24 +69,24 @@ export class ClassStatus extends HTMLElement {
         "Random name",
         () => {
           this.#field.value = generatedName(id, ++tries);
-          say(this.#refused, rename(this.#field.value));
+          say(this.#nameError, rename(this.#field.value));
         },
         { class: "quiet" },
       ),
     );
     form.addEventListener("submit", (event) => {
       event.preventDefault();
-      say(this.#refused, rename(this.#field.value));
+      say(this.#nameError, rename(this.#field.value));
     });
     this.#number.addEventListener("input", () => setNumber(this.#number.value));
     this.#open.append(h("i"), this.#name, this.#count);
     this.#card.append(
       h("strong", {}, "Your name in this class"),
       form,
-      this.#refused,
+      this.#nameError,
       h("label", {}, "Student number, if your teacher asks for it", this.#number),
-      this.#contact,
-      this.#dots,
+      this.#connection,
+      this.#counts,
       h("p", {}, "Only your teacher sees your progress. Other students see your name while the class forms a cluster."),
       h(
         "div",
@@ -97,11 +97,11 @@ export class ClassStatus extends HTMLElement {
       this.#device,
     );
     this.append(this.#open, this.#card);
-    document.body.append(this.#cover, this.#question);
+    document.body.append(this.#pauseDialog, this.#question);
     // Only the teacher can end a pause.
-    this.#cover.addEventListener("cancel", (event) => event.preventDefault());
-    this.#cover.addEventListener("close", () => {
-      if (this.#paused) this.#cover.showModal();
+    this.#pauseDialog.addEventListener("cancel", (event) => event.preventDefault());
+    this.#pauseDialog.addEventListener("close", () => {
+      if (this.#paused) this.#pauseDialog.showModal();
     });
     document.addEventListener("pointerdown", ({ target }) => {
       if (!this.contains(target as Node)) this.#toggle(false);
@@ -127,7 +127,7 @@ export class ClassStatus extends HTMLElement {
       "aria-label",
       `${name}, ${done.length + gaps.length + passed.length} done. ${connectionText[contact]}`,
     );
-    say(this.#contact, connectionText[contact]);
+    say(this.#connection, connectionText[contact]);
     if (kept && document.activeElement !== this.#field) this.#field.value = name;
     if (document.activeElement !== this.#number) this.#number.value = number;
     const dots = [
@@ -135,7 +135,7 @@ export class ClassStatus extends HTMLElement {
       ["Gaps", `${gaps.length} of ${gapsOf}`],
       ["Tests", `${passed.length} of ${testsOf}`],
     ];
-    drawOnce(this.#dots, dots, () => dots.flatMap(([what, how]) => [h("dt", {}, what!), h("dd", {}, how!)]));
+    drawOnce(this.#counts, dots, () => dots.flatMap(([what, how]) => [h("dt", {}, what!), h("dd", {}, how!)]));
   }
 
   /** Covers or uncovers the page. A lesson's simulation is paused while the page is covered. */
@@ -144,12 +144,12 @@ export class ClassStatus extends HTMLElement {
     this.#paused = on;
     const { stage } = window;
     if (on) {
-      this.#played = stage?.playing === true;
+      this.#wasPlaying = stage?.playing === true;
       stage?.pause();
-      this.#cover.showModal();
+      this.#pauseDialog.showModal();
     } else {
-      this.#cover.close();
-      if (this.#played) stage?.play();
+      this.#pauseDialog.close();
+      if (this.#wasPlaying) stage?.play();
     }
   }
 
@@ -158,8 +158,8 @@ export class ClassStatus extends HTMLElement {
    * already answered this question in the lesson is not asked again.
    */
   showPoll(asked: string, guessed: (lesson: number, choice: number) => void): void {
-    if (asked === this.#asked) return;
-    this.#asked = asked;
+    if (asked === this.#shownPoll) return;
+    this.#shownPoll = asked;
     this.#question.close();
     const question = readQuestion(asked),
       guess = question && progress().guesses[question.lesson];

@@ -38,9 +38,9 @@ export class Classroom {
   #roster: Roster;
   #secret: Uint8Array;
   #signaling: Signaling;
-  #ciphers = new Map<string, { key: string; letters: Cipher }>();
+  #ciphers = new Map<string, { key: string; cipher: Cipher }>();
   /** When this page last connected. */
-  #opened = Date.now();
+  #connectedAt = Date.now();
   #saveTimer = 0;
   #ended = false;
   #runRequest: { rule: string; show(timeline: Timeline | undefined): void } | undefined;
@@ -58,7 +58,7 @@ export class Classroom {
       {
         welcome: () => {
           this.connected = true;
-          this.#opened = Date.now();
+          this.#connectedAt = Date.now();
           this.changed.emit();
         },
         joined: () => undefined, // a page that joins sends its full state without being asked
@@ -94,7 +94,7 @@ export class Classroom {
   }
 
   get people(): Student[] {
-    return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#opened);
+    return studentsOf(this.#roster, this.#roster.present, Date.now(), this.#connectedAt);
   }
   /** The students whom the teacher has removed. */
   get removed(): { id: string; name: string }[] {
@@ -164,8 +164,8 @@ export class Classroom {
       key = publicKey.join();
     if (idOf(publicKey) !== id) return;
     let known = this.#ciphers.get(id);
-    if (known?.key !== key) this.#ciphers.set(id, (known = { key, letters: new Cipher(this.#secret, publicKey) }));
-    const message = known.letters.decrypt(ciphertext);
+    if (known?.key !== key) this.#ciphers.set(id, (known = { key, cipher: new Cipher(this.#secret, publicKey) }));
+    const message = known.cipher.decrypt(ciphertext);
     const run = (message as { run?: { rule: unknown; story: unknown } } | undefined)?.run;
     if (run) {
       void this.#showRun(run.rule, run.story);
@@ -196,10 +196,10 @@ export class Classroom {
   }
 
   #send(id: string, message: object, about = ""): void {
-    const letters = this.#ciphers.get(id)?.letters;
-    if (!letters) return;
+    const cipher = this.#ciphers.get(id)?.cipher;
+    if (!cipher) return;
     const called = () => this.broadcastValue("go").startsWith("room ") && { called: nameOnBoard(this.#roster, id) };
-    this.#signaling.send(id, () => letters.encrypt({ ...message, ...called() }), about);
+    this.#signaling.send(id, () => cipher.encrypt({ ...message, ...called() }), about);
   }
 
   #sendState(id: string, whole = false): void {

@@ -10,17 +10,17 @@ import { formatCode } from "./crypto";
 
 export class Invitation {
   #code = h("div", { class: "code" });
-  #typed = h("p", { class: "typed" });
+  #instructions = h("p", { class: "typed" });
   #unreachable = h("p", { class: "unreachable", role: "status", hidden: true });
   #addresses = h("select", { "aria-label": "Address" });
-  #here: string;
+  #localLink: string;
   /** The join link, with an address that other devices can reach. */
   link: string;
   readonly element = h(
     "section",
     { class: "panel join", "aria-label": "How students join" },
     this.#code,
-    this.#typed,
+    this.#instructions,
     this.#unreachable,
     this.#addresses,
     button("Copy link", () => void this.#copy(), { class: "quiet" }),
@@ -32,12 +32,12 @@ export class Invitation {
     readonly changed: () => void,
     readonly report: (text: string) => void,
   ) {
-    this.link = this.#here = at(`learn/#class=${toLink(room.publicKey)}`);
+    this.link = this.#localLink = at(`learn/#class=${toLink(room.publicKey)}`);
     this.#addresses.addEventListener("change", () => this.#show(this.#addresses.value));
     // Look up the addresses again later, because this computer may join another network.
-    for (const event of ["online", "focus"]) addEventListener(event, () => void this.#find());
+    for (const event of ["online", "focus"]) addEventListener(event, () => void this.#findAddresses());
     this.#show(this.link);
-    void this.#find();
+    void this.#findAddresses();
   }
 
   /** The address for students who cannot scan the QR code. */
@@ -54,7 +54,7 @@ export class Invitation {
     this.#code.replaceChildren(qrCode(link, "QR code to join the class"));
     const { address } = this,
       href = `${new URL(link).protocol}//${address}`;
-    this.#typed.replaceChildren(
+    this.#instructions.replaceChildren(
       "or open ",
       h("a", { href, target: "_blank", translate: "no" }, ...addressParts(address)),
       " and type ",
@@ -64,8 +64,8 @@ export class Invitation {
   }
 
   /** Looks up the addresses of this computer that phones can reach. */
-  async #find(): Promise<void> {
-    const links = await shareableLinks(new URL(this.#here));
+  async #findAddresses(): Promise<void> {
+    const links = await shareableLinks(new URL(this.#localLink));
     this.#addresses.replaceChildren(...links.map((one) => h("option", { value: one }, new URL(one).host)));
     this.#addresses.hidden = links.length < 2;
     this.#unreachable.hidden = links.length > 0;

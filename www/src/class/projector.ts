@@ -22,7 +22,7 @@ const here = h("p", { class: "here", role: "status" }),
   run = h("section", { class: "run", hidden: true });
 const waiting = h("p", { class: "waiting" }, "Open the class on this computer, and press “Open the projector” there.");
 const clock = h("p", { class: "clock", role: "timer", "aria-live": "off", "aria-label": "Time left" });
-let linked = "",
+let shownLink = "",
   drawn = "",
   testEnds = 0;
 
@@ -57,8 +57,8 @@ function drawClock(): void {
 function draw(picture: ProjectorState): void {
   waiting.hidden = true;
   document.querySelector("main")!.hidden = false;
-  if (picture.link !== linked) {
-    code.replaceChildren(qrCode((linked = picture.link), "QR code to join the class"));
+  if (picture.link !== shownLink) {
+    code.replaceChildren(qrCode((shownLink = picture.link), "QR code to join the class"));
     address.replaceChildren(...addressParts(picture.address));
   }
   say(letters, picture.code);

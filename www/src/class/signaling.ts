@@ -42,13 +42,13 @@ export class Signaling {
   #socket: Socket | undefined;
   #connected = false;
   #failures = 0;
-  #retry = 0;
+  #retryTimer = 0;
   /** When the connection counts as lost, unless a message arrives first. */
   #deadline = 0;
   #queue = new Map<string, { to: string; payload: () => Uint8Array }>();
   #tokens = sendBurst;
-  #refilled = 0;
-  #pause = 0;
+  #refilledAt = 0;
+  #flushTimer = 0;
   #end = new AbortController();
 
   /** `address` is empty if the site has no signaling server, in which case this object never connects. */
@@ -92,7 +92,7 @@ export class Signaling {
   }
 
   #connect(): void {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     const { id, incarnation, kind } = this.me;
     const socket: Socket = this.address.startsWith("mqtt")
       ? openBroker(this.address, this.token, this.me)
@@ -117,7 +117,7 @@ export class Signaling {
     this.#queue.clear();
     socket?.close();
     if (this.#end.signal.aborted) return;
-    this.#retry = window.setTimeout(
+    this.#retryTimer = window.setTimeout(
       () => this.#connect(),
       Math.random() * Math.min(longestRetry, firstRetry * 2 ** this.#failures++),
     );
@@ -146,12 +146,12 @@ export class Signaling {
 
   #flush(): void {
     const now = performance.now();
-    this.#tokens = Math.min(sendBurst, this.#tokens + ((now - this.#refilled) / 1000) * sendsPerSecond);
-    this.#refilled = now;
+    this.#tokens = Math.min(sendBurst, this.#tokens + ((now - this.#refilledAt) / 1000) * sendsPerSecond);
+    this.#refilledAt = now;
     for (const [topic, { to, payload }] of this.#queue) {
       if (this.#tokens < 1) {
-        clearTimeout(this.#pause);
-        this.#pause = window.setTimeout(() => this.#flush(), 100);
+        clearTimeout(this.#flushTimer);
+        this.#flushTimer = window.setTimeout(() => this.#flush(), 100);
         return;
       }
       this.#tokens--;

@@ -47,7 +47,7 @@ const activities = new Activities(room, stage);
 const board = document.createElement("class-board") as ClassBoard;
 const notice = h("p", { class: "notice-line", role: "status", hidden: true });
 const warning = h("p", { class: "notice-line", role: "alert", hidden: true });
-let drawing = 0,
+let drawTimer = 0,
   sent = "";
 const invitation = new Invitation(room, drawSoon, showNotice);
 const panel = new ActivitiesPanel(activities, () => void formCluster(room, showNotice), showRun);
@@ -104,8 +104,8 @@ function showNotice(words: string, line = notice): void {
 
 /** Schedules one redraw for a batch of changes. */
 function drawSoon(): void {
-  drawing ||= window.setTimeout(() => {
-    drawing = 0;
+  drawTimer ||= window.setTimeout(() => {
+    drawTimer = 0;
     draw();
   }, redrawDelay);
 }
@@ -159,8 +159,8 @@ activities.outcome.on(showNotice);
 setInterval(draw, redrawInterval);
 
 async function begin(): Promise<void> {
-  const isMade = document.querySelector("meta[name=lab-about]");
-  if (isMade) activities.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
+  const isLabBuilt = document.querySelector("meta[name=lab-about]");
+  if (isLabBuilt) activities.lab = (await (await fetch(meta("lab-about"))).json()) as Lab;
   const { lessons, numbers } = await stage;
   activities.lessons = lessons.map((title, i) => ({ number: numbers[i]!, title }));
   panel.listLessons();

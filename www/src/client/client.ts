@@ -80,7 +80,7 @@ export class Client implements Tabraft {
   #state: State | undefined;
   #logTail: LogEntry[] = [];
   #requests = new Requests<Answer>();
-  #stored = false;
+  #hasStored = false;
   /**
    * The next batch, with five strings per call: its ID, its name, and a command's key, value and expected value.
    * Other calls pass a JSON object in place of the key. Go parses strings four times as fast as objects, which
@@ -396,8 +396,8 @@ export class Client implements Tabraft {
   }
 
   #noteStored(): void {
-    if (this.#stored) return;
-    this.#stored = true;
+    if (this.#hasStored) return;
+    this.#hasStored = true;
     this.#emit("stored", null);
   }
 

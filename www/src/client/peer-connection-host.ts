@@ -94,7 +94,7 @@ export class Connections {
   }
 
   #make(number: number, configuration: RTCConfiguration): void {
-    if (this.#realm.broken) this.#realm = otherWindow();
+    if (this.#realm.broken) this.#realm = newFrameRealm();
     const realm = this.#realm;
     const { RTCPeerConnection } = (realm.frame?.contentWindow ?? window) as typeof window;
     let real: RTCPeerConnection;
@@ -156,7 +156,7 @@ function close({ real, realm: realm, began, candidates }: Connection): void {
   if (realm.users === 0 && realm.broken) realm.frame?.remove();
 }
 
-function otherWindow(): Realm {
+function newFrameRealm(): Realm {
   const frame = document.createElement("iframe");
   frame.hidden = true;
   document.documentElement.append(frame);

@@ -134,14 +134,14 @@ const channelProperties = [
 /** A placeholder that forwards to the real data channel once the page has transferred that channel. */
 class Channel {
   #real: RealChannel | undefined;
-  #early = new Map<string, unknown>();
+  #pendingProperties = new Map<string, unknown>();
 
   constructor() {
     for (const name of channelProperties) {
       Object.defineProperty(this, name, {
         set: (value: unknown) => {
           if (this.#real) Object.assign(this.#real, { [name]: value });
-          else this.#early.set(name, value);
+          else this.#pendingProperties.set(name, value);
         },
       });
     }
@@ -149,7 +149,7 @@ class Channel {
 
   attach(transferred: RTCDataChannel | MessagePort): void {
     const real = (this.#real = transferred instanceof MessagePort ? relayedChannel(transferred) : transferred);
-    Object.assign(real, Object.fromEntries(this.#early));
+    Object.assign(real, Object.fromEntries(this.#pendingProperties));
   }
 
   get bufferedAmount(): number {

@@ -61,11 +61,11 @@ let policy: Policy | undefined;
 
 /** Starts a Worker, also in a page that requires Trusted Types. */
 export function newWorker(script: string): Worker {
-  const asItIs: Policy = { createScriptURL: (address) => address };
+  const passThrough: Policy = { createScriptURL: (address) => address };
   try {
-    policy ??= trustedTypes.createPolicy("tabraft", asItIs);
+    policy ??= trustedTypes.createPolicy("tabraft", passThrough);
   } catch {
-    policy = asItIs; // the browser has no Trusted Types, or the page allows only other policies
+    policy = passThrough; // the browser has no Trusted Types, or the page allows only other policies
   }
   try {
     return new Worker(policy.createScriptURL(script));

@@ -36,7 +36,7 @@ const world = globalThis as unknown as { Go: new () => GoRuntime; tabraftHost: H
 const post = (message: Message | WorkerEvent) => (postMessage as (message: unknown) => void)(message);
 
 /** How many lines of the program's output are kept, to explain its exit. */
-const outputKept = 12;
+const maxOutputLines = 12;
 
 const early: Message[] = [];
 let receive = (message: Message): void => {
@@ -53,7 +53,7 @@ async function run({ program, page, connects }: StartMessage): Promise<void> {
   Object.assign(globalThis, { window: globalThis, tabraftRuns: runs }); // pion looks for RTCPeerConnection in window
   if (connects) provideConnections((request) => post({ request }));
   const go = new world.Go();
-  const output = keepOutput(outputKept, true);
+  const output = keepOutput(maxOutputLines, true);
   let code = 0;
   go.exit = (exitCode) => {
     code = exitCode;

@@ -38,7 +38,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
         server.prepareToClose();
         extras.prepareToClose();
         notify("leave");
-        const until = performance.now() + (leadsHere(client.state()) ? leaderCloseGrace : closeGrace);
+        const until = performance.now() + (hostsLeader(client.state()) ? leaderCloseGrace : closeGrace);
         while (performance.now() < until); // the servers keep running in their Workers
         stop();
         extras.stop();
@@ -77,7 +77,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   }
 
   client.on("remember", ({ key, value }) => rememberInTab(key, value));
-  client.on("stored", keepStorage);
+  client.on("stored", persistStorage);
   client.on("extras", (ids) => extras.run(ids, { ...now(), host: client.state().id }));
   client.on("no extras", () => extras.stop());
   client.on("resigning", () => extras.notify("resign"));
@@ -91,7 +91,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
 }
 
 /** Reports whether one of this page's servers is the leader. */
-function leadsHere(state?: State): boolean {
+function hostsLeader(state?: State): boolean {
   return state?.members.some(({ id, self, host }) => id === state.leader && (self || host === state.id)) ?? false;
 }
 
@@ -99,6 +99,6 @@ function leadsHere(state?: State): boolean {
  * Requests persistent storage, which is not evicted when the disk gets full. Some browsers prompt the user, so the
  * page waits until it has stored something.
  */
-function keepStorage(): void {
+function persistStorage(): void {
   navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
 }

@@ -72,7 +72,7 @@ class Instance<S, A> {
   /** undefined once the instance has stopped following the log. */
   #replica: Replica<S, A> | undefined;
   #unwatch = () => {};
-  #unfollow: (() => void)[];
+  #unsubscribes: (() => void)[];
   #deletePresenceKey: (() => void) | undefined;
 
   constructor(
@@ -92,7 +92,7 @@ class Instance<S, A> {
       probe: () => host.get(this.#log.key),
       idle: () => this.#isClosed && this.#release(),
     });
-    this.#unfollow = [
+    this.#unsubscribes = [
       host.onState(() => this.#updateStatus()),
       host.onServerChange(
         () => this.#restart(),
@@ -104,7 +104,7 @@ class Instance<S, A> {
   }
 
   dispatch(action: A): Promise<S> {
-    return this.error || this.#isClosed ? Promise.reject(this.error ?? this.#closed()) : this.#outbox.add(action);
+    return this.error || this.#isClosed ? Promise.reject(this.error ?? this.#closedError()) : this.#outbox.add(action);
   }
 
   subscribe(changed: (state: S) => void, failed?: (error: Error) => void): () => void {
@@ -134,7 +134,7 @@ class Instance<S, A> {
     this.#isClosed = true;
     this.#subscribers.clear();
     this.#statusListeners.clear();
-    this.#settleReady.reject(this.#closed());
+    this.#settleReady.reject(this.#closedError());
     this.#updateStatus();
     if (this.#outbox.isIdle) this.#release();
   }
@@ -172,7 +172,7 @@ class Instance<S, A> {
 
   #release(): void {
     this.#stopReplica();
-    for (const unfollow of this.#unfollow) unfollow();
+    for (const unfollow of this.#unsubscribes) unfollow();
     this.#deletePresenceKey?.();
     this.#deletePresenceKey = undefined;
   }
@@ -213,7 +213,7 @@ class Instance<S, A> {
   #updateStatus(): void {
     const { device = "", waiting = { missing: [], helps: true }, reason = "" } = this.host.state() ?? {};
     if (device && this.#replica) this.#deletePresenceKey ??= this.host.hold(this.#presence.newKey(device));
-    const stopped = this.error ?? (this.#isClosed ? this.#closed() : undefined);
+    const stopped = this.error ?? (this.#isClosed ? this.#closedError() : undefined);
     const status = {
       ready: this.#isLoaded,
       waiting: stopped ? { missing: [], helps: false } : waiting,
@@ -238,7 +238,7 @@ class Instance<S, A> {
     for (const failed of handlers) callGuarded(() => failed(why));
   }
 
-  #closed(): Error {
+  #closedError(): Error {
     return machineFailure(this.rules, "stopped", "is closed");
   }
 }

@@ -43,7 +43,7 @@ const maxWaiting = 16 << 20;
 export class Outbox<S> {
   #waiting: Pending<S>[] = [];
   #bytes = 0;
-  #sent: InFlightEntry<S> | undefined;
+  #inFlight: InFlightEntry<S> | undefined;
   #isFlushing = false;
   #token = newToken();
   #count = 0;
@@ -56,7 +56,7 @@ export class Outbox<S> {
   constructor(private sender: Sender) {}
 
   get isIdle(): boolean {
-    return !this.#sent && this.#waiting.length === 0 && (this.#isBackingOff || !this.sender.notes());
+    return !this.#inFlight && this.#waiting.length === 0 && (this.#isBackingOff || !this.sender.notes());
   }
 
   add(action: unknown): Promise<S> {
@@ -84,7 +84,7 @@ export class Outbox<S> {
   }
 
   isInFlight(token: string): boolean {
-    return this.#sent?.token === token;
+    return this.#inFlight?.token === token;
   }
 
   /** Settles the actions of the entry in flight. `outcomes` may begin with extra outcomes for departures and an
@@ -104,8 +104,8 @@ export class Outbox<S> {
    */
   advanceTo(at: number): void {
     this.#position = at;
-    if ((this.#sent?.at ?? Infinity) <= at) this.rejectUncertain();
-    else if (!this.#sent && !this.isIdle) void this.#flush();
+    if ((this.#inFlight?.at ?? Infinity) <= at) this.rejectUncertain();
+    else if (!this.#inFlight && !this.isIdle) void this.#flush();
   }
 
   /** Rejects the actions in flight as uncertain. */
@@ -116,7 +116,7 @@ export class Outbox<S> {
 
   /** Reports whether the entry in flight is committed. */
   get isStored(): boolean {
-    return this.#sent?.at !== undefined;
+    return this.#inFlight?.at !== undefined;
   }
 
   /** Rejects all actions. */
@@ -126,8 +126,8 @@ export class Outbox<S> {
   }
 
   #take(): Pending<S>[] {
-    const actions = this.#sent?.actions ?? [];
-    this.#sent = undefined;
+    const actions = this.#inFlight?.actions ?? [];
+    this.#inFlight = undefined;
     void this.#flush();
     return actions;
   }
@@ -140,7 +140,7 @@ export class Outbox<S> {
     for (let turn = 0; turn < 8; turn++) await undefined;
     this.#isFlushing = false;
     if (this.isIdle) this.sender.idle();
-    else if (!this.#sent) await (this.#position < 0 ? this.#probe() : this.#send());
+    else if (!this.#inFlight) await (this.#position < 0 ? this.#probe() : this.#send());
   }
 
   /**
@@ -168,13 +168,13 @@ export class Outbox<S> {
     this.#bytes -= bytes;
     const token = this.#token + (++this.#count).toString(36);
     const sent: InFlightEntry<S> = { token, actions: this.#waiting.splice(0, count) };
-    this.#sent = sent;
+    this.#inFlight = sent;
     try {
       const texts = sent.actions.map(({ text }) => text);
       sent.at = await this.sender.append(token, texts, this.sender.notes() ?? {});
       this.advanceTo(this.#position);
     } catch (error) {
-      if (this.#sent !== sent) return;
+      if (this.#inFlight !== sent) return;
       void this.#backOff();
       // Reject the queued actions too, because otherwise each further entry would wait for its own timeout.
       if (["no-leader", "outdated"].includes((error as Failure).code)) this.rejectAll(error as Error);

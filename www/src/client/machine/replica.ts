@@ -58,7 +58,7 @@ export class Replica<S, A> {
    */
   #lastOwnEntry = 0;
   #isClosed = false;
-  #reported = "";
+  #lastLoggedError = "";
   #scheduler: Scheduler;
   #upgrade: Upgrade<S, A>;
 
@@ -108,8 +108,8 @@ export class Replica<S, A> {
     if (code === "failed") this.#abort(error);
     else if (["outdated", "refused"].includes(code)) {
       const why = machineFailure(this.rules, code, `cannot store its state: ${message}`);
-      if (message !== this.#reported) console.error(why);
-      this.#reported = message;
+      if (message !== this.#lastLoggedError) console.error(why);
+      this.#lastLoggedError = message;
       if (!this.now) this.outbox.rejectAll(why);
     }
     return !this.#isClosed;

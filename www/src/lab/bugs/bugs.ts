@@ -91,14 +91,14 @@ class PuzzleView {
   #panel = h("section", { class: "panel", "aria-label": "Questions" });
   #stepText = h("p");
   #stepFields = h("code");
-  #accuse = button("This step is wrong", () => this.#checkStep(this.#selected!), { class: "primary" });
+  #submitStep = button("This step is wrong", () => this.#checkStep(this.#selected!), { class: "primary" });
   #stepCard = h(
     "div",
     { class: "selected" },
     this.#stepText,
     this.#stepFields,
     this.#state,
-    h("div", {}, this.#accuse),
+    h("div", {}, this.#submitStep),
   );
   /** For the current question: the feedback, the container of the "Show me" button, and the number of wrong answers. */
   #feedback = h("p");

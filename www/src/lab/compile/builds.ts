@@ -55,7 +55,7 @@ export class Builds {
   readonly built = new Emitter<Program>();
   /** Emitted when the current program is about to be replaced. */
   readonly replacing = new Emitter();
-  #loading: CompilerApi | undefined;
+  #compilerHandle: CompilerApi | undefined;
   #built: Build | undefined;
   #building: Promise<unknown> = Promise.resolve();
   #compiling = false;
@@ -70,13 +70,13 @@ export class Builds {
     readonly load: (progress: (loaded: number, of: number) => void) => CompilerApi,
     readonly precompiled?: Precompiled,
   ) {
-    files.changed.on(() => this.#loading?.wake());
+    files.changed.on(() => this.#compilerHandle?.wake());
     files.settled.on(() => void this.check());
   }
 
   /** The compiler, loaded on first use. */
   get #compiler(): CompilerApi {
-    return (this.#loading ??= this.load((loaded, of) => {
+    return (this.#compilerHandle ??= this.load((loaded, of) => {
       this.downloaded = loaded / of;
       this.#setStatus(
         `Downloading the Go compiler (first visit only): ${Math.round((100 * loaded) / of)}%. You can edit meanwhile.`,

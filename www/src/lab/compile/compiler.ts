@@ -193,10 +193,10 @@ export class Compiler {
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Resolves when the compiler is loaded. */
   readonly loaded: Promise<unknown>;
-  #begin = () => {};
+  #resolveBegun = () => {};
   /** Resolves when the download has started or failed. */
   readonly begun = new Promise<void>((resolve) => {
-    this.#begin = resolve;
+    this.#resolveBegun = resolve;
   });
 
   /** `scripts` are the URLs of the Worker's scripts. `progress` receives the bytes loaded and the total. */
@@ -211,7 +211,7 @@ export class Compiler {
       this.#worker = this.#start(resolve, reject);
       this.#worker.catch(reject);
     });
-    this.loaded.catch(this.#begin);
+    this.loaded.catch(this.#resolveBegun);
   }
 
   /** Restarts the Worker if it was terminated. Call it ahead of a likely compilation. */
@@ -242,7 +242,7 @@ export class Compiler {
     let received = 0;
     worker.onmessage = ({ data }: MessageEvent<CompilerMessage>) => {
       if (data.kind === "progress") {
-        this.#begin();
+        this.#resolveBegun();
         this.progress((received += data.bytes), of);
       } else this.#requests.answer(data.number, data.kind === "failed" ? new Error(data.why) : data);
     };

@@ -31,7 +31,7 @@ interface Content {
 export class MemoryFiles {
   #files = new Map<string, Content>();
   #open = new Map<number, OpenFile>();
-  #next = 3;
+  #nextFd = 3;
   /** The standard output and the standard error of the programs. */
   output = "";
   #decoder = new TextDecoder();
@@ -71,8 +71,8 @@ export class MemoryFiles {
       this.#files.set(name, (file = { bytes: new Uint8Array(0), length: 0 }));
     } else if (how & flags.O_EXCL) return done(failure("EEXIST"));
     if (file && how & flags.O_TRUNC) file.length = 0;
-    this.#open.set(this.#next, { name, appends: (how & flags.O_APPEND) !== 0, at: 0 });
-    done(null, this.#next++);
+    this.#open.set(this.#nextFd, { name, appends: (how & flags.O_APPEND) !== 0, at: 0 });
+    done(null, this.#nextFd++);
   }
 
   close(fd: number, done: Callback): void {

@@ -54,7 +54,7 @@ export class CodeEditor extends HTMLElement implements Commands {
   #overlayHeight = 0;
   #marked: readonly Marked[] = [];
   /** The positions to which goBack returns, the most recent last. */
-  #origins: Position[] = [];
+  #backStack: Position[] = [];
   #tabs = h("div", { role: "tablist", "aria-label": "Files", class: "files", translate: "no" });
 
   /** Connects the editor to the files. `parts` lists the folders whose files get their own group of tabs. */
@@ -71,7 +71,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     files.replaced.on(() => {
       this.#states = new Map(files.loaded.map((file) => [file.name, { state: this.#state(file), text: file.text }]));
       this.#open = "";
-      this.#origins = [];
+      this.#backStack = [];
     });
     files.changed.on(() => this.#draw());
     files.revealed.on((position) => this.#show(position));
@@ -130,13 +130,13 @@ export class CodeEditor extends HTMLElement implements Commands {
       found = await this.#command("describe");
     if (!found || this.#view.state.doc !== doc || this.#view.state.selection.main.head !== selection.main.head) return;
     if (!found.position) return showHover(this.#view);
-    this.#origins.push(this.#cursor);
+    this.#backStack.push(this.#cursor);
     this.#files.reveal(found.position);
   }
 
   /** Returns to where the student was before going to a definition. */
   goBack(): void {
-    const origin = this.#origins.pop();
+    const origin = this.#backStack.pop();
     if (origin) this.#files.reveal(origin);
   }
 

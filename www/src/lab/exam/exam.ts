@@ -62,7 +62,7 @@ class Exam {
       ),
       this.#print,
     );
-    if (exam.test === "" || this.#left === 0) addPracticeTabs("exam");
+    if (exam.test === "" || this.#timeLeft === 0) addPracticeTabs("exam");
     noteWork(""); // clear the activity, or the board would show the student as stuck in a lesson
     setInterval(() => this.#tick(), 1000);
     this.#tick();
@@ -81,7 +81,7 @@ class Exam {
   }
 
   /** A sentence that says which run the current question is about. */
-  get #origin(): string {
+  get #runLabel(): string {
     const { questions, own } = this.exam;
     const runs = runNumbers(questions);
     const run = `run ${runs[this.#index]} of ${own ? "your Raft" : "the reference Raft"}`;
@@ -90,31 +90,31 @@ class Exam {
   }
 
   /** The remaining time of a class test, in milliseconds. Practice has no limit. */
-  get #left(): number {
+  get #timeLeft(): number {
     const { test } = this.exam,
       now = classTest();
     return test === "" ? Infinity : String(now?.at) === test ? timeLeft(now) : 0;
   }
 
   /** True once the solutions may be shown: after submitting and, in a class test, after the time is up. */
-  get #showsSolutions(): boolean {
-    return this.exam.done && (this.exam.test === "" || this.#left === 0);
+  get #showsAllSolutions(): boolean {
+    return this.exam.done && (this.exam.test === "" || this.#timeLeft === 0);
   }
 
   /**
    * Reports whether the solution of a question may be shown. In practice mode, it is shown once the student answers.
    */
   #showsSolution(index: number): boolean {
-    return this.#showsSolutions || (this.exam.test === "" && this.exam.given[index] !== null);
+    return this.#showsAllSolutions || (this.exam.test === "" && this.exam.given[index] !== null);
   }
 
   #tick(): void {
-    const left = this.#left,
+    const left = this.#timeLeft,
       seconds = Math.ceil(left / 1000);
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
     say(this.#clock, this.exam.test === "" ? "" : left > 0 ? `${clock} left` : "The time is up.");
     if (left === 0 && !this.exam.done) this.#handIn();
-    const state = `${this.exam.done} ${this.#showsSolutions}`;
+    const state = `${this.exam.done} ${this.#showsAllSolutions}`;
     if (state !== this.#drawn) this.#draw();
     this.#drawn = state;
   }
@@ -145,9 +145,9 @@ class Exam {
       }),
     );
     this.#panel.replaceChildren(
-      ...(this.#showsSolutions ? [h("p", { class: "sum", role: "status" }, this.#score)] : []),
+      ...(this.#showsAllSolutions ? [h("p", { class: "sum", role: "status" }, this.#score)] : []),
       ...(this.#index === 0 && !done ? [h("p", { class: "intro" }, introduction)] : []),
-      h("p", { class: "soft" }, this.#origin, ...this.#ownQuestions()),
+      h("p", { class: "soft" }, this.#runLabel, ...this.#ownQuestions()),
       h("h2", { tabindex: -1 }, question.text),
       h(
         "div",
@@ -199,10 +199,10 @@ class Exam {
         ...(open > 0 && last ? [h("span", { class: "soft" }, `${open} unanswered`)] : []),
       ];
     }
-    if (!this.#showsSolutions) return [h("p", {}, "Handed in. The solutions appear when the time is up.")];
+    if (!this.#showsAllSolutions) return [h("p", {}, "Handed in. The solutions appear when the time is up.")];
     return [
       ...(last ? [] : [next]),
-      button("New questions", () => void this.#another(), { class: last ? "primary" : "" }),
+      button("New questions", () => void this.#loadNewExam(), { class: last ? "primary" : "" }),
       button("Print", () => this.#printAll()),
     ];
   }
@@ -222,7 +222,7 @@ class Exam {
     this.#panel.querySelector<HTMLElement>(".why, [aria-pressed=true]:enabled")!.focus();
   }
 
-  async #another(): Promise<void> {
+  async #loadNewExam(): Promise<void> {
     if (this.exam.own) return location.assign(at("lab/#exam"));
     this.exam = await referenceExam();
     this.#go(0);
