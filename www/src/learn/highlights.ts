@@ -1,5 +1,5 @@
 // Selects the events of a growing timeline that are worth a row in the trace. Most events are heartbeats and timer
-// resets that change nothing, so leaving them out keeps the trace short, and lets it stay unchanged in most frames.
+// resets that change nothing, so they are left out. That keeps the trace short, and most frames need not redraw it.
 
 import type { TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat } from "../pictures/words";
@@ -13,7 +13,7 @@ interface Instant {
 }
 
 export class Highlights {
-  /** The number of events that were read. */
+  /** The number of timeline events that `add` has processed so far. */
   length = 0;
   #kept = new Set<Instant>();
   #instants: Instant[] = [];
@@ -50,7 +50,7 @@ export class Highlights {
     if (instant.cause && !this.#kept.has(instant.cause)) this.#keep(instant.cause);
   }
 
-  /** Tracks an event's message, and reports whether the event matters by itself. */
+  /** Updates the messages in flight, and reports whether the event deserves a row of its own. */
   #isNotable(event: TimelineEvent, now: Instant): boolean {
     switch (event.kind) {
       case "sent":

@@ -27,7 +27,10 @@ const legend = [
   ["line in the diagram", "a server: thick if it leads, dashed if it is cut off, absent if it is stopped"],
 ];
 
-/** Installs the shortcuts, which are inactive while a form field has the focus. help opens the dialog. */
+/**
+ * Installs the shortcuts, which are inactive while a form field has the focus. The returned function opens the help
+ * dialog.
+ */
 export function listenToKeys(scene: StageScene, controls: StageControls): { help: () => void } {
   const keys: Key[] = [
     { keys: [" "], shown: "Space", does: "play or pause", run: () => controls.toggle() },

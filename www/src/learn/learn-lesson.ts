@@ -152,7 +152,7 @@ export class LearnLesson extends HTMLElement {
     this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
     if (reached > this.#reached) {
       // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
-      // it can grow.
+      // the goals can grow.
       const ahead = all ? this.#end : this.#goals[next]!;
       setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
     }
@@ -175,7 +175,7 @@ export class LearnLesson extends HTMLElement {
     });
   }
 
-  /** Disables the lesson's buttons after a safety violation, where the simulator accepts no more commands. */
+  /** Disables the lesson's buttons after a safety violation, because the simulator accepts no more commands. */
   violated(violated: boolean): void {
     for (const action of this.#actions) {
       set(action, "disabled", violated);

@@ -37,7 +37,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   const which = h("span", { class: "which" });
   const note = (change: LessonProgress) => {
     noteLesson(number, change);
-    progress = lessonProgress(); // another tab may have changed it, too
+    progress = lessonProgress(); // reread, because another tab may also have made progress
     mark();
     ahead();
   };

@@ -27,7 +27,10 @@ export interface Page {
 
 const element = <E extends Element>(name: string) => document.querySelector<E>(name)!;
 
-/** Starts the simulator, then opens and plays the scenario or lesson in the URL. For `kept`, see Player.open. */
+/**
+ * Starts the simulator, then opens and plays the scenario or lesson in the URL. `kept` returns the link to a lesson's
+ * saved session, if there is one.
+ */
 export async function startPage(kept?: (lesson: number) => string | undefined): Promise<Page> {
   customElements.define("cluster-ring", ClusterRing);
   customElements.define("cluster-logs", ClusterLogs);

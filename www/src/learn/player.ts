@@ -69,8 +69,8 @@ export class Player {
 
   /**
    * Opens the scenario or lesson in a URL fragment, or lesson 1 if the link is damaged. Playback starts unless the link
-   * names a moment. If the callback returns the link to a saved session of the lesson, that session is resumed. A
-   * session saved by saveWhileHidden takes precedence.
+   * names a moment. If `kept` returns the link to a saved session of the lesson, that session is resumed. A session
+   * saved by saveWhileHidden takes precedence.
    */
   async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
@@ -95,7 +95,7 @@ export class Player {
     rememberInTab(sessionKey, link && JSON.stringify({ hash: location.hash, link, playing } satisfies SavedSession));
   }
 
-  /** Plays, or shows which action the lesson is waiting for. */
+  /** Starts playback. If the lesson is waiting for an action, it shows a message that names the action instead. */
   go(): void {
     this.stage.play();
     if (this.stage.playing) return;

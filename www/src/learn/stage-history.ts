@@ -1,5 +1,5 @@
 // <stage-history> shows the scenario as a trace, whose selected step follows the playhead. Selecting a step rewinds to
-// it. <stage-scene> adds the picture that is not the lesson's main one.
+// it. <stage-scene> also puts the lesson's secondary picture (the ring or the logs) into this element.
 
 import { stepsOf } from "../pictures/step-grouping";
 import { stepAt, type Step } from "../pictures/steps";
@@ -77,7 +77,7 @@ export class StageHistory extends HTMLElement {
   }
 }
 
-/** Returns a track of the selected events. A violation and its evidence are tagged. */
+/** Returns a track of the events that `highlights` has selected. A violation and its evidence are tagged. */
 function trackOf(whole: Timeline, highlights: Highlights): Track {
   const places = highlights.places(),
     events = places.map((place) => highlights.view(whole.events[place]!));
@@ -90,7 +90,8 @@ function trackOf(whole: Timeline, highlights: Highlights): Track {
       const step = stepAt(steps, places.indexOf(proof));
       if (step) tags.set(step, { kind: "evidence", text: "Evidence" });
     }
-    // The evidence can be complete before the last step: a second leader breaks the rule before it appends its no-op.
+    // The violation is not always the last step. For example, a second leader breaks the rule when it is elected, and
+    // appends its no-op in a later step.
     const last = steps.at(-1)!;
     const fault = steps.filter((step) => tags.has(step) && step.at === last.at).at(-1) ?? last;
     tags.set(fault, { kind: "fault", text: "Violation", detail: broken.rule });
@@ -118,7 +119,9 @@ function withoutLog(event: TimelineEvent): TimelineEvent {
   return rest;
 }
 
-/** Returns an empty change. It stands in for an omitted event, so that all events keep their positions. */
+/**
+ * Returns an event that changes nothing. It stands in for an omitted event, so that all events keep their positions.
+ */
 function noChange(at: number, server: number): TimelineEvent {
   return { kind: "server", at, server };
 }

@@ -15,7 +15,7 @@ const errorDuration = 6000;
 export class StageScene extends HTMLElement {
   #ring = h("cluster-ring");
   #logs = h("cluster-logs");
-  /** The parent of the picture that is not the main one. */
+  /** The element beside the trace that holds the secondary picture. */
   #side!: HTMLElement;
   #said = h("p", { class: "said", role: "status" });
   #continue = button("Continue", () => this.#player.go(), { hidden: true });
@@ -33,11 +33,13 @@ export class StageScene extends HTMLElement {
   #picked: Pick | undefined;
   /** The button of the picked server, if it was picked in the logs. */
   #opener: HTMLElement | undefined;
+  /** True if playback must resume when the menu closes. */
   #resume = false;
   /** True once the user has clicked a server or a message. */
   #tried = false;
+  /** The number of events up to the playhead at the last redraw. */
   #last = 0;
-  /** The last caption and its index in the timeline. It is shown until the next important event. */
+  /** The last caption and its index in the timeline. The caption is shown until the next important event. */
   #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
   #trouble = 0;

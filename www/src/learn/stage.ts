@@ -118,7 +118,7 @@ export interface StageState {
   }[];
 }
 
-/** The program's answer: see raft/stage/reply.go. */
+/** The simulator's reply: see raft/stage/reply.go. */
 interface Reply {
   error?: string;
   from: number;
@@ -130,7 +130,7 @@ interface Reply {
   lights: Property[];
   flaws: Bug[];
   branches: Branch[];
-  /** Whether each goal is reached. */
+  /** For each goal of the lesson, whether it is reached. */
   done: boolean[];
   stands: string;
   stuck: string;
@@ -151,8 +151,8 @@ const fastest = 10;
 const longestFrame = 100;
 
 /**
- * Returns the number of the first server in displayed names. Lessons count from S0, as the lab does. Other scenarios
- * count from S1, as their commands, the pages that embed them, and the paper's figures do.
+ * Returns the number in the first server's displayed name. Lessons count from S0, like the lab. Other scenarios count
+ * from S1, to match their commands, the pages that embed them, and the paper's figures.
  */
 function defaultFirst(isLesson: boolean): number {
   return isLesson ? 0 : 1;
@@ -179,8 +179,12 @@ export async function openStage(files: StageFiles): Promise<Stage> {
 export class Stage {
   /** All events of the current history, including those after the playhead. */
   readonly timeline: Timeline = { servers: [], events: [], end: 0 };
+  /** The safety properties, and whether each one holds. */
   lights: readonly Property[] = [];
-  /** The bugs that can be injected. The name is that of the JSON field, and scripts may use it. */
+  /**
+   * The bugs that can be injected. The property is called `flaws` to match the JSON field, and because scripts may use
+   * that name.
+   */
   flaws: readonly Bug[] = [];
   /** The abandoned branches, newest first. */
   branches: readonly Branch[] = [];
@@ -198,7 +202,7 @@ export class Stage {
   /** Called whenever the playhead moves. */
   onmove = (): void => undefined;
 
-  /** The number in the displayed name of server 1: see open. */
+  /** The number in the first server's displayed name, 0 or 1: see `open`. */
   #first = 1;
   #worker: Worker;
   #calls = new Requests<Reply>();
@@ -329,7 +333,8 @@ export class Stage {
     this.pause();
     return this.#enqueue(async () => {
       this.#first = Number(first);
-      // Pasted text may follow the link.
+      // If decoding fails, retry without everything after the first space, because other text may have been pasted
+      // after the link.
       const text = own && (await unpack(own).catch(() => unpack(linkFields(hash.split("%20")[0]!).get("s")!)));
       if (named) await this.#call("story", 0, named);
       else await this.#call("lesson", lesson, "");
@@ -339,8 +344,10 @@ export class Stage {
     });
   }
 
-  /** Returns the id of the lesson that a link names, if any. "#13" is a position. "lesson=13" is an id or, if no
-   * lesson has that id, a position. */
+  /**
+   * Returns the id of the lesson that a link names, if any. "#13" means the 13th lesson. "lesson=13" means the lesson
+   * with id 13 or, if there is none, the 13th lesson.
+   */
   lessonIn(fields: Map<string, string>): number | undefined {
     const [first = ""] = fields.keys(),
       named = fields.get("lesson");

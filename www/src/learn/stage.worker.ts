@@ -1,5 +1,5 @@
 // The Worker that runs the simulator, wasm/cmd/stage. It receives one Start, and answers each Call with the program's
-// JSON. Calls wait until the program runs. wasm_exec.js is prepended to this script.
+// JSON. Calls that arrive before the program has started are queued. wasm_exec.js is prepended to this script.
 
 /** The compiled program. */
 export interface Start {

@@ -37,7 +37,7 @@ for (const code of document.querySelectorAll<HTMLElement>("pre > code:not(.langu
   listing.append(code.parentElement!, copy);
 }
 
-// Keyboard users can scroll wide blocks only if these take the focus.
+// Keyboard users can scroll wide blocks only if the blocks are focusable.
 for (const block of document.querySelectorAll<HTMLElement>("main :is(pre, table)")) {
   if (block.scrollWidth > block.clientWidth) block.tabIndex = 0;
 }

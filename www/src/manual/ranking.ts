@@ -10,7 +10,7 @@ export interface Section {
 
 const stopWords = new Set("a an and are can do does for how i in is it my of on the to what when with".split(" "));
 
-/** Returns a pattern for each word of a query. It matches from the start of a word, with any ending. */
+/** Returns a pattern for each word of a query. A pattern matches every word that begins with the query word's stem. */
 export function patternsOf(query: string): RegExp[] {
   const words = query.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
   const significant = words.filter((word) => !stopWords.has(word));

@@ -5,7 +5,7 @@ import { excerpt, patternsOf, rank, type Section } from "./ranking";
 
 const maxResults = 10;
 
-/** `<manual-search data-index data-root>`: a combobox that "/" and Ctrl-K focus. */
+/** `<manual-search data-index data-root>`: a combobox. The keys "/" and Ctrl-K move the focus to it. */
 export class ManualSearch extends HTMLElement {
   #input = h("input", {
     type: "search",
@@ -28,7 +28,7 @@ export class ManualSearch extends HTMLElement {
     this.#input.addEventListener("focus", () => void this.#search());
     this.#input.addEventListener("input", () => void this.#search());
     this.#input.addEventListener("blur", () => this.#show(false));
-    this.#panel.addEventListener("mousedown", (event) => event.preventDefault()); // keeps the focus until the click
+    this.#panel.addEventListener("mousedown", (event) => event.preventDefault()); // a blur would close the panel
     this.#list.addEventListener("click", () => this.#input.blur());
     onKey(this.#input, (event) => this.#onKey(event));
     onKey(document, (event) => {

@@ -9,7 +9,9 @@ import { configurationLabels, entryText, standing } from "./words";
 
 const minColumns = 5;
 
-/** Returns how many indexes are shown at most, so that the commands fit on a phone. They are the newest ones. */
+/**
+ * Returns the maximum number of log indexes to show. Longer commands get fewer columns, so that they fit on a phone.
+ */
 function maxColumns({ servers }: Moment): number {
   const longerThan = (length: number) =>
     servers.some(({ log }) => log.some(({ kind = "command", text }) => kind === "command" && text.length > length));
@@ -27,7 +29,7 @@ export class ClusterLogs extends HTMLElement {
   #rows: LogRow[] = [];
 
   connectedCallback(): void {
-    this.translate = false; // names, terms and entries
+    this.translate = false; // server names, terms and entries must not be translated
     set(this, "role", "table");
     set(this, "aria-label", "Logs");
   }

@@ -9,7 +9,7 @@ export interface Code {
   func: string;
 }
 
-/** A statement about one server. It has no server if it is about a line that never ran. */
+/** A sentence about what one server did. `server` is empty if the sentence is about a line that never ran. */
 export interface Remark {
   at: number;
   server: string;
@@ -25,7 +25,10 @@ export interface Variable {
   ofRaft?: boolean;
 }
 
-/** A change of a variable. `stack` has the site that made it, followed by its callers. */
+/**
+ * A change of a variable. `stack` holds indexes into Recording.sites: the statement that made the change, followed by
+ * its callers.
+ */
 export interface Write {
   at: number;
   variable: number;
@@ -46,11 +49,14 @@ export interface Recording {
   summary?: string;
   label?: string;
   waiters?: Remark[];
-  /** The holders of other locks, and the goroutines that wait for those. */
+  /** The holders of other locks, and the goroutines that wait for those locks. */
   locks?: Remark[];
   /** The group whose servers the timeline shows, if the test has several groups. */
   group?: string;
-  /** The tables that events and writes refer to by index. `end` is a statement's last line. */
+  /**
+   * The statements (`sites`) and the variables, to which events and writes refer by index. `end` is a statement's last
+   * line.
+   */
   sites: (Code & { end: number })[] | null;
   variables: Variable[] | null;
   /** The writes that belong to no event: those before the timeline begins, and those of other groups. */
@@ -60,13 +66,13 @@ export interface Recording {
 /** The code that one goroutine ran without blocking. */
 export interface Ran {
   server: number;
-  /** The sites that ran, in order. */
+  /** The statements that ran, in order, as indexes into Recording.sites. */
   lines: number[];
   writes?: Write[];
   printed?: string[];
-  /** The number of the message that it handled or sent. */
+  /** The number of the message that this code handled or sent. */
   message?: number;
-  /** Its indexes in Recording.chain. */
+  /** The remarks about this code, as indexes into Recording.chain. */
   remarks?: number[];
 }
 

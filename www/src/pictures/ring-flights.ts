@@ -1,5 +1,5 @@
-// Animates the messages between real tabs. Real time cannot be paused, so each message is a compositor animation, and
-// the page does not repaint while it travels.
+// Animates the messages between real tabs. Unlike a simulation, they never need to be paused, so each message is a
+// compositor animation, and the page does not repaint while it travels.
 
 import { h, set, svg } from "../ui/dom";
 import { messageSize, messageShapes } from "./ring-messages";

@@ -5,10 +5,10 @@ export interface Point {
   y: number;
 }
 
-/** The side of a server's disc where its label is, outside the ring. */
+/** The side of a server's disc on which its label is drawn. Labels are outside the ring. */
 export type Side = "above" | "below" | "left" | "right";
 
-/** A server's position, and the space for its label: the number of lines and the width. */
+/** A server's position, and the space for its label: `lines` is the number of lines, and `room` is the width. */
 export interface Spot extends Point {
   side: Side;
   lines: number;
@@ -44,8 +44,10 @@ interface Box {
   bottom: number;
 }
 
-/** Lays out n servers in a box. em is the font size, and name the width of the longest name in em. Labels never
- * leave the box or overlap, so with many servers they get fewer lines, or none. */
+/**
+ * Lays out n servers in a box. `em` is the font size, and `name` is the width of the longest name in em. Labels never
+ * leave the box or overlap, so with many servers they get fewer lines, or none.
+ */
 export function layOut(n: number, width: number, height: number, em: number, name = 0, wanted = usualLines): Geometry {
   const beside = width >= narrowWidth * em;
   const spots = Array.from({ length: n }, (_, i) => {
@@ -60,7 +62,7 @@ export function layOut(n: number, width: number, height: number, em: number, nam
     0.8 * em,
     5 * em,
   );
-  const outer = radius + 0.95 * em; // the timer's arc and some space
+  const outer = radius + 0.95 * em; // including the timer's arc and a margin
   const lines = n <= 7 ? wanted : 1;
   const text = outer + (labelGap + lines * lineHeight) * em;
   const top = Math.max(...spots.map((s) => (s.side === "above" ? text : outer)));
@@ -167,8 +169,10 @@ export function meet(a: Box, b: Box): boolean {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
-/** Returns the line between two discs, shortened by `short` at both ends. `aside` shifts it to the right of its
- * direction, so that the two directions do not overlap. */
+/**
+ * Returns the line between two discs, shortened by `short` at both ends. `aside` shifts the line sideways, so that
+ * messages in opposite directions do not overlap.
+ */
 export function way(from: Point, to: Point, short: number, aside: number): { from: Point; to: Point } {
   const dx = to.x - from.x;
   const dy = to.y - from.y;

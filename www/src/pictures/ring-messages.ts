@@ -38,7 +38,7 @@ export class RingMessages {
       set(element, "transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
       set(element, "data-lost", lost);
       set(element, "data-picked", flight.message === picked);
-      set(element.firstElementChild!, "r", grip); // the phone may have been rotated
+      set(element.firstElementChild!, "r", grip); // the size changes when a phone is rotated
     };
     for (const flight of moment.flights.values()) show(flight, at, false);
     for (const { flight, at: end } of moment.lost)

@@ -7,7 +7,10 @@ import type { ServerNow, TimelineServer } from "./timeline";
 import { fit, smallest } from "./text";
 import { standing } from "./words";
 
-/** A server as the ring shows it. The optional fields are for real tabs, which know more than a scenario does. */
+/**
+ * A server as the ring shows it. The optional fields are for real tabs, which have more to show than a simulated
+ * server.
+ */
 export interface RingServer extends TimelineServer {
   /** Overrides the role label: the preferred text, followed by shorter alternatives. An empty list hides the label. */
   standing?: string[];
@@ -15,7 +18,7 @@ export interface RingServer extends TimelineServer {
   note?: string;
   /** The newest entries of its log, oldest first. They are shown unless there is a note. */
   entries?: readonly Square[];
-  /** True for a spot without a server. */
+  /** True for an empty position on the ring. */
   vacant?: boolean;
   /** True if the note is a warning. */
   alarm?: boolean;

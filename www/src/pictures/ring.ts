@@ -40,12 +40,13 @@ export class ClusterRing extends HTMLElement {
   #geometry: Geometry | undefined;
   #size = { width: 0, height: 0, em: 16 };
   #laidOut = "";
+  /** Repeats the latest call of `draw`, after a resize. */
   #last: (() => void) | undefined;
   #drawn: { geometry: Geometry; servers: readonly RingServer[]; now: readonly ServerNow[] } | undefined;
 
   connectedCallback(): void {
     if (this.childElementCount > 0) return;
-    this.translate = false; // names, terms and entries
+    this.translate = false; // server names, terms and entries must not be translated
     this.#picture.append(
       svg(
         "defs",

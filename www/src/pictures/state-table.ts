@@ -1,5 +1,6 @@
-// A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper. A lab infers
-// these from messages. If the timeline has a recording, the student's own variables replace all but the log.
+// A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper. In a lab, this state
+// is inferred from messages. If the timeline has a recording, the table shows only the logs, because the student's own
+// variables are shown separately.
 
 import { h } from "../ui/dom";
 import { appliedInstead, momentOf, tintOf, type ServerNow, type Timeline } from "./timeline";

@@ -107,7 +107,8 @@ type Span = Pick<Step, "start" | "end">;
 
 /**
  * Returns the events that only give the servers' initial state. The timeline of a long run omits its beginning, and
- * opens with several servers' states at one instant. Only evidence about a service can precede them.
+ * opens with several servers' states at one instant. The only events that can precede those states are client
+ * operations and notes about a service.
  */
 function initialEvents({ events }: Timeline): Span {
   const isEvidence = (event: TimelineEvent) =>

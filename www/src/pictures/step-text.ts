@@ -15,7 +15,10 @@ import { entryText, isHeartbeat } from "./words";
 /** A sentence names at most this many variables. */
 const maxNames = 3;
 
-/** Returns the sentence about a step, without its subject. before and after are the states of the acting server. */
+/**
+ * Returns the sentence about a step, without its subject. `before` and `after` are the acting server's states before
+ * and after the step.
+ */
 export function describeStep(
   timeline: Timeline,
   step: Step,
@@ -43,7 +46,7 @@ export function describeStep(
   const notes = events.flatMap((event) =>
     event.kind === "note" && (event.by !== "test" || clauses.length === 0) ? [event.text] : [],
   );
-  // The trace already names the subject.
+  // Strip the server's name from the start of each note, because the trace already shows that name before the sentence.
   const subject = new RegExp(
     `^(${serverName(timeline, step.lane ?? -1).replace(/\W/g, "\\$&")}|(S|[Ss]erver )${step.lane}) `,
   );

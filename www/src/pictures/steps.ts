@@ -48,9 +48,12 @@ export interface Step {
   states: readonly LaneState[];
   /** A sentence without its subject: "grants its vote to S1 for term 3". */
   text: string;
-  /** True for heartbeats and undelivered retries that change no role, term or log, and for code that only ran. */
+  /**
+   * True for heartbeats and undelivered retries that change no role, term or log, and for steps that consist only of
+   * recorded code.
+   */
   routine: boolean;
-  /** True if a server becomes leader, crashes, restarts, disconnects or reconnects. */
+  /** True for a major event: a server becomes leader, crashes, restarts, disconnects or reconnects. */
   landmark: boolean;
 }
 

@@ -188,7 +188,7 @@ export interface Moment {
   lost: { flight: Flight; at: number }[];
   /** The last rule that was broken. */
   broken: (TimelineEvent & { kind: "broken" }) | null;
-  /** Single links that are cut, if known. A link is given by the indexes of its two servers. */
+  /** The individual links that are cut, if known. A link is given by the indexes of its two servers. */
   cuts?: readonly (readonly [number, number])[];
   /** True for real servers. Times then come from performance.now(), and every message has an arrival time. */
   live?: boolean;

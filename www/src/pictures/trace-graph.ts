@@ -40,7 +40,7 @@ export function drawTrack(track: Track, index: number, rows: readonly Row[], geo
   return [...lifelines(index, rows, geometry), ...arrows, ...nodes];
 }
 
-/** Draws each server's lifeline in segments, one for each state. It ends with the track's last step. */
+/** Draws each server's lifeline in segments, one for each state. The lifelines end at the track's last step. */
 function lifelines(index: number, rows: readonly Row[], { lanes, xs, ys }: Geometry): SVGElement[] {
   const states = rows.map(({ slots }) => slots.filter((slot) => slot[index]).at(-1)?.[index]?.states);
   const lastRow = states.reduce((last, state, row) => (state ? row : last), 0);

@@ -122,7 +122,7 @@ export class Trace {
     return element;
   }
 
-  /** Draws the diagram over the rows. It measures them, because a sentence may wrap. */
+  /** Draws the diagram over the rows. It measures each row's position, because a sentence may wrap. */
   #drawGraph(): void {
     const box = this.#list.getBoundingClientRect();
     if (box.width === 0) return;

@@ -7,20 +7,27 @@ import { isHeartbeat } from "./words";
 /** The duration of a message's animation in milliseconds, and the maximum number of messages shown. */
 const travelTime = 400;
 const maxFlights = 28;
-/** A link is flooded if more than this many messages arrive during one animation. Its next message is then shown only
- * after floodGap milliseconds, which leaves the processor to Raft. */
+/**
+ * A link is flooded if more than this many messages arrive during one animation. The link's next message is then shown
+ * only after floodGap milliseconds, to save CPU time for Raft.
+ */
 const flood = 10;
 const floodGap = 2000;
 /** One round of heartbeats is drawn every pulseEvery milliseconds. A round lasts pulseWindow milliseconds. */
 const pulseEvery = 5000;
 const pulseWindow = 60;
-/** An election timeout shorter than shortTimeout is drawn full until only drainShare of it remains. Heartbeats reset it
- * so often that the arc would only flicker. */
+/**
+ * If an election timeout is shorter than shortTimeout milliseconds, its arc is drawn full until only the fraction
+ * drainShare remains. Heartbeats reset such a timer so often that the arc would otherwise flicker.
+ */
 const shortTimeout = 1500;
 const drainShare = 0.4;
 /** Redraws wait this many milliseconds after an arrival, so that nearby arrivals share one redraw. */
 const batchDelay = 50;
-/** A draining timer arc is redrawn every arcStep of its timeout, but at most every arcEvery milliseconds. */
+/**
+ * While a timer's arc shrinks, it is redrawn each time the fraction arcStep of the timeout has passed, but at most once
+ * every arcEvery milliseconds.
+ */
 const arcEvery = 60;
 const arcStep = 0.015;
 
@@ -31,10 +38,12 @@ export class Traffic {
   /** Numbers of the messages that will not arrive. */
   #lost = new Set<number>();
   #pulse = -pulseEvery;
-  /** For each link: when a message was last shown, and how many arrived during its animation. */
+  /** For each link: when a message was last shown, and how many more messages arrived during that animation. */
   #links = new Map<string, { shown: number; during: number }>();
-  /** True if the tab is hidden or the user prefers reduced motion. It is cached, because querying it forces a style
-   * recalculation. */
+  /**
+   * True if the tab is hidden or the user prefers reduced motion. The value is cached, because the media query forces a
+   * style recalculation.
+   */
   #still = false;
   #timer = 0;
   #drawnAt = 0;
@@ -139,7 +148,7 @@ function crossEnd({ flight, at }: Moment["lost"][number]): number {
   return at + flight.due! - flight.at;
 }
 
-/** Returns the time at which a timer's arc starts to drain. */
+/** Returns the time at which a timer's arc starts to shrink. */
 function drainStart({ from, to }: Timer): number {
   return to - from < shortTimeout ? to - drainShare * (to - from) : from;
 }

@@ -10,7 +10,7 @@ const roles = {
   learner: "learner",
 };
 
-/** Returns a server's status, followed by shorter alternatives. */
+/** Returns the label for a server's status, followed by shorter alternatives for narrow spaces. */
 export function standing(server: ServerNow, index: number, name: (index: number) => string): string[] {
   if (!server.up) return ["stopped"];
   const voted =
@@ -115,8 +115,8 @@ export function entryText(entry: Entry): string {
 }
 
 /**
- * Returns the labels of the configuration entries in some logs, by their text. Once the membership changes, the entries
- * are "old", "joint" and "new", as in the paper.
+ * Returns the labels of the configuration entries in the servers' logs, keyed by each entry's text. Once the membership
+ * changes, the entries are "old", "joint" and "new", as in the paper.
  */
 export function configurationLabels(servers: readonly ServerNow[]): Map<string, string> {
   const found = servers

@@ -13,7 +13,7 @@ export interface BootReport {
   /** Reports a loading step. `share` is the completed fraction from 0 to 1, or undefined if it is not known. */
   progress(text: string, share?: number): void;
   up(server: Client): void;
-  /** The server cannot start, or has ended. text gives the reason and what the user can do. */
+  /** The server cannot start, or has ended. `text` gives the reason and what the user can do. */
   failed(text: string, details: string): void;
 }
 
@@ -41,7 +41,7 @@ function hasIndexedDB(): boolean {
 export async function boot(report: BootReport): Promise<void> {
   const missing = requiredFeatures.filter(([has]) => !has()).map(([, what]) => what);
   if (missing.length > 0) {
-    await null; // the page has no elements yet
+    await null; // yield, because the caller has not set up the page's elements yet
     report.failed(
       `This browser lacks ${missing.join("; and ")}. Open the page in a current Chrome, Edge, Firefox or Safari ` +
         `window.`,
@@ -114,7 +114,7 @@ function keepSettings(server: Tabraft): void {
     return settings;
   };
   window.addEventListener("storage", ({ key }) => {
-    // Choose fails if this tab has no server, which is harmless.
+    // The call fails if this tab has no server, which is harmless.
     if (key === settingsKey || key === null) choose(storedSettings()).catch(() => {});
   });
 }

@@ -1,5 +1,5 @@
-// Suppresses short-lived status texts, such as one about an entry in flight. They are unreadable, and each change costs
-// a repaint.
+// Suppresses short-lived status texts, such as one about an entry in flight. They vanish too quickly to be read, and
+// each change costs a repaint.
 
 /** How long a condition must last before its text is shown, in milliseconds. */
 const minDuration = 250;

@@ -16,8 +16,8 @@ export interface ElectionSummary {
 }
 
 /**
- * Derives a summary of the last election from a server's states. It must see every state, because the previous leader
- * may come back or be removed.
+ * Derives a summary of the last election from a server's state updates. It must receive every update, because the
+ * previous leader may later come back or be removed, which would hide why it was replaced.
  */
 export class ElectionNarrator {
   #term = 0;
@@ -26,8 +26,10 @@ export class ElectionNarrator {
   #voters = 0;
   #names = new Map<string, string>();
 
-  /** Returns the summary of the last election that this server observed, while its winner leads. There is none if the
-   * ring shows a later leader, as happens behind a partition. now is in milliseconds. */
+  /**
+   * Returns the summary of the last election that this server observed, as long as its winner is still the leader.
+   * Returns undefined if another member leads a later term, as can happen during a partition. `now` is in milliseconds.
+   */
   follow(state: State, now: number): ElectionSummary | undefined {
     const { election, members } = state;
     if (!election || members.some(({ role, term }) => role === "leader" && term > election.term)) return undefined;

@@ -33,7 +33,7 @@ function lastCompleted(): number {
   return order.indexOf(remembered(key) as Step);
 }
 
-/** The text of a step, and optionally a button. done marks the advice after a failover. */
+/** The text of a step, and optionally a button. `done` is true for the advice that follows a successful failover. */
 interface Advice {
   text: string;
   done?: boolean;

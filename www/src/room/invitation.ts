@@ -7,8 +7,10 @@ export function invitation(): string {
   return live.state?.room.link || location.href;
 }
 
-/** Opens another tab in this room. noopener lets the browser give it its own process, so that the tabs crash
- * independently. */
+/**
+ * Opens another tab in this room. noopener lets the browser give the new tab its own process, so that the tabs crash
+ * independently.
+ */
 export function openAnotherTab(): void {
   window.open(invitation(), "_blank", "noopener");
 }

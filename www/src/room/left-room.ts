@@ -6,7 +6,7 @@ import { remember, remembered, rememberedAs } from "../client/web-storage";
 const key = "tabraft.left",
   classKey = "tabraft.classroom";
 
-/** The name of the teacher's window, to which a class's room links back. */
+/** The window name of the teacher's class page. "Back to the class" uses it to return to that window. */
 export const classPage = "tabraft-class";
 
 type Room = Pick<State["room"], "name" | "link">;

@@ -1,15 +1,16 @@
 // Distributes the server's latest state to the elements that draw it.
 //
 // The server sends at most twelve states a second, and each is drawn at once, so elements must update only what has
-// changed. A hidden tab redraws only after a role change, and with a delay, to leave the CPU to the election.
+// changed. A hidden tab redraws only after a role change, and with a delay, so that drawing does not slow down the
+// election.
 
 import type { MessageEvent, State } from "../client/api";
 import type { Client } from "../client/client";
 import { registerServerNames } from "../ui/dom";
 
 /**
- * If more than floodEntries entries arrive between two frames, the next frame waits floodGap milliseconds, which leaves
- * the CPU to the commands.
+ * If more than floodEntries entries arrive between two frames, the next frame waits floodGap milliseconds, so that
+ * drawing does not slow down the commands.
  */
 const floodEntries = 4;
 const floodGap = 400;
@@ -23,7 +24,7 @@ type Watcher = (state: State, at: number) => void | Promise<void>;
 class Live {
   /** The server's API; undefined until the server is up. */
   api: Client | undefined;
-  /** The newest state, and its time of arrival by performance.now(). */
+  /** The newest state, and the value of performance.now() when it arrived. */
   state: State | undefined;
   at = 0;
 
@@ -113,10 +114,10 @@ class Live {
           for (const fn of this.#messageWatchers) fn(message);
         });
     this.redraw();
-    if (!document.hidden) this.#drawNow(); // before the user can click on stale content
+    if (!document.hidden) this.#drawNow(); // draw at once, so that the user cannot click stale content
   }
 
-  /** Draws the state. */
+  /** Passes the newest state to all watchers, and delays the next frame if the log is growing fast. */
   async #draw(): Promise<void> {
     const { state, at } = this;
     if (!state || this.#halted) return;

@@ -34,8 +34,7 @@ export async function deflate(content: BlobPart): Promise<Uint8Array<ArrayBuffer
   return new Uint8Array(await new Response(stream).arrayBuffer());
 }
 
-/** Decompresses the result of deflate. Throws if the bytes are damaged, or give more than `most`
- * bytes. */
+/** Decompresses the result of deflate. Throws if the bytes are damaged, or decompress to more than `most` bytes. */
 export async function inflate(packed: Uint8Array<ArrayBuffer>, most: number): Promise<Uint8Array<ArrayBuffer>> {
   const reader = new Blob([packed]).stream().pipeThrough(new DecompressionStream("deflate-raw")).getReader();
   const parts: Uint8Array<ArrayBuffer>[] = [];

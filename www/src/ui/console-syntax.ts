@@ -1,6 +1,6 @@
 // The console's syntax: one command per line. Spaces separate words, and a word with spaces needs quotes.
 
-/** A word of a line. quoted is true if it was in quotes. */
+/** A word of a line. `quoted` is true if the word was in quotes. */
 export interface Word {
   text: string;
   quoted: boolean;
@@ -38,8 +38,10 @@ export const manual: readonly [form: string, meaning: string][] = [
 
 const forms = new Map(manual.map(([form]) => [form.split(" ", 1)[0]!, form]));
 
-/** The typographic quotes that phones, word processors and slides insert. A quoted word ends at a quote of the same
- * kind. The apostrophe in it’s does not count. */
+/**
+ * The typographic quotes that phones, word processors and slides insert. A quoted word ends at a quote of the same
+ * kind, single or double. An apostrophe inside a word, as in “it’s”, does not end it.
+ */
 const doubleQuotes = '"“”„‟«»＂',
   singleQuotes = "'‘’‚‛‹›＇";
 
@@ -53,7 +55,7 @@ export function splitWords(line: string): Word[] {
     const c = line[i]!;
     if (quote) {
       if (closesQuote(line, i, quote)) {
-        if (quote === "«") current!.text = current!.text.replace(/^\s|\s$/g, ""); // French has a space on both sides
+        if (quote === "«") current!.text = current!.text.replace(/^\s|\s$/g, ""); // French pads « » with spaces
         quote = "";
       } else if (c === "\\" && doubleQuotes.includes(quote) && i + 1 < line.length) current!.text += line[++i]!;
       else current!.text += c;
@@ -82,8 +84,10 @@ function opensQuote(line: string, at: number): boolean {
   return doubleQuotes.includes(c) || (singleQuotes.includes(c) && end < line.length);
 }
 
-/** Reports whether the character at an index closes a quoted word. A straight double quote always does; other quotes
- * only at the end of a word, because they may also occur inside it. */
+/**
+ * Reports whether the character at an index closes a quoted word. A straight double quote always does; other quotes
+ * only at the end of a word, because they may also occur inside a word.
+ */
 function closesQuote(line: string, at: number, quote: string): boolean {
   const c = line[at]!,
     straight = quote === '"';

@@ -16,7 +16,10 @@ export const adds: Record<Step, string> = {
   everything: "the line of code, and hints",
 };
 
-/** The date from which each level applies. A level without a date applies now, and an empty plan reveals everything. */
+/**
+ * The teacher's schedule: the date from which each level applies. A level without a date applies now, and an empty plan
+ * reveals everything.
+ */
 export type Plan = readonly { step: Step; from?: string }[];
 
 /** The disclosure plan that `tabraft lab serve` has reported. */

@@ -1,7 +1,7 @@
 // DOM helpers. Strings always become text nodes, so text from peers and users is never parsed as HTML.
 //
-// Browsers may translate the page, so data is marked translate="no", and unchanged text is never rewritten, because it
-// would be translated again and flicker.
+// Browsers may translate the page, so data is marked translate="no". Unchanged text is never rewritten, because the
+// browser would translate it again, which flickers.
 
 type Attributes = Record<string, string | number | boolean>;
 type Child = Node | string;
@@ -12,7 +12,7 @@ const untranslatableTags = new Set(["code", "kbd", "pre"]);
 /** Matches the server names; undefined if there are none. */
 let names: RegExp | undefined;
 
-/** Registers the server names, so that text written from now on protects them from translation. */
+/** Registers the server names, so that they are marked as untranslatable in all text that is written from now on. */
 export function registerServerNames(all: readonly string[]): void {
   const known = all.filter((name) => name !== "").map((name) => name.replace(/[^\w ]/g, "\\$&"));
   names =

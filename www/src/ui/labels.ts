@@ -217,8 +217,10 @@ export function serversText(state: State): string {
     : `${alive} of ${voters} connected, ${needed} needed`;
 }
 
-/** Returns this server's leader if it has become unreachable. The server keeps following it until its election
- * timeout expires. */
+/**
+ * Returns this server's leader, but only if it has become unreachable. The server keeps following that leader until its
+ * own election timeout expires.
+ */
 export function lostLeader(state: State): Member | undefined {
   return state.members.find((member) => member.id === state.leader && !member.self && !member.reachable);
 }

@@ -1,4 +1,5 @@
-// The page's side of offline support; see offline.service.ts. Browsers allow it on https and on localhost.
+// The page's side of offline support; see offline.service.ts. Browsers allow service workers only on https and on
+// localhost.
 
 import { at } from "./site";
 
@@ -8,7 +9,10 @@ export interface StoreRequest {
   head: string;
 }
 
-/** Nothing is stored if the origin has fewer free bytes than this, because logs and students' work come first. */
+/**
+ * Nothing is stored if the origin has fewer free bytes than this, because Raft logs and students' work need the space
+ * more.
+ */
 const minFreeBytes = 300e6;
 
 /**
@@ -26,7 +30,7 @@ export async function storeForOffline(): Promise<void> {
     const nearest = await navigator.serviceWorker.getRegistration();
     if (nearest?.scope === at("learn/")) await nearest.unregister();
   } catch {
-    // The browser does not allow it, or there is no network. The page works without it.
+    // The browser forbids service workers, or there is no network. The page still works without offline support.
   }
 }
 

@@ -59,7 +59,7 @@ export interface Progress extends LabProgress {
   bugs: number[];
   /** Where the user last worked: "lesson 3", "gap 2" or "". */
   work: string;
-  /** The result of the last test of the class: a Result as JSON (lab/exam/paper.ts), or "". */
+  /** The result of the class's latest exam: a Result as JSON (lab/exam/paper.ts), or "". */
   exam: string;
 }
 
@@ -86,7 +86,7 @@ export function noteWork(work: string): void {
   if (remembered(keys.place) !== work) note(keys.place, work);
 }
 
-/** Records the current result of the class's test. */
+/** Records the current result of the class's exam. */
 export function noteExam(result: string): void {
   note(keys.exam, result);
 }

@@ -7,8 +7,10 @@ export function at(path: string): string {
   return new URL(meta("tabraft-root") + path, location.href).href;
 }
 
-/** Redirects to /embed/ if this page is in a frame, to prevent clickjacking. `tabraft serve` forbids framing with a
- * header, but static hosts do not send it. */
+/**
+ * Redirects to /embed/ if this page is in a frame, to prevent clickjacking. `tabraft serve` forbids framing with a
+ * header, but static hosts do not send that header.
+ */
 export function leaveFrames(): void {
   if (window.top !== window.self) location.replace(at("embed/"));
 }

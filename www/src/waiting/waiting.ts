@@ -1,4 +1,4 @@
-// The placeholder for a page whose programs are still being compiled. It reloads when the page changes.
+// The placeholder for a page whose programs are still being compiled. It reloads when the page's ETag changes.
 
 import "../manual/manual";
 

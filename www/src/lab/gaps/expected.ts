@@ -1,5 +1,5 @@
-// Until a test has run, shows the correct behavior for the current gap in the simulator, or else where to read about
-// the chosen part.
+// Fills the results pane until a test has run. It shows a simulation of the correct behavior for the current gap or, if
+// there is no gap, a link to the manual's instructions for the chosen part.
 
 import { drawOnce, h } from "../../ui/dom";
 import { pack } from "../../learn/link";
@@ -122,7 +122,7 @@ export function expected({ gaps, runs, files }: Model): HTMLElement {
       if (!gap) return partGuide(runs.part);
       if (!scene) return [introduction(sharded)]; // the simulator has no shards
       const frame = h("iframe", { title: "Simulation" });
-      // The simulation opens paused at its end, which leaves the processor to the compiler.
+      // The simulation opens paused at its end, so that it does not compete with the compiler for the CPU.
       void pack(scene.commands).then((packed) => {
         frame.src = at(`embed/?gap=${gap.number}#s=${packed}&first=0&at=${Number.MAX_SAFE_INTEGER}`);
       });

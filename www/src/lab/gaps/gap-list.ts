@@ -17,8 +17,10 @@ export interface Gap {
   /** The line numbers of the gap's comment and of its last line. */
   line: number;
   end: number;
-  /** The code below the comment, up to the end of the function or the next gap, without comments and white
-   * space. */
+  /**
+   * The code from the gap's comment to the end of the function or to the next gap. Comments and white space are
+   * removed.
+   */
   text: string;
   /** The signature line of the enclosing function. */
   within: string;
@@ -43,7 +45,7 @@ export function findGaps(files: readonly SourceFile[]): Gap[] {
   return gaps.sort((a, b) => a.number - b.number);
 }
 
-/** Returns the line range and the code of the gap that starts after line index at. */
+/** Returns the line range and the code of the gap that starts below `lines[at]`. */
 function extentOf(file: string, lines: readonly string[], at: number): Pick<Gap, "file" | "line" | "end" | "text"> {
   const found = lines.findIndex((later, k) => k > at && (later.startsWith("}") || comment.test(later)));
   const end = found < 0 ? lines.length : found;
@@ -72,8 +74,10 @@ function gapsWithoutComment(files: readonly SourceFile[], found: readonly Gap[],
 export class GapList {
   readonly gaps: readonly Gap[];
 
-  /** given holds the gaps of the starter files. rules lists, for each gap, the rules that a mistake in it can
-   * violate. */
+  /**
+   * `given` holds the gaps of the starter files. `rules` lists, for each gap, the Raft rules that a mistake in that gap
+   * can violate.
+   */
   constructor(
     files: readonly SourceFile[],
     readonly given: readonly Gap[],
@@ -83,6 +87,7 @@ export class GapList {
     this.gaps = [...found, ...gapsWithoutComment(files, found, given)].sort((a, b) => a.number - b.number);
   }
 
+  /** Reports whether a gap's code differs from the starter code. */
   changed({ number, text }: Gap): boolean {
     return this.given.find((gap) => gap.number === number)?.text !== text;
   }

@@ -9,7 +9,10 @@ import type { Model } from "../model";
 import { showIntroduction } from "./introduction";
 import { guidedServices } from "./services";
 
-/** openService adds a service to the student's files if necessary, and resumes it. */
+/**
+ * Builds the navigation. The callback `openService` opens the service in a folder, and first adds its files if the
+ * student does not have them yet.
+ */
 export function gapPath({ gaps, files, runs }: Model, openService: (folder: string) => void): HTMLElement {
   const parts = [{ folder: "", title: "Raft" }, ...guidedServices(gaps.lab.services)].map(({ folder, title }) => {
     const tab = button(title, () => (folder ? openService(folder) : gaps.resume("")));

@@ -12,7 +12,7 @@ import { findGaps, type Gap, GapList } from "./gap-list";
 
 export type { Gap } from "./gap-list";
 
-/** A gap with the student's progress on it. rule is its task in one sentence. */
+/** A gap with the student's progress on it. `rule` is the gap's task in one sentence. */
 export interface Step extends Gap {
   changed: boolean;
   done: boolean;
@@ -84,7 +84,7 @@ export class Gaps {
     return this.#parse("active", this.files.active);
   }
 
-  /** The page asks for the gaps on every redraw, so they are cached until the text changes. */
+  /** Returns the gaps in a set of files. The result is cached until the text changes, because every redraw needs it. */
   #parse(key: "active" | "all", { text, list }: { text: string; list: SourceFile[] }): GapList {
     if (this.#cache[key]?.text !== text) this.#cache[key] = { text, list: new GapList(list, this.#given, this.#rules) };
     return this.#cache[key].list;
@@ -102,7 +102,10 @@ export class Gaps {
     return { right: this.#right, chosen: this.#chosen, visited: this.#visited };
   }
 
-  /** Restores stored progress. Early versions stored none, so it is then derived from the test results. */
+  /**
+   * Restores stored progress. If there is none, as in the data of early versions, progress is derived from the test
+   * results.
+   */
   restore(kept: KeptGaps | undefined): void {
     if (kept) [this.#right, this.#chosen] = [kept.right, kept.chosen];
     else {
@@ -209,7 +212,7 @@ export class Gaps {
       const elsewhere = row?.code && list.at(row.code);
       if (!this.#answers.has(gap.number)) continue;
       if (!row) this.#right[gap.number] = gap.text;
-      // A solved gap stays solved if the failure may come from a gap that it depends on.
+      // A solved gap stays solved if its failing case may be caused by another gap.
       else if (!wrong.some(({ number }) => needs.includes(number)) && (!elsewhere || elsewhere.number === gap.number))
         delete this.#right[gap.number];
     }
@@ -280,6 +283,7 @@ export class Gaps {
     this.changed.emit();
   }
 
+  /** Reports whether a gap still has its starter code. */
   isOpen(gap: Gap): boolean {
     return !this.#list.changed(gap);
   }
@@ -298,19 +302,22 @@ export class Gaps {
   }
 
   /**
-   * Returns the gap to blame for a failed test: a gap that fails one of its cases, contains the panic or the blocked
+   * Returns the gap to blame for a failed test: a gap that fails one of its cases, or contains the panic or the blocked
    * call, or can violate the reported rule.
    */
   blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
     const { wrong } = this,
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     const isOfRaft = this.runs.raft.some((runs) => runs.test === test);
-    if (wrong && !(isOfRaft && this.folderOf(wrong))) return wrong; // a Raft's test does not run the service
+    if (wrong && !(isOfRaft && this.folderOf(wrong))) return wrong; // Raft tests run no service code
     if (enclosing && !(this.#hasCases(enclosing) && this.#isRight(enclosing))) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }
 
-  /** Moves the cursor into a gap and selects the part with its test. A failure stays visible until the next run. */
+  /**
+   * Moves the cursor into a gap and selects the part that contains the gap's test. A failure stays visible until the
+   * next run.
+   */
   go(number: number): void {
     const gap = this.#parse("all", this.files).gaps.find((found) => found.number === number);
     if (!gap) return;

@@ -76,7 +76,7 @@ function shardsPicture(): SVGElement[] {
   ];
 }
 
-/** Terms between asterisks are set in bold. */
+/** In the sentences of an introduction, words between asterisks are shown in bold. */
 const database = {
   title: "A database on your Raft",
   picture: databasePicture,

@@ -8,7 +8,7 @@ import { count } from "../../ui/labels";
 import { analyze } from "../results/evidence";
 import type { Finding } from "../run/program";
 
-/** grade.Report of raft/lab/tool/grade. */
+/** The JSON of grade.Report in raft/lab/tool/grade. */
 interface Report {
   title: string;
   mistakes?: { rule: string; people: number }[];
@@ -69,7 +69,7 @@ if (data) {
 
 function overview({ title, mistakes = [], people, rows = [] }: Report, pages: string[]): HTMLElement[] {
   const tested = people.filter(({ tests, decide }) => tests?.length && !decide);
-  // The mistakes also include those of submissions whose tests ran, but which have no grade yet.
+  // The counts of common mistakes cover every submission whose tests ran, even if it has no grade yet.
   const ran = people.filter(({ tests }) => tests?.length).length;
   const open = people.filter(({ decide }) => decide).length,
     hasBeyond = rows.some(({ beyond }) => beyond);
@@ -307,7 +307,10 @@ function explanation({ lines }: Scorecard, { message, harm, finding, code }: Fai
   return parts;
 }
 
-/** Returns the trace of a failed run. It is drawn when its report first opens, because a page can have dozens. */
+/**
+ * Returns the trace of a failed run. The trace is drawn only when its report is first opened, because a page can have
+ * dozens of traces.
+ */
 function traceIn(report: HTMLDetailsElement, timeline: Timeline, finding?: Finding): HTMLElement {
   const trace = new Trace();
   const draw = () => {

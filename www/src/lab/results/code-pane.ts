@@ -7,15 +7,15 @@ import type { Step } from "../../pictures/steps";
 import type { Timeline } from "../../pictures/timeline";
 import type { Files } from "../editor/files";
 
-/** The number of characters shown of a value beside its line. */
+/** The maximum length, in characters, of a value that is shown beside a line of code. */
 const maxValue = 40;
-/** The number of callers that the title names. */
+/** The maximum number of callers in the pane's title. */
 const maxCallers = 2;
 
 /** Events that are at most this many milliseconds apart count as simultaneous. */
 const sameTime = 0.02;
 
-/** The lines that ran, as indexes of sites, and their writes. */
+/** The lines that ran, as indexes into Recording.sites, and the writes that those lines made. */
 export interface Execution {
   lines: readonly number[];
   writes: readonly Write[];
@@ -25,8 +25,11 @@ export function executionOf(ran: readonly Ran[]): Execution {
   return { lines: ran.flatMap(({ lines }) => lines), writes: ran.flatMap(({ writes = [] }) => writes) };
 }
 
-/** Returns the code that ran in a step. If none did, it returns the code that handled the step's message later, after
- * waiting for a lock. For a step without a message, it returns the server's simultaneous code that has remarks. */
+/**
+ * Returns the code that ran in a step. If the step has no code of its own, there are two fallbacks. For a step that
+ * receives a message, the result is the code that handled the message later, after waiting for a lock. For any other
+ * step, it is the code with remarks that the same server ran at the same time.
+ */
 export function ranIn({ events }: Timeline, { ran, received, lane, at }: Step): Ran[] {
   if (ran.length > 0) return ran;
   return events

@@ -55,8 +55,10 @@ export class DebugMode {
     this.#emit();
   }
 
-  /** Opens the debugger on a test's displayed run. Passed runs and stored results have no timeline, so they run
-   * again. */
+  /**
+   * Opens the debugger on a test's displayed run. Passed runs and stored results have no timeline, so the test is run
+   * again to get one.
+   */
   async inspect(test: TestRuns): Promise<void> {
     const { shown } = test;
     this.runs.select(test);

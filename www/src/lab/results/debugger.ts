@@ -21,7 +21,7 @@ import type { LastWrite } from "./writes";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;
-/** "All steps" unfolds at most this many steps, counted from the end. */
+/** The "All steps" checkbox unfolds at most this many steps at the end of the run. */
 const allStepsLimit = 1000;
 
 const ranTitle = "The lines that ran in this step (▸)";
@@ -98,8 +98,9 @@ export class Debugger {
     ),
   );
 
+  /** The outcomes on display: the current run, and its "what if" run if there is one. */
   #drawn: (Outcome | undefined)[] = [];
-  /** The timeline on display. It can change for the same outcome, when the recorded replay finishes. */
+  /** The timeline on display. An outcome gets a new timeline when the replay that records variables finishes. */
   #timeline: Timeline | undefined;
   #selected: Step | undefined;
   /** The analysis of the current run, and the tracks on display: the run alone, or the run beside its "what if" run. */
@@ -117,7 +118,7 @@ export class Debugger {
     this.#allSteps.addEventListener("change", () => this.#showRun());
   }
 
-  /** The current run's track. It exists after draw. */
+  /** The analysis of the current run. It is undefined until `draw` has shown a run. */
   get analysis(): Analysis | undefined {
     return this.#analysis;
   }
@@ -162,7 +163,7 @@ export class Debugger {
     [this.#drawn, this.#timeline] = [[outcome, other], outcome.story];
     this.#showRun();
     const same = moved && this.#analysis!.steps.find((step) => sameStep(step, moved));
-    if (same) this.#trace.select(same); // the recording has arrived after the student began to step
+    if (same) this.#trace.select(same); // keep the student's selection when the recording arrives
     if (hadFocus) this.focus();
   }
 
@@ -186,7 +187,10 @@ export class Debugger {
     if (step) this.#trace.select(step);
   }
 
-  /** Delays or drops the selected message. While two runs are compared, it applies to the message already changed. */
+  /**
+   * Delays or drops the selected message. While two runs are compared, it acts instead on the message that the "what
+   * if" run has already changed.
+   */
   askWhatIf(lost: boolean): void {
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     if (this.#tracks.length > 1 && change) {
@@ -245,7 +249,7 @@ export class Debugger {
     if (focus && debug.showsCode && !isEditing) files.show({ ...focus, quiet: true });
   }
 
-  /** Selects the step with an event, and shows one of its lines. */
+  /** Selects the step that contains the event with index `place`, and shows the line `code` in the code pane. */
   #goTo(place: number, code: Code | undefined, title = ranTitle, callers: Code[] = []): void {
     const step = stepAt(this.#analysis!.steps, place)!;
     this.#trace.select(step);
@@ -276,7 +280,7 @@ export class Debugger {
       const place = timeline.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
       const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
       const time = h("span", { class: "note" }, when(remark) === when(all[i - 1]) ? "" : (when(remark) ?? ""));
-      // The label omits the function's name, which the code pane shows, unless the recording explains a deadlock.
+      // The label includes the function's name only for a deadlock. Otherwise the name in the code pane is enough.
       const label = code && (summary ? placeText(code) : `${code.file}:${code.line}`);
       const link = label ? button(label, go, { title: placeText(code!) }) : "";
       return h("li", {}, time, h("span", {}, link, ` ${withoutOccasion(text)}`));

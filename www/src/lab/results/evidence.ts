@@ -1,4 +1,4 @@
-// Chooses the steps that the debugger shows of a run, and those that it folds away.
+// Chooses which steps of a run the debugger shows, and which it folds away.
 
 import type { Remark } from "../../pictures/recording";
 import { messageFields } from "../../pictures/step-text";
@@ -11,15 +11,15 @@ import type { Change, Outcome } from "../run/program";
 /** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */
 const targetRows = 9;
 /**
- * The maximum number of landmarks (such as elections and crashes) in the context. The same limit applies to the other
- * steps of the server at fault.
+ * The maximum number of context steps of each kind: major events, such as elections and crashes, and steps of the
+ * server at fault.
  */
 const contextLimit = 3;
 /** For a failure without evidence, the debugger shows this many of the run's last steps. */
 const lastSteps = 12;
 /**
- * When a run is compared with its "what if" run, the debugger shows this many new steps of the changed message's sender
- * and receiver.
+ * When a run is compared with its "what if" run, the debugger shows the first few steps that differ at the changed
+ * message's sender and receiver. This is the number of those steps.
  */
 const consequences = 3;
 
@@ -42,7 +42,7 @@ export function analyze({
   const last = timeline!.events.at(-1);
   const broken = last?.kind === "broken" ? last : undefined;
   const proof = [...(broken?.proof ?? [])].sort((a, b) => a - b).flatMap((place) => stepAt(steps, place) ?? []);
-  // A service's fault precedes the wrong reply that reveals it.
+  // In a service's test, the fault is not the last step of the proof: the wrong reply that reveals it comes later.
   const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
   const chain = chainOf(timeline!, steps, finding?.rule);
@@ -88,8 +88,8 @@ function chainOf(timeline: Timeline, steps: readonly Step[], rule: string | unde
 }
 
 /**
- * Returns the context steps that connect the causes of a fault: the landmarks and the offending server's own steps that
- * lie between them. If there are few causes, it adds the landmark before them.
+ * Returns the steps to show as context for a fault: the major events, and the steps of the server at fault, that happen
+ * after the first cause. If there are few causes, the last major event before the first cause is also included.
  */
 function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Step): Step[] {
   const start = Math.min(...causes.map((step) => step.start));
@@ -112,7 +112,10 @@ function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Ste
   ];
 }
 
-/** If the fault applies an entry, returns the step in which a leader last appended an entry at that index. */
+/**
+ * If a server applies an entry in the fault's step, returns the step in which a leader last appended an entry at that
+ * index.
+ */
 function originOfApplied({ events }: Timeline, before: readonly Step[], fault: Step): Step[] {
   const index = appliedIndex(events, fault);
   const appends = (event?: TimelineEvent) => event?.kind === "log" && event.from === index;
@@ -126,7 +129,7 @@ export function appliedIndex(events: readonly TimelineEvent[], { start, end }: S
 
 /**
  * Returns a predicate that selects the steps of the given lanes, or all steps if the set is empty. If the set has only
- * clients, it also selects the servers' landmarks, because a change of leader usually explains a wrong reply.
+ * clients, it also selects the servers' major events, because a change of leader usually explains a wrong reply.
  */
 function involvedIn(lanes: ReadonlySet<Lane>): (step: Step) => boolean {
   const onlyClients = [...lanes].every(isClient);
@@ -136,8 +139,10 @@ function involvedIn(lanes: ReadonlySet<Lane>): (step: Step) => boolean {
     (lane !== null && lanes.has(lane) && (!received || lanes.has(received.from)));
 }
 
-/** Returns a step with the steps that triggered it: the sending of its message and of that message's request, or its
- * client's call. */
+/**
+ * Returns a step and the steps that triggered it. For a received message, that is the step that sent it and, for a
+ * reply, also the step that sent the request. For a client's result, it is the client's call.
+ */
 function causalChain(step: Step): Step[] {
   const sender = step.received?.sentIn;
   const requester = step.received?.reply ? sender?.received?.sentIn : undefined;
@@ -182,8 +187,10 @@ function termChangeBefore(steps: readonly Step[], message: Message | undefined):
   return inFlight.filter(({ states }, i) => i > 0 && states[to]?.term !== inFlight[i - 1]!.states[to]?.term).at(-1);
 }
 
-/** Returns the tracks of a run and of its "what if" run, which both have a timeline. They show the changed message, its
- * first consequences, and how each run ends. */
+/**
+ * Returns the tracks of a run and of its "what if" run, both of which must have a timeline. The tracks show the changed
+ * message, its first consequences, and how each run ends.
+ */
 export function compare(original: Outcome, whatIf: Outcome, change: Change): [Analysis, Analysis] {
   const [left, right] = [analyze(original), analyze(whatIf)];
   left.title = "Original run";

@@ -6,7 +6,10 @@ import { isOpen } from "../../ui/disclosure";
 import type { Statement } from "../compile/compiler";
 import type { BrokenRule, Runs } from "../run/runs";
 
-/** A statement counts as kept once passed runs have exercised all of its situations. */
+/**
+ * The state of one statement of Figure 2. It is "kept" once passing runs have covered every situation in which the
+ * statement applies.
+ */
 export type RuleState = "kept" | "broken" | "not tried";
 
 const signs: Record<RuleState, string> = { kept: "✓", broken: "✗", "not tried": "○" };

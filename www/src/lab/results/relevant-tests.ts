@@ -1,4 +1,4 @@
-// Chooses the tests that are listed until the student asks for all.
+// Chooses the few tests that the list shows until the student expands it.
 
 import type { Model } from "../model";
 import type { TestRuns } from "../run/test-runs";

@@ -9,7 +9,10 @@ export class RunDetails {
   #line = h("pre", { class: "line" });
   #report = foldedSection("report", "Full report", h("pre", { tabindex: 0 }));
   #output = foldedSection("output", "Printed output", h("pre", { tabindex: 0 }));
-  /** The other findings are placed separately, above the variables, because they sometimes explain the failure. */
+  /**
+   * The run's other findings. The inspector shows them above the variables, apart from `element`, because they
+   * sometimes explain the failure.
+   */
   readonly findings = h("div", { class: "findings" });
   readonly element = h("div", { class: "more" }, this.#report, this.#output);
 

@@ -36,7 +36,8 @@ export function testList(model: Model): HTMLElement {
     tests.replaceChildren(...rows.map(({ row }) => row), more);
   };
   const drawParts = () => {
-    // If the tabs above the editor switch between the Raft and a service, only the parts of the selected tab are shown.
+    // If the tabs above the editor offer a choice between the Raft and a service, show only the parts that belong to
+    // the selected tab.
     const hasTabs = !files.readOnly && Boolean(gaps.lab.services[files.service]?.gaps.length),
       ofRaft = (part: string) => runs.raft.some(({ test }) => test.part === part);
     for (const { part, tab, score } of tabs) {

@@ -149,7 +149,7 @@ export class TestPanel extends HTMLElement {
     const test = this.#test;
     const free = runs.selected === test && runs.idle && !runs.compiling && !test.filesChanged;
     const investigation = this.#investigation;
-    // A stored result has neither a timeline nor a report. It is repeated when the student opens it.
+    // A stored result has an empty report and no timeline. Its run is repeated only when the student opens it.
     const needsLine = test.shown?.verdict === "failed" && test.shown.report !== "" && !this.#gap;
     if (!free) investigation.stopRecording();
     else if (isOpen("everything") && (debugging ? test.shown?.story : needsLine)) void investigation.record();
@@ -164,7 +164,7 @@ export class TestPanel extends HTMLElement {
     const { state, shown, startedAt, filesChanged, stateText, sign } = this.#test;
     say(this.#state, state === "passed" || state === "failed" ? `${sign} ${stateText}` : stateText);
     const running = `${((performance.now() - startedAt) / 1000).toFixed(0)} s`;
-    const seed = shown?.seed ?? 0; // 0 if the teacher withholds it
+    const seed = shown?.seed ?? 0; // 0 if the teacher withholds the seed
     const took = shown ? `${shown.took.toFixed(1)} s${seed > 0 ? `, seed ${seed}` : ""}` : "";
     say(this.#time, state === "running" ? running : took);
     const failures = this.#failures;
@@ -233,8 +233,8 @@ export class TestPanel extends HTMLElement {
     if (gap) say(this.#goToCode, `Go to gap ${gap.number}: ${gap.title}`);
     else if (shown?.code) say(this.#goToCode, `Go to ${functionName(shown.code.func)}, line ${shown.code.line}`);
     say(this.#debug, passed ? "What happened?" : "Debug this run");
-    // Repeating a run records its events, except for a failure that left a report but no events, such as a crash of the
-    // program.
+    // The debugger needs a timeline, which the run either has already or gets by being repeated. Repeating does not
+    // help for a failure that left a report but no events, such as a crash of the program.
     const recordable = shown?.story !== undefined || passed || (shown?.report === "" && shown.seed !== 0);
     this.#debug.hidden = debugging || !isOpen("diagram") || !recordable;
     set(this, "data-debuggable", !this.#debug.hidden);
@@ -263,7 +263,7 @@ export class TestPanel extends HTMLElement {
   #toggleEditor(): void {
     this.#model.debug.showCode(!this.#model.debug.showsCode);
     this.revealCode();
-    this.focus(); // in the editor, the next shortcut would be typed into the code
+    this.focus(); // otherwise the next shortcut key would be typed into the editor
   }
 
   /** Moves the cursor to the line that caused the failure, if the editor is beside the debugger. */

@@ -102,7 +102,7 @@ export class TestRunner extends HTMLElement {
       if (runs.all !== shown) syncPanels();
       shown = runs.all;
       const current = runs.selected && panels.get(runs.selected);
-      // Hide a passed test while a gap fails its cases, because the test would seem to contradict their verdict.
+      // Hide a passed test while a gap fails its cases, because the two verdicts would seem to contradict each other.
       const contradicts = model.gaps.wrong && runs.selected?.state === "passed" && !debug.active;
       const previous = [...panels.values()].find(({ hidden }) => !hidden);
       for (const panel of panels.values()) panel.hidden = panel !== current || Boolean(contradicts);
@@ -219,7 +219,7 @@ export class TestRunner extends HTMLElement {
     this.#withheld.hidden = this.#withheld.textContent === "";
     this.#seeds.hidden = !isOpen("seed");
     set(this.#summary, "data-state", refused ? "failed" : "good");
-    set(this.#summary, "aria-busy", String(!idle)); // screen readers wait for the result
+    set(this.#summary, "aria-busy", String(!idle)); // so that screen readers announce only the final result
     this.#bar.max = Math.max(1, planned);
     this.#bar.value = idle ? this.#bar.max : done;
     this.#bar.hidden = idle;

@@ -8,8 +8,8 @@ import { seconds, type Timeline } from "../../pictures/timeline";
 import { histories, lastChange, parse, type LastWrite } from "./writes";
 
 /**
- * The width of a row of the table and that of its smallest button, in characters, for a mouse and for a finger. A
- * variable whose values do not fit into one row gets a row for each value.
+ * The width of a table row and the minimum width of a button, in characters, for a mouse and for a touch screen. If a
+ * variable's values do not fit into one row, each value gets its own row.
  */
 const mouseWidths = { row: 42, button: 3.3 },
   touchWidths = { row: 33, button: 7 };
@@ -30,7 +30,7 @@ interface Value {
 
 export class VariablesPane {
   readonly element = h("div", { class: "values", translate: "no" });
-  /** The types whose tables the student has opened or closed. */
+  /** Whether each type's table is open, for the tables that the student has toggled. */
   #open = new Map<string, boolean>();
   #redraw = (): void => undefined;
 
@@ -147,7 +147,7 @@ export class VariablesPane {
       link(isList ? value : `${key}: ${value}`, elementName(variable, key), (history) => lastChange(history, key)),
     );
     if (!isList) return h("span", {}, ...buttons);
-    // A write that only removes elements has no element to link from, so the opening bracket links to it.
+    // A write that only removes elements leaves no element to click, so the opening bracket links to that write.
     const latest = (actor[0] ?? same[0]!).history;
     const shrunk = sizeOf(latest.at(-2)?.write.value ?? "") > sizeOf(text);
     const head = omitted > 0 ? `[${omitted} more` : "[";

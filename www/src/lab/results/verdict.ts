@@ -7,7 +7,7 @@ import type { Change, Outcome } from "../run/program";
 /** A headline, and the explanation below it. */
 export type Verdict = [headline: string, explanation: string];
 
-/** A headline ends at the first break after this many characters. */
+/** A headline ends at the first clause boundary after this many characters. */
 const shortestHeadline = 20;
 
 /** Splits the description of a failure into what happened and why that is wrong. */
@@ -30,7 +30,7 @@ export function sentences(text: string): string {
   return splitSentence(text).join(" ").trim();
 }
 
-/** Returns the failure's own message, which always comes first. */
+/** Returns the failure's own message, which is shown above anything that the lab's checks add. */
 export function failureVerdict({ line, story: timeline }: Outcome): Verdict {
   const crash = /^the program ended: (.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(line);
   if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
@@ -51,8 +51,8 @@ export interface Result {
 }
 
 /**
- * Returns what the lab adds to the message of a failed run: the cause and, if the course's test passes, that verdict.
- * The verdicts are those of the original run, also while the debugger shows a shorter one.
+ * Returns the lines that the lab adds below the message of a failed run: the cause and, if the course's test passes, a
+ * line that says so. The verdicts always come from the original run, even while the debugger shows a shorter run.
  */
 export function resultsOf(run: Outcome, original = run): Result[] {
   const { finding, line, story: timeline } = run;
@@ -77,7 +77,7 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   ];
 }
 
-/** Answers "What if it had come later?". message is the changed message, as the original timeline has it. */
+/** Answers "What if it had come later?". `message` is the delayed or lost message, taken from the original timeline. */
 export function whatIfVerdict(
   original: Outcome,
   whatIf: Outcome,

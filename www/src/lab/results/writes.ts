@@ -4,7 +4,7 @@
 import type { Write } from "../../pictures/recording";
 import type { Timeline } from "../../pictures/timeline";
 
-/** A write, and the index of the event that has it. */
+/** A write, and the index of the timeline event that contains it, if any. */
 export interface LastWrite {
   write: Write;
   place?: number;
@@ -21,7 +21,10 @@ export interface Collection {
   elements: Map<string, string>;
 }
 
-/** Returns the writes of each variable, oldest first, in the first `place` events, which end at the time `at`. */
+/**
+ * Returns each variable's writes, oldest first, up to a point in the timeline. That point is given both as a number of
+ * events (`place`) and as a time (`at`).
+ */
 export function histories({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite[]> {
   const all = new Map<number, LastWrite[]>();
   const add = (one: LastWrite) => all.get(one.write.variable)?.push(one) ?? all.set(one.write.variable, [one]);
@@ -57,7 +60,7 @@ export function parse(value: string): Collection | undefined {
   }
   const entries = parts.map((part) => split(part, ":") as [string, string]);
   const elements = new Map(entries.filter(({ length }) => length === 2));
-  // The fields of a nested struct have no names, and shortened keys can be equal.
+  // Give up if a part has no key, as in a nested struct, or if two keys are equal because they were truncated.
   return elements.size === parts.length ? { isList: false, omitted: 0, elements } : undefined;
 }
 

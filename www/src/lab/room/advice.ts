@@ -127,7 +127,10 @@ function outage(sharding: Sharding | undefined, group: number): string | false {
   return numbers.length > 0 && `${numbers.length === 1 ? "Shard" : "Shards"} ${names} ${are(numbers)} unavailable.`;
 }
 
-/** Explains why tabs of other browsers cannot fill a vacant seat, if the room is meant for them. */
+/**
+ * Explains why tabs of other browsers cannot fill a vacant seat. Returns false if they can, or if this tab can run the
+ * missing servers itself.
+ */
 function unreachableReason({ parts, seats }: RoomModel, { beyond, signaling }: RoomState): string | false {
   if (parts.startExtra || seats.every(({ up }) => up)) return false;
   if (!parts.signaling) return "This site has no signaling server, so only tabs of this browser can join.";

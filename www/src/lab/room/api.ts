@@ -17,7 +17,7 @@ export type ToProgram =
 /** A message from the room's program to the page. */
 export type FromProgram =
   | ["state", state: string] // a RoomState as JSON, sent periodically
-  | ["run", number: number, packed: Uint8Array<ArrayBuffer>] // the page has to run this program from now on
+  | ["run", number: number, packed: Uint8Array<ArrayBuffer>] // the room has switched to this program
   | ["refused", why: string] // the reason why an offer was refused
   | ["broken", why: string] // the server in this tab cannot continue
   | ["answer", number: number, text: string, failed: boolean] // the answer to start, snapshot or ask
@@ -31,8 +31,10 @@ export interface Count {
   handled: number;
 }
 
-/** A client's request. For join and leave, key is a group number. For move, key is the shard and value the destination
- * group. */
+/**
+ * A client's request. For join and leave, key is a group number. For move, key is the shard and value is the
+ * destination group.
+ */
 export interface ClientRequest {
   kind: "get" | "put" | "append" | "join" | "leave" | "move";
   key: string;
@@ -56,7 +58,7 @@ export interface Operation extends ClientRequest {
 
 /** The visible state of a key/value service, and of the client in its tab. */
 export interface Service {
-  /** The number of keys, and the most recently changed ones, newest first. */
+  /** `keys` is the number of keys, and `latest` lists the most recently changed keys, newest first. */
   keys: number;
   latest: { key: string; value: string }[] | null;
   variables?: Record<string, string> | null;
@@ -67,7 +69,7 @@ export interface Service {
 
 /** A server's view of the shards: room.Shards in raft/lab/harness/room. */
 export interface Shards {
-  /** The seats of each group. The first is group 1. */
+  /** The seats of each group. Index 0 is group 1. */
   groups: number[][];
   /** For each shard: a key reserved for this server's continuous writer, and the most recently changed key. */
   keys: string[];
@@ -89,14 +91,14 @@ export interface Raft {
   term: number;
   leader: boolean;
   candidate?: boolean;
-  /** GetState has not returned for a while. */
+  /** True if a call of GetState has not returned for a while. */
   blocked: boolean;
   /** The last applied index, and a hash of everything that was applied. */
   index: number;
   hash: string;
   recent: { index: number; text: string }[] | null;
   saves: number;
-  /** Bytes of Raft's state and of the snapshot. */
+  /** The sizes of the persisted Raft state and of the snapshot, in bytes. */
   state: number;
   snapshot: number;
   rpcs: Record<string, Count> | null;
@@ -136,7 +138,7 @@ export interface RoomState {
   room: string;
   link: string;
   signaling: boolean;
-  /** A tab of another browser is in the room, but one of the two browsers has no WebRTC. */
+  /** True if a tab of another browser is in the room, but one of the two browsers has no WebRTC. */
   beyond: boolean;
   /** The reason why this tab has left the room; empty if it has not. */
   ended: string;

@@ -7,7 +7,7 @@ import type { RoomState } from "./api";
 import { RoomRing } from "./ring";
 import type { Shard, ShardGroup, Sharding } from "./sharding";
 
-/** The duration of a shard's animation, and the delay between two shards, in milliseconds. */
+/** The duration of a shard's animation, and the delay between the animations of two shards, in milliseconds. */
 const shardMoveDuration = 900;
 const stagger = 90;
 

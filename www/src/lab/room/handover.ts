@@ -24,7 +24,10 @@ interface EditorMessage {
   sent: boolean;
 }
 
-/** How long to wait for "here", in milliseconds. This is needed only on plain HTTP, which has no Web Locks. */
+/**
+ * How long the editor waits for the reply "here", in milliseconds. This is needed only on plain HTTP, which has no Web
+ * Locks.
+ */
 const replyTimeout = 400;
 
 const database = new Database("tabraft-program", "program");
@@ -48,8 +51,10 @@ export async function storedPrograms(): Promise<Packed[]> {
   return found.sort((a, b) => b.number - a.number);
 }
 
-/** Opens a tab for the editor's room, unless one is open. seats is the size of a new room. Resolves to the room and, if
- * a tab was opened, its address. */
+/**
+ * Opens a tab for the editor's room, unless the room already has one. `seats` is the number of servers if a new room is
+ * created. Resolves to the room and, if a tab was opened, to that tab's URL.
+ */
 export async function openRoom(seats: number): Promise<{ room: string; opened?: string }> {
   const room = (await storedPrograms()).find(({ own }) => own)?.room ?? "";
   if (room && (await isOpen(room))) return { room };
@@ -94,8 +99,10 @@ export async function sendProgram(program: ArrayBuffer, room: string): Promise<v
   channel.close();
 }
 
-/** Calls fn when the editor sends a program to one of the rooms. It also marks this tab as open in the first of
- * them. */
+/**
+ * Calls fn when the editor sends a program to one of `rooms`. It also takes the Web Lock that tells the editor that the
+ * first of those rooms has an open tab.
+ */
 export function awaitProgram(rooms: () => string[], fn: (program: Packed) => void): void {
   const untilTabCloses = () => new Promise(() => {});
   void navigator.locks?.request(lockOf(rooms()[0]!), { mode: "shared" }, untilTabCloses);

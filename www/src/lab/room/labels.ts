@@ -9,8 +9,8 @@ import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
 export const crashedByUser = "you crashed it";
 
 /**
- * On the ring, a key and its value together take at most shortPair characters, of which at least shortValue are for the
- * value.
+ * On the ring, a key and its value together take at most shortPair characters. However long the key is, the value gets
+ * at least shortValue characters.
  */
 const shortPair = 11,
   shortValue = 4;
@@ -124,7 +124,10 @@ export function contents({ database, recent }: Raft): string {
   );
 }
 
-/** Summarizes a server's latest change for the ring. A long value keeps its end, where text is appended. */
+/**
+ * Summarizes a server's latest change for the ring. A long value is truncated at its start, so that appended text stays
+ * visible.
+ */
 export function latestChange({ database, index }: Raft): string {
   const [pair] = database?.latest ?? [];
   if (!pair) return database ? "" : `applied ${index}`;

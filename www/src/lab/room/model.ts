@@ -27,7 +27,10 @@ export interface RoomDependencies {
   /** This tab's own server, and the others that it runs, by seat. */
   server: LocalServer;
   extras: ReadonlyMap<number, LocalServer>;
-  /** Runs another server in this tab. Only a host tab has this function. */
+  /**
+   * Runs another server in this tab. It is defined only in a host tab, which runs all servers that have no tab of their
+   * own.
+   */
   startExtra?(seat: number): void;
   /** Opens a tab that takes over a server. */
   openTab(seat: number): void;
@@ -42,12 +45,14 @@ export interface RoomDependencies {
 
 const operationsShown = 5,
   pendingShown = 3;
-/** The continuous writer pauses for this many milliseconds between two writes to a key. With shards it writes twelve
- * keys, and pauses longer so that the load does not delay heartbeats. */
+/**
+ * The continuous writer is the client that "Start writing" starts. It pauses for this many milliseconds between two
+ * writes to a key. With shards it writes twelve keys, and pauses longer so that the load does not delay heartbeats.
+ */
 const writePause = { plain: 250, sharded: 1200 };
 /** The writer stops after this many writes to a key, because people leave tabs open. */
 const maxWrites = 200;
-/** The writer reads its key back after every so many writes. */
+/** The writer reads its key back each time it has made this many writes. */
 const readEvery = 10;
 /** A cluster without faults counts as unstable if its term increases `terms` times within `within` milliseconds. */
 const churn = { terms: 4, within: 20_000 };
@@ -102,7 +107,7 @@ export class RoomModel {
     return [...this.seats.keys()].filter((seat) => this.local(seat));
   }
 
-  /** Takes the latest state of the room, or an error that replaces it. */
+  /** Updates the model with the room's latest state, or with an error status to show instead of a state. */
   update(news: RoomState | Status): void {
     if ("text" in news) [this.status, this.state] = [news, undefined];
     else this.state = news;
@@ -131,7 +136,7 @@ export class RoomModel {
         })),
       )
       .sort((a, b) => Number(a.done) - Number(b.done) || a.ageMs - b.ageMs)
-      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done) // leave room for completed ones
+      .filter((op, i, all) => op.done || i < pendingShown || !all.at(-1)!.done) // keep rows for finished operations
       .slice(0, operationsShown);
   }
 

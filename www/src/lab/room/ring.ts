@@ -13,7 +13,7 @@ export class RoomRing {
   #database = false;
   #traffic = new Traffic((at) => this.ring.draw(this.#servers, this.#traffic.moment, at));
 
-  /** picked is called with the seat of a clicked server. group lists the seats to show, by default all. */
+  /** `picked` is called with the seat of a clicked server. `group` lists the seats to show, by default all. */
   constructor(
     readonly ring: ClusterRing,
     picked: (seat: number) => void,

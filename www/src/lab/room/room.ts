@@ -85,7 +85,7 @@ function connect(seat: number, extra: boolean, handle: (message: FromProgram) =>
   return worker;
 }
 
-/** Handles the messages that are the same for this tab's own server and for an extra. */
+/** Handles the messages that are treated the same for this tab's own server and for an extra. */
 function handleFor(local: RoomServer, message: FromProgram): void {
   switch (message[0]) {
     case "run":
@@ -137,7 +137,7 @@ function handle(message: FromProgram): void {
       current = [number, packed];
       for (const extra of extras.values()) extra.send(["offer", number, packed]);
       if (first && hosts) model.seats.forEach(({ up }, seat) => up || startExtra(seat));
-      // The program is stored in case this tab is reloaded while no other tab has it.
+      // The program is stored in case this tab is reloaded when no other tab can supply the program.
       void storedPrograms().then((stored) => {
         if (!stored.some((other) => other.number === number))
           return storeProgram({ number, bytes: packed, room: roomId(), own: false });

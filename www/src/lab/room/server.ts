@@ -1,5 +1,5 @@
 // One server that runs in this tab. The student's program runs in the sandbox, and the room's program
-// (wasm/cmd/labroom) transports its calls and stores its persistent state.
+// (wasm/cmd/labroom) carries the server's RPCs and stores its persistent state.
 
 import { Requests } from "../../client/requests";
 import { inflate } from "../../ui/bytes";
@@ -35,14 +35,14 @@ export class SharedProgram {
 export class RoomServer {
   #program: Program | undefined;
   #number = 0;
-  /** Stops the server. It is undefined while the server is not running. */
+  /** Aborting this controller stops the server. It is undefined while the server is not running. */
   #running: AbortController | undefined;
   #requests = new Requests<string>();
   /** Why the server is not running: a one-line summary, and the full text. */
   why = { line: "", text: "" };
   printed: ProgramOutput = { text: "", dropped: 0 };
 
-  /** send passes a message to the room's program. seats returns this server's number and the size of the room. */
+  /** `send` passes a message to the room's program. `seats` returns this server's number and the size of the room. */
   constructor(
     readonly shared: SharedProgram,
     readonly send: (message: ToProgram, transfer?: Transferable[]) => void,

@@ -26,8 +26,10 @@ export interface Sharding {
   configuration: Configuration | undefined;
 }
 
-/** Returns undefined for a room without shards. Only S0 reports the configuration, so lastKnown is used while S0 is
- * down. */
+/**
+ * Returns the room's groups and shards, or undefined if it has no shards. Only S0 reports the configuration, so
+ * `lastKnown` is used while S0 is down.
+ */
 export function shardingOf(state: RoomState | undefined, lastKnown?: Configuration): Sharding | undefined {
   const reports = (state?.seats ?? []).map(({ digest }) => digest?.raft?.database?.shards);
   const members = reports.find((report) => report)?.groups;

@@ -9,7 +9,7 @@ import type { TestRuns } from "./test-runs";
 
 /** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
 export const delays = [400e6, 2e9, 8e9] as const;
-/** A failure within this many milliseconds is short enough already. */
+/** No shorter run is sought if the test fails within this many milliseconds of virtual time. */
 const shortEnough = 1500;
 /** A run counts as shorter if it takes less than this fraction of the original run's time. */
 const shorterFraction = 0.8;
@@ -22,7 +22,7 @@ export interface Replay {
   outcome: Outcome;
 }
 
-/** Returns the RPC of a message's number, and whether the message is its reply. */
+/** Decodes a message's number into the number of its RPC, and whether the message is the reply or the request. */
 function rpcOf(message: number): { call: number; reply: boolean } {
   return { call: Math.floor(message / 2), reply: message % 2 === 1 };
 }
@@ -75,8 +75,10 @@ export class Investigation {
     return this.#recording !== undefined;
   }
 
-  /** Replays the current run once, to record the student's variables. A replay that was stopped begins again with the
-   * next call. */
+  /**
+   * Replays the current run once, to record the student's variables. If the replay is stopped, the next call restarts
+   * it.
+   */
   async record(): Promise<void> {
     const { outcome, variant } = this.current ?? {};
     if (!outcome || outcome.located || outcome.loops || this.#recording || this.test.filesChanged) return;
@@ -100,12 +102,15 @@ export class Investigation {
   /** Reports whether a "what if" run is worth offering for the current run. */
   get offersWhatIf(): boolean {
     const { outcome, variant } = this.current ?? {};
-    // The shorter run fails only because of its timing.
+    // A shorter run with delayed or lost messages is already known to depend on timing.
     if (this.showsShorter && variant!.changes.length > 0) return true;
     return outcome?.verdict === "passed" || this.timingMatters === true;
   }
 
-  /** Sets timingMatters, given the decisive message of the original run. stopSearch cancels it. */
+  /**
+   * Sets timingMatters by repeating the original run with its decisive message delayed, and then lost. stopSearch
+   * cancels these runs.
+   */
   async tryTiming(message: number | undefined): Promise<void> {
     const { shown, filesChanged } = this.test;
     if (this.timingMatters !== undefined || this.#search || filesChanged || !shown?.story) return;
@@ -121,7 +126,7 @@ export class Investigation {
     this.changed.emit();
   }
 
-  /** Searches once for a shorter failure. A search that was stopped begins again with the next call. */
+  /** Searches once for a shorter failure. If the search is stopped, the next call restarts it. */
   async findShorter(): Promise<void> {
     const { shown, filesChanged } = this.test;
     if (this.searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
@@ -134,7 +139,7 @@ export class Investigation {
     this.changed.emit();
   }
 
-  /** Frees the processor for a compilation or for other tests. */
+  /** Cancels tryTiming and findShorter, to free the CPU for a compilation or for other tests. */
   stopSearch(): void {
     if (!this.#search) return;
     this.#search.abort();
@@ -167,8 +172,8 @@ export class Investigation {
   }
 
   /**
-   * Shows the Variant in a link: as a "what if" run if it modifies the test's original run, and otherwise as the
-   * shorter run.
+   * Shows a Variant that came from a link: as a "what if" run if it modifies the test's original run, and otherwise as
+   * the shorter run.
    */
   async open(variant: Variant): Promise<void> {
     const { shown } = this.test;

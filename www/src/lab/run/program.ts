@@ -5,7 +5,7 @@ import type { Timeline } from "../../pictures/timeline";
 import { isOpen, openStep, type Step } from "../../ui/disclosure";
 import type { Sandbox } from "./sandbox";
 
-/** The work for one Worker. If base is set, module is linked against it. */
+/** The work for one Worker. If `base` is set, `module` is linked against `base`. */
 export interface Job {
   module: WebAssembly.Module;
   base?: WebAssembly.Module;
@@ -78,7 +78,7 @@ export interface Outcome {
   untested?: boolean;
   /** A one-line summary: the statistics of a passed run, or the failure. */
   line: string;
-  /** The report, including the trace. */
+  /** The full text report, including the trace. */
   report: string;
   output: ProgramOutput;
   /** Real time, in seconds. */
@@ -86,26 +86,31 @@ export interface Outcome {
   digest: string;
   /** True if the run was stopped because of a busy loop. */
   loops: boolean;
-  /** The events before the failure. If the last event is "broken", it names the rule and the events
-   * that prove it. */
+  /**
+   * The events before the failure. If the last event is "broken", that event names the broken rule and the events that
+   * prove the violation.
+   */
   story?: Timeline;
   finding?: Finding;
   /** The other findings of the run. */
   also?: Finding[];
   /** The stacks of the goroutines that panicked or are blocked. */
   stacks?: string;
-  /** The course's verdict on a failed run. If it is "passed", the other fields describe a finding beyond the course's
-   * test. It is missing in runs with changed messages, which stop at the first finding. */
+  /**
+   * The verdict of the course's own test on a failed run. If it is "passed", only the lab's extra checks failed, and
+   * the other fields describe their finding. The field is absent for a run with changed messages, because such a run
+   * stops at the first finding.
+   */
   course?: "passed" | "failed";
   /** The safety violation that was observed. If there is none, the finding is only a suspicion. */
   harm?: string;
-  /** The kind of failure of a service's test. It is unset if the Raft itself certainly broke a rule. */
+  /** For a service's test, the kind of failure. It is unset if the Raft itself certainly broke a rule. */
   kind?: string;
   /**
    * Says whether the service or the student's Raft caused the failure, once the student has clicked "Service or Raft?".
    */
   blame?: string;
-  /** The situations that a passed run exercised; see Statement. */
+  /** The situations that a passed run exercised; see Statement in compile/compiler.ts. */
   trials?: string[];
   /** The line that caused the failure, if known. */
   code?: Code;
@@ -126,7 +131,7 @@ export interface Finding {
   /** The rule in one sentence, and its place in the paper. */
   sentence: string;
   where: string;
-  /** Which server broke it, and how. */
+  /** Which server broke the rule, and how. */
   text: string;
   hints: string[];
   /** The time in nanoseconds since the test began. */
@@ -177,7 +182,7 @@ interface Explained {
   code?: Code;
 }
 
-/** The connections of a server of a room. */
+/** The port and the callbacks that connect a room's server to the page. */
 export interface RoomHooks {
   /** The port for the messages that raft/lab/harness/runner/protocol.go describes. */
   port: MessagePort;
@@ -187,7 +192,10 @@ export interface RoomHooks {
   ended(): void;
 }
 
-/** The results of the student's code in the cases of one gap. code is where it panicked or blocked, if it did. */
+/**
+ * The results of the student's code in the cases of one gap. If the student's code panicked or blocked, `code` is the
+ * line where that happened.
+ */
 export interface Answers {
   gap: number;
   rows: { you: string; why?: string; code?: Code }[];
@@ -195,14 +203,16 @@ export interface Answers {
 
 /** A compiled program. */
 export class Program {
-  /** text is the text of all source files, and raft that of the Raft's files alone. */
+  /** `text` is the text of all source files, and `raft` is the text of only the Raft's files. */
   constructor(
     readonly sandbox: Pick<Sandbox, "start">,
     readonly text: string,
     readonly raft = text,
   ) {}
 
-  /** Runs a test. If the signal stops it, the promise rejects. With changes, the outcome always has a timeline. */
+  /**
+   * Runs a test. The promise rejects if `signal` is aborted. If `changes` is given, the outcome always has a timeline.
+   */
   async run(test: string, seed: number, signal: AbortSignal, changes?: readonly Change[]): Promise<Outcome> {
     const begun = performance.now(),
       replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
@@ -237,7 +247,7 @@ export class Program {
       ? `  Other findings, for which the run shows no connection to the above:\n    ${finding}\n`
       : "";
     if (end.stopped) {
-      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // the rest is advice
+      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // drop the advice after ":"
       const again = isOpen("seed")
         ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n  Again:    ${replay}\n`
         : "";
@@ -295,8 +305,10 @@ export class Program {
     return read<TestResult>(await this.#start({ test, seed: String(seed), story: true }, signal), "result")?.story;
   }
 
-  /** Replays a run in this program, which must be instrumented, and returns the fields to add to its outcome. changes
-   * are those of the run. */
+  /**
+   * Replays a run in this program, which must be instrumented, and returns the fields to add to its outcome. `changes`
+   * are the delayed or lost messages of that run.
+   */
   async record(run: Outcome, changes: readonly Change[] | undefined, signal: AbortSignal): Promise<Partial<Outcome>> {
     const how: RunRequest = changes ? { changes } : run.verdict === "failed" ? { mode: "complete" } : {};
     const end = await this.#start(
@@ -320,8 +332,10 @@ export class Program {
     return recorded;
   }
 
-  /** Runs the program as a room's server until it exits, and returns the cause as one line and in full. If the signal
-   * aborts it, the promise rejects. */
+  /**
+   * Runs the program as a room's server until it exits, and returns the cause as one line and in full. The promise
+   * rejects if `signal` is aborted.
+   */
   async serve(room: Seats, around: RoomHooks, signal: AbortSignal): Promise<{ line: string; text: string }> {
     const end = await this.#start({ room }, signal, around);
     around.ended();
@@ -356,7 +370,8 @@ export class Program {
       const end: Exit = { results: new Map(), stopped: "", loops: false, code: 0, output: nothing, errors: nothing };
       let checked = performance.now(),
         ran = 0;
-      // alive is Infinity until the first heartbeat, so that silenceLimit does not apply before it.
+      // `alive` is the time of the last heartbeat. It starts as Infinity, so that silenceLimit applies only after the
+      // first heartbeat.
       let alive = Infinity,
         strikes = 0;
       const finish = (stopped: string) => {
@@ -370,11 +385,11 @@ export class Program {
         reject(new DOMException("stopped", "AbortError")); // before finish, which would resolve the promise
         finish("stopped");
       };
-      // Two consecutive checks must fail, because after the machine wakes from sleep, a check can run before the
-      // Worker's next heartbeat arrives.
+      // A silent Worker is stopped only after two consecutive checks fail. After the machine wakes from sleep, one
+      // check can run before the Worker's next heartbeat arrives.
       const timer = setInterval(() => {
         const now = performance.now();
-        ran += Math.min(now - checked, silenceLimit); // the machine or the page may have slept
+        ran += Math.min(now - checked, silenceLimit); // capped, in case the machine or the page slept
         checked = now;
         const limit = room ? roomSilenceLimit : silenceLimit;
         strikes = now - alive > limit ? strikes + 1 : 0;
@@ -426,7 +441,7 @@ export function notRecorded(why: string): Partial<Outcome> {
   return { replay: `Your variables could not be recorded, because ${why}. The verdict stands.` };
 }
 
-/** Returns the fields of an Outcome that a result determines. complete is false if the run stopped at a finding. */
+/** Returns the fields of an Outcome that a result determines. `complete` is false if the run stopped at a finding. */
 function describe(result: TestResult, complete: boolean): Partial<Outcome> {
   const failure = result.failure ?? result.beyond,
     timeline = failure?.story ?? result.story,
@@ -464,7 +479,7 @@ interface Exit {
 
 const nothing: ProgramOutput = { text: "", dropped: 0 };
 
-// Data from the sandbox is untrusted.
+// The next two functions decode data from the sandbox, which is untrusted.
 
 function printed(message: ProgramOutput | undefined): ProgramOutput {
   return { text: String(message?.text ?? ""), dropped: Number(message?.dropped) || 0 };

@@ -1,6 +1,6 @@
 // A queue of runs that wait for a Worker.
 
-/** Starts tasks in order, at most `width` at a time. */
+/** Starts tasks in order, at most `concurrency` at a time. */
 export class Queue {
   #waiting: (() => Promise<void>)[] = [];
   #running = 0;

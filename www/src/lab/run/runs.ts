@@ -16,20 +16,22 @@ export interface BrokenRule {
   rule: string;
 }
 
-/** Random seeds are small enough to read aloud. Half of them are at most seedRange, and keep Go's goroutine scheduling
- * order. The others start at firstDelayed, and randomize that order and add delays. Seeds between the two ranges occur
- * only in old links, and may not replay exactly (see orderSeed in raft/lab/suite). */
+/**
+ * Random seeds are small enough to read aloud, and come from two ranges. Seeds up to seedRange keep Go's own goroutine
+ * scheduling order. Seeds from firstDelayed on randomize that order and add delays. Seeds between the two ranges occur
+ * only in old links, and may not replay exactly (see orderSeed in raft/lab/suite).
+ */
 const seedRange = 1_000_000,
   firstDelayed = 2_000_001;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
  * would probably end the same way. */
 const maxBusyLoops = 2;
-/** "Service or Raft?" runs this many seeds on each Raft. */
+/** "Service or Raft?" runs this many seeds on the textbook Raft, and the same seeds on the student's. */
 const blameRuns = 4;
 const cannotCompare =
   "The fault may be in the service or in the Raft. The service uses more of your Raft than the course's interface, " +
   "so it cannot run on the textbook Raft.";
-/** With these seeds, the order of goroutines depends on the exact program, so it differs between releases. */
+/** Reports whether a seed's goroutine order depends on the exact program, and so differs between releases. */
 const isUnrepeatable = (seed: number) => seed > 1_000_000 && seed <= 2_000_000;
 /** How many other seeds are tried for a link whose seed is unrepeatable, and how many of them run at a time. */
 const maxSubstitutes = 200,
@@ -63,15 +65,16 @@ export class Runs {
   /** Emitted when the student asks to see the selected test's result. */
   readonly revealed = new Emitter();
   #files: Files;
-  /** The tests of the Raft and of a service, by its folder. */
+  /** For each service's folder: the tests of the Raft, followed by the tests of that service. */
   #testsByService: ReadonlyMap<string, readonly TestRuns[]>;
   /** The chosen part, or null if none was chosen. */
   #part: string | null;
   #builds: Builds;
   #queue = new Queue(1, () => this.#changeSoon());
+  /** The number of consecutive runs that have ended in a busy loop. */
   #loops = 0;
   #changing = false;
-  /** #waiting is true while runPart waits for the compiler. #compiling counts all calls that wait for it. */
+  /** #waiting is true while runPart waits for the compiler. #compiling counts all calls that wait for the compiler. */
   #waiting = false;
   #compiling = 0;
   #investigations = new Map<TestRuns, Investigation>();
@@ -184,7 +187,7 @@ export class Runs {
     return [...new Set([...this.all, ...this.#files.present.flatMap((folder) => this.ofService(folder))])];
   }
 
-  /** Restores stored results. selected is the id of the test to show; by default it is the first failure. */
+  /** Restores stored results. `selected` is the id of the test to show, which defaults to the first failed test. */
   restore(results: readonly StoredResult[], selected?: string): void {
     this.clear();
     const unrestored = new Set(this.#everyTest); // two services can have a test with the same id
@@ -237,7 +240,7 @@ export class Runs {
     return program ? this.#run(this.due(this.chosen), 1) : [];
   }
 
-  /** Runs each test this many times. */
+  /** Runs every test of every part `times` times. */
   runAll(times: number): Promise<Outcome[]> {
     this.choose("");
     return this.#run(this.all, times);
@@ -255,8 +258,10 @@ export class Runs {
     return outcome;
   }
 
-  /** Like run, for the seed of a link. If that run cannot be repeated exactly and passes, the following seeds are tried
-   * until one fails. */
+  /**
+   * Runs a test with the seed from a link. If the seed is unrepeatable and the run passes, the following seeds are
+   * tried until one fails.
+   */
   async reproduce(runs: TestRuns, seed: number): Promise<void> {
     let outcomes = [await this.run(runs, seed)];
     const passed = (count: number) => outcomes.filter((outcome) => outcome?.verdict === "passed").length === count;
@@ -267,7 +272,7 @@ export class Runs {
     }
   }
 
-  /** Repeats and shows the run with one seed. The other results are kept unless the files have changed. */
+  /** Repeats the run with the given seed, and shows it. The other results are kept unless the files have changed. */
   async repeat(runs: TestRuns, seed: number): Promise<void> {
     const before = runs.shown;
     runs.open(undefined);

@@ -15,7 +15,10 @@ export class Sandbox {
   #runs = new Map<number, (news: unknown) => void>();
   #last = 0;
 
-  /** scripts are the sources of each Worker. base loads the precompiled module that programs are linked against. */
+  /**
+   * `scripts` is the source code that each Worker runs. `base` loads the precompiled module that programs are linked
+   * against.
+   */
   constructor(
     readonly scripts: Promise<string[]>,
     readonly base?: () => Promise<Blob>,
@@ -27,7 +30,7 @@ export class Sandbox {
     document.body.append(this.#frame);
   }
 
-  /** Loads the base module. Otherwise it is loaded with the first program. */
+  /** Loads the base module ahead of time. Without this call, it is loaded with the first program. */
   prepare(): Promise<void> {
     return (this.#ready ??= Promise.all([this.scripts, this.base?.(), this.#frameLoaded]).then(([scripts, base]) =>
       this.#post({ scripts, base }),
@@ -40,7 +43,9 @@ export class Sandbox {
     this.#post({ program });
   }
 
-  /** Temporarily replaces the student's program with another program, while the callback `begin` starts its runs. */
+  /**
+   * Switches to `program`, calls `begin` to start runs of it, and then switches back to the student's program, `own`.
+   */
   async withProgram<T>(program: ArrayBuffer, own: ArrayBuffer, begin: () => T): Promise<T> {
     await this.prepare();
     this.#post({ program });

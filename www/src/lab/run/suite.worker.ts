@@ -1,5 +1,5 @@
-// The Worker that runs the student's program once. Each run gets a new Worker, so runs cannot affect each other.
-// wasm_exec.js and seeded.js, which replaces randomness and the clock during tests, are prepended to this script.
+// The Worker that runs the student's program once. Each run gets a new Worker, so runs cannot affect each other. Two
+// scripts are prepended to this one: wasm_exec.js, and seeded.js, which replaces randomness and the clock during tests.
 //
 // The Worker receives one Job and posts WorkerMessages. During a test it never returns to its event loop, so it can
 // send messages but not receive them. A room's server receives messages through the Job's port.
@@ -12,7 +12,7 @@ const heartbeatInterval = 250;
 const outputInterval = 100;
 /** The number of characters kept from the end of the output. */
 const maxOutput = 64 * 1024;
-/** The number of characters kept from the start of a panic, even when later output displaces it. */
+/** This many characters from the start of a panic message are kept, however much output follows. */
 const crashKept = 16 * 1024;
 
 type Call = (...args: unknown[]) => unknown;
@@ -35,7 +35,7 @@ const globals = globalThis as unknown as {
 };
 const post = (news: WorkerMessage) => (postMessage as (message: WorkerMessage) => void)(news);
 
-// The real clock. seeded.js replaces it.
+// Keep a reference to the real clock, because seeded.js replaces performance.now.
 const realNow = performance.now.bind(performance);
 
 onmessage = (event: MessageEvent<Job>) => {
@@ -101,8 +101,10 @@ function deferCallbacks(fs: Files): void {
   globals.process.umask = () => 0;
 }
 
-/** Posts heartbeats and flushes output whenever the program reads the clock. Go's scheduler reads it constantly, unless
- * a goroutine never blocks. */
+/**
+ * Posts heartbeats and flushes output whenever the program reads the clock. Go's scheduler reads the clock constantly,
+ * unless a goroutine never blocks.
+ */
 function watchClock(flush: () => void): void {
   const programNow = performance.now.bind(performance); // for a test, the clock of seeded.js
   let last = realNow();
@@ -118,7 +120,7 @@ function watchClock(flush: () => void): void {
   Object.defineProperty(performance, "now", { value: now, configurable: true });
 }
 
-/** Keeps the end of the program's output, and counts the lines before it. */
+/** Keeps the end of the program's output, and counts the earlier lines that were dropped. */
 class Output {
   #text = "";
   #dropped = 0;

@@ -61,10 +61,10 @@ export class TestRuns {
   readonly changed = new Emitter();
   #waiting = 0;
   #running = 0;
-  /** The text of the files of the latest run. */
+  /** The text of the source files at the time of the latest run. */
   #text = "";
 
-  /** folder is the folder of the service under test, or "" for a test of the Raft. */
+  /** `folder` is the folder of the service under test, or "" for a test of the Raft. */
   constructor(
     readonly test: Test,
     readonly files: Files,
@@ -173,8 +173,10 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Records the end of a run. outcome is undefined if it was canceled. If count is false, the run may be displayed but
-   * is not counted. */
+  /**
+   * Records the end of a run. `outcome` is undefined if the run was canceled. If `count` is false, the run may be
+   * displayed but is not counted.
+   */
   end(outcome: Outcome | undefined, program: Program, count: boolean): void {
     this.#running--;
     this.#text = this.#textOf(program);
@@ -202,7 +204,7 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Merges the result of further runs into an outcome. */
+  /** Calls `repeat`, which makes extra runs, and merges the fields that it returns into `outcome`. */
   async extend(outcome: Outcome, repeat: () => Promise<Partial<Outcome>>): Promise<void> {
     this.searching = true;
     this.changed.emit();
@@ -211,7 +213,7 @@ export class TestRuns {
     this.changed.emit();
   }
 
-  /** Edits to a service do not invalidate the results of the Raft's tests. */
+  /** Returns the source text that this test depends on. A test of the Raft does not depend on a service's files. */
   #textOf({ text, raft }: { text: string; raft: string }): string {
     return this.service ? text : raft;
   }
@@ -236,7 +238,7 @@ function isMoreInformative(a: Outcome, b: Outcome): boolean {
   return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);
 }
 
-/** Returns the virtual time at which a run failed, in milliseconds. */
+/** Returns the virtual time at which a run failed, in milliseconds, or Infinity if the run did not fail. */
 function length(outcome: Outcome): number {
   return outcome.verdict === "failed" ? (outcome.story?.end ?? Number.MAX_VALUE) : Infinity;
 }

@@ -1,6 +1,6 @@
-// Encodes a variant of a run for a link, as in "SceneCut2C.7.12q400.3rnever": the test, the seed, and one part for
-// each changed message. A part has the RPC's number, q for the request or r for the reply, and the delay in
-// milliseconds.
+// Encodes a variant of a run for a link, as in "SceneCut2C.7.12q400.3rnever": the test, the seed, and one part for each
+// changed message. A part has the RPC's number, q for the request or r for the reply, and either the delay in
+// milliseconds or "never" for a lost message.
 
 import type { Change, Variant } from "./program";
 

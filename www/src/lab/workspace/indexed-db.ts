@@ -1,5 +1,5 @@
 // An IndexedDB database with one object store. A change of the stored format needs a new version and a migration in
-// #open. An older page then refuses to touch the data.
+// #open. An older version of the page then refuses to touch the data.
 
 /** Thrown if a newer version of the page has stored the data. */
 export class NewerData extends Error {

@@ -21,9 +21,9 @@ export interface Work {
   service?: string;
   /** The results of the tests. */
   results: StoredResult[];
-  /** The id of the test whose result is shown, or "". Older pages did not store it. */
+  /** The id of the test whose result is shown, or "". Older versions did not store it. */
   selected?: string;
-  /** Older pages stored nothing about gaps. */
+  /** The progress in the gaps. Older versions did not store it. */
   gaps?: KeptGaps;
   /** The time at which all files were last replaced, in ms since 1970, and the notice that was shown. */
   replaced?: { at: number; words: string };
@@ -61,7 +61,7 @@ interface Stored extends Work {
   page: number;
 }
 
-/** A page's view of the stored work, with which it detects changes by other tabs. */
+/** What a page last knew about the stored work. The page compares against it to detect changes by other tabs. */
 export interface KnownWork {
   /**
    * The page's random id. An unloading page cannot know whether its last save completed, so the next page in the tab
@@ -104,12 +104,13 @@ export class WorkStore {
     const { work, known } = JSON.parse(left) as { work: Work; known: KnownWork };
     const choice = stored ? whichChanged(writeArchive(work.files), known, stored) : "mine";
     if (choice === "theirs") return stored;
-    // This makes the next save keep the other tab's text as a version.
+    // Restore the previous page's known text, so that the next save detects the other tab's change and keeps it as a
+    // version.
     if (choice === "both" || !stored) this.#known.text = known.text;
     return work;
   }
 
-  /** Records the starter files, so that they do not overwrite stored work until the student edits them. */
+  /** Marks the starter files as unchanged, so that they do not overwrite stored work until the student edits them. */
   setBaseline(files: readonly EditedFile[]): void {
     this.#known.text = writeArchive(files);
   }
@@ -122,8 +123,10 @@ export class WorkStore {
     return stored;
   }
 
-  /** Saves the work, unless only another tab has changed the text. If changed is false, only the cursor or selection is
-   * new, and another tab's work is never overwritten. Returns true if another tab's text was kept as a version. */
+  /**
+   * Saves the work, unless only another tab has changed the text. If `changed` is false, only the cursor or selection
+   * is new, and another tab's work is never overwritten. Returns true if another tab's text was kept as a version.
+   */
   async save(work: Work, changed = true): Promise<boolean> {
     const text = writeArchive(work.files);
     let choice = "mine";

@@ -41,7 +41,7 @@ export function showsFolder(): boolean {
 }
 
 export class Workspace {
-  /** The folder of the files, if they are edited in another program. Otherwise "". */
+  /** The folder that `tabraft lab serve` serves, whose files are edited in an external editor. Otherwise "". */
   folder = "";
   #store = new WorkStore();
   #versions: Version[] = [];
@@ -52,7 +52,7 @@ export class Workspace {
   #failed = false;
   #explainedSaving = false;
   #introduced = new Set<string>();
-  /** True if the open file is a complete Raft that duplicates the other files. */
+  /** True if the open file is a complete Raft that duplicates declarations in the other files. */
   #whole = false;
   #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2", hidden: true });
   readonly menu = h("select", { "aria-label": "File" });
@@ -101,8 +101,10 @@ export class Workspace {
     };
   }
 
-  /** Loads and shows the stored work. Resolves to true on the first visit. For a served folder, reloaded is called
-   * whenever its files change. */
+  /**
+   * Loads and shows the stored work. Resolves to true on the first visit. For a served folder, `reloaded` is called
+   * whenever the folder's files change.
+   */
   async open(reloaded: () => void): Promise<boolean> {
     if (showsFolder()) {
       await this.#follow(reloaded);
@@ -199,7 +201,7 @@ export class Workspace {
     this.model.files.replace([...kept, ...given], given[0]!.name);
   }
 
-  /** Resets a service to its starter files, or adds them. */
+  /** Resets a service to its starter files, or adds those files if the student does not have the service yet. */
   async #startService(folder: string): Promise<void> {
     if (this.model.files.present.includes(folder)) {
       const part = partOf(this.lab.services, folder),
@@ -211,7 +213,10 @@ export class Workspace {
     await this.openService(folder);
   }
 
-  /** Stores the current files as an earlier version. Returns false if they are unmodified starter files. */
+  /**
+   * Stores the current files as an earlier version. Stores nothing and returns false if they are unmodified starter
+   * files.
+   */
   async #makeVersion(why: string): Promise<boolean> {
     const version = { at: Date.now(), why, archive: this.model.files.text };
     if (this.lab.starts.some((start) => writeArchive(start.files) === version.archive)) return false;
@@ -388,8 +393,8 @@ export class Workspace {
   }
 
   /**
-   * Imports files. They replace the current Raft if they are a complete one or if `alone` is true, and are otherwise
-   * added to it.
+   * Imports files. If they are a complete Raft, or if `alone` is true, they replace the current files. Otherwise they
+   * are added to the current files.
    */
   async #import(given: readonly InputFile[], alone = false): Promise<void> {
     const { files } = this.model,
@@ -412,7 +417,10 @@ export class Workspace {
     }
   }
 
-  /** Replaces the Raft by imported files, and the services that they include. The student's other services stay. */
+  /**
+   * Replaces the Raft with imported files, along with any services that those files include. The student's other
+   * services are kept.
+   */
   async #replaceRaft(found: readonly SourceFile[], name: string, notes: readonly string[]): Promise<void> {
     const { files } = this.model;
     const isIn = (folder: string) => (file: SourceFile) => file.name.startsWith(`${folder}/`);
@@ -461,7 +469,7 @@ export class Workspace {
     );
   }
 
-  /** Handles Ctrl-S. Students press it all the time, so it is explained only once. */
+  /** Handles Ctrl-S. Students press it all the time, so the notice about automatic saving appears only once. */
   async save(): Promise<void> {
     await this.#persist();
     if (this.#failed || this.#explainedSaving) return;
@@ -479,7 +487,7 @@ export class Workspace {
     this.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
   }
 
-  /** Copies a link to all files. run adds a test to the link, as "test=Backup2B&seed=3&". */
+  /** Copies a link to all files. `run` adds a test and its seed to the link, as in "test=Backup2B&seed=3&". */
   async copyLink(run = ""): Promise<void> {
     const link = `${at("lab/")}#${run}work=${await pack(this.model.files.list)}`;
     const held = run ? "your files, this test and its seed" : "all of your files";

@@ -48,8 +48,10 @@ export class CommandConsole extends CommandLine {
   }
 }
 
-/** Replaces the command's key, and the expected value of a cas, with their stored spelling if they differ only in
- * Unicode normalization. */
+/**
+ * Returns the command with its key, and the expected value of a cas, spelled as they are in the store. This matters if
+ * the typed text and the stored text differ only in Unicode normalization.
+ */
 async function withStoredSpelling(command: ServerCommand): Promise<ServerCommand> {
   if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
   const entries = (await live.api.entries().catch(() => ({}))) as Record<string, string>,

@@ -69,7 +69,6 @@ export abstract class CommandLine extends HTMLElement {
     this.#output.replaceChildren();
   }
 
-  /** Focuses the input line. */
   focusInput(): void {
     this.#input.focus();
   }

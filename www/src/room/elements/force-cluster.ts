@@ -13,7 +13,10 @@ const key = "tabraft.kept";
 /** Reasons for archiving that need no notice, because the cluster still has all of the server's data. */
 const reasonsWithoutNotice = new Set(["removed", "copied", "restored"]);
 
-/** With these problems an archived server may hold the best remaining data, so the notice is always shown. */
+/**
+ * While the cluster has one of these problems, an archived server may hold the best remaining data, so the notice is
+ * always shown.
+ */
 const problemsNeedingArchive = new Set(["no-quorum", "alone", "two-clusters"]);
 
 const reasons: Readonly<Record<string, string>> = {

@@ -24,7 +24,9 @@ export class InviteDialog extends HTMLElement {
     this.#consequence,
     button("Make a new link", () => void this.#newLink()),
   );
-  /** The link that the dialog currently shows, before it is adapted for other devices. */
+  /**
+   * The room's link as this tab knows it, before localhost is replaced with an address that other devices can reach.
+   */
   #own = "";
 
   connectedCallback(): void {
@@ -95,7 +97,7 @@ export class InviteDialog extends HTMLElement {
     }
   }
 
-  /** Shows a new link, which was perhaps made in another tab. */
+  /** Shows a new link, which may have been created in another tab. */
   async #renewed(link: string): Promise<void> {
     this.#renew.open = false;
     await this.#load(link);

@@ -85,7 +85,6 @@ export class KeysHelp extends HTMLElement {
     this.append(this.#dialog);
   }
 
-  /** Shows the dialog. */
   open(): void {
     if (!this.#dialog.open) this.#dialog.showModal();
   }

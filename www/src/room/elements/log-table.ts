@@ -9,9 +9,9 @@ import { compactedText, count, formatThousands } from "../../ui/labels";
 /** The largest number of entries in the table. Older ones are removed. */
 const maxRows = 200;
 /**
- * The table follows new entries while it is scrolled to within nearEnd pixels of its end. Rendering time grows with the
- * number of rows, so a table that follows keeps only two screenfuls or, under heavy load, one screenful plus fewBefore
- * rows.
+ * The table scrolls along with new entries while it is within nearEnd pixels of its end. While it does, it keeps only
+ * two screenfuls of rows, because rendering time grows with the number of rows. Under heavy load it keeps one screenful
+ * plus fewBefore rows.
  */
 const nearEnd = 24;
 const fewBefore = 3;
@@ -207,7 +207,8 @@ export class LogTable extends HTMLElement {
   }
 
   #mark(row: Row, index: number, state: State): void {
-    // "open" does not mean uncommitted: the server may not have learned of the commit yet, as after a restart.
+    // The mark "open" means "not known to be committed". The server may not have learned of a commit yet, as after a
+    // restart.
     const mark =
       state.role === "stopped"
         ? "stored"

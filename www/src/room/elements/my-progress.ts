@@ -10,7 +10,7 @@ export interface CurriculumPart {
   is: string;
   done: number;
   of: number;
-  /** What `done` and `of` count, if the name does not say so. */
+  /** The unit of `done` and `of`, if the part's name does not make it obvious. */
   unit?: string;
   next: string;
   page: string;
@@ -39,7 +39,7 @@ export function openMyProgress(apart: boolean): void {
       ...parts.map(({ what, is, done, of, unit, next: step, page }, i) => {
         const all = done >= of,
           link = h("a", { href: at(page), ...away }, all ? "Again" : step);
-        link.addEventListener("click", () => shown.close()); // it can lead to another part of the same page
+        link.addEventListener("click", () => shown.close()); // the link may stay on this page
         const item = h(
           "li",
           {},
@@ -57,7 +57,7 @@ export function openMyProgress(apart: boolean): void {
   showOnce(shown);
 }
 
-/** Returns the smallest number, from 1, that is not in done. */
+/** Returns the smallest number, from 1 to `of`, that is not in `done`, or 1 if there is none. */
 function firstUnfinished(done: readonly number[], of: number): number {
   return Array.from({ length: of }, (_, i) => i + 1).find((n) => !done.includes(n)) ?? 1;
 }

@@ -71,7 +71,7 @@ export class PageHeader extends HTMLElement {
     this.#labelThemeButton();
     if (here !== "class") loadClassScript();
     onKey(document, (event) => {
-      const target = event.composedPath()[0] as HTMLElement; // the lab's editor is in a shadow root
+      const target = event.composedPath()[0] as HTMLElement; // event.target would hide the editor's shadow DOM
       if (
         event.ctrlKey ||
         event.metaKey ||

@@ -101,7 +101,7 @@ export class ServerDetails extends HTMLElement {
     live.watch((state) => this.#draw(state));
   }
 
-  /** Opens for a server. If it is already open for this server, it closes. */
+  /** Opens the panel for a server, or closes the panel if it already shows that server. */
   #toggle(id: string): void {
     if (!this.hidden && this.#id === id) {
       this.#close();
@@ -209,8 +209,9 @@ function removalLabel(state: State): string {
   return `Remove servers that are unreachable for ${time}, if that makes the quorum smaller`;
 }
 
-/** Describes this server's log in numbers: the committed entries, and those that are in the
- * snapshot only. */
+/**
+ * Describes this server's log: the number of entries, the first index if the log is compacted, and the commit index.
+ */
 function logText(state: State): string {
   const entries = count(state.lastIndex - state.firstIndex + 1, "entry", "entries");
   const from = state.firstIndex > 1 ? `, from ${formatThousands(state.firstIndex)} on` : "";

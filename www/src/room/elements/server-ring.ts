@@ -132,7 +132,7 @@ export class ServerRing extends HTMLElement {
     if (self < 0 || peer < 0) return;
     // Do not draw a message to a server that is not connected. A message on a cut link is drawn, and lost halfway.
     if (message.dir === "sent" && !message.lost && this.#members[peer]!.link !== "open") return;
-    // In slow motion the message was already drawn at its "coming" event.
+    // In slow motion, the message was already drawn when its transit began (dir is "coming").
     if (message.dir === "received" && message.travelMs > 0) return;
     const reply = message.type.endsWith("Reply");
     this.#traffic.send(
@@ -151,7 +151,7 @@ export class ServerRing extends HTMLElement {
 
 /**
  * Returns a member's newest entries, up to index `last`. An entry's term is known only if the entry must equal this
- * tab's entry at that index: it is committed, or this tab leads and knows that it matches.
+ * tab's entry at that index: it is committed, or this tab is the leader and the member's matchIndex covers the entry.
  */
 function squaresOf(member: Member, last: number, terms: ReadonlyMap<number, number>): Square[] {
   if (member.ageMs === null) return [];

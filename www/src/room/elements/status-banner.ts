@@ -65,7 +65,7 @@ function resetTeachingRemedy({ teaching }: State): readonly [label: string, act:
 /** How long the banner greets a returning user, in milliseconds since the page loaded. */
 const greetingDuration = 60_000;
 
-/** The problems with which the cluster still works. */
+/** The problems that do not stop the cluster from working. */
 const harmlessProblems = new Set(["signaling", "broadcast", "outdated"]);
 
 /** Returns the button for switching rooms: to a new room for a returning user, and otherwise to the previous room. */
@@ -163,8 +163,10 @@ export class StatusBanner extends HTMLElement {
     this.#show(mood, works ? healthyStatus(state) : "", works ? "" : reason, works ? reason : "", remedy);
   }
 
-  /** Reports whether a problem has lasted long enough to be shown. A stopped server and a cut are
-   * shown at once, since they are certain. */
+  /**
+   * Reports whether a problem has lasted long enough to be shown. A stopped server and a partition are shown at once,
+   * because they do not go away by themselves.
+   */
   #lasts({ problem, role }: State): boolean {
     if (problem !== this.#problem) {
       this.#problem = problem;

@@ -37,7 +37,7 @@ export class TabSet extends HTMLElement {
 
   /** Shows the child with this index. */
   show(shown: number): void {
-    live.redraw(); // a hidden child does not draw
+    live.redraw(); // a panel skips drawing while hidden, so it may be stale
     this.#panels.forEach((panel, i) => {
       panel.hidden = i !== shown;
     });

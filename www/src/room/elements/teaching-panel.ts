@@ -57,7 +57,10 @@ export class TeachingPanel extends HTMLElement {
     live.watch((state) => this.#draw(state));
   }
 
-  /** Opens or closes the tools. If a server's panel occupies their place, it closes that panel and opens the tools. */
+  /**
+   * Opens or closes the teaching tools. If a server's details are covering them, it closes the details and shows the
+   * tools.
+   */
   toggle(): void {
     const details = document.querySelector<HTMLElement>("tabraft-details")!;
     this.hidden = !this.hidden && details.hidden;

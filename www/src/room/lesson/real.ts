@@ -11,7 +11,7 @@ import { defaultTeaching } from "../../ui/labels";
 export interface Step {
   /** The instruction, often with a question. */
   text: string;
-  /** A button that does the step from this tab. The page shows the result of the promise. */
+  /** A button that does the step from this tab. The page shows the result of `run`. */
   act?: { label: string; run: (api: Tabraft, now: State) => Promise<unknown> };
   /**
    * Reports whether the step is done, given the current state and the state at the step's start. `entries` is this
@@ -412,8 +412,8 @@ async function writeUnanswered(api: Tabraft, now: State): Promise<unknown> {
 }
 
 /**
- * Causes a split vote among a bare quorum of servers; with fewer servers, pre-vote would prevent the election. In slow
- * motion, both servers become candidates before either vote request arrives.
+ * Causes a split vote. It keeps exactly a quorum of servers connected, because with fewer, pre-vote would prevent any
+ * election. In slow motion, two of those servers become candidates before either one's vote request arrives.
  */
 async function splitVote(api: Tabraft, now: State): Promise<void> {
   const ids = voters(now).map((m) => m.id),
