@@ -28,12 +28,12 @@ export interface LessonContext {
 export class LearnLesson extends HTMLElement {
   #goals: HTMLElement[] = [];
   #choices: HTMLButtonElement[] = [];
-  #why = h("p", { class: "why", role: "status" });
-  #end = h("div", { class: "end" });
-  #hint = h("button");
-  #hinted = h("p", { class: "hint", role: "status" });
+  #explanation = h("p", { class: "why", role: "status" });
+  #nextLinks = h("div", { class: "end" });
+  #hintButton = h("button");
+  #hintText = h("p", { class: "hint", role: "status" });
   /** How many hints were shown for the next goal. */
-  #hints = 0;
+  #hintsShown = 0;
   #stuck = h("p", { class: "hint", role: "status" });
   #actions: HTMLButtonElement[] = [];
   #lesson: Lesson | null = null;
@@ -72,14 +72,14 @@ export class LearnLesson extends HTMLElement {
     );
     this.#goals = lesson.goals.map(() => h("li", {}, h("span")));
     this.#reached = 0;
-    this.#hints = 0;
-    say(this.#hinted, "");
-    this.#hint = button(
+    this.#hintsShown = 0;
+    say(this.#hintText, "");
+    this.#hintButton = button(
       "Hint",
       () => {
         const { hints } = lesson.goals[this.#reached]!;
-        say(this.#hinted, adaptToTouch(hints[this.#hints++ % hints.length]!));
-        if (hints.length > 1) say(this.#hint, "Another hint");
+        say(this.#hintText, adaptToTouch(hints[this.#hintsShown++ % hints.length]!));
+        if (hints.length > 1) say(this.#hintButton, "Another hint");
       },
       { class: "quiet" },
     );
@@ -90,7 +90,7 @@ export class LearnLesson extends HTMLElement {
     );
     choices.append(...this.#choices);
     const gap = gapOfLesson(lesson.number, context.gap);
-    this.#end.replaceChildren(
+    this.#nextLinks.replaceChildren(
       context.nth < context.last
         ? h("a", { href: `#${context.nth + 1}`, class: "next" }, "Next lesson")
         : h("a", { href: at("lab/bugs/"), class: "next" }, "Find the bug"),
@@ -102,18 +102,18 @@ export class LearnLesson extends HTMLElement {
     const tasks = h(
       "section",
       { class: "tasks", "aria-label": "Question and goals" },
-      h("fieldset", {}, h("legend", {}, lesson.question.text), choices, this.#why),
+      h("fieldset", {}, h("legend", {}, lesson.question.text), choices, this.#explanation),
       this.#stuck,
-      this.#hinted,
+      this.#hintText,
       h("ul", { class: "goals", "aria-label": "Goals" }, ...this.#goals),
       h(
         "div",
         { class: "actions" },
         ...this.#actions,
         button("Start over", context.back, { title: "To the beginning of this lesson" }),
-        this.#hint,
+        this.#hintButton,
       ),
-      this.#end,
+      this.#nextLinks,
     );
     this.goals(lesson.goals, "");
     return tasks;
@@ -139,21 +139,21 @@ export class LearnLesson extends HTMLElement {
     this.#lesson?.actions.forEach(({ commands }, i) => {
       this.#actions[i]!.hidden = commands.startsWith("bug ") && !goals[0]?.done;
     });
-    this.#end.hidden = !all && !this.#done;
-    set(this.#end, "data-again", !all);
-    this.#hint.hidden = this.#hinted.hidden = all;
+    this.#nextLinks.hidden = !all && !this.#done;
+    set(this.#nextLinks, "data-again", !all);
+    this.#hintButton.hidden = this.#hintText.hidden = all;
     say(this.#stuck, stuck);
     if (reached !== this.#reached) {
       // Reset the hints, which were for another goal.
-      this.#hints = 0;
-      say(this.#hinted, "");
-      say(this.#hint, "Hint");
+      this.#hintsShown = 0;
+      say(this.#hintText, "");
+      say(this.#hintButton, "Hint");
     }
     this.#answer((this.#done && this.#guess !== undefined) || reached >= (this.#lesson?.question.seen ?? Infinity));
     if (reached > this.#reached) {
       // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
       // the goals can grow.
-      const ahead = all ? this.#end : this.#goals[next]!;
+      const ahead = all ? this.#nextLinks : this.#goals[next]!;
       setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
     }
     this.#reached = reached;
@@ -164,7 +164,7 @@ export class LearnLesson extends HTMLElement {
   guessed(choice: number | undefined): void {
     if (choice === undefined || choice === this.#guess) return;
     this.#guess = choice;
-    this.#answer(!this.#why.hidden);
+    this.#answer(!this.#explanation.hidden);
   }
 
   /** Marks the buttons whose injected bugs are active. */
@@ -192,11 +192,11 @@ export class LearnLesson extends HTMLElement {
       set(choice, "data-right", revealed && i === question.right);
       choice.disabled = revealed;
     });
-    const news = revealed && this.#why.hidden;
-    this.#why.hidden = !revealed;
+    const news = revealed && this.#explanation.hidden;
+    this.#explanation.hidden = !revealed;
     const verdict = this.#guess === undefined ? "" : this.#guess === question.right ? "Correct. " : "Not quite. ";
-    if (revealed) say(this.#why, verdict + question.why);
+    if (revealed) say(this.#explanation, verdict + question.why);
     // On a small screen the question has a scrollbar, which can hide the explanation.
-    if (news) this.#why.scrollIntoView({ block: "nearest" });
+    if (news) this.#explanation.scrollIntoView({ block: "nearest" });
   }
 }

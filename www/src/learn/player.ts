@@ -39,10 +39,10 @@ const sessionKey = "tabraft/story";
 export class Player {
   #watchers: ((scene: Scene) => void)[] = [];
   #moment: Moment | undefined;
-  #from = 0;
+  #firstNewEvent = 0;
   #shown: Playhead = { at: -1, place: -1 };
   #playing = false;
-  #step: { from: number; to: number; began: number } | undefined;
+  #animation: { from: number; to: number; began: number } | undefined;
   /** The virtual time at which the scenario was opened. */
   begin = 0;
   #frame = 0;
@@ -52,7 +52,7 @@ export class Player {
 
   constructor(readonly stage: Stage) {
     stage.listen(({ from }) => {
-      this.#from = Math.min(this.#from, from);
+      this.#firstNewEvent = Math.min(this.#firstNewEvent, from);
       if (this.#moment && from < this.#moment.place) this.#moment = undefined;
       this.#scheduleDraw();
     });
@@ -62,7 +62,7 @@ export class Player {
   /** Calls fn for each scene that differs from the previous one. */
   watch(fn: (scene: Scene) => void): void {
     this.#watchers.push(fn);
-    this.#from = 0;
+    this.#firstNewEvent = 0;
     this.#shown = { at: -1, place: -1 };
     this.#scheduleDraw();
   }
@@ -139,7 +139,7 @@ export class Player {
     this.#frame ||= requestAnimationFrame(() => {
       this.#frame = 0;
       this.#draw();
-      if (this.stage.playing || this.#step) this.#scheduleDraw();
+      if (this.stage.playing || this.#animation) this.#scheduleDraw();
     });
   }
 
@@ -149,7 +149,7 @@ export class Player {
     if (
       now.at === this.#shown.at &&
       now.place === this.#shown.place &&
-      this.#from === Infinity &&
+      this.#firstNewEvent === Infinity &&
       playing === this.#playing
     )
       return;
@@ -162,9 +162,9 @@ export class Player {
       at: now.at,
       moving: this.#reducedMotion.matches ? null : now.at,
       playing,
-      from: this.#from,
+      from: this.#firstNewEvent,
     };
-    this.#from = Infinity;
+    this.#firstNewEvent = Infinity;
     for (const fn of this.#watchers) fn(scene);
   }
 
@@ -172,20 +172,20 @@ export class Player {
   #interpolate(target: Playhead): Playhead {
     const now = performance.now();
     if (this.stage.playing || this.#reducedMotion.matches || this.#shown.at < 0) {
-      this.#step = undefined;
+      this.#animation = undefined;
       return target;
     }
-    if (this.#step?.to !== target.at) {
+    if (this.#animation?.to !== target.at) {
       const far = Math.abs(target.at - this.#shown.at);
-      this.#step = far > 0 && far < longestStep ? { from: this.#shown.at, to: target.at, began: now } : undefined;
+      this.#animation = far > 0 && far < longestStep ? { from: this.#shown.at, to: target.at, began: now } : undefined;
     }
-    if (!this.#step) return target;
-    const share = (now - this.#step.began) / stepTime;
+    if (!this.#animation) return target;
+    const share = (now - this.#animation.began) / stepTime;
     if (share >= 1) {
-      this.#step = undefined;
+      this.#animation = undefined;
       return target;
     }
-    const at = this.#step.from + (this.#step.to - this.#step.from) * share;
+    const at = this.#animation.from + (this.#animation.to - this.#animation.from) * share;
     return { at, place: Math.min(placeAt(this.stage.timeline, at), this.stage.timeline.events.length) };
   }
 }

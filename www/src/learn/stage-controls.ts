@@ -16,7 +16,7 @@ export class StageControls extends HTMLElement {
     "aria-label": "Previous event",
     class: "icon back",
   });
-  #on = button("", () => this.step(1), { title: "Next event (→)", "aria-label": "Next event", class: "icon on" });
+  #forward = button("", () => this.step(1), { title: "Next event (→)", "aria-label": "Next event", class: "icon on" });
   #slider = h("input", { type: "range", min: 0, max: 1, step: "any", value: 0, "aria-label": "Simulated time" });
   #time = h("output", { class: "time" });
   #speed = h(
@@ -24,17 +24,20 @@ export class StageControls extends HTMLElement {
     { title: "Relative to real time (+ and −)", "aria-label": "Speed" },
     ...speeds.map((speed) => h("option", { value: speed }, speedText(speed))),
   );
-  #other = button("Earlier attempt", () => void this.#player.stage.goBackTo(0), { class: "other", hidden: true });
+  #earlierAttempt = button("Earlier attempt", () => void this.#player.stage.goBackTo(0), {
+    class: "other",
+    hidden: true,
+  });
   #timeline = new LeaderTimeline();
 
   start(player: Player): void {
     this.#player = player;
     this.append(
-      h("div", { class: "buttons" }, this.#back, this.#play, this.#on),
+      h("div", { class: "buttons" }, this.#back, this.#play, this.#forward),
       h("div", { class: "track" }, this.#slider),
       this.#time,
       h("label", {}, h("span", {}, "Speed "), this.#speed),
-      this.#other,
+      this.#earlierAttempt,
     );
     this.#slider.addEventListener("input", () => {
       player.stage.pause();
@@ -66,7 +69,7 @@ export class StageControls extends HTMLElement {
   }
 
   otherBranch(): void {
-    if (!this.#other.hidden) this.#other.click();
+    if (!this.#earlierAttempt.hidden) this.#earlierAttempt.click();
   }
 
   #setSpeed(speed: number): void {
@@ -88,8 +91,8 @@ export class StageControls extends HTMLElement {
     say(this.#time, clock(at));
     this.#speed.value = String(speeds.find((speed) => Math.abs(speed - this.#player.stage.speed) < 1e-9) ?? "");
     const left = this.#player.stage.branches[0];
-    this.#other.hidden = left === undefined;
-    if (left) set(this.#other, "title", `Return to the earlier attempt: ${left.label}`);
+    this.#earlierAttempt.hidden = left === undefined;
+    if (left) set(this.#earlierAttempt, "title", `Return to the earlier attempt: ${left.label}`);
     if (from < Infinity) this.#timeline.add(timeline, from);
     this.#slider.style.setProperty("--timeline", this.#timeline.gradient(end));
   }
@@ -105,41 +108,41 @@ function speedText(speed: number): string {
 
 /** Records the periods that had a leader, with its term. With several leaders, the highest term counts. */
 class LeaderTimeline {
-  #list: { at: number; term: number }[] = [];
+  #periods: { at: number; term: number }[] = [];
   #leaders = new Map<number, number>();
   #terms: number[] = [];
-  #place = 0;
+  #eventsRead = 0;
 
   add(timeline: Timeline, from: number): void {
-    if (from < this.#place) {
-      this.#list = [];
+    if (from < this.#eventsRead) {
+      this.#periods = [];
       this.#leaders.clear();
       this.#terms = [];
-      this.#place = 0;
+      this.#eventsRead = 0;
     }
-    for (; this.#place < timeline.events.length; this.#place++) {
-      const event = timeline.events[this.#place]!;
+    for (; this.#eventsRead < timeline.events.length; this.#eventsRead++) {
+      const event = timeline.events[this.#eventsRead]!;
       if (event.kind !== "server") continue;
       if (event.term !== undefined) this.#terms[event.server] = event.term;
       if (event.role === undefined && event.up === undefined) continue;
       if (event.role === "leader") this.#leaders.set(event.server, this.#terms[event.server] ?? 0);
       else this.#leaders.delete(event.server);
       const term = Math.max(0, ...this.#leaders.values());
-      if (this.#list.at(-1)?.term !== term) this.#list.push({ at: event.at, term });
+      if (this.#periods.at(-1)?.term !== term) this.#periods.push({ at: event.at, term });
     }
   }
 
   /** Returns the CSS gradient for a slider that ends at the given time. */
   gradient(end: number): string {
     const color = (term: number) => (term === 0 ? "var(--line)" : `var(--term-${term % 6})`);
-    const stops = this.#list.map(
+    const stops = this.#periods.map(
       ({ at, term }, i) =>
         `${color(term)} ${((100 * at) / end).toFixed(2)}% ` +
-        `${((100 * (this.#list[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
+        `${((100 * (this.#periods[i + 1]?.at ?? end)) / end).toFixed(2)}%`,
     );
     return (
       `linear-gradient(90deg, var(--line) ` +
-      `${((100 * (this.#list[0]?.at ?? end)) / end).toFixed(2)}%${stops.map((stop) => `, ${stop}`).join("")})`
+      `${((100 * (this.#periods[0]?.at ?? end)) / end).toFixed(2)}%${stops.map((stop) => `, ${stop}`).join("")})`
     );
   }
 }

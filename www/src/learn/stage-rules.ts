@@ -5,16 +5,16 @@ import { h, popover, say, set } from "../ui/dom";
 import type { Player } from "./player";
 
 export class StageRules extends HTMLElement {
-  #sum = h("span");
-  #names = h("ul");
+  #summary = h("span");
+  #properties = h("ul");
   #bugs = h("div", { class: "flaws" });
 
   start(player: Player): void {
     const { stage } = player;
     this.append(
       popover(
-        this.#sum,
-        this.#names,
+        this.#summary,
+        this.#properties,
         h("fieldset", {}, h("legend", {}, "Remove a rule to see why Raft needs it"), this.#bugs),
       ),
     );
@@ -26,8 +26,8 @@ export class StageRules extends HTMLElement {
       drawn = now;
       const broken = stage.lights.some((light) => !light.holds);
       set(this, "data-broken", broken);
-      say(this.#sum, broken ? "✕ Safety violated" : "✓ Safety holds");
-      this.#names.replaceChildren(
+      say(this.#summary, broken ? "✕ Safety violated" : "✓ Safety holds");
+      this.#properties.replaceChildren(
         ...stage.lights.map((light) =>
           h("li", { "data-holds": light.holds }, h("strong", {}, light.name), ` ${light.text}`),
         ),

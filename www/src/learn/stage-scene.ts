@@ -17,14 +17,14 @@ export class StageScene extends HTMLElement {
   #logs = h("cluster-logs");
   /** The element beside the trace that holds the secondary picture. */
   #side!: HTMLElement;
-  #said = h("p", { class: "said", role: "status" });
+  #message = h("p", { class: "said", role: "status" });
   #continue = button("Continue", () => this.#player.go(), { hidden: true });
-  #narration = h("div", { class: "narration" }, this.#said, this.#continue);
-  #why = h("p");
-  #broken = h(
+  #narration = h("div", { class: "narration" }, this.#message, this.#continue);
+  #violationText = h("p");
+  #violation = h(
     "div",
     { class: "broken", role: "alert", hidden: true },
-    this.#why,
+    this.#violationText,
     button("Start over", () => void this.#player.back()),
   );
   #menu = h("div", { class: "menu", role: "menu", hidden: true });
@@ -36,13 +36,13 @@ export class StageScene extends HTMLElement {
   /** True if playback must resume when the menu closes. */
   #resume = false;
   /** True once the user has clicked a server or a message. */
-  #tried = false;
+  #hasPicked = false;
   /** The number of events up to the playhead at the last redraw. */
-  #last = 0;
+  #lastPlace = 0;
   /** The last caption and its index in the timeline. The caption is shown until the next important event. */
   #caption: { text: string; place: number } | undefined;
   /** While this timer runs, an error is shown. */
-  #trouble = 0;
+  #errorTimer = 0;
 
   /** Draws five placeholder servers for the first lesson while the simulator loads. */
   expect(): void {
@@ -55,10 +55,10 @@ export class StageScene extends HTMLElement {
   start(player: Player, side: HTMLElement): void {
     this.#player = player;
     this.#side = side;
-    this.append(this.#menu, this.#broken, this.#narration);
+    this.append(this.#menu, this.#violation, this.#narration);
     for (const picture of [this.#ring, this.#logs])
       picture.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail, picture));
-    onKey(this.#menu, (event) => this.#key(event));
+    onKey(this.#menu, (event) => this.#onKey(event));
     document.addEventListener("pointerdown", ({ target }) => {
       if (!(target as Element).closest("stage-scene .menu, cluster-ring, cluster-logs button")) this.#close();
     });
@@ -81,7 +81,7 @@ export class StageScene extends HTMLElement {
     // The logs already show each server's role, so the small ring beside them omits it.
     const servers = scene.timeline.servers.map((server) => (picture === "logs" ? { ...server, standing: [] } : server));
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
-    if (!this.#logs.hidden && (scene.moment.place !== this.#last || scene.from < Infinity))
+    if (!this.#logs.hidden && (scene.moment.place !== this.#lastPlace || scene.from < Infinity))
       this.#logs.draw(scene.timeline.servers, scene.moment);
     this.#narrate(scene);
   }
@@ -89,26 +89,26 @@ export class StageScene extends HTMLElement {
   /** Describes the latest events: all of them while paused, and only the important ones while playing. */
   #narrate({ timeline, moment, playing, from }: Scene): void {
     const { place, broken } = moment;
-    const news = broken !== null && this.#broken.hidden;
-    this.#broken.hidden = broken === null;
-    if (broken) say(this.#why, `Violated: ${broken.rule}. ${broken.text.replace(/\.$/, "")}.`);
-    if (news) this.#broken.scrollIntoView({ block: "nearest" });
+    const news = broken !== null && this.#violation.hidden;
+    this.#violation.hidden = broken === null;
+    if (broken) say(this.#violationText, `Violated: ${broken.rule}. ${broken.text.replace(/\.$/, "")}.`);
+    if (news) this.#violation.scrollIntoView({ block: "nearest" });
     if (this.#player.trouble) {
-      say(this.#said, this.#player.trouble);
+      say(this.#message, this.#player.trouble);
       this.#player.trouble = "";
-      clearTimeout(this.#trouble);
-      this.#trouble = window.setTimeout(() => {
-        this.#trouble = 0;
-        this.#last = -1;
+      clearTimeout(this.#errorTimer);
+      this.#errorTimer = window.setTimeout(() => {
+        this.#errorTimer = 0;
+        this.#lastPlace = -1;
         this.#player.redraw();
       }, errorDuration);
     }
-    const first = place > this.#last ? Math.max(this.#last, place - 40) : place - 1;
+    const first = place > this.#lastPlace ? Math.max(this.#lastPlace, place - 40) : place - 1;
     const { stage } = this.#player,
       { stands } = stage;
     const caption = place === timeline.events.length ? stage.caption : "";
-    const same = place === this.#last && from === Infinity && this.#continue.hidden === (caption === "");
-    this.#last = place;
+    const same = place === this.#lastPlace && from === Infinity && this.#continue.hidden === (caption === "");
+    this.#lastPlace = place;
     if (from < (this.#caption?.place ?? 0)) this.#caption = undefined;
     if (caption !== "") this.#caption = { text: caption, place };
     set(this.#narration, "data-caption", caption !== "");
@@ -118,8 +118,8 @@ export class StageScene extends HTMLElement {
       "primary",
       stage.goals().some(({ done }) => !done),
     );
-    if (same || this.#trouble > 0) return;
-    if (caption !== "") return say(this.#said, caption);
+    if (same || this.#errorTimer > 0) return;
+    if (caption !== "") return say(this.#message, caption);
     const lines =
       playing || stands
         ? []
@@ -132,17 +132,18 @@ export class StageScene extends HTMLElement {
     const important = (event: TimelineEvent) => isImportant(event, moment);
     const kept = this.#caption && this.#caption.place <= place ? this.#caption : undefined;
     if (kept && lines.length === 0 && !timeline.events.slice(kept.place, place).some(important))
-      return say(this.#said, kept.text);
+      return say(this.#message, kept.text);
     const words = lines.join(". ") || lastSentence(timeline, place, important);
-    const invite = !this.#tried && words.endsWith("leads") ? ` ${adaptToTouch("Click it.")}` : "";
-    if (stands) say(this.#said, words === "" ? stands : `${words}. ${stands}`);
-    else say(this.#said, words === "" ? adaptToTouch("Click a server, or a message in flight.") : `${words}.${invite}`);
+    const invite = !this.#hasPicked && words.endsWith("leads") ? ` ${adaptToTouch("Click it.")}` : "";
+    if (stands) say(this.#message, words === "" ? stands : `${words}. ${stands}`);
+    else
+      say(this.#message, words === "" ? adaptToTouch("Click a server, or a message in flight.") : `${words}.${invite}`);
   }
 
   /** Opens the menu of a server or a message. The simulator pauses until the menu is closed. */
   pick(what: Pick, picture = this.firstElementChild): void {
     if (!this.#scene) return;
-    this.#tried = true;
+    this.#hasPicked = true;
     const same = JSON.stringify(what) === JSON.stringify(this.#picked);
     this.#close();
     if (same) return;
@@ -174,7 +175,7 @@ export class StageScene extends HTMLElement {
       ),
     );
     this.#menu.hidden = false;
-    this.#putMenu(what);
+    this.#positionMenu(what);
     this.#menu.querySelector("button")?.focus({ preventScroll: true });
     this.#player.redraw();
   }
@@ -201,7 +202,7 @@ export class StageScene extends HTMLElement {
   }
 
   /** Positions the menu next to the picked item, on the side facing the center. */
-  #putMenu(what: Pick): void {
+  #positionMenu(what: Pick): void {
     const at = this.#positionOf(what);
     const { offsetWidth: width, offsetHeight: height } = this.#menu;
     const right = document.documentElement.clientWidth - this.getBoundingClientRect().left;
@@ -230,7 +231,7 @@ export class StageScene extends HTMLElement {
     this.#player.redraw();
   }
 
-  #key(event: KeyboardEvent): void {
+  #onKey(event: KeyboardEvent): void {
     const items = [...this.#menu.querySelectorAll("button")];
     const at = items.indexOf(document.activeElement as HTMLButtonElement);
     const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];

@@ -240,14 +240,14 @@ export class Stage {
 
   play(speed = this.speed): void {
     this.speed = Math.min(fastest, Math.max(slowest, speed));
-    if (this.playing || this.#waits) return;
+    if (this.playing || this.#isWaiting) return;
     this.caption = "";
     let last = performance.now();
     const frame = async (time: number) => {
       const passed = Math.min(longestFrame, Math.max(0, time - last)) * this.speed;
       last = time;
       // Playback pauses if the simulator reports a safety violation or reaches the scenario's length limit.
-      await this.#enqueue(() => this.#move(passed)).catch(() => this.pause());
+      await this.#enqueue(() => this.#advance(passed)).catch(() => this.pause());
       if (this.playing) this.#frame = requestAnimationFrame(frame);
     };
     this.#frame = requestAnimationFrame(frame);
@@ -268,11 +268,11 @@ export class Stage {
     return this.#enqueue(async () => {
       const { events } = this.timeline;
       for (; steps < 0 && this.#place > 0; steps++) {
-        const place = this.#before(events[this.#place - 1]!.at);
-        this.#put(events[place - 1]?.at ?? 0, place);
+        const place = this.#eventsBefore(events[this.#place - 1]!.at);
+        this.#setPlayhead(events[place - 1]?.at ?? 0, place);
       }
       for (; steps > 0; steps--) {
-        if (this.#waits) return;
+        if (this.#isWaiting) return;
         if (this.#place === events.length) await this.#act("next", this.timeline.end, "");
         else this.seek(events[this.#place]!.at);
       }
@@ -280,17 +280,17 @@ export class Stage {
   }
 
   /** True if the playhead is at the end and the lesson is waiting for an action. */
-  get #waits(): boolean {
+  get #isWaiting(): boolean {
     return this.stands !== "" && this.#place === this.timeline.events.length;
   }
 
   /** Moves the playhead to a time, at most to the end of the scenario. */
   seek(at: number): void {
     const time = Math.min(Math.max(0, at), this.timeline.end);
-    this.#put(time, placeAt(this.timeline, time));
+    this.#setPlayhead(time, placeAt(this.timeline, time));
   }
 
-  #put(at: number, place: number): void {
+  #setPlayhead(at: number, place: number): void {
     this.#at = at;
     this.#place = place;
     this.onmove();
@@ -439,14 +439,14 @@ export class Stage {
   }
 
   /** Returns the number of events before `at`, which must be the time of the last event before the playhead. */
-  #before(at: number): number {
+  #eventsBefore(at: number): number {
     let place = this.#place;
     while (place > 0 && this.timeline.events[place - 1]!.at === at) place--;
     return place;
   }
 
   /** Advances the playhead. Beyond the last event, the Worker simulates further. */
-  async #move(by: number): Promise<void> {
+  async #advance(by: number): Promise<void> {
     if (!this.playing) return;
     const more = this.#at + by - this.timeline.end;
     if (more <= 0) this.seek(this.#at + by);
@@ -477,11 +477,11 @@ export class Stage {
   }
 
   #answered(number: number, reply: Reply): void {
-    if (reply.events) this.#take(reply);
+    if (reply.events) this.#applyReply(reply);
     this.#calls.answer(number, reply.error ? new Error(reply.error) : reply);
   }
 
-  #take(reply: Reply): void {
+  #applyReply(reply: Reply): void {
     const { events } = this.timeline;
     if (reply.from < events.length) {
       events.length = reply.from;

@@ -19,7 +19,7 @@ interface GoProgram {
   importObject: WebAssembly.Imports;
   run(instance: WebAssembly.Instance): Promise<void>;
 }
-const world = globalThis as unknown as {
+const globals = globalThis as unknown as {
   Go: new () => GoProgram;
   stage?: (verb: string, at: number, text: string) => string;
 };
@@ -29,17 +29,17 @@ const waiting: Call[] = [];
 
 onmessage = (event: MessageEvent<Start | Call>) => {
   if ("program" in event.data) void start(event.data);
-  else if (world.stage) serve(event.data);
+  else if (globals.stage) serve(event.data);
   else waiting.push(event.data);
 };
 
 function serve({ call, verb, at, text }: Call): void {
-  answer({ call, reply: world.stage!(verb, at, text) });
+  answer({ call, reply: globals.stage!(verb, at, text) });
 }
 
 async function start({ program }: Start): Promise<void> {
   try {
-    const go = new world.Go();
+    const go = new globals.Go();
     void go.run(await WebAssembly.instantiate(program, go.importObject));
     for (const call of waiting.splice(0)) serve(call);
   } catch (error) {

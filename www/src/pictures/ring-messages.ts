@@ -31,7 +31,7 @@ export class RingMessages {
       const to = geometry.spots[flight.to];
       if (!from || !to || seen.size >= maxMessages) return;
       seen.add(flight.message);
-      const element = this.#drawn.get(flight.message) ?? this.#make(flight, size);
+      const element = this.#drawn.get(flight.message) ?? this.#create(flight, size);
       const path = way(from, to, geometry.radius + size, size * 0.8);
       const { x, y } = between(path.from, path.to, now === null ? 0.5 : fractionTraveled(flight, now));
       this.#positions.set(flight.message, { x, y });
@@ -55,7 +55,7 @@ export class RingMessages {
     return this.#positions.get(message) ?? { x: 0, y: 0 };
   }
 
-  #make(flight: Flight, size: number): SVGGElement {
+  #create(flight: Flight, size: number): SVGGElement {
     const heartbeat = isHeartbeat(flight);
     const element = svg(
       "g",

@@ -105,23 +105,23 @@ export class RingNode {
     say(this.#caption, now.term > 0 ? "term" : "");
     set(this.element, "aria-description", server.description ?? `${server.name}, ${does[0] ?? ""}, term ${now.term}`);
     const short = server.name.replace(/^.* (?=\D+$)/, ""); // "Swift Otter" becomes "Otter", but "Ann 2" stays whole
-    this.#write([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
+    this.#drawLabel([[server.name, short], does, [server.note ?? ""]], server.note ? 0 : (server.entries?.length ?? 0));
     // The accessible name contains the visible text, so that voice control can select the server by it.
     const visible = [this.#caption, this.#term, ...this.#texts].map(({ textContent }) => textContent).filter(Boolean);
     set(this.element, "aria-label", [...visible, ...(this.#texts[0]!.textContent ? [] : [server.name])].join(" "));
-    this.#color(server.entries ?? []);
+    this.#colorSquares(server.entries ?? []);
     this.wait(now, at);
   }
 
   /** Writes as many label lines as fit, and reserves the last one for the squares, if there are any. */
-  #write(texts: string[][], squares: number): void {
+  #drawLabel(texts: string[][], squares: number): void {
     const written = `${texts.join("\n")} ${squares}`;
     if (written === this.#written) return;
     this.#written = written;
     const { lines, room } = this.#spot;
     const shown = texts.filter((text) => text[0] !== "").length + (squares > 0 ? 1 : 0);
     const rows = Math.min(lines, shown),
-      { x, top, anchor } = this.#label(rows);
+      { x, top, anchor } = this.#labelOrigin(rows);
     let row = 0;
     this.#texts.forEach((element, i) => {
       const nameless = i > 0 && row === 0; // a role without a name would be confusing
@@ -134,11 +134,11 @@ export class RingNode {
       row++;
     });
     const most = row > 0 && row < rows ? Math.floor((room + 0.25 * this.#em) / (squareStep * this.#em)) : 0;
-    this.#fill(Math.min(squares, most), x, top + (row + 0.25) * lineHeight * this.#em, anchor);
+    this.#addSquares(Math.min(squares, most), x, top + (row + 0.25) * lineHeight * this.#em, anchor);
   }
 
   /** Returns where a label with this number of lines begins, and how it is aligned. */
-  #label(rows: number): { x: number; top: number; anchor: "middle" | "end" | "start" } {
+  #labelOrigin(rows: number): { x: number; top: number; anchor: "middle" | "end" | "start" } {
     const tall = rows * lineHeight * this.#em,
       away = this.#radius + labelGap * this.#em;
     switch (this.#spot.side) {
@@ -154,7 +154,7 @@ export class RingNode {
   }
 
   /** Creates the squares for n log entries. */
-  #fill(n: number, x: number, y: number, anchor: "middle" | "end" | "start"): void {
+  #addSquares(n: number, x: number, y: number, anchor: "middle" | "end" | "start"): void {
     const step = squareStep * this.#em,
       side = squareSide * this.#em;
     const from = x - { middle: n / 2, end: n, start: 0 }[anchor] * step;
@@ -172,7 +172,7 @@ export class RingNode {
   }
 
   /** Colors each log entry's square by its term and state. */
-  #color(squares: readonly Square[]): void {
+  #colorSquares(squares: readonly Square[]): void {
     const rects = this.#squares.children;
     for (let i = 0; i < rects.length; i++) {
       const square = squares[squares.length - rects.length + i];

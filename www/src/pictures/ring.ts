@@ -39,9 +39,9 @@ export class ClusterRing extends HTMLElement {
   #flights = new RingFlights();
   #geometry: Geometry | undefined;
   #size = { width: 0, height: 0, em: 16 };
-  #laidOut = "";
+  #layoutKey = "";
   /** Repeats the latest call of `draw`, after a resize. */
-  #last: (() => void) | undefined;
+  #redraw: (() => void) | undefined;
   #drawn: { geometry: Geometry; servers: readonly RingServer[]; now: readonly ServerNow[] } | undefined;
 
   connectedCallback(): void {
@@ -70,14 +70,14 @@ export class ClusterRing extends HTMLElement {
         height: this.clientHeight,
         em: parseFloat(getComputedStyle(this).fontSize),
       };
-      this.#last?.();
+      this.#redraw?.();
     }).observe(this);
   }
 
   /** Draws the cluster at one moment. `at` is the time, which positions the messages; if it is null, they are drawn
    * halfway. */
   draw(servers: readonly RingServer[], moment: Moment, at: number | null, picked?: Pick): void {
-    this.#last = () => this.draw(servers, moment, at, picked);
+    this.#redraw = () => this.draw(servers, moment, at, picked);
     const lines = servers.some(({ entries }) => entries)
       ? 3
       : servers.some(({ standing }) => standing?.length !== 0)
@@ -131,8 +131,8 @@ export class ClusterRing extends HTMLElement {
     const { width, height, em } = this.#size;
     if (width === 0 || height === 0 || n === 0) return undefined;
     const now = `${n} ${longest} ${width} ${height} ${em} ${lines}`;
-    if (now === this.#laidOut) return this.#geometry;
-    this.#laidOut = now;
+    if (now === this.#layoutKey) return this.#geometry;
+    this.#layoutKey = now;
     const geometry = (this.#geometry = layOut(n, width, height, em, longest * letterWidth, lines));
     set(this.#picture, "viewBox", `0 0 ${width} ${height}`);
     for (const [key, value] of Object.entries({
@@ -143,7 +143,7 @@ export class ClusterRing extends HTMLElement {
     })) {
       set(this.#ring, key, value.toFixed(1));
     }
-    while (this.#list.length < n) this.#add(this.#list.length);
+    while (this.#list.length < n) this.#addServer(this.#list.length);
     for (const { node, line } of this.#list.splice(n)) {
       node.element.remove();
       line.remove();
@@ -152,7 +152,7 @@ export class ClusterRing extends HTMLElement {
     return geometry;
   }
 
-  #add(index: number): void {
+  #addServer(index: number): void {
     const node = new RingNode(() => this.#pick({ server: index }));
     const line = svg("line");
     this.#list.push({ node, line });

@@ -23,7 +23,7 @@ export function stepsOf(timeline: Timeline): Step[] {
     if (events.some(({ kind }) => kind === "server")) states = laneStates(timeline, moment);
     step.states = states;
     step.routine = isRoutine(step, events);
-    step.landmark =
+    step.major =
       !!before &&
       !!after &&
       (before.up !== after.up || before.cut !== after.cut || (after.role === "leader" && before.role !== "leader"));
@@ -75,7 +75,7 @@ function group(timeline: Timeline, initial: Span): Step[] {
         states: [],
         text: "",
         routine: false,
-        landmark: false,
+        major: false,
       };
       steps.push(step);
     }

@@ -39,7 +39,7 @@ export function describeStep(
           step.received ? receiving(timeline, step, step.received, before) : "",
           ...stateChanges(step, before, after),
           ...events.map((event) => logChange(event, step, after)),
-          step.landmark && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(timeline, step),
+          step.major && after.role === "leader" && step.sent.every(isHeartbeat) ? "" : sending(timeline, step),
         ].filter((clause) => clause !== "")
       : [];
   // The test's notes repeat the other events in shorthand, so they are used only if a step has no other event.

@@ -54,7 +54,7 @@ export interface Step {
    */
   routine: boolean;
   /** True for a major event: a server becomes leader, crashes, restarts, disconnects or reconnects. */
-  landmark: boolean;
+  major: boolean;
 }
 
 /** Returns the step that contains the event with the given index, or else the last step before that event. */

@@ -23,10 +23,10 @@ export function legend(): HTMLElement {
 /** The selected row keeps this many pixels from the edge of the trace. */
 const scrollMargin = 24;
 
-let traces = 0;
+let traceCount = 0;
 
 export class Trace {
-  #id = `trace-${++traces}`;
+  #id = `trace-${++traceCount}`;
   #head = h("div", { class: "head", "aria-hidden": "true" });
   #list = h("div", { role: "listbox", tabindex: 0, "aria-label": "Steps of the run" });
   #graph = svg("svg", { "aria-hidden": "true" });
@@ -39,7 +39,7 @@ export class Trace {
 
   /** onSelect is called with each step that becomes selected, and with its track. */
   constructor(readonly onSelect: (step: Step, track: Track) => void = () => {}) {
-    onKey(this.#list, (event) => this.#key(event));
+    onKey(this.#list, (event) => this.#onKey(event));
     new ResizeObserver(() => this.#drawGraph()).observe(this.#list);
     new ResizeObserver(() => this.#scrollTo(this.#list.children[this.#cursor])).observe(this.element);
   }
@@ -171,7 +171,7 @@ export class Trace {
     this.select(revealed.at(isLast ? 0 : -1)!.find((step) => step)!);
   }
 
-  #key(event: KeyboardEvent): void {
+  #onKey(event: KeyboardEvent): void {
     if (event.altKey || event.ctrlKey || event.metaKey) return;
     const distances: Record<string, number> = {
       ArrowDown: 1,

@@ -34,29 +34,29 @@ const arcStep = 0.015;
 export class Traffic {
   /** The state that the ring draws. The caller fills in the servers. */
   readonly moment: Moment = { place: 0, servers: [], flights: new Map(), lost: [], broken: null, live: true };
-  #message = 0;
+  #lastId = 0;
   /** Numbers of the messages that will not arrive. */
   #lost = new Set<number>();
-  #pulse = -pulseEvery;
+  #pulseStart = -pulseEvery;
   /** For each link: when a message was last shown, and how many more messages arrived during that animation. */
   #links = new Map<string, { shown: number; during: number }>();
   /**
    * True if the tab is hidden or the user prefers reduced motion. The value is cached, because the media query forces a
    * style recalculation.
    */
-  #still = false;
+  #isPaused = false;
   #timer = 0;
   #drawnAt = 0;
   /** True if a message was added since the last redraw. */
-  #isNew = false;
+  #hasNewMessage = false;
 
   constructor(readonly draw: (at: number) => void) {
     const calm = window.matchMedia("(prefers-reduced-motion: reduce)");
     const changed = () => {
-      this.#still = document.hidden || calm.matches;
+      this.#isPaused = document.hidden || calm.matches;
       this.moment.flights.clear();
       this.moment.lost = [];
-      this.#wait();
+      this.#scheduleRedraw();
     };
     document.addEventListener("visibilitychange", changed);
     calm.addEventListener("change", changed);
@@ -67,24 +67,26 @@ export class Traffic {
    * time, because drawing slows a busy leader. Heartbeats are sampled. */
   send(message: Omit<Flight, "message" | "at" | "due" | "text">, { lost = false, travelMs = 0 } = {}): void {
     const { flights } = this.moment;
-    if (this.#still || flights.size >= maxFlights) return;
+    if (this.#isPaused || flights.size >= maxFlights) return;
     const at = performance.now();
-    const flight: Flight = { ...message, message: ++this.#message, at, due: at + (travelMs || travelTime), text: "" };
+    const flight: Flight = { ...message, message: ++this.#lastId, at, due: at + (travelMs || travelTime), text: "" };
     if (flight.type.startsWith("AppendEntries") && travelMs === 0) {
-      if (isHeartbeat(flight) && at - this.#pulse >= pulseEvery) this.#pulse = at;
+      if (isHeartbeat(flight) && at - this.#pulseStart >= pulseEvery) this.#pulseStart = at;
       const link = `${flight.from} ${flight.to} ${flight.reply}`,
         { shown, during } = this.#links.get(link) ?? { shown: -Infinity, during: 0 };
       const isBusy = at - shown < travelTime;
       const isHidden =
-        isBusy || (during > flood && at - shown < floodGap) || (isHeartbeat(flight) && at - this.#pulse > pulseWindow);
+        isBusy ||
+        (during > flood && at - shown < floodGap) ||
+        (isHeartbeat(flight) && at - this.#pulseStart > pulseWindow);
       this.#links.set(link, isHidden ? { shown, during: during + Number(isBusy) } : { shown: at, during: 0 });
       if (isHidden) return;
     }
     flights.set(flight.message, flight);
     if (lost) this.#lost.add(flight.message);
-    if (this.#isNew) return;
-    this.#isNew = true;
-    this.#wait();
+    if (this.#hasNewMessage) return;
+    this.#hasNewMessage = true;
+    this.#scheduleRedraw();
   }
 
   /** Resets a server's election timer after a message from the leader. */
@@ -98,7 +100,7 @@ export class Traffic {
   /** Draws now, and schedules a redraw for the next change. */
   show(): void {
     const at = (this.#drawnAt = performance.now());
-    this.#isNew = false;
+    this.#hasNewMessage = false;
     const { flights, lost, servers } = this.moment;
     for (const [message, flight] of flights) {
       const end = this.#endOf(flight);
@@ -109,7 +111,7 @@ export class Traffic {
     this.moment.lost = lost.filter((one) => crossEnd(one) > at);
     for (const { timer } of servers) if (timer) timer.full = drainStart(timer) > at;
     this.draw(at);
-    this.#wait();
+    this.#scheduleRedraw();
   }
 
   /** Returns the time at which a message's animation ends. A lost message stops halfway. */
@@ -118,10 +120,10 @@ export class Traffic {
   }
 
   /** Returns the time of the next change to the ring. */
-  #next(): number {
+  #nextChange(): number {
     const { flights, lost, servers } = this.moment;
     return Math.min(
-      this.#isNew ? 0 : Infinity,
+      this.#hasNewMessage ? 0 : Infinity,
       ...[...flights.values()].map((flight) => this.#endOf(flight) + batchDelay),
       ...lost.map(crossEnd),
       ...servers.flatMap(({ timer }) =>
@@ -132,13 +134,13 @@ export class Traffic {
     );
   }
 
-  #wait(): void {
+  #scheduleRedraw(): void {
     clearTimeout(this.#timer);
-    const next = this.#next();
-    if (next === Infinity || this.#still) return;
+    const next = this.#nextChange();
+    if (next === Infinity || this.#isPaused) return;
     this.#timer = window.setTimeout(() => {
-      if (this.#next() <= performance.now()) this.show();
-      else this.#wait(); // the timer was reset meanwhile
+      if (this.#nextChange() <= performance.now()) this.show();
+      else this.#scheduleRedraw(); // the timer was reset meanwhile
     }, next - performance.now());
   }
 }

@@ -8,55 +8,56 @@ import type { Model } from "../model";
 import { introduction } from "./introduction";
 import { sharded } from "./services";
 
-const quiet = "prevote=off stickiness=off checkquorum=off timeout=10s";
+/** Simulator options under which a server starts an election only at a "tick" command, and without a pre-vote. */
+const manualTimers = "prevote=off stickiness=off checkquorum=off timeout=10s";
 
 /** A scenario for each gap, as simulator commands. Commands number the servers from 1, but the picture labels them from
  * S0, as the student's code does. */
 const scenes: readonly { caption: string; commands: string }[] = [
   {
     caption: "S0 asks for votes. S1 and S2 have not voted in this term, so they vote for it.",
-    commands: `new 1 2 3 ${quiet}\ntick 1\nplay 14ms`,
+    commands: `new 1 2 3 ${manualTimers}\ntick 1\nplay 14ms`,
   },
   {
     caption: "S1 starts a new term. S0, the old leader, steps down and may vote again.",
-    commands: `new 1 2 3 ${quiet}\ntick 1\nplay 60ms\ntick 2\nplay 14ms`,
+    commands: `new 1 2 3 ${manualTimers}\ntick 1\nplay 60ms\ntick 2\nplay 14ms`,
   },
   {
     caption: "Of seven servers, four must vote for S0 before it becomes leader, including S0 itself.",
-    commands: `new 1 2 3 4 5 6 7 ${quiet}\ntick 1\nplay 21ms`,
+    commands: `new 1 2 3 4 5 6 7 ${manualTimers}\ntick 1\nplay 21ms`,
   },
   {
     caption: "Three of five servers have x=1, so it is committed. S3 and S4 are cut off.",
-    commands: `new 1 2 3 4 5 ${quiet}\ntick 1\nplay 60ms\ncut 4\ncut 5\npropose 1 x=1\nplay 60ms`,
+    commands: `new 1 2 3 4 5 ${manualTimers}\ntick 1\nplay 60ms\ncut 4\ncut 5\npropose 1 x=1\nplay 60ms`,
   },
   {
     caption: "S1 lacks the entry before the new one, and refuses. S0 retries from an earlier index.",
     commands:
-      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1) term=2\n` +
+      `new 1 2 3 ${manualTimers}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1) term=2\n` +
       "stored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms",
   },
   {
     caption: "The log of S0 is longer, but its last entry has an older term. So S1 and S2 refuse.",
     commands:
-      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 1) term=2\nstored 2 terms=(1 2) term=2\n` +
+      `new 1 2 3 ${manualTimers}\nstored 1 terms=(1 1 1) term=2\nstored 2 terms=(1 2) term=2\n` +
       "stored 3 terms=(1 2) term=2\ntick 1\nplay 25ms",
   },
   {
     caption: "Three of five servers have an entry from term 2. S0 leads a later term, so it does not commit it yet.",
     commands:
-      `new 1 2 3 4 5 ${quiet} append=1\nstored 1 terms=(1 2) term=3\nstored 2 terms=(1 2) term=3\n` +
+      `new 1 2 3 4 5 ${manualTimers} append=1\nstored 1 terms=(1 2) term=3\nstored 2 terms=(1 2) term=3\n` +
       "stored 3 terms=(1) term=3\nstored 4 terms=(1) term=3\nstored 5 terms=(1 3) term=3\ntick 1\n" +
       "deliver type=RequestVote\ndeliver type=RequestVoteReply\ndeliver to=2\ndrop to=4\ndrop to=5\n" +
       "deliver to=3\ndeliver to=1\ndeliver to=3\ndeliver to=1",
   },
   {
     caption: "S1 crashes and restarts. It still has its term, its vote and its log.",
-    commands: `new 1 2 3 ${quiet}\ntick 1\nplay 60ms\npropose 1 x=1\nplay 60ms\ncrash 2\nplay 60ms\nrestart 2`,
+    commands: `new 1 2 3 ${manualTimers}\ntick 1\nplay 60ms\npropose 1 x=1\nplay 60ms\ncrash 2\nplay 60ms\nrestart 2`,
   },
   {
     caption: "Two entries of S1 conflict with the leader's log and are deleted. The matching entries stay.",
     commands:
-      `new 1 2 3 ${quiet}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1 1 1 1) term=2\n` +
+      `new 1 2 3 ${manualTimers}\nstored 1 terms=(1 1 2) term=2\nstored 2 terms=(1 1 1 1) term=2\n` +
       "stored 3 terms=(1 1 2) term=2\ntick 1\nplay 60ms",
   },
   {

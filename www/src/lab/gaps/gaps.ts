@@ -45,20 +45,20 @@ const triesBeforeSolution = 3;
 export class Gaps {
   /** Emitted when the current gap changes, or when gaps have been checked. */
   readonly changed = new Emitter();
-  readonly #given: readonly Gap[];
+  readonly #starterGaps: readonly Gap[];
   /** For each gap, the rules that a mistake in it can violate. */
   readonly #rules: readonly (readonly string[])[];
   #chosen = 0;
   #visited: Record<string, number> = {};
   /** The most recently accepted code of each gap. */
-  #right: Record<number, string> = {};
+  #accepted: Record<number, string> = {};
   /** The answers of the last build to each gap's cases, with the gap's code in that build. */
   #answers: ReadonlyMap<number, Answers & { text: string }> = new Map();
   /** Gaps whose cases cannot run, because the student has renamed or removed something that the cases need. */
   #untestable: ReadonlySet<number> = new Set();
   /** The number of runs and of requested hints at each gap. */
-  #tries = new Map<number, number>();
-  #hints = new Map<number, number>();
+  #runCounts = new Map<number, number>();
+  #hintCounts = new Map<number, number>();
   #checking = new AbortController();
   #cache: Partial<Record<"active" | "all", { text: string; list: GapList }>> = {};
 
@@ -69,12 +69,12 @@ export class Gaps {
   ) {
     const services = Object.values(lab.services),
       ofServices = services.flatMap((service) => service.gaps);
-    this.#given = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
+    this.#starterGaps = findGaps([lab.starts[0]!, ...services].flatMap(({ files }) => files));
     this.#rules = [...lab.gaps, ...ofServices.map(({ kinds }) => kinds)];
     runs.due = (tests) => this.#due(tests);
     runs.started.on(() => {
       const { number } = this.current() ?? { number: 0 };
-      this.#tries.set(number, (this.#tries.get(number) ?? 0) + 1);
+      this.#runCounts.set(number, (this.#runCounts.get(number) ?? 0) + 1);
     });
     runs.ended.on(() => this.#judgeByTests());
   }
@@ -86,10 +86,11 @@ export class Gaps {
 
   /** Returns the gaps in a set of files. The result is cached until the text changes, because every redraw needs it. */
   #parse(key: "active" | "all", { text, list }: { text: string; list: SourceFile[] }): GapList {
-    if (this.#cache[key]?.text !== text) this.#cache[key] = { text, list: new GapList(list, this.#given, this.#rules) };
+    if (this.#cache[key]?.text !== text)
+      this.#cache[key] = { text, list: new GapList(list, this.#starterGaps, this.#rules) };
     return this.#cache[key].list;
   }
-  #isRight = ({ number, text }: Gap): boolean => this.#right[number] === text;
+  #isSolved = ({ number, text }: Gap): boolean => this.#accepted[number] === text;
   /** Reports whether a gap is judged by its own test cases, rather than by a test of the course. */
   #hasCases = ({ number }: Gap): boolean => Boolean(this.helpOf(number)?.rows.length) && !this.#untestable.has(number);
 
@@ -99,7 +100,7 @@ export class Gaps {
 
   /** The progress to be stored. */
   get kept(): KeptGaps {
-    return { right: this.#right, chosen: this.#chosen, visited: this.#visited };
+    return { right: this.#accepted, chosen: this.#chosen, visited: this.#visited };
   }
 
   /**
@@ -107,10 +108,10 @@ export class Gaps {
    * results.
    */
   restore(kept: KeptGaps | undefined): void {
-    if (kept) [this.#right, this.#chosen] = [kept.right, kept.chosen];
+    if (kept) [this.#accepted, this.#chosen] = [kept.right, kept.chosen];
     else {
       this.#chosen = 0;
-      for (const gap of this.#list.gaps) if (this.runs.passed(gap.test)) this.#right[gap.number] = gap.text;
+      for (const gap of this.#list.gaps) if (this.runs.passed(gap.test)) this.#accepted[gap.number] = gap.text;
     }
     const current = this.current();
     this.#visited = { ...kept?.visited, ...(current && { [this.folderOf(current)]: current.number }) };
@@ -157,7 +158,7 @@ export class Gaps {
   steps(list = this.#list): Step[] {
     return list.gaps.map((gap) => {
       const changed = list.changed(gap);
-      return { ...gap, rule: this.ruleOf(gap), changed, done: changed && this.#isRight(gap) };
+      return { ...gap, rule: this.ruleOf(gap), changed, done: changed && this.#isSolved(gap) };
     });
   }
 
@@ -211,10 +212,10 @@ export class Gaps {
       const needs = this.helpOf(gap.number)!.needs ?? [];
       const elsewhere = row?.code && list.at(row.code);
       if (!this.#answers.has(gap.number)) continue;
-      if (!row) this.#right[gap.number] = gap.text;
+      if (!row) this.#accepted[gap.number] = gap.text;
       // A solved gap stays solved if its failing case may be caused by another gap.
       else if (!wrong.some(({ number }) => needs.includes(number)) && (!elsewhere || elsewhere.number === gap.number))
-        delete this.#right[gap.number];
+        delete this.#accepted[gap.number];
     }
     this.#judgeByTests();
   }
@@ -225,8 +226,8 @@ export class Gaps {
       suspects = this.runs.brokenRules.flatMap((breach) => this.#suspects(breach, list));
     for (const gap of list.gaps) {
       if (this.#hasCases(gap)) continue;
-      if (suspects.some(({ number }) => number === gap.number)) delete this.#right[gap.number];
-      else if (list.changed(gap) && this.runs.passed(gap.test)) this.#right[gap.number] = gap.text;
+      if (suspects.some(({ number }) => number === gap.number)) delete this.#accepted[gap.number];
+      else if (list.changed(gap) && this.runs.passed(gap.test)) this.#accepted[gap.number] = gap.text;
     }
     this.changed.emit();
   }
@@ -249,7 +250,7 @@ export class Gaps {
 
   /** The first gap that fails one of its cases, if any. */
   get wrong(): Gap | undefined {
-    return this.#list.gaps.find((gap) => !this.#isRight(gap) && this.#failingCase(gap));
+    return this.#list.gaps.find((gap) => !this.#isSolved(gap) && this.#failingCase(gap));
   }
 
   /** The one-line verdict while a gap fails its cases, or "". It takes precedence over any tests that pass. */
@@ -269,8 +270,8 @@ export class Gaps {
     const { number } = gap;
     const now = this.isOpen(gap) ? "You have not changed this gap yet. " : "";
     const help = this.helpOf(number);
-    const asked = this.#hints.get(number) ?? 0;
-    const stuck = (this.#tries.get(number) ?? 0) >= triesBeforeSolution;
+    const asked = this.#hintCounts.get(number) ?? 0;
+    const stuck = (this.#runCounts.get(number) ?? 0) >= triesBeforeSolution;
     return {
       hints: help && asked > 0 ? [now + help.hint] : [],
       answer: help && asked > 1 ? help.answer : "",
@@ -279,7 +280,7 @@ export class Gaps {
   }
 
   hint({ number }: Gap): void {
-    this.#hints.set(number, (this.#hints.get(number) ?? 0) + 1);
+    this.#hintCounts.set(number, (this.#hintCounts.get(number) ?? 0) + 1);
     this.changed.emit();
   }
 
@@ -292,7 +293,7 @@ export class Gaps {
   }
 
   #suspects(breach: BrokenRule, list = this.#list): Gap[] {
-    return list.suspects(breach, (gap) => this.#hasCases(gap) && this.#isRight(gap));
+    return list.suspects(breach, (gap) => this.#hasCases(gap) && this.#isSolved(gap));
   }
 
   /** Returns the gap that caused a violation, or undefined if that is uncertain. */
@@ -310,7 +311,7 @@ export class Gaps {
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
     const isOfRaft = this.runs.raft.some((runs) => runs.test === test);
     if (wrong && !(isOfRaft && this.folderOf(wrong))) return wrong; // Raft tests run no service code
-    if (enclosing && !(this.#hasCases(enclosing) && this.#isRight(enclosing))) return enclosing;
+    if (enclosing && !(this.#hasCases(enclosing) && this.#isSolved(enclosing))) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }
 

@@ -63,17 +63,18 @@ export class DebugMode {
     const { shown } = test;
     this.runs.select(test);
     if (!shown || shown.story) this.open();
-    else if (shown.verdict === "passed" && !test.filesChanged) await this.#while(() => this.runs.findTimeline(test));
-    else await this.#while(() => this.runs.repeat(test, shown.seed));
+    else if (shown.verdict === "passed" && !test.filesChanged)
+      await this.#openDuring(() => this.runs.findTimeline(test));
+    else await this.#openDuring(() => this.runs.repeat(test, shown.seed));
   }
 
   /** Runs a test with a seed. The debugger is open meanwhile, and stays open if the test fails. */
   async reproduce(test: TestRuns, seed: number, ofLink = false): Promise<void> {
     this.runs.select(test);
-    await this.#while(() => (ofLink ? this.runs.reproduce(test, seed) : this.runs.run(test, seed)));
+    await this.#openDuring(() => (ofLink ? this.runs.reproduce(test, seed) : this.runs.run(test, seed)));
   }
 
-  async #while(run: () => Promise<unknown>): Promise<void> {
+  async #openDuring(run: () => Promise<unknown>): Promise<void> {
     this.#reproducing = true;
     this.open();
     await run();

@@ -34,7 +34,7 @@ export class Debugger {
   #allStepsLabel = h("label", {}, this.#allSteps, " All steps");
   #original = button("", () => this.#switchRun(false));
   #shorter = button("", () => this.#switchRun(true));
-  #runs = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
+  #runSwitch = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
   #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
   #longer = keyButton("Even later", "W", () => this.askWhatIf(false));
   #never = button("Never", () => this.askWhatIf(true), { title: "What if it had never come?" });
@@ -51,7 +51,7 @@ export class Debugger {
       this.#longer,
       this.#never,
       this.#allStepsLabel,
-      this.#runs,
+      this.#runSwitch,
     ),
     this.#trace.element,
     legend(),
@@ -60,10 +60,10 @@ export class Debugger {
   #messageTitle = h("h4");
   #messageText = h("p");
   #messageFields = h("code");
-  #later = keyButton("What if it had come later?", "W", () => this.askWhatIf(false));
-  #lost = button("Or never?", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
+  #askLate = keyButton("What if it had come later?", "W", () => this.askWhatIf(false));
+  #askLost = button("Or never?", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
   #whatIfNote = h("p", { class: "note", role: "status" });
-  #whatIf = h("div", { class: "actions" }, this.#later, this.#lost);
+  #whatIf = h("div", { class: "actions" }, this.#askLate, this.#askLost);
   #messageSection = h(
     "section",
     { class: "message" },
@@ -140,7 +140,7 @@ export class Debugger {
     this.#never.hidden = !late;
     this.#longer.hidden = !late || !delays.some((delay) => delay > late);
     this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
-    this.#runs.hidden = !shorter || other !== undefined;
+    this.#runSwitch.hidden = !shorter || other !== undefined;
     if (shorter) {
       say(this.#original, `This run: ${duration(test.shown!)}`);
       say(this.#shorter, `Shortest failing run: ${duration(shorter.outcome)}`);
@@ -148,7 +148,7 @@ export class Debugger {
       set(this.#shorter, "aria-pressed", String(showsShorter));
     }
     this.#whatIf.hidden = !offersWhatIf;
-    this.#later.disabled = this.#lost.disabled = test.filesChanged;
+    this.#askLate.disabled = this.#askLost.disabled = test.filesChanged;
     const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
     say(
       this.#whatIfNote,
@@ -197,7 +197,7 @@ export class Debugger {
       if ((lost ? this.#never : this.#longer).hidden) return;
       const longer = delays.find((delay) => delay > change.late!);
       void this.investigation.ask(2 * change.call + (change.reply ? 1 : 0), lost, longer);
-    } else if (this.#message && !this.#later.disabled) void this.investigation.ask(this.#message.message, lost);
+    } else if (this.#message && !this.#askLate.disabled) void this.investigation.ask(this.#message.message, lost);
   }
 
   #switchRun(shorter: boolean): void {

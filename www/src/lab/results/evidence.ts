@@ -21,7 +21,7 @@ const lastSteps = 12;
  * When a run is compared with its "what if" run, the debugger shows the first few steps that differ at the changed
  * message's sender and receiver. This is the number of those steps.
  */
-const consequences = 3;
+const maxConsequences = 3;
 
 export interface Analysis extends Track {
   /** The step at which a failed run goes wrong. */
@@ -56,7 +56,7 @@ export function analyze({
   if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
   const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
   const notable = before.filter((step) => !step.routine && isInvolved(step));
-  const relevant = cause ? notable.filter(({ landmark }) => landmark) : notable;
+  const relevant = cause ? notable.filter(({ major }) => major) : notable;
   const context = proof.length > 0 ? contextOf(relevant, [...causes, ...recorded], fault) : notable.slice(-lastSteps);
   const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
   for (const step of chain.keys()) tags.set(step, { kind: "evidence", text: "Evidence", detail: chain.get(step)! });
@@ -98,11 +98,11 @@ function contextOf(notable: readonly Step[], causes: readonly Step[], fault: Ste
   const last = (steps: Step[], n: number) => steps.slice(Math.max(0, steps.length - n));
   return [
     ...last(
-      notable.filter((step) => step.landmark && step.start < start),
+      notable.filter((step) => step.major && step.start < start),
       spare > 4 ? 1 : 0,
     ),
     ...last(
-      between.filter(({ landmark }) => landmark),
+      between.filter(({ major }) => major),
       Math.max(2, Math.min(spare, contextLimit)),
     ),
     ...last(
@@ -133,9 +133,9 @@ export function appliedIndex(events: readonly TimelineEvent[], { start, end }: S
  */
 function involvedIn(lanes: ReadonlySet<Lane>): (step: Step) => boolean {
   const onlyClients = [...lanes].every(isClient);
-  return ({ lane, received, landmark }) =>
+  return ({ lane, received, major }) =>
     lanes.size === 0 ||
-    (onlyClients && landmark) ||
+    (onlyClients && major) ||
     (lane !== null && lanes.has(lane) && (!received || lanes.has(received.from)));
 }
 
@@ -150,8 +150,8 @@ function causalChain(step: Step): Step[] {
 }
 
 /** If the fault is that a server became leader, returns the steps in which it received votes as a candidate. */
-function votesCounted(before: readonly Step[], { lane, landmark, states }: Step): Step[] {
-  if (lane === null || !landmark || states[lane]?.role !== "leader") return [];
+function votesCounted(before: readonly Step[], { lane, major, states }: Step): Step[] {
+  if (lane === null || !major || states[lane]?.role !== "leader") return [];
   const { term } = states[lane];
   return before.filter(
     (step) =>
@@ -170,7 +170,7 @@ function deliveryOf(steps: readonly Step[], message: number | undefined): Step |
 function addEnding({ end, events }: Timeline, steps: Step[], text: string): Step {
   const place = { start: events.length, end: events.length };
   const states = steps.at(-1)?.states ?? [];
-  steps.push({ at: end, lane: null, ...place, sent: [], ran: [], states, text, routine: false, landmark: false });
+  steps.push({ at: end, lane: null, ...place, sent: [], ran: [], states, text, routine: false, major: false });
   return steps.at(-1)!;
 }
 
@@ -217,6 +217,6 @@ export function compare(original: Outcome, whatIf: Outcome, change: Change): [An
     ({ at, routine, lane }) => at >= from && !routine && (lane === onTime?.from || lane === onTime?.to),
   );
   const differing = news.slice(0, 200).filter((step) => !known.some((other) => sameStep(step, other)));
-  for (const step of differing.slice(0, consequences)) right.visible.add(step);
+  for (const step of differing.slice(0, maxConsequences)) right.visible.add(step);
   return [left, right];
 }

@@ -9,7 +9,7 @@ export class SeedField {
   readonly element = h(
     "section",
     { class: "seeds", "aria-label": "Many seeds" },
-    h("p", {}, this.#count, " ", byClick),
+    h("p", {}, this.#count, " ", instructions),
     this.#squares,
   );
 
@@ -50,4 +50,4 @@ export class SeedField {
   }
 }
 
-const byClick = "Each square is one seed. Select it to see that run.";
+const instructions = "Each square is one seed. Select it to see that run.";

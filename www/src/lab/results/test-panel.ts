@@ -34,7 +34,7 @@ export class TestPanel extends HTMLElement {
   #state = h("span", { class: "state" });
   #time = h("span", { class: "time" });
   #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
-  #again = button("", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
+  #rerun = button("", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
   #link = button("Copy link", () => this.#copyLink(), {
     class: "link",
     title: "A link that opens your code at this run",
@@ -46,9 +46,9 @@ export class TestPanel extends HTMLElement {
   #stacks = h("div", { class: "stacks" });
   #results = h("div", { class: "course" });
   #blameText = h("p", { role: "status" });
-  #rest = h("div", { class: "rest" }, this.#reason, this.#stacks, this.#results, this.#blameText, this.#rule);
+  #explanation = h("div", { class: "rest" }, this.#reason, this.#stacks, this.#results, this.#blameText, this.#rule);
   #debug = button("", () => void this.#model.debug.inspect(this.#test));
-  #goToCode = button("", () => this.#go());
+  #goToCode = button("", () => this.#goToFault());
   #hint = button("Hint", () => this.#test.hint());
   #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#test), {
     title: "Runs the test on the textbook Raft, which is correct",
@@ -78,10 +78,10 @@ export class TestPanel extends HTMLElement {
         this.#state,
         this.#time,
         this.#nextFailure,
-        h("div", { class: "actions" }, run, this.#again, this.#link, this.#toggleCode),
+        h("div", { class: "actions" }, run, this.#rerun, this.#link, this.#toggleCode),
       ),
       this.#seeds.element,
-      h("div", { class: "verdict" }, this.#headline, this.#rest),
+      h("div", { class: "verdict" }, this.#headline, this.#explanation),
       this.#actions,
       this.#inspector,
     );
@@ -173,8 +173,8 @@ export class TestPanel extends HTMLElement {
     this.#nextFailure.hidden = !debugging || failures.length < 2 || !this.#test.failed;
     this.#back.hidden = this.#toggleCode.hidden = !debugging;
     set(this.#toggleCode, "aria-pressed", String(this.#model.debug.showsCode));
-    say(this.#again, `Run again with seed ${seed}`);
-    this.#again.hidden = seed === 0;
+    say(this.#rerun, `Run again with seed ${seed}`);
+    this.#rerun.hidden = seed === 0;
     this.#link.hidden = seed === 0 || filesChanged; // the changed files would give another run
   }
 
@@ -273,7 +273,7 @@ export class TestPanel extends HTMLElement {
     if (debug.showsCode && place && !this.#test.filesChanged) files.show(place);
   }
 
-  #go(): void {
+  #goToFault(): void {
     const { gaps, files, debug } = this.#model;
     if (!this.#gap) return files.show(this.#test.shown!.code!);
     const { number } = this.#gap;

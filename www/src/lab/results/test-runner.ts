@@ -34,11 +34,11 @@ export class TestRunner extends HTMLElement {
     title: "Ctrl-Enter",
     "aria-keyshortcuts": "Control+Enter",
   });
-  #all = button("", () => void this.#model.runs.runAll(1));
+  #runAll = button("", () => void this.#model.runs.runAll(1));
   #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
   #summary = h("p", { class: "summary", role: "status" });
   #next = button("", () => this.#goToNext(), { class: "next" });
-  #step: Step | undefined;
+  #nextGap: Step | undefined;
   /** Says which details the teacher withholds. */
   #withheld = h("p", { class: "closed" });
   /** The settings for "Many seeds". */
@@ -75,11 +75,11 @@ export class TestRunner extends HTMLElement {
         panels.set(test, panel);
         tests.append(panel);
       }
-      say(this.#all, `All ${runs.all.length}`);
+      say(this.#runAll, `All ${runs.all.length}`);
     };
     let shown: readonly TestRuns[] = [];
     let debugged: object | undefined;
-    this.#seeds = this.#chooseSeeds();
+    this.#seeds = this.#buildSeedSettings();
     this.append(
       h(
         "section",
@@ -87,7 +87,7 @@ export class TestRunner extends HTMLElement {
         h(
           "div",
           { class: "start" },
-          h("div", { class: "actions" }, this.#run, this.#stop, this.#all),
+          h("div", { class: "actions" }, this.#run, this.#stop, this.#runAll),
           this.#summary,
           this.#withheld,
           this.#bar,
@@ -138,7 +138,7 @@ export class TestRunner extends HTMLElement {
     this.dispatchEvent(new CustomEvent("addservice"));
   }
 
-  #chooseSeeds(): HTMLElement {
+  #buildSeedSettings(): HTMLElement {
     const { runs } = this.#model;
     const times = h("input", {
       type: "number",
@@ -203,9 +203,9 @@ export class TestRunner extends HTMLElement {
     say(this.#repeatPart, part === "" ? "Repeat all parts" : `Repeat part ${part}`);
     say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
     this.#repeatTest.hidden = !runs.selected;
-    this.#all.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
+    this.#runAll.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
     this.#stop.hidden = idle;
-    let text = this.#results();
+    let text = this.#summaryText();
     const { wrong } = this.#model.gaps;
     set(this, "data-wrong-gap", wrong !== undefined);
     if (wrong && idle) text = this.#model.gaps.verdict;
@@ -235,15 +235,15 @@ export class TestRunner extends HTMLElement {
    * seeds. */
   #drawNext(passed: boolean): void {
     const { runs, gaps } = this.#model;
-    this.#step = passed ? gaps.next() : undefined;
+    this.#nextGap = passed ? gaps.next() : undefined;
     const all = runs.all.every((test) => test.passedEveryTime);
-    const here = this.#step !== undefined && this.#step.number === gaps.current()?.number;
+    const here = this.#nextGap !== undefined && this.#nextGap.number === gaps.current()?.number;
     const service = this.#nextService;
     this.#next.hidden = !passed || here || (all && !service && runs.all.some((test) => test.runs > 1));
     say(
       this.#next,
-      this.#step
-        ? `Next: gap ${this.#step.number} (${this.#step.title})`
+      this.#nextGap
+        ? `Next: gap ${this.#nextGap.number} (${this.#nextGap.title})`
         : all
           ? `Next: ${service?.name ?? "many seeds"}`
           : runs.next
@@ -262,7 +262,7 @@ export class TestRunner extends HTMLElement {
 
   #goToNext(): void {
     const { runs, gaps } = this.#model;
-    if (this.#step) gaps.go(this.#step.number);
+    if (this.#nextGap) gaps.go(this.#nextGap.number);
     else if (runs.all.every((test) => test.passedEveryTime)) {
       if (this.#nextService) this.#addService();
       else void runs.many(runs.all);
@@ -270,7 +270,7 @@ export class TestRunner extends HTMLElement {
     else void runs.runAll(1);
   }
 
-  #results(): string {
+  #summaryText(): string {
     const { runs: all } = this.#model,
       { chosen, idle, pending, looped } = all,
       later = chosen.length - all.due(chosen).length;

@@ -15,7 +15,7 @@ const mouseWidths = { row: 42, button: 3.3 },
   touchWidths = { row: 33, button: 7 };
 const touch = matchMedia("(max-width: 760px), (pointer: coarse)");
 
-const scope =
+const helpText =
   "Select a value to see the line that last changed it. Only the fields of your servers are recorded. " +
   "To see a local or package variable in the trace, print it.";
 
@@ -68,7 +68,7 @@ export class VariablesPane {
         summary.addEventListener("click", () => this.#open.set(type, !details.open));
         return details;
       }),
-      types.length > 0 ? h("p", { class: "note", translate: "yes" }, scope) : "",
+      types.length > 0 ? h("p", { class: "note", translate: "yes" }, helpText) : "",
     );
   }
 

@@ -6,15 +6,15 @@ import type { RoomModel } from "./model";
 
 export class RoomConsole extends CommandLine {
   #model: RoomModel | undefined;
-  #offered = "";
+  #programKind = "";
 
   begin(model: RoomModel): void {
     this.#model = model;
     const draw = () => {
       if (!model.seats.some(({ digest }) => digest?.raft)) return; // the kind of program is not known yet
       const now = model.sharding ? "shards" : model.hasDatabase ? "database" : "Raft";
-      if (now === this.#offered) return;
-      this.#offered = now;
+      if (now === this.#programKind) return;
+      this.#programKind = now;
       if (now === "shards") {
         this.offer(["put x 1", "get x", "join 2", "move 7 2", "leave 2", "help"], "each key belongs to one shard");
       } else if (now === "database") {

@@ -42,19 +42,19 @@ export class RoomGroups extends HTMLElement {
       groups = JSON.stringify(layout);
     if (groups !== this.#drawn || this.#rings.length === 0) {
       this.#drawn = groups;
-      this.#make(layout);
+      this.#buildRings(layout);
     }
     for (const ring of this.#rings) ring.draw(state);
     if (!sharding) return;
     sharding.groups.forEach((group, i) => this.#views[i]!.draw(group, sharding.shards));
-    this.#place(sharding);
+    this.#placeShards(sharding);
   }
 
   send(...frame: Parameters<RoomRing["send"]>): void {
     for (const ring of this.#rings) ring.send(...frame);
   }
 
-  #make(groups: Layout | undefined): void {
+  #buildRings(groups: Layout | undefined): void {
     const picked = (seat: number) => this.#actions!.select(seat);
     set(this, "data-groups", groups ? groups.length : false);
     this.#squares = [];
@@ -70,10 +70,10 @@ export class RoomGroups extends HTMLElement {
   }
 
   /** Puts each shard into the group that owns it. */
-  #place({ groups, shards }: Sharding): void {
+  #placeShards({ groups, shards }: Sharding): void {
     const flying: { square: HTMLElement; from: DOMRect }[] = [];
     for (const shard of shards) {
-      const square = (this.#squares[shard.number] ??= this.#square(shard.number));
+      const square = (this.#squares[shard.number] ??= this.#createSquare(shard.number));
       const list = this.#views[shard.group - 1]?.list;
       drawSquare(square, shard, groups);
       if (!list || square.parentElement === list) continue;
@@ -96,7 +96,7 @@ export class RoomGroups extends HTMLElement {
     }
   }
 
-  #square(number: number): HTMLLIElement {
+  #createSquare(number: number): HTMLLIElement {
     return h(
       "li",
       {},

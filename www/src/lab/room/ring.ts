@@ -10,7 +10,7 @@ import { groupOf } from "./quorum";
 
 export class RoomRing {
   #servers: RingServer[] = [];
-  #database = false;
+  #hasDatabase = false;
   #traffic = new Traffic((at) => this.ring.draw(this.#servers, this.#traffic.moment, at));
 
   /** `picked` is called with the seat of a clicked server. `group` lists the seats to show, by default all. */
@@ -29,7 +29,7 @@ export class RoomRing {
     const all = state.seats ?? [],
       members = this.group ?? [...all.keys()],
       seats = members.map((n) => all[n]!);
-    this.#database = seats.some(({ digest }) => digest?.raft?.database);
+    this.#hasDatabase = seats.some(({ digest }) => digest?.raft?.database);
     this.#servers = seats.map((seat, i) => {
       const n = members[i]!,
         does = status(seat);
@@ -82,7 +82,7 @@ export class RoomRing {
     if (from < 0 || to < 0) return;
     const [service, name = ""] = method.split(".");
     const type =
-      this.#database && service !== "Raft"
+      this.#hasDatabase && service !== "Raft"
         ? name
         : /vote/i.test(name)
           ? "RequestVote"

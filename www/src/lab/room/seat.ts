@@ -9,9 +9,9 @@ import { isCut, raftOf } from "./quorum";
 export class RoomSeat extends HTMLElement {
   #model!: RoomModel;
   #seat = 0;
-  #others: number[] = [];
+  #otherSeats: number[] = [];
   #status = h("span", { class: "state" });
-  #place = h("span", { class: "place" });
+  #location = h("span", { class: "place" });
   #applied = h("span", { class: "applied", translate: "no" });
   #crash = button("Crash", () => this.#model.local(this.#seat)?.crash(), {
     class: "danger",
@@ -21,22 +21,22 @@ export class RoomSeat extends HTMLElement {
   #disconnect = button("", () => this.#model.disconnect(this.#seat, !this.#disconnected));
   #move = button("", () => this.#model.parts.openTab(this.#seat), { title: "Closing that tab crashes the server" });
   #links = h("div", { class: "links" });
-  #facts = h("p", { class: "facts" });
+  #statistics = h("p", { class: "facts" });
   #details = h("details", { name: "server" });
 
   begin(model: RoomModel, seat: number): void {
     [this.#model, this.#seat] = [model, seat];
-    this.#others = [...model.seats.keys()].filter((other) => other !== seat);
+    this.#otherSeats = [...model.seats.keys()].filter((other) => other !== seat);
     const link = (other: number) =>
       button(`S${other}`, () => model.toggleLink(seat, other), {
         "aria-label": `Cut the link between S${seat} and S${other}`,
       });
-    this.#links.append(h("span", {}, "Cut one link:"), ...this.#others.map(link));
+    this.#links.append(h("span", {}, "Cut one link:"), ...this.#otherSeats.map(link));
     this.#details.append(
-      h("summary", {}, h("b", {}, `S${seat}`), this.#status, this.#place, this.#applied),
+      h("summary", {}, h("b", {}, `S${seat}`), this.#status, this.#location, this.#applied),
       h("div", { class: "actions" }, this.#crash, this.#restart, this.#disconnect, this.#move),
       this.#links,
-      this.#facts,
+      this.#statistics,
     );
     this.setAttribute("role", "listitem");
     this.append(this.#details);
@@ -49,7 +49,7 @@ export class RoomSeat extends HTMLElement {
   }
 
   get #disconnected(): boolean {
-    return this.#others.every((other) => isCut(this.#model.state!, this.#seat, other));
+    return this.#otherSeats.every((other) => isCut(this.#model.state!, this.#seat, other));
   }
 
   draw(): void {
@@ -63,16 +63,16 @@ export class RoomSeat extends HTMLElement {
     set(this, "data-tint", raft ? (group ?? raft.term) % 6 : false);
     const idle = ["starting", "not started"].includes(status(seat)) ? "starting" : "down";
     set(this, "data-role", !raft ? idle : raft.leader ? "leader" : "server");
-    const cutOff = this.#others.length > 0 && this.#disconnected ? ", cut off" : "";
+    const cutOff = this.#otherSeats.length > 0 && this.#disconnected ? ", cut off" : "";
     say(this.#status, status(seat) + (raft ? `, term ${raft.term}` : "") + cutOff);
-    say(this.#place, local ? "this tab" : seat.up ? "another tab" : "");
+    say(this.#location, local ? "this tab" : seat.up ? "another tab" : "");
     say(this.#applied, raft && !group ? contents(raft) : "");
     this.#crash.hidden = !local?.runs;
     this.#restart.hidden = !model.canRestart(n);
     say(this.#disconnect, this.#disconnected ? "Reconnect" : "Cut off");
     this.#move.hidden = n === state.me || (seat.up && !local);
     say(this.#move, local ? "Move to a new tab" : "Open in a new tab");
-    this.#others.forEach((other, i) =>
+    this.#otherSeats.forEach((other, i) =>
       set(this.#links.children[i + 1]!, "aria-pressed", String(isCut(state, n, other))),
     );
     const facts =
@@ -85,6 +85,6 @@ export class RoomSeat extends HTMLElement {
                 `${name}: ${sent} sent, ${answered} answered, ${handled} received`,
             ),
           ];
-    drawOnce(this.#facts, facts, () => [facts.join("\n")]);
+    drawOnce(this.#statistics, facts, () => [facts.join("\n")]);
   }
 }

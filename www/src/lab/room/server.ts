@@ -34,7 +34,7 @@ export class SharedProgram {
 
 export class RoomServer {
   #program: Program | undefined;
-  #number = 0;
+  #programNumber = 0;
   /** Aborting this controller stops the server. It is undefined while the server is not running. */
   #running: AbortController | undefined;
   #requests = new Requests<string>();
@@ -58,12 +58,12 @@ export class RoomServer {
 
   /** Replaces the program, and starts it. */
   async run(number: number, packed: Uint8Array<ArrayBuffer>): Promise<void> {
-    this.#number = number;
+    this.#programNumber = number;
     this.stop("");
     this.#program = undefined;
     try {
       const program = await this.shared.load(number, packed);
-      if (this.#number !== number) return; // a newer program has arrived
+      if (this.#programNumber !== number) return; // a newer program has arrived
       this.#program = program;
       await this.start();
     } catch (error) {
@@ -77,7 +77,7 @@ export class RoomServer {
     if (this.#running || !program) return;
     const running = (this.#running = new AbortController());
     const { port1, port2 } = new MessageChannel();
-    this.send(["begin", this.#number, port1], [port1]);
+    this.send(["begin", this.#programNumber, port1], [port1]);
     try {
       const why = await program.serve(
         this.seats(),

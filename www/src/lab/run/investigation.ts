@@ -39,7 +39,7 @@ export class Investigation {
   /** The "what if" run. It has no outcome while it is running. */
   whatIf: { variant: Variant; outcome?: Outcome } | undefined;
   readonly changed = new Emitter();
-  #subject: Outcome | undefined;
+  #originalRun: Outcome | undefined;
   #search: AbortController | undefined;
   #replay = new AbortController();
   #recording: AbortController | undefined;
@@ -49,8 +49,8 @@ export class Investigation {
     readonly builds: Pick<Builds, "program" | "record">,
   ) {
     test.changed.on(() => {
-      if (test.shown === this.#subject) return;
-      this.#subject = test.shown;
+      if (test.shown === this.#originalRun) return;
+      this.#originalRun = test.shown;
       this.stopSearch();
       this.stopRecording();
       [this.shorter, this.showsShorter, this.searched] = [undefined, false, false];

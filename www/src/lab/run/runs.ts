@@ -72,8 +72,8 @@ export class Runs {
   #builds: Builds;
   #queue = new Queue(1, () => this.#changeSoon());
   /** The number of consecutive runs that have ended in a busy loop. */
-  #loops = 0;
-  #changing = false;
+  #busyLoops = 0;
+  #changeScheduled = false;
   /** #waiting is true while runPart waits for the compiler. #compiling counts all calls that wait for the compiler. */
   #waiting = false;
   #compiling = 0;
@@ -139,7 +139,7 @@ export class Runs {
   }
   /** True if the runs were canceled because of repeated busy loops. */
   get looped(): boolean {
-    return this.#loops >= maxBusyLoops;
+    return this.#busyLoops >= maxBusyLoops;
   }
   /** The part of the lab that follows the selected part. */
   get next(): string | undefined {
@@ -339,7 +339,7 @@ export class Runs {
     const program = await this.#compile();
     if (!program) return [];
     this.#queue.concurrency = this.workers;
-    if (this.#queue.idle) this.planned = this.done = this.#loops = 0;
+    if (this.#queue.idle) this.planned = this.done = this.#busyLoops = 0;
     if (count) for (const runs of tests) runs.clear();
     const all: Promise<Outcome | undefined>[] = [];
     for (let i = 0; i < times; i++) for (const runs of tests) all.push(this.#enqueue(program, runs, first + i, count));
@@ -365,7 +365,7 @@ export class Runs {
         let outcome: Outcome | undefined;
         try {
           outcome = await program.run(runs.test.id, seed, this.#queue.signal);
-          this.#loops = outcome.loops ? this.#loops + 1 : 0;
+          this.#busyLoops = outcome.loops ? this.#busyLoops + 1 : 0;
         } finally {
           runs.end(outcome, program, count);
           resolve(outcome);
@@ -379,10 +379,10 @@ export class Runs {
 
   // Coalesces change events, because thousands of runs can be queued at once.
   #changeSoon(): void {
-    if (this.#changing) return;
-    this.#changing = true;
+    if (this.#changeScheduled) return;
+    this.#changeScheduled = true;
     queueMicrotask(() => {
-      this.#changing = false;
+      this.#changeScheduled = false;
       this.changed.emit();
     });
   }

@@ -12,8 +12,8 @@ export class Sandbox {
   });
   #frameLoaded: Promise<unknown>;
   #ready: Promise<void> | undefined;
-  #runs = new Map<number, (news: unknown) => void>();
-  #last = 0;
+  #listeners = new Map<number, (news: unknown) => void>();
+  #lastRunId = 0;
 
   /**
    * `scripts` is the source code that each Worker runs. `base` loads the precompiled module that programs are linked
@@ -24,7 +24,7 @@ export class Sandbox {
     readonly base?: () => Promise<Blob>,
   ) {
     window.addEventListener("message", ({ source, data }: MessageEvent<{ id: number; news: unknown }>) => {
-      if (source === this.#frame.contentWindow) this.#runs.get(data.id)?.(data.news);
+      if (source === this.#frame.contentWindow) this.#listeners.get(data.id)?.(data.news);
     });
     this.#frameLoaded = new Promise((resolve) => this.#frame.addEventListener("load", resolve, { once: true }));
     document.body.append(this.#frame);
@@ -57,11 +57,11 @@ export class Sandbox {
   /** Runs the program in a new Worker, which receives the port if there is one. onMessage receives the Worker's
    * messages, which are untrusted. The returned function terminates the Worker. */
   start(order: object, onMessage: (news: unknown) => void, port?: MessagePort): () => void {
-    const id = ++this.#last;
-    this.#runs.set(id, onMessage);
+    const id = ++this.#lastRunId;
+    this.#listeners.set(id, onMessage);
     this.#post({ id, order }, port ? [port] : []);
     return () => {
-      this.#runs.delete(id);
+      this.#listeners.delete(id);
       this.#post({ id });
     };
   }

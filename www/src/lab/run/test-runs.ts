@@ -220,13 +220,13 @@ export class TestRuns {
 
   #show(outcome: Outcome): void {
     // Hints belong to the rule, so they stay revealed as long as the same rule is broken.
-    if (outcome.finding?.rule !== this.#hinted) this.hints = 0;
-    this.#hinted = outcome.finding?.rule;
+    if (outcome.finding?.rule !== this.#hintedRule) this.hints = 0;
+    this.#hintedRule = outcome.finding?.rule;
     this.shown = outcome;
   }
 
   /** The rule that the revealed hints belong to. */
-  #hinted: string | undefined;
+  #hintedRule: string | undefined;
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { GoRuntime } from "../../client/go";
 import type { InputFile } from "./reader";
 
-const world = globalThis as unknown as {
+const globals = globalThis as unknown as {
   Go: new () => GoRuntime;
   labFiles: { files: readonly InputFile[]; answer(text: string): void };
 };
@@ -12,13 +12,13 @@ onmessage = async ({
   data: { program, given },
 }: MessageEvent<{ program: WebAssembly.Module; given: readonly InputFile[] }>) => {
   let answer = JSON.stringify({ problem: "the program that reads files has failed" });
-  world.labFiles = {
+  globals.labFiles = {
     files: given,
     answer: (text) => {
       answer = text;
     },
   };
-  const go = new world.Go();
+  const go = new globals.Go();
   await go.run(await WebAssembly.instantiate(program, go.importObject));
   (postMessage as (message: string) => void)(answer);
 };

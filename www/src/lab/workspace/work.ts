@@ -5,11 +5,11 @@ import type { SourceFile } from "../editor/source";
 
 // A line of code can look like a txtar file marker. These notes at the top of an archive say that such lines are
 // escaped, and which files lack a final newline. The decoder matches their exact text.
-const escapes = "In these files, a line that begins with \\-- stands for one that begins with --.";
-const unended = "There is no line end after the last line of ";
+const escapeNote = "In these files, a line that begins with \\-- stands for one that begins with --.";
+const noNewlineNote = "There is no line end after the last line of ";
 
 /** Matches a file marker, escaped or not. */
-const nameLine = /^\\*-- .*\S.* --[ \t]*$/s;
+const fileMarker = /^\\*-- .*\S.* --[ \t]*$/s;
 
 /** Writes files as txtar, the format of Go's own tests:
  *
@@ -19,19 +19,19 @@ const nameLine = /^\\*-- .*\S.* --[ \t]*$/s;
 export function writeArchive(files: readonly SourceFile[]): string {
   const escaping = files.some(
     ({ text }) =>
-      text.includes("-- ") && text.split("\n").some((line) => line.startsWith("-- ") && nameLine.test(line)),
+      text.includes("-- ") && text.split("\n").some((line) => line.startsWith("-- ") && fileMarker.test(line)),
   );
   const written = (text: string) =>
     escaping
       ? text
           .split("\n")
-          .map((line) => (nameLine.test(line) ? `\\${line}` : line))
+          .map((line) => (fileMarker.test(line) ? `\\${line}` : line))
           .join("\n")
       : text;
   const open = files.filter(({ text }) => text !== "" && !text.endsWith("\n"));
   return (
-    (escaping ? `${escapes}\n` : "") +
-    open.map(({ name }) => `${unended}${name}\n`).join("") +
+    (escaping ? `${escapeNote}\n` : "") +
+    open.map(({ name }) => `${noNewlineNote}${name}\n`).join("") +
     files.map((file) => `-- ${file.name} --\n${written(file.text)}${open.includes(file) ? "\n" : ""}`).join("")
   );
 }

@@ -45,16 +45,21 @@ export class Workspace {
   folder = "";
   #store = new WorkStore();
   #versions: Version[] = [];
-  #timer = 0;
+  #saveTimer = 0;
   #noticeTimer = 0;
   /** When all files were last replaced, and the notice that was shown then. */
   #replaced: Work["replaced"];
-  #failed = false;
+  #storageFailed = false;
   #explainedSaving = false;
   #introduced = new Set<string>();
   /** True if the open file is a complete Raft that duplicates declarations in the other files. */
-  #whole = false;
-  #pick = h("input", { type: "file", multiple: true, accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2", hidden: true });
+  #isWholeRaft = false;
+  #filePicker = h("input", {
+    type: "file",
+    multiple: true,
+    accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2",
+    hidden: true,
+  });
   readonly menu = h("select", { "aria-label": "File" });
   #noticeText = h("span");
   readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
@@ -66,7 +71,7 @@ export class Workspace {
     readonly reader: Reader,
   ) {
     this.menu.addEventListener("change", () => void this.#runMenuItem());
-    this.#pick.addEventListener("change", () => void this.#openFiles(this.#pick.files));
+    this.#filePicker.addEventListener("change", () => void this.#openFiles(this.#filePicker.files));
     document.addEventListener("dragover", (event) => event.preventDefault());
     document.addEventListener("drop", (event) => {
       event.preventDefault();
@@ -145,7 +150,7 @@ export class Workspace {
 
   /** Schedules a save. */
   #changed(): void {
-    if (!this.#timer && !this.folder) this.#timer = window.setTimeout(() => void this.#persist(), saveAfter);
+    if (!this.#saveTimer && !this.folder) this.#saveTimer = window.setTimeout(() => void this.#persist(), saveAfter);
   }
 
   /** Replaces all files. The student's previous work, if any, is kept as an earlier version. */
@@ -153,7 +158,7 @@ export class Workspace {
     if (files.length === 0) throw new Error("it contains no files");
     const written = await this.#makeVersion(why);
     this.model.files.replace(files);
-    this.#whole = false;
+    this.#isWholeRaft = false;
     this.model.runs.clear();
     this.model.gaps.begin();
     this.#sayReplaced(words, written);
@@ -241,34 +246,34 @@ export class Workspace {
     this.#noticeText.replaceChildren(words, ...more);
     this.notice.hidden = words === "";
     set(this.notice, "data-passing", passing);
-    set(this.notice, "data-state", this.#failed ? "failed" : "good");
+    set(this.notice, "data-state", this.#storageFailed ? "failed" : "good");
   }
 
   /** Saves the work if it has changed. When the tab is being hidden, it also saves the cursor and the selected test,
    * because browsers discard hidden tabs. */
   async #persist(left = false): Promise<void> {
-    const changed = this.#timer > 0;
+    const changed = this.#saveTimer > 0;
     if (!changed && (!left || this.folder || this.model.files.empty)) return;
-    clearTimeout(this.#timer);
-    this.#timer = 0;
+    clearTimeout(this.#saveTimer);
+    this.#saveTimer = 0;
     try {
       if (await this.#store.save(this.#work, changed)) {
         this.#versions = await this.#store.versions();
         this.#fillMenu();
         this.say("Another tab also changed your Raft. Its text is under File, Earlier versions.", true);
       }
-      if (this.#failed) {
-        this.#failed = false;
+      if (this.#storageFailed) {
+        this.#storageFailed = false;
         this.say("");
       }
     } catch (error) {
       this.#reportStorageError(error);
-      this.#timer ||= window.setTimeout(() => void this.#persist(), retryAfter);
+      this.#saveTimer ||= window.setTimeout(() => void this.#persist(), retryAfter);
     }
   }
 
   #reportStorageError(error: unknown): void {
-    this.#failed = true;
+    this.#storageFailed = true;
     if (error instanceof NewerData) {
       this.say(
         `This page cannot open your stored work: ${error.message}. ` +
@@ -366,7 +371,7 @@ export class Workspace {
   async #runMenuItem(): Promise<void> {
     const [kind, index] = this.menu.value.split(" ");
     this.menu.value = "";
-    if (kind === "file") this.#pick.click();
+    if (kind === "file") this.#filePicker.click();
     if (kind === "save") this.#download();
     if (kind === "link") await this.copyLink();
     const start = kind === "start" ? this.lab.starts[Number(index)] : undefined;
@@ -385,7 +390,7 @@ export class Workspace {
   async #openFiles(list: FileList | null | undefined): Promise<void> {
     const files = [...(list ?? [])],
       tooLarge = files.reduce((size, file) => size + file.size, 0) > maxFileSize;
-    this.#pick.value = "";
+    this.#filePicker.value = "";
     if (files.length === 0) return;
     const read = async (file: File) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) });
     if (tooLarge) this.#refuse(files[0]!.name, "it is too large to be a Raft");
@@ -405,7 +410,7 @@ export class Workspace {
         for (const file of found) files.write(file.name, file.text);
         files.choose(found[0]!.name);
         this.say(notes.join(" "));
-        this.#whole = true; // do not offer the replacement again
+        this.#isWholeRaft = true; // do not offer the replacement again
       };
       if (whole || alone) {
         await this.#replaceRaft(found, name, notes);
@@ -455,9 +460,9 @@ export class Workspace {
       { open: name } = files,
       text = () => files.read(name) ?? "";
     const whole = !this.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
-    if (whole && !this.#whole) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
-    if (!whole && this.#whole) this.say(""); // the question no longer applies
-    this.#whole = whole;
+    if (whole && !this.#isWholeRaft) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
+    if (!whole && this.#isWholeRaft) this.say(""); // the question no longer applies
+    this.#isWholeRaft = whole;
   }
 
   #askWhole(name: string, given: () => readonly InputFile[], ...more: Node[]): void {
@@ -472,7 +477,7 @@ export class Workspace {
   /** Handles Ctrl-S. Students press it all the time, so the notice about automatic saving appears only once. */
   async save(): Promise<void> {
     await this.#persist();
-    if (this.#failed || this.#explainedSaving) return;
+    if (this.#storageFailed || this.#explainedSaving) return;
     this.#explainedSaving = true;
     this.say(
       this.folder

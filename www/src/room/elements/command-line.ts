@@ -25,7 +25,7 @@ export abstract class CommandLine extends HTMLElement {
   #examples = h("div", { class: "examples" });
   #history: string[] = [];
   /** The position in the history. history.length stands for the line being edited. */
-  #recalled = 0;
+  #historyIndex = 0;
   #draft = "";
 
   connectedCallback(): void {
@@ -41,7 +41,7 @@ export abstract class CommandLine extends HTMLElement {
       event.preventDefault();
       this.#submit();
     });
-    onKey(this.#input, (event) => this.#key(event));
+    onKey(this.#input, (event) => this.#onKey(event));
     onKey(document, (event) => {
       const typing = (event.target as Element).closest("input, textarea, dialog:modal");
       if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey || typing) return;
@@ -73,9 +73,9 @@ export abstract class CommandLine extends HTMLElement {
     this.#input.focus();
   }
 
-  #key(event: KeyboardEvent): void {
-    if (event.key === "ArrowUp") this.#recall(this.#recalled - 1);
-    else if (event.key === "ArrowDown") this.#recall(this.#recalled + 1);
+  #onKey(event: KeyboardEvent): void {
+    if (event.key === "ArrowUp") this.#recall(this.#historyIndex - 1);
+    else if (event.key === "ArrowDown") this.#recall(this.#historyIndex + 1);
     else if (event.key === "Escape") this.#input.blur();
     else return;
     event.preventDefault();
@@ -83,8 +83,8 @@ export abstract class CommandLine extends HTMLElement {
 
   #recall(index: number): void {
     if (index < 0 || index > this.#history.length) return;
-    if (this.#recalled === this.#history.length) this.#draft = this.#input.value;
-    this.#recalled = index;
+    if (this.#historyIndex === this.#history.length) this.#draft = this.#input.value;
+    this.#historyIndex = index;
     this.#input.value = this.#history[index] ?? this.#draft;
     this.#input.setSelectionRange(this.#input.value.length, this.#input.value.length);
   }
@@ -99,7 +99,7 @@ export abstract class CommandLine extends HTMLElement {
   #enter(line: string): void {
     if (this.#history.at(-1) !== line) this.#history.push(line);
     if (this.#history.length > maxHistoryLines) this.#history.shift();
-    this.#recalled = this.#history.length;
+    this.#historyIndex = this.#history.length;
     void this.show(line, this.carryOut(line));
   }
 

@@ -31,29 +31,29 @@ const reasons: Readonly<Record<string, string>> = {
 export class ForceCluster extends HTMLElement {
   #title = h("h2", { id: "anew-title" });
   #points = h("ul");
-  #which = h("select", { "aria-label": "Archive to restore" });
-  #trouble = h("p", { class: "trouble", role: "alert" });
-  #go = button("", () => void this.#found(), { class: "danger" });
+  #archives = h("select", { "aria-label": "Archive to restore" });
+  #error = h("p", { class: "trouble", role: "alert" });
+  #confirm = button("", () => void this.#force(), { class: "danger" });
   #dialog = h(
     "dialog",
     { "aria-labelledby": "anew-title" },
     h("header", {}, this.#title),
     this.#points,
-    this.#which,
-    this.#trouble,
+    this.#archives,
+    this.#error,
     h(
       "div",
       { class: "actions" },
       button("Cancel", () => this.#dialog.close(), { autofocus: true }),
-      this.#go,
+      this.#confirm,
     ),
   );
-  #happened = h("h3", { id: "kept-title" });
-  #kept = h("p");
+  #noticeTitle = h("h3", { id: "kept-title" });
+  #noticeText = h("p");
   #note = h(
     "div",
     { class: "note", role: "region", "aria-labelledby": "kept-title" },
-    h("div", { role: "status" }, this.#happened, this.#kept),
+    h("div", { role: "status" }, this.#noticeTitle, this.#noticeText),
     h(
       "div",
       { class: "actions" },
@@ -62,15 +62,15 @@ export class ForceCluster extends HTMLElement {
     ),
   );
   /** The id of the server that the notice is about. */
-  #newest = "";
+  #archiveId = "";
   /** The archived server to bootstrap from. If undefined, the connected server with the longest log is used. */
   #from: string | undefined;
 
   connectedCallback(): void {
     this.#note.hidden = true;
     this.append(this.#note, this.#dialog);
-    this.#which.addEventListener("change", () => {
-      this.#from = this.#which.value;
+    this.#archives.addEventListener("change", () => {
+      this.#from = this.#archives.value;
     });
     live.watch((state) => this.#draw(state));
   }
@@ -85,17 +85,17 @@ export class ForceCluster extends HTMLElement {
       newest === undefined || (remembered(key) === newest.id && !problemsNeedingArchive.has(state.problem)),
     );
     if (!newest || this.#note.hidden) return;
-    this.#newest = newest.id;
-    say(this.#happened, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
+    this.#archiveId = newest.id;
+    say(this.#noticeTitle, `${reasons[newest.why] ?? "A server of this browser was archived"}. `);
     say(
-      this.#kept,
+      this.#noticeText,
       `This browser's previous data is kept until ` +
         `${new Date(newest.until).toLocaleDateString("en", { day: "numeric", month: "long" })}, and can be restored.`,
     );
   }
 
   #dismiss(): void {
-    remember(key, this.#newest);
+    remember(key, this.#archiveId);
     live.redraw();
   }
 
@@ -124,7 +124,7 @@ export class ForceCluster extends HTMLElement {
   /** Asks whether to restore an archived server, and which one. */
   askRestore(): void {
     const kept = live.state!.kept;
-    this.#which.replaceChildren(...kept.map((one) => h("option", { value: one.id }, describeArchive(one))));
+    this.#archives.replaceChildren(...kept.map((one) => h("option", { value: one.id }, describeArchive(one))));
     this.#show(kept[0]!.id, "Restore archived data?", "Restore", [
       "A new cluster is started from this browser's archive, for everyone in the room.",
       "Later writes are not merged, but archived in each browser for a week.",
@@ -135,18 +135,18 @@ export class ForceCluster extends HTMLElement {
     this.#from = from;
     say(this.#title, title);
     this.#points.replaceChildren(...points.map((point) => h("li", {}, point)));
-    this.#which.hidden = from === undefined;
-    say(this.#trouble, "");
-    say(this.#go, act);
+    this.#archives.hidden = from === undefined;
+    say(this.#error, "");
+    say(this.#confirm, act);
     this.#dialog.showModal();
   }
 
-  async #found(): Promise<void> {
+  async #force(): Promise<void> {
     try {
       await live.api!.found(...(this.#from === undefined ? [] : [this.#from]));
       this.#dialog.close();
     } catch (error) {
-      say(this.#trouble, (error as Partial<Error>).message ?? String(error));
+      say(this.#error, (error as Partial<Error>).message ?? String(error));
     }
   }
 }

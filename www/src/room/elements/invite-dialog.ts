@@ -10,12 +10,12 @@ import { newLinkText } from "../../ui/labels";
 
 export class InviteDialog extends HTMLElement {
   #dialog = dialog({ "aria-labelledby": "invite-title" });
-  #code = h("div", { class: "code" });
+  #qrCode = h("div", { class: "code" });
   #addresses = h("select", { "aria-label": "Address" });
   /** The whole link, wrapped if necessary, because users may have to type it. */
   #link = h("output", { "aria-label": "Invite link", translate: "no" });
-  #words = h("p");
-  #said = h("p", { role: "status" });
+  #instructions = h("p");
+  #status = h("p", { role: "status" });
   #consequence = h("p");
   #renew = h(
     "details",
@@ -27,7 +27,7 @@ export class InviteDialog extends HTMLElement {
   /**
    * The room's link as this tab knows it, before localhost is replaced with an address that other devices can reach.
    */
-  #own = "";
+  #roomLink = "";
 
   connectedCallback(): void {
     this.#dialog.append(
@@ -37,15 +37,15 @@ export class InviteDialog extends HTMLElement {
         h("h2", { id: "invite-title" }, "Invite others"),
         button("✕", () => this.#dialog.close(), { class: "quiet", "aria-label": "Close" }),
       ),
-      this.#code,
-      this.#words,
+      this.#qrCode,
+      this.#instructions,
       this.#addresses,
       this.#link,
       h(
         "div",
         { class: "actions" },
         button("Copy link", () => void this.#copy(), { class: "primary", autofocus: true }),
-        this.#said,
+        this.#status,
       ),
       this.#renew,
     );
@@ -55,7 +55,7 @@ export class InviteDialog extends HTMLElement {
     live.watch((state) => {
       if (!this.#dialog.open) return;
       say(this.#consequence, newLinkText(state));
-      if (state.room.link !== this.#own) void this.#renewed(state.room.link);
+      if (state.room.link !== this.#roomLink) void this.#renewed(state.room.link);
     });
   }
 
@@ -64,19 +64,19 @@ export class InviteDialog extends HTMLElement {
     this.#renew.open = false;
     this.#renew.hidden = own !== live.state?.room.link; // the link of a lab room cannot be renewed
     if (live.state) say(this.#consequence, newLinkText(live.state));
-    say(this.#said, "");
+    say(this.#status, "");
     await this.#load(own);
     if (!this.#dialog.open) this.#dialog.showModal();
   }
 
   async #load(own: string): Promise<void> {
-    this.#own = own;
+    this.#roomLink = own;
     const links = await shareableLinks(new URL(own, location.href));
     this.#addresses.replaceChildren(...links.map((link) => h("option", { value: link }, new URL(link).host)));
     this.#addresses.hidden = links.length < 2;
     this.#show(links[0] ?? own);
     say(
-      this.#words,
+      this.#instructions,
       signalAddress() === ""
         ? "This page connects the tabs of one browser only. The link opens the room in another tab."
         : !hasWebRTC()
@@ -89,11 +89,11 @@ export class InviteDialog extends HTMLElement {
   }
 
   async #newLink(): Promise<void> {
-    say(this.#said, "");
+    say(this.#status, "");
     try {
       await live.api?.newLink();
     } catch (error) {
-      say(this.#said, `The link may not have changed: ${(error as Error).message}`);
+      say(this.#status, `The link may not have changed: ${(error as Error).message}`);
     }
   }
 
@@ -101,16 +101,16 @@ export class InviteDialog extends HTMLElement {
   async #renewed(link: string): Promise<void> {
     this.#renew.open = false;
     await this.#load(link);
-    say(this.#said, "This is the new link. The old one no longer works.");
+    say(this.#status, "This is the new link. The old one no longer works.");
   }
 
   #show(link: string): void {
     say(this.#link, link);
-    this.#code.replaceChildren(qrCode(link, "QR code of the invite link"));
+    this.#qrCode.replaceChildren(qrCode(link, "QR code of the invite link"));
   }
 
   async #copy(): Promise<void> {
     const done = await copy(this.#link.textContent!);
-    say(this.#said, done ? "Copied." : "Select the link and copy it manually.");
+    say(this.#status, done ? "Copied." : "Select the link and copy it manually.");
   }
 }

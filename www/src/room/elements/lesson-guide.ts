@@ -15,7 +15,7 @@ export class LessonGuide extends HTMLElement {
   #steps = h("ol", { "aria-label": "Steps" });
   #text = h("p", { class: "text", role: "status" });
   #answer = h("p", { class: "answer", role: "status" });
-  #act = button("", () => void this.#run(), { class: "primary" });
+  #action = button("", () => void this.#run(), { class: "primary" });
   // Opens in a new tab, because a server is running in this one.
   #back = h("a", { target: "_blank", rel: "noopener" }, "Back to the lesson");
 
@@ -39,7 +39,7 @@ export class LessonGuide extends HTMLElement {
           button("✕", () => this.#end(), { class: "quiet", "aria-label": "End the lesson" }),
         ),
       ),
-      h("div", { class: "step" }, this.#text, this.#act),
+      h("div", { class: "step" }, this.#text, this.#action),
       this.#answer,
     );
     live.watch((state) => this.#follow(state));
@@ -50,8 +50,8 @@ export class LessonGuide extends HTMLElement {
     const { steps, at: place } = this.#progress,
       now = steps[place];
     say(this.#text, now?.text ?? this.#lesson!.seen);
-    this.#act.hidden = !now?.act;
-    say(this.#act, now?.act?.label ?? "");
+    this.#action.hidden = !now?.act;
+    say(this.#action, now?.act?.label ?? "");
     set(this, "data-done", !now);
     const next = lessons[lessons.indexOf(this.#number) + 1];
     if (!now && next) {

@@ -40,7 +40,7 @@ export class LogTable extends HTMLElement {
   #body = h("tbody");
   #scroller = h("div", { class: "scroller", tabindex: 0, role: "region", "aria-label": "Log of this server" });
   #summary = h("p", { class: "summary" });
-  #before = h("p", { class: "before" });
+  #omitted = h("p", { class: "before" });
   #newer = button(
     "Newest ↓",
     () => {
@@ -52,7 +52,7 @@ export class LogTable extends HTMLElement {
   #unfolded = false;
   #hiddenRows = 0;
   #drawn = "";
-  #last = 0;
+  #lastIndex = 0;
   /** The number of entries in view. */
   #inView = 10;
   #cluster = "";
@@ -64,7 +64,7 @@ export class LogTable extends HTMLElement {
       h(
         "div",
         {},
-        this.#before,
+        this.#omitted,
         h(
           "table",
           { role: "table" },
@@ -74,7 +74,7 @@ export class LogTable extends HTMLElement {
         ),
       ),
     );
-    this.#before.hidden = true;
+    this.#omitted.hidden = true;
     this.append(this.#summary, this.#scroller, this.#foldAgain, this.#newer);
     // The scroller is column-reverse (tables.css), so scrollTop 0 is its end, where it stays as the log grows.
     this.#scroller.addEventListener(
@@ -96,7 +96,7 @@ export class LogTable extends HTMLElement {
 
   async #draw(state: State): Promise<void> {
     if (this.hidden) return;
-    const unread = state.lastIndex - this.#last,
+    const unread = state.lastIndex - this.#lastIndex,
       many = unread > this.#inView / 2;
     const following = Math.min(maxRows, this.#inView + this.#hiddenRows + (many ? fewBefore : this.#inView));
     const most = !this.#newer.hidden && unread <= maxRows ? maxRows : following;
@@ -106,12 +106,12 @@ export class LogTable extends HTMLElement {
     const now = [names, most, this.#unfolded, cluster, role === "stopped", ...marks].join(" ");
     if (now === this.#drawn) return;
     this.#drawn = now;
-    this.#last = state.lastIndex;
+    this.#lastIndex = state.lastIndex;
     // Discard the rows if the cluster has changed, or if a server was renamed, since the rows may contain its name.
     if ((state.cluster && state.cluster !== this.#cluster) || names !== this.#names) {
       this.#cluster = state.cluster || this.#cluster;
       this.#names = names;
-      this.#forget(0, 0);
+      this.#keepOnly(0, 0);
     }
     const first = Math.max(state.firstIndex, state.lastIndex - most + 1, 1);
     let from = first;
@@ -119,7 +119,7 @@ export class LogTable extends HTMLElement {
     // The call fails if the server has stopped.
     const entries = await live.api!.entriesOf(from, state.lastIndex).catch(() => []);
     if (many && entries.length > 0) this.#reuse(entries);
-    this.#forget(first, state.lastIndex);
+    this.#keepOnly(first, state.lastIndex);
     for (const entry of entries) this.#put(entry, entry.index <= state.commitIndex);
     for (const [index, row] of this.#rows) this.#mark(row, index, state);
     this.#fold(first, state.lastIndex);
@@ -134,7 +134,7 @@ export class LogTable extends HTMLElement {
   }
 
   /** Removes the rows outside the shown part of the log. */
-  #forget(first: number, last: number): void {
+  #keepOnly(first: number, last: number): void {
     for (const [index, row] of this.#rows) {
       if (index >= first && index <= last) continue;
       row.element.remove();
@@ -246,7 +246,7 @@ export class LogTable extends HTMLElement {
       first > Math.max(1, state.firstIndex)
         ? `Entries ${formatThousands(state.firstIndex)}–${formatThousands(first - 1)} are not shown.`
         : "";
-    say(this.#before, [compactedText(state), hidden].filter(Boolean).join(" "));
-    set(this.#before, "hidden", this.#before.textContent === "");
+    say(this.#omitted, [compactedText(state), hidden].filter(Boolean).join(" "));
+    set(this.#omitted, "hidden", this.#omitted.textContent === "");
   }
 }

@@ -42,7 +42,7 @@ export class ServerDetails extends HTMLElement {
         await live.api?.campaign(this.#id);
         if (live.state?.leader && live.state.teaching.stickiness)
           say(
-            this.#trouble,
+            this.#error,
             "It has started an election, but servers that still hear from the leader refuse to vote. To change " +
               "the leader, press “Make leader”.",
           );
@@ -53,7 +53,7 @@ export class ServerDetails extends HTMLElement {
   #cut = button("Cut off", () => this.#do(() => live.api?.partition(cutOff(live.state!.teaching.groups, this.#id))), {
     title: "Partition it from all other servers",
   });
-  #back = button("Restore…", () => document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
+  #restore = button("Restore…", () => document.querySelector<ForceCluster>("tabraft-anew")?.askRestore(), {
     title: "Servers of this browser that were archived in the last week",
   });
   #remove = button("", () => this.#removeServer(), { class: "danger" });
@@ -66,11 +66,11 @@ export class ServerDetails extends HTMLElement {
     this.#removal.element,
     this.#handOver.element,
   );
-  #trouble = h("p", { class: "trouble", role: "alert" });
+  #error = h("p", { class: "trouble", role: "alert" });
   #id = "";
   #opener: Element | null = null;
   /** True if the Remove button is waiting for confirmation, so that the next click removes the server. */
-  #sure = false;
+  #confirming = false;
 
   connectedCallback(): void {
     this.hidden = true;
@@ -87,8 +87,17 @@ export class ServerDetails extends HTMLElement {
       h(
         "div",
         { class: "scroller" },
-        h("div", { class: "actions" }, this.#lead, this.#campaign, this.#cut, this.#snapshot, this.#back, this.#remove),
-        this.#trouble,
+        h(
+          "div",
+          { class: "actions" },
+          this.#lead,
+          this.#campaign,
+          this.#cut,
+          this.#snapshot,
+          this.#restore,
+          this.#remove,
+        ),
+        this.#error,
         this.#away,
         this.#facts,
         this.#settings,
@@ -109,8 +118,8 @@ export class ServerDetails extends HTMLElement {
     }
     if (this.hidden) this.#opener = document.activeElement;
     this.#id = id;
-    this.#sure = this.hidden = false;
-    say(this.#trouble, "");
+    this.#confirming = this.hidden = false;
+    say(this.#error, "");
     if (live.state) this.#draw(live.state);
     this.#name.focus({ preventScroll: true });
     this.scrollIntoView({ block: "nearest" });
@@ -143,31 +152,31 @@ export class ServerDetails extends HTMLElement {
     this.#campaign.hidden = !member.voter || member.role === "leader" || !there;
     this.#cut.hidden = members.length < 2 || !there || cut; // the banner has the button that heals a cut
     this.#away.hidden = there || state.role === "stopped";
-    this.#back.hidden = !member.self || !there || state.kept.length === 0;
+    this.#restore.hidden = !member.self || !there || state.kept.length === 0;
     this.#snapshot.hidden = !member.self || !there;
     this.#remove.hidden = member.self && !there;
     this.#settings.hidden = !member.self;
-    say(this.#remove, this.#sure ? "Remove permanently?" : "Remove");
+    say(this.#remove, this.#confirming ? "Remove permanently?" : "Remove");
     this.#removal.show(state.settings.removeAfterMs > 0, removalLabel(state));
     this.#handOver.show(state.settings.handOver, "Hand over leadership when the leader's tab is closed");
   }
 
   #removeServer(): void {
-    if (!this.#sure) {
-      this.#sure = true;
+    if (!this.#confirming) {
+      this.#confirming = true;
       live.redraw();
       return;
     }
-    this.#sure = false;
+    this.#confirming = false;
     void this.#do(() => live.api?.remove(this.#id));
   }
 
   async #do(action: () => unknown): Promise<void> {
-    say(this.#trouble, "");
+    say(this.#error, "");
     try {
       await action();
     } catch (error) {
-      say(this.#trouble, (error as Partial<Error>).message ?? String(error));
+      say(this.#error, (error as Partial<Error>).message ?? String(error));
     }
     live.redraw();
   }

@@ -48,7 +48,7 @@ export class ServerRing extends HTMLElement {
   #summary = h("p", { class: "summary" });
   /** The terms of the newest entries in this tab's log, by index. */
   #terms = new Map<number, number>();
-  #logged = "";
+  #termsKey = "";
   #servers: RingServer[] = [];
   #members: Member[] = [];
   #debouncer = new TextDebouncer();
@@ -118,8 +118,8 @@ export class ServerRing extends HTMLElement {
   /** Reads the terms of this tab's entries from an index on, if its log has changed. */
   async #readTerms({ cluster, term, lastIndex, commitIndex }: State, from: number): Promise<void> {
     const now = `${cluster} ${term} ${lastIndex} ${commitIndex} ${from}`;
-    if (now === this.#logged) return;
-    this.#logged = now;
+    if (now === this.#termsKey) return;
+    this.#termsKey = now;
     // The call fails if the server has stopped.
     const entries = await live.api!.entriesOf(Math.max(1, from), lastIndex).catch(() => []);
     this.#terms = new Map(entries.map(({ index, term }) => [index, term]));

@@ -91,10 +91,10 @@ type Mood = "well" | "busy" | "note" | "trouble" | "stopped";
 export class StatusBanner extends HTMLElement {
   #icon = h("span", { class: "icon", "aria-hidden": "true" }, "…");
   // There are two live regions, so that screen readers interrupt for a problem but not for a normal status.
-  #well = h("p", { role: "status" }, "Starting the server in this tab.");
-  #wrong = h("p", { role: "alert" });
+  #status = h("p", { role: "status" }, "Starting the server in this tab.");
+  #alert = h("p", { role: "alert" });
   #more = h("p", { class: "more" });
-  #taught = h("p", { class: "taught", role: "status" });
+  #teaching = h("p", { class: "taught", role: "status" });
   #details = h("pre");
   #remedy = button("", () => this.#act?.());
   #act: (() => void) | undefined;
@@ -112,8 +112,8 @@ export class StatusBanner extends HTMLElement {
     this.#details.hidden = this.#remedy.hidden = true;
     this.append(
       this.#icon,
-      h("div", {}, this.#well, this.#wrong, this.#more, this.#details),
-      this.#taught,
+      h("div", {}, this.#status, this.#alert, this.#more, this.#details),
+      this.#teaching,
       this.#remedy,
     );
     live.watch((state) => this.#draw(state));
@@ -129,8 +129,8 @@ export class StatusBanner extends HTMLElement {
 
   #draw(state: State): void {
     if (this.#failed) return;
-    say(this.#taught, teachingText(state.teaching));
-    if (state.problem === "" || !this.#lasts(state)) {
+    say(this.#teaching, teachingText(state.teaching));
+    if (state.problem === "" || !this.#hasLasted(state)) {
       const busy =
         state.role === "joining" || state.role === "learner" || state.leader === "" || lostLeader(state) !== undefined;
       const isNew =
@@ -167,7 +167,7 @@ export class StatusBanner extends HTMLElement {
    * Reports whether a problem has lasted long enough to be shown. A stopped server and a partition are shown at once,
    * because they do not go away by themselves.
    */
-  #lasts({ problem, role }: State): boolean {
+  #hasLasted({ problem, role }: State): boolean {
     if (problem !== this.#problem) {
       this.#problem = problem;
       this.#since = performance.now();
@@ -191,11 +191,11 @@ export class StatusBanner extends HTMLElement {
   ): void {
     set(this, "data-mood", mood);
     say(this.#icon, { well: "✓", busy: "…", note: "i", trouble: "!", stopped: "✕" }[mood]);
-    say(this.#well, well);
+    say(this.#status, well);
     // The first sentence, in bold, states the problem. The rest is advice.
     const end = wrong.search(/(?<=\.) /),
       first = end < 0 ? wrong : wrong.slice(0, end);
-    renew(this.#wrong, ...(wrong === "" ? [] : [h("strong", {}, first), h("span", {}, wrong.slice(first.length))]));
+    renew(this.#alert, ...(wrong === "" ? [] : [h("strong", {}, first), h("span", {}, wrong.slice(first.length))]));
     say(this.#more, more);
     this.#act = remedy?.[1];
     set(this.#remedy, "hidden", remedy === undefined);

@@ -15,7 +15,7 @@ const refinements = [
 ] as const;
 
 export class TeachingPanel extends HTMLElement {
-  #trouble = h("p", { class: "trouble", role: "alert" });
+  #error = h("p", { class: "trouble", role: "alert" });
   #paces = paces.map((slow) =>
     this.#choice("radio", slow === 1 ? "off" : `×${slow}`, (on) => on && this.#teach({ slow })),
   );
@@ -25,7 +25,7 @@ export class TeachingPanel extends HTMLElement {
     return choice;
   });
   #servers = h("ul");
-  #listed = "";
+  #listedIds = "";
 
   connectedCallback(): void {
     this.hidden = true;
@@ -42,7 +42,7 @@ export class TeachingPanel extends HTMLElement {
       h(
         "div",
         { class: "scroller" },
-        this.#trouble,
+        this.#error,
         h("fieldset", { class: "paces" }, h("legend", {}, "Slow motion"), ...this.#paces.map((pace) => pace.element)),
         h("fieldset", {}, h("legend", {}, "Partition these servers from the rest"), this.#servers),
         h(
@@ -81,8 +81,8 @@ export class TeachingPanel extends HTMLElement {
     });
     const members = membersOf(state);
     const listed = members.map((member) => member.id).join();
-    if (listed !== this.#listed) {
-      this.#listed = listed;
+    if (listed !== this.#listedIds) {
+      this.#listedIds = listed;
       this.#servers.replaceChildren(
         ...members.map((member) => {
           const side = this.#choice("checkbox", member.name, () => this.#partition());
@@ -99,10 +99,10 @@ export class TeachingPanel extends HTMLElement {
       );
     }
     const away = new Set(teaching.groups.slice(0, -1).flat());
-    for (const input of this.#sides()) input.checked = away.has(input.value);
+    for (const input of this.#partitionBoxes()) input.checked = away.has(input.value);
   }
 
-  #sides(): HTMLInputElement[] {
+  #partitionBoxes(): HTMLInputElement[] {
     return [...this.#servers.querySelectorAll("input")];
   }
 
@@ -110,7 +110,7 @@ export class TeachingPanel extends HTMLElement {
   #partition(): void {
     this.#do(
       live.api?.partition([
-        this.#sides()
+        this.#partitionBoxes()
           .filter((side) => side.checked)
           .map((side) => side.value),
       ]),
@@ -122,8 +122,8 @@ export class TeachingPanel extends HTMLElement {
   }
 
   #do(action: Promise<void> | undefined): void {
-    say(this.#trouble, "");
-    action?.catch((error: Error) => say(this.#trouble, error.message)).finally(() => live.redraw());
+    say(this.#error, "");
+    action?.catch((error: Error) => say(this.#error, error.message)).finally(() => live.redraw());
   }
 
   /** Returns a checkbox or a radio button with a label. */

@@ -34,18 +34,18 @@ export class LessonProgress {
   /** True if the step's button was pressed. */
   acted = false;
   /** The state when the step began. */
-  #then: State | undefined;
+  #startState: State | undefined;
 
   constructor(readonly steps: readonly Step[]) {}
 
   /** Advances to the next step if the current one is done. */
   async follow(now: State, entries: () => Promise<Record<string, string>>): Promise<void> {
-    this.#then ??= now;
+    this.#startState ??= now;
     const copy = await entries().catch(() => ({}));
     // Read this.at only after the await, because a concurrent call may have advanced it.
-    if (!this.steps[this.at]?.done(now, this.#then, { entries: copy, acted: this.acted })) return;
+    if (!this.steps[this.at]?.done(now, this.#startState, { entries: copy, acted: this.acted })) return;
     this.at++;
-    this.#then = now;
+    this.#startState = now;
     this.acted = false;
   }
 }
@@ -68,7 +68,7 @@ const isFullyConnected = (state: State) =>
 const voters = (state: State) => state.members.filter((m) => m.voter && (m.reachable || m.blocked));
 
 const open = { label: "Open another tab", run: async () => openAnotherTab() };
-const three: Step = {
+const threeServers: Step = {
   text: "A cluster of three servers tolerates one failure. Open this room in two more tabs, or on two phones.",
   act: open,
   done: (now) => voters(now).filter((m) => m.host === "").length >= 3 && now.leader !== "",
@@ -106,7 +106,7 @@ export const realLessons: Record<number, RealLesson> = {
   1: {
     title: "Leader election",
     steps: [
-      three,
+      threeServers,
       slower(10, "An election takes a tenth of a second. Slow time down, in all tabs at once, to watch one."),
       cutLeader(
         "Who will lead next? Guess, then cut the leader off. Each tab shows its own election timeout as an arc. " +
@@ -121,7 +121,7 @@ export const realLessons: Record<number, RealLesson> = {
   2: {
     title: "Committing a write",
     steps: [
-      three,
+      threeServers,
       slowWrite,
       {
         text:
@@ -142,7 +142,7 @@ export const realLessons: Record<number, RealLesson> = {
   3: {
     title: "Losing the leader",
     steps: [
-      three,
+      threeServers,
       {
         text: "Write something that must not get lost.",
         act: { label: "Write kept = yes", run: (api) => api.put("kept", "yes") },
@@ -168,7 +168,7 @@ export const realLessons: Record<number, RealLesson> = {
   4: {
     title: "A split vote",
     steps: [
-      three,
+      threeServers,
       {
         text:
           "First, no leader at all: cut every server off from every other one. The leader notices that " +
@@ -201,7 +201,7 @@ export const realLessons: Record<number, RealLesson> = {
   5: {
     title: "No quorum",
     steps: [
-      three,
+      threeServers,
       slower(10, "Commands time out after 5 seconds. Slow time down, and they wait for 50."),
       {
         text: "Cut this tab off from all others.",
@@ -222,7 +222,7 @@ export const realLessons: Record<number, RealLesson> = {
   6: {
     title: "A network partition",
     steps: [
-      three,
+      threeServers,
       {
         text:
           "With check-quorum, a leader steps down if it does not hear from a quorum. Turn it off and cut " +
@@ -252,7 +252,7 @@ export const realLessons: Record<number, RealLesson> = {
   7: {
     title: "The election restriction",
     steps: [
-      three,
+      threeServers,
       {
         text: "Leave one server behind: cut it off.",
         act: { label: "Cut one follower off", run: (api, now) => api.partition([[laggingServer(now)]]) },
@@ -276,7 +276,7 @@ export const realLessons: Record<number, RealLesson> = {
   10: {
     title: "A stale read",
     steps: [
-      three,
+      threeServers,
       {
         text: "This tab will play the old leader. Make it the leader first.",
         act: { label: "Lead", run: (api, now) => api.transfer(now.id) },
@@ -306,7 +306,7 @@ export const realLessons: Record<number, RealLesson> = {
   105: {
     title: "Linearizability",
     steps: [
-      three,
+      threeServers,
       {
         text: "This tab and another one are two clients. Cut this one off.",
         act: { label: "Cut this tab off", run: (api, now) => api.partition([[now.id]]) },
@@ -333,7 +333,7 @@ export const realLessons: Record<number, RealLesson> = {
   107: {
     title: "Exactly once",
     steps: [
-      three,
+      threeServers,
       {
         text: "This tab will be a client of another one. Make another tab the leader.",
         act: {
