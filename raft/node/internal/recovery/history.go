@@ -61,19 +61,24 @@ func DecodeHistory(text string) (h History) {
 // Encode returns the history as JSON.
 func (h *History) Encode() string { return encodeJSON(h) }
 
-// NoteCommit is called when the commitIndex of core has risen.
+// NoteCommit is called when the commitIndex of core has risen. It records every term that has newly committed entries,
+// because a leader may commit the entries of its predecessors together with its own.
 func (h *History) NoteCommit(core *raft.Core, v *raft.View, random *rand.Rand) {
-	c := commit{Term: termAt(core, v.CommitIndex), Index: v.CommitIndex}
-	if n := len(h.Commits); n > 0 && h.Commits[n-1].Term >= c.Term {
-		return
+	known := uint64(0)
+	if n := len(h.Commits); n > 0 {
+		known = h.Commits[n-1].Term
 	}
-	for termAt(core, c.Index-1) == c.Term {
-		c.Index--
+	for index := v.CommitIndex; termAt(core, index) > known; {
+		c := commit{Term: termAt(core, index), Index: index}
+		for termAt(core, c.Index-1) == c.Term {
+			c.Index--
+		}
+		if c.Before = termAt(core, c.Index-1); v.TermCommitted && index == v.CommitIndex {
+			c.Nonce = random.Uint32() | 1
+		}
+		h.add(c)
+		index = c.Index - 1
 	}
-	if c.Before = termAt(core, c.Index-1); v.TermCommitted {
-		c.Nonce = random.Uint32() | 1
-	}
-	h.add(c)
 }
 
 // Adopt adds the commits from the report of this server's leader. A server that installed a snapshot has never seen

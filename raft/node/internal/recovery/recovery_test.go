@@ -64,6 +64,26 @@ func TestHistoryKeepsTheLatestTerms(t *testing.T) {
 	}
 }
 
+// A leader may commit the entries of its predecessors together with its own.
+func TestHistoryHasTheTermsThatACommitSkips(t *testing.T) {
+	first := raft.BootstrapCluster(three.Voters...)
+	st := raft.Stored{HardState: raft.HardState{Term: 9}, Entries: first.Entries}
+	for i, term := range []uint64{2, 2, 5, 5, 6, 9, 9} {
+		st.Entries = append(st.Entries, raft.Entry{Index: uint64(i + 2), Term: term, Kind: raft.EntryCommand})
+	}
+	want := []commit{{Term: 1, Index: 1}, {Term: 2, Index: 2, Before: 1}, {Term: 5, Index: 4, Before: 2},
+		{Term: 6, Index: 6, Before: 5}, {Term: 9, Index: 7, Before: 6}}
+	for between := uint64(1); between <= 8; between++ {
+		var h History
+		for _, index := range []uint64{between, 8} {
+			h.NoteCommit(newCore(t, st), &raft.View{CommitIndex: index}, nil)
+		}
+		if !slices.Equal(h.Commits, want) {
+			t.Errorf("after commits at %d and 8: %+v", between, h.Commits)
+		}
+	}
+}
+
 func TestWhichDivergedHistoryStops(t *testing.T) {
 	rival := func(id raft.ID, serves bool) Rival {
 		return Rival{ID: id, Serves: serves, Report: &Report{Log: &Log{Voters: three.Voters}}}
