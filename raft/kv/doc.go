@@ -27,7 +27,7 @@
 // An Append adds a value to a log within the map, in the order of the Raft log: see append.go.
 //
 // Older programs do not know Update, End and Append. So a cluster accepts these commands only after an upgrade entry,
-// which older programs refuse: see version.go.
+// which older programs refuse: see version.go. Map.VersionFor returns the version that a command needs.
 //
 // # Formats
 //

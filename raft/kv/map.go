@@ -135,23 +135,29 @@ func (m *Map) run(index uint64, c *Command) Result {
 			return Result{Code: Mismatch, Found: found, Value: value}
 		}
 	}
-	return m.set(c.Key, c.Value)
-}
-
-func (m *Map) set(key, value string) Result {
-	old, found := m.values.get(key)
-	grow := len(value) - len(old)
-	if !found {
-		grow += entryOverhead + len(key)
-	}
-	if grow > 0 && m.bytes+grow > MaxMap {
+	if !m.fits(m.growth(c.Key, c.Value)) {
 		return refused(Full)
 	}
+	m.set(c.Key, c.Value)
+	return Result{}
+}
+
+// growth returns the number of bytes by which setting a key would grow the map. It may be negative.
+func (m *Map) growth(key, value string) int {
+	if old, found := m.values.get(key); found {
+		return len(value) - len(old)
+	}
+	return entryOverhead + len(key) + len(value)
+}
+
+func (m *Map) fits(grow int) bool { return grow <= 0 || m.bytes+grow <= MaxMap }
+
+// set sets a key, which then has no owner. The caller must keep the map within MaxMap.
+func (m *Map) set(key, value string) {
+	m.bytes += m.growth(key, value)
 	m.values.set(key, value)
 	m.written(key)
-	m.bytes += grow
 	m.setOwner(key, owner{})
-	return Result{}
 }
 
 func (m *Map) remove(key string) {

@@ -83,7 +83,7 @@ func TestDamagedSnapshotChangesNothing(t *testing.T) {
 		want  error
 		text  string
 	}{
-		"version":             {"\x04\x00\x00", ErrSnapshotVersion, "unknown version 4, this server reads 3"},
+		"version":             {"\x05\x00\x00", ErrSnapshotVersion, "unknown version 5, this server reads 4"},
 		"trailing":            {string(whole) + "x", ErrMalformed, "1 bytes after the end"},
 		"entries to come":     {uv(1, 9, 1, "a", 0), ErrMalformed, "9 entries"},
 		"many entries":        {uv(1, MaxMap/entryOverhead+1, strings.Repeat("x", 4<<20)), ErrMalformed, "1048577 entries"},

@@ -133,7 +133,7 @@ func (m *Map) setOwner(key string, o owner) {
 	m.ownedChanges++
 }
 
-// update runs an Update. Either all its writes take effect, or none.
+// update runs an Update. Either all its writes take effect, or none, but see atomicVersion.
 func (m *Map) update(index uint64, c *Command) Result {
 	for _, k := range c.Batch.Checks {
 		if value, found := m.values.get(k.Key); found == k.Absent || value != k.Value {
@@ -149,7 +149,7 @@ func (m *Map) update(index uint64, c *Command) Result {
 			grow += entryOverhead + len(w.Key) + len(w.Value)
 		}
 	}
-	if grow > 0 && m.bytes+grow > MaxMap {
+	if !m.fits(grow) {
 		return refused(Full)
 	}
 	for _, w := range c.Batch.Writes {
@@ -157,8 +157,10 @@ func (m *Map) update(index uint64, c *Command) Result {
 			m.remove(w.Key)
 			continue
 		}
-		m.set(w.Key, w.Value)
-		if w.Owned {
+		if m.version >= atomicVersion || m.fits(m.growth(w.Key, w.Value)) {
+			m.set(w.Key, w.Value)
+		}
+		if _, found := m.values.get(w.Key); found && w.Owned {
 			m.setOwner(w.Key, owner{c.Owner, index})
 		}
 	}

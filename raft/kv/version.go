@@ -3,6 +3,7 @@ package kv
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // version.go: which commands a cluster may use.
@@ -14,8 +15,13 @@ import (
 // upgrade, old servers can also read the snapshots.
 
 // Version is the newest version of the commands. Version 1 is the first one. Version 2 adds Update and
-// End, and version 3 adds Append.
-const Version = 3
+// End, and version 3 adds Append. Version 4 keeps Update and Append atomic on a nearly full map: see Map.VersionFor.
+const Version = 4
+
+// atomicVersion is the first version in which only the net growth of a command counts toward MaxMap. Earlier versions
+// also skip a write that does not fit until a later write of the same command has freed space, and still return OK.
+// That is a bug, but a map must reproduce it until it is upgraded, because old servers and stored logs have it.
+const atomicVersion = 4
 
 // ErrVersion: this code does not know the version of the commands.
 var ErrVersion = errors.New("written by a newer tabraft: update this program")
@@ -47,4 +53,26 @@ func (o Op) Version() uint8 {
 		return 2
 	}
 	return 1
+}
+
+// VersionFor returns the version to which the cluster should be upgraded before a valid command is proposed. That is
+// the version of its op, unless the command has several writes and the map is more than half full: before version 4,
+// such a command can lose a write when the map is nearly full. The margin is wide because this replica may be stale,
+// and other commands may be committed first. Smaller maps need no upgrade, which would exclude older servers.
+func (m *Map) VersionFor(c *Command) uint8 {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.bytes > MaxMap/2 && c.writesAfterSet() {
+		return atomicVersion
+	}
+	return c.Op.Version()
+}
+
+// writesAfterSet reports whether the command sets a key and then writes another one.
+func (c *Command) writesAfterSet() bool {
+	if c.Op != Update {
+		return c.Op == Append
+	}
+	first := slices.IndexFunc(c.Batch.Writes, func(w Write) bool { return !w.Delete })
+	return first >= 0 && first < len(c.Batch.Writes)-1
 }

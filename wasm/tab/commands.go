@@ -40,7 +40,7 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		s.presence.forget(c.Key)
 		inc.commands.do(c, done)
 	default:
-		inc.upgrade(c.Op.Version(), func(err *node.Failure) {
+		inc.upgrade(inc.machine.VersionFor(&c), func(err *node.Failure) {
 			if err != nil {
 				done(Result{}, err)
 				return

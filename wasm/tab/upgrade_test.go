@@ -3,6 +3,7 @@
 package tab
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -30,6 +31,24 @@ func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
 		old.Leave()
 		if n := second.must(action).Value; n == nil || *n != "1" {
 			t.Errorf("the first value that is appended has the number %v", n)
+		}
+	})
+}
+
+// The write of "a" fits only because the same transaction deletes "z".
+func TestTransactionOnAFullStoreLosesNoWrite(t *testing.T) {
+	virtualWorld(t, func(t *testing.T, w *world) {
+		s, large := w.startFirst(), strings.Repeat("v", kv.MaxValue)
+		s.must(kv.Command{Op: kv.Put, Key: "z", Value: large})
+		for n := 0; w.awaitReply(s.submit(kv.Command{Op: kv.Put, Key: fmt.Sprint(n), Value: large})).err == nil; {
+			n++
+		}
+		if n := s.Map().Len(); n < kv.MaxMap/kv.MaxValue-2 {
+			t.Fatalf("the store is not full: it has %d keys", n)
+		}
+		s.must(kv.Command{Op: kv.Update, Batch: kv.NewBatch(nil, map[string]*string{"a": &large, "z": nil}, false)})
+		if value, _ := s.Map().Get("a"); value != large {
+			t.Error("the write was acknowledged, but is lost")
 		}
 	})
 }
