@@ -2,6 +2,7 @@
 
 import { drawOnce, h, say } from "../ui/dom";
 import { count } from "../ui/labels";
+import { ownValue } from "../ui/own";
 import type { Result } from "../lab/exam/paper";
 import { countCorrect } from "./board";
 import type { Activities } from "./activities";
@@ -49,10 +50,10 @@ export class QuizPanel {
 function rows(taken: readonly { name: string; result: Result }[], running: boolean): HTMLElement[] {
   const kinds = [...new Set(taken.flatMap(({ result }) => Object.keys(result.right)))];
   const mark = ({ right, open }: Result, kind: string) => {
-    const is = open?.includes(kind) ? undefined : right[kind];
+    const is = open?.includes(kind) ? undefined : ownValue(right, kind);
     return h("td", { "data-right": is === undefined ? "" : String(is) }, is === undefined ? "–" : is ? "✓" : "✗");
   };
-  const correct = (kind: string) => taken.filter(({ result }) => result.right[kind]).length;
+  const correct = (kind: string) => taken.filter(({ result }) => ownValue(result.right, kind)).length;
   return [
     h(
       "thead",

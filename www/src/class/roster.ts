@@ -1,6 +1,7 @@
 // The teacher's roster: each student's facts, who is connected, and the broadcast state. It does not use the DOM, so it
 // is tested without a browser.
 
+import { ownValue } from "../ui/own";
 import { maxFacts, merge, put, readFacts, getValue, type Facts } from "./facts";
 import { studentKeys, type TeacherMessage } from "./member";
 import { normalizeName } from "./names";
@@ -214,7 +215,7 @@ export function rowOf(people: Readonly<Record<string, Facts>>, id: string): stri
   const way: string[] = [];
   for (let at = id; ; at = getValue(people[at]!, ".same")) {
     if (way.includes(at)) return way.slice(way.indexOf(at)).sort()[0]!;
-    if (!people[getValue(people[at] ?? {}, ".same")]) return at;
+    if (!ownValue(people, getValue(people[at] ?? {}, ".same"))) return at;
     way.push(at);
   }
 }

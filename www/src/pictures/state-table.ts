@@ -3,6 +3,7 @@
 // variables are shown separately.
 
 import { h } from "../ui/dom";
+import { ownValue } from "../ui/own";
 import { appliedInstead, momentOf, tintOf, type ServerNow, type Timeline } from "./timeline";
 
 interface Options {
@@ -77,7 +78,7 @@ function entryCell({ commands }: Timeline, server: ServerNow, index: number): HT
   const entry = server.log[index - server.firstIndex];
   if (!entry) return "";
   const applied = index <= server.lastApplied && appliedInstead(server, index) === undefined;
-  const title = `${commands?.[entry.text] ?? entry.text}, term ${entry.term}${applied ? ", applied" : ""}`;
+  const title = `${ownValue(commands, entry.text) ?? entry.text}, term ${entry.term}${applied ? ", applied" : ""}`;
   return h(
     "span",
     { class: "entry", title, "data-tint": tintOf(entry.term), "data-applied": applied },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { packagesInOrder, serviceIn } from "./packages";
+import { packagesInOrder, registrationSource, serviceIn } from "./packages";
 
 const files = [
   { name: "kvraft/server.go", text: 'package kvraft\n\nimport raft "myraft"\nimport "myraft/kvraft/codec"\n' },
@@ -21,4 +21,9 @@ test("a service is compiled after its Raft, and only if it is present", () => {
   ]);
   assert.equal(serviceIn(files.slice(2), ["kvraft"]), "");
   assert.deepEqual(paths(""), ["myraft/clock", "myraft"]);
+});
+
+test("a package may be named like a property of every object", () => {
+  for (const name of Object.getOwnPropertyNames(Object.prototype))
+    assert.equal(registrationSource({ path: `myraft/${name}`, sources: [] }, {}), undefined, name);
 });

@@ -1,5 +1,6 @@
 // Groups the student's files into packages: the Raft, a service built on it, and the packages that those import.
 
+import { ownValue } from "../../ui/own";
 import type { SourceFile } from "../editor/source";
 
 /** The import path of the student's Raft. The package of kvraft/server.go is myraft/kvraft. */
@@ -34,7 +35,7 @@ export function registrationSource(
   { path, sources }: Package,
   offered: Readonly<Record<string, readonly string[]>>,
 ): string | undefined {
-  const lines = (offered[path.slice(student.length + 1)] ?? []).flatMap((called) => {
+  const lines = (ownValue(offered, path.slice(student.length + 1)) ?? []).flatMap((called) => {
     const [, receiver, method] = /^\(\*(\w+)\)\.(\w+)$/.exec(called) ?? [],
       name = method ?? called;
     const declared = new RegExp(`^func ${receiver ? `\\(\\w+ \\*${receiver}\\) ` : ""}${name}\\(`, "m");

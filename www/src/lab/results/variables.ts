@@ -1,6 +1,7 @@
 // A table of the student's own variables, with one column for each server.
 
 import { h } from "../../ui/dom";
+import { ownValue } from "../../ui/own";
 
 export interface Variables {
   server: string;
@@ -22,7 +23,7 @@ export function variablesTable(caption: string, all: readonly Variables[]): HTML
           "tr",
           {},
           h("th", { scope: "row" }, name),
-          ...all.map(({ values }) => h("td", {}, String(values[name] ?? ""))),
+          ...all.map(({ values }) => h("td", {}, String(ownValue(values, name) ?? ""))),
         ),
       ),
     ),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import type { Raft, Seat } from "./api";
-import { latestChange, refusal, status, withRoleName } from "./labels";
+import { latestChange, parseRequest, refusal, status, withRoleName } from "./labels";
 
 const seat = (term: number, leader: boolean, more = {}) =>
   ({ up: true, ageMs: 0, digest: { raft: { term, leader, ...more } } }) as Seat;
@@ -34,4 +34,9 @@ test("the ring shows the end of a long value", () => {
     [last("x", "12"), last("S0", "1 2 3 4 5 6"), last("my favourite", "green")],
     ["x = 12", "S0 = …3 4 5 6", "my favourite = …een"],
   );
+});
+
+test("a command named like a property of every object gets the usage message", () => {
+  for (const name of Object.getOwnPropertyNames(Object.prototype))
+    for (const sharded of [false, true]) assert.throws(() => parseRequest(`${name} x`, sharded), /usage: put/, name);
 });

@@ -2,6 +2,7 @@
 
 import { splitWords } from "../../ui/console-syntax";
 import { duration } from "../../ui/labels";
+import { ownValue } from "../../ui/own";
 import type { ClientRequest, Operation, Raft, Seat } from "./api";
 import { groupOf, type Network, raftOf, silentAfter } from "./quorum";
 
@@ -69,8 +70,8 @@ export function helpText(sharded: boolean): string {
 export function parseRequest(line: string, sharded = false): ClientRequest {
   const [first = "", ...rest] = splitWords(line).map(({ text }) => text),
     kind = first.normalize("NFKC").toLowerCase();
-  const known: Partial<Record<string, string>> = sharded ? shardForms : forms;
-  const form = known[kind],
+  const known: Record<string, string> = sharded ? shardForms : forms;
+  const form = ownValue(known, kind),
     all = Object.values(known);
   if (!form) throw new Error(`usage: ${all.slice(0, -1).join(", ")} or ${all.at(-1)}`);
   const [key, value = ""] = rest,

@@ -7,6 +7,7 @@ import { completeStep } from "../first-steps";
 import { live } from "../live";
 import { cutOff } from "../network";
 import { duration, membersOf } from "../../ui/labels";
+import { ownValue } from "../../ui/own";
 import { CommandLine } from "./command-line";
 import type { KeysHelp } from "./keys-help";
 import type { WelcomePanel } from "./welcome-panel";
@@ -56,7 +57,7 @@ async function withStoredSpelling(command: ServerCommand): Promise<ServerCommand
   if (!("key" in command) || !live.api || !/[^\x00-\x7f]/.test(JSON.stringify(command))) return command;
   const entries = (await live.api.entries().catch(() => ({}))) as Record<string, string>,
     key = matchNormalized(command.key, Object.keys(entries)),
-    value = entries[key];
+    value = ownValue(entries, key);
   if (command.name !== "cas" || command.old === null || value === undefined) return { ...command, key };
   return { ...command, key, old: matchNormalized(command.old, [value]) };
 }
