@@ -132,7 +132,7 @@ func (p *Page) OpenExtra() *Server {
 	}
 	if store == nil {
 		if !classify(err).rejoins {
-			c.Logger.Warn("a closed tab's server did not start", "server", p.Extra, "error", err)
+			browser.Log{}.Warn("a closed tab's server did not start", "server", p.Extra, "error", err)
 		}
 		p.Request("over", nil)
 		return nil
