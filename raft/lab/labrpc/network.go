@@ -257,11 +257,13 @@ func (n *Network) InFlight() int {
 func (n *Network) complain(err error) {
 	n.mu.Lock()
 	text := err.Error()
-	known := n.complaints[text] || len(n.complaints) >= maxComplaints
-	n.complaints[text] = true
+	report := !n.complaints[text] && len(n.complaints) < maxComplaints
+	if report {
+		n.complaints[text] = true
+	}
 	n.mu.Unlock()
 	switch {
-	case known:
+	case !report:
 	case n.cfg.Complain != nil:
 		n.cfg.Complain(err)
 	default:

@@ -344,6 +344,17 @@ func TestCallsThatCannotBeMade(t *testing.T) {
 	})
 }
 
+func TestNetworkStoresAtMostMaxComplaints(t *testing.T) {
+	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
+		for i := range 2 * maxComplaints {
+			w.ends[0].Call(fmt.Sprint("Junk.Missing", i), 1, new(int))
+		}
+		if len(w.said) != maxComplaints || len(w.complaints) != maxComplaints {
+			t.Errorf("%d errors reported and %d stored, want %d", len(w.said), len(w.complaints), maxComplaints)
+		}
+	})
+}
+
 // The seed determines the outcome of each call, independently of the calls on other ends.
 func TestSeedDeterminesEachCall(t *testing.T) {
 	run := func(seed uint64, others int) (fates []time.Duration) {
