@@ -266,7 +266,11 @@ func (s *shards) editConfig(cfg *shardcfg.ShardConfig, kind, key, value string) 
 		cfg.JoinBalance(map[tester.Tgid][]string{gid: s.servers(group)})
 		return nil
 	case !joined:
-		return alreadyError(fmt.Sprintf("group %d has not joined: run join %[1]d first", group))
+		err := fmt.Errorf("group %d has not joined: run join %[1]d first", group)
+		if kind == "leave" {
+			return alreadyError(err.Error())
+		}
+		return err
 	case kind == "leave" && len(cfg.Groups) == 1:
 		return errLastGroup
 	case kind == "leave":

@@ -153,3 +153,26 @@ func TestImpossibleChangesOfShards(t *testing.T) {
 		}
 	})
 }
+
+// Finishing another controller's interrupted change does not make an impossible change succeed.
+func TestImpossibleChangeFailsAfterInterruptedChange(t *testing.T) {
+	inShards(t, func(t *testing.T, c *cluster) {
+		if _, err := c.running(0).Ask("join", "2", ""); err != nil {
+			t.Fatal(err)
+		}
+		c.close(3)
+		c.close(4)
+		go c.running(1).Ask("leave", "2", "")
+		if c.shards().Next == nil {
+			t.Fatal("no change is pending although group 2 has no majority")
+		}
+		c.close(1)
+		for _, n := range []int{1, 3, 4} {
+			c.open(n)
+		}
+		_, err := c.running(0).Ask("move", "7", "2")
+		if want := "group 2 has not joined"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("move 7 2: %v, want %q; the configuration is %+v", err, want, c.shards().Now)
+		}
+	})
+}
