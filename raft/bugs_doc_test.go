@@ -10,9 +10,10 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// shippedBugs lists bugs that other Raft implementations have shipped. For each, tests names the test functions or
-// transcripts (in testdata, without .txt) that would catch it here, and breaks is the bug's consequence. go run
-// ./raft/internal/mutation injects each bug into a copy of the package, and checks that these tests fail.
+// shippedBugs lists bugs that other Raft implementations have shipped. The field tests names the test functions or
+// transcripts (in testdata, without .txt) that would catch the bug here, and the field breaks describes its
+// consequence. The program in internal/mutation injects each bug into a copy of the package, and checks that these
+// tests fail.
 var shippedBugs = []struct {
 	number int
 	bug    string

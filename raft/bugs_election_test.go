@@ -75,7 +75,8 @@ func TestBug04VoteInKnownTermWaitsForItsSave(t *testing.T) {
 	if m := only(t, rd.Messages, RequestVoteReply, 3); !m.Reject || len(rd.Messages) != 1 {
 		t.Fatalf("%+v", rd.Messages)
 	}
-	receive(t, c, Message{Type: RequestVote, From: 3, Term: 5, LogIndex: 1, LogTerm: 1}) // this refusal depends on a vote that is not saved
+	// The refusal of this request must wait until the vote is saved.
+	receive(t, c, Message{Type: RequestVote, From: 3, Term: 5, LogIndex: 1, LogTerm: 1})
 	if rd, _ := c.Ready(); len(rd.Messages) > 0 {
 		t.Fatalf("%+v", rd.Messages)
 	}
@@ -93,7 +94,7 @@ func TestBug06PreVoteRefusalTellsTerm(t *testing.T) {
 	if c.currentTerm != 9 || c.role != Follower {
 		t.Fatalf("a %s of term %d", c.role, c.currentTerm)
 	}
-	// The server then refuses pre-votes of lower terms with this term.
+	// The server passes term 9 on when it refuses a pre-vote for a lower term.
 	reply := only(t, step(t, c, Message{Type: RequestPreVote, From: 3, Term: 2, LogIndex: 1, LogTerm: 1}), RequestPreVoteReply, 3)
 	if !reply.Reject || reply.Term != 9 {
 		t.Fatalf("%+v", reply)

@@ -39,8 +39,8 @@ func TestBug18LearnerIgnoresTimeoutNow(t *testing.T) {
 }
 
 // Bug 22: a leader steps down with a joint configuration in its log. When it is reelected, it leaves the joint
-// configuration even though its entry is from an earlier term. So does a new leader that finds that entry already
-// committed.
+// configuration even though that configuration's entry is from an earlier term. So does a new leader that finds that
+// entry already committed.
 func TestBug22JointConfigurationOfEarlierTermIsLeft(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)
@@ -189,8 +189,8 @@ func TestBug26CampaignsUnderUnappliedChange(t *testing.T) {
 	}
 }
 
-// Bug 28: an installed snapshot replaces the configurations that the log had, except for those of
-// entries after the snapshot.
+// Bug 28: an installed snapshot replaces the log's configurations, except those in entries that remain after the
+// snapshot.
 func TestBug28SnapshotReplacesConfiguration(t *testing.T) {
 	conf := Configuration{Voters: []ID{2, 3, 4}}
 	install := func(c *Core, index, term uint64) {
@@ -246,8 +246,8 @@ func TestBug29ChangeInForceWhenAppended(t *testing.T) {
 }
 
 // Bug 2: a new leader does not leave a joint configuration before it has committed an entry of its own term, even if
-// the joint configuration is committed. This test checks that the end of a leadership transfer does not make it leave
-// early.
+// the joint configuration is committed. This test checks that the end of a leadership transfer does not make the leader
+// append C_new early.
 func TestBug02JointNotLeftBeforeOwnTermCommits(t *testing.T) {
 	st := jointAt2()
 	st.HardState.Commit = 2

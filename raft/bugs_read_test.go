@@ -113,7 +113,7 @@ func TestBug15RetriedReadIsNewRequest(t *testing.T) {
 	}
 }
 
-// Bug 15 on a follower: after a restart, its tickets differ from earlier tickets.
+// Bug 15 on a follower: after a restart, the follower does not reuse the tickets that identified its earlier reads.
 func TestBug15TicketsOfFollower(t *testing.T) {
 	seen := map[uint64]bool{}
 	for life := range uint64(3) {
@@ -193,7 +193,7 @@ func TestBug16NoLeaseDuringTransfer(t *testing.T) {
 	}
 }
 
-// A lease starts when the round is sent, not when it is answered, and lasts 90% of an election timeout.
+// A lease starts when the round of heartbeats is sent, not when it is answered, and lasts 90% of an election timeout.
 func TestLeaseBeginsWithRound(t *testing.T) {
 	c := withLease(t)
 	c.Tick(c.now + testTimeout - 1) // the old lease has ended
@@ -241,8 +241,8 @@ func TestFollowersRespectLease(t *testing.T) {
 	}
 }
 
-// Each follower's pending reads are limited, and are answered with the round's index. The leader's own reads have a
-// separate limit.
+// The leader limits the pending reads of each follower, and answers them with the read index of the next round of
+// heartbeats. The leader's own reads are refused once maxReads are pending in total.
 func TestReadsOfFollowers(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	receive(t, c, Message{Type: ReadIndex, From: 9, Term: 2, Hint: 1}) // not a member
@@ -267,7 +267,7 @@ func TestReadsOfFollowers(t *testing.T) {
 	}
 }
 
-// In a joint configuration, a round needs both majorities. Learners do not count.
+// In a joint configuration, a read's round of heartbeats needs replies from both majorities. Learners do not count.
 func TestReadRoundNeedsBothMajorities(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 4, 5}, []ID{6})

@@ -41,7 +41,7 @@ func TestBug35RefusalIsNotAMatch(t *testing.T) {
 }
 
 // Bug 36: a delayed AppendEntries that ends before the end of the follower's matching log does not truncate that log.
-// It commits no entry beyond its last one, and the reply to it does not lower matchIndex.
+// The follower commits nothing beyond the message's last entry, and its reply does not lower matchIndex.
 func TestBug36LateShorterAppend(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	all := []Entry{noop(2, 2), noop(3, 2), noop(4, 2)}
@@ -66,7 +66,7 @@ func TestCommitStopsWhereTheLogsAreKnownToMatch(t *testing.T) {
 	}
 }
 
-// Bugs 38 and 39: the byte counters return to zero.
+// Bugs 38 and 39: the counts of bytes in flight and of uncommitted bytes return to zero.
 func TestBug38And39CountersReturnToZero(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxUncommittedBytes = 10 * (entryOverhead + 10)
@@ -121,7 +121,7 @@ func TestBug47RestartAppliesFromTheStart(t *testing.T) {
 }
 
 // Bug 33: another leader has truncated a follower's log. An acknowledgment from before the truncation no longer counts,
-// even though the same server leads again with the same log.
+// even though the original leader is reelected with the same log.
 func TestBug33AcknowledgmentFromBeforeTruncation(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	for range 3 {
@@ -271,8 +271,8 @@ func TestBug47SnapshotBeyondStoredCommit(t *testing.T) {
 	}
 }
 
-// Bug 30 with a durable entry: after it is overwritten, it is not durable, and every replacement is
-// saved.
+// Bug 30 with a durable entry: once the entry is overwritten, its index no longer counts as durable, and each entry
+// that replaces it is saved.
 func TestBug30DurableEntryOverwritten(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(5, 1))
 	a := noop(2, 2)

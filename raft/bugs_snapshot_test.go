@@ -25,8 +25,8 @@ func compacted(t *testing.T, cfg Config) *Core {
 	return c
 }
 
-// Bug 37: the next entry for a follower with a full window is compacted. The next heartbeat cannot refer to the
-// preceding entry, and must not do so with term 0.
+// Bug 37: the next entry for a follower with a full window is compacted. The term of the preceding entry is now
+// unknown, so the leader must send the snapshot, not an AppendEntries with prevLogTerm 0.
 func TestBug37ThrottledFollowerAndCompaction(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxInflightMessages, cfg.MaxAppendBytes = 1, 1
@@ -58,10 +58,10 @@ func TestBug41IdleCompactedLog(t *testing.T) {
 	f := newCore(t, cfg, storedTerms(3, 1, 2))
 	refused := only(t, step(t, f, only(t, timeout(t, c), AppendEntries, 3)), AppendEntriesReply, 1)
 	if chunk := only(t, step(t, c, refused), InstallSnapshot, 3); chunk.LogIndex != 4 || string(chunk.Chunk.Data) != "state" {
-		t.Fatalf("%+v", chunk) // the first chunk is treated as lost
+		t.Fatalf("%+v", chunk) // this first chunk is never delivered
 	}
 	var again Message
-	for range 3 { // two more chunks are lost
+	for range 3 { // the chunk is resent three times, and only the last copy is delivered
 		asked := only(t, timeout(t, c), InstallSnapshot, 3)
 		if asked.Chunk.Offset != 5 || len(asked.Chunk.Data) != 0 {
 			t.Fatalf("%+v", asked.Chunk)
@@ -75,7 +75,7 @@ func TestBug41IdleCompactedLog(t *testing.T) {
 	}
 }
 
-// chunkOf returns a message of leader 2 in term 2 with a whole snapshot up to index.
+// chunkOf returns an InstallSnapshot from server 2 in term 2, whose single chunk is a whole snapshot up to index.
 func chunkOf(index uint64, data string) Message {
 	return Message{Type: InstallSnapshot, From: 2, Term: 2, LogIndex: index, LogTerm: 2, Chunk: &Chunk{
 		Size: uint64(len(data)), Data: []byte(data), Configuration: Configuration{Voters: []ID{1, 2, 3}}.Encode(), ConfigurationIndex: 1}}
@@ -312,7 +312,8 @@ func TestCompactIsSaved(t *testing.T) {
 	}
 }
 
-// The leader stops retaining the entries after a snapshot once its receiver has gone silent.
+// While it sends a snapshot, the leader retains the entries that follow the snapshot, but only as long as the follower
+// keeps replying.
 func TestLogNotKeptForSilentFollower(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes = 10

@@ -25,7 +25,7 @@ func TestBug19TransferToPromotedLearner(t *testing.T) {
 	if out := drain(t, c); len(ofType(out, TimeoutNow)) > 0 {
 		t.Fatal("TimeoutNow is sent before the promotion")
 	}
-	// The learner has received the entry but not saved it, so it answers a heartbeat with its older durable index.
+	// The learner has received the entry but not saved it, so its reply to a heartbeat acknowledges only index 3.
 	if out := step(t, c, Message{Type: AppendEntriesReply, From: 4, Term: 2, LogIndex: 3}); len(ofType(out, TimeoutNow)) > 0 {
 		t.Fatal("TimeoutNow is sent before the promotion is durable")
 	}
@@ -81,7 +81,7 @@ func TestBug20TransferCutShort(t *testing.T) {
 	}
 }
 
-// Bug 20: a membership change that waited for the end of a transfer continues.
+// Bug 20: a membership change that a transfer has paused resumes when the transfer fails.
 func TestBug20ChangeResumesAfterTransfer(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	reconfigure(t, c, []ID{1, 2, 4}, nil)

@@ -13,7 +13,7 @@ import (
 func TestFollowerCatchesUpUnderLoad(t *testing.T) {
 	const (
 		oneWay   = 50 * time.Millisecond
-		window   = 32 << 10 // as in a tab
+		window   = 32 << 10 // the limit on the bytes in flight to a follower
 		entry    = 1000
 		snapshot = 8 << 20
 		tick     = 5 * time.Millisecond
@@ -64,7 +64,7 @@ func TestFollowerCatchesUpUnderLoad(t *testing.T) {
 			applied += entry + entryOverhead
 		}
 		run(l)
-		if applied >= due { // as package node does
+		if applied >= due { // take a snapshot after about its size in new entries, as package node does
 			must.Succeed(t, l.Compact(l.lastApplied, data))
 			applied, due = 0, snapshot+rng.IntN(snapshot/2)
 			run(l)

@@ -56,7 +56,8 @@ func TestCandidateWithOldLogWaitsWholeTimeout(t *testing.T) {
 	}
 }
 
-// With pre-vote, a losing candidate must have had an up-to-date log, so the vote was split and it retries soon.
+// With pre-vote, only a server with an up-to-date log becomes a candidate. So a lost election means a split vote, and
+// the candidate retries soon.
 func TestSplitVoteIsRetriedSoon(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	timeout(t, c)
@@ -110,8 +111,8 @@ func TestBug05VoteRepliesCountOnceAndForTheirTerm(t *testing.T) {
 	}
 }
 
-// A voter that is already in the current term refuses our request of the previous term, and its reply carries the
-// current term. It then grants our request for the current term, and that grant counts.
+// A voter that is already in the current term refuses the candidate's request of the previous term, and its reply
+// carries the current term. The voter then grants the request for the current term, and that grant counts.
 func TestGrantAfterStaleRefusalCounts(t *testing.T) {
 	c := candidate(t, 3)
 	step(t, c, Message{Type: RequestVoteReply, From: 2, Term: 2, Reject: true})

@@ -34,7 +34,7 @@ func Example() {
 			for _, id := range members.Voters {
 				ready, some := servers[id].Ready()
 				busy = busy || some
-				if ready.Save != nil { // a driver would store it first
+				if ready.Save != nil { // a real driver would write ready.Save to disk first
 					if err := servers[id].Saved(now, ready.Save.Seq); err != nil {
 						log.Fatal(err)
 					}
@@ -58,7 +58,7 @@ func Example() {
 		run()
 	}
 
-	wait() // its election timeout expires
+	wait() // server 1's election timeout expires
 	fmt.Println("server 1 is", servers[1].View().Role, "of term", servers[1].View().Term)
 	if _, _, err := servers[1].Propose(now, []byte("hello")); err != nil {
 		log.Fatal(err)

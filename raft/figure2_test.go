@@ -4,8 +4,8 @@ import "testing"
 
 // figure2_test.go: clauses of Figure 2 that no other test checks in isolation.
 
-// AppendEntries 2: "Reply false if log doesn't contain an entry at prevLogIndex whose term matches
-// prevLogTerm". Then nothing changes.
+// AppendEntries 2: "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm". The
+// follower's log and commitIndex stay unchanged.
 func TestAppendEntriesChecksConsistency(t *testing.T) {
 	for _, test := range []struct{ index, term uint64 }{{3, 3}, {2, 3}, {4, 3}, {9, 2}, {2, 1}} {
 		c := newCore(t, testConfig(), storedTerms(3, 1, 2, 2))
@@ -86,7 +86,7 @@ func TestProbeIsRepeated(t *testing.T) {
 		if m := only(t, out, AppendEntries, 2); m.LogIndex != 1 || len(m.Entries) == 0 || m.Entries[0].Index != 2 {
 			t.Fatalf("%+v", m)
 		}
-		// So that the leader keeps its quorum.
+		// Server 3 replies, so that the leader does not step down for lack of a quorum.
 		step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: c.log.lastIndex()})
 	}
 }

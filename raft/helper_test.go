@@ -10,12 +10,12 @@ import (
 
 // Helpers for tests of a single core.
 
-// testConfig returns the settings of server 1, with the default times.
+// testConfig returns the settings of server 1, with the default timeouts.
 func testConfig() Config {
 	return Config{ID: 1, Rand: rand.New(rand.NewPCG(1, 1))}
 }
 
-// noop and configuration make entries.
+// noop returns a no-op entry.
 func noop(index, term uint64) Entry { return Entry{Index: index, Term: term, Kind: EntryNoop} }
 
 func configuration(index, term uint64, c Configuration) Entry {
@@ -37,7 +37,7 @@ func storedTerms(n int, terms ...uint64) Stored {
 	return st
 }
 
-// newCore starts server 1.
+// newCore calls New, which must succeed.
 func newCore(t *testing.T, cfg Config, st Stored) *Core {
 	t.Helper()
 	c, err := New(cfg, st, 0)
@@ -59,7 +59,7 @@ func step(t *testing.T, c *Core, m Message) []Message {
 	return drain(t, c)
 }
 
-// propose proposes a command at a leader. The next helper, reconfigure, starts a membership change.
+// propose calls Propose, which must succeed.
 func propose(t *testing.T, c *Core, command []byte) {
 	t.Helper()
 	_, _, err := c.Propose(c.now, command)
@@ -72,7 +72,7 @@ func reconfigure(t *testing.T, c *Core, voters, learners []ID) {
 	must.Succeed(t, err)
 }
 
-// acknowledge sends a leader acknowledgments up to index from the given followers.
+// acknowledge makes each given follower acknowledge the leader's log up to index.
 func acknowledge(t *testing.T, c *Core, index uint64, followers ...ID) {
 	t.Helper()
 	for _, id := range followers {
@@ -80,7 +80,7 @@ func acknowledge(t *testing.T, c *Core, index uint64, followers ...ID) {
 	}
 }
 
-// timeout advances the time to the core's next deadline.
+// timeout advances the time to the core's next deadline, and returns the messages that the core then sends.
 func timeout(t *testing.T, c *Core) []Message {
 	t.Helper()
 	c.Tick(c.NextDeadline())
@@ -129,7 +129,7 @@ func ofType(ms []Message, t MessageType) []Message {
 	return out
 }
 
-// only returns the message of a type to a server. There must be exactly one.
+// only returns the message in ms that has the given type and receiver. The test fails unless there is exactly one.
 func only(t *testing.T, ms []Message, typ MessageType, to ID) Message {
 	t.Helper()
 	var out []Message

@@ -14,14 +14,14 @@ import (
 	"tabraft/raft/util/ratio"
 )
 
-// base.go: the comparison with other commits. Our programs are built once more for each commit, with that commit's
-// module tabraft. So drivers and load are the same for all builds, and only the product differs.
+// base.go: the comparison with other commits. The programs that drive tabraft are rebuilt against each commit's version
+// of the module. So all builds have the same drivers and load, and only the library differs.
 
 // baseRounds is the least number of rounds in a comparison with other commits. With 11 or more rounds, the confidence
 // interval excludes one outlier on each side.
 const baseRounds = 11
 
-// rounds returns the number of rounds to run. n is that number for a run that compares no other commits.
+// rounds returns the number of rounds to run. That is n, or at least baseRounds in a comparison with other commits.
 func (s *session) rounds(n int) int {
 	if len(s.bases) > 0 {
 		return max(n, baseRounds)
@@ -47,7 +47,8 @@ func (s *session) withBases(contenders []contender) (all []contender) {
 	return all
 }
 
-// checkOut copies the product of a commit, and returns a go.mod for this module that uses the copy.
+// checkOut copies a commit's tabraft module to dir, and returns the path of a go.mod that builds the benchmark against
+// that copy.
 func checkOut(commit, dir string) (modfile string, err error) {
 	git := exec.Command("git", "archive", "--format=zip", "--end-of-options", commit, "go.mod", "go.sum", "raft")
 	git.Dir, git.Stderr = "../..", os.Stderr
@@ -63,7 +64,7 @@ func checkOut(commit, dir string) (modfile string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// The checksums are those of the commit, which may need other modules than this tree.
+	// Use the commit's go.sum, because its dependencies may differ from this tree's.
 	modfile = filepath.Join(dir, "bench.mod")
 	mod, err := exec.Command("go", "mod", "edit", "-print", "-replace", "tabraft="+dir).Output()
 	return modfile, errors.Join(err, os.WriteFile(modfile, mod, 0o600),
@@ -77,7 +78,7 @@ type speed struct {
 	bases        [][]float64 // in the order of options.bases
 }
 
-// addSpeed records the throughputs of a case. The function figure computes one from a round's result.
+// addSpeed records the throughputs of a case. The parameter figure computes a throughput from a round's result.
 func (s *session) addSpeed(name, rival string, samples []*sample, figure func(load.Result) float64) {
 	of := func(name string) (all []float64) {
 		if k := find(samples, name); k != nil {
@@ -110,8 +111,8 @@ func (s *session) speedRows() [][]string {
 	return rows
 }
 
-// regressions describes each case in which this tree is slower than another commit by more than the spread, or in
-// which too few rounds succeeded to tell.
+// regressions describes each case in which this tree is significantly slower than another commit (see
+// ratio.Ratio.Lower), or in which too few rounds succeeded to tell.
 func (s *session) regressions() (all []string) {
 	for _, v := range s.speeds {
 		for i, base := range s.bases {

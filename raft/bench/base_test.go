@@ -14,7 +14,7 @@ func TestRegressionMustExceedTheSpread(t *testing.T) {
 	s := &session{options: options{bases: []string{"v1"}}}
 	for _, c := range []struct {
 		name string
-		ops  []int // for this tree; 0 means a failed round
+		ops  []int // this tree's throughput in each round; 0 means that the round failed
 	}{
 		{"slower", []int{80, 82, 78, 85, 90, 79, 81}},
 		{"noisy", []int{80, 60, 78, 85, 110, 79, 81}},

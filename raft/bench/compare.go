@@ -10,7 +10,7 @@ import (
 
 // contender is one configuration of one Raft implementation in the benchmark.
 type contender struct {
-	name    string // in tables; of contenders with the same name, only the best counts
+	name    string // shown in tables; if several contenders share a name, only the fastest is shown
 	program string
 	variant string
 	wasm    bool
@@ -48,7 +48,7 @@ func (s *sample) allocs() float64 {
 }
 
 // time returns how long an operation took, in nanoseconds. This is the median of the rounds' processor times or, if
-// they are not known, the wall time.
+// those are unknown, the wall time of the median round.
 func (s *sample) time() float64 {
 	var all []float64
 	for _, r := range s.results {
@@ -75,8 +75,8 @@ type testCase struct {
 	contenders []contender
 }
 
-// compare runs the cases. In each round, every contender runs every case. For each case, compare
-// returns one sample for each name.
+// compare runs the cases. In each round, every contender runs every case. For each case, compare returns one sample for
+// each contender name.
 func (s *session) compare(rounds int, cases []testCase) [][]*sample {
 	all := make([][]*sample, len(cases))
 	for i, c := range cases {
@@ -135,7 +135,7 @@ func (s *sample) beats(other *sample) bool {
 	return s.time() < other.time()
 }
 
-// find returns the sample with a name, or nil if it has no results.
+// find returns the sample of the named contender, or nil if that contender has no results.
 func find(samples []*sample, name string) *sample {
 	for _, s := range samples {
 		if s.contender.name == name && s.ok() {

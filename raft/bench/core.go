@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// core.go: the consensus code alone, without goroutines, clocks and encoding.
+// core.go: benchmarks the consensus code alone, without goroutines, clocks and encoding.
 
 var (
 	ours   = contender{name: "tabraft", program: "ours"}

@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// growth.go: the cost of a long log, and of a large cluster.
+// growth.go: measures how the cost of a command grows with the length of the log and the size of the cluster.
 
 const growthMillis, shortGrowthMillis = 200, 60
 
@@ -17,7 +17,7 @@ func benchGrowth(s *session) error {
 	return benchServers(s)
 }
 
-// benchLog measures with longer and longer logs, which are not compacted.
+// benchLog measures the core with logs of increasing length, without compaction.
 func benchLog(s *session) error {
 	lengths := []int{10_000, 100_000, 1_000_000}
 	ops := 20_000
@@ -55,7 +55,7 @@ func benchLog(s *session) error {
 	return nil
 }
 
-// benchServers measures with more and more servers.
+// benchServers measures the core in clusters of 1 to 15 servers.
 func benchServers(s *session) error {
 	millis, rounds := growthMillis, 3
 	if s.short {

@@ -1,13 +1,13 @@
 // The program bench compares tabraft's core and servers with etcd's raft and hashicorp/raft, side
 // by side in one run. `make bench-core` runs it.
 //
-// Each contender is a program in its own folder here. Rivals have their own modules, so the product
-// depends on none of them. The programs are built and started once. Then they take turns, round by round, for a
-// fraction of a second each. So a disturbance of the machine affects all of them alike. Package load describes what is
-// measured and checked. The parts commits, snapshots and large run each server in a process: see server.go. large runs
-// only if -only names it. With -base, builds of other commits take turns, too: see base.go.
+// Each contender is a program in its own folder here. Rivals have their own modules, so the tabraft module depends on
+// none of them. The programs are built and started once. Then they take turns, round by round, for a fraction of a
+// second each. So background load on the machine affects all of them alike. Package load describes what is measured and
+// checked. The parts "commits", "snapshots" and "large" run each server in its own process: see server.go. The part
+// "large" runs only if the flag -only names it. With -base, builds of other commits take turns, too: see base.go.
 //
-// The output is tables and, for other programs, lines `name ours theirs ratio`.
+// The output consists of tables, and of machine-readable lines of the form `name ours theirs ratio`.
 package main
 
 import (

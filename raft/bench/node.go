@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// node.go: servers with their own goroutines, in one process.
+// node.go: benchmarks whole servers with their own goroutines, in one process.
 
 // nodeContenders are the configurations in the node benchmark. The first two etcd drivers share a name, so only the
 // faster one is compared with tabraft. The remaining contenders are shown for information.

@@ -20,7 +20,7 @@ import (
 
 // processes.go: a cluster whose servers are processes on this computer, for server.go.
 
-// processTimeout detects a server that hangs.
+// processTimeout is how long a server may take to answer a request before its process is killed.
 const processTimeout = 10 * time.Minute
 
 type process struct {
@@ -31,7 +31,8 @@ type process struct {
 	cluster *processCluster
 }
 
-// processCluster keeps its first error. Requests after it return zero results.
+// processCluster is a cluster with one process per server. It records its first error, and all later requests return a
+// zero Result.
 type processCluster struct {
 	program, dir string
 	addresses    []string
@@ -120,7 +121,7 @@ func (p *process) request(req replica.Request) (res replica.Result) {
 	return res
 }
 
-// settle waits until all servers have the leader's state, and returns the request that waits for it.
+// settle waits until all servers have the leader's state, and returns the Await request for that state.
 func (c *processCluster) settle() replica.Request {
 	state := c.leader.request(replica.Request{Op: replica.Status})
 	await := replica.Request{Op: replica.Await, Bytes: state.Bytes, Sum: state.Sum}

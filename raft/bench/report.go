@@ -14,7 +14,7 @@ type line struct {
 	ours, theirs float64
 }
 
-// goal is a performance target and its measured result as text, with whether the target was met.
+// goal is a line of the report that states a performance target and the measured result.
 type goal struct {
 	text string
 	met  bool

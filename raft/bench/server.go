@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/bench/load/replica"
 )
 
-// server.go: package server compared with hashicorp/raft with raft-wal. Each server is a process, with TLS and fsync.
-// The contenders take turns, and every server must end with the leader's state.
+// server.go: compares tabraft's package server with hashicorp/raft, which uses raft-wal as its storage. Each server is
+// a process, with TLS and fsync. The contenders take turns, and every server must end with the leader's state.
 
 const (
 	megabyte = 1_000_000
@@ -23,8 +23,8 @@ var (
 	theirServer = contender{name: "hashicorp 1.8 with raft-wal", program: "hashicorp/durable"}
 )
 
-// figure is one row of the table: the results of all rounds for each side. Side 0 is ours, side 1 is the rival, and the
-// rest are ours from other commits.
+// figure is one row of the table: the results of all rounds for each contender, or "side". Side 0 is tabraft, side 1 is
+// the rival, and the rest are tabraft at other commits.
 type figure struct {
 	name, unit string
 	rounds     map[int][]float64
@@ -177,7 +177,8 @@ func (c *processCluster) fill(bytes int64) replica.Result {
 	return res
 }
 
-// benchLarge runs tabraft alone. Its four processes need about 16 GB of memory, and as much disk.
+// benchLarge measures tabraft with states of up to 2 GB, without a rival. The four processes need about 16 GB of
+// memory, and as much disk.
 func benchLarge(s *session) error {
 	program, err := s.build(ourServer)
 	if err != nil {

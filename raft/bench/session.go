@@ -22,7 +22,7 @@ const answerTimeout = 90 * time.Second
 // session is one run of the benchmark.
 type session struct {
 	options
-	dir      string // for the built programs
+	dir      string // the temporary directory for the built programs
 	running  map[string]*program
 	modfiles map[string]string // keyed by base commit
 	speeds   []speed

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// After any insertions and deletions, the entries are sorted by key and stored in few chunks.
+// After any insertions and deletions, the entries are sorted by key and stored in few pieces (see entries.pieces).
 func TestEntriesStayInOrder(t *testing.T) {
 	rand := rand.New(rand.NewPCG(1, 2))
 	es, want := entries{byKey: map[string]*Entry{}}, map[string]string{}

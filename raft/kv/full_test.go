@@ -41,15 +41,16 @@ func (m fullModel) with(writes ...Write) fullModel {
 	return m
 }
 
-// fullCase is a command, the writes that it stands for, and the map that it meets.
+// fullCase is a command, the writes that it should make, and the state of the map before the command.
 type fullCase struct {
 	before  fullModel
-	free    int // bytes
+	free    int // the free space in the map, in bytes
 	command Command
 	writes  []Write
 }
 
-// fullCases yields every Update of three keys with a few sizes, Appends whose two keys may exist, and Ends.
+// fullCases yields an End, an Append and all Updates of three keys with a few value sizes. Each command is combined
+// with every initial state of those keys, and with several amounts of free space.
 func fullCases() iter.Seq[fullCase] {
 	long := strings.Repeat("v", 100)
 	var commands []fullCase
@@ -100,7 +101,7 @@ func fullCases() iter.Seq[fullCase] {
 	}
 }
 
-// world returns a map of the given version in the state that the command meets.
+// world returns a map of the given version, with the contents c.before and c.free bytes of free space.
 func (c *fullCase) world(t *testing.T, version uint8) *world {
 	w := newWorld(t)
 	must.Succeed(t, w.m.Upgrade(version))
@@ -147,7 +148,8 @@ func TestNearlyFullMapWritesAllOrNothing(t *testing.T) {
 	}
 }
 
-// Old servers and stored logs need versions 2 and 3 to keep skipping a write that does not fit at its turn.
+// Old servers and stored logs need versions 2 and 3 to keep their behavior: they apply a command's writes one by one,
+// and skip each write that does not fit.
 func TestEarlierVersionsStillSkipWrites(t *testing.T) {
 	for c := range fullCases() {
 		want := c.before
@@ -164,7 +166,7 @@ func TestEarlierVersionsStillSkipWrites(t *testing.T) {
 	}
 }
 
-// An upgrade excludes older servers, so commands that cannot lose a write must not ask for it.
+// An upgrade excludes older servers, so commands that cannot lose a write must not require version 4.
 func TestOnlyCommandsAtRiskNeedVersion4(t *testing.T) {
 	a, z := Write{Key: "a", Value: "v"}, Write{Key: "z", Delete: true}
 	for i, c := range []struct {

@@ -35,7 +35,7 @@ func (w *world) open() *Session {
 	return NewSession(w.index)
 }
 
-// do stamps a command, applies it, and records its result.
+// do runs a command in session s: it assigns a sequence number, applies the command, and marks it as answered.
 func (w *world) do(s *Session, c Command) Result {
 	w.t.Helper()
 	must.Succeed(w.t, s.Stamp(&c))

@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// client is a client in the property test. sent has all its commands. answers has the model's
-// results, by sequence number.
+// client is a client in the property test. The field sent has all its commands, and the field answers has the model's
+// result for each sequence number.
 type client struct {
 	session *Session
 	sent    []Command

@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// populatedMap returns a map with entries and two sessions. One session has remembered and forgotten
-// results, the other has no commands.
+// populatedMap returns a map with entries and two sessions. The map still caches some results of the first session and
+// has dropped the others. The second session is unused.
 func populatedMap(t testing.TB) *world {
 	w := newWorld(t)
 	s := w.open()
@@ -119,8 +119,8 @@ func TestDamagedSnapshotChangesNothing(t *testing.T) {
 	}
 }
 
-// A client that gets no reply retries its command. The retry may reach a server that has the original only in a
-// snapshot.
+// A client that gets no reply retries its command. The retry may reach a server that knows the first attempt only from
+// a snapshot.
 func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 	w := newWorld(t)
 	s := w.open()
@@ -132,7 +132,7 @@ func TestRetryAcrossSnapshotTakesEffectOnce(t *testing.T) {
 	snapshot := w.m.Snapshot()
 	w.m = NewMap()
 	must.Succeed(t, w.m.Restore(snapshot))
-	w.do(s, Command{Op: Put, Key: "n", Value: "1"}) // reveals whether the retry takes effect again
+	w.do(s, Command{Op: Put, Key: "n", Value: "1"}) // reset n, so that a second execution of the CAS would be visible
 	if again := w.apply(lost); again != first || first.Code != OK {
 		t.Errorf("%+v, then %+v", first, again)
 	}

@@ -118,7 +118,7 @@ func TestNewCommandsAreRefusedBeforeTheUpgrade(t *testing.T) {
 }
 
 // Clients lock, unlock and leave in random order. The first key in the queue holds the lock. Fencing tokens increase,
-// and only the holder's writes pass the lock check.
+// and a write that checks a client's lock key succeeds only while that key is in the queue.
 func TestLockHasOneHolder(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(100) {
@@ -126,7 +126,7 @@ func TestLockHasOneHolder(t *testing.T) {
 		w := newWorld(t)
 		w.m.Upgrade(2)
 		s := w.open()
-		keys, highest, tickets := map[string]string{}, uint64(0), 0 // keyed by owner
+		keys, highest, tickets := map[string]string{}, uint64(0), 0 // keys maps each client to its lock key
 		for range 200 {
 			name := fmt.Sprint(rng.IntN(5))
 			switch key, waits := keys[name]; {

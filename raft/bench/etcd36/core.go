@@ -7,14 +7,14 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// core.go: RawNodes in one goroutine. When a sender's Ready returns a message, the receiver steps it at once. Ready is
-// called only for servers that have stepped something. These alternatives were no faster: queues between the servers,
-// sending before appending, one Ready for several rounds of messages.
+// core.go: runs all RawNodes in one goroutine. Each message that Ready returns is passed to the receiver's Step at
+// once. Ready is called only for servers that have had an input. These alternatives were no faster: queues between the
+// servers, sending before appending, one Ready for several rounds of messages.
 //
-// With 256 messages in flight, every Propose sends a separate message to every follower at once.
-// This is how the library works, and the goal of this benchmark refers to it. With one message in
-// flight (window1), the rest of a batch waits for the first answer and then leaves in one message.
-// This is faster if messages take no time, and otherwise slower by the round-trip time.
+// With 256 messages in flight, every Propose sends a separate message to every follower at once. This is how the
+// library works, and the benchmark's performance goal is measured against this setting. With one message in flight
+// (window1), the rest of a batch waits for the first answer and then leaves in one message. window1 is faster if
+// messages take no time, but on a network it adds a round trip.
 
 type core struct {
 	servers []*coreServer
@@ -25,7 +25,7 @@ type coreServer struct {
 	storage *raft.MemoryStorage
 	machine *load.Machine
 	applied uint64
-	dirty   bool // something was stepped since the last Ready
+	dirty   bool // the server has had an input since the last Ready
 	async   bool
 }
 
@@ -143,7 +143,7 @@ func (s *coreServer) save(hard pb.HardState, entries []pb.Entry) error {
 
 func (s *coreServer) apply(entries []pb.Entry) {
 	for i := range entries {
-		if len(entries[i].Data) > 0 { // otherwise it is the leader's first entry
+		if len(entries[i].Data) > 0 { // an empty entry is the leader's no-op
 			s.machine.Apply(entries[i].Data)
 		}
 		s.applied = entries[i].Index

@@ -1,18 +1,18 @@
 // The program etcd36 drives go.etcd.io/raft/v3 v3.6.0 for the benchmark.
 //
-// The settings are those that its authors recommend for throughput: messages of up to 1 MiB, and
-// 256 of them in flight. (etcd's server has 512 KiB and 512. Values from 64 to 4096 made no
-// difference here.) Pre-vote and quorum check are on, as in etcd's server. Storage is the library's
-// MemoryStorage, compacted. Variants of the core benchmark:
+// The settings are those that the library's authors recommend for throughput: messages of up to 1 MiB, and 256 of them
+// in flight. (etcd's server has 512 KiB and 512. Values from 64 to 4096 made no difference here.) Pre-vote and quorum
+// check are on, as in etcd's server. Storage is the library's MemoryStorage, which is compacted periodically. Variants
+// of the core benchmark:
 //
 //	sync    Ready, then Advance
-//	async   AsyncStorageWrites, its messages carried out at once
+//	async   AsyncStorageWrites, with the storage messages handled immediately
 //	window1 sync with one message in flight for each follower, see core.go
 //
 // Variants of the node benchmark:
 //
 //	sync, async  a loop around RawNode, see server.go
-//	encoded      sync, with messages as bytes
+//	encoded      like sync, but messages are marshaled and unmarshaled
 package main
 
 import (
@@ -76,7 +76,7 @@ func newNode(id, servers int, variant string) (*raft.RawNode, *raft.MemoryStorag
 	return node, storage, err
 }
 
-// silent is a logger that formats nothing.
+// silent is a logger that discards messages without formatting them.
 type silent struct{}
 
 func (silent) Debug(...any)            {}

@@ -11,14 +11,14 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// server.go: the best loop around a RawNode that we could write. Each server is one goroutine with
-// one mailbox, which it empties at once. All proposals in it become one MsgProp, so each follower
-// gets them in one message. All messages of a Ready for one server take its lock once. Messages are
-// passed as pointers. In the variant encoded they are encoded and decoded, as for a network.
+// server.go: the best loop around a RawNode that we could write. Each server is one goroutine with one mailbox, which
+// it drains in batches. All proposals of a batch become one MsgProp, so each follower gets them in one message. A
+// Ready's messages to the same receiver are delivered with one acquisition of that receiver's lock. Messages are passed
+// as pointers. Only the variant "encoded" marshals and unmarshals them, as a network would require.
 //
 // These alternatives were slower or no faster: a channel of messages for each server, one Propose for each command, a
-// separate goroutine for appending or applying (with memory as storage, switching costs more than it saves), 64 to 4096
-// messages in flight.
+// separate goroutine for appending or applying (with in-memory storage, goroutine switching costs more than it saves),
+// 64 to 4096 messages in flight.
 
 const (
 	tick         = 50 * time.Millisecond
@@ -41,7 +41,7 @@ type server struct {
 	machine *load.Machine
 	async   bool
 	encoded bool
-	out     [][]pb.Message // by receiver, while a Ready is carried out
+	out     [][]pb.Message // the outgoing messages of the current Ready, indexed by receiver ID
 	propose []pb.Entry     // buffer for the entries of a MsgProp
 	applied uint64
 	leads   chan struct{} // closed when this server becomes the leader
@@ -139,7 +139,7 @@ func (s *server) countTicks() {
 	}
 }
 
-// run is the loop. An error ends the server, and Close returns it.
+// run is the server's event loop. It stops at the first error, which Close returns.
 func (s *server) run() {
 	defer close(s.done)
 	var messages []pb.Message

@@ -3,7 +3,7 @@
 // has no core without goroutines, so there is only the node benchmark. Variants:
 //
 //	default  the library's default settings
-//	batched  BatchApplyCh, and 1024 entries per message, its maximum
+//	batched  BatchApplyCh, and the library's maximum of 1024 entries per message
 package main
 
 import (

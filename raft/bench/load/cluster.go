@@ -8,14 +8,13 @@ import (
 	"time"
 )
 
-// Cluster is a cluster of servers with their own goroutines in this process. Memory is their
-// storage. Server 0 leads.
+// Cluster is a cluster of servers with their own goroutines in this process. They use in-memory storage. Server 0 is
+// the leader.
 type Cluster interface {
-	// Propose proposes a command on the leader and returns soon. When the leader has applied the
-	// command, Answers.Done is called with the number of the client. A client waits for one command
-	// at a time.
+	// Propose proposes a command on the leader without waiting for it to commit. When the leader has applied the
+	// command, Answers.Done is called with the number of the client. A client waits for one command at a time.
 	Propose(client int, command []byte)
-	// Close ends the servers. After it, nothing uses their machines.
+	// Close stops the servers. After it returns, no goroutine uses their Machines.
 	Close() error
 }
 
@@ -40,8 +39,8 @@ const (
 // Client returns the number of the client that proposed a command.
 func Client(command []byte) int { return int(Number(command) / clientRing) }
 
-// Answers collects the numbers of the clients that have an answer. Its methods may be called from
-// any goroutine.
+// Answers collects the numbers of the clients whose commands the leader has applied. Its methods may be called from any
+// goroutine.
 type Answers struct {
 	// Clients is the number of clients. They are numbered from 0.
 	Clients int
@@ -86,7 +85,7 @@ func (a *Answers) Yield() {
 	}
 }
 
-// take waits for answers and returns all of them. The next answers are stored in spare.
+// take waits for answers and returns all of them. spare becomes the buffer for later answers.
 func (a *Answers) take(spare []int32) ([]int32, error) {
 	<-a.wake
 	a.Yield()
@@ -111,7 +110,7 @@ type generator struct {
 }
 
 type client struct {
-	next uint32 // the number of the next command
+	next uint32 // counts the client's commands, and selects one from its ring
 	at   time.Time
 }
 
@@ -262,8 +261,8 @@ func (g *generator) check(machines []*Machine) error {
 	return nil
 }
 
-// VerifyCluster runs the node benchmark for a moment. It returns an error if a counted command was
-// not committed. It is for tests.
+// VerifyCluster runs the node benchmark briefly. It returns an error if a counted command was not committed. It is for
+// tests.
 func VerifyCluster(open OpenCluster, variant string) error {
 	for _, outstanding := range []int{1, 64} {
 		res, err := ClusterBench(open)(Request{Variant: variant, Servers: 3, Size: 100, Outstanding: outstanding, Millis: 50})

@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-// ErrNoBatch: the implementation has no call that proposes many commands.
+// ErrNoBatch means that the implementation cannot propose several commands in one call.
 var ErrNoBatch = errors.New("there is no call for many commands")
 
-// Core is a cluster of an implementation's consensus code, without goroutines:
-// messages are delivered by function calls, and storage is memory. Server 0
-// leads when it is opened.
+// Core is a cluster of an implementation's consensus code, without goroutines: messages are delivered by function
+// calls, and storage is in memory. Server 0 is the leader once OpenCore returns.
 type Core interface {
 	// Propose makes the leader append a command.
 	Propose(command []byte) error
@@ -25,14 +24,14 @@ type Core interface {
 	Compact() error
 }
 
-// OpenCore starts a cluster with one server for each machine, in this order.
+// OpenCore starts a cluster in which server i applies commands to machines[i].
 type OpenCore func(variant string, machines []*Machine) (Core, error)
 
 const (
 	// compactEvery is the number of commands after which the log is compacted.
 	compactEvery = 16384
-	// ring is how many different commands there are. They are used again and again, so that the
-	// load itself allocates nothing. It is a power of two.
+	// ring is the number of distinct commands, a power of two. The commands are reused, so that the load generator
+	// allocates nothing.
 	ring = 4096
 	// timeCheck is the number of commands between two reads of the clock.
 	timeCheck = 64
@@ -76,8 +75,8 @@ func CoreBench(open OpenCore) Bench {
 	}
 }
 
-// GrowthBench returns the benchmark with a long log. It is CoreBench after Prefill commands. It
-// also measures the memory that the cluster occupies at the end.
+// GrowthBench returns the benchmark with a long log. It runs CoreBench on a log that already has Request.Prefill
+// commands, and also measures the memory that the cluster occupies at the end.
 func GrowthBench(open OpenCore) Bench {
 	return func(req Request) (Result, error) {
 		runtime.GC()
@@ -216,8 +215,8 @@ func (r *coreRun) check() error {
 	return nil
 }
 
-// VerifyCore runs every load of the core benchmark for a moment. It returns an error if a counted
-// command was not committed. It is for tests.
+// VerifyCore runs every load of the core benchmark briefly. It returns an error if a counted command was not committed.
+// It is for tests.
 func VerifyCore(open OpenCore, variant string) error {
 	bench := CoreBench(open)
 	for _, servers := range []int{1, 3, 5} {

@@ -14,8 +14,8 @@ const subBits = 5
 
 func (h *histogram) add(d time.Duration) { h.count[bucket(uint64(max(d, 0)))]++ }
 
-// bucket returns the number of a value's bucket. It consists of the value's highest bit and the
-// subBits below it.
+// bucket returns the index of v's bucket. The index encodes the position of v's highest set bit, and the subBits bits
+// that follow that bit.
 func bucket(v uint64) int {
 	if v < 1<<subBits {
 		return int(v)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// fake is a cluster that applies each command on all machines at once, with one fault.
+// fake is a Core that applies commands directly to all machines. The field fault names the bug to inject, if any.
 type fake struct {
 	machines []*Machine
 	waiting  [][]byte

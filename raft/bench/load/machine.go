@@ -57,10 +57,10 @@ func (m *Machine) SetState(b []byte) error {
 	return nil
 }
 
-// addToSum adds a number to a checksum of a sequence (FNV's prime).
+// addToSum adds a number to an order-dependent checksum. The multiplier is the 64-bit FNV prime.
 func addToSum(sum, number uint64) uint64 { return sum*1099511628211 + number + 1 }
 
-// check returns an error unless a machine has applied exactly these commands.
+// check returns an error unless the machine has applied count commands, with the checksum sum.
 func (m *Machine) check(count, sum uint64) error {
 	switch {
 	case m.count != count:

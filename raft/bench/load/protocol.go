@@ -14,8 +14,8 @@ import (
 type Request struct {
 	// Bench is a name that the program passed to Serve: core, node or growth.
 	Bench string
-	// Variant is a way to use the implementation. The names are the program's own. Empty means the
-	// only variant or the best known one.
+	// Variant selects a configuration of the implementation. Each program defines its own variants. Empty means the
+	// program's default.
 	Variant string `json:",omitempty"`
 	// Load is the load of the core benchmark; see the Load constants.
 	Load string `json:",omitempty"`
@@ -27,8 +27,8 @@ type Request struct {
 	// the run ends after Ops commands.
 	Millis int `json:",omitempty"`
 	Ops    int `json:",omitempty"`
-	// Keep: the log is not compacted. Otherwise applied entries are dropped now and then, as in a
-	// server that takes snapshots.
+	// Keep turns log compaction off. Otherwise applied entries are dropped periodically, as in a server that takes
+	// snapshots.
 	Keep bool `json:",omitempty"`
 	// Prefill is how many commands are in the log before the measuring starts.
 	Prefill int `json:",omitempty"`

@@ -10,12 +10,12 @@ import (
 	"tabraft/raft/bench/load"
 )
 
-// core.go: Cores in one goroutine. When a sender's Ready returns a message, the receiver handles it
-// at once. A save is reported at once. Ready is called only for servers that have had an input.
+// core.go: runs all Cores in one goroutine. When a sender's Ready returns a message, the receiver handles it at once.
+// Saves complete immediately. Ready is called only for servers that have had an input.
 //
-// The leader tells its followers what is committed with the next entries or, if there are none, with a heartbeat a
-// little later. If every server must apply a command before the next one, the driver lets this time pass. The cost of
-// these ticks and heartbeats is included in the measurement.
+// The leader sends its commit index with the next entries or, if there are none, with a heartbeat a little later. If
+// every server must apply a command before the next one is proposed, the driver advances the clock to that heartbeat.
+// The cost of these ticks and heartbeats is included in the measurement.
 
 type core struct {
 	servers []*coreServer
@@ -28,7 +28,7 @@ type coreServer struct {
 	store   *store
 	machine *load.Machine
 	applied uint64
-	dirty   bool // it had an input since the last Ready
+	dirty   bool // the server has had an input since the last Ready
 }
 
 // limits gives the core the same flow control limits as the other libraries: 1 MiB per message and 256 messages in

@@ -22,7 +22,7 @@ func (p *port) Send(to raft.ID, frame []byte) bool {
 	return true
 }
 
-// memory is a node.Storage that takes no time.
+// memory is an in-memory node.Storage whose saves complete immediately.
 type memory struct{ *store }
 
 func newMemory(servers int) *memory { return &memory{bootstrap(servers)} }

@@ -22,7 +22,7 @@ func TestClusterCommitsWhatItCounts(t *testing.T) {
 	}
 }
 
-// At the end, a server can start again from its store.
+// After a run with a compaction, each server can restart from its store.
 func TestRestartFromStore(t *testing.T) {
 	opened, err := openCore("", []*load.Machine{{}, {}, {}})
 	if err != nil {

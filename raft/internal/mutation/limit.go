@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// errLimit: a mutant's tests exceeded the limit of time or memory.
+// errLimit means that a mutant's tests exceeded their time or memory limit.
 var errLimit = errors.New("too much")
 
 // maxOutput is how much of a run's output is kept, in bytes.

@@ -1,6 +1,7 @@
-// Mutation runs mutation tests: it removes the guards of the core one by one, and checks that a test kills each mutant.
-// Each row of its tables (of_core.go for core.go, and so on) is a text patch that breaks one rule: a clause of Figure 2
-// or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in raft/bugs_doc_test.go.
+// Mutation runs mutation tests: it removes the safety checks (guards) of package raft one by one, and checks that a
+// test kills each mutant. Each row of its tables (of_core.go for core.go, and so on) is a text patch that breaks one
+// rule: a clause of Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in
+// raft/bugs_doc_test.go.
 //
 //	go run ./raft/internal/mutation                     all mutants: make mutate
 //	go run ./raft/internal/mutation -run 'lease|round'  mutants whose name, rule or file matches
@@ -9,12 +10,12 @@
 // the start, so they may change during a run.
 //
 // A mutant runs through these tests until one kills it:
-//  1. the tests that the bugs' table names for it, if it is one of these bugs
-//  2. the tests of one server
-//  3. random worlds of raft/sim, which know only the promises of Raft
-//  4. the transcripts, which know every message
-//  5. the model
-//  6. many more random worlds, and whole nodes
+//  1. the tests of the bug that the mutant reintroduces, if any
+//  2. the unit tests of a single server
+//  3. random simulations of raft/sim, which check only Raft's guarantees
+//  4. the transcripts in raft/testdata, which compare every message
+//  5. the model checker
+//  6. many more random simulations, and the tests of raft/node
 //
 // A mutant that survives is printed. This is a failure, unless the table gives the reason why no test can kill it. A
 // mutant of a bug must be killed by the bug's own tests.

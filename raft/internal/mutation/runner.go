@@ -16,8 +16,8 @@ import (
 
 // Limits of one run of a mutant's tests. A mutant that exceeds one counts as killed.
 const (
-	// maxSlowdown is how many times longer a run may take than without a mutation. minTimeout and maxTimeout bound this
-	// time.
+	// A stage's timeout is maxSlowdown times its duration without a mutation, clamped between minTimeout and
+	// maxTimeout.
 	maxSlowdown = 6
 	minTimeout  = 20 * time.Second
 	maxTimeout  = 3 * time.Minute
@@ -77,7 +77,7 @@ func (l *runner) close() { os.RemoveAll(l.dir) }
 // result records which test, if any, killed a mutant.
 type result struct {
 	mutant
-	stage string // the stage that killed it; "" if it survives
+	stage string // the stage that killed the mutant; "" if the mutant survived
 	by    string // the test that failed
 	took  time.Duration
 	err   error // why the mutant could not be tested

@@ -5,8 +5,8 @@ package main
 type mutant struct {
 	name string // what is broken, in a few words; unique in its file
 	rule string // the broken clause of the paper or promise of doc.go
-	// bugs are numbers from the table in raft/bugs_doc_test.go, if the mutant reintroduces those bugs. The tests that
-	// the table names must kill it.
+	// bugs lists the bugs that the mutant reintroduces, by their numbers in raft/bugs_doc_test.go. The tests of those
+	// bugs must kill the mutant.
 	bugs     []int
 	file     string
 	old, new string

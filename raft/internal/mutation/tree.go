@@ -17,7 +17,7 @@ import (
 // tree holds the sources of package raft, tests included, as they were when this program started.
 type tree struct {
 	root  string            // the module's directory
-	files map[string]string // by name
+	files map[string]string // the text of each file, keyed by file name
 }
 
 func (t *tree) dir() string { return filepath.Join(t.root, "raft") }
@@ -46,7 +46,7 @@ func readTree() (*tree, error) {
 	return t, nil
 }
 
-// mutated returns the source of the mutant's file.
+// mutated returns the source of the mutant's file with the patch applied.
 func (t *tree) mutated(m mutant) (string, error) {
 	source, ok := t.files[m.file]
 	switch n := strings.Count(source, m.old); {

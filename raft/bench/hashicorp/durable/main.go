@@ -1,5 +1,5 @@
 // The program durable runs one server of hashicorp/raft with raft-wal, file snapshots, a log cache, and its network
-// transport over TLS. Batching is on, with its largest batches; all other settings are defaults.
+// transport over TLS. Batching is on, with the maximum batch size; all other settings are defaults.
 package main
 
 import (
@@ -83,7 +83,7 @@ func (c contender) Status() (leads bool, term uint64) {
 	return c.raft.State() == raft.Leader, c.raft.CurrentTerm()
 }
 
-// streamLayer is a raft.StreamLayer with a certificate at both ends.
+// streamLayer is a raft.StreamLayer with mutual TLS.
 type streamLayer struct {
 	net.Listener
 	tls *tls.Config

@@ -30,7 +30,7 @@ type Server interface {
 	Status() (leads bool, term uint64)
 }
 
-// Config configures a server. Its ID is its place in Servers, from 1.
+// Config configures a server. ID is the 1-based position of the server's address in Servers.
 type Config struct {
 	ID                    int
 	Servers               []string
@@ -48,7 +48,7 @@ const (
 	Fill     Op = "fill"     // grow the state by Bytes, in values of 4 KiB
 	Snapshot Op = "snapshot" // take a snapshot while Clients propose commands of 100 bytes
 	Admit    Op = "admit"    // add the server in Config to the cluster
-	Await    Op = "await"    // wait until the state has Bytes and Sum
+	Await    Op = "await"    // wait until the state's size is Bytes and its checksum is Sum
 )
 
 // Request is one instruction from the benchmark to a server's process.
@@ -63,11 +63,11 @@ type Request struct {
 // Result answers a Request.
 type Result struct {
 	Error string
-	// Took is the duration of the request, or of the snapshot. Commits counts the commands, and Longest is the latency
-	// of the slowest command.
+	// Took is the duration of the request; for Snapshot, it covers only the snapshot itself. Commits counts the
+	// commands, and Longest is the latency of the slowest command.
 	Took, Longest time.Duration
 	Commits       int64
-	// Memory is the most memory that Go held from the system during the request, and PeakMemory since the start.
+	// Memory is the peak memory of the Go runtime during the request. PeakMemory is the peak since the process started.
 	Memory, PeakMemory uint64
 	Leads              bool
 	Term               uint64
@@ -76,7 +76,7 @@ type Result struct {
 }
 
 const (
-	// smallKeys is how many keys the commands of 100 bytes overwrite. Fill uses the later ones.
+	// smallKeys is how many keys the commands of 100 bytes overwrite. Fill writes the keys above those.
 	smallKeys  = 1024
 	smallValue = 100
 	largeValue = 4 << 10
@@ -177,7 +177,8 @@ func (p *program) run(req Request, res *Result) (err error) {
 	return err
 }
 
-// load runs clients. next returns the key of the nth command, or false at the end.
+// load runs concurrent clients that propose values of the given size. The function next returns the key of the nth
+// command, or false at the end.
 func (p *program) load(clients, size int, res *Result, next func(n int64) (key int64, more bool)) error {
 	var begun, commits atomic.Int64
 	var longest atomic.Uint64

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 )
 
-// State is the state machine of all contenders: values by number. A command is a key of 4 bytes and its value.
-// Values never change in place, so a snapshot captures the state by copying the slice of values.
+// State is the state machine of all contenders: a key-value store with integer keys. A command is a 4-byte key followed
+// by the value. Values never change in place, so a snapshot captures the state by copying the slice of values.
 type State struct {
 	values [][]byte
-	// These may be read from any goroutine. sum depends on every key and value.
+	// bytes is the total size of the values, and sum is a checksum of all keys and values. Any goroutine may read both.
 	bytes atomic.Int64
 	sum   atomic.Uint32
 }

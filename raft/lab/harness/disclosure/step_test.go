@@ -12,7 +12,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// failed is a result in which each text names the step that discloses it.
+// failed returns the result of a failed test. Each text in it has a marker, such as <rule>, that names the first
+// disclosure step at which students may see that text.
 func failed() suite.Result {
 	f := rules.Finding{Rule: "<rule>", Text: "<rule> at raft.go:219 now", Sentence: "<rule>", Where: "<rule>",
 		Proof: "<rule>", Hints: []string{"<everything>"}}

@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// expectedAnswers derives the correct choice for each kind of question from the rest of the run, or from the program
-// itself. It is independent of the code that generates the questions.
+// expectedAnswers derives the correct choice for each kind of question from the rest of the run, or from the textbook's
+// source code. It is independent of the code that generates the questions.
 var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Question) string{
 	"term of a candidate": func(_ *testing.T, s *rules.Timeline, q Question) string {
 		for _, e := range s.Events[q.place:] {

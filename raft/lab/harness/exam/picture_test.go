@@ -158,7 +158,7 @@ func numbersIn(text string) (all []int) {
 	return all
 }
 
-// The page says "S0 learns that S2 is in term 5", so the picture must not go on to show S0 in an older term.
+// The page says "S0 learns that S2 is in term 5", so from then on the diagram must show S0 as a follower in term 5.
 func TestServerThatLearnsOfHigherTermIsDrawnAsFollower(t *testing.T) {
 	learned := 0
 	for _, timeline := range runScenes(t, textbook.Make, 1) {

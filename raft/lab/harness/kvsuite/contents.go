@@ -16,8 +16,9 @@ const (
 )
 
 // contents extracts the keys and values from a student's service by reflection. It uses the first map[string]string, or
-// else the first map from strings to structs with a string field, as since 2025. The maps of several shards are merged.
-// It returns nil if there is no such map, or if there are more than maxKeys keys.
+// else the first map from strings to structs with a string field (the labs since 2025 store a version with each value).
+// The maps of several shards are merged. It returns nil if there is no such map, or if there are more than maxKeys
+// keys.
 func contents(service any) map[string]string {
 	for _, direct := range []bool{true, false} {
 		found := findMaps(reflect.ValueOf(service), direct, maxDepth)
@@ -38,9 +39,11 @@ func contents(service any) map[string]string {
 	return nil
 }
 
-// findMaps searches v for a map[string]string. Unless direct is set, a map from strings to structs with a string field
-// also matches. It returns the first match in a struct, and the matches in all elements of a slice or another map. It
-// skips the Raft.
+// findMaps searches v recursively for maps that may hold the service's data. Such a map has string keys and string
+// values. If direct is false, the values may also be structs with a string field.
+//
+// The search of a struct stops at the first field that yields a result. All elements of arrays, slices and other maps
+// are searched, because each may be a shard. The service's Raft instance and its RPC endpoints are not searched.
 func findMaps(v reflect.Value, direct bool, depth int) (found []reflect.Value) {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		if v.IsNil() || v.Type().Implements(reflect.TypeFor[raftPeer]()) {
@@ -87,7 +90,7 @@ func stringField(t reflect.Type) int {
 	return -1
 }
 
-// stringIn returns a string, or the first string field of a struct.
+// stringIn returns v if it is a string, and otherwise the first string field of the struct that v is or points to.
 func stringIn(v reflect.Value) string {
 	if v.Kind() == reflect.String {
 		return v.String()

@@ -71,7 +71,7 @@ func TestReferenceServicesPass(t *testing.T) {
 	}
 }
 
-// Each year's lab has as many tests as the course's.
+// Each lab has as many tests here as it had in the course of that year.
 func TestNumberOfTests(t *testing.T) {
 	for _, c := range []struct {
 		kind course.Kind

@@ -71,7 +71,7 @@ func TestWrongClients(t *testing.T) {
 	}
 }
 
-// A KVServer serves reads from its local state.
+// A KVServer has a deliberate bug: it serves reads from its local state, without going through Raft.
 type KVServer struct{ right *kvraft.KVServer }
 
 func (kv *KVServer) Get(args *rpc.GetArgs, reply *rpc.GetReply) { kv.right.KVServer.Get(args, reply) }
@@ -120,7 +120,7 @@ func TestStaleReadIsExplained(t *testing.T) {
 	}
 }
 
-// firstAnswer always returns its first result.
+// firstAnswer returns a faulty Get that caches the first value that it finds, and returns that value forever.
 func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tversion, rpc.Err) {
 	var value string
 	var version rpc.Tversion
@@ -132,7 +132,8 @@ func firstAnswer() func(func() (string, rpc.Tversion, rpc.Err)) (string, rpc.Tve
 	}
 }
 
-// A function that uses the course's own types is rejected with an error that says what to do.
+// A start function whose parameter types do not come from the lab's packages is rejected with an error that says what
+// to do.
 func TestForeignTypes(t *testing.T) {
 	type foreign struct{}
 	lab := kvsuite.Lab{{Kind: course.KVSrv1, Year: 2025, Start: func(*foreign) int { return 0 }, Clerk: kvsrv.MakeClerk}}

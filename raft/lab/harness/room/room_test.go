@@ -74,7 +74,7 @@ func (d *disk) Save(state, snapshot []byte) {
 // cluster connects servers in one process.
 type cluster struct {
 	t       *testing.T
-	service kv.Lab // nil for a bare Raft
+	service kv.Lab // nil if Raft runs without a service
 	mu      sync.Mutex
 	seats   []*seat
 	// drops, if not nil, reports whether to drop a frame.
@@ -89,9 +89,10 @@ type seat struct {
 	end func()
 }
 
-// inRoom runs a test with servers on the given seats.
+// inRoom runs a test in virtual time, in a room with the given number of servers.
 func inRoom(t *testing.T, seats int, service kv.Lab, test func(*testing.T, *cluster)) {
-	// A service's goroutine never ends, since its Raft does not close applyCh.
+	// A service's goroutine never ends, since its Raft does not close applyCh. So ignore the deadlock that synctest
+	// reports at the end.
 	defer func() {
 		if v := recover(); v != nil && (service == nil || !strings.HasPrefix(fmt.Sprint(v), "deadlock: ")) {
 			panic(v)
@@ -394,7 +395,7 @@ func TestCalls(t *testing.T) {
 		if len(pair[0].calls) != 0 {
 			t.Errorf("%d calls still wait", len(pair[0].calls))
 		}
-		pair[0].receive(1, Frame{Kind: Reply, Call: 1}) // from an earlier incarnation
+		pair[0].receive(1, Frame{Kind: Reply, Call: 1}) // a reply to a call of an earlier incarnation must be harmless
 	})
 }
 

@@ -24,7 +24,7 @@ var sharded = kv.Lab{{
 // inShards runs a test with two groups of three seats.
 func inShards(t *testing.T, test func(*testing.T, *cluster)) { inRoom(t, 6, sharded, test) }
 
-// write makes the client on a seat write to each shard, and returns the shards that replied within 3 s.
+// write makes the client on a seat write to each shard, and returns the shards whose write succeeded within 3 s.
 func (c *cluster) write(seat int, value string) (answered []int) {
 	done := make(chan int, shardcfg.NShards)
 	for shard, key := range keysOf(0) {

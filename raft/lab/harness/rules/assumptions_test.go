@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/lab/labrpc"
 )
 
-// unconfirmedScenario returns a scenario in which no assumption has been confirmed.
+// unconfirmedScenario returns a scenario in which the observer has confirmed none of its assumptions about what the
+// RPCs' fields mean.
 func unconfirmedScenario() *scenario {
 	p := newScenario()
 	p.confirmed = assumeNothing
@@ -55,8 +56,8 @@ func TestPreVotesAreNotVotes(t *testing.T) {
 	})
 }
 
-// The first index of the log is known after a command is sent at the index that Start returned for
-// it.
+// The observer trusts the log indexes in RPCs once a leader sends a command at the index that Start returned for that
+// command.
 func TestIndexesAreConfirmedByCommands(t *testing.T) {
 	type entry struct {
 		Term    int
@@ -160,7 +161,7 @@ func TestTimelineHasNumericFields(t *testing.T) {
 	})
 }
 
-// The model ignores the last term of an empty log, but the timeline shows what was sent.
+// The observer's model ignores lastLogTerm if the log is empty, but the timeline shows what was sent.
 func TestTimelineHasTheLastLogTermAsSent(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)

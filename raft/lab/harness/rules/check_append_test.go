@@ -184,7 +184,7 @@ func TestCauseBeforeSymptom(t *testing.T) {
 	})
 }
 
-// A candidate has created no entries in the term for which it asks for votes.
+// A candidate cannot have entries of the term in which it campaigns, so claiming one in RequestVote is a violation.
 func TestCandidateClaimsEntryOfItsNewTerm(t *testing.T) {
 	for name, tc := range map[string]struct {
 		args voteArgs

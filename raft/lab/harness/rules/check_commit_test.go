@@ -3,7 +3,7 @@ package rules
 import "testing"
 
 // The service rejects a wrong command and stays at the previous index, so it also rejects the commands that follow.
-// Those say nothing about the Raft.
+// Those later rejections reveal no further bug in the Raft, so they are not reported.
 func TestOnlyTheFirstBadApplyOfAServerCounts(t *testing.T) {
 	for _, kind := range applyFailures {
 		inScenario(t, func(t *testing.T, p *scenario) {

@@ -63,7 +63,8 @@ func TestNewLeaderIsNotBlamed(t *testing.T) {
 	}
 }
 
-// The event that violated a service's rule is added as a note and as evidence. Existing events keep their evidence.
+// The event that violated a service's rule is inserted as a note, and the final "broken" event refers to that note as
+// its proof.
 func TestServiceViolationIsInTimeline(t *testing.T) {
 	why := &Finding{Rule: "a-rule", At: 3 * time.Millisecond, Server: 1, Text: "server 1 does it"}
 	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 1.0, "kind": "note", "text": "first"}, {"at": 5.0,
@@ -97,7 +98,7 @@ func TestDuplicatedAppendIsEvidence(t *testing.T) {
 	}
 }
 
-// The notes about a service's bug keep their times, even if the servers' events from then are no longer kept.
+// The notes about a service's bug keep their times, even if they are older than the timeline's first event.
 func TestServiceNotesKeepTheirTimes(t *testing.T) {
 	why := &Finding{At: 3 * time.Millisecond, Text: "executed twice",
 		Notes: []Note{{At: 2 * time.Millisecond, Text: "logs it"}}}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// lead plays the heartbeats of a leader that both followers accept, for the given time.
+// lead simulates a leader that sends heartbeats for the duration d. Both followers accept them.
 func (p *scenario) lead(leader, term int, d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		for _, to := range []int{(leader + 1) % 3, (leader + 2) % 3} {
@@ -128,7 +128,8 @@ func TestRetryOfAnOldRequestHidesNoCommit(t *testing.T) {
 	}
 }
 
-// This Raft counts indexes from 0. Its heartbeats and its RequestVote do not describe its log yet.
+// The simulated Raft counts indexes from 0. It is unfinished, and does not fill in the log fields of its heartbeats and
+// its RequestVote.
 func TestFieldsThatAreNeverFilledInSayNothingAboutALog(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.rpc(0, 1, "RequestVote", voteArgs{1, 0, -1, -1}, &voteReply{1, true})

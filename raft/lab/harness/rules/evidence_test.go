@@ -23,7 +23,8 @@ func TestTimelineEndsAtTheViolation(t *testing.T) {
 	})
 }
 
-// If a rule is violated many times and the events of the first violation are evicted, the timeline shows the last one.
+// If a rule is violated many times and the events of the first violation are evicted, the finding shows the latest
+// violation instead.
 func TestEvictedEvidenceIsReplaced(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.elect(0, 1)

@@ -58,7 +58,8 @@ func (p *scenario) save(server int) {
 	p.Saved(server, 1, []byte(time.Now().String()), nil)
 }
 
-// rpc simulates an RPC that is delivered and answered. The receiver persists its state before it replies.
+// rpc simulates an RPC that is delivered and answered. Unless p.lazy is set, the receiver persists its state before it
+// replies.
 func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	p.call++
 	e := labrpc.Event{Call: p.call, End: labrpc.Link{From: from, To: to, Life: p.incarnation}, Method: "Raft." + method,
@@ -79,7 +80,7 @@ func (p *scenario) rpc(from, to int, method string, args, reply any) {
 	}
 }
 
-// start simulates a leader that accepts and persists a command.
+// start simulates a leader that accepts and persists the command 100+index.
 func (p *scenario) start(leader, index, term int) {
 	p.save(leader)
 	p.StartReturned(leader, 1, 0, 100+index, index, term, true, p.Now(), 0)
@@ -366,7 +367,7 @@ func TestTwoGroups(t *testing.T) {
 	})
 }
 
-// A reply that is sent before its vote or entries are persisted is a violation.
+// Granting a vote before it is persisted is a violation.
 func TestReplyBeforePersistIsReported(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		e := labrpc.Event{Call: 1, End: labrpc.Link{From: 0, To: 1, Life: 1}, Method: "Raft.RequestVote"}
@@ -425,7 +426,7 @@ func TestFieldNames(t *testing.T) {
 	}
 }
 
-// Every rule has a statement and a source.
+// Every rule is stated in a sentence, and cites where it comes from.
 func TestRulesHaveStatements(t *testing.T) {
 	for _, r := range All() {
 		if s, where := r.Statement(); !strings.HasSuffix(s, ".") || where == "" {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A timeline says which command a server applied wherever its log shows another one, whichever came first.
+// If the command that a server applied at an index differs from the one in its log, the timeline records the applied
+// command. It does not matter whether the server applied the command before or after its log changed.
 func TestTimelineHasAppliedCommandsThatDifferFromTheLog(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {
 		p.start(0, 1, 1)

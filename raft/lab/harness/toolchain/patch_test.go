@@ -54,8 +54,8 @@ func TestSourceFilesAddOrReplaceFiles(t *testing.T) {
 	}
 }
 
-// Code in a patch is hard to read, and gofmt does not check it. Assembly is exempt, because the only such hunk extends
-// a function that cannot be split.
+// A patch may add only a few lines in a row, because code in a patch is hard to read and gofmt does not check it.
+// Assembly is exempt, because the only long assembly hunk extends a function that cannot be split.
 func TestPatchesAddOnlyHooks(t *testing.T) {
 	const maxAddedLines = 6
 	for _, folder := range []string{"patches", "../../tool/compiler/patches"} {

@@ -112,7 +112,8 @@ func main() {
 	}
 }
 
-// A downloaded toolchain is in the module cache, where the go command rejects overlays. It can still be patched.
+// A downloaded toolchain is in the module cache, where the go command rejects overlays. Such a toolchain can still be
+// patched.
 func TestToolchainInModuleCacheCanBePatched(t *testing.T) {
 	tier.Lab(t)
 	goroot, err := Output(t.Context(), Command(t.Context(), ".", "env", "GOROOT"))

@@ -24,16 +24,17 @@ import (
 type form struct {
 	// archive is the file in testdata that has the checkout. folder is the Raft's folder in it.
 	archive, folder string
-	// textbook copies the textbook's files to folder, as the Raft.
+	// textbook is set if the textbook's Raft is copied into folder, in the role of the student's Raft.
 	textbook bool
 	// edits are pairs of old and new text. They apply to all files, and at least one file must have
 	// the old text.
 	edits []string
-	// more has files in addition to those of the archive.
+	// more maps the paths of additional files to their text. They are written on top of the archive's files.
 	more map[string]string
-	// left lists the course's own files, which are not imported.
+	// left lists the course's own files, which the import must leave out.
 	left []string
-	// services lists pairs of a folder in package service and its folder in the checkout.
+	// services lists the services to copy, as pairs of a source folder under raft/lab/service and a target folder in
+	// the checkout.
 	services []string
 }
 
@@ -154,7 +155,8 @@ func TestForms(t *testing.T) {
 			p, err := builder.Open(t.Context(), filepath.Join(root, filepath.FromSlash(f.folder)))
 			must.Succeed(t, err)
 			defer p.Close()
-			// The files in testdata are stubs, not copies of the course's files.
+			// Ignore the advice about persister.go. It arises only because testdata has a stub in place of the course's
+			// file.
 			advice := slices.DeleteFunc(p.Work.Advice, func(text string) bool {
 				return strings.Contains(text, "persister.go in place of yours")
 			})

@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// service2026 is a checkout with a Raft, a single-server service and a replicated service. It has both differences from
-// 2025: a main program calls NewServer, and Gid is declared in one of the course's test files.
+// service2026 is a checkout with a Raft, a single-server service and a replicated service. It has the two things that
+// changed after 2025: a main program calls NewServer, and Gid is declared in one of the course's test files.
 var service2026 = form{
 	archive: "2025", folder: "src/raft1", textbook: true,
 	services: []string{"kvraft1", "src/kvraft1", "kvsrv1", "src/kvsrv1", "rpc", "src/kvsrv1/rpc"},

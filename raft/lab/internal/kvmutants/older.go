@@ -9,7 +9,7 @@ import (
 
 const moves = "moves.go"
 
-// ofOlder returns the mutants of the sharded service until 2024.
+// ofOlder returns the mutants of the sharded service as the course specified it until 2024.
 func ofOlder() []Service {
 	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: older, Test: test, Kinds: kinds, Rule: rule}
@@ -62,7 +62,7 @@ func ofOlder() []Service {
 	}
 }
 
-// olderVariants returns correct services in other styles.
+// olderVariants returns correct variants of that older sharded service, which must pass the tests.
 func olderVariants() []Service {
 	return []Service{
 		{Name: "dedup-before-ownership-check", Belief: "A duplicate can be answered even if the shard has moved.",

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// This package's tests link the rules of both Rafts and services.
+// These tests are in this package because here rules.All returns the rules for services as well as those for Raft.
 
 func TestReleasedRuleCodesStayInJSON(t *testing.T) {
 	codes, err := os.ReadFile("testdata/released-codes.txt")

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// A shard is in transit from its freeze to its install. A group that replies for a frozen shard counts as serving it.
+// A shard is in transit from FreezeShard until InstallShard. A group that still answers a client's request for a frozen
+// shard counts as serving that shard.
 func TestServedShowsTransitAndTwoGroups(t *testing.T) {
 	at := func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 	step := func(ms, group int, what method, err string) *request {

@@ -1,6 +1,6 @@
 // Package barrier is a correct key/value service in an unusual style. Reads bypass the log: the leader confirms its
 // leadership by committing a no-op, which serves all waiting reads. Each server runs one goroutine per client to
-// execute its writes in order, and handlers poll for results.
+// execute that client's writes in order, and handlers poll for results.
 package barrier
 
 import (
@@ -46,7 +46,7 @@ type KVServer struct {
 	size int
 	dead atomic.Bool
 
-	marks  sync.Map // by Nonce: marks that were applied
+	marks  sync.Map // the set of the Nonces of applied Marks
 	nonces atomic.Int64
 	mark   sync.Mutex
 	next   *proof // the leadership check that newly arriving reads share
@@ -54,7 +54,7 @@ type KVServer struct {
 	mu      sync.RWMutex
 	queues  map[int64]chan func()
 	table   map[string]string
-	applied map[int64]int64 // by client: its last write
+	applied map[int64]int64 // the sequence number of each client's last applied write
 }
 
 // A proof is one confirmation of leadership, shared by several reads.
@@ -80,7 +80,8 @@ func (kv *KVServer) Kill() {
 	kv.rf.Kill()
 }
 
-// until polls a condition.
+// until polls the function happened until it returns true. It gives up with ErrTimeout after a while, or when the
+// server is killed.
 func (kv *KVServer) until(happened func() bool) Err {
 	for begun := time.Now(); time.Since(begun) < patience && !kv.dead.Load(); time.Sleep(time.Millisecond) {
 		if happened() {

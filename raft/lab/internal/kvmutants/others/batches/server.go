@@ -1,4 +1,4 @@
-// Package batches is a correct key/value service in an unusual style: requests that arrive together are one
+// Package batches is a correct key/value service in an unusual style: requests that arrive together become one Raft
 // command, and clients ask all servers at once.
 package batches
 
@@ -24,7 +24,7 @@ type Outcome struct {
 	Value string
 }
 
-// An order is a Task together with the handler that waits for it.
+// An order is a Task together with the channel on which its RPC handler waits for the outcome.
 type order struct {
 	task Task
 	told chan Outcome
@@ -62,7 +62,7 @@ func (kv *KVServer) Kill() {
 	kv.rf.Kill()
 }
 
-// Run is called by clients.
+// Run is the RPC handler for all client requests.
 func (kv *KVServer) Run(t *Task, o *Outcome) {
 	const patience = 300 * time.Millisecond
 	told := make(chan Outcome, 2)

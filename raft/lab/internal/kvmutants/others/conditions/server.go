@@ -1,5 +1,5 @@
-// Package conditions is a correct key/value service in an unusual style. Handlers wait for a condition
-// variable, and the last result of each client is kept. One method does everything, results are numbers, and
+// Package conditions is a correct key/value service in an unusual style. Handlers wait for a condition variable, and
+// the last result of each client is kept. A single RPC method handles all operations, error codes are integers, and
 // commands and snapshots are JSON.
 package conditions
 
@@ -12,7 +12,7 @@ import (
 	raft "tabraft/raft/lab/textbook"
 )
 
-// The results of a Query.
+// The values of Result.Code.
 const (
 	fine = iota + 1
 	notHere
@@ -73,7 +73,7 @@ func (s *Store) Kill() {
 	s.raft.Kill()
 }
 
-// Do is called by clients.
+// Do is the RPC handler for all client requests.
 func (s *Store) Do(q Query, r *Result) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
