@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Each time another leader replaces the tail of a long log, a new piece is started. The old piece must release its
-// spare capacity, because a quiet cluster takes a snapshot only after tens of thousands of entries.
+// Each time another leader replaces the tail of a long log, raftLog starts a new piece (a slice of entries). The old
+// piece must release its spare capacity, because a quiet cluster takes a snapshot only after tens of thousands of
+// entries.
 func TestTruncatedLogKeepsNoSpareCapacity(t *testing.T) {
 	heap := func() uint64 {
 		runtime.GC()

@@ -8,8 +8,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// After random calls of append, cut, compact and reset, the log has the same entries as a simple
-// list. Slices that it returned earlier do not change.
+// After random calls of append, truncate, compact and reset, the log has the same entries as a simple list. Slices that
+// the log returned earlier do not change.
 func TestLogAgainstList(t *testing.T) {
 	tier.Once(t)
 	type handed struct{ got, want []Entry }
@@ -72,7 +72,7 @@ func TestLogAgainstList(t *testing.T) {
 	}
 }
 
-// Compaction copies the rest of one piece, to free the piece's memory, and no other piece.
+// Compaction copies only the piece that contains the compaction index, so that the compacted entries can be freed.
 func TestCompactionCopiesOnePiece(t *testing.T) {
 	l := &raftLog{}
 	for i := range uint64(1000) {

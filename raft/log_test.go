@@ -80,8 +80,8 @@ func TestLogSlicesAreNeverWritten(t *testing.T) {
 	}
 }
 
-// Both sides skip whole terms. If the logs differ in k terms, a leader needs at most k+1 probes,
-// however long the logs are (end of section 5.3).
+// Leader and follower both skip whole terms when they search for the last matching entry. If the logs differ in k
+// terms, a leader needs at most k+1 probes, however long the logs are (end of section 5.3).
 func TestConflictTakesOneProbePerTerm(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	for range 300 {

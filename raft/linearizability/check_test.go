@@ -263,8 +263,8 @@ func TestViolationIsDescribedInOneSentence(t *testing.T) {
 	}
 }
 
-// Minimization lets each append take effect at any time, including before the put, where it is invisible. It must not
-// try every such subset.
+// Minimization lets each append take effect at any time, including before the put, which then overwrites it. The search
+// must not try every subset of the appends that could be overwritten.
 func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 	p, value := new(historyBuilder).put(0, "0"), "0"
 	for i := range 40 {
@@ -281,7 +281,7 @@ func TestMinimizingADuplicatedAppendIsFast(t *testing.T) {
 	}
 }
 
-// Two concurrent writes have two possible orders, whatever their operation numbers are.
+// The search tries both orders of two concurrent writes, whatever their positions in the history are.
 func TestTwoOrdersWithAnyNumbers(t *testing.T) {
 	for n := range 200 {
 		p := new(historyBuilder).put(1, "b").get(1, "b")
@@ -361,7 +361,7 @@ func concurrentHistory(r *rand.Rand, clients, n int, kinds []Kind, injectBug boo
 	return ops
 }
 
-// manyKinds lists workloads. An operation's weight is the number of times that it is listed.
+// manyKinds lists workloads. A kind of operation that is listed more often is chosen more often.
 var manyKinds = [][]Kind{
 	{Get, Put},
 	{Get, Append},
@@ -370,7 +370,7 @@ var manyKinds = [][]Kind{
 	{Get, PutVersion},
 }
 
-// Checks thousands of operations by 20 clients on one key, with and without a violation.
+// Check decides long histories of 20 clients on one key, with and without a violation.
 func TestCheckManyClients(t *testing.T) {
 	for _, kinds := range manyKinds {
 		for _, injectBug := range []bool{false, true} {

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/labgob"
 )
 
-// gob would silently omit the field.
+// labgob warns about an unexported field, which gob would silently omit.
 func Example() {
 	type entry struct {
 		Command string

@@ -41,7 +41,7 @@ type state struct {
 	Embedded
 }
 
-// streams encodes values one after another, with gob and with labgob.
+// streams encodes values one after another. It returns the output of gob (theirs) and of labgob (ours).
 func streams(values ...any) (theirs, ours []byte, err1, err2 error) {
 	var a, b bytes.Buffer
 	g, l := gob.NewEncoder(&a), NewEncoder(&b)
@@ -186,7 +186,7 @@ func TestCommandsAreStructs(t *testing.T) {
 	}
 }
 
-// A log is encoded correctly again after any kind of change.
+// A log that was encoded before is still encoded correctly after any kind of change.
 func TestChangedLog(t *testing.T) {
 	tier.Once(t)
 	type logEntry struct {

@@ -14,7 +14,7 @@ type inner struct{ Term int }
 
 type good struct {
 	Term    int
-	When    time.Time // has unexported fields, and its own encoding
+	When    time.Time // has unexported fields, but encodes itself
 	Entries []inner
 	Next    *good
 	Command any
@@ -83,7 +83,7 @@ func TestRoundTrip(t *testing.T) {
 func TestLowerCaseFields(t *testing.T) {
 	check(t, warnings(t, func() {
 		for range 3 {
-			// gob rejects the second type, because it has no exported field.
+			// Encode fails, because the nested type worse has no exported field.
 			NewEncoder(&bytes.Buffer{}).Encode(&bad{Term: 1, vote: 2})
 		}
 		NewDecoder(bytes.NewReader(nil)).Decode(&bad{})
@@ -113,7 +113,7 @@ func TestNonDefault(t *testing.T) {
 	vote, name := -1, "x"
 	check(t, warnings(t, decode(0, &vote)))
 	check(t, warnings(t, decode("", &name)))
-	if vote != 0 || name != "" { // gob sends these zeros
+	if vote != 0 || name != "" { // gob sends a zero value unless it is a struct field
 		t.Errorf("%d %q", vote, name)
 	}
 	log := []inner{{0}}

@@ -56,7 +56,7 @@ func (j *Junk) Panic(args int, reply *int) { panic("ouch") }
 
 func (j *Junk) NotAnRPC(args int) int { return args }
 
-// fixture is a network with one server, "server", and ends that are connected to it.
+// fixture is a network with one server, named "server", and client ends that are connected to it.
 type fixture struct {
 	*Network
 	t    *testing.T

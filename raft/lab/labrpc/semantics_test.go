@@ -142,7 +142,7 @@ func TestHold(t *testing.T) {
 	})
 }
 
-// The method runs while its reply is held.
+// HoldReplies delays only the reply. The server's method runs immediately.
 func TestHoldReplies(t *testing.T) {
 	withFixture(t, 1, Config{}, func(t *testing.T, w *fixture) {
 		w.HoldReplies(Link{To: 9}, true)
@@ -174,7 +174,7 @@ func TestLoseReplies(t *testing.T) {
 	})
 }
 
-// If a server dies during a handler, the call returns, and its reply is never delivered.
+// If a server is replaced while its handler runs, the call fails and the old server's reply is never delivered.
 func TestServerDiesWhileHandling(t *testing.T) {
 	withFixture(t, 2, Config{}, func(t *testing.T, w *fixture) {
 		go func() {
@@ -291,7 +291,8 @@ func TestCleanupEndsCalls(t *testing.T) {
 	})
 }
 
-// A retry loop must let virtual time advance even after Cleanup. Otherwise Kill could not stop it.
+// Even after Cleanup, a failed call takes virtual time. Otherwise a retry loop would freeze the clock, and Kill could
+// not stop the loop.
 func TestRetriesAfterCleanupLetTimePass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, 1, Config{})

@@ -6,9 +6,9 @@ import (
 	"tabraft/raft/lab/raftapi"
 )
 
-// A service above Raft takes commands and snapshots from one channel.
+// A service receives both commands and snapshots from Raft on one channel.
 func Example() {
-	applyCh := make(chan raftapi.ApplyMsg, 3) // the argument of Make
+	applyCh := make(chan raftapi.ApplyMsg, 3) // the channel that the service passes to Make
 	applyCh <- raftapi.ApplyMsg{CommandValid: true, Command: "x = 1", CommandIndex: 1}
 	applyCh <- raftapi.ApplyMsg{SnapshotValid: true, Snapshot: []byte("x = 2"), SnapshotIndex: 5, SnapshotTerm: 3}
 	applyCh <- raftapi.ApplyMsg{CommandValid: true, Command: "x = 3", CommandIndex: 6}

@@ -28,7 +28,7 @@ type Raft struct {
 // A bug is a way to break the Raft.
 type bug struct {
 	name  string
-	in    string // the test that must detect it
+	in    string // the test that must detect the bug
 	kind  rules.Kind
 	rules []rules.Rule // the report must name one of these
 	text  string       // the report must contain this

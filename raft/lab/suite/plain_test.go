@@ -19,7 +19,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// plain builds testdata/plain once for each platform. This program is not a test.
+// plain returns the path of the program in testdata/plain, which runs the suite without go test. The program is built
+// once for each platform.
 func plain(t *testing.T, goos string) string {
 	t.Helper()
 	path, err := map[string]func() (string, error){"native": plainNative, "js": plainJS}[goos]()
@@ -49,7 +50,7 @@ func buildPlain(name string, env ...string) (string, error) {
 	path := filepath.Join(dir, name)
 	ctx := context.Background()
 	cmd := toolchain.Command(ctx, ".", "build", "-o", path, "./testdata/plain")
-	if len(env) > 0 { // the page's programs have this runtime
+	if len(env) > 0 { // for WebAssembly, use the patched runtime, as the lab's page does
 		changed, err := toolchain.ForRafts(ctx, ".", dir)
 		if err != nil {
 			return "", err
@@ -88,8 +89,8 @@ func TestPlainProgram(t *testing.T) {
 	}
 }
 
-// A panic in a student's own goroutine ends the program. Its output shows which server the
-// goroutine belongs to.
+// A panic in a student's own goroutine ends the program. The program's output shows which server the goroutine belongs
+// to.
 func TestPanicInAGoroutine(t *testing.T) {
 	tier.Lab(t)
 	_, stderr, ok := runProgram(t, exec.Command(plain(t, "native"), "InitialElection", "7", "panics"))

@@ -46,9 +46,8 @@ created by myraft.Make in goroutine 29
 	}
 }
 
-// Looking up an unknown request in a map of channels returns nil, and a send on it blocks forever with the lock held.
-// The report blames the sender, not the goroutines that wait for the lock, even in a room, where goroutines have no
-// labels.
+// Looking up an unknown request in a map of channels returns a nil channel, and a send on it blocks forever with the
+// lock held. The report blames the sender, not the goroutines that wait for the lock.
 func TestSendOnNilChannelIsBlamed(t *testing.T) {
 	var all stacks
 	for _, text := range []string{
@@ -101,7 +100,8 @@ func TestServiceState(t *testing.T) {
 	}
 }
 
-// Server 1 has returned without unlocking. Server 0 has the same bug, and also a request that server 1 never answers.
+// On server 1, a function has returned without unlocking. Server 0 has the same bug, and also waits for an RPC that
+// server 1 never answers.
 func TestServerThatWaitsForAStuckServerIsNotBlamedForItsRPC(t *testing.T) {
 	const waits = `goroutine 7 [sync.Mutex.Lock, synctest bubble 4 labels:{"lab": "1", "server": "%d"}]:
 myraft.(*Raft).replicate(0x1)

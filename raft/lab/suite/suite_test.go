@@ -57,7 +57,7 @@ func TestLowerCaseField(t *testing.T) {
 	}
 }
 
-// Select and Find accept all forms of names.
+// Select and Find accept a test's name with any year's lab number, and Select also accepts patterns.
 func TestNames(t *testing.T) {
 	for pattern, want := range map[string]int{
 		"": 28, "2A": 3, "3A": 3, "2B": 10, "3B": 10, "2C": 8, "2D": 7, "Election": 3,

@@ -14,8 +14,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The watchdog does not report the lab's own computation as an endless loop, however long it takes, nor student code
-// that runs briefly after it. The first loop below counts as the lab's, because it is in the lab's package.
+// The watchdog does not report a long computation in the lab's own code as an endless loop. It also does not blame
+// student code that runs briefly afterward. The empty loop below counts as the lab's code, because it is in package
+// suite.
 func TestLongComputationInTheLabIsNotAnEndlessLoop(t *testing.T) {
 	tier.Long(t)
 	if runtime.GOOS == "js" {

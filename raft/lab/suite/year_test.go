@@ -6,7 +6,8 @@ import (
 	"tabraft/raft/lab/harness/course"
 )
 
-// Graders and scripts parse these lines. The second line has the details that the course does not print.
+// Graders and scripts parse these result lines, so they follow each year's format. If that format has no seed, an extra
+// line shows the seed and the gauges.
 func TestResultLinesOfEachYear(t *testing.T) {
 	r := Result{Test: "InitialElection2A", Title: "initial election", Seed: 5, Verdict: Passed, Seconds: 3.61, Peers: 3, RPCs: 64, Bytes: 6944, Commits: 11, Agreed: 10,
 		Gauges: []Gauge{{What: "to find a leader", Unit: "s", Value: 1, Limit: 5}}}

@@ -117,7 +117,7 @@ func make2025(_ []*labrpc.ClientEnd, _ int, _ *Persister, ch chan raftapi.ApplyM
 	}}}}
 }
 
-// A named is a Raft that declares its own names for the course's types.
+// The type named is a Raft that declares its own names for the course's types. Those names follow it.
 type (
 	named struct{ rf *with2021 }
 
@@ -214,7 +214,8 @@ func TestAdapt(t *testing.T) {
 	}
 }
 
-// If the types differ only in their names, the adapted channel must not buffer a message.
+// If a Raft's message type differs from raftapi.ApplyMsg only in its name, the adapted channel must not buffer a
+// message.
 func TestAdaptedChannelHasNoBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		form, _ := Adapt(make2023)
@@ -244,7 +245,7 @@ func TestOldSnapshotMessageIsNoCommand(t *testing.T) {
 	}
 }
 
-// Until 2020, an empty Persister returned nil, and Rafts rely on that.
+// Until 2020, an empty Persister returned nil, and Rafts from those years rely on that.
 func TestNothingSavedIsNilUntil2020(t *testing.T) {
 	for _, c := range []struct {
 		mk  any

@@ -11,7 +11,7 @@ func Example() {
 	persister := tester.MakePersister()
 	persister.Save([]byte("term 3, voted for 1"), nil)
 
-	restarted := persister.Copy() // later writes of the old server are discarded
+	restarted := persister.Copy() // the copy does not see later writes of the old server
 	persister.Save([]byte("term 4"), nil)
 	fmt.Printf("%s\n", restarted.ReadRaftState())
 	// Output:

@@ -57,7 +57,8 @@ func TestPersisterOverStore(t *testing.T) {
 	}
 }
 
-// The course's Persister returns empty slices, not nil, if nothing was saved. Ours must do the same, also in a page.
+// The course's Persister returns empty slices, not nil, if nothing was saved. This package must do the same, including
+// NewPersister, which the browser uses.
 func TestNothingSavedIsNotNil(t *testing.T) {
 	saved := MakePersister()
 	saved.Save([]byte("state"), nil)

@@ -22,7 +22,7 @@ import (
 	"tabraft/raft/lab/tool/mutants"
 )
 
-// A Service is a mutant or a variant: one of the lab's services after some patches.
+// A Service is a mutant or a variant: one of the lab's services with patches applied.
 type Service struct {
 	// Name describes the bug in a few hyphenated words.
 	Name string
@@ -57,8 +57,8 @@ var labs = map[string]struct {
 	older:     {[]course.Kind{course.ShardCtrler, course.ShardKV}, 2023},
 }
 
-// shards and older are the directories of the sharded services since 2025 and until 2024. The services that they depend
-// on are copied into subdirectories, so that patches can change those services too.
+// shards is the directory of the sharded service of 2025 and later, and older is that of earlier years. The services
+// that they depend on are copied into subdirectories, so that patches can change those services too.
 const (
 	shards = "shardkv1"
 	older  = "shardkv"
@@ -78,7 +78,7 @@ func (s Service) Cases() []suite.Case {
 	return cases
 }
 
-// value returns Go source for the service's imports and for its kvsuite.Lab. The number n makes the import names
+// value returns Go source code for the service's imports and for its kvsuite.Lab. The number n makes the import names
 // unique.
 func (s Service) value(n int) (imports, lab string) {
 	at := cmp.Or(s.Package, mutants.ImportPrefix+s.Name)
@@ -115,7 +115,8 @@ func (s Service) value(n int) (imports, lab string) {
 	return imports, lab
 }
 
-// Build compiles the services, and returns the program for each by name. root is the directory of the module tabraft.
+// Build compiles the services into dir, and returns the path of each program by service name. root is the directory of
+// the module tabraft.
 func Build(ctx context.Context, root, dir string, services []Service) (map[string]string, error) {
 	var imports, made strings.Builder
 	source := map[string]string{}
@@ -190,7 +191,7 @@ func (s Service) files(root string) (map[string]string, error) {
 	return mutants.Mutant{Name: s.Name, Patches: s.Patches}.Patch(files)
 }
 
-// addRaft adds the Raft mutant to a service's files, and makes them import it.
+// addRaft adds the Raft mutant s.Raft to a service's files, and makes the service import it instead of the textbook.
 func (s Service) addRaft(root string, files map[string]string) error {
 	textbook, err := mutants.TextbookFiles(root)
 	if err != nil {

@@ -27,7 +27,7 @@ const variantTests = "^Test(OnePartition(3A)?|Unreliable(3A)?|SnapshotUnreliable
 	"JoinBasic5A|DeleteBasic5A|AcquireLockConcurrentUnreliable5C|PartitionRecoveryUnreliableClerks5C|" +
 	"Multi|MissChange|Concurrent1|Challenge2Unaffected)$"
 
-// sample lists the mutants of the short run, one for each kind of bug.
+// sample lists the mutants that the lab tier tests, one for each kind of bug.
 var sample = []string{"leader-reads-locally", "no-deduplication", "rejected-put-treated-as-success", "append-replaces",
 	"version-not-incremented", "service-on-stalled-raft", "deleted-shard-served",
 	"clients-wait-for-an-early-configuration"}

@@ -13,7 +13,7 @@ const (
 	controller  = "shardctrler/shardctrler.go"
 )
 
-// ofShards returns the mutants of the sharded service since 2025.
+// ofShards returns the mutants of the sharded service of 2025 and later.
 func ofShards() []Service {
 	bug := func(name, belief string, patches []mutants.Patch, test string, kinds kinds, rule rules.Rule) Service {
 		return Service{Name: name, Belief: belief, Patches: patches, Of: shards, Test: test, Kinds: kinds, Rule: rule}
@@ -54,7 +54,7 @@ func ofShards() []Service {
 `), "RecoverCtrler5B", lost, causes.FreezeAgain),
 		bug("second-install-replaces-the-shard", "The copy that arrives last is the newest.", []mutants.Patch{
 			{File: group, Old: "	if num > s.num {\n", New: "	if num >= s.num {\n"},
-			{File: controller, Old: "sck.Query().Num >= cfg.Num", New: "cfg.Num < 0"}, // so that an old controller goes on
+			{File: controller, Old: "sck.Query().Num >= cfg.Num", New: "cfg.Num < 0"}, // a stale controller continues
 		}, "PartitionRecoveryReliableClerks5C", lost, causes.InstallAgain),
 		bug("delete-needs-a-higher-number", "Each request has a higher configuration number.",
 			patch(group, "	if num != s.num || s.serves {\n",

@@ -133,7 +133,7 @@ func All() []Service {
 	defer kv.mu.Unlock()
 	_, reply.Err = kv.execute(`), "kvraft", "Basic3A", stands, rules.LockNotReleased),
 
-		// The state.
+		// Applying commands.
 		bug("only-the-leader-applies", "Followers serve no clients, so they need no state.",
 			patch(server, `		kv.apply(msg.Command.(Op))
 `, `		if _, leads := kv.rf.GetState(); !leads {
@@ -198,7 +198,7 @@ func All() []Service {
 				"			kv.mu.Lock()\n			kv.rf.Snapshot(msg.CommandIndex, kv.snapshot())\n			kv.mu.Unlock()\n"), "kvraft",
 			"SnapshotRPC3B", stands, rules.LockNotReleased),
 
-		// One server, with versions.
+		// The single-server service with versioned keys.
 		bug("version-not-compared", "The last write wins.", patch(server, "entry.Version != args.Version",
 			"entry.Version < 0*args.Version"), "kvsrv1", "PutConcurrentReliable",
 			kinds{kvsuite.Contradiction, kvsuite.WrongAnswer}, causes.VersionNotCompared),

@@ -4,7 +4,7 @@ import "tabraft/raft/lab/tool/mutants"
 
 // Fragments of the reference services that the variants replace.
 const (
-	fields = "	maxraftstate int\n\n	mu      sync.Mutex\n" // where KVServer gets more fields
+	fields = "	maxraftstate int\n\n	mu      sync.Mutex\n" // variants add KVServer fields here
 
 	register = `	op.Id = rand.Int63()
 	result := make(chan string, 1)
@@ -257,7 +257,7 @@ func Variants() []Service {
 		{Name: "client-stops-waiting", Belief: "A slow call will probably fail.", Of: "kvraft",
 			Patches: []mutants.Patch{
 				{File: "", Old: "ck.servers[ck.leader].Call(", New: "ck.try("},
-				// try stops waiting after 200 ms. The call goes on with a reply of its own.
+				// try stops waiting after 200 ms. The abandoned call continues, and writes to its own reply value.
 				{File: client, Old: "func (ck *Clerk) next() {\n", New: `
 func (ck *Clerk) try(method string, args, reply any) bool {
 	own := reflect.New(reflect.TypeOf(reply).Elem())
@@ -303,7 +303,7 @@ func (ck *Clerk) next() {
 		{Name: "snapshots-in-the-background", Belief: "Raft can save the snapshot asynchronously.", Of: "kvraft",
 			Patches: patch(server, "			kv.rf.Snapshot(", "			go kv.rf.Snapshot(")},
 
-		// Since 2025.
+		// The services of 2025 and later.
 		{Name: "rsm-waits-by-index", Belief: "A waiter receives whichever command is applied at its index.",
 			Of: "kvraft1",
 			Patches: []mutants.Patch{
@@ -388,7 +388,7 @@ func (rsm *RSM) wait(id int64, result chan any) {
 		}
 `)},
 
-		// COS-418.
+		// The service of Princeton's COS-418.
 		{Name: "notifies-waiter-by-index", Belief: "Another command at the index means that leadership was lost.",
 			Of: "raftkv", Patches: []mutants.Patch{
 				{File: server, Old: "	waiting map[int64]chan string // by Op.Id: the requests that wait for a result\n",

@@ -2,5 +2,5 @@
 
 package reference
 
-// The race detector makes the tests with the most commands take minutes. Without it, all 28 run.
+// With the race detector, skip the lab's tests that send the most commands, because they would take minutes.
 func init() { *flagTests = "2A|2B|Persist|Figure82C|UnreliableAgree|2D" }

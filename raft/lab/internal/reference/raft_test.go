@@ -42,8 +42,8 @@ func TestSuite(t *testing.T) {
 }
 
 // A restarted server applies no commands until it learns the commit index from a leader. This matters because the
-// course's tester of 2025 registers a server only after Make has returned, and checks earlier commands against the
-// state from before the restart.
+// course's tester of 2025 registers a server only after Make has returned. The tester would check a command that is
+// applied earlier against the state from before the restart.
 func TestNothingAppliedBeforeALeaderIsHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := labrpc.NewNetwork(labrpc.Config{})

@@ -13,7 +13,7 @@ const tickerLoop = `	for !rf.killed() {
 	}
 `
 
-// deadline makes a leader wait for a reply only until the next heartbeat.
+// deadline is a set of patches that make a leader wait for a reply only for one heartbeat interval.
 var deadline = []Patch{
 	patch("leader.go", `ok := rf.peers[peer].Call("Raft.AppendEntries", args, reply)`,
 		`ctx, cancel := context.WithTimeout(context.Background(), heartbeatInterval)
@@ -38,7 +38,8 @@ var deadline = []Patch{
 	"slices"`),
 }
 
-// clockVariants use timers and locks differently. They all work in real time, so they must work in virtual time.
+// clockVariants use timers and locks differently from the textbook. They are all correct in real time, so they must
+// also pass in virtual time.
 var clockVariants = []Variant{
 	{Name: "busy-ticker", Belief: "A ticker that never sleeps misses nothing.",
 		Patches: []Patch{patch("election.go", "		time.Sleep(tick)\n", "")}},
@@ -167,7 +168,7 @@ var clockVariants = []Variant{
 	{Name: "rpcs-with-a-deadline", Belief: "An RPC times out after 100 ms.", Patches: deadline},
 	{
 		Name:   "one-rpc-at-a-time-for-each-peer",
-		Test:   "Figure8Unreliable2C", // replies take up to 2.4 s there, so heartbeats come too late
+		Test:   "Figure8Unreliable2C", // this test delays replies by up to 2.4 s, so heartbeats come too late
 		Belief: "Requests to a follower stay in order if a lock lets one after another pass. None may take long.",
 		Patches: append(slices.Clip(deadline), patch("leader.go", `	ctx, cancel :=`, `	rf.sending[peer].Lock()
 	defer rf.sending[peer].Unlock()

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// Each bug sends entries without checking that the server still leads, which matters only if a reply with a higher
-// term overtakes the sender.
+// Each mutant sends entries without checking that the server is still the leader. This matters only if a reply with a
+// higher term is handled before the sending goroutine takes the lock.
 func TestDelaysExposeRacesAndEarlierSeedsHaveNone(t *testing.T) {
 	tier.Lab(t)
 	const replicate = "func (rf *Raft) replicate(peer int) {"
@@ -26,7 +26,7 @@ func (rf *Raft) replicateNow(peer int) {
 		return
 	}`}}}
 	}
-	// A timer's goroutine does not come from the student's go statement, so only the delay at Lock exposes that bug.
+	// In late-lock a timer starts the goroutine, not a go statement, so only the delay at Lock exposes the bug.
 	bugs := []mutants.Mutant{late("late-start", "go func(f func()) { f() }("), late("late-lock", "time.AfterFunc(0, ")}
 	programs, err := mutants.Build(t.Context(), root, t.TempDir(), bugs)
 	must.Succeed(t, err)

@@ -2,7 +2,7 @@ package variants
 
 import "slices"
 
-// ownMessage gives the textbook the ApplyMsg of 2018, with an additional field.
+// ownMessage gives the textbook the ApplyMsg of 2018, plus a custom field for snapshots.
 var ownMessage = []Patch{
 	patch("apply.go", `if msg.SnapshotIndex > rf.lastApplied {
 			rf.lastApplied = msg.SnapshotIndex`, `if rf.pendingIndex > rf.lastApplied {
@@ -22,7 +22,7 @@ var ownMessage = []Patch{
 	rf.pending = &ApplyMsg{SnapshotData: args.Data}`),
 }
 
-// interfaceVariants have the ApplyMsg, Persister or Make of another year, or their own.
+// interfaceVariants use an ApplyMsg, Persister or Make that is custom or comes from another year of the course.
 var interfaceVariants = []Variant{
 	{Name: "its-own-snapshot-message",
 		Belief:  "Until 2020 students designed the message with a snapshot. Part D cannot read it.",

@@ -210,7 +210,8 @@ var messageVariants = []Variant{
 		}},
 }
 
-// encodedEntries sends the entries as a value of type kind. pack and unpack are the expressions that convert them.
+// encodedEntries returns patches that send the entries as a value of the Go type kind. pack and unpack are the source
+// code that encodes and decodes the entries.
 func encodedEntries(kind, pack, unpack string) []Patch {
 	return []Patch{patch("follower.go", `	Entries      []LogEntry
 `, `	Entries      `+kind+`

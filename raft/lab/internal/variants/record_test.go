@@ -33,7 +33,7 @@ func checkRecording(t *testing.T, variants []Variant) {
 	recorded, err := mutants.BuildRecorded(t.Context(), root, t.TempDir(), variants)
 	must.Succeed(t, err)
 	for _, v := range variants {
-		// The operating system can preempt a native run and so change it, so the comparison gets several attempts.
+		// Preemption by the operating system can change a run's events, so the comparison gets several attempts.
 		const attempts = 10
 		var plainDigests, digests []string
 		var r suite.Result
@@ -63,7 +63,7 @@ func runOnce(t *testing.T, program string, record bool) (r suite.Result) {
 	return r
 }
 
-// serversWithNewTerm returns the servers on which a variable for the term has had two values.
+// serversWithNewTerm returns the servers on which a variable with "term" in its name has changed.
 func serversWithNewTerm(timeline *rules.Timeline) map[string]bool {
 	servers, last := map[string]bool{}, map[rules.RecordedVariable]any{}
 	for _, e := range timeline.Events {

@@ -2,14 +2,15 @@ package variants
 
 import "tabraft/raft/lab/tool/mutants"
 
-// probes adds a pre-vote (section 9.6 of the Raft dissertation) before each election: the term
-// stays the same until a majority would vote for the server.
+// probes returns patches that add a pre-vote (section 9.6 of the Raft dissertation) before each election: the term
+// stays the same until a majority would vote for the server. ask is the name of the RPC method, and fields is the
+// source code for the remaining fields of the request.
 func probes(ask, fields string) []Patch {
 	return []Patch{
 		patch("election.go", `			rf.startElection()
 `, `			rf.probe()
 `),
-		// probe asks whether an election would be won, and then begins it. The caller holds rf.mu.
+		// probe runs a pre-vote, and starts an election if a majority agrees. The caller holds rf.mu.
 		patch("election.go", "// askForVote asks one server", `
 func (rf *Raft) probe() {
 	rf.resetElectionTimer()
@@ -52,7 +53,7 @@ func (rf *Raft) wouldVote(args *RequestVoteArgs, term int, reply *RequestVoteRep
 const votesFirst = `	// Save each change before the reply is sent. Figure 2 says so above the
 `
 
-// rpcVariants have more RPCs than the paper, or more fields in them.
+// rpcVariants have more RPCs, or more fields in their RPCs, than the paper.
 var rpcVariants = []Variant{
 	{Name: "pre-vote", Belief: "A server asks first whether it would be elected.",
 		Patches: append(probes("PreVote", "Term: rf.currentTerm + 1,"),

@@ -402,7 +402,7 @@ func (rf *Raft) askAll() {
 		}},
 	{
 		Name:   "kill-waits-for-goroutines",
-		Test:   "Figure82C", // it kills servers again and again, and each call may take 7 s
+		Test:   "Figure82C", // this test kills servers repeatedly, and each Kill may wait 7 s for an RPC
 		Belief: "When Kill has returned, no goroutine of the server runs any more.",
 		Patches: []Patch{patch("raft.go", `	go rf.ticker()
 	go rf.applier()

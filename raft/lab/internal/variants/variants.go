@@ -30,7 +30,7 @@ func All() []Variant {
 
 const importPrefix = "tabraft/raft/lab/internal/variants/"
 
-// independent are the Rafts that share no code with the textbook.
+// independent lists the Rafts that share no code with the textbook.
 var independent = []Variant{
 	{
 		Name:    "one-loop",

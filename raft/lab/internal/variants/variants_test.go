@@ -43,7 +43,7 @@ func TestPatchesApplyAndNamesAreUnique(t *testing.T) {
 	}
 }
 
-// pass runs a variant, and reports its first failure in a test other than the one for which it is too slow.
+// pass runs a variant and reports its first failure. It ignores v.Test, which the variant is too slow to pass.
 func pass(t *testing.T, v Variant, program string, o builder.Options) {
 	t.Helper()
 	o.Parallel = runtime.NumCPU()
@@ -68,8 +68,8 @@ func TestEveryVariantPassesASample(t *testing.T) {
 	}
 }
 
-// Every variant and the textbook pass all tests except the slowest, and the short scenarios. With half of the seeds,
-// goroutines run in any order and are delayed.
+// Every variant and the textbook pass the short scenarios, and all tests except the slowest one. Half of the seeds
+// schedule goroutines in random order and with delays.
 func TestCorrect(t *testing.T) {
 	tier.Nightly(t)
 	only := regexp.MustCompile(*onlyFlag)

@@ -27,8 +27,8 @@ func write(t *testing.T, dir, name, content string) {
 // location.
 const sharedCacheFlags = "-trimpath -gcflags=all=-dwarf=false"
 
-// A new module compiles without this repository's go.sum and without a network. Its tests fail in
-// the same way as for an empty Raft.
+// A new module compiles without this repository's go.sum and without a network. Its Raft is only a skeleton, so it
+// fails the first test.
 func TestNewModuleBuildsAndRuns(t *testing.T) {
 	tier.Lab(t)
 	t.Setenv("GOPROXY", "off")
@@ -94,7 +94,7 @@ func TestBuildError(t *testing.T) {
 	}
 }
 
-// A package and its archive have the same files.
+// Files returns the same files for a package's folder and for its txtar archive.
 func TestArchive(t *testing.T) {
 	files, err := Files("../../textbook")
 	must.Succeed(t, err)
@@ -114,7 +114,7 @@ func TestArchive(t *testing.T) {
 	}
 }
 
-// If the user names another package of the course's checkout, the error names the Raft's folder.
+// If the user opens a package of the course's checkout that is not the Raft, the error names the Raft's folder.
 func TestOpenNamesTheRaftOfTheCheckout(t *testing.T) {
 	root := t.TempDir()
 	err := toolchain.WriteFiles(root, map[string]string{

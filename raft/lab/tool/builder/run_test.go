@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// fakeProgramEnv names an environment variable that makes this program imitate a student's test program. It prints one
-// result, and then acts as the variable's value says.
+// fakeProgramEnv names an environment variable that makes this test binary imitate a student's test program. The
+// variable's value is "fatal", "loops", or the verdict to report.
 const fakeProgramEnv = "TABRAFT_STAND_IN"
 
 // exitTextEnv names the environment variable with the text that the program prints before it exits.
@@ -75,7 +75,7 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 	}
 }
 
-// A busy loop fails every run in the same way, and slowly, so Run stops early.
+// A busy loop makes every run fail slowly and in the same way, so Run stops early.
 func TestRunStopsAfterAFewEndlessLoops(t *testing.T) {
 	const source = "package raft\n\nfunc (rf *Raft) killed() bool { return false }\n\nfunc (rf *Raft) ticker() {\n\tfor {\n\t\trf.killed()\n\t}\n}\n"
 	r := runFakeProgram(t, "loops", Options{Count: 100, Source: func(string) []byte { return []byte(source) }})

@@ -29,7 +29,8 @@ func open(t *testing.T, files sample.Files, folder string) (*checkout.Package, e
 	return checkout.Open(t.Context(), os.DirFS(filepath.Join(files.Write(t), "src")), folder)
 }
 
-// runner builds a package, and returns a function that runs one of its tests with seed 1.
+// runner builds a package, and returns a function that runs one of its tests with seed 1. explains reports whether
+// the hooks that let the lab explain failures could be inserted.
 func runner(t *testing.T, p *checkout.Package) (run func(test string) builder.Result, explains bool) {
 	t.Helper()
 	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
@@ -165,14 +166,15 @@ func TestFindingDoesNotChangeTheVerdict(t *testing.T) {
 func TestCourseDecidesWhatIsAllowed(t *testing.T) {
 	tier.Lab(t)
 	files := course(t, "").Replace(t,
-		// The course has no go.mod, and its Make has no Persister.
+		// The course uses relative imports instead of go.mod, and its Make takes no Persister.
 		"for range 50 {", "for n := 0; n < 50; n++ {", `"example.edu/ds/labrpc"`, `"../labrpc"`, "example.edu/ds/", "",
 		"me int, persister *Persister, applyCh chan ApplyMsg) *Raft {",
 		// The Raft applies its entry 0.
 		"me int, applyCh chan ApplyMsg) *Raft {\n\tpersister := &Persister{}\n\tapplyCh <- ApplyMsg{CommandValid: true}",
 		"i, c.disks[i], applyCh)", "i, applyCh)")
 	delete(files, "src/go.mod")
-	// Each iteration has its own variable, because GOPATH mode uses the language of the installed Go.
+	// The closure relies on per-iteration loop variables, which GOPATH mode has because it uses the language version of
+	// the installed Go.
 	files.Replace(t, "go rf.askForVote(peer, args, &votes)", "go func() { rf.askForVote(peer, args, &votes) }()",
 		"for peer := range rf.peers {", "for peer := 0; peer < len(rf.peers); peer++ {")
 	r := build(t, files, "raft")(agreement)

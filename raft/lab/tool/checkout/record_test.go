@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// recorded is like build, for a program that records the Raft's variables.
+// recorded is like build, but the program records the Raft's variables.
 func recorded(t *testing.T, files sample.Files) func(test string) builder.Result {
 	t.Helper()
 	p, err := open(t, files, "raft")

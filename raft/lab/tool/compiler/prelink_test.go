@@ -15,7 +15,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// printFeatures is added to package features, so that it can replace a student's Raft.
+// printFeatures is a source file that adds Make to package features, so that the package can replace a student's Raft.
+// The program prints features.All and exits.
 const printFeatures = `package features
 
 import (
@@ -34,7 +35,7 @@ func init() {
 }
 `
 
-// runModule instantiates a base program and a module, as suite.worker.ts does.
+// runModule is a Node script that runs a WebAssembly module with its base program, as suite.worker.ts does.
 const runModule = `
 const fs = require("fs"), [, , exec, base, added] = process.argv;
 Object.assign(globalThis, { require, fs, path: require("path") });

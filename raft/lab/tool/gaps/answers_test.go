@@ -14,7 +14,7 @@ type answer struct {
 	belief string
 	// old is replaced by new in Gap.Text.
 	old, new string
-	// in is the test that detects the bug. It belongs to the gap's part.
+	// in names the test that detects the bug. The test is in the same part of the lab as the gap.
 	in string
 	// rules lists the rules that the report may name. If it is empty, the answer is correct too, and belief says why.
 	rules []rules.Rule
@@ -220,8 +220,8 @@ var mergeAnswers = []answer{
 	{"appended-and-compared", "The loop then finds all entries equal.", "		rf.persist()\n		return\n", "		rf.persist()\n", "", nil},
 }
 
-// serviceAnswers has the answers to each gap of the service. The field in uses the test names of 2023, like the
-// reference service.
+// serviceAnswers has the answers to each gap of the service. Its test names are those of 2023, as in the reference
+// service.
 var serviceAnswers = [][]answer{
 	{ // Find the leader
 		{"next-does-not-wrap", "The next server is the current index plus one.",
@@ -237,7 +237,7 @@ var serviceAnswers = [][]answer{
 		{"next-but-one", "With 3, 5 or 7 servers, steps of two reach them all.",
 			"ck.leader + 1", "ck.leader + 2", "", nil},
 	},
-	{ // Who waits for an op
+	{ // Answer the right client
 		{"waiter-not-checked", "Every op has a waiting handler.",
 			"	if result := kv.waiting[op.Id]; result != nil {\n		result <- kv.data[op.Key] // it has room for one\n	}\n",
 			"	kv.waiting[op.Id] <- kv.data[op.Key]\n", "Basic3A", violates(rules.WaitUnderLock)},
@@ -248,7 +248,7 @@ var serviceAnswers = [][]answer{
 		{"waiter-not-notified", "A nil channel has room for the result.", "result != nil", "result == nil", "Basic3A",
 			violates(causes.SlowAnswer, rules.WaitUnderLock)},
 	},
-	{ // Once, not twice
+	{ // Detect duplicates
 		{"number-not-compared", "Every Put is executed.", " && op.Number > kv.last[op.Client]", "", "Unreliable3A",
 			violates(causes.DuplicateExecuted)},
 		{"same-number-executed", "A request is new unless its sequence number is lower.",
@@ -269,13 +269,13 @@ var serviceAnswers = [][]answer{
 		{"different-number-executed", "A client has only one request in flight.",
 			"op.Number > kv", "op.Number != kv", "", nil},
 	},
-	{ // Read through the log
+	{ // Linearizable reads
 		{"read-is-a-put", "Get can be copied from Put.",
 			"Kind: \"Get\"", "Kind: \"Put\"", "Basic3A", violates(rules.Rule(""))},
 		{"read-without-a-key", "The request ID is enough.", ", Key: args.Key", "", "Basic3A", violates(rules.Rule(""))},
 		{"read-without-a-number", "A read may happen twice.", "Request: args.Request, ", "", "", nil},
 	},
-	{ // No longer the leader
+	{ // Losing leadership
 		{"waits-in-later-terms", "The server may be leader in any later term.",
 			"leads && now == term", "now >= term", "OnePartition3A",
 			violates(causes.WaitsAfterDeposed)},
@@ -285,7 +285,7 @@ var serviceAnswers = [][]answer{
 			"leads && now == term", "now == term", "", nil},
 		{"gives-up-at-once", "A client should retry after any wait.", "now == term", "now != term", "", nil},
 	},
-	{ // Cut the log
+	{ // Compact the log
 		{"always-takes-snapshots", "-1 is just a small limit.",
 			"kv.maxraftstate != -1 && ", "", "Basic3A", violates(rules.Rule(""))},
 		{"snapshots-if-either", "One of them is enough.", "-1 && kv", "-1 || kv", "Basic3A", violates(rules.Rule(""))},

@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 // filled returns the name of the Raft with the given number of filled gaps.
 func filled(n int) string { return fmt.Sprintf("gaps-filled-%d", n) }
 
-// programs has a program for each answer, and for each number of filled gaps.
+// programs builds a program for each answer and for each number of filled gaps, and returns their paths by name.
 var programs = sync.OnceValues(func() (map[string]string, error) {
 	var rafts []mutants.Mutant
 	for i, g := range All() {
@@ -64,7 +64,7 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 	return built, err
 })
 
-// run runs a Raft in the tests that a pattern matches.
+// run runs the tests that match the pattern in against the named Raft.
 func run(t *testing.T, raft, in string, seeds int) []builder.Result {
 	t.Helper()
 	built, err := programs()
@@ -74,8 +74,8 @@ func run(t *testing.T, raft, in string, seeds int) []builder.Result {
 	return report.Results
 }
 
-// runServices compiles services of the same kind. It returns a function that runs one of them in the tests that match a
-// pattern, with consecutive seeds.
+// runServices compiles services of the same kind. It returns a function that runs the tests that match a pattern
+// against one of the services, with consecutive seeds.
 func runServices(t *testing.T, all []kvmutants.Service) func(name, in string, first uint64, seeds int) []builder.Result {
 	t.Helper()
 	built, err := kvmutants.Build(t.Context(), "../../../..", t.TempDir(), all)
@@ -105,14 +105,15 @@ func TestEachFilledGapMakesItsTestPass(t *testing.T) {
 			passes(t, filled(i+1), only(earlier.Test), *seeds)
 		}
 	}
-	// The page marks the gaps of a part as filled when all tests of the part pass. These tests must
-	// need no later gap.
+	// The page marks the gaps of a part of the lab as filled when all tests of that part pass. So these tests must not
+	// depend on a later gap.
 	for n, part := range map[int]string{3: "2A", 7: "2B"} {
 		passes(t, filled(n), part, *seeds)
 	}
 }
 
-// The same holds for the gaps of the service. Its tests are also those of the page's part E.
+// The test of each gap of the service fails before the gap is filled, and passes afterward. The page shows these tests
+// as part E.
 func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	tier.Lab(t)
 	gaps := Service()
@@ -204,8 +205,8 @@ func passes(t *testing.T, raft, in string, seeds int) {
 	}
 }
 
-// Each wrong answer fails a test of its gap's part with every seed, and the report names the rule.
-// The right ones pass the tests of the part.
+// Each wrong answer fails a test of its gap's part with every seed, and the report names the rule. The correct answers
+// pass the fast tests of that part.
 func TestNoWrongAnswerPasses(t *testing.T) {
 	tier.Lab(t)
 	for i, g := range All() {

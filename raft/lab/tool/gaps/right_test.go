@@ -252,7 +252,7 @@ var mistakes = []map[int]string{
 	{7: "	if n > rf.commitIndex && rf.log[n].Term == rf.currentTerm {\n"},             // forgets that a snapshot shortens the log
 	{8: "	e := labgob.NewEncoder(&buf)\n	e.Encode(rf.currentTerm)\n	e.Encode(rf.votedFor)\n" +
 		"	e.Encode(rf.commitIndex)\n	e.Encode(rf.log)\n"},
-	// A client also gives its reads sequence numbers.
+	// Reads also use up sequence numbers, so the numbers of a client's writes are not consecutive.
 	{12: "	if op.Kind != \"Get\" && op.Number > kv.last[op.Client] {\n		kv.last[op.Client]++\n"},
 	{12: "	if op.Kind != \"Get\" && op.Number == kv.last[op.Client]+1 {\n		kv.last[op.Client] = op.Number\n"},
 	{11: "	kv.waiting[op.Id] <- kv.data[op.Key]\n	delete(kv.waiting, op.Id)\n"},
@@ -262,7 +262,7 @@ var mistakes = []map[int]string{
 		}
 		result <- kv.data[op.Key]
 	}
-`}, // correct only if the map is keyed by op.Id
+`}, // break skips the waiter unless it comes first in the map's order
 	{16: `	sck.store.Put(currentKey, cfg.String(), version)
 	for shard := range shardcfg.Tshid(shardcfg.NShards) {
 		if old.Shards[shard] != cfg.Shards[shard] && !sck.move(shard, old, cfg) {
@@ -287,7 +287,7 @@ var mistakes = []map[int]string{
 		shardgrp.MakeClerk(sck.clnt, old.Groups[gid]).DeleteShard(shardcfg.Tshid(shard), cfg.Num)
 	}
 	sck.store.Put(currentKey, cfg.String(), version)
-`}, // a retry finds nothing to freeze
+`}, // deletes too early, so a retry after a crash finds no shard to freeze
 	{18: "	if num < s.num {\n		return rpc.ErrWrongGroup\n	}\n" +
 		"	*s = shard{num: num, serves: true, data: kvsrv.MakeKVServer()}\n	s.data.Restore(state)\n"},
 	{19: "	if s.data == nil {\n		return shardrpc.FreezeShardReply{Err: rpc.ErrWrongGroup}\n	}\n	s.serves = false\n"},

@@ -22,7 +22,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// raftPackage is a package with the textbook Raft. A variant of the service is placed in a subfolder of it.
+// raftPackage is the source of a package that wraps the textbook Raft. A variant of the service is placed in a
+// subfolder of that package.
 const raftPackage = `package raft
 
 import (
@@ -96,8 +97,8 @@ func main() { runner.Main(makes[strings.TrimPrefix(filepath.Base(os.Args[0]), "t
 	return programs
 }
 
-// runCases returns a program's results for the test cases of some gaps. If the program crashes or hangs, it retries
-// each gap separately, and the gap that causes it has no results.
+// runCases returns a program's results for the test cases of some gaps. If the program crashes or hangs, runCases
+// retries each gap separately. The gap that causes the crash or hang has no results.
 func runCases(t *testing.T, program string, gaps ...int) map[int]gapcases.Answers {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -164,8 +165,7 @@ var independentGaps = []struct {
 }{{"", []int{1, 2, 3, 4, 9}}, {"", []int{5, 6, 7, 8}}, {Plain, []int{10, 11}}, {Plain, []int{12, 14}},
 	{Plain, []int{13, 15}}, {Sharded, []int{16}}, {Sharded, []int{17, 20}}, {Sharded, []int{18}}, {Sharded, []int{19}}}
 
-// Every generated mutation of the textbook's answer fails a test case, unless it is equivalent, in which case it
-// passes.
+// Every generated mutation of the textbook's answer fails a test case, except those listed in equivalents.
 func TestNoWrongAnswerIsRightInAllRows(t *testing.T) {
 	tier.Nightly(t)
 	tried, equal := 0, 0
@@ -234,12 +234,12 @@ func changed(right, answer string) string {
 
 // backtrackingHint is the reason for accepting changes to the backtracking hints. Such an answer is correct if each
 // rejection decreases nextIndex, because the logs then match eventually. That holds if XTerm is 0 or the follower's
-// term at prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The last case
-// checks this.
+// term at prevLogIndex, and XIndex exceeds neither prevLogIndex nor the follower's first missing index. The gap's last
+// test case checks this.
 const backtrackingHint = "it says only where the leader tries next"
 
-// equivalents lists mutations of the textbook's lines that are still correct, each with the reason. The first string is
-// a substring of the result of changed.
+// equivalents lists, by gap, the mutations of the textbook's lines that are still correct. Each pair holds a substring
+// of the text that the function changed returns, and the reason why the mutation is correct.
 var equivalents = map[int][][2]string{
 	1: {
 		{"args.Term>=rf.currentTerm", "observeTerm has taken over every later term"},

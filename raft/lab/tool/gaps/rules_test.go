@@ -29,7 +29,7 @@ func TestEachGapHasItsOwnTexts(t *testing.T) {
 	}
 }
 
-// literal holds, for each gap, code that does what its Rule says and nothing more.
+// literal holds, for each gap, code that does exactly what the gap's Rule says and nothing more.
 var literal = map[int]string{
 	1: "if args.Term == rf.currentTerm && (rf.votedFor == nobody || rf.votedFor == args.CandidateId) &&\n",
 	2: "rf.currentTerm, rf.votedFor, rf.role = term, nobody, Follower\n",

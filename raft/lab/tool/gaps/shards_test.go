@@ -10,7 +10,7 @@ import (
 )
 
 // Before a gap of the sharded service is filled, its test fails with the expected kind of failure. Afterward the test
-// passes; checking that takes a minute, and needs -all.
+// passes. Only the nightly tier checks the second claim, which takes a minute.
 func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 	tier.Lab(t)
 	gaps := Shards()
@@ -36,5 +36,5 @@ func TestEachFilledGapOfShardsMakesItsTestPass(t *testing.T) {
 	}
 }
 
-// firstOfShards is the number of the first gap. www/src/ui/progress.ts has it, too.
+// firstOfShards is the number of the sharded service's first gap.
 var firstOfShards = len(All()) + len(Service()) + 1

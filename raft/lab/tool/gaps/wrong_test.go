@@ -25,7 +25,7 @@ type edit struct {
 	text     string
 }
 
-// wrongAnswersTo returns the wrong answers to a gap that compile.
+// wrongAnswersTo generates wrong answers to a gap, and returns those that compile.
 func wrongAnswersTo(t *testing.T, folder string, g Gap) []string {
 	t.Helper()
 	at := "./raft/lab/textbook"
@@ -61,7 +61,7 @@ func wrongAnswers(t *testing.T, g Gap, file string, check func(file string) bool
 		replace(n, "("+text(n)+")+1")
 		replace(n, "("+text(n)+")-1")
 	}
-	// list removes one of the nodes, or swaps two of them.
+	// list adds edits that each remove one of the nodes, or swap two adjacent nodes.
 	list := func(between string, nodes []ast.Node) {
 		nodes = slices.DeleteFunc(nodes, func(n ast.Node) bool { return !inside(n) })
 		for i, n := range nodes {

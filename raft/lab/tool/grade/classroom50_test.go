@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Classroom 50 refuses a result without one of these fields.
+// Classroom 50 rejects a result that lacks any of these fields.
 func TestClassroom50(t *testing.T) {
 	environment := map[string]string{
 		"CLASSROOM": "cs50", "ASSIGNMENT": "raft", "ASSIGNMENT_TYPE": "group", "USERNAME": "mia",

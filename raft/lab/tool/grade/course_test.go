@@ -116,7 +116,7 @@ func init() {
 	} {
 		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, name), files))
 	}
-	// The tests are those of the copy that Gradescope would get.
+	// Grade with the copy of the course that Gradescope would get.
 	autograder, original := t.TempDir(), sampleCourse(t)
 	must.Succeed(t, (&Autograder{Course: original}).writeCourse(autograder))
 	copied, err := OpenCourse(t.Context(), filepath.Join(autograder, "course", original.Folder))

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// Each student gets questions about their own Raft, or about another one if they submitted none.
+// Each student gets questions about their own Raft, or about another Raft if they submitted none.
 func TestExams(t *testing.T) {
 	tier.Lab(t)
 	sources, err := mutants.TextbookFiles("../../../..")

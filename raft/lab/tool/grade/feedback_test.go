@@ -16,7 +16,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// feedback returns the files of the feedback archive for a class in which every submission failed with a secret seed.
+// feedback returns the files of the feedback archive for a class in which every submission failed with seed 4711 and
+// the message "secret". It also returns the submissions whose feedback cannot be delivered.
 func feedback(t *testing.T, download files, worksheet, step string) (contents files, undelivered []string) {
 	t.Helper()
 	dir := t.TempDir()

@@ -51,7 +51,7 @@ func found(t *testing.T, dir string) []*Submission {
 	return download.Submissions
 }
 
-// with returns the files with a text replaced.
+// with returns a copy of the files in which old is replaced by new.
 func (f files) with(t *testing.T, old, new string) files {
 	t.Helper()
 	changed := files{}
@@ -115,7 +115,7 @@ func (f files) tgz(t *testing.T) string {
 }
 
 // writeSubmissions writes submissions in the layouts of the learning platforms. It returns each student's expected
-// grade: the points, or a substring of the reason.
+// grade: the points, or a substring of Scorecard.Problem.
 func writeSubmissions(t *testing.T, dir string) map[string]string {
 	right, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
@@ -173,12 +173,12 @@ func writeSubmissions(t *testing.T, dir string) map[string]string {
 	put("Lab 3_ja_doe_attempt_2026-03-01-23-10-05.txt", "Name: Jane Doe (ja_doe)\r\nAssignment: Lab 3\r\n",
 		"Jane Doe", all)
 	put("Lab 3_4711_attempt_2026-03-01-23-10-05_raft.zip", r.zip(t), "4711", all)
-	// Several versions: modification times are ignored.
+	// If a student submitted several versions, modification times do not decide which one is graded.
 	put("sam", files{"first.zip": wrong.zip(t), "second.zip": r.zip(t)}, "sam", all)
 	put("tina", files{"first.zip": r.zip(t), "second.zip": wrong.zip(t)}, "tina", "2 versions")
 	old := time.Now().Add(-time.Hour)
 	must.Succeed(t, os.Chtimes(filepath.Join(dir, "tina", "first.zip"), old, old))
-	// The lab's copies replace the course's files in a submission.
+	// If a submission includes the course's own files, the lab's versions replace them.
 	put("ugo", r.and("labrpc/labrpc.go", "package labrpc // nothing is ever lost").and("raft_test.go", "package raft\nfunc TestNothing() {}"), "ugo", all)
 	// The skeleton's util.go need not be submitted.
 	put("ulla", r.and("debug.go", "package raft\n\nfunc init() { DPrintf(\"%v\", Debug) }\n"), "ulla", all)
@@ -310,7 +310,8 @@ func TestSubmissions(t *testing.T) {
 	}
 }
 
-// checkOutputs checks the output files.
+// checkOutputs writes the grading results, and checks the table, the Gradescope and JUnit files, the reuse of stored
+// grades, and the export for similarity checks.
 func checkOutputs(t *testing.T, dir string, submissions []*Submission, all []*Scorecard, o Options) {
 	t.Helper()
 	page := func(data any) ([]byte, error) { return json.Marshal(data) }

@@ -32,8 +32,8 @@ func gradeOne(ctx context.Context, t *testing.T, submitted files, o Options) (go
 	return got
 }
 
-// Gradescope shows no results if the autograder times out. So at the deadline, the finished tests are graded, and the
-// results list the others.
+// Gradescope shows no results if the autograder times out. So at the deadline, the autograder grades the finished tests
+// and lists the unfinished ones.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
 	points, err := ParsePoints(nil, []byte("runs 20\nInitialElection 5\nReElection 5\nManyElections 5\n"))

@@ -43,7 +43,7 @@ func TestErrorInAFileOfTheCourseLeavesTheGradeEmpty(t *testing.T) {
 	}
 }
 
-// The student's own go.mod may allow what the course's does not.
+// The student's own go.mod may allow a language feature that the course's go.mod does not.
 func TestNewerLanguageFeatureLeavesTheGradeEmpty(t *testing.T) {
 	var m Scorecard
 	err := errors.New("./raft.go:5:3: go:embed requires go1.16 or later (-lang was set to go1.15; check go.mod)")

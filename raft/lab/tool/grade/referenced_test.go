@@ -10,7 +10,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// stageFiles stages a small Raft with more files, from a folder or from an archive.
+// stageFiles calls stage on a submission with a small Raft and the extra files in more. If zipped is set, the
+// submission is an archive.
 func stageFiles(t *testing.T, more files, zipped bool) (*staged, Selection) {
 	t.Helper()
 	dir, all := t.TempDir(), more.and("raft.go", smallRaft(1)).below("src/raft")

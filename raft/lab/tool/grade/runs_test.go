@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// Each string has the results of a test by seed: a pass (.), a failure (X), or a pass that nearly ran out of time (o).
-// All further runs pass. The first two tests are of part A, and the third is of part B.
+// Each string in results describes one test, with one character for each seed: a pass (.), a failure (X), or a pass
+// that nearly ran out of time (o). All further runs pass. The first two tests are in part A, and the third in part B.
 func TestFlakyTestsGetMoreRuns(t *testing.T) {
 	always := strings.Repeat("X", 20)
 	for _, test := range []struct {

@@ -86,7 +86,7 @@ func init() {
 	}
 }
 
-// The sandbox of the first submission stays in its loop until the second one has its grade.
+// The first submission loops forever, and is stopped only after the second submission has been graded.
 func TestEndlessLoopDoesNotBlockOtherSubmissions(t *testing.T) {
 	tier.Lab(t)
 	dir, right := t.TempDir(), textbookFiles(t)

@@ -15,13 +15,14 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// smallRaft returns the least code that is recognized as a Raft. version makes it unique.
+// smallRaft returns the smallest source file that is recognized as a Raft. Different versions give different code.
 func smallRaft(version int) string {
 	const text = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd) { _ = %d }\n"
 	return fmt.Sprintf(text, version)
 }
 
-// plan returns a line for each submission in a download, and one for the files that match no student.
+// plan describes what would be graded in a download: one line for each submission, and one line for the files that
+// belong to no student.
 func plan(t *testing.T, download files, choices string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -178,7 +179,7 @@ func TestWhichRaftIsGraded(t *testing.T) {
 	}
 }
 
-// Given the path that the plan prints, the other commands open the same code that is graded.
+// Given the path that the grader reports as Selection.Source, the other commands open the same code that is graded.
 func TestWhateverIsGradedCanBeRerun(t *testing.T) {
 	one, two := files{"raft.go": smallRaft(1)}, files{"raft.go": smallRaft(2)}
 	starter := smallRaft(0) + "\nfunc (rf *Raft) RequestVote(args *Args, reply *Reply) {}\n"

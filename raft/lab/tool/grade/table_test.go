@@ -24,8 +24,7 @@ func encodeUTF16(text string) string {
 	return string(b)
 }
 
-// grades parses lines such as "Jane Doe, 55, 25": the name, the platform's ID for the student, and the points out of
-// 50.
+// marks parses lines such as "Jane Doe, 55, 25": the name, the platform's ID for the student, and the points out of 50.
 func marks(t *testing.T, lines string) (all []*Scorecard) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
@@ -41,7 +40,8 @@ func marks(t *testing.T, lines string) (all []*Scorecard) {
 	return all
 }
 
-// tables has each platform's gradebook. The expected grades are in angle brackets, and are empty in the input.
+// tables has sample gradebooks of each platform. Angle brackets mark the expected grades. The test empties those cells
+// to make its input.
 var tables = []struct{ name, column, marks, table, says string }{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
@@ -226,7 +226,7 @@ func TestMaximumWithThousands(t *testing.T) {
 		"Student\tID\tLab (1)\nPoints Possible\t\t%\nJane Doe\t1\t\n",
 		"Name\tLab (out of %)\nJane Doe\t\n", "Name\tLab\tMax Points\nJane Doe\t\t%\n",
 	} {
-		for text, want := range map[string]float64{ // 0 if it is rejected
+		for text, want := range map[string]float64{ // want is 0 if the text is rejected
 			"1,000.00": 1000, "1.000,5": 1000.5, "1\u00a0000": 1000, "1'200.00": 1200, "10.00000": 10, "0.125": 0.125,
 			"1,000": 0, "1.500": 0,
 		} {

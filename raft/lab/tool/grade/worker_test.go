@@ -46,7 +46,7 @@ func TestSandboxCrashFailsNoSubmission(t *testing.T) {
 	}
 }
 
-// A run in real time is slow, so it is deferred until every test has run once.
+// A failure is confirmed by a run in real time. Such a run is slow, so it is deferred until every test has run once.
 func TestFailuresAreConfirmedAfterTheFirstRuns(t *testing.T) {
 	points := &Points{Course: &Course{}, Runs: 1, Reliable: 1}
 	w := scriptedWorker(t, points, `while read request; do case $request in

@@ -11,7 +11,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// awkward has statements next to which a call cannot be inserted, or only at a certain position.
+// awkward is source code that is hard to instrument: next to its statements, a call can be inserted only at certain
+// positions or not at all.
 const awkward = `package raft // a comment
 
 type mutex struct{}
@@ -145,7 +146,8 @@ func TestFileWithSyntaxErrorStaysAsItIs(t *testing.T) {
 	}
 }
 
-// The copy of a checkout has a build constraint above the student's first line.
+// The lab's copy of a checkout adds a build constraint above the student's first line. A line directive restores the
+// original line numbers, and the recorded positions must follow it.
 func TestSitesFollowLineDirectives(t *testing.T) {
 	const source = "//go:build go1.21\n//line a.go:1:1\npackage raft\nfunc f() {\nprintln()\n}\n"
 	if text := Package(map[string]string{"a.go": source})["a.go"]; !strings.Contains(text, "3 3 f ") {

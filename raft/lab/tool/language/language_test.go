@@ -62,7 +62,7 @@ const (
 		"func (rf *Raft) later(n int, more ...string) (int, bool) {\n\treturn 0, true\n}\n"
 )
 
-// ask writes a file in which ‸ marks the cursor, and decodes the answer to a request there, as the page does.
+// ask sends a request at the position that ‸ marks in text, and decodes the answer from JSON, as the page does.
 func ask[T any](t *testing.T, w *Workspace, kind, name, text string) (answer T) {
 	t.Helper()
 	before, after, _ := strings.Cut(text, "‸")
@@ -301,8 +301,8 @@ func TestFormatLeavesTheTextbookAlone(t *testing.T) {
 	}
 }
 
-// uses type-checks the workspace's files in the ordinary way, and calls visit for every step-th use of a name, with
-// its offset and the position of its declaration.
+// uses type-checks the workspace's files with go/types. It calls visit for one in every step uses of a name, with the
+// offset of the use and the position of the name's declaration.
 func uses(t *testing.T, w *Workspace, step int, visit func(file, name string, offset int, declared token.Position)) {
 	var files []*ast.File
 	for _, name := range slices.Sorted(maps.Keys(w.files)) {
@@ -326,8 +326,8 @@ func uses(t *testing.T, w *Workspace, step int, visit func(file, name string, of
 	}
 }
 
-// checkTextbook retypes names of the textbook's Raft. With the rest of its line missing, each must be offered, and
-// must lead to the same declaration as in the complete package.
+// checkTextbook checks one in every step uses of a name in the textbook's Raft. Describe must find the same declaration
+// as go/types, and Complete must offer the name after the line is cut off just before it.
 func checkTextbook(t *testing.T, step int) {
 	w := textbook(t)
 	uses(t, w, step, func(file, name string, offset int, declared token.Position) {

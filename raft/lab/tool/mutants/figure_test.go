@@ -28,7 +28,7 @@ func TestFigure2IsComplete(t *testing.T) {
 	}
 }
 
-// checkCoverage checks that the tests that Figure2 names do exercise each statement in a correct Raft.
+// checkCoverage checks that, with a correct Raft, each test listed in Figure2 reaches its coverage point.
 func checkCoverage(t *testing.T, program string) {
 	t.Helper()
 	results := map[string][]builder.Result{}

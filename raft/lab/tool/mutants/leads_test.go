@@ -15,7 +15,7 @@ import (
 // replays is the number of a mutant's failed runs that are replayed for table.md.
 const replays = 3
 
-// buildRecorded compiles some mutants with the calls to package record.
+// buildRecorded compiles mutants that are instrumented with calls to package record.
 func buildRecorded(t *testing.T, mutants []Mutant) map[string]string {
 	t.Helper()
 	programs, err := BuildRecorded(t.Context(), "../../../..", t.TempDir(), mutants)
@@ -78,8 +78,8 @@ var (
 	constantName = regexp.MustCompile(`^(?:const )?(\w+) += `)
 )
 
-// faultyFunctions returns the names of the functions that a mutant's bug changes or, if there are none, of those that
-// use the constant that it changes. The patches that only change the textbook's style do not count.
+// faultyFunctions returns the names of the functions that a mutant's bug changes. If the bug changes only a constant,
+// it returns the functions that use the constant. It ignores patches that only change the textbook's style.
 func (m Mutant) faultyFunctions(t *testing.T) (faulty []string) {
 	harmless := slices.Concat(ShortTimeouts, narrowTimeouts, MatchedHeartbeats, []Patch{SnapshotFirst, emptyKill})
 	base := Mutant{Patches: slices.DeleteFunc(slices.Clone(m.Patches), func(p Patch) bool {

@@ -24,30 +24,30 @@ var (
 )
 
 const (
-	// wanted is the minimum number of bugs, and wantedNamed the minimum number of them whose rule
-	// the report must name.
+	// wanted is the minimum number of mutants. wantedNamed is the minimum number of mutants whose report must name the
+	// violated rule.
 	wanted, wantedNamed = 40, 30
 	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
 	// the rule.
 	wantedOpen = 97
 	// wantedLeads is the minimum number of bugs for which the report must name the faulty function. sampleLeads is the
-	// same for the sample.
+	// same minimum for TestSample.
 	wantedLeads, sampleLeads = 100, 9
-	// sampleSeeds is the number of seeds in the short run.
+	// sampleSeeds is the number of seeds in TestSample.
 	sampleSeeds = 3
-	// slow is a test that takes too long for many seeds. No bug needs it.
+	// slow names a test that takes too long to run with many seeds. No mutant depends on it to be detected.
 	slow = "ReliableChurn2C"
 )
 
-// sample lists the mutants of the short run, apart from the puzzles. It has bugs of each kind that nearly every seed
-// detects quickly.
+// sample lists the mutants that TestSample runs in addition to the puzzles. It covers each kind of bug, with mutants
+// that nearly every seed detects quickly.
 var sample = []string{
 	"votes-counted-twice", "timer-not-reset-by-append", "log-not-compared", "never-backs-up", "log-not-saved",
 	"lastapplied-set-afterwards", "snapshot-rolls-back", "lock-taken-twice",
 	"start-not-implemented", "snapshot-saved-in-the-state", "handler-waits-for-ticker",
 }
 
-// buildMutants compiles some mutants.
+// buildMutants compiles mutants, and returns the path of each program by name.
 func buildMutants(t *testing.T, mutants []Mutant) map[string]string {
 	t.Helper()
 	programs, err := Build(t.Context(), "../../../..", t.TempDir(), mutants)
@@ -55,7 +55,7 @@ func buildMutants(t *testing.T, mutants []Mutant) map[string]string {
 	return programs
 }
 
-// run runs a Raft in the tests that a pattern matches.
+// run runs a program's tests that match the pattern in, each with the given number of seeds.
 func run(t *testing.T, program, in string, seeds int) []builder.Result {
 	t.Helper()
 	// Mutants that hang wait in real time, so run more programs than there are cores.
@@ -242,7 +242,7 @@ func TestAll(t *testing.T) {
 	}
 }
 
-// TestSome prints the reports about some mutants, for work on the table.
+// TestSome prints the reports for the mutants that -bug selects, which helps when editing a mutant.
 func TestSome(t *testing.T) {
 	tier.Manual(t, *bugFlag != "", "-bug NAME")
 	pattern, err := regexp.Compile(*bugFlag)

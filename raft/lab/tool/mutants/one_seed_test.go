@@ -27,9 +27,9 @@ func (m Mutant) withEmptyKill() Mutant {
 
 const emptyKillSuffix = "-and-lives-on"
 
-// Every mutant runs the tests once with an empty Kill, and the slow tests only if the others detect nothing. Nearly
-// every mutant fails a test, and the report names the right rule or none. The page never shows a violated rule as
-// satisfied.
+// Every mutant gets an empty Kill and is tested with one seed. The slow tests run only if the fast ones detect nothing.
+// Nearly every mutant fails a test, and the report names the right rule or none. The page never shows a violated rule
+// as satisfied.
 func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
 	var mutants []Mutant

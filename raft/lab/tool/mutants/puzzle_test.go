@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// minEventsAfter is the minimum number of events that follow the violation.
+// minEventsAfter is the minimum number of events that must follow the violation in a puzzle's timeline.
 const minEventsAfter = 10
 
 // checkPuzzles checks each puzzle: the timeline shows the event that broke the rule and its server,

@@ -11,13 +11,13 @@ import (
 	"tabraft/raft/lab/tool/builder"
 )
 
-// outcome is the result of a number of runs.
+// outcome summarizes the runs of one mutant.
 type outcome struct {
 	runs, caught, named int
 	// opens is the number of runs in which the page opens at the event that broke the rule.
 	opens int
 	// replayed is the number of runs that were replayed and recorded. leads counts the replays whose report names the
-	// faulty function, and exact those that reproduced their run.
+	// faulty function. exact counts the replays that reproduced the original run.
 	replayed, leads, exact int
 	recorded               string // the report of the first replayed run
 	whyNotOpened           string // why the page did not open at the violating event
@@ -101,7 +101,7 @@ func (r row) line() string {
 // table has the rows of table.md.
 type table []row
 
-// count returns the number of rows for which is returns true.
+// count returns the number of rows that satisfy a predicate.
 func (t table) count(is func(row) bool) int {
 	n := 0
 	for _, r := range t {

@@ -53,8 +53,8 @@ var violatingEvents = map[rules.Rule]string{
 // seenAtOtherServer lists the rules whose violation shows at a different server than the offending one.
 var seenAtOtherServer = []rules.Rule{rules.NoHeartbeats}
 
-// checkOpeningEvent returns an error message unless the page of a failed run opens at the violating event, on the
-// offending server. Rules about locks have no such event, so their timeline ends at the deadlock.
+// checkOpeningEvent returns "" if the page of a failed run opens at the violating event on the offending server, and an
+// error message otherwise. Rules about locks have no such event, so their timeline ends at the deadlock.
 func checkOpeningEvent(rule rules.Rule, timeline *rules.Timeline) string {
 	if timeline == nil || len(timeline.Events) == 0 {
 		return "there is no timeline"

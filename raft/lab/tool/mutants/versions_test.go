@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// reports has the expected report for five mutants. These depend on the format of Go's stack traces.
+// reports has patterns for the expected reports of five mutants. Most depend on the format of Go's stack traces.
 var reports = map[string]*regexp.Regexp{
 	"votedfor-not-checked": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
 	"applies-under-lock": regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, ` +

@@ -22,7 +22,8 @@ func unpack(t *testing.T, archive string) fs.FS {
 	return files
 }
 
-// These cases are changes that students make to a checkout. Package forms has the unchanged checkouts of each year.
+// checkout is a course checkout with changes that students typically make. Package forms tests the unchanged checkouts
+// of each year.
 const checkout = `
 -- go.mod --
 module 6.5840
@@ -155,7 +156,8 @@ func TestImportKeepsConstraints(t *testing.T) {
 	}
 }
 
-// Since 2024, the courses' go.mod enables per-iteration loop variables. Few students submit that file.
+// Since 2024, the course's go.mod enables per-iteration loop variables. Few students submit that file, so Import infers
+// the language version from the course's year.
 func TestLanguageFollowsTheCourse(t *testing.T) {
 	const since2025 = "-- raft/raft.go --\npackage raft\n\nimport (\n\t\"6.5840/labrpc\"\n\t\"6.5840/raftapi\"\n)\n\n" +
 		"func Make(peers []*labrpc.ClientEnd) raftapi.Raft { return nil }\n"
@@ -381,7 +383,8 @@ func TestServicesInACheckout(t *testing.T) {
 	}
 }
 
-// A method cannot be declared on an alias for one of the lab's types.
+// If a student has added a method to ApplyMsg, Import keeps the student's type, because a method cannot be declared on
+// an alias for the lab's type.
 func TestMethodOfApplyMsg(t *testing.T) {
 	w, err := Import(unpack(t, `
 -- go.mod --

@@ -48,7 +48,7 @@ func TestSavedRaftRoundTrips(t *testing.T) {
 	}
 }
 
-// Early versions of the page did not escape such lines.
+// Early versions of the page did not escape lines that look like file headers.
 func TestRaftSavedByFirstVersions(t *testing.T) {
 	raft := "package raft\n\n/*\n-- leader election --\n-- see log.go --\n*/\n\nvar help = `\n-- x.go --\nno package\n`\n"
 	broken := "package raft\n\n/* this comment does not end\n"
@@ -118,7 +118,7 @@ func TestUnpackNamesOfOtherEncodings(t *testing.T) {
 
 func TestUnpackSaysWhatIsWrong(t *testing.T) {
 	locked := zipped("raft.go", "package raft\n")
-	for _, signature := range []string{"PK\x03\x04", "PK\x01\x02"} { // the two headers that have the flag
+	for _, signature := range []string{"PK\x03\x04", "PK\x01\x02"} { // both headers have an encryption flag
 		i := bytes.Index(locked, []byte(signature))
 		locked[i+map[string]int{"PK\x03\x04": 6, "PK\x01\x02": 8}[signature]] |= 1
 	}
@@ -252,7 +252,7 @@ func FuzzUnpack(f *testing.F) {
 	})
 }
 
-// The results of Save and Link round-trip.
+// Unpack restores the files from the output of Save and of Link.
 func TestSaveAndLink(t *testing.T) {
 	files := map[string]string{
 		"raft.go":        "package raft\n\n/*\n-- leader election --\n\\-- twice --\n*/\n",

@@ -1,5 +1,5 @@
-// Package letters is a Raft with only one RPC. It carries all messages that a server has for
-// another server, and returns the messages for the caller.
+// Package letters is a Raft with only one RPC. The request carries all pending messages for the receiver, and the reply
+// carries all pending messages for the caller.
 package letters
 
 import (
@@ -50,7 +50,7 @@ func (rf *Raft) ticker() {
 	}
 }
 
-// sort puts new messages into the outbox. The caller holds the lock.
+// sort moves each new message into the outbox for its receiver. The caller holds the lock.
 func (rf *Raft) sort() {
 	for _, m := range rf.shell.Settle() {
 		rf.outbox[m.To] = append(rf.outbox[m.To], m)

@@ -1,5 +1,5 @@
-// Package loop is a Raft in one goroutine. Other goroutines send it functions and wait for their
-// results. Its RPCs are the paper's, with other names.
+// Package loop is a Raft that runs in one goroutine. Other goroutines send it functions and wait for their results. It
+// has the paper's RPCs under other names.
 package loop
 
 import (
@@ -81,7 +81,7 @@ type RestoreArgs struct {
 
 type RestoreReply struct{ TheTerm int }
 
-// step gives a request to the machine and returns its reply.
+// step passes a request to the state machine and returns the reply.
 func (rf *Raft) step(m machine.Message) (reply machine.Message) {
 	rf.do(func() {
 		rf.shell.Step(m)
@@ -109,7 +109,7 @@ func (rf *Raft) Restore(args *RestoreArgs, reply *RestoreReply) {
 		Index: args.SnapIndex, IndexTerm: args.SnapTerm, Snapshot: args.Content}).Term
 }
 
-// call sends a request, and gives the reply to the machine.
+// call sends a request to a peer, and passes the reply to the state machine.
 func (rf *Raft) call(m machine.Message) {
 	back := machine.Message{Kind: m.Kind, Reply: true, From: m.To, To: m.From}
 	peer := rf.peers[m.To]

@@ -33,7 +33,7 @@ type Entry struct {
 	Command any
 }
 
-// Ticks are 10 ms long.
+// These durations are in ticks of 10 ms.
 const (
 	heartbeat  = 10
 	minTimeout = 40
@@ -42,7 +42,7 @@ const (
 
 // Saved is the state that a server must save before it sends messages.
 type Saved struct {
-	Term, Voted int // Voted is -1 if it has not voted
+	Term, Voted int // Voted is -1 if the server has not voted in Term
 	First       int // the index of Log[0], which stands for the snapshot's last entry
 	Log         []Entry
 }
@@ -58,10 +58,10 @@ const (
 type Node struct {
 	Saved
 	Snapshot []byte
-	Changed  bool      // Saved or Snapshot has changed
+	Changed  bool      // Saved or Snapshot has changed and must be persisted
 	Commit   int       // the last index that may be applied
-	Install  bool      // the snapshot must be applied first
-	Out      []Message // to be sent
+	Install  bool      // Snapshot must be applied before any more entries
+	Out      []Message // the messages to send
 
 	id, servers int
 	random      func(n int) int
@@ -69,7 +69,7 @@ type Node struct {
 	wait        int // ticks until the next election or heartbeat
 	votes       map[int]bool
 	next, match []int
-	busy        []bool // by follower: the leader is waiting for a reply to entries
+	busy        []bool // by follower: whether the leader is waiting for a reply
 }
 
 func New(id, servers int, random func(n int) int) *Node {
@@ -93,7 +93,7 @@ func (n *Node) answer(to Message, yes bool, index int) {
 	n.send(Message{Kind: to.Kind, Reply: true, To: to.From, Yes: yes, Index: index})
 }
 
-// Propose appends a command to a leader's log. It is sent with the next tick.
+// Propose appends a command to a leader's log. The next tick sends the new entry.
 func (n *Node) Propose(command any) (index int) {
 	n.Log = append(n.Log, Entry{n.Term, command})
 	n.Changed = true
@@ -146,7 +146,7 @@ func (n *Node) replicate(peer int) {
 		Entries: slices.Clone(n.Log[prev+1-n.First:]), Commit: n.Commit})
 }
 
-// Step handles a message. After a request, Out has one reply.
+// Step handles a message. For a request, it appends exactly one reply to Out.
 func (n *Node) Step(m Message) {
 	if m.Term > n.Term {
 		n.Term, n.Voted, n.Changed = m.Term, -1, true

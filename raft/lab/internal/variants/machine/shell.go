@@ -42,8 +42,8 @@ func NewShell(servers, me int, persister *tester.Persister, applyCh chan raftapi
 	return s
 }
 
-// Settle must be called after each change. It persists the state, queues entries to apply, and returns the messages to
-// send.
+// Settle must be called after each change to the Node. It persists the state, queues entries to apply, and returns the
+// messages to send.
 func (s *Shell) Settle() []Message {
 	if s.Changed {
 		s.Changed = false
@@ -95,7 +95,7 @@ func (s *Shell) apply(applyCh chan raftapi.ApplyMsg) {
 	}
 }
 
-// Done is closed when the server is killed.
+// Done returns a channel that is closed when the server is killed.
 func (s *Shell) Done() <-chan struct{} { return s.stop }
 
 func (s *Shell) PersistBytes() int { return s.persister.RaftStateSize() }

@@ -1,5 +1,4 @@
-// Package oneway is a Raft whose RPCs are messages. They return nothing, and a reply is another
-// RPC.
+// Package oneway is a Raft whose RPCs are one-way messages. They return nothing, and each reply is a separate RPC.
 package oneway
 
 import (

@@ -208,7 +208,7 @@ func (rf *Raft) sendAppendEntries(server int, args AppendEntriesArgs) {
 	}
 }
 
-// broadcastAppendEntries also commits entries that a majority has.
+// broadcastAppendEntries commits the entries that a majority has, and then sends AppendEntries to each follower.
 func (rf *Raft) broadcastAppendEntries() {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()

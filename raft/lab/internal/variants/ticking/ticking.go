@@ -14,7 +14,7 @@ import (
 )
 
 type Raft struct {
-	shell *machine.Shell // only the ticker uses it
+	shell *machine.Shell // used only by the ticker goroutine
 	peers []*labrpc.ClientEnd
 
 	mu    sync.Mutex
@@ -87,7 +87,8 @@ type InstallSnapshotArgs struct {
 }
 type InstallSnapshotReply struct{ Term int }
 
-// wire converts the term of the entry at an index to its form in RPCs, which is -1 for index 0. real converts it back.
+// wire returns the term that RPCs carry for the entry at index, which is -1 for index 0. The function real converts
+// that term back.
 func wire(index, term int) int {
 	if index == 0 {
 		return -1
@@ -96,8 +97,8 @@ func wire(index, term int) int {
 }
 func real(term int) int { return max(term, 0) }
 
-// answer gives a request to the machine, and waits for the reply until the next tick. By then the
-// state is saved.
+// answer passes a request to the state machine, and returns the reply one tick after the request was handled. By then
+// the state is saved.
 func (rf *Raft) answer(m machine.Message) machine.Message {
 	reply := make(chan machine.Message, 1)
 	rf.post(func() {

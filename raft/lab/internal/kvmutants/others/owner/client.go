@@ -18,8 +18,8 @@ func MakeClerk(servers []*labrpc.ClientEnd) *Clerk {
 	return &Clerk{servers: servers, op: Op{Session: strconv.Itoa(rand.Int())}}
 }
 
-// ask cannot follow the leader hint, because a client numbers the servers differently. It uses the hint only to decide
-// whether to wait.
+// ask sends a request until a server accepts it. It cannot follow the leader hint, because each client numbers the
+// servers differently. It uses the hint only to decide whether to pause before the next attempt.
 func (ck *Clerk) ask(method int, arg ...string) string {
 	ck.op.Serial++
 	ck.op.Method = method

@@ -31,7 +31,7 @@ type Args struct{ Op Op }
 
 type Reply struct {
 	Ok     bool
-	Leader int // if Ok is not set: the leader hint, or -1
+	Leader int // if Ok is false, the server that is probably the leader, or -1
 	Value  string
 }
 
@@ -43,7 +43,7 @@ type entry struct {
 type image struct {
 	Data     map[string]string
 	Sessions map[string]entry
-	Last     int // the server that received the last command
+	Last     int // the Op.Server of the last applied command, used as the leader hint
 }
 
 type waiter struct {
@@ -61,7 +61,7 @@ type Server struct {
 
 	// Only the owner goroutine accesses these fields.
 	now     image
-	waiting map[int]waiter // by index
+	waiting map[int]waiter // by log index
 }
 
 func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *Server {
