@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// reconfigureTo completes a membership change. Servers 2..n answer.
+// reconfigureTo completes a membership change on the leader c, with servers 2 to n acknowledging every entry. It
+// returns the messages that the leader sent.
 func reconfigureTo(t *testing.T, c *Core, n int, voters, learners []ID) []Message {
 	t.Helper()
 	reconfigure(t, c, voters, learners)
@@ -37,8 +38,7 @@ func lead(t *testing.T, cfg Config, n int) *Core {
 	return c
 }
 
-// A removed server learns that the change has committed. Only then does the leader stop sending to
-// it.
+// A removed server learns that the change has committed. Only then does the leader stop replicating to that server.
 func TestRemovedServerIsNotified(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	out := ofType(reconfigureTo(t, c, 3, []ID{1, 2}, nil), AppendEntries)
@@ -53,7 +53,7 @@ func TestRemovedServerIsNotified(t *testing.T) {
 	}
 }
 
-// Bug 27: a removed leader steps down once the change has committed. It first tells the other
+// Bug 27 (see bugs_doc_test.go): a removed leader steps down once the change has committed. It first tells the other
 // servers about the commit.
 func TestBug27RemovedLeaderStepsDown(t *testing.T) {
 	c := lead(t, testConfig(), 3)
@@ -178,7 +178,7 @@ func jointAt2() Stored {
 	return st
 }
 
-// Bugs 22 to 25: a restart keeps the joint configuration. A new leader leaves it exactly once, after the
+// Bugs 22 to 25: a restart keeps the joint configuration. A new leader moves on to C_new exactly once, after the joint
 // configuration's entry has committed.
 func TestBug22To25JointConfigurationIsLeftOnce(t *testing.T) {
 	c := newCore(t, testConfig(), jointAt2())

@@ -22,8 +22,8 @@ func elections(t *testing.T, w *stage.World, commands ...string) int {
 	return n
 }
 
-// Bug 13: a partial mesh. Servers 1, 2 and 3 are connected to one another, 4 only to 2, and 5 only
-// to 3. There is one stable leader, even if 4 or 5 cannot hear it.
+// Bug 13: a partial mesh. Servers 1, 2 and 3 are connected to one another, 4 only to 2, and 5 only to 3. There is one
+// stable leader, even if server 4 or 5 has no link to that leader.
 func TestBug13PartialMeshHasStableLeader(t *testing.T) {
 	for seed := range 3 {
 		w := stage.New()
@@ -34,8 +34,8 @@ func TestBug13PartialMeshHasStableLeader(t *testing.T) {
 	}
 }
 
-// Bug 13 in a chain: servers 1 and 3 are connected only to 2. If 1 or 3 leads, the other one could
-// win with the vote of 2 again and again.
+// Bug 13 in a chain: servers 1 and 3 are connected only to 2. They must not keep deposing each other with the vote of
+// server 2.
 func TestBug13ChainHasStableLeader(t *testing.T) {
 	atTheEnd := 0
 	for seed := range 8 {

@@ -4,9 +4,9 @@ import "fmt"
 
 // model_check_test.go: checks that each step preserves the properties of Figure 3 and the protocol's other invariants.
 
-// checkQuorum checks that the entries that a leader has just committed are on the disks of a quorum, in the
-// configuration from before the input. A server that has lost data counts, because it may have stored the entries
-// before the loss.
+// checkQuorum checks that the entries that a leader has just committed are on the disks of a quorum. It uses the
+// configuration that the leader had before the input. A server that has lost data counts toward the quorum, because it
+// may have stored the entries before the loss.
 func (x *explorer) checkQuorum(st *modelState, old, s *modelServer, from int) string {
 	if int(s.core.commitIndex) <= from {
 		return ""
@@ -38,7 +38,7 @@ func (x *explorer) stores(s *modelServer, index uint64, content uint16) bool {
 // checkServer checks a server that has changed.
 func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	h := &x.histories[st.history].modelHistory
-	// State Machine Safety: its committed entries match the global ones.
+	// State Machine Safety: the server's committed entries match those in the cluster's history.
 	for index := s.log.base + 1; index <= s.core.commitIndex; index++ {
 		committed, _ := h.commitAt(index)
 		if content, _ := s.log.at(index); content != committed {
@@ -75,7 +75,7 @@ func (x *explorer) checkServer(st *modelState, old, s *modelServer) string {
 	return x.checkDisk(h, st, old, s)
 }
 
-// checkMachine checks that the state machine has applied the committed entries.
+// checkMachine checks that the state machine has applied only committed entries, in order.
 func (x *explorer) checkMachine(h *modelHistory, machine []byte, s *modelServer) string {
 	for n := uint64(1); n <= uint64(len(machine)/appliedBytes); n++ {
 		if n <= h.committed() {
@@ -108,8 +108,8 @@ func (x *explorer) checkComplete(st *modelState, h *modelHistory) string {
 	return ""
 }
 
-// checkMatching checks Log Matching: if two logs have the same entry at an index, they are equal up
-// to it, in memory and on disk.
+// checkMatching checks Log Matching, in memory and on disk: if two logs have an entry with the same index and term,
+// they are equal up to that index.
 func (x *explorer) checkMatching(st *modelState, s *modelServer) string {
 	for _, number := range st.servers {
 		other := x.servers[number]
@@ -155,7 +155,7 @@ func (x *explorer) checkDisk(h *modelHistory, st *modelState, old, s *modelServe
 	return ""
 }
 
-// checkOutput checks the messages and the answers to reads that a server has just sent.
+// checkOutput checks the messages and read results that a server has just produced.
 func (x *explorer) checkOutput(st *modelState, s *modelServer, o *outcome) string {
 	h := &x.histories[st.history].modelHistory
 	for _, r := range o.reads {

@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// model_encode_test.go: encodes cores, messages and disks. Two canonical cores with the same encoding behave
-// identically from then on.
+// model_encode_test.go: encodes cores, messages and disks. If two cores have the same encoding after the function
+// canonical has normalized them, they behave identically from then on.
 
 // renaming is a permutation of the servers, indexed by ID. 0 maps to 0.
 type renaming [modelServers + 1]ID
 
-// encoder writes canonical bytes with the servers renamed. Lists that are ordered by id are sorted
-// again.
+// encoder writes a canonical encoding, with server IDs mapped through a renaming. Lists that are ordered by ID are
+// sorted again after the renaming.
 type encoder struct {
 	b  []byte
 	to *renaming
@@ -47,7 +47,7 @@ func eachOf[T any](e *encoder, list []T, encode func(*T)) {
 	}
 }
 
-// sorted writes the elements of a list in the order of their bytes.
+// sorted writes the elements of a list, sorted by their encodings.
 func sorted[T any](e *encoder, list []T, encode func(*T)) {
 	from, each := len(e.b), make([]string, len(list))
 	for i := range list {
@@ -246,9 +246,8 @@ func (e *encoder) stored(d *Stored) {
 	e.entries(d.Entries)
 }
 
-// sum128 is the hash of a state or of a part of it. The hash of a state is the sum of its parts'
-// hashes, in any order. The hashes are cryptographic, so different states practically never have
-// the same one.
+// sum128 is the hash of a state or of one of its parts. The hash of a state is the sum of its parts' hashes, so the
+// order of the parts does not matter. The hashes are cryptographic, so collisions are negligible.
 type sum128 struct{ hi, lo uint64 }
 
 func sumOf(kind byte, b []byte) sum128 {
@@ -261,7 +260,7 @@ func (a sum128) less(b sum128) bool { return a.hi < b.hi || a.hi == b.hi && a.lo
 // sums has one hash for each renaming in use.
 type sums [6]sum128
 
-// add and sub work on the first n hashes. They add or subtract each half separately.
+// add and sub work on the first n hashes, with no carry between hi and lo.
 func (a *sums) add(b *sums, n int) {
 	for i := range n {
 		a[i].hi += b[i].hi

@@ -12,21 +12,21 @@ import (
 type model struct {
 	name    string
 	cfg     Config
-	voters  int      // servers 1..voters start as the cluster, the others with empty disks
-	elected bool     // begin with leader 1 in term 2, all entries committed everywhere
+	voters  int      // servers 1..voters are the initial members; the others start with empty disks
+	elected bool     // server 1 starts as the leader of term 2, with all entries committed everywhere
 	maxTerm uint64   // states with a later term are not explored
 	limits  limits   // how often each input may happen
-	targets []uint32 // new sets of voters for inReconfigure, as bits
-	// If sync is set, saves take no time. If lazy is set, Ready is a separate input, because the driver may call it
-	// late. If stale is set, requests from a term before the receiver's are delivered instead of dropped.
+	targets []uint32 // the sets of voters that inReconfigure may request, as bit masks
+	// If sync is set, saves take no time. If lazy is set, calling Ready is a separate input, because a driver may call
+	// Ready late. If stale is set, requests from a term before the receiver's are delivered instead of dropped.
 	sync, lazy, stale bool
-	// distinct turns off symmetry reduction. That is needed for leaders that step down, because they break ties between
-	// followers by ID.
+	// distinct turns off symmetry reduction. Models with a leadership handover need this, because the leader breaks
+	// ties between followers by ID.
 	distinct bool
 	// listed is the list of servers passed to Recover. If assumeRollback is set, every restart begins a recovery.
 	listed         []ID
 	assumeRollback bool
-	covers         string // events that the exploration must cover: names passed to note, comma-separated
+	covers         string // the events that must occur, comma-separated; explorer.note defines their names
 	fault          fault
 }
 
@@ -34,12 +34,13 @@ type model struct {
 // inDeliver and inReport, which are always possible.
 type limits [inputKinds]uint8
 
-// Unlimited inputs need no counter, because they lead to finitely many states.
+// unlimited is the limit of an input that may happen any number of times. Such inputs are not counted, because they
+// lead to finitely many states anyway.
 const unlimited = 255
 
 const inputKinds = int(inHelp) + 1
 
-// modelHistory is the part of the past that the checks need.
+// modelHistory records the past events that the checks need.
 type modelHistory struct {
 	leaders [8]ID             // by term
 	commits string            // for each committed entry: its content, and the term in which it was committed
@@ -57,7 +58,7 @@ type modelState struct {
 	servers [modelServers]uint32
 	history uint32
 	// net holds the sent messages that may still have an effect. Each may be delivered at any time, any number of times
-	// or never, so loss, delay, duplication and reordering need no inputs.
+	// or never, so loss, delay, duplication and reordering need no separate inputs.
 	net []uint32
 }
 
@@ -88,10 +89,10 @@ type explorer struct {
 	via     []input
 
 	initial     modelState
-	child       modelState // the last state that next returned
+	child       modelState // the result of the last call of explorer.next
 	childTotal  sums
-	current     []uint32 // states to expand, packed
-	coming      []uint32 // the states of the next level
+	current     []uint32 // the states of this search depth, encoded by modelState.pack
+	coming      []uint32 // the states of the next search depth
 	transitions int
 	met         map[string]int
 	// For tests of the model checker: symmetryClasses has the canonical hashes of the visited states, and
@@ -229,7 +230,8 @@ type violation struct {
 
 func (v *violation) Error() string { return v.what }
 
-// explore visits all states within the bounds. It stops at the state limit most, or at the first violation.
+// explore visits all states within the bounds. It stops early at the first violation, or when the number of states
+// reaches the parameter most.
 func (x *explorer) explore(most int) *violation {
 	st := modelState{}
 	for number := uint32(0); len(x.coming) > 0; x.depth++ {
@@ -263,7 +265,7 @@ func (x *explorer) explore(most int) *violation {
 // complete reports whether all states within the bounds were visited.
 func (x *explorer) complete() bool { return len(x.coming) == 0 }
 
-// visit adds x.child to the seen states if it is new. total is the hash of its parent.
+// visit adds x.child to the seen states and to the search queue, unless it was seen before.
 func (x *explorer) visit(parent uint32, in input, total *sums) {
 	x.transitions++
 	key := x.childTotal.least(len(x.renamings))

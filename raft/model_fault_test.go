@@ -18,8 +18,8 @@ type fault struct {
 	restart     func(*Stored)           // changes what a restarted server reads
 	reconfigure func(*Core, []ID) error // if set, is called instead of Core.Reconfigure
 	early       bool                    // saves are reported before they are on disk
-	// tolerant skips the checks of a single server's disk and messages, so that the bug is found through its
-	// consequences.
+	// tolerant skips the checks of a single server's disk and messages, so that the cluster-wide checks have to find
+	// the bug.
 	tolerant bool
 	// keepDead keeps messages that would have no effect on correct servers.
 	keepDead bool
@@ -44,7 +44,7 @@ func (f fault) withDefaults() *fault {
 	return &f
 }
 
-// onReply returns a fault that changes arriving messages of one type.
+// onReply returns a fault.deliver function that changes arriving messages of one type.
 func onReply(t MessageType, change func(*Core, *Message)) func(*Core, *Message) {
 	return func(c *Core, m *Message) {
 		if m.Type == t {
@@ -128,7 +128,7 @@ var modelFaults = []struct {
 	}), "differs from the committed one"},
 }
 
-// commitOldTerms leaves out "and log[N].term == currentTerm" (section 5.4.2).
+// commitOldTerms advances commitIndex without the condition "log[N].term == currentTerm" (section 5.4.2).
 func commitOldTerms(c *Core) {
 	if c.role == Leader {
 		c.commitIndex = max(c.commitIndex, c.Configuration().quorumIndex(func(id ID) uint64 {

@@ -45,7 +45,7 @@ func (x *explorer) serverNumber(s *modelServer) uint32 {
 	return n
 }
 
-// logOf returns the contents of a log. It makes all servers share one copy of the log's entries.
+// logOf interns a log. It returns the modelLog, and a copy of the entries that all servers with this log share.
 func (x *explorer) logOf(base uint64, es []Entry) (modelLog, []Entry) {
 	key := binary.AppendUvarint(x.buf[:0], base)
 	l := modelLog{base: base}
@@ -75,7 +75,7 @@ type contentKey struct {
 	data string
 }
 
-// modelMessage is a message that has a number.
+// modelMessage is an interned message with its hashes.
 type modelMessage struct {
 	Message
 	sums sums
@@ -99,7 +99,7 @@ func (x *explorer) messageNumber(m *Message) uint32 {
 	return n
 }
 
-// modelLog is a log, with the numbers of its entries' contents.
+// modelLog is an interned log. For each entry, contents has an index into explorer.contents.
 type modelLog struct {
 	base     uint64
 	contents []uint16
@@ -108,7 +108,7 @@ type modelLog struct {
 
 func (l *modelLog) last() uint64 { return l.base + uint64(len(l.contents)) }
 
-// at returns the number of the entry at index, if the log has it.
+// at returns the content number of the entry at index, if the log has that entry.
 func (l *modelLog) at(index uint64) (content uint16, ok bool) {
 	if index <= l.base || index > l.last() {
 		return 0, false

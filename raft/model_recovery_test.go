@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// model_recovery_test.go: models in which one disk loses its vote and any part of its log. Reports are delivered
-// instantly, because a recovering server cannot tell whether a report was delayed. Messages that were dropped before
-// the loss because they could have no effect stay dropped.
+// model_recovery_test.go: models in which one disk loses its vote and any suffix of its log. Reports are delivered
+// instantly, because a recovering server cannot tell whether a report was delayed. Messages that explorer.dead pruned
+// before the loss stay pruned, even if the loss would give them an effect.
 
 // recoveryModels are explored in every test run.
 var recoveryModels = []*model{
@@ -73,7 +73,7 @@ func (x *explorer) majoritiesNeedSeveralServers(st *modelState) bool {
 	}
 }
 
-// lose restarts a server whose disk has kept only its first entries.
+// lose restarts a server after its disk has lost the vote and all entries after the index kept.
 func (x *explorer) lose(s *modelServer, kept int) {
 	d := Stored{Entries: slices.Clip(s.disk.Entries[:kept])}
 	if kept > 0 {

@@ -11,17 +11,16 @@ import (
 
 const modelServers = 3
 
-// modelServer is a core with its disk. It never changes once it has a number: an input changes a
-// copy.
+// modelServer is a core with its disk. It is immutable once interned, so an input is applied to a copy.
 type modelServer struct {
 	core *Core
 	disk Stored
-	// saving are the saves that are not reported yet, oldest first, as in saves.pending of the core.
+	// saving holds the saves that have not been reported to the core yet, oldest first, like the core's saves.pending.
 	saving []savingOne
 	// machine is the state machine. It stores all applied entries.
 	machine []byte
-	// suspect is set from a data loss, or a restart with assumeRollback, until the server has recovered. lost is set if
-	// data was actually lost.
+	// suspect is set after a data loss, or after a restart with assumeRollback, until the server has recovered. lost is
+	// set if data was actually lost.
 	suspect, lost bool
 
 	// Derived from the fields above, for the cluster-wide checks.
@@ -35,8 +34,8 @@ type savingOne struct {
 	onDisk bool // written, but not reported
 }
 
-// input is an event at one server. Its bits are the kind, the server and an argument, whose meaning
-// depends on the kind.
+// input is an event at one server. It packs the kind, the server and an argument into one number. The constants of
+// inputKind say what the argument, arg, means.
 type input uint32
 
 type inputKind uint8
@@ -44,22 +43,22 @@ type inputKind uint8
 const (
 	inTimeout     inputKind = iota // the election timeout expires
 	inHeartbeat                    // a leader's heartbeat is due
-	inLapse                        // an election timeout passes without any message
-	inDeliver                      // the message with that number arrives
-	inReport                       // the nth save in flight becomes durable and is reported
-	inCrash                        // a crash after this many saves reached the disk, and a restart
+	inLapse                        // the server has heard from no peer for an election timeout
+	inDeliver                      // message number arg arrives
+	inReport                       // the save in flight at position arg becomes durable and is reported
+	inCrash                        // the server crashes after arg more saves reach the disk, and restarts
 	inReady                        // the driver calls Ready
-	inPropose                      // a client's command with this number
-	inReconfigure                  // a change to the voters in the argument's bits
-	inCompact                      // a snapshot of all applied entries
-	inTransfer                     // a leadership transfer to this server
-	inGiveUp                       // the transfer has taken an election timeout
-	inHandOver                     // the leader leaves
-	inRead                         // ReadIndex; the ticket is one more than the argument
-	inPeerDown                     // the connection to this server has closed
-	inLose                         // the disk keeps only this many entries and no vote, and the server restarts
-	inSurvey                       // a recovering server receives the report with that number
-	inHelp                         // a leader receives a recovering server's report with that number
+	inPropose                      // a client proposes command number arg
+	inReconfigure                  // the leader is asked to change the voters to the bit mask arg
+	inCompact                      // the server takes a snapshot of all applied entries
+	inTransfer                     // the leader starts a leadership transfer to server arg
+	inGiveUp                       // the leadership transfer times out
+	inHandOver                     // the driver calls HandOver
+	inRead                         // the driver calls ReadIndex, which returns the ticket arg+1
+	inPeerDown                     // the connection to server arg closes
+	inLose                         // the disk keeps only arg entries and no vote, and the server restarts
+	inSurvey                       // a recovering server receives report number arg
+	inHelp                         // a leader receives report number arg from a recovering server
 )
 
 // inputNames are the names of the inputs that have limits, in the plural.
@@ -85,7 +84,7 @@ type outcome struct {
 	out     []uint32 // messages sent
 	reads   []Read   // the reads that were answered
 	refused bool     // the core refused the input, and nothing happened
-	broken  string   // an invariant that this server violated on its own
+	broken  string   // a violation that the checks of this single server found
 }
 
 func (o *outcome) fail(format string, args ...any) {
@@ -141,8 +140,8 @@ func (x *explorer) run(server uint32, in input) (o outcome) {
 	return o
 }
 
-// note counts the events that a model covers, across distinct inputs and server states. A model proves nothing about
-// events that it never covers.
+// note counts events for model.covers, once for each distinct pair of input and server state. A model proves nothing
+// about events that never occur in it.
 func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	meet := func(what string, when bool) {
 		if when {
@@ -183,7 +182,7 @@ func (x *explorer) note(old, s *modelServer, in input, o *outcome) {
 	}
 }
 
-// feed gives a server an input. The core may refuse the inputs of clients.
+// feed applies an input to a server. It returns an error if the core refuses a client's request.
 func (x *explorer) feed(s *modelServer, in input) error {
 	c := s.core
 	switch in.kind() {
@@ -202,7 +201,7 @@ func (x *explorer) feed(s *modelServer, in input) error {
 		m := x.messages[in.arg()].Message
 		x.fault.deliver(c, &m)
 		if err := c.Step(0, m); err != nil {
-			panic(&InvariantError{err.Error()}) // the senders are correct
+			panic(&InvariantError{err.Error()}) // no server of the model sends an invalid message
 		}
 	case inReport:
 		x.report(s, int(in.arg()))
@@ -320,8 +319,8 @@ func (x *explorer) ready(s *modelServer, o *outcome) {
 	}
 }
 
-// reportEarly reports the last save to the core before it is on disk. The disk writes it with the
-// next save.
+// reportEarly reports the last save to the core before that save is on disk. It is written only when the next save is
+// issued.
 func (s *modelServer) reportEarly() {
 	for i := range len(s.saving) - 1 {
 		s.write(i)

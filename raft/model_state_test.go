@@ -42,7 +42,7 @@ var modelFields = map[reflect.Type]string{
 	reflect.TypeFor[Snapshot]():        "Index Term Configuration ConfigurationIndex Data External",
 	reflect.TypeFor[HardState]():       "Term Vote Commit",
 	reflect.TypeFor[Save]():            "Seq HardState Snapshot Entries",
-	reflect.TypeFor[Stored]():          "HardState Snapshot Evicted Entries", // no model evicts
+	reflect.TypeFor[Stored]():          "HardState Snapshot Evicted Entries", // Evicted is always nil in the models
 	reflect.TypeFor[recovery]():        "reports phase lost servers forced waiting fence floor holder",
 	reflect.TypeFor[Report]():          "From Role Term Last Commit Configuration MayLead Phase Lost Forced Outdated",
 	reflect.TypeFor[Read]():            "Ticket Index",
@@ -64,8 +64,8 @@ func TestModelKnowsEveryField(t *testing.T) {
 	}
 }
 
-// copyCore copies everything that a core may change. Copies of a log share its arrays, whose elements are never
-// overwritten, but not their spare capacity.
+// copyCore copies everything that a core may change. The copy shares the log's arrays, whose elements are never
+// overwritten. The slices are clipped, so that an append does not affect the original.
 func copyCore(c *Core) *Core {
 	d := *c
 	d.log.pieces = slices.Clone(c.log.pieces)
@@ -89,21 +89,19 @@ func copyCore(c *Core) *Core {
 	return &d
 }
 
-// longAgo is a time more than an election timeout ago. The model's clocks stay at 0.
+// longAgo is a time at least an election timeout ago. The model's clocks stay at 0.
 const longAgo = -testTimeout
 
 // canonical removes differences that have no effect:
 //
 //   - Saves are numbered from the last durable one, since only their order counts.
-//   - A message that waits twice to be sent is sent once, since it may be delivered any number of
-//     times.
-//   - Deadlines are equal, since the model lets any of them pass at any time.
-//   - A time in the past is now or longAgo.
-//   - The model's logs do not share the rest of a compacted log's array.
+//   - Duplicate outgoing messages are merged, since a message may be delivered any number of times.
+//   - Deadlines get a fixed value, since the model lets any deadline pass at any time.
+//   - A time in the past is rounded to either 0 or longAgo.
 //   - Tickets have no random start, since the model numbers the reads itself.
-//   - Fields that only a leader or a candidate reads, and sets when it becomes one, are zero on
-//     other servers.
-//   - Reports are forgotten after the survey, as if the connections had closed. So no report protects a commit.
+//   - Fields that only a leader or a candidate uses are zero in other roles, since a role change sets them anew.
+//   - Reports are forgotten after the survey, as if the connections had closed. So the model cannot rely on the
+//     check of reported commits in Core.mayElect.
 func canonical(c *Core) {
 	done := c.saves.durable
 	c.saves.issued -= done

@@ -11,8 +11,8 @@ import (
 type stepResult uint8
 
 const (
-	stepNothing stepResult = iota // the input leads to no new behavior, or out of the bounds
-	stepNew                       // x.child is another state
+	stepNothing stepResult = iota // the input has no effect, or would exceed the model's bounds
+	stepNew                       // the input leads to a different state, which is in x.child
 )
 
 // next sets x.child to the state after an input. It returns the invariant that the input violated, if any.
@@ -62,7 +62,8 @@ func (x *explorer) next(st *modelState, total *sums, in input) (stepResult, stri
 		x.childTotal.add(&x.histories[child.history].sums, n)
 	}
 	if !changed && broken == "" {
-		// The message has no effect. Removing it would give a state that can do nothing that this state cannot do.
+		// The input has no effect. At most it removes a message, and the state without that message has no additional
+		// behavior.
 		return stepNothing, ""
 	}
 	return stepNew, broken
@@ -76,7 +77,7 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 	}
 	m := &x.messages[number].Message
 	to, from := x.servers[st.servers[m.To-1]], x.servers[st.servers[m.From-1]]
-	stable := to.stableTerm() // no restart returns to an earlier term
+	stable := to.stableTerm() // the term on disk, so the receiver's lowest possible term after a restart
 	if !x.stale && (m.Type == RequestPreVote && m.Term <= from.core.currentTerm ||
 		m.Type == RequestPreVoteReply && !m.Reject && m.Term <= to.core.currentTerm) {
 		return true // the model does not deliver requests whose sender has moved to a later term
@@ -90,16 +91,18 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 		// No server is a candidate twice in a term.
 		return !(now && to.core.role == Candidate)
 	case AppendEntriesReply, InstallSnapshotReply, ReadIndex:
-		// No server leads twice in a term, or receives these messages before it leads.
+		// Only the leader of the message's term handles these messages, and no server leads twice in a term.
 		return !now || to.core.role == Leader && x.outdated(to.core, m) || to.core.role != Leader && to.core.role != Candidate
 	case RequestPreVoteReply:
-		// The vote was granted for a later term, or refused in this term.
+		// A granted pre-vote matters only while its term is ahead of the receiver's. A refusal matters until its term
+		// is outdated.
 		return !m.Reject || m.Term < stable || !x.stale && m.Term < to.core.currentTerm
 	case TimeoutNow, ReadIndexReply:
 		return m.Term < stable
 	}
-	// A reply to a request from an earlier term tells the sender the later term, and a reply in the sender's own term
-	// is counted. Neither affects a follower that is already in the model's last term.
+	// The remaining messages are requests, which can also affect their sender through the reply. The reply either tells
+	// the sender a later term, or counts as a vote or an acknowledgment. Neither affects a follower that is already in
+	// the model's last term.
 	unaffected := from.core.role == Follower && from.stableTerm() == x.maxTerm
 	switch {
 	case !x.stale && m.Term < to.core.currentTerm:
@@ -121,8 +124,8 @@ func (x *explorer) dead(number uint32, st *modelState) bool {
 	return false
 }
 
-// outdated reports whether a reply is permanently superseded by what the leader knows, so that its arrival has no
-// effect.
+// outdated reports whether the leader already has newer information than a reply carries, so that the reply can never
+// have an effect.
 func (x *explorer) outdated(leader *Core, m *Message) bool {
 	p := leader.peer(m.From)
 	return m.Type == AppendEntriesReply && p != nil && x.silent() && m.Round <= p.round &&
@@ -136,7 +139,7 @@ func (x *explorer) silent() bool {
 // isRedundant reports whether a server durably has all entries of this AppendEntries, and its reply would be outdated
 // too.
 func (x *explorer) isRedundant(st *modelState, to, from *modelServer, m *Message) bool {
-	// The leader that a server follows matters only for reads and transfers.
+	// Whether the receiver already knows the sender as its leader matters only for reads and handovers.
 	follows := to.core.leader == m.From || x.limits[inRead]+x.limits[inHandOver] == 0
 	mayCrash := x.histories[st.history].used[inCrash] < x.limits[inCrash]
 	if to.core.role != Follower || to.core.currentTerm != m.Term || !follows || !x.silent() || !x.cfg.DisableStickiness {
@@ -158,7 +161,8 @@ func (x *explorer) isRedundant(st *modelState, to, from *modelServer, m *Message
 	return p != nil && last < p.match && m.Round <= p.round
 }
 
-// remember sets the history of x.child, and checks it and the servers against it.
+// remember records the effects of an input in the history of x.child, and checks the servers against that history. It
+// returns the violation, if any.
 func (x *explorer) remember(st *modelState, in input, o *outcome) (broken string) {
 	child, i := &x.child, in.server()
 	child.history = st.history

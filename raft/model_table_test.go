@@ -6,10 +6,10 @@ package raft
 // sumTable is a set of hashes, numbered in the order in which they were added.
 type sumTable struct {
 	sums  []sum128
-	slots []uint32 // 1 + number; 0 for a free slot
+	slots []uint32 // 1 + an index into sums; 0 for a free slot
 }
 
-// add adds a hash. It reports whether it is new.
+// add adds a hash, and reports whether the hash is new.
 func (t *sumTable) add(s sum128) bool {
 	if 2*len(t.sums) >= len(t.slots) {
 		t.grow()

@@ -31,8 +31,8 @@ import (
 //
 // model_fault_test.go shows that the model finds injected bugs.
 //
-//	go test ./raft -run TestModel         the small models, seconds
-//	make model                            the wide ones, minutes
+//	go test ./raft -run TestModel         explores the small models in seconds
+//	make model                            explores wideModels in minutes
 
 const (
 	maxStates     = 2_000_000  // state limit of a small model; a model that exceeds it is probably unbounded

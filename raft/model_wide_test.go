@@ -1,6 +1,6 @@
 package raft
 
-// wideModels are what `make model` explores.
+// wideModels are the large models, which `make model` explores.
 var wideModels = []*model{
 	// Elections and replication.
 	{name: "base", cfg: plainRaft, voters: 3, maxTerm: 3,

@@ -18,7 +18,8 @@ func subset(bits int) []ID {
 	return ids
 }
 
-// Any two majorities share a member, and no smaller number ensures that (bug 45: even numbers).
+// Any two majorities share a member, and majority returns the smallest size that ensures this. Bug 45 concerns clusters
+// of even size.
 func TestBug45Majority(t *testing.T) {
 	for n := 1; n <= MaxMembers; n++ {
 		if m := majority(n); 2*m <= n || 2*(m-1) > n {
@@ -27,8 +28,8 @@ func TestBug45Majority(t *testing.T) {
 	}
 }
 
-// Checks every vote result in every configuration of up to five servers, joint or not. The vote is won if both sets
-// have a majority, and lost once the outstanding votes can no longer achieve that.
+// This test checks every combination of votes in every configuration of up to five servers, joint or not. An election
+// is won if each voter set has a majority, and lost once the outstanding votes cannot give it those majorities.
 func TestTallyExhaustively(t *testing.T) {
 	tier.Once(t)
 	wins := func(voters []ID, yes func(ID) bool) bool {
@@ -104,7 +105,7 @@ func TestBug34QuorumIndex(t *testing.T) {
 	}
 }
 
-// MaxMembers voters do not fit into the array on the stack.
+// quorumIndex also works with more voters than fit into its stack-allocated array.
 func TestQuorumIndexOfManyVoters(t *testing.T) {
 	var c Configuration
 	for id := ID(1); id <= MaxMembers; id++ {

@@ -7,7 +7,7 @@ import (
 
 // receiving_test.go: the receiver's side of InstallSnapshot (Figure 13).
 
-// part returns a message of leader 2 in term 2 with the bytes from..to of a snapshot.
+// part returns an InstallSnapshot message from server 2, the leader of term 2, with the chunk data[from:to].
 func part(index uint64, data string, from, to int) Message {
 	m := chunkOf(index, data)
 	m.Chunk.Offset, m.Chunk.Data = uint64(from), m.Chunk.Data[from:to]
@@ -48,7 +48,8 @@ func TestSnapshotChunksAreReassembled(t *testing.T) {
 	}
 }
 
-// A chunk of another snapshot replaces the incomplete one. Chunks of two snapshots are never mixed.
+// A chunk of another snapshot makes the server discard its incomplete snapshot, so chunks of two snapshots are never
+// mixed.
 func TestChunksOfTwoSnapshotsAreNotMixed(t *testing.T) {
 	first := part(9, "0123456789", 0, 5)
 	for name, second := range map[string]Message{
@@ -66,7 +67,7 @@ func TestChunksOfTwoSnapshotsAreNotMixed(t *testing.T) {
 			t.Errorf("after %s: %+v", name, m)
 		}
 	}
-	// The same snapshot from another leader, after this server was a candidate itself.
+	// Chunks of the same snapshot are not combined either if they come from the leaders of different terms.
 	cfg := testConfig()
 	cfg.DisablePreVote = true
 	c := newCore(t, cfg, storedTerms(3, 1))

@@ -10,8 +10,8 @@ import (
 
 // refinements_test.go: how long servers keep following a leader, and when the next election starts.
 
-// Stickiness lasts for the shortest election timeout after the last message from the leader. Until
-// then, a pre-vote is refused and a request for a vote gets no answer.
+// Leader stickiness lasts for the minimum election timeout after the last message from the leader. During that time, a
+// pre-vote is refused and a vote request gets no answer.
 func TestStickinessEnds(t *testing.T) {
 	ask := Message{Type: RequestPreVote, From: 3, Term: 3, LogIndex: 9, LogTerm: 1}
 	vote := Message{Type: RequestVote, From: 3, Term: 3, LogIndex: 9, LogTerm: 1}
@@ -34,7 +34,8 @@ func TestStickinessEnds(t *testing.T) {
 	}
 }
 
-// Votes and pre-votes depend on the log, too (5.4.1). Both requests carry the last index and term.
+// Votes and pre-votes are granted only to a candidate whose log is up to date (section 5.4.1). Both requests carry the
+// index and term of the candidate's last entry.
 func TestVotesDependOnTheLog(t *testing.T) {
 	for _, test := range []struct {
 		index, term uint64
@@ -96,13 +97,13 @@ func TestEveryEventRestartsTheElectionTimeout(t *testing.T) {
 	}
 }
 
-// of returns a copy of the message with another leader as its sender.
+// of returns a copy of the message with another sender and term.
 func (m Message) of(from ID, term uint64) Message {
 	m.From, m.Term = from, term
 	return m
 }
 
-// A server whose connection has closed counts again after its next message.
+// After PeerDown, the leader treats a follower as connected again as soon as that follower sends a message.
 func TestDisconnectedServerCountsAfterMessage(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.Propose(c.now, []byte("x"))
@@ -113,7 +114,7 @@ func TestDisconnectedServerCountsAfterMessage(t *testing.T) {
 	only(t, drain(t, c), TimeoutNow, 3)
 }
 
-// A reply to a round of heartbeats that never began is impossible.
+// A reply to a heartbeat round that the leader never started is rejected with ErrImpossible.
 func TestAnswerToUnknownRound(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	for _, typ := range []MessageType{AppendEntriesReply, InstallSnapshotReply} {
@@ -191,7 +192,7 @@ func TestCheckQuorum(t *testing.T) {
 			t.Fatalf("a %s after %s", c.role, d)
 		}
 	}
-	// One voter out of four, plus a learner, is not a quorum.
+	// Replies from one follower and one learner do not give the leader a quorum of five voters.
 	c = lead(t, testConfig(), 5)
 	reconfigure(t, c, []ID{1, 2, 3, 4, 5}, []ID{6})
 	drain(t, c)
@@ -218,8 +219,8 @@ func TestPreVotesOfAnotherTerm(t *testing.T) {
 	}
 }
 
-// A pre-candidate that votes for another server ends its own attempt. Late pre-votes must not make it campaign against
-// the server that it voted for.
+// A pre-candidate that votes for another server ends its own pre-vote. Late pre-vote replies must not make it campaign
+// against the server that it voted for.
 func TestVoteEndsPreCandidacy(t *testing.T) {
 	st := storedTerms(3, 1)
 	st.HardState.Term = 5
@@ -234,7 +235,8 @@ func TestVoteEndsPreCandidacy(t *testing.T) {
 	}
 }
 
-// A vote holds for the whole term, so a refusal that arrives after it belongs to an earlier request.
+// A granted vote holds for the whole term. A refusal that arrives later from the same voter answers an earlier request,
+// and is ignored.
 func TestVoteHoldsDespiteLateRefusal(t *testing.T) {
 	c := candidate(t, 5)
 	step(t, c, Message{Type: RequestVoteReply, From: 2, Term: 2})
@@ -261,8 +263,8 @@ func TestCandidateRetriesSoonWithoutDisconnectedVoters(t *testing.T) {
 	}
 }
 
-// While others may not have noticed that the leader is gone, a server retries its pre-vote quickly. After that it
-// returns to full election timeouts.
+// After the connection to the leader closes, a server retries its pre-vote quickly, because the other servers may not
+// have noticed yet. After one election timeout it returns to normal timeouts.
 func TestPreVoteIsRepeatedSoonAfterClosedConnection(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, Message{Type: AppendEntries, From: 3, Term: 1})

@@ -26,8 +26,8 @@ func TestEmptyEntriesFillMessages(t *testing.T) {
 	}
 }
 
-// A follower answers heartbeats although its storage is slower than an election timeout. Otherwise
-// the leader would lose its quorum.
+// A follower answers heartbeats even if a save takes longer than an election timeout. Otherwise the leader would lose
+// its quorum.
 func TestSlowStorageAnswersHeartbeats(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
@@ -73,7 +73,8 @@ func TestHeartbeatOfNewTermWaitsForTerm(t *testing.T) {
 	only(t, drain(t, c), AppendEntriesReply, 2)
 }
 
-// A leader's reply to a client names a committed entry. A follower uses that only if its own log has the entry.
+// A leader's reply to a forwarded command names a committed entry. The follower advances its commitIndex to that entry
+// only if its own log has the entry.
 func TestCommittedNeedsMatchingEntry(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1, 1, 2))
 	for _, answer := range []struct{ index, term, commit uint64 }{{3, 3, 0}, {4, 3, 0}, {2, 1, 2}, {1, 1, 2}, {3, 2, 3}} {
@@ -113,12 +114,12 @@ func TestIdleInterval(t *testing.T) {
 	next(c.cfg.HeartbeatInterval - time.Millisecond)
 	answer(2, 3)
 
-	timeout(t, c) // nothing is due yet
+	timeout(t, c) // no heartbeat is due at this deadline
 	c.Propose(c.now, []byte("x"))
 	drain(t, c)
 	next(c.cfg.HeartbeatInterval)
 	answer(2, 3)
-	next(c.cfg.HeartbeatInterval / 5) // carries the new commitIndex
+	next(c.cfg.HeartbeatInterval / 5) // an early heartbeat carries the new commitIndex
 	answer(2, 3)
 
 	timeout(t, c)
@@ -126,7 +127,7 @@ func TestIdleInterval(t *testing.T) {
 	drain(t, c)
 	next(c.cfg.HeartbeatInterval)
 
-	// A disconnected server 3 does not keep the leader busy.
+	// Once server 3 has been silent for an election timeout, the leader returns to IdleInterval.
 	for start := c.now; c.now-start < testTimeout; timeout(t, c) {
 		answer(2)
 	}

@@ -31,8 +31,7 @@ func saved(t *testing.T, c *Core, seq uint64) {
 	c.CheckInvariants()
 }
 
-// threeSaves returns a follower of leader 2 with saves 1 to 3 in flight. They add the entries 2, 3
-// and 4.
+// threeSaves returns a follower of server 2 with saves 1 to 3 in flight. Those saves add the entries 2, 3 and 4.
 func threeSaves(t *testing.T) *Core {
 	cfg := testConfig()
 	cfg.MaxSaves = 3
@@ -62,7 +61,7 @@ func TestSavedRefusesUnknownSave(t *testing.T) {
 	}
 }
 
-// Bug 32: a save counts once all earlier saves are reported.
+// Bug 32: a save counts as durable only once all earlier saves are reported too.
 func TestBug32SavesReportedOutOfOrder(t *testing.T) {
 	c := threeSaves(t)
 	for _, test := range []struct{ seq, durable, acks uint64 }{{3, 1, 0}, {1, 2, 1}, {2, 4, 2}} {
@@ -117,7 +116,7 @@ func TestBug30OverwrittenAndRestoredEntry(t *testing.T) {
 	}
 }
 
-// Bug 4: term and vote are saved together, and the vote is sent after that.
+// Bug 4: the term and the vote are saved together, and the reply is sent only after that save.
 func TestBug04VoteWaitsForItsSave(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	receive(t, c, Message{Type: RequestVote, From: 2, Term: 5, LogIndex: 1, LogTerm: 1})

@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// scenario_test.go: situations from the tests of etcd-io/raft and hashicorp/raft that need several cores, and either
-// different settings for each or control over single messages' delays.
+// scenario_test.go: scenarios from the tests of etcd-io/raft and hashicorp/raft. Each needs several cores, with either
+// different settings per core or control over the delay of each message.
 
 // dropped is the delay of a message that never arrives.
 const dropped time.Duration = -1
@@ -37,8 +37,8 @@ type delayedMessage struct {
 	Message
 }
 
-// eachScenario runs a test with several seeds, in a cluster whose voters are led by server 1. The parameter empty is
-// the number of additional servers, which have no stored state.
+// eachScenario runs a test with several seeds, in a cluster that server 1 leads. The parameter empty is the number of
+// additional servers, which are not members and have no stored state.
 func eachScenario(t *testing.T, voters, empty int, test func(t *testing.T, s *scenario)) {
 	seeds := uint64(20)
 	if tier.Enabled("nightly") {
@@ -67,7 +67,7 @@ func eachScenario(t *testing.T, voters, empty int, test func(t *testing.T, s *sc
 
 func (s *scenario) heal() { s.isolate(None) }
 
-// isolate drops the messages of one server. All other messages take a millisecond.
+// isolate drops all messages to and from one server. All other messages take a millisecond.
 func (s *scenario) isolate(id ID) {
 	s.delay = func(m Message) time.Duration {
 		if m.From == id || m.To == id {
@@ -221,8 +221,8 @@ func TestVoterLearnsOfItsDemotionFromASnapshot(t *testing.T) {
 	})
 }
 
-// The remaining voter is a quorum by itself. It takes over before the old leader learns that the voter has received the
-// new configuration.
+// The leader of two servers removes itself, so the remaining voter is a quorum by itself. That voter takes over before
+// the old leader learns that the new configuration has arrived.
 func TestLeaderThatLeavesASoleVoterServesNoStaleRead(t *testing.T) {
 	eachScenario(t, 2, 0, func(t *testing.T, s *scenario) {
 		old := s.cores[1]
@@ -279,8 +279,8 @@ func TestFollowerCatchesUpAlthoughItsSnapshotIsReplacedInTransit(t *testing.T) {
 	})
 }
 
-// Leaders are isolated one after another, while the votes of the server with the next ID take longer than any election
-// timeout.
+// Leaders are isolated one after another. Each time, vote messages to and from one other server take longer than any
+// election timeout.
 func TestElectionsSucceedDespiteVotesSlowerThanTheTimeout(t *testing.T) {
 	eachScenario(t, 5, 0, func(t *testing.T, s *scenario) {
 		leader, votes := ID(1), []MessageType{RequestPreVote, RequestPreVoteReply, RequestVote, RequestVoteReply}

@@ -46,7 +46,7 @@ func TestSnapshotHasTheTermOfItsEntry(t *testing.T) {
 	}
 }
 
-// A follower that is receiving a snapshot replies only with chunk receipts, which count toward the leader's quorum like
+// A follower that is receiving a snapshot sends only InstallSnapshotReply messages. They count for CheckQuorum like
 // other replies.
 func TestSnapshotReceiptsCountForQuorum(t *testing.T) {
 	cfg := testConfig()
@@ -62,13 +62,13 @@ func TestSnapshotReceiptsCountForQuorum(t *testing.T) {
 	}
 }
 
-// receipt returns server 3's answer to a chunk.
+// receipt returns server 3's reply to a snapshot chunk. The parameter came is the number of bytes that it has received.
 func receipt(of *Snapshot, came uint64, gap bool) Message {
 	return Message{Type: InstallSnapshotReply, From: 3, Term: 2, LogIndex: of.Index, Hint: came, Reject: gap}
 }
 
-// The leader ignores late receipts, receipts of another snapshot, and receipts of more bytes than
-// the snapshot has.
+// The leader ignores a reply to a chunk if the reply is outdated, refers to another snapshot, or acknowledges more
+// bytes than the snapshot has.
 func TestUselessReceiptsAreIgnored(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 3
@@ -91,14 +91,14 @@ func TestUselessReceiptsAreIgnored(t *testing.T) {
 	}
 }
 
-// A follower rejects all chunks after a gap. The leader resends them only after the first rejection, because otherwise
-// each one would double the chunks in flight.
+// A follower rejects all chunks after a gap. The leader resends the chunks only on the first rejection, because
+// resending on every rejection would multiply the chunks in flight.
 func TestChunksAreSentAgainOncePerGap(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes, cfg.MaxInflightMessages = 10, 4
 	c := behind(t, cfg, 100)
 	s := c.peer(3).snapshot
-	step(t, c, receipt(s, 10, false)) // bytes 10 to 50 are in flight, and the first chunk is lost
+	step(t, c, receipt(s, 10, false)) // bytes 10 to 50 are now in flight, and the first of those chunks is lost
 	if out := step(t, c, receipt(s, 10, true)); len(ofType(out, InstallSnapshot)) != 4 {
 		t.Fatalf("%v", out)
 	}
@@ -128,7 +128,7 @@ func TestNextSnapshotStartsAtOffsetZero(t *testing.T) {
 	}
 	c.cfg.RetainedBytes = -1
 	must.Succeed(t, c.Compact(c.lastApplied, make([]byte, 70)))
-	// The first snapshot is complete, but the log does not have the entries after it.
+	// The follower has installed the first snapshot, but the leader has since compacted the entries that follow it.
 	out := step(t, c, Message{Type: AppendEntriesReply, From: 3, Term: 2, LogIndex: 3})
 	chunks := ofType(out, InstallSnapshot)
 	if len(chunks) != 2 || chunks[0].Chunk.Offset != 0 || chunks[0].LogIndex != c.SnapshotIndex() || c.peer(3).received != 0 {

@@ -78,7 +78,7 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 				admitted := cfg.Admitted
 				cfg.Admitted = func(cluster uint64) error {
 					close(entering)
-					time.Sleep(5 * time.Second) // storage is slow, so the server's join requests have no effect yet
+					time.Sleep(5 * time.Second) // simulates slow storage, during which the server cannot finish joining
 					return admitted(cluster)
 				}
 			}
@@ -93,8 +93,8 @@ func TestJoinAfterWrongLeaderHint(t *testing.T) {
 	}
 }
 
-// A learner crashes and is removed while it is down. After its restart, no leader contacts it and it does not campaign.
-// It must either learn of its removal or join again.
+// A learner crashes and is removed while it is down. After the restart, no leader contacts the learner, and a learner
+// never campaigns. It must still either learn of its removal or join again.
 func TestLearnerRemovedWhileAway(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -105,7 +105,7 @@ func TestLearnerRemovedWhileAway(t *testing.T) {
 		away.crash()
 		c.untilRemoved(leader, 4)
 		time.Sleep(time.Second)
-		// If the server's storage does not show that it was a member, it is admitted again.
+		// If the server's storage does not show its earlier membership, the leader admits it again.
 		c.start(4)
 		c.until("it is a voter again, or knows that it was removed", 10*time.Second, func() bool {
 			return away.Err() == ErrRemovedAway || slices.Contains(c.voters(), 4)
@@ -131,8 +131,8 @@ func TestDisconnectedLearnerStopsWithErrRemovedAway(t *testing.T) {
 	})
 }
 
-// While a joining server saves its cluster ID, that cluster disappears and a member of another cluster greets the
-// server. The server must still notice the other cluster, or it would wait forever.
+// While a joining server saves its cluster ID, that cluster disappears and a member of another cluster connects. The
+// joining server must still notice the other cluster, or it would wait forever.
 func TestClusterDisappearsWhileServerJoins(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.form(1)

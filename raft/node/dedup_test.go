@@ -17,7 +17,7 @@ import (
 
 func TestCommandsAreAppliedOnceWhenTheLeaderStops(t *testing.T) {
 	for _, clean := range []bool{false, true} {
-		for after := range 8 { // in milliseconds; covers the time from proposal to reply
+		for after := range 8 { // the leader stops after this many milliseconds, between proposal and reply
 			withWorkers(t, func(t *testing.T, c *workerCluster) {
 				c.three()
 				leader, follower := c.leader(), c.anyFollower()
@@ -154,8 +154,8 @@ func TestSessionsKeepTheCommandSizeLimit(t *testing.T) {
 	})
 }
 
-// A server created with Start stands in for an older version, because it too stops at a session entry or an external
-// snapshot.
+// A server created with Start stands in for an older version, because neither can handle session entries or external
+// snapshots.
 func TestClusterIsUpgradedOneServerAtATime(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.old = map[raft.ID]bool{1: true, 2: true, 3: true}

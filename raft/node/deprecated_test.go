@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// A transport that uses the former names still exchanges storage reports, and detects a rollback.
+// A transport that uses the deprecated method names still exchanges storage reports, so the server detects a rollback.
 func TestDeprecatedNamesStillWork(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		s := c.leader()

@@ -12,14 +12,14 @@ import (
 )
 
 // distantNetwork simulates a long-distance network whose round-trip time varies by 25%. A lost packet delays its frame
-// and all later ones until it is retransmitted: after three later packets are acknowledged, or after a second if it is
-// lost again.
+// and all later frames until the retransmission. The first retransmission is a fast retransmit, as in TCP, and each
+// further one takes a second.
 type distantNetwork struct {
 	roundTrip time.Duration
 	lost      int // packet loss in percent
 }
 
-// install installs the network in a cluster, and tunes the servers as package tab does.
+// install makes a cluster use this network, and tunes the servers as package tab does.
 func (d distantNetwork) install(c *cluster, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, uint64(d.roundTrip)))
 	c.net.delay = d.roundTrip * 3 / 8
@@ -47,7 +47,8 @@ func (c *cluster) term() (latest uint64) {
 	return latest
 }
 
-// stopLeader stops a leader in one of three ways, and returns a function that brings it back.
+// stopLeader takes a leader out of service, and returns a function that brings it back. The parameter how is "cut off",
+// "crashed" or "closed".
 func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	switch how {
 	case "cut off":
@@ -64,9 +65,9 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 	return func() { c.start(leader.id) }
 }
 
-// At any latency, the leader stays in office for a minute, both idle and under load. Every server can read and write,
-// and each command is logged once. Failover takes about 2.5 round trips after a clean close. Otherwise it takes about
-// three round trips plus an election timeout, or two timeouts after a split vote.
+// At any latency, the leader does not change for a minute, both idle and under load. Every server can read and write,
+// and each command is logged once. Failover takes about 2.5 round trips if the leader's connections close. Otherwise it
+// takes about three round trips plus an election timeout, or plus two timeouts after a split vote.
 func TestStableLeaderAndFastFailoverAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
@@ -119,7 +120,7 @@ func (d distantNetwork) test(t *testing.T, seed uint64) {
 	}
 }
 
-// Three servers become voters, however far apart.
+// All three servers become voters without an extra election, even with a round trip of 800 ms.
 func TestThreeServersBecomeVotersAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	for seed := range uint64(50) {

@@ -50,7 +50,8 @@ func (d distantNetwork) lowBandwidthPort(c *cluster, window int, loose bool) {
 }
 
 // Three members each write three 64 KB values at once. All writes succeed and are logged once, and the leader does not
-// change, even if votes and heartbeats queue behind the values. The smallest window corresponds to 5% packet loss.
+// change, even if votes and heartbeats queue behind the values. The smallest window models the throughput of a link
+// with 5% packet loss.
 func TestLargeValuesOverHighLatencyLinks(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
@@ -91,7 +92,8 @@ func TestLargeValuesOverHighLatencyLinks(t *testing.T) {
 	}
 }
 
-// A new member gets 10 MB within 15 s over a round trip of 200 ms. Meanwhile the others write as fast as before.
+// A new member receives a 10 MB snapshot within 15 s, with a round trip of 200 ms. Meanwhile no write takes more than a
+// second.
 func TestLargeSnapshotOverAHighLatencyLink(t *testing.T) {
 	tier.Once(t)
 	withCluster(t, func(t *testing.T, c *cluster) {
@@ -121,8 +123,8 @@ func TestLargeSnapshotOverAHighLatencyLink(t *testing.T) {
 	})
 }
 
-// A distant server joins a single-server cluster. Although heartbeats overtake the snapshot and the entries after it,
-// the leader sends those only once.
+// A distant server joins a single-server cluster. The leader sends the snapshot and the later entries only once, even
+// though heartbeats overtake them.
 func TestDistantMemberReceivesEachEntryOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		d := distantNetwork{200 * time.Millisecond, 0}

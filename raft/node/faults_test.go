@@ -123,7 +123,7 @@ func TestPeerDownComesAfterDelayedFrames(t *testing.T) {
 	})
 }
 
-// After calls its function even if the queue of delayed frames is full.
+// Faults.After calls its function even if the queue of delayed frames is full.
 func TestAfterRunsWhenTheDelayQueueIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewFaults(NewSystemClock(), rand.New(rand.NewPCG(1, 1)))

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// large configures servers for large commands, as package tab does.
+// large sets the replication limits for large commands, as package tab does.
 func large(cfg *Config) {
 	cfg.Raft.MaxAppendBytes, cfg.Raft.MaxInflightBytes, cfg.Raft.MaxInflightMessages = 32<<10, 32<<10, 4
 }

@@ -22,8 +22,8 @@ func (l lossyTransport) Send(to raft.ID, frame []byte) bool {
 	return l.loses.Load() && l.random.IntN(10) == 0 || l.Transport.Send(to, frame)
 }
 
-// An idle cluster sends few heartbeats, yet keeps its leader for two hours under heavy frame loss. Afterwards,
-// replication and failover are as fast as in a busy cluster.
+// An idle cluster sends few heartbeats, yet keeps its leader for an hour without frame loss and an hour with 10% loss.
+// Afterwards, replication and failover are as fast as in a busy cluster.
 func TestIdleCluster(t *testing.T) {
 	tier.Once(t)
 	synctest.Test(t, func(t *testing.T) {

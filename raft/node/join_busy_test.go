@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// The leader that admits a server crashes before the change is committed. The next leader appends more than one
-// message's worth of entries before it admits the server again, so the server briefly has a log without its admission.
-// It must not mistake that for a removal.
+// The leader that admits a new server crashes before the change is committed. The next leader appends more than one
+// message's worth of entries before it admits the server again. So the new server's log briefly lacks the admission,
+// which the server must not mistake for a removal.
 func TestJoinAfterAdmittingLeaderDiesInABusyCluster(t *testing.T) {
 	for name, configure := range map[string]func(*Config){"entries": nil, "snapshot": frequentSnapshots} {
 		t.Run(name, func(t *testing.T) {

@@ -32,7 +32,7 @@ func TestFarLearnerBecomesVoterUnderLoad(t *testing.T) {
 				NewFaults(c.clock, rand.New(rand.NewPCG(1, uint64(cfg.ID))))}
 		}
 		c.three()
-		leader, over := c.leader().Node, make(chan struct{}) // Node is nil after the final crash
+		leader, over := c.leader().Node, make(chan struct{}) // keeps the Node, because the cleanup clears the field
 		go func() {
 			for {
 				select {

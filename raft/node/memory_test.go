@@ -70,7 +70,7 @@ func TestMemoryStorageCrashesAndFails(t *testing.T) {
 	})
 }
 
-// Frames are delayed independently. If they were not, heartbeats sent more often than once per delay would pile up.
+// A frame's delay does not add to the delays of later frames. Otherwise heartbeats would pile up on a slow link.
 func TestMemoryNetworkDelaysFramesIndependently(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.net.delay = 100 * time.Millisecond

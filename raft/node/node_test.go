@@ -40,7 +40,7 @@ func (l *list) Apply(index uint64, command []byte) []byte {
 	return fmt.Appendf(nil, "%d:%s", index, command)
 }
 
-// Snapshot and Restore use JSON, which tests can write and read.
+// Snapshot and Restore encode the commands as JSON.
 func (l *list) Snapshot() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -150,7 +150,7 @@ func (s *server) crash() {
 	s.Node = nil
 }
 
-// until polls ok once per virtual millisecond, and fails the test after limit.
+// until polls ok once per virtual millisecond, and returns how long it waited. It fails the test if that exceeds limit.
 func (c *cluster) until(what string, limit time.Duration, ok func() bool) time.Duration {
 	c.t.Helper()
 	start := c.clock.Now()

@@ -27,7 +27,7 @@ func (r *rejections) observe(e Event) {
 	}
 }
 
-// of counts a peer's rejected messages whose error contains words.
+// of returns how many messages from peer were rejected with an error that contains the given words.
 func (r *rejections) of(peer raft.ID, words string) (refused int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,7 +81,7 @@ func TestForgedAndReplayedFramesAreRefused(t *testing.T) {
 		for range 3 {
 			leader.Deliver(nonMember, forged)                                     // a frame of another server, replayed
 			leader.Deliver(nonMember, wire.AppendRemove(nil, from(other), other)) // impersonates another server
-			leader.Deliver(nonMember, long)                                       // a length without the data
+			leader.Deliver(nonMember, long)                                       // has a length field but no data
 		}
 		synctest.Wait()
 		for words, want := range map[string]int{"came over the connection with": 6, "messages": 3} {
@@ -135,7 +135,7 @@ func TestFloodOfOnePeerLeavesRoomForOthers(t *testing.T) {
 	})
 }
 
-// A non-member cannot get a command committed, even if it has the key and knows the cluster ID.
+// A non-member cannot get a command committed, even if it is connected and knows the cluster ID.
 func TestCommandsOfANonMemberAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, seen := threeWithRejections(t)
@@ -158,7 +158,7 @@ func TestCommandsOfOneMemberLeaveRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, _ := threeWithRejections(t)
 		greedy, other := leader.id%3+1, (leader.id+1)%3+1
-		for _, to := range []raft.ID{greedy, other} { // nothing commits meanwhile
+		for _, to := range []raft.ID{greedy, other} { // cuts the followers' replies, so that nothing commits
 			c.net.Cut(to, leader.id, true)
 		}
 		for n := uint64(1); n <= 3*proposal.MaxForwarded; n += 512 {

@@ -9,11 +9,11 @@ import (
 	"tabraft/raft"
 )
 
-// overloadedClock is the clock of an overloaded computer. The server is repeatedly descheduled for up to longest, which
-// delays its timers and messages.
+// overloadedClock is the clock of an overloaded computer. The server is repeatedly descheduled, which delays its timers
+// and messages.
 type overloadedClock struct {
 	Clock
-	longest atomic.Int64 // in nanoseconds
+	longest atomic.Int64 // the longest scheduling delay, in nanoseconds
 	seed    uint64
 }
 
@@ -26,7 +26,7 @@ func (b *overloadedClock) late(due time.Duration) time.Duration {
 	return max(due, began+time.Duration(waits))
 }
 
-// wait blocks the event loop.
+// wait blocks the event loop until the current scheduling delay ends.
 func (b *overloadedClock) wait() { now := b.Now(); time.Sleep(b.late(now) - now) }
 
 func (b *overloadedClock) Timer(fire func()) Timer { return overloadedTimer{b, b.Clock.Timer(fire)} }
@@ -38,7 +38,7 @@ type overloadedTimer struct {
 
 func (t overloadedTimer) Reset(at time.Duration) { t.Timer.Reset(t.on.late(max(at, t.on.Now()))) }
 
-// The leader does not change even if scheduling delays reach a second. Once the load ends, failover is fast again.
+// Elections stay rare even if scheduling delays reach a second. Once the load ends, failover is fast again.
 func TestBusyComputersKeepALeader(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var computers []*overloadedClock
@@ -85,8 +85,8 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 	})
 }
 
-// Neither a suspension nor a few scheduling delays change the election timeout. One more delay extends it for some
-// seconds.
+// Neither a suspension nor a few scheduling delays change the election timeout. Repeated delays extend the timeout, and
+// the extension then decays.
 func TestRepeatedDelaysExtendTheElectionTimeout(t *testing.T) {
 	const timeout, ms = 400 * time.Millisecond, time.Millisecond
 	var s overload

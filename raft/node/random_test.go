@@ -65,7 +65,7 @@ func eachSeed(t *testing.T, removeAfter time.Duration, test func(t *testing.T, c
 // anyServer returns one of the servers, which may be down.
 func (c *randomRun) anyServer() *server { return c.servers[raft.ID(1+c.random.IntN(len(c.servers)))] }
 
-// act injects or heals a fault, and then waits. Most calls only wait.
+// act sometimes injects or heals a fault. It then exchanges storage reports, and sleeps briefly.
 func (c *randomRun) act() {
 	switch s, other := c.anyServer(), c.anyServer(); c.random.IntN(40) {
 	case 0:
@@ -91,7 +91,8 @@ func (c *randomRun) act() {
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)
 }
 
-// sendReports puts one server's storage report in flight, and delivers reports that were sent at any earlier time.
+// sendReports queues one server's storage report. It then delivers a random queued report, which may be old or a
+// duplicate.
 func (c *randomRun) sendReports(from, to *server) {
 	if from.Node != nil && from != to {
 		c.reports = append(c.reports, reportInFlight{from.id, to.id, from.StorageReport(to.id)})
@@ -155,7 +156,7 @@ func (c *randomRun) noteStopped() {
 }
 
 // A command that succeeded is in the log, and one that definitely failed is not. A read sees every write that was
-// acknowledged before it. Each request gets exactly one reply.
+// acknowledged before the read began. Each request gets exactly one reply.
 func TestRepliesAreCorrectUnderRandomFaults(t *testing.T) {
 	eachSeed(t, 0, func(t *testing.T, c *randomRun) {
 		c.start(4)

@@ -82,8 +82,8 @@ func TestTwoOldCopiesAmongFiveWaitForTheOthers(t *testing.T) {
 	})
 }
 
-// A leader that removes itself is not among the new voters, but it still counts an acknowledgment from a server that
-// has since lost the entry.
+// A leader that removes itself is not among the new voters. The survey must still wait for that leader, because it may
+// commit an entry with an acknowledgment that the recovering server sent before losing the entry.
 func TestSurveyWaitsForALeaderThatRemovesItself(t *testing.T) {
 	withBootstrapCluster(t, 4, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3, 4)

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// disk is a RecoveryStorage in memory that can lose what it has stored.
+// disk is an in-memory RecoveryStorage. Tests simulate data loss by replacing it with an older clone.
 type disk struct {
 	*MemoryStorage
 	mu       sync.Mutex
@@ -115,7 +115,7 @@ func (f *bootstrapCluster) partition(a, b raft.ID, cut bool) {
 	f.net.Cut(b, a, cut)
 }
 
-// up starts servers from their stored state. IDs beyond the initial cluster join it.
+// up starts servers from their stored state. A server whose ID is above f.size joins instead of bootstrapping.
 func (f *bootstrapCluster) up(ids ...raft.ID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -156,7 +156,8 @@ func (f *bootstrapCluster) up(ids ...raft.ID) {
 		}
 		f.servers[id] = s
 		s.port.Attach(s.Node)
-		// Starts after the reports are exchanged; otherwise an empty sole server would bootstrap another cluster.
+		// The event loop starts only now, because without the reports an empty sole server would bootstrap another
+		// cluster.
 		go s.run()
 	}
 }
@@ -273,8 +274,8 @@ func TestInitialMembersWithDifferentFirstSavesWait(t *testing.T) {
 	})
 }
 
-// Server 3 is down while 1 and 2 acknowledge a command. The power fails, server 2 loses the command, and server 1
-// starts last.
+// Server 3 is down while servers 1 and 2 acknowledge a command. The power fails, server 2 loses the command, and server
+// 1 restarts last.
 func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 	for _, fault := range diskFaults {
 		t.Run(fault.name, func(t *testing.T) {
@@ -296,7 +297,7 @@ func TestDiskFaultInAPowerCutLosesNothing(t *testing.T) {
 				}
 				f.up(1)
 				f.settle("acknowledged")
-				f.down(1) // server 2 is a full voter again
+				f.down(1) // the next command commits only if server 2 is a full voter again
 				f.propose(f.servers[2], "later")
 			})
 		})
@@ -347,7 +348,8 @@ func TestFollowerRecoversWithoutAnElection(t *testing.T) {
 	}
 }
 
-// The peers remember that the server abstained, while the restored copy has a vote for the same term.
+// A server recovers twice in one term. The second time, its peers remember that it abstained, but its restored disk has
+// a vote for that term. The mismatch must not cause a third recovery.
 func TestSecondRecoveryInATermIsFinal(t *testing.T) {
 	withBootstrapCluster(t, 3, 1, func(t *testing.T, f *bootstrapCluster) {
 		f.up(1, 2, 3)

@@ -28,8 +28,8 @@ func (c *cluster) voters() []raft.ID {
 	return nil
 }
 
-// setDisconnected disconnects a server, so the others see its connections close. If lost is false, it reconnects the
-// server.
+// setDisconnected disconnects a server if lost is true, and reconnects it otherwise. Unlike setPartitioned, it notifies
+// the other servers.
 func (c *cluster) setDisconnected(s *server, lost bool) {
 	c.setPartitioned(s, lost)
 	for _, other := range c.others(s) {
@@ -72,8 +72,8 @@ func TestAbsentServerIsRemoved(t *testing.T) {
 	})
 }
 
-// Absent servers are removed only if that shrinks the quorum. So a teacher can close one of three tabs, and take a
-// minute to explain majorities.
+// Absent servers are removed only if that shrinks the quorum. So a teacher can close one of three tabs to explain
+// majorities, and the cluster still has three members.
 func TestRemovalOnlyIfTheQuorumShrinks(t *testing.T) {
 	tier.Once(t)
 	for _, test := range []struct{ voters, gone, left int }{
@@ -102,8 +102,8 @@ func TestRemovalOnlyIfTheQuorumShrinks(t *testing.T) {
 	}
 }
 
-// Five servers are partitioned into three and two. Their connections stay open, so none counts as absent, however long
-// the partition lasts.
+// Five servers are partitioned into groups of three, one and one. The connections stay open, so no server counts as
+// absent, however long the partition lasts.
 func TestPartitionedServersAreNotRemoved(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = removing
@@ -156,7 +156,7 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 		c.configure = func(cfg *Config) { cfg.RemoveAfter = after }
 		c.form(4)
 		asleep, awake := c.others(c.leader())[0], make(chan struct{})
-		// Blocks the event loop.
+		// Simulate a suspension by blocking the event loop.
 		asleep.call(func() { asleep.answers = append(asleep.answers, func() { <-awake }) }, nil)
 		for _, s := range c.others(asleep) {
 			s.PeerDown(asleep.id)
@@ -341,7 +341,8 @@ func TestServerLearnsOfRemovalFromUnknownServers(t *testing.T) {
 	})
 }
 
-// A deposed leader must not notify a server of its removal, because the new leader may have admitted it.
+// A deposed leader must not tell an unknown server that it was removed, because the new leader may have admitted that
+// server.
 func TestDeposedLeaderDoesNotStopAMember(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Raft.DisableCheckQuorum = true }
@@ -447,7 +448,8 @@ func TestClusterContinuesWhenGuestsLeave(t *testing.T) {
 	})
 }
 
-// A learner replaces a lost voter, which becomes a learner when it returns. A reloaded page stays a voter.
+// A learner replaces a voter that stays down, and the old voter returns as a learner. A voter that restarts quickly, as
+// in a page reload, stays a voter.
 func TestLearnerReplacesLostVoter(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = func(cfg *Config) { cfg.Voters = 3 }

@@ -35,7 +35,8 @@ func TestRemoveRefusesToLeaveNoLiveQuorum(t *testing.T) {
 	}
 }
 
-// Before the transfer, the first server has never heard from another leader. That must not be mistaken for absence.
+// The first server removes itself right after it has transferred leadership. It has only just heard from another leader
+// for the first time, but must not conclude that it was absent and stop with ErrRemovedAway.
 func TestSelfRemovalDoesNotCountAsAbsence(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		first := c.start(1)

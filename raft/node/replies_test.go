@@ -31,7 +31,7 @@ func TestReplyFromBeforeARestartIsIgnored(t *testing.T) {
 }
 
 // A follower retries its commands while nothing can commit. If the leader rejects a retry, the original may still be
-// executed.
+// executed, so the client must not get ErrOverloaded.
 func TestOverloadedMeansNotExecuted(t *testing.T) {
 	ofThree(t, func(t *testing.T, c *cluster) {
 		leader := c.leader()

@@ -39,7 +39,7 @@ func (s *storageEvents) are(t *testing.T, want ...error) {
 	}
 }
 
-// If a save hangs, the leader reports it and transfers leadership.
+// If a save hangs, the leader reports ErrSlowSave and transfers leadership.
 func TestLeaderWithStalledStorageTransfersLeadership(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var news storageEvents
@@ -82,7 +82,7 @@ func TestLeaderWithStalledStorageTransfersLeadership(t *testing.T) {
 	})
 }
 
-// A leader with stalled storage stays in office if no other server could lead, and resumes when its storage does.
+// A leader with stalled storage remains the leader if no other server could lead. It commits again once the stall ends.
 func TestLeaderStaysIfNoOtherServerCanLead(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -160,8 +160,8 @@ func TestSuspensionDoesNotCountAsSlowSave(t *testing.T) {
 	})
 }
 
-// dropsTimeoutNow is a Transport that drops all TimeoutNow messages. It counts transfers, each of which sends several
-// such messages.
+// dropsTimeoutNow is a Transport that drops all TimeoutNow messages. It counts transfer attempts in tries. Messages
+// less than a second apart belong to the same attempt.
 type dropsTimeoutNow struct {
 	Transport
 	clock Clock
@@ -184,7 +184,7 @@ func (d dropsTimeoutNow) Send(to raft.ID, frame []byte) bool {
 	return d.Transport.Send(to, frame)
 }
 
-// A transfer delays commands, so after a failed one the leader waits for transferPause.
+// A leadership transfer delays commands, so after a failed transfer the leader waits for transferPause.
 func TestFailedTransfersAreRateLimited(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var tries atomic.Int32

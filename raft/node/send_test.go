@@ -22,7 +22,7 @@ func (s *sentFrames) Send(to raft.ID, frame []byte) bool {
 	return true
 }
 
-// A value that escapes to the heap by accident costs little, but is paid for in every message, most of all in a tab.
+// An accidental heap allocation on this path would slow down every message, especially in a browser tab.
 func TestReceivingAFrameAllocatesNothing(t *testing.T) {
 	core, err := raft.New(raft.Config{ID: 2, Rand: rand.New(rand.NewPCG(1, 1))},
 		raft.Stored{HardState: raft.HardState{Term: 1}}, 0)
@@ -40,8 +40,7 @@ func TestReceivingAFrameAllocatesNothing(t *testing.T) {
 	}
 }
 
-// A leader encodes entries once for all followers that lack them. Each follower receives its own
-// messages.
+// Followers share one encoded frame only if their messages differ in nothing but the receiver.
 func TestFollowersShareAFrame(t *testing.T) {
 	entries := []raft.Entry{{Index: 5, Term: 3, Data: []byte("a")}, {Index: 6, Term: 3, Data: []byte("b")}}
 	first := raft.Message{Type: raft.AppendEntries, From: 1, To: 2, Term: 3, LogIndex: 4, LogTerm: 3, Commit: 4, Round: 7, Entries: entries}
@@ -104,7 +103,7 @@ func TestFollowersShareMultiFrameEntries(t *testing.T) {
 func TestFollowerCatchesUpWhileOthersWrite(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.formWithin(3, 10*time.Second)
-		time.Sleep(2 * time.Second) // until the round trips are known
+		time.Sleep(2 * time.Second) // lets the leader measure the round-trip times
 		leader := c.leader()
 		follower := c.servers[leader.id%3+1]
 		write := func() {

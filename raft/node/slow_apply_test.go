@@ -67,7 +67,7 @@ func withStalls(t *testing.T, size int, test func(*testing.T, *workerCluster, *[
 	})
 }
 
-// report passes a server's storage report to another one every second, until either stops.
+// report passes one server's storage report to another server every second, until either server stops.
 func report(from, to *Node) {
 	for ; from.Err() == nil && to.Err() == nil; time.Sleep(time.Second) {
 		_ = to.HandleStorageReport(from.cfg.ID, from.StorageReport(raft.None)) // the report is well-formed

@@ -75,8 +75,8 @@ func TestAutomaticSnapshots(t *testing.T) {
 			if len(at) < 4 {
 				t.Errorf("%s took %d snapshots, at %v", id, len(at), at)
 			}
-			// A snapshot contains all commands here, and the next one is taken only after as many bytes have been
-			// applied again.
+			// This state machine's snapshots grow with every command. The next snapshot is due only when the newly
+			// applied bytes reach the size of the last snapshot, so the intervals grow too.
 			if last := len(at) - 1; last > 1 && at[last]-at[last-1] <= at[1]-at[0] {
 				t.Errorf("%s does not take snapshots less often as they grow: %v", id, at)
 			}
@@ -292,14 +292,14 @@ func TestCommandsReplacedByASnapshotAreSentAgain(t *testing.T) {
 }
 
 // The other servers commit the old leader's command before they take the snapshot. The old leader cannot learn the
-// result, so it resubmits the command. Only sessions would deduplicate it.
+// result, so it resubmits the command. These servers use no sessions, so the command is applied twice.
 func TestCommittedCommandReplacedByASnapshotIsSentAgain(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.configure = frequentSnapshots
 		c.three()
 		old := c.leader()
 		for _, s := range c.others(old) {
-			c.net.Cut(s.id, old.id, true) // one-way partition: it can send but not receive
+			c.net.Cut(s.id, old.id, true) // the old leader can send but not receive
 		}
 		answered := make(chan error, 1)
 		old.ProposeFunc([]byte("x"), 0, func(r Result, err error) {
@@ -350,7 +350,7 @@ func (m *slowSnapshotMachine) Snapshot() []byte {
 func (m *slowSnapshotMachine) Apply(uint64, []byte) []byte { return nil }
 func (m *slowSnapshotMachine) Restore([]byte) error        { return nil }
 
-// A leader with slow snapshots transfers leadership before it takes the next one.
+// A leader whose snapshots are slow transfers leadership before it takes its next snapshot.
 func TestLeaderTransfersLeadershipBeforeLongSnapshots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

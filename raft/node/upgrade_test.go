@@ -21,8 +21,8 @@ func (l versionedMachine) Upgrade(version uint8) error {
 	return nil
 }
 
-// oldVersionTransport is a Transport that drops the frames that a released version rejects because it does not know
-// EntryUpgrade.
+// oldVersionTransport is a Transport that drops the frames to old servers that contain an EntryUpgrade, because an old
+// version would reject those frames.
 type oldVersionTransport struct {
 	Transport
 	isOld func(raft.ID) bool
@@ -38,7 +38,7 @@ func (t oldVersionTransport) Send(to raft.ID, frame []byte) bool {
 	return t.Transport.Send(to, frame)
 }
 
-// A server on an old version applies no command after an upgrade entry. It applies them all once it is updated.
+// A server on an old version applies no command after an upgrade entry. It catches up once its software is updated.
 func TestOldServerStopsAtUpgrade(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		updated := false

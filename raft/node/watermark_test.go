@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/wire"
 )
 
-// notifyRemoval delivers a frame in which from tells a server that it was removed.
+// notifyRemoval delivers a removal notice to a server, as if the peer with the ID from had sent it.
 func notifyRemoval(to *server, from raft.ID) {
 	h := wire.Header{Cluster: testCluster, From: from}
 	to.Deliver(from, wire.AppendJoinReply(nil, h, wire.JoinReply{Code: wire.CodeRemoved, Leader: from}))
@@ -40,8 +40,8 @@ func TestUnsolicitedRemovalNoticeIsIgnored(t *testing.T) {
 			t.Errorf("%d refused", refused)
 		}
 
-		// After a while the server does send requests to the non-member, because every member that it knows may have
-		// been replaced.
+		// After StrandedAfter, the server also sends join requests to the non-member, because all members that it knows
+		// may have been replaced. From then on it accepts the notice.
 		time.Sleep(membership.StrandedAfter + 2*membership.RetryInterval)
 		notifyRemoval(leader, nonMember)
 		<-leader.Done()
@@ -56,7 +56,7 @@ func TestLateRemovalNoticeIsIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.start(1)
 		late := c.start(2)
-		late.PeerUp(nonMember) // the server named late also sends requests to the non-member until it is admitted
+		late.PeerUp(nonMember) // until it is admitted, server 2 also sends join requests to the non-member
 		c.until("it is in", 5*time.Second, func() bool { st := late.Status(); return st.Configuration.IsVoter(2) && st.Leader == 1 })
 		time.Sleep(joinReplyTimeout + time.Second)
 		c.servers[1].crash()
@@ -82,7 +82,7 @@ func TestUnsolicitedJoinReplyIsIgnored(t *testing.T) {
 	})
 }
 
-// A server that a full cluster rejects learns the reason immediately, and remains outside any cluster.
+// When a full cluster rejects a server, that server learns the reason immediately and remains outside any cluster.
 func TestServerLearnsThatClusterIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

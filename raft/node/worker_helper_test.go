@@ -67,8 +67,8 @@ func (s *memorySnapshots) names() (names []string) {
 	return names
 }
 
-// tunableMachine is a list that does not deduplicate. The command "sleep DURATION ..." takes that long to apply, and
-// "answer BYTES ..." returns a result of that size.
+// tunableMachine is a list state machine with adjustable delays and result sizes. The command "sleep DURATION ..."
+// takes that long to apply, and "answer BYTES ..." returns a result of that size.
 type tunableMachine struct {
 	*list
 	delay time.Duration // added to every command
@@ -93,7 +93,7 @@ func (m *tunableMachine) Snapshot() []byte {
 	return m.list.Snapshot()
 }
 
-// streamingMachine is a tunable Streamer.
+// streamingMachine is a tunableMachine that implements Streamer.
 type streamingMachine struct{ *tunableMachine }
 
 func (m streamingMachine) SnapshotStream() func(io.Writer) error {
@@ -112,7 +112,8 @@ func (m streamingMachine) RestoreStream(r io.Reader) error {
 	return m.Restore(data)
 }
 
-// workerCluster is a cluster whose servers are started by StartConcurrent. Its settings apply to later starts.
+// workerCluster is a cluster whose servers are started by StartConcurrent. A change to its fields affects only servers
+// that start later.
 type workerCluster struct {
 	*cluster
 	stores map[raft.ID]*memorySnapshots
@@ -189,8 +190,8 @@ func (c *workerCluster) mustProposeAll(s *server, prefix string, count int) {
 	}
 }
 
-// awaitAgreement waits until all servers have applied the same commands, checks that none was applied twice, and
-// returns them.
+// awaitAgreement waits until all servers have applied the same commands, and returns those commands. It checks that no
+// command was applied twice.
 func (c *workerCluster) awaitAgreement() []string {
 	c.t.Helper()
 	for _, s := range c.running() {
@@ -216,7 +217,7 @@ func (c *workerCluster) mustSnapshot(s *server) {
 	}
 }
 
-// expectNoElection returns a function that fails the test if there was an election meanwhile.
+// expectNoElection records the current term, and returns a function that fails the test if the term has changed.
 func (c *workerCluster) expectNoElection() func() {
 	term := c.leader().Status().Term
 	return func() {

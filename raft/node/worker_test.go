@@ -93,7 +93,7 @@ func TestSlowNonStreamingSnapshotCausesNoElection(t *testing.T) {
 	})
 }
 
-// large fills the state with a dozen blocks, and has all servers take a snapshot.
+// large grows the state to about a dozen snapshot blocks, and makes all servers take a snapshot.
 func (c *workerCluster) large() {
 	c.mustProposeAll(c.leader(), strings.Repeat("x", 50_000), 30)
 	c.awaitAgreement()
@@ -167,7 +167,8 @@ func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 	}
 }
 
-// On a slow network, the leader applies enough for many snapshots during one transfer.
+// The new server's link is so slow that many snapshots become due on the leader during one snapshot transfer. The
+// transfer must still finish.
 func TestNewServerCatchesUpUnderLoad(t *testing.T) {
 	withWorkers(t, func(t *testing.T, c *workerCluster) {
 		c.stream = true

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// backupDir returns the name of a file with a backup of the stopped server's directory.
+// backupDir backs up the stopped server's directory, and returns the name of the backup file.
 func (m *member) backupDir(machine node.StateMachine) string {
 	m.t.Helper()
 	var b bytes.Buffer
@@ -67,7 +67,7 @@ func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
 	save := raft.BootstrapCluster(1, 2, 3)
 	for _, command := range []string{"\x01\x00\x00\x00", "\x01\x02\x01\x01a", "\x01\x02\x02\x01b",
 		"\x01\x02\x01\x01a"} {
-		save.Entries = append(save.Entries, raft.Entry{ // server, session, sequence number, done, command
+		save.Entries = append(save.Entries, raft.Entry{ // Data is the server ID, a node.Stamp and the command
 			Index: uint64(len(save.Entries) + 1), Term: 1, Kind: raft.EntrySession, Data: []byte(command),
 		})
 	}

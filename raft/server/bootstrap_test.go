@@ -155,7 +155,7 @@ func TestNewServerWithoutJoinStops(t *testing.T) {
 	all[1].want("green")
 }
 
-// brokenConnection fails after the first bytes.
+// brokenConnection is an http.ResponseWriter whose writes fail after the first one.
 type brokenConnection struct{ *httptest.ResponseRecorder }
 
 func (c brokenConnection) Write(b []byte) (int, error) {
@@ -182,8 +182,8 @@ func TestFailedBackupIsReported(t *testing.T) {
 	}
 }
 
-// registryMachine is the example's state machine. The folders in testdata were written with it, at the commits that
-// they are named after.
+// registryMachine is the state machine of the example program. It produced the folders in testdata, each at the commit
+// that the folder is named after.
 type registryMachine map[string]string
 
 func (o registryMachine) Apply(_ uint64, command []byte) []byte {

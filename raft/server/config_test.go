@@ -195,8 +195,8 @@ func TestUnsafeTLSConfigIsRefused(t *testing.T) {
 	}
 }
 
-// reconnect restarts a server, and checks that both other servers accept its new connections. The other servers keep
-// running with their current files.
+// reconnect restarts the third server, and checks that both other servers accept its new connections. Those two are not
+// restarted, so they must pick up changed certificate files while running.
 func reconnect(t *testing.T, all []*member, state string) {
 	t.Helper()
 	m := all[2]
@@ -210,7 +210,7 @@ func reconnect(t *testing.T, all []*member, state string) {
 	m.write(state)
 }
 
-// The steps are those of the manual. After each step on each server, new connections succeed.
+// This test follows the manual's rotation steps. New connections must succeed after each step on each server.
 func TestCertificatesAndCAsRotateWithoutARestart(t *testing.T) {
 	tier.Long(t)
 	t.Run("a shared certificate", func(t *testing.T) {

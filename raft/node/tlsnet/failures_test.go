@@ -25,7 +25,7 @@ func TestRepeatedFailureIsLoggedOncePerMinute(t *testing.T) {
 			ID: 1, Servers: servers, TLS: certificate(t), Logger: slog.New(slog.NewTextHandler(&out, nil)),
 		}, s.listen(servers[1]), s.dial)
 		run(t, 1, transport)
-		for range 150 { // a health check
+		for range 150 { // simulates a health check that connects once per second
 			conn, err := s.dial(t.Context(), servers[1])
 			if err != nil {
 				t.Fatal(err)

@@ -276,7 +276,7 @@ func TestSilentConnectionEnds(t *testing.T) {
 	})
 }
 
-// Two servers that dial each other simultaneously both keep the same single connection.
+// If two servers dial each other simultaneously, both keep the same one of the two connections.
 func TestSimultaneousDial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, all, nodes := three(t)

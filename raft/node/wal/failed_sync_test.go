@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// failedSyncFile is a File that, like Linux, marks dirty pages clean after a failed sync. Later reads still return
-// them, but later syncs do not write them.
+// failedSyncFile is a File that, like Linux, marks dirty pages clean after a failed sync. Later reads still return the
+// data of those pages, but later syncs do not write it.
 type failedSyncFile struct {
 	*memoryFile
 	fail bool
@@ -56,11 +56,11 @@ func TestDataOfAFailedSyncIsNotLoaded(t *testing.T) {
 	l = open(t, files) // the server tries again in the same process, as tab.Server does after a full disk
 	next := lastIndex(load(t, l)) + 1
 	t.Logf("the next run begins with %d entries, as durable", next-1)
-	if err := saveNow(l, nthSave(next)); err != nil { // acknowledged
+	if err := saveNow(l, nthSave(next)); err != nil { // this save is acknowledged, so it must survive
 		t.Fatal(err)
 	}
 	l.Close()
-	m.losePower(0) // power failure
+	m.losePower(0)
 	again, err := Open(m.store())
 	if err != nil {
 		t.Fatalf("after a power failure: %v", err)

@@ -2,9 +2,9 @@ package wal
 
 import "syscall/js"
 
-// In a browser the server and its file writes share one thread, so pause must return to the event loop. time.Sleep is
-// not enough: after a long snapshot the garbage collector keeps running goroutines without handling the browser's
-// messages. A JavaScript timer fires only after those messages.
+// In a browser the server and its file writes share one thread, so pause must return to the browser's event loop.
+// time.Sleep is not enough: a large snapshot triggers garbage collection, during which the Go scheduler does not return
+// to the event loop. A JavaScript timer fires only after the browser has delivered its pending messages.
 func init() {
 	pause = func() {
 		heard := make(chan struct{})

@@ -24,7 +24,7 @@ func replaceWhileSaving(l *Log, files *Files) (states []raft.Stored, acknowledge
 				acknowledged++
 			}
 		}
-		switch n { // an error only means that the last save writes more
+		switch n { // Prepare may fail, which only leaves more for the last save to write
 		case 4:
 			_ = l.Prepare(last.Snapshot, all.Entries[2:3])
 		case 6:

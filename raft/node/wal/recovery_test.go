@@ -139,7 +139,7 @@ func TestFingerprintOfAnOlderVersionIsNotDamage(t *testing.T) {
 	}
 }
 
-// overwrite writes the files of an image over those of a directory as cp -a does, which keeps their inodes.
+// overwrite overwrites a directory's files with those of an image. Like cp -a, it keeps the files' inodes.
 func overwrite(t *testing.T, path string, image map[string][]byte) {
 	for name, content := range image {
 		must.Succeed(t, os.WriteFile(filepath.Join(path, name), content, 0o600))
@@ -166,13 +166,14 @@ func TestDirNoticesACopyOverItsFilesByTheMarker(t *testing.T) {
 	delete(backup, originName)
 	recoveryOf(t, path)
 	overwrite(t, path, backup)
-	must.Succeed(t, openDir(t, path).Close()) // the evidence stays until it is in the log
+	must.Succeed(t, openDir(t, path).Close()) // opening the directory without its log must not erase the evidence
 	if r := recoveryOf(t, path); r.Suspect == "" {
 		t.Errorf("%+v", r)
 	}
 }
 
-// The copy was taken while the server was running, and the server was killed later, so both have the same marker.
+// The copy was taken while the server was running, and the server was killed later. So the copy has the same marker
+// file as the directory, and the marker cannot reveal the copy.
 func TestDirNoticesACopyOverItsFilesByTheSeal(t *testing.T) {
 	path := t.TempDir()
 	fillDir(t, path)

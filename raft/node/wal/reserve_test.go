@@ -18,8 +18,8 @@ type warningLog struct {
 
 func (c warningLog) Warn(message string, pairs ...any) { c.t.Error(message, pairs) }
 
-// The process dies after records of various sizes, so that the log ends at each byte of the padding pattern, at the end
-// of the padding, and beyond it.
+// The process is killed after it has written records of various sizes. The sizes make the log end at each byte of the
+// padding pattern, at the end of the padding, and beyond the padding.
 func TestPaddingIsNotDamage(t *testing.T) {
 	path := t.TempDir()
 	file := filepath.Join(path, logNames[0])

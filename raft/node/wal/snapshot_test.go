@@ -84,7 +84,8 @@ func TestLogStaysShort(t *testing.T) {
 	}
 }
 
-// Pending saves are not written if a snapshot supersedes them. They complete in order together with the snapshot.
+// Pending saves are not written if a snapshot supersedes them. Their callbacks run in order once the snapshot is
+// written.
 func TestSnapshotReplacesPendingSaves(t *testing.T) {
 	m, l, f := openSlow(t)
 	var r reports
@@ -106,8 +107,8 @@ func TestSnapshotReplacesPendingSaves(t *testing.T) {
 	}
 }
 
-// A crash cannot damage bytes that were written before the file became the log. So if they are damaged, the server must
-// reject the log instead of truncating it and losing state.
+// A snapshot is synced before its file becomes the current log, so a crash cannot damage it. If it is damaged anyway,
+// the server must reject the log instead of truncating the log and losing state.
 func TestDamagedSnapshotIsNotTruncated(t *testing.T) {
 	m := newMemory(nil)
 	files := m.store()
@@ -129,7 +130,7 @@ func TestDamagedSnapshotIsNotTruncated(t *testing.T) {
 			t.Fatalf("byte %d: %v", n, err)
 		}
 		if n <= headerSize {
-			continue // a file without a record cannot be told from a new file
+			continue // a file without a record looks like a new file
 		}
 		_, err = openBytes(log[:n])
 		if n < whole && !errors.Is(err, ErrCorrupt) || n >= whole && err != nil {
@@ -269,7 +270,7 @@ func (f countingFile) WriteAt(b []byte, offset int64) (int, error) {
 	return f.memoryFile.WriteAt(b, offset)
 }
 
-// A browser has one thread, so writing a long snapshot must periodically yield to the server.
+// A browser has one thread, so the writer of a large snapshot must periodically yield to the server.
 func TestServerWorksWhileSnapshotIsWritten(t *testing.T) {
 	m, parts := newMemory(nil), []int{0}
 	before := pause
@@ -288,7 +289,7 @@ func TestServerWorksWhileSnapshotIsWritten(t *testing.T) {
 	}
 }
 
-// The writer copies a long snapshot in the background, so Save does not block the server.
+// The log's writer goroutine copies a large snapshot in the background, so Save does not block the server.
 func TestSaveDoesNotCopyTheSnapshot(t *testing.T) {
 	m, l, f := openSlow(t)
 	load(t, l)

@@ -60,7 +60,7 @@ func writeLongLog(t *testing.T, path string, kind raft.EntryKind, voters ...raft
 		for i := index; i < index+8; i++ {
 			var data []byte
 			if kind == raft.EntrySession {
-				data = []byte{1, 1, byte(i), byte(i)} // server, session, sequence number, done
+				data = []byte{1, 1, byte(i), byte(i)} // the server ID, and the Session, Seq and Done of a node.Stamp
 			}
 			data = append(binary.BigEndian.AppendUint64(data, i), make([]byte, tailEntrySize)...)
 			s.Entries = append(s.Entries, raft.Entry{Index: i, Term: 2, Kind: kind, Data: data})
@@ -168,7 +168,7 @@ func (l slowLog) LoadTail() (raft.Stored, func() ([]raft.Entry, error), error) {
 	}, err
 }
 
-// startCounter starts server 1 in a directory, with a state machine that takes 100 ms for a command.
+// startCounter starts server 1 in a directory, with a state machine that takes 100 ms per command.
 func startCounter(t *testing.T, path string, network *node.MemoryNetwork) (*node.Node, *counterMachine) {
 	log, closeAll := openTestDir(t, path)
 	store, err := OpenSnapshots(path)
@@ -185,7 +185,7 @@ func startCounter(t *testing.T, path string, network *node.MemoryNetwork) (*node
 	return n, machine
 }
 
-// Snapshots become due while the server still applies evicted entries.
+// Snapshots become due while the server is still applying evicted entries.
 func TestRestartedServerLeadsWhileItAppliesEvictedEntries(t *testing.T) {
 	path := t.TempDir()
 	commands := uint64(len(writeLongLog(t, path, raft.EntrySession, 1).Entries) - 2)

@@ -40,8 +40,8 @@ func stateAfter(n uint64) (st raft.Stored) {
 	return st
 }
 
-// makeLog writes n records of one save each. It returns the log's bytes, and the offset of each record followed by the
-// log's length.
+// makeLog writes n records of one save each, and returns the log's bytes. offsets has the offset of each record, and
+// then the log's length.
 func makeLog(t *testing.T, n uint64) (log []byte, offsets []int64) {
 	t.Helper()
 	m := newMemory(nil)

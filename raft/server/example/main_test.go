@@ -21,7 +21,7 @@ import (
 // waitTimeout bounds operations that normally take less than a second.
 const waitTimeout = time.Minute
 
-// The servers are copies of this test binary.
+// The servers are child processes that run this test binary with EXAMPLE set.
 func TestMain(m *testing.M) {
 	if os.Getenv("EXAMPLE") != "" {
 		main()
@@ -64,7 +64,7 @@ func newCluster(t *testing.T, size int) *cluster {
 
 func (c *cluster) client(id int) string { return fmt.Sprintf("%s:%d", c.hosts[id-1], 8000+id) }
 
-// start starts a server whose list of servers has the IDs 1 to known.
+// start starts a server. The parameter known is the number of addresses in its -servers flag.
 func (c *cluster) start(id, known int, flags ...string) {
 	c.t.Helper()
 	var servers []string
@@ -80,7 +80,7 @@ func (c *cluster) start(id, known int, flags ...string) {
 
 func (c *cluster) kill(id int) {
 	_ = c.runs[id].Process.Kill()
-	_ = c.runs[id].Wait() // it was killed
+	_ = c.runs[id].Wait() // Wait returns an error for a killed process
 	delete(c.runs, id)
 }
 

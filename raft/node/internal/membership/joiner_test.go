@@ -8,7 +8,7 @@ import (
 	"tabraft/raft"
 )
 
-// Server 9 sends the requests. Servers 1 to 3 are in its last known configuration, and 4 and 5 are not.
+// Server 9 sends the join requests. Servers 1 to 3 are in its last known configuration, and 4 and 5 are not.
 func TestJoinRequestTargets(t *testing.T) {
 	connected := map[raft.ID]bool{2: true, 4: true, 5: true}
 	outside, voter := raft.Configuration{}, raft.Configuration{Voters: []raft.ID{1, 2, 3, 9}}

@@ -22,7 +22,8 @@ func newPolicy() *Policy {
 	return &Policy{Voters: 5, RemoveAfter: removeAfter, RefuseAfter: refuseAfter}
 }
 
-// newCluster returns a cluster whose leader is server 1. Silent members are disconnected. All have the whole log.
+// newCluster returns a cluster whose leader is server 1, and whose members all have the whole log. A member is
+// connected only if its duration in silent is zero.
 func newCluster(voters, learners []raft.ID, silent silence) *Cluster {
 	c := &Cluster{Now: 2 * time.Hour, Connected: map[raft.ID]bool{}}
 	c.ID, c.CommitIndex, c.TermCommitted = 1, 100, true
@@ -41,7 +42,7 @@ func TestDecide(t *testing.T) {
 		silence          silence
 		joining, leaving []raft.ID
 		busy             bool
-		want             string // voters, learners, removed for absence, and due for such a removal
+		want             string // the Voters, Learners, Away and Due of the decision; "-" for no change
 	}{
 		"nothing to do": {voters: []raft.ID{1, 2, 3},
 			silence: silence{2: here, 3: here}, want: "-"},
@@ -161,7 +162,7 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 	if r.IntN(2) == 0 {
 		c.Devices = make([][]raft.ID, 8)
 		for id := raft.ID(1); id <= 10; id++ {
-			// Otherwise the server is on no device, which means that it is leaving.
+			// One time in nine, the server is on no device, which means that it is leaving.
 			if i := r.IntN(9); i < len(c.Devices) {
 				c.Devices[i] = append(c.Devices[i], id)
 			}
@@ -180,7 +181,7 @@ func randomCluster(r *rand.Rand) (*Policy, *Cluster) {
 	return p, c
 }
 
-// The numbers refer to the invariants in the package comment.
+// The first argument of each call of check is the number of an invariant in the package comment.
 func TestDecisionsKeepTheInvariants(t *testing.T) {
 	r := tier.Rand(t)
 	for range 10_000 {

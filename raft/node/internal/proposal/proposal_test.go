@@ -14,7 +14,8 @@ import (
 
 const timeout = 5 * time.Second
 
-// cluster stands in for Raft, with one shared log. Server 1 has the Tracker and the numbered clients.
+// cluster stands in for Raft, with one shared log. Server 1 has the Tracker and all clients, which are identified by
+// number.
 type cluster struct {
 	t      *testing.T
 	now    time.Duration
@@ -95,7 +96,7 @@ func (s *server) round() *Round {
 	return &Round{Now: s.now, Log: s, Transport: s, Header: wire.Header{Cluster: 1, From: s.id}, Applied: s.applied}
 }
 
-// apply applies the committed entries, or skips them by a snapshot.
+// apply applies the committed entries. If bySnapshot is set, it skips them as if it had restored a snapshot.
 func (s *server) apply(bySnapshot bool) {
 	for ; !bySnapshot && int(s.applied) < s.commit; s.applied++ {
 		e := &s.log[s.applied]
@@ -113,7 +114,7 @@ func (s *server) apply(bySnapshot bool) {
 	s.forwarded.Flush(s, s.round().Header, map[raft.ID]bool{1: true})
 }
 
-// add adds a command that begins with its client's number, and returns that number.
+// add adds a command for a new client, and returns the client's number. The command's first four bytes are that number.
 func (c *cluster) add(size int, atMostOnce bool) int {
 	p := Proposal[int]{Command: make([]byte, 4+size), AtMostOnce: atMostOnce, Client: len(c.commands)}
 	binary.BigEndian.PutUint32(p.Command, uint32(p.Client))
@@ -150,7 +151,8 @@ func (c *cluster) receive(count int) {
 	c.frames = c.frames[count:]
 }
 
-// elect starts a new term whose leader, if there is one, has a prefix of the log.
+// elect starts a new term with the given leader, which may be raft.None. It truncates the log to the given number of
+// entries.
 func (c *cluster) elect(leader raft.ID, entries int) {
 	c.term++
 	c.leader, c.log = leader, c.log[:entries]
@@ -229,7 +231,7 @@ func TestOutcomesAreCorrectUnderRandomFaults(t *testing.T) {
 		}
 		c.tracker.Abort(c.deliver)
 		c.full, c.linkFull = false, false
-		c.exchange() // copies that are in flight may still be committed
+		c.exchange() // forwarded commands that are still in flight may yet be committed
 		copies := map[int]int{}
 		for _, e := range c.log {
 			if e.Kind == raft.EntryCommand {
@@ -267,7 +269,7 @@ func TestSlowLeaderGetsNoDuplicateButALostCommandIsRepeated(t *testing.T) {
 	c.receive(1)
 	c.commit = 1
 	c.servers[2].apply(false)
-	c.receive(1) // the later command's reply shows the loss
+	c.receive(1) // the reply to the second command reveals that the first was lost
 	if c.exchange(); c.outcomes[lost].Index != 2 || len(c.log) != 2 {
 		t.Errorf("the outcomes are %v, with %d entries", c.outcomes, len(c.log))
 	}

@@ -23,8 +23,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// tick is the polling interval of the test's goroutine, which connects servers, detects stopped ones and acts as the
-// clients.
+// tick is the polling interval of the test's goroutine. That goroutine connects servers, detects stopped servers and
+// sends the clients' requests.
 const tick = 100 * time.Millisecond
 
 // cluster is one run of the test. Only the test's goroutine uses it, except for the parts that have a mutex.
@@ -51,16 +51,17 @@ type server struct {
 	id           raft.ID
 	*incarnation // nil while it is down
 	dir          string
-	list         []raft.ID // the servers whose addresses it has
+	list         []raft.ID // the servers in its address list
 	join         bool
 	restore      *backup
-	proposals    map[string]uint64 // its proposed cluster ID for a bootstrap, by directory
+	proposals    map[string]uint64 // the cluster ID that it proposes in a bootstrap, for each data directory
 	copies       []image           // backups of its directory, oldest first
-	// damaged is set if it has lost data since the last fault-free period, and leaving if its removal was requested.
+	// damaged is set if the server has lost data since the last fault-free period. leaving is set if its removal was
+	// requested.
 	damaged, leaving bool
-	// staleLength is set if the stored length of its log may be out of date after a power cut.
+	// staleLength is set if a power cut may have left an outdated log length in lengthFile.
 	staleLength bool
-	halted      error // why it stopped on its own; it then waits for the operator
+	halted      error // the error with which it stopped on its own; if set, only the operator restarts it
 }
 
 // incarnation is a server from one start to the next crash.
@@ -82,12 +83,12 @@ type backup struct {
 	history history
 }
 
-// note adds a line to the schedule.
+// note adds a line to the schedule, which is the event log that a failed run prints.
 func (c *cluster) note(format string, args ...any) {
 	c.schedule = append(c.schedule, fmt.Sprintf("%7.2fs  ", c.clock.Now().Seconds())+fmt.Sprintf(format, args...))
 }
 
-// fail ends the run with the schedule and the state of each server.
+// fail fails the test, and prints the schedule and the state of each server.
 func (c *cluster) fail(format string, args ...any) {
 	c.t.Helper()
 	var states []string
@@ -141,7 +142,7 @@ func (c *cluster) add(join bool) *server {
 	return s
 }
 
-// start starts a server, unless it runs or waits for the operator.
+// start starts a server, unless it is already running or has halted.
 func (c *cluster) start(s *server) {
 	if s.incarnation != nil || s.halted != nil {
 		return
@@ -273,7 +274,8 @@ func (c *cluster) observe(inc *incarnation, e node.Event) {
 	}
 }
 
-// crash stops a server at once. After a power cut, its peers notice only silence.
+// crash stops a server at once. If powerCut is set, its connections stay open, so the other servers notice only
+// silence.
 func (c *cluster) crash(s *server, powerCut bool) {
 	inc := s.incarnation
 	if inc == nil {
@@ -285,7 +287,7 @@ func (c *cluster) crash(s *server, powerCut bool) {
 		clear(s.proposals)
 	}
 	close(inc.disk.off)
-	_ = inc.log.Close() // it fails if a write was interrupted
+	_ = inc.log.Close() // Close fails if a write was interrupted
 	must.Succeed(c.t, inc.disk.Close())
 	if inc.disk.blown.Load() {
 		inc.disk.remains.writeTo(c.t, s.dir)
@@ -317,7 +319,8 @@ func (c *cluster) replace(s *server) {
 	c.start(next)
 }
 
-// wipe restarts a server with an empty directory. A peer's id is in its directory, so it returns as a new server.
+// wipe restarts a server with an empty directory. In a room, the server's ID is stored in the directory, so a new
+// server replaces it.
 func (c *cluster) wipe(s *server) {
 	if c.room {
 		c.replace(s)
@@ -400,7 +403,7 @@ func (c *cluster) close() {
 	for id := range c.lastID {
 		c.disconnect(id + 1)
 	}
-	time.Sleep(time.Second) // for the nodes' background goroutines
+	time.Sleep(time.Second) // lets the nodes' background goroutines exit
 }
 
 func (c *cluster) chance(oneIn int) bool { return c.random.IntN(oneIn) == 0 }

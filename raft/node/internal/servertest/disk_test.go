@@ -57,7 +57,7 @@ func (files image) replace(t *testing.T, dir string) {
 	files.writeTo(t, dir)
 }
 
-// longestLog returns the name of the file that has the log.
+// longestLog returns the name of the longer of the two log files.
 func (files image) longestLog() string {
 	if len(files["log-b"]) > len(files["log-a"]) {
 		return "log-b"
@@ -91,7 +91,7 @@ func (d *disk) Append(record []byte) error {
 	return d.write(func() error { return d.Dir.Append(record) }, true)
 }
 
-// Replace is interrupted only before or after it has written. Package wal tests the steps in between.
+// Replace is atomic here: a power cut leaves either the old log or the new one. Package wal tests the steps in between.
 func (d *disk) Replace(record []byte) error {
 	return d.write(func() error { return d.Dir.Replace(record) }, false)
 }

@@ -60,7 +60,8 @@ func (c *cluster) resumeBootstrap() {
 	}
 }
 
-// grow adds servers, sometimes while one is down. The directories are copied first, and may be restored afterwards.
+// grow adds servers until the cluster has the given size, sometimes while one server is down. It copies the directories
+// first, and may restore the copies afterwards.
 func (c *cluster) grow(size int) {
 	c.copyAll()
 	if len(c.servers) >= 3 && c.chance(2) {
@@ -75,7 +76,7 @@ func (c *cluster) grow(size int) {
 	}
 }
 
-// randomFaults injects faults of a random selection of kinds, so that some episodes concentrate on a few.
+// randomFaults picks a few kinds of faults at random, and then injects only those, so that each episode has a focus.
 func (c *cluster) randomFaults() {
 	all := []func(){
 		c.crashOne, c.powerCut, c.partition, c.isolateOne, c.copyAll, c.damageOne, c.damageOne, c.damageMinority,
@@ -91,7 +92,8 @@ func (c *cluster) randomFaults() {
 	}
 }
 
-// oldCopies restores a minority from its oldest copies, while the other servers may be unreachable.
+// oldCopies restores the directories of a minority from their oldest copies, and restarts those servers during a
+// partition.
 func (c *cluster) oldCopies() {
 	for _, s := range c.running() {
 		if len(s.copies) > 0 && c.mayDamage(s) {
@@ -205,7 +207,7 @@ func (c *cluster) forcedRecovery() {
 	}
 	c.heal()
 	if !c.hasQuorum(c.running()) {
-		return // a peer has returned under a new id
+		return // in a room, a wiped server has returned under a new ID
 	}
 	for attempts := 0; !c.commits(noticeLimit); attempts++ {
 		if c.checkWaiting(); !c.hasQuorum(c.running()) {
@@ -330,14 +332,14 @@ func (c *cluster) heal() {
 }
 
 func (c *cluster) copyAll() {
-	c.run(0) // no write is half done
+	c.run(0) // waits until no write is half done
 	c.note("all directories are copied")
 	for _, s := range c.servers {
 		s.copies = append(s.copies, readImage(s.dir))
 	}
 }
 
-// mayDamage marks a server as damaged, unless a majority would then have lost data.
+// mayDamage marks a server as damaged and returns true, unless a majority would then have lost data.
 func (c *cluster) mayDamage(s *server) bool {
 	was := s.damaged
 	if s.damaged = true; c.minorityLost() {
@@ -370,7 +372,7 @@ func (c *cluster) damageMinority() {
 	}
 }
 
-// damage makes a stopped server lose data, and starts it.
+// damage makes a stopped server lose data, and then starts the server.
 func (c *cluster) damage(s *server) {
 	switch kind := c.random.IntN(6); {
 	case kind < 2 && len(s.copies) > 0:
@@ -385,7 +387,7 @@ func (c *cluster) damage(s *server) {
 		name := files.longestLog()
 		size := c.random.IntN(len(files[name]) + 1)
 		c.note("the log of %d is truncated from %d to %d bytes", s.id, len(files[name]), size)
-		// A stale length hides the truncation, and a very short log may make the directory look new.
+		// An outdated lengthFile hides the truncation, and a very short log may make the directory look new.
 		if s.staleLength || c.staleLists && size < 200 {
 			c.undetectable()
 		}

@@ -13,8 +13,8 @@ import (
 type configurations struct {
 	mu  sync.Mutex
 	all []indexedConfiguration
-	// Only the test's goroutine uses these fields. Configurations before the index committed are obsolete, and removed
-	// has the servers that have stopped because they were removed.
+	// Only the test's goroutine uses these fields. committed is the index of the latest committed configuration, so
+	// earlier ones are obsolete. removed lists the servers that have stopped because they were removed.
 	committed uint64
 	removed   []raft.ID
 }
@@ -36,7 +36,7 @@ func (cs *configurations) reset(index uint64, conf raft.Configuration) {
 	cs.all, cs.committed, cs.removed = []indexedConfiguration{{index, conf}}, index, nil
 }
 
-// voterSets returns the sets of voters of the configurations from an index on. A joint configuration has two.
+// voterSets returns the voter sets of all configurations at or after an index. A joint configuration has two sets.
 func (cs *configurations) voterSets(from uint64) (sets [][]raft.ID) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -82,7 +82,7 @@ func (c *cluster) minorityLost() bool {
 	return intact > lost
 }
 
-// hasQuorum reports whether some servers are a quorum of every configuration since the last fault-free period.
+// hasQuorum reports whether the given servers are a quorum of every configuration since the last fault-free period.
 func (c *cluster) hasQuorum(servers []*server) bool {
 	ids := idsOf(servers)
 	return !slices.ContainsFunc(c.configs.voterSets(0), func(voters []raft.ID) bool {
@@ -91,8 +91,8 @@ func (c *cluster) hasQuorum(servers []*server) bool {
 	})
 }
 
-// suspendChecks records that the faults have exceeded the guarantee. Until the end of the next fault-free period,
-// writes may be lost and the cluster may need the operator.
+// suspendChecks records that the faults exceed what the cluster promises to tolerate. Until the end of the next
+// fault-free period, writes may be lost and the cluster may need the operator.
 func (c *cluster) suspendChecks(why string) {
 	if !c.checksSuspended() {
 		c.note("beyond the guarantee: %s", why)

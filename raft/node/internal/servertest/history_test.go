@@ -68,7 +68,7 @@ func (m *machine) history() history {
 // and reads that had finished when it began. For an append-only list, that is linearizability.
 type checker struct {
 	mu sync.Mutex
-	// suspendedFor is the reason why writes may currently be lost. Nothing is checked while it is set.
+	// suspendedFor, if not empty, says why writes may currently be lost. Nothing is checked meanwhile.
 	suspendedFor string
 	// epoch counts the calls of resume. Requests of earlier epochs are not checked.
 	epoch       int
@@ -77,7 +77,7 @@ type checker struct {
 	exactlyOnce bool
 	commands    uint32 // the number of the last command
 	newestAcked uint32 // the highest number of an acknowledged command
-	violation   string // only the first one is kept
+	violation   string // the first violation that was found
 }
 
 func (k *checker) violate(format string, args ...any) {
@@ -100,7 +100,7 @@ func (k *checker) observe(m *machine) {
 	}
 }
 
-// suspend stops the checks, because the faults have exceeded the guarantee.
+// suspend stops the checks, because the faults exceed what the cluster promises to tolerate.
 func (k *checker) suspend(reason string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -115,14 +115,14 @@ func (k *checker) resume(h history) {
 	k.epoch++
 }
 
-// state returns a copy of the fields that the schedule depends on.
+// state returns the fields that the test's goroutine needs. excused is true while the checks are suspended.
 func (k *checker) state() (excused bool, commands, newestAcked uint32, violation string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.suspendedFor != "", k.commands, k.newestAcked, k.violation
 }
 
-// write proposes a new command, padded to a size, without waiting for it.
+// write proposes a new command with size bytes of padding, and does not wait for the result.
 func (k *checker) write(inc *incarnation, size int) {
 	k.mu.Lock()
 	k.commands++

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft"
 )
 
-// The network behaves like package tlsnet. A connection begins with both sides' storage reports, and delivers in
-// order. A partition holds messages back until it heals or the connection times out.
+// The network behaves like package tlsnet. A connection begins with an exchange of storage reports, and delivers
+// messages in order. A partition holds messages back until the partition heals or the connection times out.
 const (
 	reportInterval = time.Second
 	ioTimeout      = 5 * time.Second
@@ -91,7 +91,7 @@ func (inc *incarnation) Send(to raft.ID, frame []byte) bool {
 	return w.pipes[direction{inc.id, to}].put(inc, message{frame: frame})
 }
 
-// Servers returns the list of addresses, which a peer does not have: see node.Transport.
+// Servers returns the servers in the address list, or nil in a room. See node.Transport.
 func (inc *incarnation) Servers() []raft.ID { return inc.list }
 
 // put queues a message, unless the pipe is full or belongs to an earlier incarnation. The caller holds network.mu.
@@ -104,7 +104,7 @@ func (p *pipe) put(from *incarnation, m message) bool {
 	return true
 }
 
-// sendReports sends a server's storage report to its peers, periodically and when reportNow says so.
+// sendReports sends a server's storage report to its peers, periodically and whenever reportNow is signaled.
 func (inc *incarnation) sendReports() {
 	w, tick := inc.network, time.NewTicker(reportInterval)
 	defer tick.Stop()

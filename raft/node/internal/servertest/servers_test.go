@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// For a longer search, and to repeat one seed with its schedule:
+// The first command runs a longer search. The second repeats one seed and prints its events:
 //
 //	go test ./raft/node/internal/servertest -seeds 5000
 //	go test ./raft/node/internal/servertest -first 1234 -seeds 1 -v
@@ -27,9 +27,10 @@ const nightlySeeds = 1000
 
 // profile holds the parameters that are fixed for a whole run.
 type profile struct {
-	// room selects the configuration of `tabraft peer` instead of that of package server.
+	// room makes the servers run in a room, as `tabraft peer` does. Otherwise they run as package server does.
 	room bool
-	// The cluster begins with initial servers and then grows to size, of which at most voters vote.
+	// initial is the number of servers at the start, and size is the number to which the cluster grows. voters is the
+	// maximum number of voters.
 	initial, size, voters int
 	// staleLists is set if each server keeps the list of addresses that it first started with.
 	staleLists     bool

@@ -45,7 +45,7 @@ func (c *cluster) requestRemoval(at *server, id raft.ID) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = n.Remove(ctx, id) // converged retries the removal
+		_ = n.Remove(ctx, id) // if the removal fails, cluster.converged requests it again
 	}()
 }
 
@@ -118,7 +118,7 @@ func (c *cluster) settle() bool {
 		c.checkWaiting()
 		c.fail("endless wait: writes commit, but a server does not catch up")
 	}
-	c.run(5 * c.diskLatency) // lets the servers store that they have recovered
+	c.run(5 * c.diskLatency) // lets the servers save the end of their recovery
 	leader := c.leader()
 	if leader == nil {
 		c.fail("lost leader: the leader has stepped down without a fault")
@@ -141,8 +141,8 @@ func (c *cluster) settle() bool {
 	return true
 }
 
-// repair follows the manual's procedure for faults beyond the guarantee. It reports false if so many servers are gone
-// that only a restore would help.
+// repair follows the manual's procedure for faults that the cluster does not tolerate. It returns false if so many
+// servers are gone that only restoring a backup would help.
 func (c *cluster) repair() bool {
 	c.run(noticeLimit)
 	for range 2*len(c.servers) + 1 {
@@ -170,8 +170,8 @@ func (c *cluster) repair() bool {
 	return true
 }
 
-// restartHalted moves aside the directory of a server that has stopped on its own, and lets it join again. It reports
-// whether there was such a server. If no running server has a log, the stopped one keeps its directory.
+// restartHalted gives a halted server an empty directory, and lets it join again. It reports whether there was such a
+// server. If no running server has a log, the halted server keeps its directory.
 func (c *cluster) restartHalted() bool {
 	for _, s := range c.servers {
 		if s.halted == nil {
@@ -207,11 +207,11 @@ func (c *cluster) acceptLoss() bool {
 	return true
 }
 
-// checkOneHistory checks servers that have been connected for noticeLimit. Those that answer reads must have one
-// history, and those with another history must have stopped.
+// checkOneHistory checks that all servers that answer reads have the same history, and that servers with another
+// history have stopped. The servers must have been connected for noticeLimit.
 func (c *cluster) checkOneHistory() {
 	for _, s := range c.running() {
-		c.checker.write(s.incarnation, 0) // so that two clusters differ
+		c.checker.write(s.incarnation, 0) // if there are two clusters, this makes their histories differ
 	}
 	c.run(time.Second)
 	served := map[raft.ID]history{} // guarded by checker.mu
@@ -239,8 +239,8 @@ func (c *cluster) checkOneHistory() {
 	}
 }
 
-// checkWaiting checks that every server that is still waiting reports which servers it waits for. It need not know them
-// if it cannot reach any server with a log.
+// checkWaiting checks that every server in a bootstrap or a survey reports which servers it waits for. A server that
+// cannot reach any server with a log is exempt.
 func (c *cluster) checkWaiting() {
 	nameless := func(s *server) bool {
 		if s.incarnation == nil {
