@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// slow_network_test.go: a core with a long broadcast time (section 5.6).
+// slow_network_test.go: tests of a core on a network with a long broadcast time (section 5.6 of the paper).
 
 const broadcast = time.Second
 
-// A candidate and a new leader wait longer than replies take. The configured election timeout applies as long as
-// replies take at most a third of it.
+// A candidate and a new leader wait long enough for replies to arrive. The configured election timeout applies
+// unchanged as long as the broadcast time is at most a third of that timeout.
 func TestElectionTimeoutFollowsBroadcastTime(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	for _, d := range []time.Duration{0, time.Millisecond, testTimeout / 3} {
@@ -48,8 +48,8 @@ func TestFarCandidatesDoNotSplitTheVote(t *testing.T) {
 	}
 }
 
-// A heartbeat overtakes a large entry, and the follower refuses it. The leader resends the entry only after it has had
-// enough time to arrive.
+// A heartbeat overtakes a large entry, so the follower rejects the heartbeat. The leader resends the entry only after
+// the first copy has had enough time to arrive.
 func TestHeartbeatOvertakesEntries(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetBroadcastTime(broadcast)
@@ -72,8 +72,8 @@ func TestHeartbeatOvertakesEntries(t *testing.T) {
 	}
 }
 
-// A distant follower loses an entry after receiving many others. The leader resends the entry as promptly as it would
-// if it had sent only a few.
+// An entry for a distant follower is lost after many others have arrived. The earlier entries do not delay its
+// retransmission.
 func TestEntryLostAfterManyOthers(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.SetRoundTrip(3, broadcast)

@@ -44,8 +44,8 @@ func TestLatestSnapshotReplacesUnstartedOne(t *testing.T) {
 	}
 }
 
-// While a follower receives a snapshot, the leader keeps the entries after it, up to a limit, so
-// that the follower can continue with them.
+// While a follower receives a snapshot, the leader keeps the entries that follow the snapshot, up to a limit, so that
+// the follower can then catch up from the log.
 func TestLogKeptWhileSnapshotIsSent(t *testing.T) {
 	cfg := testConfig()
 	cfg.SnapshotChunkBytes = 10
@@ -79,7 +79,7 @@ func TestSnapshotOfOldLeaderForgotten(t *testing.T) {
 	if c.incoming.Data != nil {
 		t.Fatal("the incomplete snapshot is kept")
 	}
-	// The same snapshot from another leader may have other bytes.
+	// Another leader may encode the same snapshot differently, so its chunks cannot continue the earlier ones.
 	c = newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, part(2, 0))
 	if m := only(t, step(t, c, part(3, 10)), InstallSnapshotReply, 2); m.Hint != 0 || !m.Reject {
@@ -87,7 +87,7 @@ func TestSnapshotOfOldLeaderForgotten(t *testing.T) {
 	}
 }
 
-// A chunk of a snapshot that is too large is refused before anything is kept.
+// Step rejects a chunk if its snapshot is too large, or if its offset or configuration index is out of range.
 func TestSnapshotTooLarge(t *testing.T) {
 	cfg := testConfig()
 	cfg.MaxSnapshotBytes = 100

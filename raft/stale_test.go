@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Messages of an earlier term (5.1): a request is refused with the current term, so that the sender
-// learns it. Nothing else happens.
+// A server rejects a request from an earlier term, and replies with the current term so that the sender learns it
+// (section 5.1). No message from an earlier term changes the server's state.
 func TestMessagesOfEarlierTerms(t *testing.T) {
 	chunk := &Chunk{Size: 5, Data: []byte("state"), Configuration: Configuration{Voters: []ID{1, 2, 3}}.Encode(), ConfigurationIndex: 1}
 	messages := []struct {
@@ -62,7 +62,7 @@ func TestMessagesOfEarlierTerms(t *testing.T) {
 			c, m := server(), test.m
 			m.From, m.Term = 2, c.currentTerm-1
 			if m.Type == RequestPreVote || m.Type == RequestPreVoteReply {
-				m.Term = c.currentTerm // sent by a server in the previous term
+				m.Term = c.currentTerm // a pre-vote carries its sender's term plus 1, so this sender is a term behind
 				if m.Type == RequestPreVoteReply {
 					m.Term = c.currentTerm - 1
 				}

@@ -65,7 +65,7 @@ func (s *script) next(n int) int {
 	return int(b) % n
 }
 
-// near returns a number close to n, or far away.
+// near usually returns a number close to n, and sometimes one close to 0 or to the largest uint64.
 func (s *script) near(n uint64) uint64 {
 	switch k := s.next(16); k {
 	case 15:
@@ -82,7 +82,7 @@ type fuzzedCore struct {
 	*Core
 	t             *testing.T
 	s             script
-	inFlightSaves []uint64 // saves in flight
+	inFlightSaves []uint64 // the sequence numbers of the saves that have not completed yet
 	applied       uint64
 	seen          map[string]int
 }
@@ -308,7 +308,7 @@ func (s *script) configuration() []byte {
 	return Configuration{Voters: subset(1 + s.next(31)), Outgoing: subset(s.next(32))}.Encode()
 }
 
-// chunk adds a random part of a snapshot, which often continues the received parts.
+// chunk gives m a random snapshot chunk, which often continues the snapshot that the core is receiving.
 func (s *script) chunk(m *Message, c *Core) {
 	if s.next(30) == 0 {
 		return
@@ -337,7 +337,7 @@ func indexOf(s *Snapshot) uint64 {
 	return s.Index
 }
 
-// Messages that no correct server sends.
+// Step returns ErrImpossible for messages that no correct server sends.
 func TestStepRefusesImpossibleMessages(t *testing.T) {
 	good := Message{Type: AppendEntries, From: 2, To: 1, Term: 3, LogIndex: 2, LogTerm: 2, Entries: []Entry{noop(3, 3)}}
 	for _, test := range []struct {

@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// A tick that is late by an election timeout means that this server was suspended. It waits again
-// instead of campaigning.
+// A tick that is late by an election timeout means that the server was suspended. A follower then restarts its election
+// timer instead of campaigning.
 func TestSuspendedFollowerDoesNotCampaign(t *testing.T) {
 	c := newCore(t, testConfig(), storedTerms(3, 1))
 	step(t, c, Message{Type: AppendEntries, From: 2, Term: 2, LogIndex: 1, LogTerm: 1})
@@ -61,7 +61,7 @@ func TestSlowTimersAreNotMistakenForSuspension(t *testing.T) {
 			t.Fatal("it never steps down")
 		}
 	}
-	// A leader whose followers answer still leads.
+	// A leader with late timers stays leader as long as a majority answers.
 	c = lead(t, testConfig(), 3)
 	for range 50 {
 		c.Tick(c.now + time.Second)
@@ -134,7 +134,7 @@ func TestPeerDown(t *testing.T) {
 	}
 }
 
-// After PeerDown, a leader sends the unanswered entries again.
+// After PeerDown, a leader resends the entries that the peer has not acknowledged.
 func TestPeerDownAtLeader(t *testing.T) {
 	c := lead(t, testConfig(), 3)
 	c.Propose(c.now, []byte("x"))

@@ -24,7 +24,7 @@ type network struct {
 	mu     sync.Mutex
 	random *rand.Rand
 	loss   float64        // the fraction of messages that are dropped
-	side   map[string]int // by machine; machines on different sides cannot reach one another
+	side   map[string]int // each machine's side of a partition; different sides cannot communicate
 	hear   map[string]chan []byte
 }
 
@@ -150,7 +150,8 @@ func (h *participant) join(machine int) {
 	}()
 }
 
-// hangUp closes the socket. If noticed is false, the server does not detect that until notice is called.
+// hangUp closes the participant's socket. If noticed is false, the server considers the socket open until
+// participant.notice is called.
 func (h *participant) hangUp(noticed bool) {
 	if h.conn != nil {
 		h.hung = append(h.hung, h.conn)
@@ -274,7 +275,7 @@ func TestClusterUnderRandomFaults(t *testing.T) {
 				case n < 50:
 					h.hangUp(random.IntN(2) == 0)
 					h.join(random.IntN(3))
-				case n < 60: // reload
+				case n < 60: // the page is reloaded, which starts a new incarnation
 					h.hangUp(random.IntN(2) == 0)
 					h.moves++
 					h.person.Peer.Incarnation = fmt.Sprintf("%016x", h.moves+1)
@@ -359,8 +360,8 @@ func TestCopyOnAnotherMachineIsListed(t *testing.T) {
 	})
 }
 
-// A machine that shuts down sends its clients to another one. Peers see only those clients leave that fail to
-// reconnect.
+// A machine that shuts down tells its clients to reconnect to another machine. A client is reported as having left only
+// if it fails to reconnect.
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, rand.New(rand.NewPCG(1, 1)), 2)

@@ -88,8 +88,8 @@ func TestClientsAreToldTheDefaultPortOfTheirScheme(t *testing.T) {
 	}
 }
 
-// A client that is alone in its room gets no TURN password. It gets one before the first peer joins, and a new one
-// before the old one expires.
+// A client that is alone in its room gets no TURN password. It gets one just before it learns of its first peer, and a
+// new password before the old one expires.
 func TestTURNPasswordsForClientsInARoom(t *testing.T) {
 	_, web := start(t, Config{ICE: []string{"stun:h:1"}, Secret: "north",
 		STUNPort: 3478, Relay: true, Limits: Limits{CredentialTTL: 2 * time.Second}})
@@ -135,7 +135,8 @@ func TestTURNPasswordsAfterSleep(t *testing.T) {
 	first.expect(TypeICE)
 }
 
-// A proxy forwards the pages, but the firewall blocks the server's own port. That is logged once.
+// If tabs meet in a room but no client has contacted the STUN server, a firewall probably blocks the STUN port. The
+// server logs that warning once.
 func TestClosedPortIsLogged(t *testing.T) {
 	for kind, reached := range map[Kind]bool{KindTab: false, KindNative: true, KindStudent: false} {
 		log := make(lines, 100)
@@ -148,7 +149,7 @@ func TestClosedPortIsLogged(t *testing.T) {
 			join(t, web, tokenA, classPeer(2, 1, kind), first.peer)
 		}
 		first.expect(TypeJoined)
-		for range 20 { // the server checks for the warning before each ping
+		for range 20 { // wait for 20 pings; before each one, the server decides whether to warn
 			first.expectAny()
 		}
 		warned := len(log) == 1 && strings.Contains(<-log, "let its port through the firewall")

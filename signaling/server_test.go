@@ -61,7 +61,7 @@ func stacks() string {
 	return string(b[:runtime.Stack(b, true)])
 }
 
-// client is the other end of a connection.
+// client is the client's end of a connection to the server under test.
 type client struct {
 	t    *testing.T
 	ws   *websocket.Conn
@@ -149,7 +149,7 @@ func (c *client) expectClose(code Code) {
 	c.ws.Close()
 }
 
-// conn returns the server's end of a client's connection in the room of tokenA.
+// conn returns the server's end of the client's connection. The client must be in the room of tokenA.
 func (c *client) conn(s *Server) *conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,8 +195,8 @@ func TestRoom(t *testing.T) {
 	elsewhere.expect(TypePong) // no message from the other room precedes it
 }
 
-// Every incarnation of a server is listed, and receives each signal sent to the server's ID. One may be a copy, or an
-// earlier incarnation whose socket is still open.
+// Every incarnation of a server is listed, and receives each signal sent to the server's ID. A second incarnation
+// appears when a server is copied, or restarts while its old socket is still open.
 func TestTwoIncarnationsOfOneServer(t *testing.T) {
 	s, web := start(t, Config{})
 	watcher := join(t, web, tokenA, peer(1, 1))
@@ -301,7 +301,7 @@ func TestOtherVersion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			client := connect(t, web, c.hello)
-			client.raw(`{"type":"hello","version":1}`) // as the earliest version of the page does
+			client.raw(`{"type":"hello","version":1}`) // the earliest version of the page sends this hello
 			if m := client.expect(TypeError); m.Code != CodeVersion || !strings.HasPrefix(m.Text, c.says) || len(m.Text) > 123 {
 				t.Errorf("it is told %+v", m)
 			}
@@ -348,8 +348,8 @@ func TestTooLarge(t *testing.T) {
 	b.expectRefusal(CodeTooLarge)
 	a.expectPeer(TypeLeft, peer(2, 1))
 
-	// This is far larger than the limit, so most of it is unread when the server refuses it. The
-	// refusal must still arrive.
+	// This message is far larger than the limit, so most of it is still unread when the server refuses it. The refusal
+	// must arrive anyway.
 	a.raw(strings.Repeat(" ", 10*MaxMessageBytes))
 	a.expectRefusal(CodeTooLarge)
 }
@@ -590,8 +590,8 @@ func classPeer(n, life int, kind Kind) Peer {
 	return p
 }
 
-// In a class, students see only the teacher's pages, which see everyone, and signals pass only between students and the
-// teacher. A room with the same token is unaffected.
+// In a class, students see only the teacher's pages, and the teacher's pages see everyone. Signals pass only between a
+// student and the teacher. An ordinary room with the same token is separate from the class.
 func TestClassHasAStarTopology(t *testing.T) {
 	_, web := start(t, Config{})
 	ann, bob, teacher := classPeer(1, 1, KindStudent), classPeer(2, 1, KindStudent), classPeer(9, 1, KindTeacher)

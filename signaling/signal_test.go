@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The server relays a payload without decoding it. The relayed signal must be the same as that of
-// Encode. cutSignal must leave signals in other forms to Decode.
+// The server relays a signal's payload without decoding it, and the result must equal what Message.Encode produces.
+// cutSignal must reject signals in any other form, so that Decode handles them.
 func TestRelayedSignalMatchesEncode(t *testing.T) {
 	from := Peer{ID: "00000000000000aa", Incarnation: "00000000000000bb", Kind: KindNative}
 	for size := 1; size <= MaxPayloadBytes; size = size*3 + 1 {

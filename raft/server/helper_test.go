@@ -28,7 +28,7 @@ func (t *textMachine) Apply(_ uint64, command []byte) []byte {
 func (t *textMachine) Snapshot() []byte          { return t.is }
 func (t *textMachine) Restore(data []byte) error { t.is = bytes.Clone(data); return nil }
 
-// logBuffer keeps what a server logs.
+// logBuffer collects a server's log output.
 type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -178,7 +178,7 @@ func (m *member) metric(name string) string {
 	return value
 }
 
-// backup returns the name of a file with a backup.
+// backup writes a backup of the server to a temporary file, and returns the file's path.
 func (m *member) backup() string {
 	m.t.Helper()
 	var b bytes.Buffer

@@ -21,8 +21,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// store is a node.Streamer that counts how often it has applied each command. The result of a command is that command
-// repeated twice.
+// store is a node.Streamer that counts how often it has applied each command. The result of a command is two copies of
+// the command.
 type store struct{ values map[string]int }
 
 func (s *store) Apply(_ uint64, command []byte) []byte {
@@ -80,8 +80,8 @@ func startStores(all ...*member) {
 	}
 }
 
-// proposeAll proposes count commands of about size bytes at once, and calls the function meanwhile after the first
-// result.
+// proposeAll concurrently proposes count commands of about size bytes each. When the first result arrives, it calls the
+// callback meanwhile.
 func (m *member) proposeAll(name string, count, size int, meanwhile func()) {
 	var all sync.WaitGroup
 	var first sync.Once
@@ -162,7 +162,7 @@ func TestHangingApplyShowsInLogAndMetrics(t *testing.T) {
 	})
 }
 
-// The commands' results are also larger than a frame.
+// This test also covers command results that are larger than a frame.
 func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	tier.Long(t)
 	all := newMembers(t, 4)
@@ -207,7 +207,8 @@ func TestStreamedStateSurvivesRestartJoinAndRestore(t *testing.T) {
 	again.Server = nil
 }
 
-// pausingStore is a store whose snapshots wait before they are written. They fail once resume is closed.
+// pausingStore is a store that waits for a value on resume before it writes each snapshot. Once resume is closed, every
+// snapshot fails.
 type pausingStore struct {
 	store
 	captured, resume chan struct{}
@@ -241,7 +242,7 @@ func TestCommandsDuringASnapshotSurviveARestart(t *testing.T) {
 		t.Error("there is no snapshot")
 	}
 	m.write("after")
-	close(machine.resume) // makes the next snapshot fail; it is due, and would replace the log again
+	close(machine.resume) // fails the next snapshot, which is already due and would rewrite the log
 	m.stop()
 	startStores(m)
 	m.wantOnce(82)
@@ -259,7 +260,7 @@ func TestTooLargeStateShowsInLogAndMetrics(t *testing.T) {
 	m, machine := newMembers(t, 1)[0], &hugeMachine{size: 256<<20 + 1}
 	m.cfg.Machine = machine
 	start(m)
-	for range 40 { // enough for a snapshot
+	for range 40 { // enough data to trigger a snapshot
 		m.write(strings.Repeat("x", 190_000))
 	}
 	m.awaitLog("too large")

@@ -16,7 +16,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// rollBackInPlace restores files as a disk snapshot does, leaving no evidence that they changed.
+// rollBackInPlace overwrites the log files in dir with their copies in old. Like restoring a disk snapshot, this leaves
+// no evidence of the rollback.
 func rollBackInPlace(t *testing.T, dir, old string) {
 	for _, name := range []string{"log-a", "log-b", "length"} {
 		b, err := os.ReadFile(filepath.Join(old, name))
@@ -25,8 +26,8 @@ func rollBackInPlace(t *testing.T, dir, old string) {
 	}
 }
 
-// powerCut lets servers 1 and 2 acknowledge "red" while 3 is down. Then all servers stop, and server 2 loses that
-// command.
+// powerCut commits the command "red" on servers 1 and 2 while server 3 is down. Then it stops all servers and applies a
+// disk fault that makes server 2 lose that command.
 func powerCut(t *testing.T, fault func(t *testing.T, dir, old string)) []*member {
 	t.Helper()
 	all := startMembers(t, 3)
@@ -80,7 +81,7 @@ func TestDiskFaultOnAMinorityLosesNothing(t *testing.T) {
 	})
 }
 
-// The manual documents this limitation.
+// A rollback that leaves no evidence can lose an acknowledged write. The manual documents this limitation.
 func TestRollbackWithoutAnyEvidenceIsNotDetected(t *testing.T) {
 	tier.Long(t)
 	all := powerCut(t, rollBackInPlace)
@@ -117,7 +118,8 @@ func TestMajorityRestartsWithoutTheRest(t *testing.T) {
 	all[1].want("green")
 }
 
-// grownFromOne returns a cluster of three servers with the state "red". The first one still lists only itself.
+// grownFromOne returns a cluster that has grown from one server to three, with the state "red". The first server's
+// Config.Servers still lists only that server.
 func grownFromOne(t *testing.T) []*member {
 	all := newMembers(t, 3)
 	all[0].cfg.Servers = all[0].cfg.Servers[:1]

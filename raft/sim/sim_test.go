@@ -24,7 +24,7 @@ var (
 	flagUpdate = flag.Bool("update", false, "write what the tests compare with into testdata")
 )
 
-// fixedSeeds is how many seeds are the same in every run.
+// fixedSeeds is the number of seeds that TestShort always runs, starting from 1.
 const fixedSeeds = 80
 
 // TestShort runs the fixed seeds and those derived from tier.Seed.
@@ -57,7 +57,7 @@ func TestShort(t *testing.T) {
 	}
 }
 
-// Every run of this test loses disks, in clusters whose members change and that mostly grow from one server.
+// Every run combines disk loss with membership changes. Most of the clusters start with a single voter.
 func TestDiskLossWhileMembersChange(t *testing.T) {
 	tier.Once(t)
 	first := cmp.Or(*flagFirst, tier.Seed(t)*1e4)
@@ -191,7 +191,7 @@ func TestInjectedBugs(t *testing.T) {
 // the events.
 func findBug(t *testing.T, bug string) (Settings, []Event) {
 	t.Helper()
-	const longest = 150 // limit for a shrunk trace; a tenth of the original length is allowed if that is more
+	const longest = 150 // a shrunk trace may have this many events, or a tenth of the original if that is more
 	for seed := uint64(1); seed <= 1000; seed++ {
 		set := Draw(seed, 4000)
 		if set.Servers != 3 {

@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// BenchmarkPlay plays ten seconds of five servers, with all events for the page.
+// BenchmarkPlay simulates five servers for ten seconds, and records all events that the page would show.
 func BenchmarkPlay(b *testing.B) {
 	for b.Loop() {
 		s := NewStory()

@@ -6,7 +6,7 @@ import (
 	"tabraft/raft/stage"
 )
 
-// Server 1 leads and stops. Server 3 takes over.
+// Server 1 becomes leader and then crashes. Server 3 takes over.
 func Example() {
 	w := stage.New()
 	for _, command := range []string{"new 1 2 3", "tick 1", "settle quiet", "crash 1"} {

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// try opens a lesson and runs steps, ignoring those that fail. "back" returns to the start.
+// try opens a lesson and runs the given steps, ignoring those that fail. The step "back" rewinds to the lesson's start.
 func try(t *testing.T, number int, steps []string) *Story {
 	t.Helper()
 	s := NewStory()
@@ -36,8 +36,8 @@ func (s *Story) take(step string, begin time.Duration) {
 	_, _ = s.Do(s.at, step)
 }
 
-// The steps in the lesson reach every goal. Doing nothing reaches no goal, and neither the first nor the second half of
-// the steps reaches the last goal.
+// A lesson's own steps reach all of its goals. Doing nothing reaches no goal, and neither half of the steps reaches the
+// last goal on its own.
 func TestLessonsCanBeSolved(t *testing.T) {
 	lessons := readLessons()
 	var numbers []int
@@ -76,8 +76,8 @@ func TestLessonsCanBeSolved(t *testing.T) {
 	}
 }
 
-// The steps still reach every goal for a slow reader, who takes five minutes for the text and a minute before each
-// action while the lesson plays at its initial speed.
+// A lesson's steps still reach every goal for a slow reader, who spends five minutes on the text and a minute before
+// each action. Meanwhile the simulation runs at the page's default speed, 1/20 of real time.
 func TestLessonsWaitForSlowReaders(t *testing.T) {
 	const text, act = 5 * time.Minute / 20, time.Minute / 20
 	for _, l := range readLessons() {
@@ -157,7 +157,8 @@ func TestQuorumAdvice(t *testing.T) {
 	}
 }
 
-// When played as on the page, each lesson pauses at least once, with these captions.
+// When a lesson is played through Story.Call, as the page does, it pauses at least once and shows the expected
+// captions.
 func TestLessonsPause(t *testing.T) {
 	want := map[int][]string{
 		1: {"S5 won term 3 with votes from S3, S4 and itself.",

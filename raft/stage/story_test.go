@@ -107,8 +107,8 @@ func TestScenariosFitInLinks(t *testing.T) {
 	t.Logf("%d to %d characters, median %d", lengths[0], lengths[len(lengths)-1], lengths[len(lengths)/2])
 }
 
-// Replaying a scenario gives the same events, byte for byte, as does rewinding it to any moment and returning to the
-// branch.
+// Replaying a scenario gives the same events, byte for byte. So does rewinding the scenario to any moment and then
+// switching back to the original branch.
 func TestReplayGivesSameEvents(t *testing.T) {
 	texts := []string{"new 1 2 3 4 5 timeout=150ms seed=3\nplay 300ms\ncrash leader\nplay 200ms\npropose 1 x\nplay 300ms"}
 	for _, name := range []string{"figure8", "check_quorum", "snapshot_chunks", "joint"} {
@@ -140,12 +140,12 @@ func TestReplayGivesSameEvents(t *testing.T) {
 	}
 }
 
-// commandsOnly drops the comments, which Story.Text omits.
+// commandsOnly drops the events that come from a scenario's comments, because Story.Text omits comments.
 func commandsOnly(events []string) []string {
 	return slices.DeleteFunc(slices.Clone(events), func(e string) bool { return strings.Contains(e, `"by":"test"`) })
 }
 
-// One long play has the same events as many short ones.
+// One long "play" command produces the same events as many short ones.
 func TestPlayInFramesGivesSameEvents(t *testing.T) {
 	const begin = "new 1 2 3 4 5 timeout=150ms seed=2\n"
 	whole := openScenario(t, begin+"play 1s")

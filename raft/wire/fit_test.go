@@ -41,7 +41,7 @@ func TestMessageSizeIsExact(t *testing.T) {
 			body += MessageSize(&m)
 		}
 		frame := AppendRaft(nil, cluster, messages)
-		if got := len(frame) - HeaderSize - 2; got != body { // the two counts take one byte each
+		if got := len(frame) - HeaderSize - 2; got != body { // the message count and the entry count take one byte each
 			t.Fatalf("%d bytes of messages, MessageSize says %d", got, body)
 		}
 		if over := SizeRaft(messages) - len(frame); over < 0 || over > 4 {

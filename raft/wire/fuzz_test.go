@@ -9,9 +9,9 @@ import (
 	"tabraft/raft"
 )
 
-// allocationBound returns how many bytes decoding n bytes may allocate. The largest values are a
-// raft.Message of about 100 bytes from 8 encoded bytes, a raft.Entry of 48 from 3, and a
-// ProposalReply of 64 from 6. The text of an error takes some more.
+// allocationBound returns how many bytes decoding n bytes may allocate. The worst cases are a raft.Message (8 encoded
+// bytes become about 100), a raft.Entry (3 become 48) and a ProposalReply (6 become 64). The constant leaves room for
+// an error message.
 func allocationBound(n int) uint64 { return uint64(n)*32 + 4096 }
 
 // allocates reports whether f allocates more than bound bytes. It takes the minimum of several measurements, because

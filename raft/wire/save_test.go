@@ -32,7 +32,8 @@ func TestGoldenSaves(t *testing.T) {
 	}
 }
 
-// An older program sees an unknown version in a save with an upgrade, so it cannot mistake the save for a damaged one.
+// A save that contains an EntryUpgrade has a newer format version. So an older program reports an unknown version
+// instead of mistaking the save for a damaged one.
 func TestSaveWithUpgrade(t *testing.T) {
 	entry := raft.Entry{Index: 1, Term: 1, Kind: raft.EntryUpgrade, Data: []byte{2}}
 	save := raft.Save{HardState: raft.HardState{Term: 1}, Entries: []raft.Entry{entry}}

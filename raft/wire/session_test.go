@@ -39,7 +39,7 @@ func TestFramesOfSessionsAndExternalSnapshots(t *testing.T) {
 	}
 }
 
-// Programs that read versions up to 3 must refuse these saves as newer, and not as damaged.
+// These saves have format versions 4 and 5, so that older programs reject them as too new instead of as damaged.
 func TestSavesOfSessionsAndExternalSnapshotsHaveNewVersions(t *testing.T) {
 	external := snapshotOf(2, 1)
 	external.External = true

@@ -91,8 +91,8 @@ func samples() []sample {
 	}
 }
 
-// golden compares got with testdata/name.hex, which is written by hand from the package comment.
-// The file has hex digits, with spaces and line breaks anywhere. A comment begins with #.
+// golden compares got with testdata/name.hex, which is derived from the format in the package comment, not from the
+// encoder's output. The file has hex digits, with spaces and line breaks anywhere. A comment begins with #.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	if want := readHex(t, name); !bytes.Equal(got, want) {

@@ -29,11 +29,11 @@ type broker struct {
 	passed [][]byte // all forwarded PUBLISH packets
 }
 
-// reader is a client of the broker.
+// reader is the broker's state for one connected client.
 type reader struct {
 	ws     *websocket.Conn
 	topics []string
-	will   []byte // its last will packet, or nil
+	will   []byte // the client's MQTT Last Will, published when it disconnects; may be nil
 }
 
 func newBroker(t *testing.T) *broker {

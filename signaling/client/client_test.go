@@ -65,7 +65,7 @@ func (f *fakeSocket) alive() bool {
 	return !f.ended
 }
 
-// hangUp closes the socket.
+// hangUp closes the socket with the given error as the reason.
 func (f *fakeSocket) hangUp(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,11 +118,11 @@ type world struct {
 	dials   []time.Duration // the time of each attempt, relative to the start
 	tries   atomic.Int32    // number of attempts
 	sockets chan *fakeSocket
-	hello   string      // the last hello
+	hello   string      // the hello of the latest attempt
 	down    atomic.Bool // if set, dialing fails
 }
 
-// inWorld runs a test in virtual time, with random as the backoff's fixed random value.
+// inWorld runs a test in virtual time. The client's backoff jitter always gets the value random.
 func inWorld(t *testing.T, random float64, test func(t *testing.T, w *world)) {
 	t.Helper()
 	inWorldWith(false, t, random, test)
@@ -272,8 +272,8 @@ func TestBadServer(t *testing.T) {
 	}
 }
 
-// The wait after n failures in a row is uniform below min(MaxRetry, FirstRetry*2^n). The first
-// retry is quick. The client never gives up.
+// The wait after n failures in a row is uniformly distributed below min(MaxRetry, FirstRetry*2^(n-1)). The client never
+// gives up.
 func TestBackoffBounds(t *testing.T) {
 	const almostOne = 0.999999
 	for _, random := range []float64{0.1, 0.5, almostOne} {
@@ -454,7 +454,8 @@ func TestRetryResetsBackoff(t *testing.T) {
 	})
 }
 
-// When a suspended tab resumes, its timer has expired but messages are waiting. The client must read those first.
+// When a suspended tab resumes, the client's timer has expired but messages are waiting. The client must read the
+// messages before it concludes that the server is silent.
 func TestSuspensionIsNotSilence(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		s := w.admit()

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// browser replaces the global WebSocket class for one test. Its instances are passive, and the test acts as both
-// browser and server.
+// browser replaces the global WebSocket class for one test. The fake sockets fire no events by themselves: the test
+// acts as both browser and server.
 type browser struct {
 	created []js.Value
 }

@@ -40,7 +40,7 @@ func (e events) Connection(connected bool, err error) {
 	}
 }
 
-// expect waits for this event, which must be the next one. Consecutive disconnects count as one.
+// expect waits for the given event, which must be the next one apart from "lost" events.
 func (e events) expect(t *testing.T, want string) {
 	t.Helper()
 	e.either(t, want)

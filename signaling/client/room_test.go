@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// golden is the room of the golden values below. They were computed from the package comment, with
-// Python's hashlib and Node's crypto.
+// golden is the room that the expected values below belong to. Those values were computed independently, by following
+// the package comment with Python's hashlib and Node's crypto.
 var golden = Room{Name: "amber-otter-42", Key: [16]byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}}
 
 const (

@@ -17,7 +17,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// brokers has a function for each MQTT broker, which starts it with the user mia and returns its address.
+// brokers has a function for each MQTT broker. The function starts the broker with one user, mia, and returns its URL.
 var brokers = map[string]func(t *testing.T) string{"mochi": mochi, "mosquitto": mosquitto}
 
 func mochi(t *testing.T) string {

@@ -15,7 +15,7 @@ import (
 	"tabraft/signaling/client"
 )
 
-// A balancer is a load balancer that forwards each connection to any machine that accepts it.
+// A balancer is a load balancer that forwards each connection to a random machine that is reachable.
 type balancer struct {
 	net.Listener
 	machines []string // addresses
@@ -68,7 +68,7 @@ type testClient struct {
 	present map[string]signaling.Peer
 	left    int // number of Left events
 	wrong   error
-	heard   chan string // payloads
+	heard   chan string // the payloads of the received signals
 }
 
 func newTestClient(url string, room client.Room, n int) *testClient {
@@ -111,7 +111,8 @@ func (p *testClient) Left(q signaling.Peer) {
 func (p *testClient) Signal(from signaling.Peer, payload []byte) { p.heard <- string(payload) }
 func (p *testClient) Connection(bool, error)                     {}
 
-// listed returns an error unless every client is connected, and lists each other client in its room exactly once.
+// listed returns a check that fails unless every client is connected, and lists each other client in its room exactly
+// once.
 func listed(clients []*testClient) func() error {
 	return func() error {
 		rooms := map[string][]string{}

@@ -67,7 +67,7 @@ func shell(t *testing.T, dir, command string, environment ...string) *process {
 	return start(t, append(environment, path), "sh", "-c", "cd "+dir+" && exec "+strings.TrimSpace(command))
 }
 
-// checkServes checks that the page is served, and that two clients in a room are introduced.
+// checkServes checks that the page is served at address, and that two clients can join a room and exchange a signal.
 func checkServes(t *testing.T, address string) {
 	t.Helper()
 	dial := func(ctx context.Context, network, at string) (net.Conn, error) {
@@ -141,9 +141,9 @@ func TestService(t *testing.T) {
 	checkServes(t, "https://raft.example.org/")
 }
 
-// Docker may be missing here. So the test imitates the last stage of the Dockerfile: it runs the
-// program alone in a folder, as the named user. `make test-deploy` does the same as the RUN line of
-// the first stage.
+// Docker may not be installed, so the test imitates the Dockerfile's last stage: it runs the program in an otherwise
+// almost empty root directory, as an unprivileged user. `make test-deploy` has built the program as the first stage
+// would.
 func TestDockerfile(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("this needs root")

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestMain runs the tests in a separate network namespace, where the manual's addresses and ports
-// are free. All processes of the tests end with it. A copy of the test binary can also run as a
-// NATS server, so that a test can kill it.
+// TestMain runs the tests in their own network and PID namespaces, so the manual's addresses and ports are free, and no
+// child process outlives the tests. With E2E_NATS set, the test binary instead runs as a NATS server, which a test can
+// kill.
 func TestMain(m *testing.M) {
 	if config := os.Getenv("E2E_NATS"); config != "" {
 		serveNATS(config)

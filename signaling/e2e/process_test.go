@@ -72,7 +72,7 @@ func run(t *testing.T, cmd *exec.Cmd) *process {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.Setpgid = true // nginx has child processes
+	cmd.SysProcAttr.Setpgid = true // so that signals also reach child processes, such as nginx's workers
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func TestGreedyAddressLosesItsLeastActiveClient(t *testing.T) {
 			t.Fatalf("%v lost a place while others were free", lost)
 		}
 	}
-	// The least recently active of three guests in one /64 is evicted.
+	// Three guests share one IPv6 /64 prefix. The least recently active of them is evicted.
 	if lost := p.Acquire(guest{20, "203.0.113.9"}); !slices.Equal(lost, []guest{{6, "2001:db8:1:2:3::"}}) {
 		t.Errorf("%v lost their places", lost)
 	}

@@ -99,7 +99,7 @@ func TestSTUN(t *testing.T) {
 	}
 }
 
-// On a computer with several addresses, the response comes from the one that received the request.
+// On a computer with several addresses, the response comes from the address that received the request.
 func TestResponseComesFromTheRequestedAddress(t *testing.T) {
 	packets, err := net.ListenPacket("udp", ":0")
 	must.Succeed(t, err)
@@ -108,7 +108,7 @@ func TestResponseComesFromTheRequestedAddress(t *testing.T) {
 	defer s.Close()
 	_, port, _ := net.SplitHostPort(packets.LocalAddr().String())
 	addresses := []string{"127.0.0.1", "::1"}
-	if runtime.GOOS == "linux" { // macOS lacks 127.0.0.2, and only on Linux does the relay choose its source address
+	if runtime.GOOS == "linux" { // only Linux has 127.0.0.2 and lets the relay choose its source address
 		addresses = append(addresses, "127.0.0.2")
 	}
 	for _, address := range addresses {

@@ -32,7 +32,7 @@ func (s *crashStorage) restore(records [][]byte) {
 
 // storageFault describes a rollback of a server's storage.
 type storageFault struct {
-	leads   int  // which tab leads at first; this determines whether later terms are equal
+	leads   int  // the tab that leads first, which decides whether the servers' later terms are equal
 	writes  int  // the number of acknowledged writes that are lost
 	running bool // the backup was made while the server ran
 }
@@ -69,8 +69,8 @@ func (a storageFault) inject(w *world) (storages []*crashStorage, tabs []*testSe
 	}
 	fill(tabs[0], "a", a.writes)
 	w.awaitSame(tabs[:2]...)
-	// Wait for the writes to be known as durable: peers learn a leader's durable state from its digests, and a single
-	// commit is saved after a delay.
+	// Give the other server time to learn that tabs[1] has stored the writes. A leader reports its durable state only
+	// in its digests, and a single commit is saved only after a delay.
 	if tabs[1].State().Role == "leader" || a.writes == 1 {
 		time.Sleep(time.Second)
 	}
@@ -102,8 +102,8 @@ func TestServerFromOldBackupRejoins(t *testing.T) {
 	})
 }
 
-// One computer's storage is rolled back while all tabs are closed. Another server has saved its watermark, so it
-// recovers, and no server that lacks the writes is elected.
+// One server's storage is rolled back while all tabs are closed. Another server has saved a watermark that reveals the
+// rollback. So the cluster recovers, and elects no server that lacks the writes.
 func TestRollbackWhileAllTabsAreClosed(t *testing.T) {
 	storageFaults(t, func(t *testing.T, w *world, a storageFault) {
 		storages, tabs := a.inject(w)
@@ -118,8 +118,8 @@ func TestRollbackWhileAllTabsAreClosed(t *testing.T) {
 	})
 }
 
-// The damaged tail of a log may have held acknowledged writes. The server does not vote until the server that has them
-// returns, and both pages report that.
+// The damaged tail of a server's log may have held acknowledged writes. So that server does not vote until a peer that
+// has the writes returns. Meanwhile both open pages explain the wait.
 func TestServerWithDamagedLogWaits(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		a := storageFault{writes: 21, running: true}
@@ -146,8 +146,8 @@ func TestServerWithDamagedLogWaits(t *testing.T) {
 	})
 }
 
-// Two servers that lack acknowledged writes elect a leader while the only server that has them is down. When it
-// returns, all three report the divergence, and the users choose a history.
+// Two servers that lack acknowledged writes elect a leader while the only server with those writes is down. When that
+// server returns, all three report the divergence, and the users choose a history.
 func TestUsersChooseBetweenTwoHistories(t *testing.T) {
 	for _, keep := range []int{0, 2} {
 		t.Run(fmt.Sprint("tab ", keep), func(t *testing.T) {
@@ -178,8 +178,8 @@ func TestUsersChooseBetweenTwoHistories(t *testing.T) {
 	}
 }
 
-// A tab was frozen while another tab ran its server, so the peers' watermarks are ahead of its memory. Its storage was
-// not rolled back, though, and must not be archived.
+// A tab was frozen while another tab ran its server, so the peers' watermarks are ahead of the frozen tab's in-memory
+// state. The server's storage was not rolled back, though, and must not be archived.
 func TestFrozenTabIsNotMistakenForARollback(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.startFirst()

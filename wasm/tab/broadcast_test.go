@@ -153,7 +153,7 @@ func TestMoveToWebRTC(t *testing.T) {
 	})
 }
 
-// Two tabs of one browser and a native server: all use WebRTC.
+// In a cluster of two tabs of one browser and a native server, all links use WebRTC.
 func TestTabsAndANativeServer(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		w.browser = meshtest.NewBrowser()

@@ -47,7 +47,7 @@ func TestBusyStorageIsRetried(t *testing.T) {
 	})
 }
 
-// A server that is crashed while waiting for its storage does not restart automatically, but can be restarted later.
+// If Crash is called while a server waits for its storage, the server stops retrying. A later Restart still works.
 func TestCrashWhileStorageIsBusy(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.start(signaling.KindTab, w.creatorHome())

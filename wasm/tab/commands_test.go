@@ -60,7 +60,7 @@ func TestThreeServersAnswerCommands(t *testing.T) {
 	})
 }
 
-// checkLog checks the limits of Log, on a server with at least eight entries.
+// checkLog checks how Server.Log handles index ranges. The server must have at least eight entries.
 func checkLog(t *testing.T, s *testServer) {
 	t.Helper()
 	last := s.State().LastIndex
@@ -239,7 +239,7 @@ func TestSessionExpires(t *testing.T) {
 		s.must(put("k", "1"))
 		l, _ := s.current()
 		opened := make(chan error, kv.MaxSessions)
-		for range kv.MaxSessions { // these evict the server's session
+		for range kv.MaxSessions { // the new sessions evict the server's own
 			l.node.ProposeFunc(encode(&kv.Command{Op: kv.OpenSession}), 0, func(_ node.Result, err error) {
 				opened <- err
 			})

@@ -189,7 +189,8 @@ func TestLeaderHandsOver(t *testing.T) {
 	}
 }
 
-// leaderLeaves checks whether a departing leader asks exactly one server to take over.
+// leaderLeaves makes the leader leave, with Settings.HandOver set to asks. It checks that exactly one server receives
+// TimeoutNow if asks is true, and none otherwise.
 func (w *world) leaderLeaves(asks bool, servers []*testServer) {
 	w.t.Helper()
 	servers[0].must(put("before", "x"))

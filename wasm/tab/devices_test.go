@@ -40,7 +40,7 @@ type device struct {
 	latency time.Duration
 	browser *meshtest.Browser
 	created bool // its storage marks it as the room's creator
-	isOld   bool // its pages are of a version without dynamic quorums
+	isOld   bool // the device runs an older version, without dynamic quorums
 	stored  []*memoryHome
 	running []*Server // the servers of its tabs, and their extras
 	side    int       // only devices on the same side can communicate
@@ -185,7 +185,7 @@ func (p *deviceRoom) connect() {
 	}
 }
 
-// rejoin brings the device back, however it departed.
+// rejoin reconnects the device, and opens a tab if it has none.
 func (d *device) rejoin() {
 	if d.moveTo(0); len(d.servers()) == 0 {
 		d.open()
@@ -215,7 +215,8 @@ func (d *device) write() bool {
 	return true
 }
 
-// keepWriting writes periodically from the device until stop is called. stop returns the longest commit latency.
+// keepWriting writes periodically from the device until stop is called. stop returns the longest wait for a successful
+// write, including failed attempts.
 func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 	stopped, longest := make(chan struct{}), make(chan time.Duration, 1)
 	go func() {
@@ -243,8 +244,8 @@ func (d *device) keepWriting(pause time.Duration) (stop func() time.Duration) {
 	return stop
 }
 
-// voters returns the devices that have a vote, sorted, as one device sees them. It returns nil during a membership
-// change.
+// voters returns the sorted IDs of the devices that have a vote, as d sees them. It returns nil if d has no tab, or
+// during a membership change.
 func (d *device) voters() (ids []raft.ID) {
 	servers := d.servers()
 	if len(servers) == 0 {
@@ -284,8 +285,8 @@ func (p *deviceRoom) eventually(what string, holds func() bool) {
 	}
 }
 
-// settle waits until the given devices can commit, and the expected ones are voters. The first device must be among
-// them.
+// settle waits until the given devices can commit, and the expected number of them are voters. present[0] must become
+// one of the voters.
 func (p *deviceRoom) settle(present ...*device) {
 	p.t.Helper()
 	want := min(len(present)-1+len(present)%2, node.DefaultVoters)
@@ -316,7 +317,8 @@ func (p *deviceRoom) openAll(maxTabs int) {
 	p.settle(p.devices...)
 }
 
-// checkHistory checks that the devices commit, and have every acknowledged write. It returns the number of writes.
+// checkHistory checks that each of the given devices can commit, and has every acknowledged write. It returns the
+// number of acknowledged writes.
 func (p *deviceRoom) checkHistory(present ...*device) int {
 	p.t.Helper()
 	for _, d := range present {

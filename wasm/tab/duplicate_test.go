@@ -16,7 +16,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// copied returns a copy of the home with the same ID and stored state, as copying a browser profile would.
+// copied returns a new memoryHome with the same ID and stored state, as copying a browser profile would.
 func (h *memoryHome) copied(t *testing.T) *memoryHome {
 	t.Helper()
 	stored, err := h.storage.Load()
@@ -92,7 +92,7 @@ func TestCopyIsSilentWhileItIsArchived(t *testing.T) {
 }
 
 // A whole browser is copied while the signaling server is down. When signaling returns, the copies may connect first
-// and form a cluster, in which case the originals stop. Exactly one server of each pair keeps running.
+// and form a cluster, in which case the originals stop. An original and its copy never both keep running.
 func TestCopiedProfileWhileSignalingIsDown(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		a := w.startFirst()

@@ -26,12 +26,12 @@ type testBrowser struct {
 	taken map[*memoryHome]*testServer
 }
 
-// testPage is a page: a server of its own, and the extras that it runs.
+// testPage simulates a page, which runs its own server and possibly extras (stored servers whose tabs are closed).
 type testPage struct {
 	*testServer
 	house *testBrowser
 
-	// testBrowser.mu guards these.
+	// testBrowser.mu guards the fields below.
 	extras map[*memoryHome]*testServer
 	asked  int // how often the server requested extras
 	ended  int // how often the server requested that the extras stop
@@ -149,8 +149,8 @@ func (p *testPage) commitsWithin(limit time.Duration, key string) {
 	}
 }
 
-// withPages runs a test twice in a room without signaling: with pages that start extras at any time, and with tabraft's
-// own pages, which start them only when they load.
+// withPages runs a test twice in a room without signaling: with pages that use join(), which start extras at any time,
+// and with tabraft's own pages, which start extras only while loading.
 func withPages(t *testing.T, test func(t *testing.T, w *world, atStart bool)) {
 	for name, atStart := range map[string]bool{"join": false, "own page": true} {
 		t.Run(name, func(t *testing.T) {
@@ -162,7 +162,8 @@ func withPages(t *testing.T, test func(t *testing.T, w *world, atStart bool)) {
 	}
 }
 
-// openLeader opens a page that takes over the leader, which this page runs as an extra. Both pages can write meanwhile.
+// openLeader transfers leadership to the extra with the given number, which p runs. Then it opens a new page that takes
+// over that server, and checks that both pages can write during the takeover.
 func (p *testPage) openLeader(number int, atStart bool) *testPage {
 	p.world.t.Helper()
 	must.Succeed(p.world.t, p.Transfer(p.world.t.Context(), p.house.homes[number].id))
@@ -234,8 +235,8 @@ func TestExtrasAfterTabsCloseWhileAPageIsOpen(t *testing.T) {
 	})
 }
 
-// On a slow computer, a new tab discovers the older ones so late that it tries to run their servers as extras. It must
-// not take over a server whose tab is closed later.
+// On a slow computer, a new tab discovers the older tabs so late that it has already begun to start their servers as
+// extras. The new tab must give up those extras, and not run them when an older tab closes later.
 func TestLateExtrasDoNotStart(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""
@@ -294,8 +295,8 @@ func TestNoExtrasDuringInjectedFaults(t *testing.T) {
 	}
 }
 
-// A browser restores two of five tabs at the same time. The older page runs the other servers,
-// each of them once.
+// A browser reopens two of five tabs at almost the same time. The older page runs the other three servers as extras,
+// and the newer page runs none.
 func TestTwoRestoredTabsRunAllFiveServers(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""
@@ -316,8 +317,8 @@ func TestTwoRestoredTabsRunAllFiveServers(t *testing.T) {
 	})
 }
 
-// A tab becomes a new server while all other tabs are closed. Its page runs their servers as extras, so that they can
-// admit it.
+// A tab starts a new server while all other tabs are closed. The page runs the closed tabs' servers as extras, so that
+// they can admit the new server.
 func TestNewServerNeedsExtras(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		w.addr = ""

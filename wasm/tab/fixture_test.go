@@ -71,11 +71,11 @@ type world struct {
 	changed chan struct{} // closed at the next event of any server
 }
 
-// testServer is a Server, with its Home and the events that it reported.
+// testServer is a Server, with its Store and the events that it reported.
 type testServer struct {
 	*Server
 	world *world
-	home  *memoryHome   // nil if the Home is of another type
+	home  *memoryHome   // nil if the Store is of another type
 	tab   *meshtest.Tab // nil without a Broadcaster
 
 	rejoins atomic.Int32 // how often it asked to be replaced by a new server
@@ -147,7 +147,7 @@ func (w *world) all() []*testServer {
 	return slices.Clone(w.servers)
 }
 
-// start starts a server with a Home.
+// start starts a server on the given Store.
 func (w *world) start(kind signaling.Kind, home Store) *testServer {
 	w.t.Helper()
 	s := &testServer{world: w}
@@ -225,7 +225,7 @@ func (s *testServer) ended(why error) {
 
 func (s *testServer) observe(e view.Event) {
 	m, _ := e.Data.(view.MessageEvent)
-	if e.Kind != "message" || m.Type == raft.TimeoutNow.String() { // there are too many other messages
+	if e.Kind != "message" || m.Type == raft.TimeoutNow.String() { // other messages are too numerous to record
 		s.mu.Lock()
 		s.events = append(s.events, e)
 		s.mu.Unlock()
@@ -281,8 +281,8 @@ func (w *world) await(what string, ok func() bool) {
 	}
 }
 
-// awaitVoters waits until the given servers are the only members, have the maximum number of voters, and follow one
-// leader. Each must know that, reach all voters, and see no membership change in progress.
+// awaitVoters waits until the given servers are the cluster's only members, as many of them vote as node.DefaultVoters
+// allows, and all follow one leader. Each server must also reach all voters, and see no membership change in progress.
 func (w *world) awaitVoters(servers ...*testServer) (leader *testServer) {
 	w.t.Helper()
 	w.await("voters with a leader", func() bool {
@@ -398,7 +398,7 @@ func (w *world) awaitSame(servers ...*testServer) {
 	})
 }
 
-// memoryHome is an in-memory Home. Its storage survives restarts, and each new incarnation fences off the earlier ones.
+// memoryHome is an in-memory Store. Its data survives restarts, and each new incarnation fences off the earlier ones.
 type memoryHome struct {
 	id      raft.ID
 	storage *node.MemoryStorage
@@ -407,7 +407,7 @@ type memoryHome struct {
 	cluster    uint64
 	room       client.Room // the last argument of SetRoom
 	runs       int
-	failed     func(error) // the current incarnation's callback
+	failed     func(error) // the callback that was passed to the latest successful Begin
 	archived   bool
 	beginErr   error // if set, Begin returns it
 	writeErr   error // if set, SetCluster, SetRoom and Prove return it
@@ -423,7 +423,7 @@ type memoryHome struct {
 	outdated atomic.Bool
 }
 
-// nextRandom returns the next random number of the test's seed, which is never 0.
+// nextRandom returns the next number from the test's seeded random generator. The number is never 0.
 func (w *world) nextRandom() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -434,7 +434,7 @@ func (w *world) newHome() *memoryHome {
 	return &memoryHome{id: raft.ID(w.nextRandom()), storage: node.NewMemoryStorage(0)}
 }
 
-// creatorHome returns the Home of the server that bootstraps a cluster.
+// creatorHome returns the Store of the server that bootstraps a cluster.
 func (w *world) creatorHome() *memoryHome {
 	h := w.newHome()
 	h.cluster = uint64(h.id)>>16 ^ 0xc1

@@ -93,7 +93,7 @@ func (d *crashStore) HasSpace() error { return nil }
 
 func (d *crashStore) Close() error { return nil }
 
-// crashHome is a Home backed by a crashStorage. It mirrors browserHome.
+// crashHome is a Store backed by a crashStorage. It mirrors browserStore.
 type crashHome struct {
 	*logStore
 	crashStore *crashStore
@@ -365,7 +365,8 @@ func TestNewClusterForcedTwice(t *testing.T) {
 }
 
 // Two servers that seemed lost were only partitioned, and continued as a majority. When they return, they join the
-// forced cluster. Their writes since the split are archived, and another new cluster can be forced from them.
+// forced cluster. Their logs, with the writes since the partition, are archived, and another new cluster can be forced
+// from such a log.
 func TestMajorityWasNotGone(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		storages, tabs := roomOf(t, w, 3)
@@ -413,8 +414,8 @@ func (w *world) move(from *crashStorage, s **testServer, to *meshtest.Browser) {
 	*s = from.open()
 }
 
-// A hostile peer with the room's key sends a forged snapshot to a cluster's only server. The server archives the log
-// that the snapshot replaces, and a new cluster can be forced from that log.
+// A hostile peer with the room's key sends a forged snapshot to a cluster's only running server. The server archives
+// the log that the snapshot replaces, and a new cluster can be forced from that log.
 func TestLogReplacedByForgedSnapshotIsKept(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		storages := []*crashStorage{{w: w}, {w: w}}

@@ -80,7 +80,7 @@ func (m *manual) run(line string) string {
 	return string(out)
 }
 
-// start starts servers by a command of the manual, each with its own id and port.
+// start runs a server command of the manual once for each ID, substituting that server's ID and HTTP address.
 func (m *manual) start(line string, ids ...int) {
 	m.t.Helper()
 	for _, id := range ids {
@@ -98,7 +98,7 @@ func (m *manual) kill(ids ...int) {
 	}
 }
 
-// await returns a server's first response that contains the given words.
+// await polls a path on a server until a successful response contains the given words, and returns that response.
 func (m *manual) await(id int, path, words string) (text string) {
 	m.t.Helper()
 	fixture.Eventually(m.t, fmt.Sprintf("%s of server %d has %q", path, id, words), func() bool {
@@ -114,7 +114,7 @@ func (m *manual) await(id int, path, words string) (text string) {
 	return text
 }
 
-// want checks the owner of a name on the given servers.
+// want checks that each of the given servers reports owner as the owner of name.
 func (m *manual) want(name, owner string, ids ...int) {
 	m.t.Helper()
 	for _, id := range ids {
@@ -140,7 +140,7 @@ func (m *manual) file(name string) []byte {
 	return b
 }
 
-// copyExample creates the module that the manual's first commands describe.
+// copyExample runs a command that copies the example to main.go, and puts the test's addresses into that file.
 func (m *manual) copyExample(line string) {
 	m.run(line)
 	source := m.local.Replace(string(m.file("main.go")))

@@ -32,8 +32,8 @@ const (
 	opI32Wrap  = 0xa7
 )
 
-// A randomFunction has the structure of a Go-compiled function, with random jumps. It adds each jump target that it
-// passes to global 0, partly through its locals, and returns when global 1 has counted down to 0.
+// A randomFunction builds a function with the structure of compiled Go code, and with random jumps. The function hashes
+// the path that it takes into global 0, partly by way of its locals. It returns when global 1 has counted down to 0.
 type randomFunction struct {
 	*rand.Rand
 	code   []byte
@@ -41,7 +41,7 @@ type randomFunction struct {
 	depth  int // the number of open blocks inside Go's dispatch loop
 }
 
-// locals is the number of a random function's locals. They start at local index 1.
+// locals is the number of a random function's i64 locals. They start at index 2, after the parameter and one f64 local.
 const locals = 3
 
 func (f *randomFunction) add(code ...byte) { f.code = append(f.code, code...) }
@@ -93,7 +93,7 @@ func (f *randomFunction) statements(most int) {
 	}
 }
 
-// inside fills a block and ends it.
+// inside emits random contents for a block that was just opened, and then the block's end.
 func (f *randomFunction) inside(most int) {
 	f.depth++
 	if f.IntN(3) == 0 {
@@ -110,7 +110,8 @@ func (f *randomFunction) jump() {
 	f.add(opI32Const, byte(f.IntN(f.places)), opLocalSet, 0, opBr, byte(f.depth))
 }
 
-// walk calls a program's first function with an initial jump target. It returns the result and the final globals.
+// walk runs a program's function from the jump target start. It returns the function's result (2 if it reached
+// "unreachable") and the final values of both globals.
 func walk(t *testing.T, machine wazero.Runtime, sections []section, start uint64) [3]uint64 {
 	t.Helper()
 	program := []byte(Magic)
@@ -135,7 +136,7 @@ func alone(function []byte) []section {
 	return []section{
 		{typeSection, []byte("\x01\x60\x01\x7f\x01\x7f")},
 		{functionSection, []byte{1, 0}},
-		{globalSection, []byte("\x02\x7e\x01\x42\x07\x0b\x7f\x01\x41\xff\x00\x0b")}, // 7 and 127
+		{globalSection, []byte("\x02\x7e\x01\x42\x07\x0b\x7f\x01\x41\xff\x00\x0b")}, // initially 7 and 127
 		{exportSection, []byte("\x03\x01f\x00\x00\x01a\x03\x00\x01b\x03\x01")},
 		{codeSection, appendSized([]byte{1}, function)},
 	}
@@ -153,7 +154,7 @@ func TestBranchesOfRandomFunctions(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if len(rewritten) < len(function)+5*int(seed%2) { // a direct entry has five bytes
+		if len(rewritten) < len(function)+5*int(seed%2) { // directEntry adds five bytes
 			shorter++
 		}
 		start := uint64(f.IntN(f.places))
@@ -197,7 +198,8 @@ func TestPartsOfRandomFunctions(t *testing.T) {
 	}
 }
 
-// The core behaves the same after both rewrites, as its transcripts of every message and entry show.
+// The Raft core still passes its transcript tests after ForBrowser has split its large functions and rewritten its
+// jumps.
 func TestCoreInParts(t *testing.T) {
 	tier.Lab(t)
 	node, err := exec.LookPath("node")

@@ -17,7 +17,8 @@ func TestJoinData(t *testing.T) {
 			t.Errorf("%q became %q, %v", from, got, err)
 		}
 	}
-	// A program that is loaded beside another must not touch the memory between its segments.
+	// A program without its own memory shares another program's, so merging must not zero the gaps between its
+	// segments.
 	if got, err := ForBrowser([]byte(Magic+data), false); err != nil || string(got) != Magic+data {
 		t.Errorf("%q without a memory became %q, %v", data, got, err)
 	}
@@ -28,17 +29,17 @@ func TestJoinData(t *testing.T) {
 	}
 }
 
-// Jumps to the end of an open block become branches. If an "if" only jumps, one branch with its condition replaces it.
+// Jumps to the end of an open block become branches. An "if" that contains only a jump becomes a single br_if.
 func TestBranch(t *testing.T) {
 	begin := []byte{0, opLoop, noResult, opBlock, noResult, opBlock, noResult, opBlock, noResult, opLocalGet, 0, opBrTable, 2, 0, 1, 2}
 	back := []byte{opI32Const, 1, opLocalSet, 0, opBr, 1}
 	function := bytes.Join([][]byte{begin,
-		{opEnd, opI32Const, 2, opLocalSet, 0, opBr, 2},                                             // place 0
-		{opEnd, opLocalGet, 1, opIf, noResult, opI32Const, 2, opLocalSet, 0, opBr, 2, opEnd}, back, // place 1
-		{opEnd, opEnd, opEnd}, // place 2
+		{opEnd, opI32Const, 2, opLocalSet, 0, opBr, 2},                                             // target 0
+		{opEnd, opLocalGet, 1, opIf, noResult, opI32Const, 2, opLocalSet, 0, opBr, 2, opEnd}, back, // target 1
+		{opEnd, opEnd, opEnd}, // target 2
 	}, nil)
 	want := bytes.Join([][]byte{begin, {opEnd, opBr, 1}, {opEnd, opLocalGet, 1, opBrIf, 0}, back, {opEnd, opEnd, opEnd}}, nil)
-	for _, from := range [][]byte{function, want} { // branches stay as they are
+	for _, from := range [][]byte{function, want} { // code that is already rewritten stays as it is
 		if got, err := rewriteJumps(from, false); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%x became %x, %v; want %x", from, got, err, want)
 		}

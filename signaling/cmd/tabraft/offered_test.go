@@ -30,13 +30,13 @@ var offeredPackages = []string{
 	"raft/lab/service/kvtest", "raft/lab/service/rpc",
 }
 
-// offeredList has a line for each public name, with its signature.
+// offeredList is the file that lists each public name with its signature, one per line.
 const offeredList = "offered.txt"
 
 var addOffered = flag.Bool("add", false, "add to "+offeredList+" what is new")
 
-// Code written against an earlier version must work with this one, so a line of the list is never removed or changed.
-// The flag -add adds new lines.
+// Code written against an earlier version must work with this one, so no line of offered.txt is ever removed or
+// changed. The flag -add adds new lines.
 func TestOfferedNamesStay(t *testing.T) {
 	tier.Lab(t)
 	now := make(map[string]bool)
@@ -48,7 +48,7 @@ func TestOfferedNamesStay(t *testing.T) {
 	for _, line := range slices.Concat(pageCalls(t), flagsOf(t), pages(t)) {
 		now[line] = true
 	}
-	for _, line := range exported(t, "raft/lab/suite") { // a Raft's tests use only one function of this package
+	for _, line := range exported(t, "raft/lab/suite") { // users may call only this package's function Test
 		if strings.HasPrefix(line, "func Test(") {
 			now["go raft/lab/suite: "+line] = true
 		}
@@ -113,7 +113,7 @@ func exported(t *testing.T, dir string) (lines []string) {
 	return lines
 }
 
-// declared returns the lines for a type, or for constants or variables.
+// declared returns the lines of offered.txt for one declaration of a type, constants or variables.
 func declared(kind token.Token, spec ast.Spec) (lines []string) {
 	switch spec := spec.(type) {
 	case *ast.ValueSpec:
@@ -194,7 +194,7 @@ func pageCalls(t *testing.T) (lines []string) {
 		for value := range strings.SplitSeq(d[5], "|") { // one line per value, because a union type may gain values
 			add(d[4], strings.TrimPrefix(value, " ="))
 		}
-		if d[1] == "Page" { // internal to the page and its server
+		if d[1] == "Page" { // the interface Page is not public API
 			continue
 		}
 		add(d[1], d[2])
@@ -208,7 +208,7 @@ func pageCalls(t *testing.T) (lines []string) {
 	return lines
 }
 
-// pages returns the addresses of the pages, the manual and the server's other routes.
+// pages returns the routes of the pages, the manual (including its moved pages) and the JavaScript modules.
 func pages(t *testing.T) (lines []string) {
 	for _, folder := range []struct{ path, ending, above, as string }{
 		{"../../../www/src", "/index.html", "", "/"}, {"../../../www/docs", ".md", "/docs", "/"}, {"../../../www/src/client", ".module.ts", "", ".js"},

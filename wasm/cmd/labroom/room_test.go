@@ -14,7 +14,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// openTab is a tab that records the calls of its Room.
+// openTab is a simulated tab that records the callbacks from its Room.
 type openTab struct {
 	*Room
 	closed atomic.Bool

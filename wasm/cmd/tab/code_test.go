@@ -20,7 +20,7 @@ import (
 
 type code struct {
 	files map[string]*ast.File
-	types map[string]*ast.TypeSpec // structs
+	types map[string]*ast.TypeSpec // the struct types, by name
 	docs  map[string]string        // doc comments, by type name
 	// named lists the types that have a name in TypeScript. Other types are inlined.
 	named map[string]bool
@@ -66,7 +66,8 @@ func readCode(t *testing.T) code {
 	return c
 }
 
-// row is a comment that begins with a TypeScript declaration, such as log(from: number): Promise<void>
+// row is a parsed Go comment that begins with a TypeScript declaration, such as "log(from: number): Promise<void>". Its
+// fields are the declared name, the rest of the declaration, and the comment's remaining text.
 type row struct{ name, is, text string }
 
 var declaration = regexp.MustCompile(`^(\w+)([(<:].*)\n\n`)
@@ -120,7 +121,7 @@ func (c code) interfaceOf(name string) string {
 	return comment("", c.docs[name]) + "export interface " + name + extends + " {\n" + members(body) + "}\n"
 }
 
-// member returns a field of a struct. Its name is empty if JSON does not have the field.
+// member returns the row for a struct's field. The row's name is empty if the field is omitted from JSON.
 func (c code) member(f *ast.Field) row {
 	tag, _ := strconv.Unquote(f.Tag.Value)
 	name, options, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")

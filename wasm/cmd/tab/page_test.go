@@ -21,7 +21,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// open opens a page whose server is never admitted. It returns the messages sent to the page.
+// open opens a page whose server is never admitted to a cluster. It also returns a channel with the messages sent to
+// the page.
 func open(t *testing.T) (*page, <-chan batch) {
 	t.Helper()
 	room := client.RandomRoom()
@@ -76,8 +77,8 @@ func callPage(t *testing.T, p *page, messages <-chan batch, name, arguments stri
 	}
 }
 
-// If a call changes the state, the page receives the new state together with the reply. Without the partition, this
-// server may still report other problems, because it is waiting for a cluster.
+// If a call changes the state, the page receives the new state together with the reply. The test looks only for
+// view.Isolated, because this server reports other problems while it waits for a cluster.
 func TestStateIsNewWhenACallIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, messages := open(t)

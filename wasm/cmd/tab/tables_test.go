@@ -60,8 +60,8 @@ func parameters(signature, types string) (names []string) {
 
 var field = regexp.MustCompile(`(?m)^  (\w+)\??: `)
 
-// fieldsOr returns the names of a type's fields, such as {index, term}. If the type is not an object, or extends
-// another one, it returns name.
+// fieldsOr returns the field names of the TypeScript type in the parameter "is", such as {index, term}. If that type is
+// not an object, or extends another type, fieldsOr returns the parameter "name".
 func fieldsOr(name, is, types string) string {
 	is = strings.TrimSuffix(strings.TrimPrefix(is, "Partial<"), ">")
 	fields, inline := strings.CutPrefix(is, "{ ")

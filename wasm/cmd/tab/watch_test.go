@@ -27,7 +27,7 @@ func newWatchedMap(t *testing.T) *watchedMap {
 	return m
 }
 
-// restart begins with an empty map, as a server does before it applies its log again.
+// restart empties the map, as a restarted server does before it replays its log.
 func (m *watchedMap) restart() {
 	m.values, m.session, m.index = kv.NewMap(), kv.NewSession(1), 0
 	must.Succeed(m.t, m.values.Upgrade(kv.Version))
@@ -55,7 +55,8 @@ func (m *watchedMap) write(value string, keys ...string) {
 	m.apply(c)
 }
 
-// expect checks the first byte of each value in the next round, by watch. It calls between after each message.
+// expect reads the next round of changes and compares it with want, which holds the first byte of each value by watch
+// ID and key. It calls the callback "between" after each message except the last.
 func (m *watchedMap) expect(want map[uint64]map[string]string, between func()) {
 	m.t.Helper()
 	got := map[uint64]map[string]string{}

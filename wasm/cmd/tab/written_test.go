@@ -49,7 +49,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 
 var interfaceLine = regexp.MustCompile(`(?m)^export interface (\w+) .*\{$`)
 
-// writeInterfaces writes each interface of a TypeScript file that is a struct in Go.
+// writeInterfaces regenerates each interface in a TypeScript file from the Go struct of the same name, if there is one.
 func (c code) writeInterfaces(text string) string {
 	all := interfaceLine.FindAllStringSubmatch(text, -1)
 	for _, m := range all {
@@ -81,7 +81,7 @@ func between(t *testing.T, text, begin, end, with string) string {
 	return before + begin + with + end + after
 }
 
-// rewrite compares a file with the expected contents, or overwrites it with them.
+// rewrite fails the test if applying change would alter the file. With the flag -write, it updates the file instead.
 func rewrite(t *testing.T, name string, change func(text string) string) {
 	t.Helper()
 	text, err := os.ReadFile(name)

@@ -258,7 +258,7 @@ func TestServersOfARoom(t *testing.T) {
 	if len(aside) != 1 || aside[0].ID != id+2 || aside[0].ArchiveReason != "removed" || aside[0].LastIndex != 5 {
 		t.Errorf("%+v was archived", aside)
 	}
-	// No tab claims a draft until Put clears its Why field.
+	// A draft counts as archived, so it is not listed as a usable server until Put clears its ArchiveReason.
 	draft, err := d.Draft("r", id+5)
 	ok(t, err)
 	ok(t, draft.Close())
@@ -271,8 +271,8 @@ func TestServersOfARoom(t *testing.T) {
 	}
 }
 
-// If the browser that created the room opens many tabs at once, exactly one bootstraps the cluster. If that tab dies
-// before it finishes, it can retry.
+// If the browser that created the room opens many tabs at once, exactly one of their servers bootstraps the cluster.
+// That server may retry if its tab dies before it has finished.
 func TestOnlyOneTabBootstraps(t *testing.T) {
 	where := name(t)
 	disks := []*Disk{opened(t, where), opened(t, where)}
@@ -293,7 +293,7 @@ func TestOnlyOneTabBootstraps(t *testing.T) {
 	if len(bootstrappers) != 1 {
 		t.Fatalf("bootstrappers: %v", bootstrappers)
 	}
-	used(t, disks[0], Room{ID: "made"}) // opened through its link
+	used(t, disks[0], Room{ID: "made"}) // the room is opened again, this time through its link
 	if bootstraps, err := disks[1].Bootstraps("made", bootstrappers[0]); !bootstraps || err != nil {
 		t.Errorf("it does not go on: %v", err)
 	}
@@ -304,8 +304,8 @@ func TestOnlyOneTabBootstraps(t *testing.T) {
 	}
 }
 
-// The address without a link opens the most recently used room that this browser created, not one that it joined
-// through a link.
+// Without a room link, the page opens the most recently used room that this browser created. Rooms that the browser
+// only joined do not count.
 func TestLastRoom(t *testing.T) {
 	d := opened(t, name(t))
 	a, b := Room{ID: "a", Link: "link a", Made: true, Used: 10}, Room{ID: "b", Link: "link b", Made: true, Used: 20.5}
@@ -321,7 +321,6 @@ func TestLastRoom(t *testing.T) {
 	}
 }
 
-// A different link for a room does not replace the link that the cluster agreed on.
 func TestDeviceIDIsStoredOnceAndNotListedAsARoom(t *testing.T) {
 	storage := name(t)
 	for _, fresh := range []raft.ID{id, other} {
@@ -358,6 +357,7 @@ func TestDeleteRoom(t *testing.T) {
 	}
 }
 
+// Opening a room with a different link does not replace the stored link. Only SetLink replaces it.
 func TestNewLink(t *testing.T) {
 	d := opened(t, name(t))
 	room := Room{ID: "a", Link: "first", Made: true, Used: 10}
@@ -430,8 +430,8 @@ func TestOlderVersion(t *testing.T) {
 	}
 }
 
-// A newer page upgrades the database. A server that uses files keeps running until the site's data is deleted. Other
-// servers stop.
+// A newer page upgrades the database. A server that is stored in files keeps running until the site's data is deleted.
+// A server that is stored in IndexedDB stops.
 func TestNewerVersion(t *testing.T) {
 	where := name(t)
 	d := opened(t, where)
@@ -463,7 +463,7 @@ func TestNewerVersion(t *testing.T) {
 	}
 }
 
-// Another tab may ignore the request to close for a newer version. Then open returns ErrBusy.
+// If another tab ignores the request to close the database for an upgrade, open returns ErrBusy.
 func TestBlockedUpgradeReturnsErrBusy(t *testing.T) {
 	where := name(t)
 	request := js.Global().Get("indexedDB").Call("open", where, schemaVersion)
@@ -510,7 +510,7 @@ func TestSuspendedTransactionCausesErrBusy(t *testing.T) {
 	ok(t, err)
 }
 
-// Data of another program leads to an error, not to a panic.
+// Records in an unexpected format cause ErrDamaged instead of a panic.
 func TestDamagedRecords(t *testing.T) {
 	d := opened(t, name(t))
 	ok(t, d.run([]any{storeRooms, storeServers}, func(t *tx) {

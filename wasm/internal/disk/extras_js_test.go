@@ -11,8 +11,8 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// A page runs two extras beside its own server, and three tabs open at once. Two of them get the
-// extras, and one gets no server.
+// A page runs its own server and two extras (servers whose tabs are closed). Then three tabs open at once. Two of them
+// take over the extras, and the third finds no stored server.
 func TestTabsTakeExtras(t *testing.T) {
 	where := name(t)
 	first := opened(t, where)

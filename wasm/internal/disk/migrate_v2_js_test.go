@@ -13,7 +13,7 @@ import (
 	"tabraft/wasm/internal/browser"
 )
 
-// saved2 describes a server's saves in version 2. They are numbered from first.
+// saved2 describes a server's saves in schema version 2. The field first is the number of the first save.
 type saved2 struct {
 	id    raft.ID
 	room  string
@@ -22,7 +22,7 @@ type saved2 struct {
 	last  int // the recorded number of the last save
 }
 
-// makeVersion2 makes a database of version 2. Each room and server is the JSON of its value.
+// makeVersion2 creates a database with schema version 2 and the given contents. Each room is given as JSON.
 func makeVersion2(t *testing.T, where string, rooms []string, servers []saved2) {
 	t.Helper()
 	request := js.Global().Get("indexedDB").Call("open", where, 2)
@@ -106,7 +106,7 @@ func TestMigrationFromVersion2(t *testing.T) {
 			t.Errorf("server %v has stored %+v, want %+v (%v)", s.ID, stored, wanted, err)
 		}
 	}
-	// The server in the guest room is missing a save.
+	// The server in the joined room lacks its last save, so its log counts as damaged.
 	_, err = wal.Open(&records{disk: d, id: id + 2})
 	want(t, err, ErrDamaged)
 }

@@ -10,8 +10,8 @@ import (
 	"tabraft/signaling"
 )
 
-// A copy of a browser's profile is opened while the original runs. The copy finds out before it connects to any other
-// server.
+// A copy of a browser's profile is opened while the original runs. The copied server learns that it is a duplicate
+// before it connects to any other server.
 func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(keeps("secret"))
@@ -30,8 +30,8 @@ func TestCopyFindsOriginalBeforeItConnects(t *testing.T) {
 	})
 }
 
-// An impostor that knows a server's ID can enter the room under it. That delays the real server's start briefly, but
-// does not prevent it.
+// An impostor can enter the room with another server's ID. That briefly delays the real server's start, but does not
+// prevent it.
 func TestImpostorOnlyDelaysAServer(t *testing.T) {
 	for name, liar := range map[string][]option{
 		"knows the key": {keeps("nothing")},
@@ -53,8 +53,8 @@ func TestImpostorOnlyDelaysAServer(t *testing.T) {
 	}
 }
 
-// An impostor claims to be an older incarnation, and challenges the real server. It cannot reuse the resulting proof,
-// because a proof is valid for only one incarnation.
+// An impostor claims to be an older incarnation, and obtains a proof by challenging the real server. The impostor
+// cannot pass that proof off as its own, because a proof is valid for only one incarnation.
 func TestProofIsValidForOneIncarnation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.join(1, keeps("secret"))
@@ -84,8 +84,8 @@ func TestProofDuringAKeyChange(t *testing.T) {
 	})
 }
 
-// The original has lost signaling, so the copy does not detect it. The others stay connected to the original as long as
-// it responds.
+// A server is copied while it has no signaling connection, so the copy does not detect the original. The other servers
+// stay connected to the original as long as it responds.
 func TestPeersStayWithTheOriginal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(alone, keeps("secret"))

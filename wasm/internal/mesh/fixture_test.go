@@ -23,7 +23,7 @@ type world struct {
 	t       *testing.T
 	room    client.Room
 	clock   node.Clock
-	browser *meshtest.Browser // shared by all peers that are in the same browser
+	browser *meshtest.Browser // shared by all peers, except those with the option alone
 	network *meshtest.Network
 
 	mu     sync.Mutex
@@ -60,7 +60,7 @@ func (w *world) change(do func()) {
 	do()
 }
 
-// nextRandom returns the next random number of the test's seed.
+// nextRandom returns the next number from the test's seeded random generator.
 func (w *world) nextRandom() (n uint64) {
 	w.change(func() { n = w.random.Uint64() })
 	return n
@@ -79,14 +79,14 @@ type testPeer struct {
 	events      []string // "up 2", "down 2: reason", "taken", "2 by broadcast"
 	frames      []string // "2: text"
 	take        func(frame []byte)
-	heardEvents int // the number of Heard events
+	heardEvents int // the number of Progress events
 	stuck       chan struct{}
 }
 
 // option changes a peer's Config.
 type option func(*Config)
 
-func alone(cfg *Config)            { cfg.Broadcaster = nil } // no other tab in its browser
+func alone(cfg *Config)            { cfg.Broadcaster = nil } // the peer has a browser to itself
 func withoutSignaling(cfg *Config) { cfg.Signal = "" }
 func keeps(secret string) option {
 	return func(cfg *Config) {

@@ -2,7 +2,7 @@ package mesh
 
 import "testing"
 
-// fill sends until the window is full, and returns the acknowledgments that it requested.
+// fill sends until the window is full. It returns the value to pass to onAck for each acknowledgment that it requested.
 func fill(w *sendWindow) (acks []uint64) {
 	for !w.full() {
 		if w.onSend(1 << 10); w.needsAck() {

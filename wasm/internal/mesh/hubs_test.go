@@ -33,7 +33,7 @@ func TestConnectionCountIsLinearInServers(t *testing.T) {
 		for _, g := range hubs { // only the hubs themselves know that they are hubs
 			g.SetHubs([]raft.ID{g.self.ID})
 		}
-		time.Sleep(time.Second) // less than requestAfter
+		time.Sleep(time.Second) // the hubs must connect before requestAfter has passed
 		for _, g := range hubs {
 			g.checkLinked(except(all, g)...)
 		}

@@ -61,7 +61,8 @@ func TestServersConnect(t *testing.T) {
 	}
 }
 
-// The tabs of a browser without WebRTC connect to each other. Servers elsewhere stop dialing them, and know why.
+// The tabs of a browser without WebRTC connect to each other. Servers in other browsers list those tabs as down, and
+// stop dialing them.
 func TestBrowserWithoutWebRTC(t *testing.T) {
 	inWorld(t, func(w *world) {
 		without := func(cfg *Config) { cfg.NoWebRTC = true }
@@ -133,7 +134,8 @@ func TestFramesArriveWhole(t *testing.T) {
 	})
 }
 
-// Each incarnation receives the greeting first. Frames sent before it are refused.
+// The greeting is the first frame that each incarnation of a peer receives. Send refuses frames until the greeting has
+// been sent.
 func TestGreetingComesFirst(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var a *testPeer
@@ -259,7 +261,7 @@ func TestBrowserNoticesKilledTab(t *testing.T) {
 		if w.network.Made() != made {
 			t.Error("a new connection is made to the tab that has ended")
 		}
-		c.Close() // reports the end of the tab a second time
+		c.Close() // a is told twice: by c's bye message and by the browser
 		a.checkLinked()
 	})
 }
@@ -465,8 +467,9 @@ func TestReplayedSignalsAreIgnored(t *testing.T) {
 	})
 }
 
-// An offer can arrive after signaling has reported that its sender left. It closes the old connection, which removes
-// the peer. No new connection may be created then, because nothing would ever close it.
+// An offer can arrive after signaling has reported that its sender left. Handling the offer closes the old connection,
+// which removes the peer. The mesh must not then create a new connection, because nothing would ever close that
+// connection.
 func TestLateOfferFromAServerThatLeft(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.join(1, alone), w.join(2, alone)
@@ -572,7 +575,7 @@ func TestKilledTabIsDownOnBothTransports(t *testing.T) {
 	})
 }
 
-// Each Retry pings the peers. It must not give a killed tab more time to answer.
+// Each call of Retry pings the peers, but must not extend a killed tab's deadline for answering.
 func TestRetriesDoNotKeepAKilledTabUp(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.trio(withoutSignaling)

@@ -16,8 +16,8 @@ func TestConnectionCarriesFrames(t *testing.T) {
 	connectionCarriesFrames(t)
 }
 
-// A connection can be closed at any moment during setup. It must leave nothing running, even though pion reads some of
-// its state without locking: see pionWithoutRace in www/dev.
+// Closing a connection at any moment during setup must leave no goroutine running. pion reads some of its state without
+// locking during such a close: see pionWithoutRace in www/dev.
 func TestClosedWhileConnecting(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for round := range 40 {

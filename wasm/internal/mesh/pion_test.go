@@ -11,7 +11,7 @@ import (
 	"tabraft/signaling"
 )
 
-// pion_test.go: real connections, in a process and in a browser.
+// pion_test.go: tests with real WebRTC connections, which run both natively and in a browser.
 
 func (g *testPeer) isUp(id raft.ID) bool {
 	g.mu.Lock()
@@ -41,7 +41,7 @@ func connectionCarriesFrames(t *testing.T) {
 	must.Eventually(t, "the other server notices the end", func() bool { return !b.isUp(1) })
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // the reason must be the peer's bye, not a timeout
+	if !slices.Contains(b.events, "down 1: "+errEnded.Error()) { // caused by a's bye message, not by a timeout
 		t.Errorf("%q", b.events)
 	}
 }

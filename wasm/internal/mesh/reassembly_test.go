@@ -111,8 +111,8 @@ func TestRestOfAnOlderPagesFrameIsDropped(t *testing.T) {
 	})
 }
 
-// Two tabs exchange frames of all sizes while they are frozen and their links are dropped and reopened at random, on
-// both transports. With an older page, only the frames that the newer one receives are checked.
+// Two tabs exchange frames of all sizes on both transports. At random, the tabs are frozen, and their links are dropped
+// and reopened. If one tab runs an older page, only the frames that the other tab receives are checked.
 func TestFramesArriveWholeAndOnce(t *testing.T) {
 	runs := *seeds
 	if testing.Short() {
@@ -171,7 +171,7 @@ func disturb(w *world, random *rand.Rand, options [2][]option) {
 		}
 		time.Sleep([]time.Duration{0, 0, time.Millisecond, time.Second, 5 * time.Second}[random.IntN(5)])
 	}
-	for _, g := range pair { // afterwards, frames arrive again
+	for _, g := range pair { // end the faults; frames must then arrive again
 		g.tab.Thaw()
 		g.nic.Thaw()
 	}

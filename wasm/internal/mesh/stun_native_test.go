@@ -14,8 +14,8 @@ import (
 )
 
 // A STUN or TURN server, or an impostor, can send a zero-length address, which must not crash the program. pion panics
-// if such an address is at the end of its read buffer. That buffer has 1280 bytes for STUN, and the message's length
-// for TURN.
+// if such an address is at the end of its read buffer. For STUN that buffer has 1280 bytes, and for TURN it is as long
+// as the message.
 
 func TestSTUNAnswerWithoutAddressIsDropped(t *testing.T) {
 	const buffer, header, attribute = 1280, 20, 4
@@ -70,7 +70,7 @@ func answerSTUN(t *testing.T, answers func(asked *stun.Message) []*stun.Message)
 				continue
 			}
 			for _, m := range answers(asked) {
-				_, _ = server.WriteTo(m.Raw, from) // if it is lost, the test fails
+				_, _ = server.WriteTo(m.Raw, from) // a failed write makes the test time out
 			}
 		}
 	}()

@@ -31,7 +31,7 @@ type process struct {
 	t     *testing.T
 	log   string // the file with the output of all runs
 	from  int64  // offset of the current run's output
-	old   string // an earlier copy of its directory
+	old   string // the path of an earlier copy of the data directory
 	cmd   *exec.Cmd
 	ended chan struct{}
 }
@@ -53,10 +53,10 @@ func (p *process) start() {
 	p.cmd, p.ended, p.from = cmd, ended, info.Size()
 }
 
-// end sends a signal to all processes, and waits until they have ended.
+// end sends a signal to the given processes, and waits until they have exited.
 func end(signal syscall.Signal, all ...*process) {
 	for _, p := range all {
-		p.cmd.Process.Signal(signal) // it may have ended
+		p.cmd.Process.Signal(signal) // fails harmlessly if the process has already exited
 	}
 	for _, p := range all {
 		select {
@@ -67,8 +67,8 @@ func end(signal syscall.Signal, all ...*process) {
 	}
 }
 
-// has reports whether the server's metrics contain a line. If the server has exited, it follows the advice in the
-// server's log, as an operator would.
+// has reports whether the server's metrics contain a line. If the server has exited and its log advises starting over,
+// has first deletes the data directory and restarts the server, as an operator would.
 func (p *process) has(line string) bool {
 	select {
 	case <-p.ended:
@@ -94,7 +94,7 @@ type cluster struct {
 	history history
 }
 
-// roles waits until all servers are full voters, and returns the leader and then the followers.
+// roles waits until all servers have recovered and know a leader. It returns the leader and the two followers.
 func (c *cluster) roles() (leader, a, b *process) {
 	fixture.Eventually(c.t, "all servers have recovered and one leads", func() bool {
 		leader = nil
@@ -120,7 +120,7 @@ func (c *cluster) awaitWrites() {
 	fixture.Eventually(c.t, "writes are acknowledged", func() bool { return c.history.acknowledged.Load() >= enough })
 }
 
-// Every fault starts and ends with all three servers running.
+// A fault is a failure scenario. It starts and ends with all three servers running.
 type fault struct {
 	name string
 	run  func(c *cluster, leader, a, b *process)
@@ -174,7 +174,7 @@ func allFaults() []fault {
 				must.Succeed(c.t, os.Truncate(name, 20))
 			}
 			a.start()
-			end(0, a) // the server exits on its own; roles then follows the advice in its log
+			end(0, a) // sends no signal: the server exits by itself, and process.has later restarts it
 		}},
 	}
 	for _, disk := range fixture.DiskFaults {
@@ -182,8 +182,8 @@ func allFaults() []fault {
 			if c.random.IntN(2) == 0 {
 				leader, a = a, leader
 			}
-			// These writes come after the copy of a, and b misses them. So after the restore only the third server has
-			// them.
+			// Copy a's directory, and then commit writes while b is down. After the disk fault has hit a, only the
+			// third server is sure to have those writes.
 			end(syscall.SIGKILL, a, b)
 			must.Succeed(c.t, os.RemoveAll(a.old))
 			must.Succeed(c.t, os.CopyFS(a.old, os.DirFS(a.Dir)))

@@ -33,7 +33,8 @@ const (
 
 type input struct{ op, key, value string }
 
-// model is the store for one key. The output is the value before the operation, or nil if it is not known.
+// model specifies the store, one key at a time. An operation's output is the key's previous value, or nil if the client
+// got no response.
 var model = porcupine.Model{
 	Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
 		byKey := map[string]int{}
@@ -60,7 +61,7 @@ var model = porcupine.Model{
 	},
 }
 
-// history records operations.
+// history records the clients' operations for the linearizability check.
 type history struct {
 	began        time.Time
 	numbers      atomic.Int64 // counter that makes every value unique
@@ -70,8 +71,8 @@ type history struct {
 	all []porcupine.Operation
 }
 
-// get returns the status and the body of an answer. Each request has its own connection, since net/http repeats a
-// request when an old connection breaks.
+// get sends a GET request, and returns the response's status and body. Each request has its own connection, because
+// net/http silently retries a request when a reused connection breaks.
 func get(ctx context.Context, address, path string) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, "GET", "http://"+address+path, nil)
 	if err != nil {
@@ -101,7 +102,7 @@ func (h *history) do(ctx context.Context, client int, address, op string, key in
 			h.acknowledged.Add(1)
 		}
 	case op == "get", err == nil && status == statusNotApplied, errors.As(err, &refused) && refused.Op == "dial":
-		return false // if this write is ever observed, the history is not linearizable
+		return false // the request had no effect, so it is left out of the history
 	default:
 		o.Return = unknown
 	}

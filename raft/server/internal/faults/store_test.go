@@ -19,7 +19,7 @@ import (
 	"tabraft/raft/server"
 )
 
-// store_test.go: the program that the processes run.
+// store_test.go: the key-value server that each child process runs.
 
 // settingsVariable is the environment variable that makes the test binary a server. It has the settings in JSON.
 const settingsVariable = "TABRAFT_FAULTS_SERVER"
@@ -67,7 +67,7 @@ func serve(set settings) {
 	log.SetPrefix(fmt.Sprintf("server %d ", set.ID))
 	terminated := make(chan os.Signal, 1)
 	signal.Notify(terminated, syscall.SIGTERM)
-	go func() { io.Copy(io.Discard, os.Stdin); os.Exit(1) }() // the test has ended
+	go func() { io.Copy(io.Discard, os.Stdin); os.Exit(1) }() // exits when the parent test closes stdin
 	state := store{}
 	s, err := server.Start(server.Config{
 		ID: set.ID, Servers: set.Servers, Dir: set.Dir, Certificate: set.Cert, Key: set.Key, Machine: state,
