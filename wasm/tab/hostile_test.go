@@ -61,7 +61,8 @@ func (h *hostilePeer) awaitUp(servers ...*testServer) {
 	})
 }
 
-// refusedOf reports whether the last message that the server rejected came from id, with a reason that contains words.
+// refusedOf reports whether the last message that the server rejected came from the peer id, and whether the reason for
+// the rejection contains the substring words.
 func (s *testServer) refusedOf(id raft.ID, words string) bool {
 	from, reason, _ := strings.Cut(s.State().Refused, ": ")
 	return from == view.Name(id) && strings.Contains(reason, words)
@@ -189,8 +190,8 @@ func TestPeerWithAWrongKey(t *testing.T) {
 	}
 }
 
-// A hostile peer tells a cluster's only server that it was removed. The server stops because that may be true, but
-// keeps its storage.
+// A hostile peer tells the only running server of a cluster that the cluster has removed it. The server stops, because
+// the claim may be true, but keeps its storage.
 func TestHostilePeerClaimsRemoval(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		last := servers[1]

@@ -23,7 +23,7 @@ func (w *world) largeRoom(learners int) (storages []*crashStorage, tabs []*testS
 	return storages, tabs
 }
 
-// memberView returns what a server knows about a member.
+// memberView returns s's view of the member other.
 func (s *testServer) memberView(other *testServer) view.Member {
 	members := s.State().Members
 	if i := slices.IndexFunc(members, func(m view.Member) bool { return m.ID == other.id }); i >= 0 {
@@ -67,7 +67,8 @@ func TestOlderPageForcesAFullMesh(t *testing.T) {
 	})
 }
 
-// All voters are lost. Neither the learner with the longest log nor the one that forces the new cluster is a hub.
+// All voters are lost, and a learner forces a new cluster. The new cluster must get the longest log, although another
+// learner has that log and the two are connected only through a hub.
 func TestForceNewClusterFromALearnerBehindAHub(t *testing.T) {
 	tier.Once(t)
 	inRoom(t, func(t *testing.T, w *world) {

@@ -149,7 +149,7 @@ func TestManyRestartsDuringCalls(t *testing.T) {
 			}
 		}()
 		for range 10 {
-			time.Sleep(time.Millisecond) // the caller wakes up at the same instant
+			time.Sleep(time.Millisecond) // the other goroutine wakes up at the same instant
 			s.Crash()
 			must.Succeed(t, s.Restart())
 		}
@@ -305,7 +305,8 @@ func TestStorageFailsBetweenSaves(t *testing.T) {
 	})
 }
 
-// If another tab takes over the server, this tab automatically becomes a different server and leaves the storage alone.
+// If another tab takes over this tab's server, this tab automatically rejoins as a new server, and does not archive the
+// old server's storage.
 func TestTakenServerRejoins(t *testing.T) {
 	inRoom(t, func(t *testing.T, w *world) {
 		s := w.startFirst()
@@ -390,8 +391,8 @@ func TestServerWithoutObserver(t *testing.T) {
 	})
 }
 
-// Crashes, restarts and storage failures may come in any order. A server always has either one incarnation or a reason
-// why it is stopped. It restarts automatically if the reason is temporary, but never after a final stop.
+// Crashes, restarts and storage failures may come in any order. A server always either runs exactly one incarnation or
+// reports why it is stopped. It restarts automatically if the cause is temporary, but never after a permanent stop.
 func TestLifecycleEventsInAnyOrder(t *testing.T) {
 	for seed := range uint64(60) {
 		synctest.Test(t, func(t *testing.T) {

@@ -52,8 +52,8 @@ func TestQuorumLost(t *testing.T) {
 	})
 }
 
-// A page suggests that the invite link may have changed only after a minute without peers, and not if all servers are
-// in its own browser.
+// After a minute without peers, a page suggests that the invite link may have changed. It never does so if all servers
+// are stored in its own browser.
 func TestNewLinkIsMentionedOnlyIfThereMayBeOne(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		others := []raft.ID{servers[1].id, servers[2].id}
@@ -177,7 +177,7 @@ func TestDropOnALink(t *testing.T) {
 			s.Faults().Set(other.id, node.Fault{Drop: 0.2})
 		}
 		for i := range 20 {
-			// At this loss rate a command times out in about one of several hundred runs, and its caller gets an error.
+			// At this loss rate, a command times out about once in several hundred test runs. The test then retries it.
 			at, command := servers[i%3], put(fmt.Sprint(i), "x")
 			if r := w.awaitReply(at.submit(command)); r.err != nil && r.err.Code == "uncertain" {
 				at.must(command)

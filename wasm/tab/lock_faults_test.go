@@ -55,9 +55,9 @@ func (g *fencedResource) changes() int {
 	return len(g.owners)
 }
 
-// Pages compete for a lock while they are suspended, crashed and killed, and some keep working long after losing it. No
-// two of them use the same fencing token. Writes that check the lock are applied in token order, and never for a former
-// holder.
+// Pages compete for a lock while they are suspended, crashed and killed, and some keep working long after losing the
+// lock. No two pages use the same fencing token. Writes that check the lock are applied in token order, and those of a
+// former holder are rejected.
 func TestLockUnderFaults(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		u := &lockUsers{t: t, fencedResource: fencedResource{owners: map[uint64]raft.ID{}}, writes: map[uint64]uint64{},
@@ -81,8 +81,8 @@ func TestLockUnderFaults(t *testing.T) {
 	})
 }
 
-// disturb suspends, crashes and kills tabs while more returns true. It calls the callback named again for each killed
-// tab that reopens, and returns the count of each kind of fault.
+// disturb suspends, crashes and kills tabs for as long as more() returns true, and returns the count of each kind of
+// fault. It reopens each killed tab, and passes the new server to again().
 func (w *world) disturb(all []*testServer, more func() bool, again func(*testServer)) (faults [3]int) {
 	random := rand.New(rand.NewPCG(11, uint64(*changesFlag)))
 	pause := func(most int) { time.Sleep(time.Duration(random.IntN(most)) * time.Millisecond) }
@@ -92,7 +92,7 @@ func (w *world) disturb(all []*testServer, more func() bool, again func(*testSer
 		s := all[i]
 		faults[fault]++
 		switch fault {
-		case 0: // possibly long enough for its ephemeral keys to expire
+		case 0: // the tab is suspended, possibly until its ephemeral keys expire
 			s.tab.Freeze()
 			pause(15_000)
 			s.tab.Thaw()
@@ -118,7 +118,7 @@ type lockUsers struct {
 	running    sync.WaitGroup
 	done       chan struct{}
 	writes     map[uint64]uint64 // the fencing token of each write, by log index
-	mismatches int               // writes by former holders
+	mismatches int               // the number of rejected writes by former holders
 }
 
 // start makes a page acquire the lock repeatedly until the page is killed.
@@ -142,7 +142,7 @@ func (u *lockUsers) start(s *testServer) {
 	})
 }
 
-// hold uses the protected resource without checking Lost.
+// hold uses the protected resource a few times, without checking whether the lock has been lost.
 func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	for range 1 + random.IntN(3) {
 		u.use(u.t, l.Fence(), s.id)
@@ -163,8 +163,8 @@ func (u *lockUsers) hold(s *testServer, l *Lock, random *rand.Rand) {
 	}
 }
 
-// Pages transfer units between two accounts and increment a counter in a single Update, while they are suspended,
-// crashed and killed. Each transfer counts once, the total is conserved, and no read is stale.
+// While pages are suspended, crashed and killed, they transfer units between two accounts. The Update that makes a
+// transfer also increments a counter. Each transfer is applied once, the total is conserved, and no read is stale.
 func TestUpdatesUnderFaults(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")

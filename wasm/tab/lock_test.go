@@ -41,7 +41,7 @@ func isClosed(ch <-chan struct{}) bool {
 	}
 }
 
-// putEphemeral writes an ephemeral key.
+// putEphemeral returns a command that writes an ephemeral key.
 func putEphemeral(key, value string) kv.Command {
 	return kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{{Key: key, Value: value, Owned: true}}}}
 }
@@ -99,8 +99,8 @@ func TestLockPassesToTheNextWaiter(t *testing.T) {
 	})
 }
 
-// Ephemeral keys are deleted when their page is closed, and soon after it reloads or crashes, whichever server leads.
-// Other keys stay.
+// A page's ephemeral keys are deleted at once when the page is closed, even if its server is the leader, and soon after
+// the page is killed. Other keys stay.
 func TestEphemeralKeysAreDeletedWithTheirPage(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		all := w.tabs(5, "broadcast")
@@ -163,8 +163,8 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 		must.Succeed(t, mia.Restart())
 		check("after a crash")
 
-		// The restarted server's copy of the store is stale, so its first attempt fails. This write lands before the
-		// retry.
+		// The restarted server's copy of the store is stale, so its first attempt to restore its keys fails. The page
+		// writes another ephemeral key before the retry.
 		tom.must(kv.Command{Op: kv.Delete, Key: "turn"})
 		mia.must(putEphemeral("turn", "mia"))
 		mia.must(put("commit", "the entries so far"))
@@ -186,8 +186,8 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 	})
 }
 
-// While a page of an old version is connected, commands that it does not support fail, and all others work. Once it has
-// left, all commands work and old pages are no longer admitted.
+// While a page of an old version is connected, commands that the old version does not support fail, and all others
+// work. Once that page has left, all commands work and old pages are no longer admitted.
 func TestOldPagesWorkUntilTheUpgrade(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator, second := w.startFirst(), w.join()

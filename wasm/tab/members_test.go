@@ -76,8 +76,8 @@ func TestThreeServersBecomeACluster(t *testing.T) {
 	})
 }
 
-// checkMembers checks the members of a healthy cluster in one server's state. leads is set for the
-// leader's state.
+// checkMembers checks how one server's state lists the members of a healthy cluster. leads is true if that server is
+// the leader.
 func checkMembers(t *testing.T, state view.State, leads bool) {
 	t.Helper()
 	if !slices.IsSortedFunc(state.Members, func(a, b view.Member) int { return cmp.Compare(a.ID, b.ID) }) {
@@ -197,8 +197,8 @@ func TestRemoveTheLastServer(t *testing.T) {
 	})
 }
 
-// A server is removed while it is writing. No page may report its messages as rejected, and its own page must not blame
-// the removal on absence.
+// A server is removed while it is writing. No page may report that server's messages as rejected, and the server's own
+// page must not claim that it was removed for being absent.
 func TestServerRemovedWhileWriting(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(4, "broadcast")

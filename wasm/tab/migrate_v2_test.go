@@ -25,7 +25,7 @@ import (
 // released is the directory of server folders written by released versions: see www/e2e/released.go.
 const released = "../../www/e2e/testdata/released"
 
-// releasedPeer copies the folder of a released version's server, and returns it with its room.
+// releasedPeer copies the folder of a released version's server, and returns the copy's path and the server's room.
 func releasedPeer(t *testing.T, version string) (dir string, room client.Room) {
 	t.Helper()
 	dir = t.TempDir()
@@ -40,7 +40,7 @@ func releasedPeer(t *testing.T, version string) (dir string, room client.Room) {
 	return dir, room
 }
 
-// files returns the contents of a folder's files, without the lock.
+// files returns the contents of a folder's data files, by name.
 func files(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -57,7 +57,7 @@ func files(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// loaded opens a folder, and returns its server and what it has stored.
+// loaded opens a server's folder, and returns the metadata and the Raft state that it holds.
 func loaded(t *testing.T, dir string, room client.Room) (wal.Meta, raft.Stored) {
 	t.Helper()
 	h := mustOpenDir(t, dir, room)
@@ -107,7 +107,7 @@ func TestReleasedFolders(t *testing.T) {
 	}
 }
 
-// log2 writes a log as version 2 did. Each record has one save.
+// log2 encodes a log file in the format of version 2, with one record per save.
 func log2(saves ...*raft.Save) []byte {
 	sum := func(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 	number := binary.BigEndian

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// The page terminates an extra server's Worker only after "over", so a failed start must send it too.
+// The page terminates an extra server's Worker only when the Worker sends the request "over", so a Worker that fails to
+// start must send that request too.
 func TestExtraServerWithoutStorageSendsOver(t *testing.T) {
 	global, reflect := js.Global(), js.Global().Get("Reflect")
 	original := reflect.Call("getOwnPropertyDescriptor", global, "indexedDB")

@@ -14,7 +14,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// The manual promises that if guests leave departureGap apart, the host waits at most longestWait for a commit.
+// The manual promises that the host waits at most longestWait for a commit, if guests leave at least departureGap
+// apart.
 const departureGap, longestWait = 3 * time.Second, 3 * time.Second
 
 var departures = []struct {
@@ -22,8 +23,8 @@ var departures = []struct {
 	do   func(*device)
 }{{"leave", (*device).leave}, {"close", (*device).close}, {"disconnect", (*device).disconnect}}
 
-// guestsLeave lets all guests of a room depart one after another, and then return. kind indexes departures, or is
-// negative for a random mix. It returns the host's longest wait for a commit.
+// guestsLeave makes all guests of a room depart one after another, and then rejoin. kind is an index into departures,
+// or negative for a random mix. The result is the host's longest wait for a commit.
 func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait time.Duration) {
 	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
 		p.openAll(2)
@@ -34,7 +35,7 @@ func guestsLeave(t *testing.T, quorum view.QuorumKind, devices, kind int) (wait 
 		for len(guests) > 0 {
 			d := guests[p.intN(len(guests))]
 			guests = slices.DeleteFunc(guests, func(other *device) bool { return other == d })
-			for _, s := range d.servers() { // a leader's departure is the worst case
+			for _, s := range d.servers() { // often make d the leader, whose departure is the worst case
 				if s.State().Role == "follower" && p.intN(3) > 0 {
 					s.Transfer(t.Context(), s.id)
 				}
@@ -84,8 +85,8 @@ func TestRoomSurvivesDepartingGuestsInManyTrials(t *testing.T) {
 	}
 }
 
-// randomFaults lets any device depart or return at any time, and partitions the room. The room may pause, but it must
-// never work on both sides of a partition, and must resume with every acknowledged write when all have returned.
+// randomFaults makes random devices depart and rejoin, and partitions the room. The room may pause, but it must never
+// commit on both sides of a partition, and must resume with every acknowledged write once all devices are back.
 func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int) {
 	withDeviceRoom(t, quorum, devices, func(t *testing.T, p *deviceRoom) {
 		p.openAll(2)
@@ -123,7 +124,8 @@ func randomFaults(t *testing.T, quorum view.QuorumKind, devices int) (writes int
 	return writes
 }
 
-// checkPartition splits the devices at random, gives both sides time to shrink, and checks that at most one commits.
+// checkPartition splits the devices at random, gives both sides time to shrink their quorums, and checks that at most
+// one side commits.
 func (p *deviceRoom) checkPartition() {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -259,7 +261,8 @@ func TestVoteSurvivesItsTab(t *testing.T) {
 				if wait := stop(); wait > longestWait {
 					t.Errorf("%s: the guest waited %v", quorum, wait)
 				}
-				// After an abrupt departure, an extra has the vote.
+				// After an abrupt departure, an extra server votes in place of the closed tab, so the other tab does
+				// not lead.
 				if leads := other.State().Role == "leader"; leads != orderly {
 					t.Errorf("%s, orderly %v: the host's other tab leads: %v", quorum, orderly, leads)
 				}
@@ -374,7 +377,7 @@ func TestOldPagesTakePartInADynamicRoom(t *testing.T) {
 		p.openAll(1)
 		for _, d := range guests {
 			if s := d.servers()[0]; s.State().Role == "follower" {
-				// As leader, the old page would promote all four, so the host retakes leadership.
+				// As leader, an old page would make all four servers voters, so the host takes the leadership back.
 				s.Transfer(t.Context(), s.id)
 				time.Sleep(departureGap)
 				p.settle(p.devices...)

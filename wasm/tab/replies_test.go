@@ -61,7 +61,7 @@ func TestManyLargeCommandsOfAFollower(t *testing.T) {
 		const n = 60
 		for _, command := range []func(key string) kv.Command{
 			func(key string) kv.Command { return put(key, strings.Repeat("x", 60_000)) },
-			func(key string) kv.Command { return kv.Command{Op: kv.Delete, Key: key} }, // its reply has the old value
+			func(key string) kv.Command { return kv.Command{Op: kv.Delete, Key: key} }, // the reply has the old value
 		} {
 			var replies []<-chan reply
 			for i := range n {

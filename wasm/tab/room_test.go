@@ -28,8 +28,8 @@ func (w *world) awaitLink(servers ...*testServer) {
 	w.room = servers[0].currentRoom()
 }
 
-// linkWorld runs a test in a room of one browser. The page has no signaling server, so healthy
-// servers report no problem.
+// linkWorld runs a test in a room whose servers are all in one browser. No signaling server is configured, so the
+// servers do not report its absence as a problem.
 func linkWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	virtualWorld(t, func(t *testing.T, w *world) {
@@ -39,7 +39,7 @@ func linkWorld(t *testing.T, test func(t *testing.T, w *world)) {
 }
 
 // After the invite link changes, connected servers keep running and the old link reaches nobody. A server that was down
-// reports that, and resumes under its old ID when given the new link.
+// reports that the link may have changed, and resumes under its old ID when given the new link.
 func TestNewLink(t *testing.T) {
 	linkWorld(t, func(t *testing.T, w *world) {
 		w.settings.RemoveAfterMs = 0
@@ -126,8 +126,8 @@ func TestTwoNewLinksAtOnce(t *testing.T) {
 	})
 }
 
-// Servers may crash at any moment while the invite link changes. At least two reconnect. The third may return too late
-// to learn the link, in which case it reports that and resumes once the new link is opened.
+// Servers may crash at any moment while the invite link changes. At least two of the three reconnect. The third may
+// return too late to learn the new link. It then asks its user for that link, and resumes once the link is opened.
 func TestCrashDuringNewLink(t *testing.T) {
 	for moment := range 12 {
 		t.Run(fmt.Sprint(moment, " ms"), func(t *testing.T) {

@@ -47,8 +47,8 @@ func slowStorage(t *testing.T, w *world, n int) {
 	first.must(put("k", "after"))
 }
 
-// A newer page upgrades the storage that a server shares. The server keeps running, and its page offers the newer
-// version.
+// A newer page upgrades the storage that it shares with an older page. The older page's server keeps running, and tells
+// the user to reload.
 func TestOutdatedServerKeepsRunning(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		s := w.awaitLeader(w.tabs(1, "broadcast")...)

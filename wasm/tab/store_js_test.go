@@ -34,7 +34,7 @@ func testDisk(t *testing.T) (open func() *disk.Disk) {
 // tabPage is the page that all tabs of a test share.
 var tabPage = &Page{Memory: map[string]string{}, Request: func(string, any) {}}
 
-// home opens the home that a tab in the room gets.
+// home opens the store that a new tab in the room would get.
 func home(t *testing.T, d *disk.Disk, room client.Room) *browserStore {
 	t.Helper()
 	h, err := tabPage.openStore(d, room)
@@ -89,8 +89,8 @@ func TestArchivedServerIsNotClaimed(t *testing.T) {
 }
 
 // A user who follows a link is a guest in that room, and the address without a link leads back to the user's own room.
-// In a browser that knows a room's new link, the old link still leads to that room. A link newer than the known one is
-// used unchanged.
+// Once a browser has stored a room's new link, it replaces the old link with the new one. A link that is newer than the
+// stored one is used as it is.
 func TestChooseRoom(t *testing.T) {
 	open := testDisk(t)
 	d := open()
@@ -146,7 +146,7 @@ func TestChooseRoom(t *testing.T) {
 	}
 }
 
-// One server's records are damaged. Later tabs skip that server, unless it is the only one.
+// One server's records are damaged. Later tabs skip that server, or fail with an error if it is the only one.
 func TestDamagedServerIsSkipped(t *testing.T) {
 	open, room := testDisk(t), client.RandomRoom()
 	damage := func(h *browserStore) {

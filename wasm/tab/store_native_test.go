@@ -165,14 +165,14 @@ func TestOpenDirAfterNewLink(t *testing.T) {
 	}
 }
 
-// Foundation.Dir forces a new cluster from another server's directory, which it leaves unchanged.
+// ForceRequest.WriteDir forces a new cluster from another server's directory, and leaves that directory unchanged.
 func TestForceNewClusterFromADirectory(t *testing.T) {
 	dir, room := t.TempDir(), client.RandomRoom()
 	h := mustOpenDir(t, dir+"/old", room)
 	must.Succeed(t, h.bootstrap())
 	h.Close()
 	f := &ForceRequest{From: h.ID(), After: newCluster(4, 1)}
-	for range 2 { // a crash may have left files there
+	for range 2 { // the second call finds existing files, as after a crash
 		must.Succeed(t, f.WriteDir(dir+"/new", dir+"/old", quiet))
 	}
 	heir, old := mustOpenDir(t, dir+"/new", room), mustOpenDir(t, dir+"/old", room)

@@ -15,7 +15,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// teach changes the room's settings from one server.
+// teach changes the room's teaching settings through this server.
 func (s *testServer) teach(change func(*view.Teaching)) {
 	s.world.t.Helper()
 	to := s.Teaching()
@@ -23,7 +23,7 @@ func (s *testServer) teach(change func(*view.Teaching)) {
 	must.Succeed(s.world.t, s.Teach(to))
 }
 
-// awaitSettings waits until all servers have the settings of the first.
+// awaitSettings waits until the servers all have the same teaching settings.
 func (w *world) awaitSettings(servers ...*testServer) {
 	w.t.Helper()
 	w.await("the same teaching settings everywhere", func() bool {
@@ -163,8 +163,8 @@ func TestSlowElectionAndJoin(t *testing.T) {
 	}
 }
 
-// A follower is forced to time out although there is a leader. With pre-vote and stickiness the leader stays. Without
-// them it is deposed.
+// A follower is forced to time out although there is a leader. With pre-vote and leader stickiness, the leader stays in
+// office. Without those two settings, the leader is deposed.
 func TestCampaignWithAndWithoutRefinements(t *testing.T) {
 	ofThree(t, func(t *testing.T, w *world, servers []*testServer) {
 		leader := w.awaitLeader(servers...)

@@ -23,14 +23,14 @@ type telemetrySource struct {
 	clock node.Clock
 
 	lock  sync.Mutex
-	is    digest // the digest that the callback own returns
+	is    digest // the current digest, which telemetry.own returns
 	sent  []sentDigest
-	asked int // the number of calls of own
+	asked int // the number of calls to telemetry.own
 
 	receivers int // the number of receivers of each digest
 }
 
-// change changes the digest, and reports the change.
+// change applies f to the current digest, and notifies the telemetry.
 func (tl *telemetrySource) change(f func(*digest)) {
 	tl.lock.Lock()
 	f(&tl.is)
@@ -38,7 +38,7 @@ func (tl *telemetrySource) change(f func(*digest)) {
 	tl.changed()
 }
 
-// sentDigests returns the digests that were sent since the last reset, and how often own was called.
+// sentDigests returns the digests sent and the number of calls to telemetry.own, both since the last reset.
 func (tl *telemetrySource) sentDigests() ([]sentDigest, int) {
 	tl.lock.Lock()
 	defer tl.lock.Unlock()
@@ -179,8 +179,8 @@ func TestTelemetryBusy(t *testing.T) {
 	})
 }
 
-// Calling the method changed without an actual change sends no digest, and calls own no more often than a real change
-// would.
+// If the digest has not changed, calling telemetry.changed sends nothing, and polls the digest no more often than after
+// a real change.
 func TestTelemetryWithoutAChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, tl *telemetrySource) {
 		tl.run(time.Second)
@@ -357,7 +357,8 @@ func TestForgedDigestsChangeNothing(t *testing.T) {
 	})
 }
 
-// A node reports changes while it starts. It must not be asked for its state before it has started.
+// A node reports changes while it is still starting, but the telemetry must not read the node's state until the start
+// is complete.
 func TestTelemetryWaitsForTheNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tl := newTelemetry(node.NewSystemClock(), func() digest {

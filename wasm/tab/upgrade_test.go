@@ -11,7 +11,7 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// While a version 2 page is connected, locks work and only Append has to wait.
+// While a version 2 page is connected, ephemeral keys work, but Append fails because it needs a later version.
 func TestRoomIsUpgradedOnlyAsFarAsACommandNeeds(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		creator, second := w.startFirst(), w.join()

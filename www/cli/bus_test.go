@@ -11,8 +11,9 @@ import (
 	"tabraft/signaling"
 )
 
-// The client prefers the first NATS server in the list, which is the local one. It must fail over from a silent server
-// before the other machines time out, or this machine's peers would briefly drop out of their rooms.
+// The client prefers the first NATS server in the list, which is the local one. If that server goes silent, the client
+// must fail over before the other machines consider this machine dead. Otherwise this machine's peers would briefly
+// drop out of their rooms.
 func TestBusPrefersFirstServerAndFailsOverInTime(t *testing.T) {
 	options := nats.GetDefaultOptions()
 	for _, set := range busOptions(slog.New(slog.DiscardHandler)) {

@@ -32,7 +32,7 @@ func TestFlagsAcceptLenientValues(t *testing.T) {
 	} {
 		for _, args := range [][]string{nil, {"-" + c.name + "=" + c.text}, {"--" + c.name, c.text}, {"–" + c.name, c.text}} {
 			if len(args) == 2 && (c.text == "1" || c.text == "perhaps") {
-				continue // -v has no value here
+				continue // as separate arguments, these are not read as the value of -v
 			}
 			t.Setenv(envName(c.name), c.text)
 			if args != nil {

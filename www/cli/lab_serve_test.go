@@ -183,7 +183,7 @@ func TestLabFolderNeverMixesVersions(t *testing.T) {
 			_, is, _ := strings.Cut(f.Text, "// version ")
 			versions[is] = true
 		}
-		// The empty version comes from lock.go, which marks an incomplete change.
+		// A mixture is allowed if it includes lock.go, which has no version and marks the change as incomplete.
 		if len(versions) > 1 && !versions[""] {
 			t.Fatalf("the page gets files of several versions: %v", found.Files)
 		}

@@ -98,7 +98,7 @@ func TestLabFromCheckout(t *testing.T) {
 	if status, _, errs := lab(t, "run", checkout); status != exitFailed || !strings.Contains(errs, "Name the folder of the one that you mean: "+earlier+", "+raft) {
 		t.Error(status, errs)
 	}
-	// One file was saved by a Windows editor, and the other is an abandoned attempt.
+	// Give raft.go a byte order mark, as a Windows editor would, and add old.go as an abandoned attempt.
 	text, err := os.ReadFile(filepath.Join(raft, "raft.go"))
 	if err == nil {
 		err = errors.Join(os.RemoveAll(earlier), os.WriteFile(filepath.Join(raft, "raft.go"), append([]byte("\ufeff"), text...), 0o644),

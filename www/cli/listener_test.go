@@ -133,8 +133,8 @@ func TestSTUNSharesThePort(t *testing.T) {
 	}
 }
 
-// The client's address is the one that the last trusted proxy reports. Addresses from other senders
-// are ignored.
+// The client's address is the rightmost one in X-Forwarded-For that is not a trusted proxy's. The header is ignored
+// unless the request comes from a trusted proxy.
 func TestTrustedProxies(t *testing.T) {
 	var o serveOptions
 	flags := flag.NewFlagSet("", flag.ContinueOnError)

@@ -22,7 +22,8 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// Each test case has a call, and the parts of its answer that do not depend on log indexes.
+// Each test case has a call, and one field that the answer must have, optionally with its value. If no field is given,
+// the call only has to succeed.
 func TestPeerCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := newPeerCalls()
@@ -79,7 +80,8 @@ func TestPeerCalls(t *testing.T) {
 	})
 }
 
-// One program creates a room and watches its keys. Another joins by its link, and finds a lock taken.
+// One program creates a room and watches its keys. Another joins through the room's link, and finds that the first
+// program holds a lock.
 func TestPeerCreatesRoom(t *testing.T) {
 	tier.Long(t)
 	base := startServe(t, "-addr", "127.0.0.1:0").base

@@ -151,8 +151,8 @@ func (p *runningPeer) ended() (status int, stdout []string, stderr string) {
 	return status, stdout, p.stderr.String()
 }
 
-// startServer runs a server of the room, as a tab does. The first server bootstraps the cluster. If base is empty, the
-// server has no signaling.
+// startServer runs a server of the room, as a tab does. If bootstraps is set, the server bootstraps the cluster. base
+// is the site's URL, or empty for a server without signaling.
 func startServer(t *testing.T, room client.Room, base string, bootstraps bool) *tab.Server {
 	t.Helper()
 	dir := t.TempDir()

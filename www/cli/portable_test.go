@@ -16,8 +16,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// On macOS the temporary folder is below /var, which is a symbolic link. The lab builds a copy of an archive or of a
-// checkout there, with an overlay whose paths the go command compares as text.
+// On macOS the temporary folder is below /var, which is a symbolic link. The lab builds copies of archives and
+// checkouts in that folder, using an overlay. The go command compares the overlay's paths as text, without resolving
+// links.
 func TestLabRunsWithTempBehindSymbolicLink(t *testing.T) {
 	tier.Lab(t)
 	if runtime.GOOS == "windows" {
@@ -68,7 +69,7 @@ func TestGradescopeGetsTheNamedProgram(t *testing.T) {
 	}
 }
 
-// noSuchFile is this system's text for a file that does not exist.
+// noSuchFile is this operating system's error message for a file that does not exist.
 var noSuchFile = func() string {
 	_, err := os.Open("missing")
 	return errors.Unwrap(err).Error()

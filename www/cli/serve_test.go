@@ -192,7 +192,7 @@ func TestAnnounce(t *testing.T) {
 	}
 }
 
-// Phones cannot reach a container's addresses, unless it uses the host's network.
+// Phones cannot reach a container's addresses, unless the container uses the host's network.
 func TestInContainer(t *testing.T) {
 	own, shared := "sys/class/net/eth0/address", "sys/class/net/wlan0/device"
 	for _, test := range []struct {

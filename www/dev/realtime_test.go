@@ -55,8 +55,9 @@ func TestLong(t *testing.T) { tier.Long(t); time.Sleep(1) }
 	}
 }
 
-// realTimeTests returns the native tests of the fast tier that reach a call of realTime outside synctest.Test, each
-// with the chain of calls. It follows the functions of a package's test files by name, without types.
+// realTimeTests returns the native tests of the fast tier that reach one of the calls in realTime outside
+// synctest.Test, each with the chain of calls. It follows calls within a package's test files by name, without type
+// information.
 func realTimeTests(t *testing.T, repository fs.FS) map[string]string {
 	tests, err := inventory(repository)
 	must.Succeed(t, err)
@@ -79,7 +80,7 @@ func realTimeTests(t *testing.T, repository fs.FS) map[string]string {
 // A callGraph maps each function to the functions that it calls. The name of a method begins with a dot.
 type callGraph map[string][]string
 
-// reach returns the chain of calls by which a function reaches one of the targets, or "".
+// reach returns the chain of calls by which a function reaches one of the targets, or "" if it reaches none.
 func (g callGraph) reach(from string, targets []string, seen map[string]bool) string {
 	seen[from] = true
 	for _, callee := range g[from] {

@@ -15,8 +15,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// These tests run the shell commands of the lab and grading guides. Those of other guides are run by the packages that
-// they describe, and by www/e2e.
+// These tests run the shell commands of the lab and grading guides. The commands of other guides are tested in www/e2e
+// and in the packages that those guides describe.
 
 // newHome returns a reader's home folder, with tabraft in its subfolder bin.
 func newHome(t *testing.T) string {

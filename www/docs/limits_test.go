@@ -17,8 +17,9 @@ import (
 	"tabraft/raft/util/must"
 )
 
-// limitsPage fills in reference/limits.tmpl. There, {bytes raft/kv MaxKey} stands for the value of a constant, which
-// is read from the source because most limits are unexported or are in TypeScript.
+// limitsPage fills in the template reference/limits.tmpl, in which a placeholder such as {bytes raft/kv MaxKey} stands
+// for the value of a constant. Values are read from the source code, because most limits are unexported or in
+// TypeScript.
 func limitsPage(t *testing.T) string {
 	reference := regexp.MustCompile(`\{(bytes|count|time) (\S+) (\w+)\}`)
 	page := strings.Replace(doctest.Read(t, "www/docs/reference/limits.tmpl"), "\n", "\n\n"+generatedMark+"\n", 1)
@@ -31,7 +32,8 @@ func limitsPage(t *testing.T) string {
 var durations = strings.NewReplacer("time.Millisecond", "1e6", "time.Second", "1e9", "time.Minute", "60e9",
 	"time.Hour", "3600e9")
 
-// constantIn evaluates the only constant expression that a folder's source assigns to a name.
+// constantIn returns the value of the named constant in a folder's source files. It fails the test unless the name has
+// exactly one definition.
 func constantIn(t *testing.T, folder, name string) int64 {
 	files, err := filepath.Glob(filepath.Join(doctest.Root(t), folder, "*.[gt][os]"))
 	must.Succeed(t, err)

@@ -59,7 +59,7 @@ func TestREADMEQuotesTheManualsFigures(t *testing.T) {
 	const benchmarks, limits = "reference/benchmarks.md", "reference/limits.md"
 	_, rest, _ := strings.Cut(doctest.Read(t, "README.md"), "\n## Limits\n")
 	rest, _, _ = strings.Cut(rest, "\n## Documentation\n")
-	// In both texts, # stands for a figure to compare and * for the rest of a cell.
+	// In the patterns readme and original, # matches a figure to compare, and * matches the rest of a table cell.
 	for _, c := range []struct{ readme, page, original string }{
 		{"# KiB per value", limits, "| Value | # KiB |"},
 		{"# MiB in total", limits, "| Whole store*| # MiB |"},

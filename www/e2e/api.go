@@ -166,7 +166,7 @@ func (p *pageAPI) log(from, to uint64) []LogEntry {
 	return entries
 }
 
-// entries returns the map that the tab has applied.
+// entries returns the contents of the tab's copy of the key-value store.
 func (p *pageAPI) entries() (map[string]string, error) {
 	var entries map[string]string
 	err := p.tryEval("tabraft.entries()", &entries)
@@ -196,17 +196,17 @@ type answer struct {
 	Failure *Failure `json:"failure"`
 }
 
-// settled returns JavaScript that converts a command's promise into an answer.
+// settled is JavaScript that, appended to a command's promise, converts the outcome into the type answer.
 const settled = `.then((result) => ({result}),
 	(e) => ({failure: {code: String(e?.code ?? ""), message: String(e?.message ?? e)}}))`
 
-// get reads a key. It must succeed.
+// get reads a key, and fails the test on an error.
 func (p *pageAPI) get(key string) Result {
 	p.t.Helper()
 	return p.must("get", key)
 }
 
-// must runs a command that must succeed.
+// must runs a command, and fails the test on an error.
 func (p *pageAPI) must(name string, arguments ...any) Result {
 	p.t.Helper()
 	result, err := p.command(name, arguments...)

@@ -21,7 +21,8 @@ const artifactsFolder = "traces"
 // cleared records the folders whose old artifacts have been removed.
 var cleared sync.Map
 
-// artifactFolder returns the folder for the test's artifacts. The first call removes those of earlier runs.
+// artifactFolder returns the folder for the test's artifacts. A test's first call deletes the artifacts of its earlier
+// runs.
 func artifactFolder(t testing.TB) string {
 	folder, err := filepath.Abs(filepath.Join(artifactsFolder, filepath.FromSlash(t.Name())))
 	must.Succeed(t, err)
@@ -31,7 +32,7 @@ func artifactFolder(t testing.TB) string {
 	return folder
 }
 
-// keep writes an artifact.
+// keep writes a file to the test's artifact folder.
 func keep(t testing.TB, name string, data []byte) {
 	folder := artifactFolder(t)
 	if _, err := os.Stat(folder); err != nil {

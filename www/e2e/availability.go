@@ -14,9 +14,9 @@ type availability struct {
 
 	why     map[string]int // refused and unknown commands, counted by reason
 	windows int            // the number of 1 s windows from the first call to the last
-	served  int            // the windows in which a write was acknowledged
+	served  int            // the number of windows in which a write was acknowledged
 	longest time.Duration  // the longest time without an acknowledged write
-	from    time.Duration  // the start of the longest such interval
+	from    time.Duration  // when that longest interval began
 	p50     time.Duration  // latency of answered commands, including gets
 	p99     time.Duration
 }

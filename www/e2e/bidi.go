@@ -13,19 +13,18 @@ import (
 // maxBidiMessage bounds a message of the browser, in bytes. Screenshots are the largest ones.
 const maxBidiMessage = 64 << 20
 
-// A bidi is a session of WebDriver BiDi (https://w3c.github.io/webdriver-bidi/) over the browser's
-// own WebSocket. A command is a JSON object with a number. Its answer has the same number. A
-// message without a number is an event.
+// A bidi is a session of WebDriver BiDi (https://w3c.github.io/webdriver-bidi/) over the browser's own WebSocket. A
+// command is a JSON object with a numeric ID, and its answer has the same ID. A message without an ID is an event.
 type bidi struct {
 	conn *websocket.Conn
 	// onEvent is called for every event, in order, on the reading goroutine. It must not wait for a command of this
 	// session.
 	onEvent func(method string, params json.RawMessage)
 
-	writing sync.Mutex // one writer at a time
+	writing sync.Mutex // serializes writes to conn
 
 	mu      sync.Mutex
-	last    int // number of the latest command
+	last    int // the ID of the latest command
 	waiting map[int]chan<- bidiMessage
 	ended   error // why the session ended, or nil
 }
@@ -33,7 +32,7 @@ type bidi struct {
 // A bidiMessage is an answer or an event.
 type bidiMessage struct {
 	Type   string          `json:"type"` // success, error or event
-	ID     *int            `json:"id"`   // the command that this answers
+	ID     *int            `json:"id"`   // the ID of the answered command; nil in an event
 	Result json.RawMessage `json:"result"`
 	// Error and Message say why a command failed.
 	Error   string          `json:"error"`

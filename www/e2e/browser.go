@@ -30,7 +30,7 @@ const (
 	closeAgain = 2 * time.Second
 	// closeTimeout is how long a browser may take to close before it is killed.
 	closeTimeout = 10 * time.Second
-	// profileTimeout bounds the removal of a profile that processes still write to.
+	// profileTimeout bounds the attempts to delete a profile that an exiting browser is still writing to.
 	profileTimeout = 5 * time.Second
 
 	windowWidth, windowHeight = 1280, 900
@@ -45,7 +45,7 @@ type browserOptions struct {
 	profile string
 	// flags are further command line flags, without the dashes.
 	flags map[string]any
-	// run returns the program and arguments that run the browser on another computer. It may be nil.
+	// run, if not nil, wraps the browser's command line, for example to run the browser on a simulated host.
 	run func(program string, args ...string) (string, []string)
 }
 
@@ -65,7 +65,7 @@ type browser struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	quotaTab *tab // keeps a quota override in effect
-	// restarted is true once the method again has restarted the browser.
+	// restarted is true once browser.again has been called.
 	restarted bool
 
 	mu   sync.Mutex
@@ -75,7 +75,7 @@ type browser struct {
 // browsers counts the browsers that were started.
 var browsers atomic.Int32
 
-// startBrowser starts a browser for this test, or takes a spare one.
+// startBrowser starts a browser for this test, or reuses a running one from the pool of spares.
 func startBrowser(t testing.TB, options browserOptions) *browser {
 	t.Helper()
 	if allOnHalfCore && options.run == nil {
@@ -186,8 +186,8 @@ func (b *browser) flags() []chromedp.ExecAllocatorOption {
 		chromedp.Flag("no-pings", true),
 		chromedp.Flag("password-store", "basic"),
 		// MediaRouter scans the network for devices. The address bar's popups are invisible pages that take a third of
-		// the startup CPU time. Without spare and reused renderers, each new tab starts its own process, which lets the
-		// tests identify it.
+		// the startup CPU time. Without spare and reused renderers, each new tab starts a process of its own, so the
+		// tests can tell which process belongs to the tab.
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,TrackEmptyRendererProcessesForReuse"),
 	}
 	if os.Getenv("TABRAFT_BENCH") == "" {
@@ -265,8 +265,8 @@ type openOptions struct {
 	server string
 }
 
-// seededLab is JavaScript that seeds Math.random in the lab's page, which draws the seeds of its runs from it. Each
-// load of a tab gets another sequence, because the page also draws its identity from it.
+// seededLab is JavaScript that seeds Math.random in the lab's page, so that the page picks reproducible seeds for its
+// runs. Each page load gets a different sequence, because the page also uses Math.random to choose its identity.
 const seededLab = `if (location.pathname.includes("/lab/") && window === top) try {
 	let state = (%d * 1000 + (sessionStorage.e2eLoads = Number(sessionStorage.e2eLoads ?? 0) + 1)) >>> 0;
 	Math.random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
@@ -300,7 +300,7 @@ func (b *browser) openWith(url string, options openOptions) *tab {
 		return tb
 	}
 	tb.navigate(url)
-	// The page gets a different process from the blank page, whose process exits.
+	// Find the page's renderer. Navigation starts a new process, and the blank page's process exits.
 	for start := time.Now(); tb.renderer == 0 && time.Since(start) < processTimeout; time.Sleep(pollEvery) {
 		var there bool
 		if tb.tryEval(fmt.Sprintf("location.href !== %q", blank), &there) == nil && there {

@@ -9,8 +9,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A page that blocks for 5 s does not affect its server, which stays leader and commits other tabs' commands. The test
-// allows four attempts, because on a very busy machine the leader can change for other reasons.
+// A page that blocks its main thread for 5 s does not affect its server, which stays leader and commits other tabs'
+// commands. The test allows four attempts, because on a very busy machine the leader can change for other reasons.
 func TestLeaderWithBusyPageKeepsLeading(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

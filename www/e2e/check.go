@@ -12,7 +12,7 @@ import (
 	linear "tabraft/raft/linearizability"
 )
 
-// check.go checks a history.
+// check.go checks that a history of client operations is linearizable and agrees with the order of the log.
 
 // maxShown limits the operations per key in a failure report.
 const maxShown = 60
@@ -90,7 +90,7 @@ func checkOrder(operations []operation) error {
 	return nil
 }
 
-// checkLinear checks that the operations and the final map are linearizable.
+// checkLinear checks that the operations on one key are linearizable. left is the key's final content.
 func checkLinear(on []operation, left content) error {
 	var end time.Duration
 	for _, o := range on {

@@ -9,12 +9,12 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// churnRemoveAfter is the removeAfterMs setting in TestChurn. It is a second longer than reopening a tab takes on a
-// busy machine.
+// churnRemoveAfter is the removeAfterMs setting in TestChurn. It is one second more than a busy machine needs to reopen
+// a tab.
 const churnRemoveAfter = 3 * time.Second
 
-// Tabs open and close at random under client load, up to 20 tabs for ten minutes in the long form. Membership must keep
-// up: members without a tab are removed, and new servers join promptly while there is a leader.
+// Tabs open and close at random under client load. With TABRAFT_LONG, the test uses up to 20 tabs for ten minutes.
+// Membership must keep up: members without a tab are removed, and new servers join promptly while there is a leader.
 func TestChurn(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -73,8 +73,9 @@ func studentIdentity(t *testing.T, student *tab) (p boardRow) {
 	return p
 }
 
-// firstLesson restarts the first lesson and runs the steps that TestLessonsCanBeSolved checks natively. The steps must
-// start at a fixed time, or the last 100 ms may be too short to reach the last goal.
+// firstLesson is JavaScript that restarts the first lesson and solves it, with the same steps as
+// TestLessonsCanBeSolved. The restart makes the steps begin at a fixed time. Otherwise the final 100 ms may be too
+// short to reach the last goal.
 const firstLesson = "stage.lesson(1), stage.run(`play 300ms\ncrash leader\nplay 500ms\ncrash leader\nplay 500ms\n" +
 	"restart\nplay 100ms`).then(() => true)"
 
@@ -85,7 +86,8 @@ func pressInClass(t *testing.T, teacher *tab, text string) {
 	waitFor(t, "the button "+text, spreadTimeout, func() error { return teacher.tryEval(fmt.Sprintf(click, text), nil) })
 }
 
-// During a quiz, the projector shows the time and the count. A second quiz keeps the results of the first.
+// During a quiz, the projector shows the time left and the number of submissions. Starting a second quiz keeps the
+// results of the first.
 func TestClassRunsTwoQuizzes(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -138,8 +140,8 @@ func TestClassRunsTwoQuizzes(t *testing.T) {
 		`(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth)(document.querySelector(".results"))`)
 }
 
-// A teacher and two students each use their own browser. One student scans the code and the other types it. Reloads
-// lose no student, and the projector shows no names.
+// A teacher and two students each use their own browser. One student scans the class's QR code, and the other types its
+// letter code. Reloads lose no student, and the projector shows no names.
 func TestClass(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -304,8 +306,9 @@ func TestClassShowsMistake(t *testing.T) {
 	wantInside(t, projector, "a run", views[4])
 }
 
-// Thirty students in three browsers do the first lessons. Meanwhile ten of them reload, sleep or crash, and the server
-// and the teacher's page restart. In the end the board lists each student once, with all their progress.
+// Thirty students in three browsers do the first lessons. Meanwhile ten of their pages reload, are suspended or
+// navigate elsewhere, and the server and the teacher's page restart. In the end the board lists each student once, with
+// all their progress.
 func TestClassOfThirty(t *testing.T) {
 	tier.Nightly(t)
 	const browsers, each, suspendAttempts = 3, 10, 10

@@ -24,7 +24,7 @@ type browserTab[T any] interface {
 	startKill()
 }
 
-// A cluster holds a test's expectations about its servers.
+// A cluster holds what a test expects of its servers, and has methods that wait for those expectations to be met.
 type cluster[T tabLike] struct {
 	t testing.TB
 	// acked is the map that results from the acknowledged commands.
@@ -111,14 +111,14 @@ func linked[T tabLike](tabs []T, states []State, transport string) error {
 	return nil
 }
 
-// waitAlone waits until a tab forms a cluster with the extras that it runs for closed tabs.
+// waitAlone waits until a tab forms a cluster with the extra servers that it runs in place of closed tabs.
 func (c *cluster[T]) waitAlone(tb T, closed int) {
 	c.t.Helper()
 	waitState(c.t, fmt.Sprintf("%v to run %d servers of closed tabs", tb, closed), gatherTimeout,
 		func(s State) bool { return hosted(s) == closed && s.Leader != "" }, tb)
 }
 
-// hosted returns the number of extras that a tab runs.
+// hosted returns the number of extra servers that a tab runs.
 func hosted(s State) (n int) {
 	for _, m := range s.Members {
 		if m.Host == s.ID && m.Reachable {
@@ -223,7 +223,7 @@ func (c *cluster[T]) ids(tabs ...T) []string {
 	return ids
 }
 
-// except returns all tabs except out.
+// except returns a copy of tabs without the tab out.
 func except[T tabLike](tabs []T, out T) []T {
 	return slices.DeleteFunc(slices.Clone(tabs), func(tb T) bool { return tb == out })
 }

@@ -71,7 +71,7 @@ func commands[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	sameLogs(t, tabs)
 }
 
-// wantFailure fails the test unless err is a Failure with the given code whose message contains words.
+// wantFailure fails the test unless err is a Failure that has the given code, and the substring words in its message.
 func wantFailure(t *testing.T, err error, code, words string) {
 	t.Helper()
 	var failure *Failure

@@ -27,7 +27,7 @@ func startDisplay(t testing.TB) string {
 	if err != nil {
 		tier.Missing(t, "Xvfb: run make install-test-deps")
 	}
-	// Xvfb chooses the display's number and writes it to the descriptor.
+	// Xvfb chooses the display's number and writes it to this pipe.
 	number, write, err := os.Pipe()
 	must.Succeed(t, err)
 	defer number.Close()

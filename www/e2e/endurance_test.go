@@ -34,7 +34,7 @@ const stored = `(async () => {
 	return bytes;
 })()`
 
-// memory is like resident, but fails the test if the size is unknown.
+// memory is like tab.resident, but fails the test if the size is unknown.
 func (tb *tab) memory() int {
 	tb.browser.t.Helper()
 	bytes := tb.resident()
@@ -98,7 +98,7 @@ func TestSteadyLoad(t *testing.T) {
 	}, 100), true`, steadyRate/10), nil)
 	var first int
 	for minute := range minutes {
-		time.Sleep(time.Minute) // the test measures the tabs under load
+		time.Sleep(time.Minute) // the load keeps running meanwhile
 		var steady struct{ Done, Failed int }
 		var kept int
 		leader.eval("steady", &steady)

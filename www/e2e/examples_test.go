@@ -9,8 +9,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// Runs the manual's example pages: a whiteboard on which two tabs draw, and a page in which one tab polls on behalf of
-// all. When that tab closes, another takes over. The manual embeds the examples in frames.
+// Runs the manual's example pages: a whiteboard on which two tabs draw, a page in which one tab polls on behalf of all,
+// and a game. When the polling tab or the game's host closes, another tab takes over. The test also runs an example in
+// the frames that the manual embeds.
 func TestExamples(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

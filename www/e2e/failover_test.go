@@ -154,8 +154,8 @@ func reloadAll[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	c.waitAcked(tabs...)
 }
 
-// runLocks is JavaScript that checks that each of three tabs holds a Web Lock as a sign of life, and waits for the
-// locks of the other two.
+// runLocks is JavaScript that checks the Web Locks by which three tabs detect each other's exit: each tab must hold its
+// own lock, and be queued for the locks of the other two.
 const runLocks = `navigator.locks.query().then((all) => [all.held, all.pending].map((locks) =>
 	locks.filter(({name}) => name.startsWith("tabraft/run/")).length).join()).then((counts) => counts === "3,6" || counts)`
 

@@ -13,12 +13,12 @@ import (
 	"tabraft/signaling/client"
 )
 
-// far_apart_linux_test.go: servers in different networks, far from one another.
+// These tests run servers in different simulated networks, with high latency between them.
 
 // roundTrip returns the link settings that give two hosts this round-trip time.
 func roundTrip(d time.Duration) line { return line{delay: d / 4, jitter: 0.25} }
 
-// startFar starts a site and three servers on other computers, and waits until all vote.
+// startFar starts a site and three servers, each on its own simulated host, and waits until all three are voters.
 func startFar(t *testing.T, l line) (world *internet, members []*member) {
 	t.Helper()
 	world = newInternet(t, 4)
@@ -33,7 +33,7 @@ func startFar(t *testing.T, l line) (world *internet, members []*member) {
 	return world, members
 }
 
-// use makes each member write, read and update several times.
+// use makes each member write, read and update a key, and logs the latencies.
 func use(t *testing.T, members []*member) {
 	t.Helper()
 	for _, m := range members {
@@ -72,8 +72,8 @@ func waitReplaced(t *testing.T, others []*member) {
 // tcpOnly is an ip rule that blocks the host's UDP traffic.
 const tcpOnly = "rule add priority 100 ipproto udp blackhole"
 
-// A tab and two processes in different networks can reach only the site, which relays their traffic, in one case over
-// TCP. They form a cluster and replace a lost leader.
+// A tab and two native servers are in different networks, and can reach only the site, which relays their traffic. One
+// of the native servers can use only TCP. The three form a cluster and replace a lost leader.
 func TestFarMembers(t *testing.T) {
 	tier.Browser(t)
 	world := newInternet(t, 4)

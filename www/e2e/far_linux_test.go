@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// repairTimeout bounds the time for links to recover after the network does. A server must first detect the silence and
-// the dead signaling connection, and wait out its backoff.
+// repairTimeout bounds the time for links to recover once the network is back. A server must first notice that its
+// links and its signaling connection are dead, and then wait for its backoff to end.
 const repairTimeout = 60 * time.Second
 
 // A farRoom has two tabs at the near end of the private network and a native server at the far end.
@@ -60,7 +60,7 @@ func (r *farRoom) far(tb *tab) Member {
 	return Member{}
 }
 
-// work commits a command. If the native server was the leader and is partitioned, that takes an election and a retry.
+// work commits a command. If the native server was the leader and is cut off, this needs an election and a retry.
 func (r *farRoom) work() {
 	r.t.Helper()
 	r.puts++
@@ -87,7 +87,7 @@ func (r *farRoom) waitRepaired() time.Duration {
 	})
 }
 
-// waitMoved waits until the native server has new entries at its new address.
+// waitMoved waits until the native server receives new entries at its new address.
 func (r *farRoom) waitMoved() {
 	r.t.Helper()
 	waitFor(r.t, "a link to the new address", repairTimeout, func() error {

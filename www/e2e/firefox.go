@@ -115,7 +115,7 @@ func (f *firefox) writePrefs() {
 	f.t.Helper()
 	prefs := maps.Clone(firefoxPrefs)
 	if os.Getenv("TABRAFT_BENCH") == "" {
-		prefs["javascript.options.wasm_optimizingjit"] = false // as in browser.flags
+		prefs["javascript.options.wasm_optimizingjit"] = false // saves CPU time; see browser.flags
 	}
 	var out strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(prefs)) {
@@ -149,7 +149,7 @@ func (f *firefox) start() {
 	f.call("session.subscribe", object{"events": []string{"log.entryAdded"}}, nil)
 }
 
-// call runs a command that must not fail.
+// call runs a BiDi command, and fails the test on an error.
 func (f *firefox) call(method string, params, out any) {
 	f.t.Helper()
 	if err := f.session.call(callTimeout, method, params, out); err != nil {

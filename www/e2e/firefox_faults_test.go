@@ -39,9 +39,9 @@ const databaseIsFree = `new Promise((resolve) => {
 	};
 })`
 
-// stopBetweenTransactions stops the process of the leader or of a follower. All tabs of a Firefox share one database,
-// so a process that stops within a transaction blocks the others' saves until it continues. If that happens, the
-// process is resumed and stopped again.
+// stopBetweenTransactions sends SIGSTOP to the process of the leader if leads is set, and otherwise to that of a
+// follower. All tabs of a Firefox share one database, so a process that stops within a transaction blocks the other
+// tabs' saves. If that happens, the function resumes the process and tries again.
 func (r *firefoxRoom) stopBetweenTransactions(tabs []*firefoxTab, leads bool) (stopped *firefoxTab, pid int) {
 	r.t.Helper()
 	waitFor(r.t, "a tab to stop between two transactions", loadTimeout, func() error {

@@ -34,7 +34,7 @@ func TestFirefoxLab(t *testing.T) {
 	}
 }
 
-// The keys of WebDriver that type nothing.
+// WebDriver's codes for special keys.
 const (
 	foxTabKey  = "\uE004"
 	foxEnter   = "\uE006"

@@ -28,7 +28,7 @@ var _ anyTab = (*firefoxTab)(nil)
 
 // A firefoxMessage is a line of a page's console.
 type firefoxMessage struct {
-	Type   string `json:"type"`  // console or javascript, for an uncaught exception
+	Type   string `json:"type"`  // "console", or "javascript" for an uncaught exception
 	Level  string `json:"level"` // debug, info, warn or error
 	Text   string `json:"text"`
 	Source struct {

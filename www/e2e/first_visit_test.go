@@ -26,7 +26,8 @@ func TestNewTabShowsNoAlarm(t *testing.T) {
 	retryIfDisturbed(t, func() error { return alarmsOfNewTabs(t) })
 }
 
-// alarmsOfNewTabs returns the transient alarms and warnings of a normal run. Errors on the console fail the test.
+// alarmsOfNewTabs opens, reloads and closes tabs, and returns any banner alarms, layout shifts and console warnings as
+// an error. Console errors fail the test instead.
 func alarmsOfNewTabs(t *testing.T) (alarms error) {
 	r := startRoom(t, browserOptions{})
 	var tabs []*tab

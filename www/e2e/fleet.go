@@ -70,8 +70,8 @@ func (f *fleet) live() []*tab {
 	return tabs
 }
 
-// removeGone removes the members that have no tab. The leader would keep such a member if removing it did not shrink
-// the quorum.
+// removeGone removes the members that have no tab. The leader does not always remove them itself: it keeps an absent
+// member if the removal would not shrink the quorum.
 func (f *fleet) removeGone(tabs []*tab) {
 	var ids []string
 	for _, tb := range tabs {

@@ -13,17 +13,17 @@ const (
 	moveTimeout = 60 * time.Second
 	// fallbackTimeout bounds how long links take to move to BroadcastChannel when the network is down.
 	fallbackTimeout = 30 * time.Second
-	// withoutSTUN makes WebRTC connect without STUN and TURN. The server runs on the browser's own computer, so
-	// STUN would find a path over the loopback interface, which works without a network.
+	// withoutSTUN is JavaScript that makes WebRTC connect without STUN and TURN. The STUN server runs on the browser's
+	// own computer, so WebRTC would otherwise find a path over the loopback interface, even without a network.
 	withoutSTUN = `{
 		const Connection = RTCPeerConnection;
 		globalThis.RTCPeerConnection = function () { return new Connection(); };
 	}`
 )
 
-// Without a network, the tabs of one browser form a cluster over BroadcastChannel. It survives closed, reloaded and
-// killed tabs, even without the signaling server. As the network comes and goes, links move to WebRTC and back without
-// a reload.
+// Without a network, the tabs of one browser form a cluster over BroadcastChannel. The cluster survives closed,
+// reloaded and killed tabs, even without the signaling server. As the network comes and goes, links move to WebRTC and
+// back without a reload.
 func TestFlightMode(t *testing.T) {
 	tier.Nightly(t)
 	back := flightMode(t)

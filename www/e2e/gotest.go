@@ -25,9 +25,9 @@ import (
 // goTestTimeout bounds one test binary in a tab.
 const goTestTimeout = 4 * time.Minute
 
-// goTestPage runs test.wasm and returns its exit code. The program's output goes, in order, to the
-// binding e2eOutput. The binding e2eClearData deletes the page's stored data. /worker.js runs the
-// same program in a Worker.
+// goTestPage is a page whose function runTests runs test.wasm and returns the exit code. runInWorker does the same in a
+// Worker. The program's output goes, in order, to the binding e2eOutput. The binding e2eClearData deletes the page's
+// stored data.
 const goTestPage = `<!doctype html><title>go test</title>
 <script src="wasm_exec.js"></script>
 <script>

@@ -19,7 +19,8 @@ import (
 // cloneTimeout bounds the time from `make run` in a fresh clone to the first page.
 const cloneTimeout = 10 * time.Minute
 
-// These tests run the code blocks of the README and the JavaScript guides, each of which names its test: see package doctest.
+// These tests run the code blocks of the README and the JavaScript guides. Each block names the test that runs it: see
+// package doctest.
 
 func TestCommandsOfTheREADME(t *testing.T) {
 	tier.Nightly(t)
@@ -30,13 +31,13 @@ func TestCommandsOfTheREADME(t *testing.T) {
 	t.Setenv("ADDR", address)
 	t.Run("run", func(t *testing.T) {
 		run := exec.Command("sh", "-c", lines[0])
-		run.Dir, run.SysProcAttr = clone, &syscall.SysProcAttr{Setpgid: true} // includes its background builds
+		run.Dir, run.SysProcAttr = clone, &syscall.SysProcAttr{Setpgid: true} // to kill its builds too
 		must.Succeed(t, run.Start())
 		defer run.Wait()
 		defer syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
 		waitFor(t, "the first page", cloneTimeout, func() error { return tryGet("http://" + address + "/") })
 	})
-	t.Setenv("PKG", "./raft/wire") // keeps it short; the gate runs the whole tier anyway
+	t.Setenv("PKG", "./raft/wire") // one package is enough, since CI runs the whole tier
 	t.Setenv("RUN", "")
 	if out := output(t, clone, "sh", "-c", lines[1]); !strings.Contains(out, "raft/wire") {
 		t.Errorf("%s says:\n%s", lines[1], out)
@@ -55,8 +56,8 @@ func TestMachineGuide(t *testing.T) {
 		await outer.close()`)
 }
 
-// pageWith serves a page whose module is a script, and returns its address. The script can import "tabraft". When it
-// has finished, its cluster is window.tabraft.
+// pageWith serves a page that runs the result of script() as a module, and returns the page's address. The module can
+// import "tabraft". When the module has finished, its variable cluster is exposed as window.tabraft.
 func pageWith(t *testing.T, script func() string) string {
 	t.Helper()
 	mux := http.NewServeMux()

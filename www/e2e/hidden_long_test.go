@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// hiddenLong is how long two of three tabs are hidden in the long form.
+	// hiddenLong is how long TestLongHidden keeps two of three tabs hidden.
 	hiddenLong = 10 * time.Minute
 	// maxHeartbeatGap is the shortest election timeout. The p99 interval between a leader's messages must be below it.
 	maxHeartbeatGap = 600 * time.Millisecond
@@ -26,9 +26,8 @@ const (
 	minHiddenThroughput = 0.3
 )
 
-// intensiveAfter is the time after which Chromium runs the timers of hidden tabs only once a
-// minute. Outside of these tests it is five minutes. In pages with an open data channel timers
-// still run once a second.
+// intensiveAfter is the time after which Chromium runs the timers of hidden tabs only once a minute. These tests
+// shorten it from the default of five minutes. In pages with an open data channel, timers still run once a second.
 const intensiveAfter = 10 * time.Second
 
 var intensive = map[string]any{"enable-features": fmt.Sprintf("IntensiveWakeUpThrottling:grace_period_seconds/%d", int(intensiveAfter.Seconds()))}
@@ -91,8 +90,8 @@ const watchHeartbeats = `window.ticks = 0, setInterval(() => ticks++, 100), wind
 	lastBeat = now;
 }))(tabraft.state().leader), true`
 
-// stayHidden opens three tabs and leaves only one visible for some time. The hidden leader must keep its term, hidden
-// tabs must receive its messages, and commands must not wait for throttled timers.
+// stayHidden opens three tabs and leaves only one follower visible for the duration d. The hidden leader must keep its
+// term, both followers must receive its messages, and commands must not wait for throttled timers.
 func (w windowed[T]) stayHidden(d time.Duration, problem string) (shown, leader T, tabs []T) {
 	t := w.t
 	tabs = w.openTabs(3)

@@ -11,8 +11,8 @@ import (
 // hiddenFor is how long two of three tabs are hidden. Chromium slows their timers after 10 s.
 const hiddenFor = 15 * time.Second
 
-// hiddenCommandTimeout bounds a command while tabs are hidden. It is less than the second to which
-// browsers round the timers of hidden pages.
+// hiddenCommandTimeout bounds a command while tabs are hidden. It is under a second, because browsers run the timers of
+// hidden pages only once a second.
 const hiddenCommandTimeout = 500 * time.Millisecond
 
 // wantNoTimerDelay fails the test if a tab's commands wait for a timer of a hidden page. One slow command

@@ -28,7 +28,7 @@ const (
 	verbCAS    verb = "cas"
 	verbDelete verb = "delete"
 	verbUpdate verb = "update"
-	// verbLocked is an update under a lock. Its command checks the lock, too.
+	// verbLocked is an update made while holding a lock. The command also checks that the lock is still held.
 	verbLocked verb = "update under a lock"
 )
 
@@ -46,7 +46,7 @@ const (
 	unknown outcome = "unknown"
 )
 
-// An operation is one command of one client. Only its client changes it, until its return is set.
+// An operation is one command of one client. Only that client modifies it, and not after ret is set.
 type operation struct {
 	client string
 	tab    user // the tab that sent it
@@ -124,7 +124,7 @@ func (o *operation) String() string {
 	return s
 }
 
-// begin records the call of an operation. Its outcome is unknown until end.
+// begin records the call of an operation. The outcome is unknown until history.end is called.
 func (h *history) begin(o operation) *operation {
 	o.outcome = unknown
 	h.mu.Lock()

@@ -18,7 +18,7 @@ import (
 // hostileID is the server ID of the hostile peer in a soak test.
 const hostileID = "00000000000000ad"
 
-// hostileProgram is the path of the compiled hostile peer, wasm/tab/testdata/hostile. All tests share it.
+// hostileProgram compiles the hostile peer, wasm/tab/testdata/hostile, once for all tests, and returns its path.
 var hostileProgram = sync.OnceValues(func() (string, error) {
 	top, err := filepath.Abs("../..")
 	if err != nil {
@@ -51,8 +51,8 @@ func startHostilePeer(t testing.TB, arguments ...string) *process {
 	return p
 }
 
-// A hostile is a peer that has the room's key and repeatedly runs several attacks. A tab bans it for longer after each
-// one.
+// A hostile is a peer that has the room's key and repeatedly runs several attacks. After each attack, a tab bans the
+// peer for longer than before.
 type hostile struct {
 	ways   []string
 	start  func() *process

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// attackTimeout bounds the attacks.
+	// attackTimeout bounds the wait for all attacks of a test to finish.
 	attackTimeout = 4 * time.Minute
 	// maxCPUShare is the maximum average CPU usage of a hidden tab during an attack, as a fraction of a processor.
 	maxCPUShare = 0.8
@@ -46,8 +46,8 @@ func measureResourceUse(t *testing.T, tabs []*tab) resourceUse {
 	return m
 }
 
-// wantHarmless fails the test unless every tab has rejected the hostile peers' messages, reports that, and has used
-// little memory and CPU time since the earlier sample.
+// wantHarmless fails the test unless every tab has rejected the hostile peers' messages, shows the rejection on its
+// page, and has used little memory and CPU time since the given sample.
 func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 	t.Helper()
 	after := measureResourceUse(t, tabs)
@@ -86,7 +86,7 @@ func TestHostilePeersAttack(t *testing.T) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	before := r.waitCluster(3, tabs...).state()
-	r.open(blank).front() // otherwise a visible page of the cluster would use processor time to draw
+	r.open(blank).front() // hides the cluster's pages, so that they use no CPU time to draw
 	cost := measureResourceUse(t, tabs)
 	all := []*hostile{
 		attack(t, before, "00000000000000ad", "forges", "4 GiB", "4 GiB in a frame"),
@@ -113,8 +113,8 @@ func TestHostilePeersAttack(t *testing.T) {
 	r.waitAcked(tabs...)
 }
 
-// A hostile peer floods every tab, which slows down the whole machine and network. Each tab disconnects it, and clients
-// keep getting replies.
+// A hostile peer floods every tab, which slows down the whole machine and network. Each tab disconnects the peer, and
+// clients keep getting replies.
 func TestHostilePeerFloods(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -120,7 +120,8 @@ func TestManyDuplicatesAtOnce(t *testing.T) {
 }
 
 // A tab navigates away and returns through the browser's history. Another tab has taken over its server meanwhile, so
-// it becomes a new server. (The other tabs' broadcasts keep this page out of Chromium's back-forward cache.)
+// the returning tab becomes a new server. (The other tabs' broadcasts keep this page out of Chromium's back-forward
+// cache.)
 func TestBackButtonAfterServerWasTaken(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

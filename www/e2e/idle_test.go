@@ -101,8 +101,8 @@ func processTimes(t testing.TB) map[int]processTime {
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 		must.Succeed(t, err)
-		// The name in parentheses may contain any characters. It is followed by the state and the parent, and in fields
-		// 12 and 13 by the user and kernel ticks.
+		// The process's name, in parentheses, may contain any characters. Of the fields after the name, the 2nd is the
+		// parent's PID, and the 12th and 13th are the user and kernel times in ticks.
 		fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 		if len(fields) < 13 {
 			t.Fatalf("%s: %q", file, text)

@@ -60,8 +60,8 @@ func TestPageSaysWhyItCannotStart(t *testing.T) {
 			tb.close()
 		})
 	}
-	// The browser still knows its room, so the page without a fragment opens it. An older browser
-	// cannot transfer a data channel to a Worker. Its tab still becomes a member.
+	// The browser still knows its room, so the page without a fragment opens that room. This tab also simulates an
+	// older browser, which cannot transfer a data channel to a Worker, and must become a member anyway.
 	second := r.openWith(r.server.url, openOptions{inject: `const post = Worker.prototype.postMessage;
 		Worker.prototype.postMessage = function (message, hand) {
 			if (hand?.some?.((value) => value instanceof RTCDataChannel)) throw new DOMException("not transferable", "DataCloneError");

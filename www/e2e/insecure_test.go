@@ -98,8 +98,8 @@ func TestPlainHTTPTenTabsAtOnce(t *testing.T) {
 	}
 }
 
-// Without Web Locks, another tab can take over a suspended tab's server. When the suspended tab resumes, it notices
-// that before it can do any harm, and rejoins as a different server.
+// Without Web Locks, another tab can take over a suspended tab's server. When the suspended tab resumes, it notices the
+// takeover before it can do any harm, and rejoins as a different server.
 func TestPlainHTTPStoppedTab(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -21,7 +21,8 @@ const (
 	onPlain  = "tabraft.example"         // Go requires a .git suffix on this host
 )
 
-// documentedCommands returns the distinct installation lines that begin with a command, with HOST filled in.
+// documentedCommands returns the distinct lines of the installation docs that begin with the given command. It replaces
+// HOST with one of the test addresses.
 func documentedCommands(t *testing.T, command string) []string {
 	t.Helper()
 	var lines []string
@@ -45,7 +46,7 @@ func documentedCommands(t *testing.T, command string) []string {
 	return lines
 }
 
-// host serves a copy of the repository, at both addresses.
+// host serves a copy of the repository, and redirects the addresses onGitHub and onPlain to that copy.
 func host(t *testing.T) (repository string) {
 	t.Helper()
 	folder := t.TempDir()
@@ -131,7 +132,7 @@ func TestInstallCommandsForGoPrograms(t *testing.T) {
 // managers are the package managers in build/managers.
 var managers = []string{"npm10", "npm11", "npm12", "pnpm"}
 
-// useManager makes `npm` or `pnpm` run one of managers, with no registry available.
+// useManager puts the named package manager on the PATH as `npm` or `pnpm`, in offline mode.
 func useManager(t *testing.T, name string) {
 	t.Helper()
 	script, err := filepath.Abs("../../build/managers/node_modules/" + name + "/bin/npm-cli.js")
@@ -163,7 +164,8 @@ func installInProject(t *testing.T, lines ...string) {
 	}
 }
 
-// installs reports whether a documented npm command installs a release or the latest commit.
+// installs returns the documented npm commands, split into those that install a release and those that install the
+// latest commit.
 func installs(t *testing.T) (release, newest []string) {
 	for _, line := range documentedCommands(t, "npm install") {
 		switch {

@@ -34,7 +34,7 @@ type internet struct {
 
 	mu     sync.Mutex // guards every host's uplink settings, and the fields below
 	random *rand.Rand
-	apart  bool // hosts can reach only the first host
+	apart  bool // if set, only traffic to and from the first host gets through
 }
 
 // A computer is a host of the internet.
@@ -113,7 +113,7 @@ func newComputer(t testing.TB, number byte, hosts int) *computer {
 	return h
 }
 
-// ip runs the ip command in the host's namespace, unless the arguments are empty.
+// ip runs the ip command in the host's namespace. It does nothing if arguments is empty.
 func (h *computer) ip(t testing.TB, arguments string) {
 	t.Helper()
 	if arguments == "" {
@@ -144,7 +144,7 @@ func openTun(name string) (*os.File, error) {
 
 func (h *computer) namespace() string { return fmt.Sprintf("/proc/%d/ns/net", h.pid) }
 
-// run returns the program and arguments that run a program on the host.
+// run wraps a command line so that it runs in the host's namespace.
 func (h *computer) run(program string, args ...string) (string, []string) {
 	return "nsenter", append([]string{"--net=" + h.namespace(), program}, args...)
 }
@@ -202,7 +202,7 @@ func (world *internet) set(l line, hosts ...*computer) {
 	}
 }
 
-// restrictToFirstHost blocks all traffic except to and from the first host.
+// restrictToFirstHost blocks all traffic except to and from the first host, or unblocks it if apart is false.
 func (world *internet) restrictToFirstHost(apart bool) {
 	world.mu.Lock()
 	defer world.mu.Unlock()

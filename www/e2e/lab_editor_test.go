@@ -31,7 +31,7 @@ func (tb *tab) shortcut(modifiers int64, key, code string, keyCode int64) {
 	})
 }
 
-// edit opens edited.go with some declarations, and puts the cursor in place of the ‸ in them.
+// edit writes code to edited.go and opens that file. The character ‸ in code marks where the cursor goes.
 func (tb *tab) edit(code string) {
 	tb.t.Helper()
 	before, after, _ := strings.Cut(code, "‸")
@@ -64,8 +64,8 @@ func (tb *tab) waitInEditor(selector, text string) {
 	})()`, editorRoot, selector, text))
 }
 
-// accept presses a key once the first completion is the wanted one. CodeMirror ignores keys for a moment after its
-// list has opened, so that fast typing accepts nothing by accident.
+// accept waits until the wanted completion is selected, and then presses a key. It pauses first, because CodeMirror
+// ignores keys for a moment after the list opens, so that fast typing accepts nothing by accident.
 func (tb *tab) accept(completion, key string, keyCode int64) {
 	tb.t.Helper()
 	tb.waitInEditor(completionList, completion)
@@ -179,7 +179,8 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.shortcut(0, "Enter", "Enter", 13)
 	tb.waitInEditor(".cm-activeLine", "func (rf *Raft) upToDate(")
 
-	// The base program contains the reference Raft, but the editor's completion data must not reveal it.
+	// The lab's precompiled base program contains the reference Raft, but the editor's completion data must not reveal
+	// that solution.
 	waitTrue(t, tb, "the outlines to be without solutions", loadTimeout, `(async () => {
 		const outlines = await (await fetch(document.querySelector("meta[name=lab-outlines]").content)).json();
 		return !/textbook|kvraft|harness/.test(Object.keys(outlines).join());

@@ -63,7 +63,8 @@ func goFiles(t testing.TB, folder string) map[string]string {
 	return texts
 }
 
-// textbookWith returns the textbook's Raft with one piece of a file replaced, unless name is "".
+// textbookWith returns the files of the textbook's Raft, with old replaced by replacement in the named file. If name is
+// "", nothing is replaced.
 func textbookWith(t testing.TB, name, old, replacement string) map[string]string {
 	t.Helper()
 	files := goFiles(t, textbook)
@@ -89,7 +90,8 @@ func (s *student) write(name, text string) {
 // patch writes the textbook's Raft, with one piece of a file replaced.
 func (s *student) patch(name, old, replacement string) {
 	s.t.Helper()
-	// The page may read the files in the middle of this change, and must not be able to compile them then.
+	// The page may read the files in the middle of this change. A temporary file with a syntax error keeps the page
+	// from compiling a mixture of versions.
 	const incomplete = "incomplete.go"
 	s.write(incomplete, "this change is not complete\n")
 	for name, text := range textbookWith(s.t, name, old, replacement) {
@@ -98,7 +100,8 @@ func (s *student) patch(name, old, replacement string) {
 	must.Succeed(s.t, os.Remove(filepath.Join(s.folder, incomplete)))
 }
 
-// writeFiles writes files into the editor, below a folder such as "kvraft/". changes are pairs for a strings.Replacer.
+// writeFiles writes files into the editor, below a folder such as "kvraft/". changes lists pairs of old and new text to
+// replace in the files.
 func (tb *tab) writeFiles(folder string, files map[string]string, changes ...string) {
 	tb.t.Helper()
 	for _, name := range sortedKeys(files) {
@@ -161,7 +164,7 @@ func (p *pageAPI) labPress(scope, name string) {
 	})()`, scope+" button", name))
 }
 
-// selectTest selects a test in the list, even if it is not among the listed ones.
+// selectTest clicks the test with the given name in the lab's list of tests.
 func (p *pageAPI) selectTest(name string) {
 	p.t.Helper()
 	p.eval(fmt.Sprintf(`document.querySelector(".test-names [aria-label^=%s]").click()`, name), nil)
@@ -177,7 +180,8 @@ func (p *pageAPI) labEnter(label string, number int) {
 	})()`, label, number), nil)
 }
 
-// compareDigests reruns tests with the page's seeds in a program built by the go command, and compares the digests.
+// compareDigests checks that each test gives the same digest in the page as in a program that the go command builds,
+// when both use the same seed.
 func (s *student) compareDigests(tb *tab, tests ...string) {
 	s.t.Helper()
 	node, err := exec.LookPath("node")
@@ -222,8 +226,8 @@ func main() {
 	must.Succeed(s.t, err)
 	seeded, err := filepath.Abs("../../raft/lab/harness/seeded/seeded.js")
 	must.Succeed(s.t, err)
-	// The program receives its instructions as it does in the page. Parsing a command line would add work, which
-	// changes one run in five.
+	// Pass the test and the seed through a global variable, as the page does. Parsing a command line would add work,
+	// which changes the digest of one run in five.
 	order := filepath.Join(s.t.TempDir(), "order.js")
 	text := `globalThis.tabraftLab = {
 		order: JSON.stringify({ test: process.env.TEST, seed: process.env.TABRAFT_SEED, replay: "", mode: "complete" }),

@@ -131,7 +131,7 @@ var claims = []claim{
 		func(f *Facts) bool { return f.Outdated }},
 }
 
-// slowNetworkSuffix is an optional suffix of a message.
+// slowNetworkSuffix matches the optional note about a slow network in a message.
 const slowNetworkSuffix = `( \(slow network, 480 ms\))?`
 
 func near(k mesh.LinkStatus) bool      { return k.SameBrowser }
@@ -144,7 +144,7 @@ func (f *Facts) any(such func(mesh.LinkStatus) bool) bool {
 
 func (f *Facts) signals(s mesh.SignalingState) bool { return f.Run.Mesh.Signaling == s }
 
-// isNew reports whether the server has not been admitted to a cluster yet.
+// isNew reports whether the server is still waiting to be admitted to a cluster.
 func (f *Facts) isNew() bool { return !f.Node.Configuration.IsMember(f.ID) }
 
 // reached counts the voters that can exchange messages with this server, itself included.
@@ -185,7 +185,7 @@ func randomFacts(r *rand.Rand) *Facts {
 		}
 		if one(3) {
 			f.closeTab(id, []time.Duration{time.Second, 30 * time.Second, 90 * time.Second}[r.IntN(3)])
-			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // placeholder for server 3
+			f.Run.Mesh.Links = append(f.Run.Mesh.Links, mesh.LinkStatus{}) // keeps the index id-2 in range
 		}
 	}
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links,

@@ -34,7 +34,7 @@ func healthyFacts(n int) *Facts {
 	return f
 }
 
-// closeTab closes the tab of a server, which was last heard some time ago.
+// closeTab simulates closing the tab of server id. ago is the time since that server's last report.
 func (f *Facts) closeTab(id raft.ID, ago time.Duration) {
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Peer.ID == id })
 	f.Run.Reports[id] = Report{At: f.Now - ago}
@@ -43,7 +43,7 @@ func (f *Facts) closeTab(id raft.ID, ago time.Duration) {
 	}
 }
 
-// makeJoining makes the server a new one that has not been admitted yet. The others are in the room.
+// makeJoining turns this server into a new one that has not been admitted yet. Its links to the others stay.
 func (f *Facts) makeJoining() {
 	f.Node, f.Run.LeaderlessSince = node.Status{Status: raft.Status{ID: 1}, Now: f.Now}, 0
 }

@@ -11,7 +11,7 @@ import (
 	"tabraft/wasm/internal/mesh"
 )
 
-// dialAll makes the server dial all the others, which the signaling server lists.
+// dialAll puts every link into the state "connecting". The signaling server still lists the peers.
 func (f *Facts) dialAll() {
 	for i := range f.Run.Mesh.Links {
 		f.Run.Mesh.Links[i].Transport, f.Run.Mesh.Links[i].State = "", "connecting"
@@ -25,7 +25,7 @@ func (f *Facts) disconnectAll() {
 	f.Run.Mesh.Signaling = mesh.SignalingOffline
 }
 
-// slowNetwork makes the network slow.
+// slowNetwork sets a round-trip time of 480 ms for each connected server in another browser.
 func (f *Facts) slowNetwork() {
 	f.Run.RoundTrips = map[raft.ID]time.Duration{}
 	for _, k := range f.Run.Mesh.Links {
@@ -35,7 +35,7 @@ func (f *Facts) slowNetwork() {
 	}
 }
 
-// markNew marks another server as new too.
+// markNew makes another server report that it is waiting to join.
 func (f *Facts) markNew(id raft.ID) {
 	f.Run.Reports[id] = Report{Standing: Standing{Role: RoleJoining}}
 }

@@ -41,7 +41,7 @@ func tree(t *testing.T, folder string) map[string]string {
 	return files
 }
 
-// A page's Content Security Policy names the broker, without its password.
+// The broker's URL in a page's Content Security Policy does not include the password.
 func TestPolicyForBroker(t *testing.T) {
 	if got := webSocketURL("mqtt+wss://mia:secret@broker:8084/mqtt#stun=x:1"); got != "wss://broker:8084/mqtt" {
 		t.Error(got)
@@ -89,7 +89,7 @@ func TestServiceWorkersStayInTheirFolder(t *testing.T) {
 	}
 }
 
-// Bundlers copy the program only if its URL appears as a literal.
+// Bundlers copy the WebAssembly file only if its URL is a string literal in the module.
 func TestModuleHasLiteralProgramURL(t *testing.T) {
 	o := sources(t)
 	for _, name := range []string{"react.js", "react.d.ts"} {
@@ -245,7 +245,8 @@ func TestThousands(t *testing.T) {
 	}
 }
 
-// Two files with the same content are compressed concurrently. Neither may read the other's incomplete cache file.
+// Files with the same content are compressed concurrently. No compression may read a cache file that another is still
+// writing.
 func TestIdenticalFilesCompressConcurrently(t *testing.T) {
 	for range 20 {
 		raw := []byte(strings.Repeat("the same ", 1000))
