@@ -15,7 +15,8 @@ import (
 // layers lists the top-level folders. Each may import only those before it.
 var layers = []string{"raft", "signaling", "wasm", "www"}
 
-// The command's main function is in signaling, because that is the path that users install.
+// installed is exempt from the layer rule. It holds the command's main function, which has to be in signaling because
+// users install that path.
 const installed = "signaling/cmd/tabraft/"
 
 func TestFoldersUseOnlyThoseBelow(t *testing.T) {

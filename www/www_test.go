@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The program compiles and answers whether or not the page was built.
+// This package compiles and answers requests whether or not the site was built.
 func TestEmbedded(t *testing.T) {
 	w := httptest.NewRecorder()
 	Site().ServeHTTP(w, httptest.NewRequest("GET", "/", nil))

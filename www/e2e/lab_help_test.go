@@ -21,7 +21,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// everySystemCall is a source file for a Raft. Its function tryEverything calls OS features that a page lacks.
+// everySystemCall is the path of a Go file to add to a Raft. The file's function tryEverything calls operating system
+// features that a page lacks.
 const everySystemCall = "testdata/system.go.txt"
 
 // The lab page adds a missing import, returns errors for unavailable OS features, names the line of an infinite loop,
@@ -43,7 +44,8 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		t.Errorf("one missing import is explained like this:\n%s", text)
 	}
 	tb.labPress(".problems", "Add the import")
-	// The page checks the files, and builds them once its compiler has loaded. Either may finish last.
+	// The page type-checks the files, and also builds them once its compiler has loaded. The status shows whichever of
+	// the two finishes last.
 	waitTrue(t, tb, "files without a mistake", labBuildTimeout,
 		`/No compile errors|Compiled in/.test(document.querySelector(".build").textContent)`)
 
@@ -128,7 +130,7 @@ func continueWithDatabase(t *testing.T, tb *tab) {
 			t.Errorf("%s %s: %s\n%s", test, r.State, r.Line, r.Report)
 		}
 	}
-	// Opening the shards keeps the database and its results.
+	// Opening part F (shards) keeps the database's files and test results.
 	tb.eval(`window.database = lab.save(); location.hash = "#part=F"`, nil)
 	tb.waitGaps("16 Move the shards")
 	tb.labPress("dialog", "Go to the code")

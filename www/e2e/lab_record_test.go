@@ -6,8 +6,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// followClearedVote debugs a Raft whose heartbeat handler prints and clears votedFor, a bug that its messages do not
-// reveal.
+// followClearedVote debugs a Raft whose heartbeat handler prints votedFor and then clears it. The Raft's messages do
+// not reveal this bug.
 func followClearedVote(t *testing.T, tb *tab) {
 	const panel = "#test-ReElection2A"
 	// This seed randomizes the order of goroutines, so the smallest disturbance would change the replay.
@@ -23,7 +23,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitText(t, tb, panel+" .source [data-skipped]", "reply.Term = rf.currentTerm", spreadTimeout)
 	wantReadable(t, tb, "lab, recording")
 
-	// Clicking a value jumps to its last write, which for the term is in an earlier step.
+	// Clicking a value jumps to its last write. The last write of currentTerm is in an earlier step.
 	tb.eval(`[...document.querySelectorAll("`+panel+` .values tr")]
 		.find((row) => row.firstChild.textContent === "currentTerm")
 		.querySelector("[data-acting] button").click()`, nil)

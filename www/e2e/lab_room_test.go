@@ -45,13 +45,13 @@ func (tb *tab) labState() (labState, error) {
 	return s, err
 }
 
-// labRaft returns the server in the tab.
+// labRaft returns the state of the tab's Raft server.
 func (tb *tab) labRaft() (labRaft, error) {
 	own, _, err := tb.labServer()
 	return own, err
 }
 
-// labServer returns the server in the tab, and the room's state.
+// labServer returns the state of the tab's Raft server, and the room's state.
 func (tb *tab) labServer() (labRaft, labState, error) {
 	s, err := tb.labState()
 	switch {
@@ -88,11 +88,11 @@ func (tb *tab) roomLink() (link string) {
 	return link
 }
 
-// waitLabRoom waits until the tabs have a leader and have applied the same entries, ending with command, and until each
-// tab sees that the others have done so too. It returns the leader's tab. If command is "", it sends nothing, and no
-// tab may have applied a command.
+// waitLabRoom sends command to the leader, and waits until all tabs have applied the same entries, ending with command,
+// and each tab sees that the others have too. It returns the leader's tab. If command is "", waitLabRoom sends nothing,
+// and waits for a state in which no tab has applied a command.
 //
-// On a busy machine an election can lose the command, so it is sent again after 5 s.
+// On a busy machine an election can lose the command, so the command is sent again every 5 s.
 func waitLabRoom(t *testing.T, command string, tabs ...*tab) *tab {
 	t.Helper()
 	var leader *tab
@@ -174,7 +174,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 		waitText(t, tb, `tabraft-console .item:not([data-kind="waiting"])`, "typed", loadTimeout)
 	}
 
-	// The leader is partitioned with another tab's buttons. It applies no new command until the partition heals.
+	// Buttons in another tab cut the leader's links. The leader applies no new command until the partition heals.
 	state, _ := leader.labState()
 	others := except(tabs, leader)
 	press := fmt.Sprintf(`document.querySelectorAll("lab-seat")[%d].querySelectorAll(".links button").forEach((b) => b.click())`, state.Me)
@@ -215,7 +215,7 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	leader.labPress("main", "Snapshot")
 	waitText(t, leader, `tabraft-console .item:last-child:not([data-kind="waiting"])`, "index", loadTimeout)
 
-	// A new version replaces the first one in all tabs, and begins with an empty log.
+	// A new version of the Raft replaces the old one in all tabs, and begins with an empty log.
 	editor.front()
 	editor.writeFiles("", textbookWith(t, "raft.go", "type Raft struct {", "type Raft struct {\n\tanother int"))
 	for _, tb := range tabs { // block the tabs, so that none can answer the editor immediately
@@ -238,8 +238,8 @@ func TestRaftFromTheEditorInTabs(t *testing.T) {
 	testDatabaseInTabs(t, tabs)
 }
 
-// testDatabaseInTabs writes to a student's database from several tabs, while its leader is cut off, and
-// after it has crashed. Each write takes effect once.
+// testDatabaseInTabs writes to a student's database from several tabs, also while the leader is cut off. Then it
+// crashes that server and checks that each write took effect once.
 func testDatabaseInTabs(t *testing.T, tabs []*tab) {
 	var leader *tab
 	waitFor(t, "the database to have a leader", labBuildTimeout, func() error {
@@ -322,8 +322,8 @@ func TestTwoBrowsersClaimTheSameLabSeat(t *testing.T) {
 	}
 }
 
-// Two browsers share a room of five. The second browser gets the Raft through the room. There it panics in one tab and
-// loops forever in another, and the other three tabs keep working.
+// Two browsers share a room of five. The second browser gets the Raft through the room. In that browser the Raft panics
+// in one tab and loops forever in another, while the room's other three tabs keep working.
 func TestLabRoomOfFiveInTwoBrowsers(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

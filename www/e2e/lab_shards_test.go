@@ -7,7 +7,8 @@ import (
 )
 
 // The shards demo starts with all of its servers in one tab, and group 2 joins. A new tab takes over the only server of
-// group 2 with its data. While that tab is closed, the keys of group 2 wait and the other keys stay available.
+// group 2 with its data. While that tab is closed, requests for the keys of group 2 wait, and the other keys stay
+// available.
 func TestShardsInTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/cdproto/storage"
 )
 
-// storedWork reads what the lab has stored.
+// storedWork is a JavaScript promise of the work that the lab has stored in IndexedDB.
 const storedWork = `new Promise((resolve) => {
 	const opening = indexedDB.open("tabraft-work", 1);
 	opening.onupgradeneeded = () => opening.transaction.abort(); // only the page may create the database
@@ -34,7 +34,7 @@ func (tb *tab) waitLab() {
 	waitTrue(tb.t, tb, "the student's files", loadTimeout, "window.lab !== undefined")
 }
 
-// writeWord changes the text in a tab, and waits until it is stored.
+// writeWord writes a word into the file word.go, and waits until the file is stored.
 func (tb *tab) writeWord(word string) {
 	tb.browser.t.Helper()
 	tb.eval(fmt.Sprintf(`lab.write("word.go", "package raft // %s\n")`, word), nil)
@@ -122,7 +122,7 @@ func TestLabInTwoTabs(t *testing.T) {
 				if t.Logf("the browser has loaded the page again: %s", why); attempt == 4 {
 					t.FailNow()
 				}
-				time.Sleep(time.Duration(attempt) * 5 * time.Second) // lets the new page become idle
+				time.Sleep(time.Duration(attempt) * 5 * time.Second) // lets the reloaded page become idle
 			}
 		}
 		one.waitStored("fifth")
@@ -174,8 +174,8 @@ func TestLabInTwoTabs(t *testing.T) {
 	})
 }
 
-// Older versions of the page kept one service at a time, and moved the other one into the File menu. Opening that part
-// brings the student's files back.
+// Older versions of the page kept one service at a time, and moved the other one into the File menu. Opening the moved
+// service's part of the lab restores its files.
 func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

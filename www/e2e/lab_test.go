@@ -139,7 +139,7 @@ func TestLabPage(t *testing.T) {
 		r := tb.runLabTest("InitialElection2A")
 		t.Logf("%s\n%s", r.Line, r.Report)
 		if r.State != "failed" || !contains(r.Line, "out of memory") {
-			// The report names no source line, because the last allocation may not be the cause.
+			// The source line is not checked, because the last allocation may not be the cause.
 			t.Errorf("it %s: %s", r.State, r.Line)
 		}
 	})
@@ -156,7 +156,7 @@ func debugFailure(t *testing.T, tb *tab) {
 	const (
 		panel = "#test-Figure8Unreliable2C"
 		fault = panel + " .text[data-tag=fault]"
-		// The headline and the fault are visible and not covered.
+		// inView is true if the headline and the fault are visible and not covered.
 		inView = `["` + panel + ` h3", "` + fault + `"].every((selector) => {
 			const element = document.querySelector(selector), { left, top, bottom } = element.getBoundingClientRect();
 			return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + 2, y)));
@@ -206,11 +206,11 @@ func wholeSuite(t *testing.T, tb *tab) {
 	}
 }
 
-// maxDelay is the longest time, in ms, for which running tests may delay an event of the page on a
-// busy machine. The delay is 100 ms on an idle machine, and 10 s if a Raft can block the page.
+// maxDelay is the longest time, in ms, for which running tests may delay an event of the page on a busy machine. The
+// usual delay on an idle machine is 100 ms. A Raft that blocked the page would cause a delay of 10 s.
 const maxDelay = 5000
 
-// pageDelay returns the longest delay of an event of the page within d, in ms.
+// pageDelay watches the page's event loop for the duration d, and returns its longest stall in ms.
 func pageDelay(tb *tab, d time.Duration) float64 {
 	var slowest float64
 	tb.eval(fmt.Sprintf(`new Promise((done) => {

@@ -22,8 +22,8 @@ import (
 // keptWithin is how soon typed text must be stored.
 const keptWithin = 2 * time.Second
 
-// A student fills the first gap on a static site: three conditions and Ctrl-Enter make the first test pass. A tab crash
-// loses no work.
+// A student fills the first gap on a static site and presses Ctrl-Enter, and the first test passes. A tab crash loses
+// no work.
 func TestFirstGapInThePage(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -88,7 +88,7 @@ func TestFirstGapInThePage(t *testing.T) {
 		t.Errorf("Figure 2 has as broken: %s", broken)
 	}
 	frameNeedsSandbox(t, tb)
-	// A test of the third gap fails because of a mistake in the first, so the result links to the first.
+	// A test of the third gap fails because of a mistake in the first gap, so the result links to the first gap.
 	tb.eval(`(async () => {
 		const change = (old, is) => {
 			const { name, text } = lab.files().find(({ text }) => text.includes(old));
@@ -233,7 +233,7 @@ func bringCheckout(t *testing.T, tb *tab) {
 	waitTrue(t, tb, "the earlier version", loadTimeout, "lab.save() === before")
 }
 
-// findBug finds the bug of the first run by choosing the right event, rule and line.
+// findBug solves the first find-the-bug exercise by choosing the right event, rule and line.
 func findBug(t *testing.T, tb *tab) {
 	t.Helper()
 	waitText(t, tb, ".panel", "Run 1 of 10", loadTimeout)
@@ -280,8 +280,8 @@ func frameNeedsSandbox(t *testing.T, tb *tab) {
 	}
 }
 
-// hostileCode is a Raft that first tries to reach storage and the network. It does not try Cache Storage, because
-// Firefox would terminate the sandbox's Worker.
+// hostileCode is a source file for a Raft. Its init function tries to reach storage and the network. It does not try
+// Cache Storage, because Firefox would terminate the sandbox's Worker.
 const hostileCode = `package raft
 
 import (
@@ -343,7 +343,7 @@ func try(attempt func() js.Value) (how string) {
 }
 `
 
-// A Raft from a link can reach neither storage nor the network, in both browsers.
+// In Chromium, a Raft from a link can reach neither storage nor the network. The next test checks Firefox.
 func TestLinkedRaftHasNoStorageOrNetwork(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -20,7 +20,7 @@ type view struct {
 	name          string
 	width, height int64
 	scheme        string
-	hall          bool // lecture hall mode (the H key)
+	hall          bool // large-text mode, which the H key toggles
 }
 
 var views = []view{
@@ -52,8 +52,9 @@ func wantReadable(t *testing.T, tb resizableTab, state string) {
 	tb.view(windowWidth, windowHeight, "light")
 }
 
-// Everything stays readable and clickable at any width, in each state of a lesson. Finally one tab forces a new cluster
-// without the two closed ones. It keeps every acknowledged command, and a returning server joins as a new one.
+// The first page stays readable and clickable at any width, in each state of its cluster. At the end, one tab forces a
+// new cluster without the two closed tabs. The new cluster keeps every acknowledged command, and a returning server
+// joins as a new member.
 func TestLayout(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -67,7 +68,7 @@ func TestLayout(t *testing.T) {
 	tb.front()
 	look := func(state string) { wantReadable(t, tb, state) }
 	look("three servers")
-	tb.click("cluster-ring .server") // its panel must not cover the tools
+	tb.click("cluster-ring .server") // opens the server's panel, which must not cover the teaching tools
 	waitText(t, tb, "tabraft-details", "term", spreadTimeout)
 	tb.eval(`document.querySelector("tabraft-teaching").toggle()`, nil)
 	waitTrue(t, tb, "the tools", spreadTimeout, `document.querySelector("tabraft-teaching").checkVisibility()`)
@@ -122,7 +123,7 @@ const offerTimeout = 30 * time.Second
 //go:embed readable.js
 var readable string
 
-// These sizes are in pixels.
+// These are the minimum sizes of text and of click targets, in pixels.
 const (
 	smallestText  = 12
 	hallText      = 28
@@ -199,7 +200,7 @@ func wantInside(t *testing.T, tb resizableTab, what string, v view) {
 		smallest = hallText
 	}
 	var hard []string
-	// Sizes are the same in both color schemes, so they are checked only in the light one, which comes first.
+	// Sizes are the same in both color schemes, so they are checked only in the light scheme.
 	tb.eval(fmt.Sprintf("(%s)(%d, %d, %v)", readable, smallest, target, v.scheme == "dark"), &hard)
 	for _, h := range hard {
 		t.Errorf("%s: %s", what, h)

@@ -15,7 +15,7 @@ import (
 // seconds.
 const stageTimeout = 60 * time.Second
 
-// stageHas waits until condition is true. It is JavaScript, in which s is window.stage.state().
+// stageHas waits until a JavaScript condition is true. In the condition, s is window.stage.state().
 func stageHas(t *testing.T, tb anyTab, what, condition string) {
 	t.Helper()
 	waitTrue(t, tb, what, stageTimeout, fmt.Sprintf(`(() => {
@@ -197,7 +197,7 @@ func TestLearnPage(t *testing.T) {
 		if _, err := call(tb, network.ClearBrowserCache, cdp.Empty{}); err != nil {
 			t.Fatal(err)
 		}
-		for range 3 { // it must still work after an offline visit
+		for range 3 { // later offline reloads must work too
 			tb.reload()
 			stageHas(t, tb, "a leader", stageLeads)
 		}

@@ -7,9 +7,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The page guides a lesson on the real cluster. Its buttons isolate the leader, which results in two leaders of
-// different terms. Every tab shows the notice, and finished steps are checked off. Then an election runs visibly in
-// slow motion.
+// The page guides a lesson on the real cluster. The lesson's buttons isolate the leader, which results in two leaders
+// of different terms. Every tab shows the lesson's banner, and finished steps are checked off. Then an election runs
+// visibly in slow motion.
 func TestLessonInRealTabs(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -22,8 +22,8 @@ const (
 	clientTimeout = 20 * time.Second
 	// afterFailure is a client's pause after a command that failed.
 	afterFailure = 100 * time.Millisecond
-	// operationsOnKey is the number of operations after which clients move on to a new key. That keeps each key's
-	// history short.
+	// operationsOnKey is the number of operations after which clients replace a key with a new one, so that each key's
+	// history stays short.
 	operationsOnKey = 100
 	// keysAtOnce is how many keys are in use at a time.
 	keysAtOnce = 4
@@ -34,7 +34,7 @@ const (
 type load struct {
 	*history
 	t      testing.TB
-	prefix string        // the prefix of its keys
+	prefix string        // the prefix of all keys that the clients use
 	pause  time.Duration // the mean pause between a client's commands
 	ctx    context.Context
 	end    context.CancelFunc
@@ -48,7 +48,7 @@ type load struct {
 	writes  int
 	keys    []*loadKey
 	made    int  // the number of keys created so far
-	locks   bool // clients also update under locks, which makes them wait for each other
+	locks   bool // whether clients also update under locks, and so wait for each other
 }
 
 type loadKey struct {
@@ -57,8 +57,8 @@ type loadKey struct {
 	last content // the content that a client last saw
 }
 
-// startLoad creates a load with no clients yet, which stops when the test ends. All its keys begin with prefix, which
-// nothing else may use.
+// startLoad creates a load that has no clients yet and stops when the test ends. All of the load's keys begin with
+// prefix, which nothing else may use.
 func startLoad(t testing.TB, prefix string, seed uint64, pause time.Duration) *load {
 	l := &load{history: newHistory(), t: t, prefix: prefix, pause: pause, enough: make(chan struct{}),
 		random: rand.New(rand.NewPCG(seed, 0x10ad))}
@@ -73,18 +73,18 @@ func (l *load) stop() {
 	l.all.Wait()
 }
 
-// A user is a tab of any browser that clients use.
+// A user is a tab, of any browser, through which clients send commands.
 type user interface {
 	evaluator
 	// lifetime returns a context that is canceled when the tab is gone.
 	lifetime() (context.Context, context.CancelFunc)
 	// evalIn is like evalWithin, but is limited by a context derived from lifetime.
 	evalIn(ctx context.Context, expression string, out any) error
-	// in names the tab and its browser.
+	// The method in returns the names of the tab and of its browser.
 	in() string
 }
 
-// use adds n clients to a tab. They stop when the tab is gone.
+// use starts n clients in a tab. The clients stop when the tab is gone.
 func (l *load) use(tb user, n int) {
 	ctx, end := tb.lifetime()
 	context.AfterFunc(l.ctx, end)
@@ -185,8 +185,8 @@ func (l *load) recordReply(op *operation, a answer) (outcome, Result) {
 }
 
 // ask puts a unique value from a tab without waiting for the reply. The returned wait function returns the outcome, and
-// fails the test on a timeout or on a failure without a reason. The key is added to the page's e2eSettled when the
-// reply arrives.
+// fails the test on a timeout or on a failure without a reason. When the reply arrives, the key is added to the set
+// window.e2eSettled in the page.
 func (l *load) ask(tb *tab, key string) (wait func(limit time.Duration) string) {
 	l.t.Helper()
 	key = l.prefix + key
@@ -211,7 +211,8 @@ func (l *load) ask(tb *tab, key string) (wait func(limit time.Duration) string) 
 	}
 }
 
-// expression returns the operation in JavaScript. Its promise always resolves to an answer.
+// expression returns a JavaScript expression that runs the operation. The expression yields an answer, and never
+// rejects.
 func (o *operation) expression() string {
 	arguments := []any{o.key}
 	if o.verb == verbCAS {
@@ -282,8 +283,8 @@ func (a answer) outcome() (how outcome, seen Result, why string) {
 	return unknown, Result{}, why
 }
 
-// finish ends the load and waits until all the tabs have the same map. It checks the history
-// against this map and returns the map.
+// finish ends the load and waits until all the tabs have the same keys and values. It checks the history against that
+// final state, and returns the state.
 func (l *load) finish(limit time.Duration, tabs ...*tab) (final map[string]string) {
 	l.t.Helper()
 	return finish(l, limit, tabs)
@@ -308,8 +309,7 @@ func finish[T tabLike](l *load, limit time.Duration, tabs []T) (final map[string
 	return final
 }
 
-// sameMaps waits until all the tabs have applied the same entries and have the same map, and
-// returns the map.
+// sameMaps waits until all the tabs have applied the same entries and have the same keys and values, which it returns.
 func sameMaps[T tabLike](t testing.TB, limit time.Duration, tabs []T) (final map[string]string) {
 	t.Helper()
 	waitFor(t, "equal maps", limit, func() error {

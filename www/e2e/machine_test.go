@@ -48,7 +48,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 	useList(back)
 	wantList(t, "abcd", back)
 
-	// On tabraft's own page, a tab that only observes the state machine also reports the result.
+	// On tabraft's own page, the state machine's panel shows the result of each tab, even of a tab that only observes.
 	other := r.openTab()
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, other)
 	other.front()
@@ -60,7 +60,7 @@ func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
 		`[...document.querySelectorAll("tabraft-machine td")].map((cell) => cell.textContent).join() === "3,4,3,4"`)
 }
 
-// Servers without a page store a machine's data, although they do not have its reducer.
+// Native servers store a state machine's data, although they do not have its reducer.
 func TestPeersKeepAMachine(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -45,7 +45,7 @@ func siteAt(t testing.TB, c *computer, flags ...string) string {
 	return "http://" + c.address + ":8080/"
 }
 
-// join starts a server on a host, which either joins the room or bootstraps its cluster.
+// join starts a server on a computer. The server either joins the room's cluster or bootstraps it.
 func join(t testing.TB, c *computer, site string, room client.Room, bootstraps bool) *member {
 	t.Helper()
 	dir := t.TempDir()
@@ -89,7 +89,7 @@ func bootstrapCluster(t testing.TB, dir string, room client.Room) {
 	must.Succeed(t, <-saved)
 }
 
-// call makes a call of `tabraft peer -calls`, and returns the value in its answer.
+// call sends a request to `tabraft peer -calls`, and returns the value in the answer.
 func (m *member) call(name string, arguments ...any) (value string, err error) {
 	call, err := json.Marshal(append([]any{name}, arguments...))
 	if err != nil {
@@ -112,7 +112,7 @@ func (m *member) call(name string, arguments ...any) (value string, err error) {
 	return answer.Value, nil
 }
 
-// must makes a call that has to succeed.
+// must is like call, but fails the test on an error.
 func (m *member) must(name string, arguments ...any) (value string) {
 	m.t.Helper()
 	value, err := m.call(name, arguments...)
@@ -143,7 +143,7 @@ func (m *member) memberStatus() (s memberStatus) {
 	return s
 }
 
-// waitMembers waits until all are voters, and returns the leader and the term.
+// waitMembers waits until all members are voters and one of them leads. It returns the leader and its term.
 func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader *member, term int) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("%d voters and a leader", len(members)), limit, func() error {

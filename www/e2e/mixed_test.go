@@ -23,7 +23,7 @@ type mixedRoom struct {
 	ids      [3]string // server IDs: Chromium's, Firefox's, the native one
 }
 
-// The servers of a mixedRoom.
+// These constants index the servers of a mixedRoom.
 const (
 	inChromium = iota
 	inFirefox
@@ -53,8 +53,8 @@ func startMixedRoom(t testing.TB) *mixedRoom {
 	return m
 }
 
-// agreed returns the leader if the tabs agree on one cluster of three of which at least alive
-// servers are alive.
+// agreed returns the leader if the tabs agree on one cluster of three servers. The parameter alive is the minimum
+// number of servers that must be running.
 func (m *mixedRoom) agreed(alive int, tabs ...anyTab) (leader string, err error) {
 	var first State
 	for i, tb := range tabs {
@@ -80,7 +80,7 @@ func (m *mixedRoom) agreed(alive int, tabs ...anyTab) (leader string, err error)
 	return first.Leader, nil
 }
 
-// wait waits until all three servers are one linked cluster.
+// wait waits until the three servers form one cluster and both tabs have open links to the other servers.
 func (m *mixedRoom) wait() {
 	m.t.Helper()
 	waitFor(m.t, "a linked cluster of three", peerTimeout, func() error {
@@ -89,8 +89,7 @@ func (m *mixedRoom) wait() {
 	})
 }
 
-// lead makes a server the leader. If possible, another tab requests the transfer, so that the request crosses the
-// network.
+// lead makes a server the leader. Another server's tab requests the transfer, so that the request crosses the network.
 func (m *mixedRoom) lead(who int) {
 	m.t.Helper()
 	asked := m.tabs[(who+1)%len(m.tabs)]
@@ -106,7 +105,7 @@ func (m *mixedRoom) lead(who int) {
 	})
 }
 
-// kill kills a server with its whole browser or its process.
+// kill kills a server by killing its whole browser or, for the native server, its process.
 func (m *mixedRoom) kill(who int) {
 	switch who {
 	case inChromium:
@@ -133,7 +132,7 @@ func (m *mixedRoom) restart(who int) {
 	}
 }
 
-// others returns the tabs without the server's own tab.
+// others returns all tabs except the one that runs the given server.
 func (m *mixedRoom) others(who int) []anyTab {
 	if who == isNative {
 		return m.tabs[:]

@@ -28,7 +28,7 @@ const (
 )
 
 // monitorScript makes a page report to the monitor at every change of role, term or leader, and every monitorInterval.
-// It may run several times in one page.
+// Running the script again in the same page has no effect.
 var monitorScript = fmt.Sprintf(`(() => {
 	if (window.e2ePage) return true;
 	window.e2ePage = Math.random().toString(36).slice(2) + Date.now();
@@ -56,8 +56,8 @@ type statusReport struct {
 	Term    uint64   `json:"term"`
 	Leader  string   `json:"leader"`
 	Members []string `json:"members"`
-	// Event is true for a report about a change. It may arrive after a regular report that already has
-	// the change.
+	// Event is true if a change of role, term or leader triggered the report. Such a report may arrive after a periodic
+	// report that already shows the change.
 	Event bool `json:"event"`
 }
 
@@ -130,7 +130,7 @@ func (w *monitor) check() {
 	w.t.Logf("%d servers, %d leaderships, %d testimonies", len(ids), len(leaders), len(said))
 }
 
-// changeLog returns, as log lines, the reports that differ from their page's previous one.
+// changeLog returns a log line for each report that differs from the same page's previous report.
 func (w *monitor) changeLog() (lines []soakLogLine) {
 	last := map[string]string{} // the previous report of each page
 	for _, s := range w.all() {
@@ -174,15 +174,15 @@ func oneLeaderPerTerm(said []statusReport) error {
 	return nil
 }
 
-// oneIncarnationEach returns an error if a server ran in two pages at once. A server runs in a page from the
-// first report to the last one, or to a report that it is stopped.
+// oneIncarnationEach returns an error if a server ran in two pages at once. A server counts as running in a page from
+// the page's first report until its last report, or until a report with the role "stopped".
 func oneIncarnationEach(said []statusReport) error {
 	type incarnation struct {
 		page        string
 		from, until int64
 	}
 	incarnations := map[string][]incarnation{} // keyed by ID
-	open := map[[2]string]int{}                // by page and ID: the index of its current incarnation
+	open := map[[2]string]int{}                // the index of the running incarnation, keyed by page and ID
 	slack := clockSlack.Milliseconds()         // applies to both ends of an incarnation
 	ordered := slices.SortedStableFunc(slices.Values(said), func(a, b statusReport) int { return int(a.At - b.At) })
 	for _, s := range ordered {
@@ -243,8 +243,8 @@ func longestJoin(said []statusReport) time.Duration {
 	return d
 }
 
-// joins returns the server that was joining for the longest time. Times without a leader do not
-// count, and neither do times in which the page was suspended and sent no reports.
+// joins returns the server that was joining for the longest time, and that time. The measurement restarts after a
+// period without a leader, and after a period in which the page was suspended and sent no reports.
 func joins(said []statusReport) (id string, longest time.Duration) {
 	type wait struct{ since, last int64 }
 	joining := map[string]wait{} // keyed by page

@@ -19,10 +19,10 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The private network: the test process and all programs that it starts are in one network
-// namespace. A veth pair connects it to a second namespace, the far end. To a browser that is a LAN
-// with a default route, which Chromium needs to gather WebRTC candidates. No packet can leave the
-// machine. The namespaces have no names, so the kernel deletes them when their last process ends.
+// In the private network, the test process and all programs that it starts share one network namespace, the near end. A
+// veth pair connects the near end to a second namespace, the far end. A browser sees a LAN with a default route, which
+// Chromium needs to gather WebRTC candidates. No packet can leave the machine. The namespaces have no names, so the
+// kernel deletes them when their last process ends.
 const (
 	nearLink    = "tabraft0"
 	farLink     = "tabraft1"
@@ -32,7 +32,7 @@ const (
 	nearHost    = "192.0.2.1"
 )
 
-// farEnd is the process that holds the far end's namespace. It is nil on the host's network.
+// farEnd is the process that holds the far end's namespace. It is nil if the tests run on the host's network.
 var farEnd *os.Process
 
 // needFarEnd skips the test if there is no far end.
@@ -118,8 +118,8 @@ func inNetwork(w io.Writer, tests func() int) int {
 // inPrivateNetwork reports whether this process is in a private network.
 func inPrivateNetwork() bool { return os.Getenv(roleEnv) == roleNear }
 
-// needPrivateNetwork skips a test on the host's network. For root, a missing private network counts as a missing tool,
-// unless TABRAFT_E2E_NET selects the host's network.
+// needPrivateNetwork skips the test if it runs on the host's network. Root should be able to create a private network,
+// so for root it calls tier.Missing instead, unless TABRAFT_E2E_NET selects the host's network.
 func needPrivateNetwork(t testing.TB) {
 	t.Helper()
 	switch {
@@ -251,7 +251,7 @@ func dieWithParent(cmd *exec.Cmd) {
 }
 
 // flightMode takes the private network down, like switching off Wi-Fi, which leaves only loopback addresses and no
-// default route. The returned function restores the network, and also runs when the test ends.
+// default route. The returned function restores the network. The test's cleanup calls that function too.
 func flightMode(t testing.TB) (end func()) {
 	t.Helper()
 	needPrivateNetwork(t)

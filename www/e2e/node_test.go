@@ -13,7 +13,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// These tests use the npm package in Node. Files of this repository import it by its own name, from build/npm.
+// These tests use the npm package in Node. Files in this repository import the package as "tabraft", which resolves to
+// build/npm.
 
 const nodeTests = "www/e2e/testdata/node/"
 
@@ -57,7 +58,8 @@ func TestMachinesOfTheLastRelease(t *testing.T) {
 	inNode(t, nodeTests+"released.test.js", bundle)
 }
 
-// The hooks and the manual's React application are tested as users test components: in Vitest, with jsdom.
+// The hooks and the manual's React application are tested in Vitest with jsdom, the way that users test their
+// components.
 func TestComponentsInVitest(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

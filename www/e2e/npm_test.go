@@ -23,8 +23,8 @@ type project struct {
 // viteTimeout bounds the start of Vite's development server.
 const viteTimeout = time.Minute
 
-// newProject makes a project and installs the package in it. Its page react.js uses React in strict mode, and the
-// package's hook.
+// newProject makes a project and installs tabraft in it from the given address. The project's script react.js uses
+// tabraft's hooks in React's strict mode.
 func newProject(t *testing.T, address string) project {
 	t.Helper()
 	if _, err := exec.LookPath("npm"); err != nil {
@@ -108,7 +108,7 @@ func (p project) plainPage() string {
 	return p.serve(".")
 }
 
-// threeTabs opens an address in three tabs, which become one cluster with a server for each.
+// threeTabs opens an address in three tabs, and waits until they form one cluster with one server in each tab.
 func threeTabs(t *testing.T, address, transport string) []*tab {
 	t.Helper()
 	b := startBrowser(t, browserOptions{})
@@ -217,7 +217,7 @@ func TestPackageInOtherBundlers(t *testing.T) {
 		threeTabs(t, p.develop("vite7"), byBroadcast)
 	})
 	t.Run("Vite 7 in a workspace", func(t *testing.T) {
-		app := project{t, filepath.Join(p.folder, "app")} // its packages are in the folder above
+		app := project{t, filepath.Join(p.folder, "app")} // its node_modules is in the parent folder
 		must.Succeed(t, os.Mkdir(app.folder, 0o755))
 		p.run("npm", "pkg", "set", "workspaces[0]=app")
 		app.write("package.json", `{"name": "app"}`)

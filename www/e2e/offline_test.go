@@ -70,7 +70,8 @@ func startStaticHost(t *testing.T) *staticHost {
 	return h
 }
 
-// waitStored waits until the service worker controls the tab and has stored its page, with the given text in the HTML.
+// waitStored waits until the service worker controls the tab and has cached the tab's page. The cached HTML must
+// contain the given text.
 func waitStored(t *testing.T, tb *tab, text string) {
 	t.Helper()
 	waitTrue(t, tb, "the page to be stored", labBuildTimeout, fmt.Sprintf(`(async () => {
@@ -139,7 +140,8 @@ func TestFrontPageOffline(t *testing.T) {
 	}
 }
 
-// Offline, the manual's visited pages, its search and the lab's quizzes work, and other pages say what they need.
+// Offline, the visited pages of the manual, the manual's search and the lab's quizzes still work. Other pages say that
+// they need the network.
 func TestManualOffline(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

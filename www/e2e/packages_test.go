@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// TestBrowserPackages runs those tests of GOOS=js packages that need a browser, in a tab.
+// TestBrowserPackages runs, in a tab, the Go tests of GOOS=js packages that need a browser.
 func TestBrowserPackages(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -15,7 +15,7 @@ func TestBrowserPackages(t *testing.T) {
 	t.Run("wasm/internal/mesh, real connections", func(t *testing.T) {
 		runGoTest(t, "page", "./wasm/internal/mesh", 0, "-test.run=^Test(ConnectionCarries|ClosingAConnection)")
 	})
-	// A page keeps servers in IndexedDB, a Worker in files.
+	// A server's data is stored in IndexedDB if the server runs in a page, and in files if it runs in a Worker.
 	for _, where := range []string{"page", "worker"} {
 		t.Run("wasm/internal/disk in a "+where, func(t *testing.T) {
 			const quota = 8 << 20

@@ -55,7 +55,8 @@ func contentPolicy(t *testing.T, _ *room, tb *tab) {
 	}
 }
 
-// A program that cannot reply to its page exits. All pending and later commands are then rejected.
+// If the WebAssembly program cannot reply to its page, the program exits. All pending and later commands are then
+// rejected.
 func endedProgram(t *testing.T, _ *room, tb *tab) {
 	var codes []string
 	tb.server().eval(`tabraftHost.tell = () => { throw new Error("nobody hears"); }, true`, nil)
@@ -86,7 +87,7 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 	if line != "put colour green" {
 		t.Errorf("two lines back in the history is %q", line)
 	}
-	// While an input method is composing text, it owns the arrow keys.
+	// While an input method is composing text, the console ignores the arrow keys and Escape.
 	tb.eval(`(() => {
 		const input = document.activeElement;
 		for (const key of ["ArrowUp", "ArrowDown", "Escape"]) input.dispatchEvent(new KeyboardEvent("keydown", { key, isComposing: true, bubbles: true }));
@@ -114,7 +115,8 @@ func keyboard(t *testing.T, r *room, tb *tab) {
 }
 
 // translate imitates a browser's page translation, which replaces every text that is not marked as exempt. Names, keys
-// and values must stay. The page must not rewrite unchanged text, which would be retranslated and flicker.
+// and values must stay untranslated. The page must not rewrite unchanged text, because the browser would translate the
+// text again and make it flicker.
 func translate(t *testing.T, tb *tab) {
 	t.Helper()
 	var got struct {
@@ -167,7 +169,7 @@ func textIsNotHTML(t *testing.T, r *room, tb *tab) {
 	}
 }
 
-// After a crash and a restart under load, the page's log table shows every entry, even those that it requested while
+// After a crash and a restart under load, the log table shows every entry, even entries that the page requested while
 // the server was down.
 func logTableHasNoHoles(t *testing.T, r *room, tb *tab) {
 	tb.eval(`document.querySelector("tabraft-welcome").end()`, nil)
@@ -226,9 +228,8 @@ func wantWholeLog(t *testing.T, tb *tab) {
 	})
 }
 
-// A page that comes back from the back-forward cache has left its cluster. It starts the same
-// server again.
-// The test needs a single tab, because other tabs' broadcasts would evict the page from the cache.
+// A page leaves its cluster when it enters the back-forward cache, and starts the same server again when it is
+// restored. The test needs a single tab, because other tabs' broadcasts would evict the page from the cache.
 func backForwardCache(t *testing.T, r *room, tb *tab) {
 	r.fill(tb, "before", 5)
 	id := tb.state().ID

@@ -44,8 +44,8 @@ func leaderIsolated[T browserTab[T]](t *testing.T, c *cluster[T], tabs []T) {
 	sameLogs(t, tabs)
 }
 
-// A leader stays in office if it hears from only one of two followers. If it hears from neither, it steps down, even
-// though they still hear it.
+// A leader keeps leading if it hears from only one of two followers. If it hears from neither, it steps down, even
+// though the followers still receive its messages.
 func TestLinkOneWay(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

@@ -16,10 +16,10 @@ type nativePeer struct {
 	link string
 	dir  string
 	life *process
-	// run returns the program and arguments that run the server elsewhere. It is nil for a server at
-	// the near end.
+	// run wraps the server's command line so that the server runs in another network namespace. If run is nil, the
+	// server runs in the test's own namespace.
 	run func(program string, args ...string) (string, []string)
-	// more holds additional arguments.
+	// more holds additional arguments for `tabraft peer`.
 	more []string
 }
 

@@ -22,8 +22,7 @@ func TestNativePeer(t *testing.T) {
 	tabs[0].close()
 	r.put(tabs[1], "one tab and a native server", "yes")
 
-	// Without the native server there is no majority. After a restart from its files there is one
-	// again.
+	// Without the native server there is no majority. Restarting the server from its files restores the majority.
 	peer.kill()
 	_, err := tabs[1].command("put", "alone", "no")
 	wantNoQuorumError(t, err)

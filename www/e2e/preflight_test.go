@@ -22,8 +22,9 @@ func blankPage(t *testing.T) string {
 	return strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/"
 }
 
-// rawLink is JavaScript that defines window.link, which opens a data channel, signaled over a BroadcastChannel. It uses
-// no tabraft code, so it tests only the network and the browser. A page can open several links with different names.
+// rawLink is JavaScript that defines window.link, a function that opens a data channel with signaling over a
+// BroadcastChannel. The script uses no tabraft code, so it tests only the network and the browser. A page can open
+// several links with different names.
 const rawLink = `window.link = (offerer, name = "e2e") => new Promise((resolve) => {
   const signals = new BroadcastChannel(name), pc = new RTCPeerConnection();
   const send = (m) => signals.postMessage(JSON.stringify({offerer, ...m}));
@@ -40,8 +41,8 @@ const rawLink = `window.link = (offerer, name = "e2e") => new Promise((resolve) 
   if (offerer) { open(pc.createDataChannel("e2e")); pc.setLocalDescription().then(() => send({description: pc.localDescription})); }
 })`
 
-// TestPreflightWebRTC fails if the network does not let two tabs connect. Then the other tests fail
-// for the same reason.
+// TestPreflightWebRTC fails if the network does not let two tabs connect, which then also explains the failures of
+// other tests.
 func TestPreflightWebRTC(t *testing.T) {
 	tier.Browser(t)
 	b := startBrowser(t, browserOptions{})

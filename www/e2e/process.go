@@ -28,14 +28,13 @@ func startProcess(name string, args ...string) (*process, error) {
 
 // processOptions are the settings of a process.
 type processOptions struct {
-	// file, if not nil, is the process's descriptor 3.
+	// file, if not nil, becomes file descriptor 3 of the process.
 	file *os.File
 	// env is the environment. If it is nil, the process has the environment of the tests.
 	env []string
-	// dir is the working directory; empty for that of the tests.
+	// dir is the working directory. If it is empty, the process runs in the directory of the tests.
 	dir string
-	// in is the standard input, and out gets the standard output instead of the process's transcript. Both may be
-	// nil.
+	// The fields in and out are the standard input and output. If out is nil, the output goes to the transcript.
 	in  io.Reader
 	out io.Writer
 }
@@ -110,7 +109,7 @@ func (p *process) line(part string, limit time.Duration) (string, error) {
 	}
 }
 
-// outputGrace is how long the output may stay open after the program has ended.
+// outputGrace is how long to wait for a program's output pipes to close after the program has exited.
 const outputGrace = 2 * time.Second
 
 // transcriptKept is how many bytes of a program's output are kept.

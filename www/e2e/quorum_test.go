@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// appWith serves a page that has joined a room with a dynamic quorum, and then runs a script. It returns the page's
+// appWith serves a page that joins a room with a dynamic quorum and then runs the given script. It returns the page's
 // address. The room's signaling server is on another origin, as for a real application.
 func appWith(t *testing.T, script string) string {
 	t.Helper()
@@ -29,7 +29,8 @@ func appWith(t *testing.T, script string) string {
 	return page
 }
 
-// waitQuorum waits until all tabs can commit, and know a committed configuration with that many voters, all reachable.
+// waitQuorum waits until every tab can commit and knows a committed configuration with the given number of voters, all
+// of them reachable.
 func waitQuorum(t *testing.T, voters int, tabs ...*tab) {
 	t.Helper()
 	for _, tb := range tabs {
@@ -67,7 +68,8 @@ func TestRoomsGuide(t *testing.T) {
 	wantRejection(t, host, `library.join({ quorum: "host" })`, "invalid")
 	wantRejection(t, host, "library.deleteRoom(tabraft.state().room.link)", "taken")
 
-	// The only voter vanishes. The guest is told whom it is waiting for, and continues without it.
+	// The host, which is the only voter, vanishes. The guest's page names the missing host, and the guest continues
+	// alone.
 	name := host.state().Name
 	host.close()
 	waitText(t, guest, "#notice", "Waiting for "+name, gatherTimeout)
@@ -145,7 +147,8 @@ func wantRejection(t *testing.T, tb *tab, promise, code string) {
 	}
 }
 
-// Each device is a separate browser. While the host writes, guests become leader and then depart, 3 s apart.
+// Each device is a separate browser. While the host writes, the guests depart one by one, 3 s apart. Each guest first
+// tries to become the leader.
 func TestGuestsLeaveOneAfterAnother(t *testing.T) {
 	tier.Nightly(t)
 	const devices, gap, longestWait = 6, 3 * time.Second, 3000

@@ -42,13 +42,13 @@ func (r release) read(t testing.TB, name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// link rewrites a stored link to point to the given server.
+// link rewrites a stored link to point to this server.
 func (s *server) link(stored string) string {
 	_, path, _ := strings.Cut(strings.TrimPrefix(stored, "http://"), "/")
 	return s.url + path
 }
 
-// peerFolder copies the folder of the peer.
+// peerFolder returns a temporary copy of the release's data folder for `tabraft peer`.
 func (r release) peerFolder(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -56,8 +56,7 @@ func (r release) peerFolder(t testing.TB) string {
 	return dir
 }
 
-// restore gives a browser the storage of a released version. No other page of the server may be
-// open.
+// restore loads the storage of a released version into a browser. No other page of the server may be open.
 func (b *browser) restore(s *server, r release, name string) {
 	b.t.Helper()
 	tb := b.open(s.url + "healthz")

@@ -12,8 +12,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// A room last used with a released version is reopened, by tabs of the browser that created it and by `tabraft peer`.
-// It keeps its link and every key, and continues as the same cluster.
+// Browser tabs and `tabraft peer` reopen a room from the data that a released version stored. The room keeps its link
+// and every key, and continues as the same cluster.
 func TestReleasedRooms(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -45,8 +45,8 @@ func TestReleasedRooms(t *testing.T) {
 	}
 }
 
-// A student's work from a released version loads from the browser, a link and a saved file, including a failed test,
-// and compiles. Old links to lessons, scenarios and puzzles still work.
+// A student's work from a released version loads from the browser's storage, from a link and from a saved file, and
+// still compiles. The stored result of a failed test is kept. Old links to lessons, scenarios and puzzles still work.
 func TestReleasedLab(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

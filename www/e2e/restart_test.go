@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// The browser and the signaling server are killed and restarted. A single tab has every acknowledged command and can
-// commit, because it also runs the other servers as extras. The next tabs take those over.
+// The browser and the signaling server are killed and restarted. The first reopened tab has every acknowledged command
+// and can commit, because it also runs the other two servers. The next two tabs take over those servers.
 func TestBrowserAndServerKilled(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -8,8 +8,8 @@ import (
 const (
 	// gatherTimeout bounds the time until tabs are one cluster, on a busy machine.
 	gatherTimeout = time.Minute
-	// leadTimeout bounds the time from the loss of a leader to the next one. It only detects a hang:
-	// make bench measures the failover time, and raft/node's tests bound it in virtual time.
+	// leadTimeout bounds the time from the loss of a leader to the election of the next one. This limit only detects a
+	// hang: `make bench` measures the failover time, and raft/node's tests bound that time on a virtual clock.
 	leadTimeout = 30 * time.Second
 	// spreadTimeout bounds the time until every server has applied a committed command, and until a
 	// page shows something, on a busy machine.

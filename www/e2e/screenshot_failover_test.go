@@ -29,7 +29,7 @@ const paneStyle = `
 
 // A recording shows tabs side by side, below a caption and their titles.
 type recording struct {
-	tabs     []*tab // nil for a closed one
+	tabs     []*tab // a closed tab is nil
 	backdrop *tab
 	frames   []*image.RGBA
 	delays   []int
@@ -83,7 +83,7 @@ func (rec *recording) typeInto(tb *tab, caption, command string) {
 	tb.press("\r")
 }
 
-// record adds frames of 100 ms each, and holds the last one for the given hundredths of a second.
+// record adds frames of 100 ms each. The last frame lasts for hold instead, in hundredths of a second.
 func (rec *recording) record(caption string, frames, hold int) {
 	backdrop := rec.drawBackdrop(caption)
 	for range frames {

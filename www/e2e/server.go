@@ -63,7 +63,7 @@ func startServer(t testing.TB) *server {
 	return startServerAt(t, "127.0.0.1")
 }
 
-// startServerAt starts a server that listens on an address, or on all if host is empty.
+// startServerAt starts a server that listens on the address host, or on all addresses if host is empty.
 func startServerAt(t testing.TB, host string) *server {
 	t.Helper()
 	artifactFolder(t)
@@ -81,13 +81,13 @@ func startServerAt(t testing.TB, host string) *server {
 	return s
 }
 
-// lastPort is the last port that freePort returned. It starts below the ephemeral range.
+// lastPort is the last port that freePort tried. It starts below the ephemeral range.
 var lastPort atomic.Int32
 
 func init() { lastPort.Store(20_000) }
 
-// freePort returns a port that no other test gets. So it stays free while a server restarts, and its origin has no
-// other test's stored data.
+// freePort returns a port that no other test gets. The port therefore stays free while a server restarts, and the
+// browser has no data from another test for that origin.
 func freePort(t testing.TB) string {
 	t.Helper()
 	for {
@@ -106,7 +106,7 @@ func freePort(t testing.TB) string {
 // start starts or restarts the server on its port.
 func (s *server) start() {
 	s.t.Helper()
-	// The smoke test's program has no embedded site, and serves www/dist instead.
+	// The smoke test's program has no embedded site. It serves www/dist from its working directory instead.
 	life, err := startProcessWith(processOptions{dir: filepath.Dir(program(s.t))}, program(s.t),
 		append([]string{"serve", "-v", "-addr", s.host + ":" + s.port}, s.flags...)...)
 	must.Succeed(s.t, err)

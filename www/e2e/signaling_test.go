@@ -7,8 +7,8 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// rejoinTimeout bounds how long tabs take to connect to a restarted signaling server. Their
-// back-off has grown meanwhile.
+// rejoinTimeout bounds how long tabs take to connect to a restarted signaling server. It allows for the backoff that
+// has grown while the server was down.
 const rejoinTimeout = 40 * time.Second
 
 // Without its signaling server a cluster elects leaders and commits commands. After a restart of

@@ -35,7 +35,7 @@ func makeSite(folder, signal string) error {
 		os.WriteFile(filepath.Join(folder, "own.html"), []byte("<!doctype html><title>A page of one's own</title>"), 0o644))
 }
 
-// staticSite is the folder of a site without a signaling server. All tests share it.
+// staticSite builds a site without a signaling server once, and returns its folder. All tests share that site.
 var staticSite = sync.OnceValues(func() (string, error) {
 	folder, err := filepath.Abs("../../build/test/site")
 	if err != nil {
@@ -44,8 +44,8 @@ var staticSite = sync.OnceValues(func() (string, error) {
 	return folder, makeSite(folder, "")
 })
 
-// late is a path on staticFiles that responds after 2 s. A synchronous request for it blocks a page without using the
-// CPU.
+// late is a path at which the server of staticFiles responds after 2 s. A synchronous request for this path blocks a
+// page without using the CPU.
 const late = "/class/raft/late"
 
 // staticFiles serves the static site below a path, like GitHub Pages. It returns the address of the front page.
@@ -63,7 +63,7 @@ func staticFiles(t *testing.T) string {
 	}))
 }
 
-// below serves h below a path, which it removes from the requests.
+// below serves h under a path prefix, which is stripped from each request. It returns the URL of that prefix.
 func below(t *testing.T, path string, h http.Handler) string {
 	t.Helper()
 	s := httptest.NewServer(http.StripPrefix(path, h))
@@ -71,7 +71,8 @@ func below(t *testing.T, path string, h http.Handler) string {
 	return strings.Replace(s.URL, "127.0.0.1", "localhost", 1) + path + "/"
 }
 
-// Without a signaling server, the tabs of one browser form a cluster. Their pages mention that, but not as an alarm.
+// Without a signaling server, the tabs of one browser form a cluster. The pages mention that only this browser can take
+// part, but show no warning.
 func TestStaticSiteBelowAPath(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -115,8 +116,8 @@ func TestStaticSiteBelowAPath(t *testing.T) {
 	}
 }
 
-// shareTodoList opens www/examples/todo.html in two tabs, which add items to one list and tick one
-// off. Both are closed, and one is opened again.
+// shareTodoList opens www/examples/todo.html in two tabs, which add items to one list and check one off. Then it closes
+// both tabs, and opens the list again in a new tab.
 func shareTodoList(t *testing.T, b *browser, site string) {
 	t.Helper()
 	first := b.open(site + "todo.html")
@@ -192,8 +193,8 @@ func TestStaticSiteAndProxiedServerShareRoom(t *testing.T) {
 	})
 }
 
-// A static site goes offline, and one of two tabs closes. The other tab continues alone with a new server, although it
-// cannot load any files for it.
+// A static site goes offline, and one of two tabs closes. The other tab continues alone with a new server, although the
+// tab can no longer download any files.
 func TestContinueWithoutTheSite(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -244,7 +245,7 @@ func TestStageInASandbox(t *testing.T) {
 				answer.Header.Del(header)
 			}
 			if strings.HasSuffix(answer.Request.URL.Path, "/embed/") {
-				answer.Header.Add("Content-Security-Policy", "sandbox allow-scripts") // as the frame would do
+				answer.Header.Add("Content-Security-Policy", "sandbox allow-scripts") // imitates a sandboxed iframe
 			}
 			return nil
 		}

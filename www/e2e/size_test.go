@@ -10,9 +10,9 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// maxTabProgram is the size limit of tab.wasm in MB, with the fast brotli of a quick build. It exists to catch
-// accidentally linked packages, and does not justify making the program slower. gzip is not used, because its output
-// depends on the Go version.
+// maxTabProgram is the size limit of tab.wasm in MB, compressed with the fast brotli setting of a quick build. The
+// limit exists to catch accidentally linked packages, so do not make the program slower to meet it. The test does not
+// use the gzip size, which depends on the Go version.
 const maxTabProgram = 1.65
 
 func TestTabProgramIsSmall(t *testing.T) {

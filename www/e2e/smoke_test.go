@@ -26,7 +26,8 @@ func TestSmoke(t *testing.T) {
 	}
 }
 
-// The fast tier's program and site are those with which `make run` starts: all pages but the first are placeholders.
+// The fast tier uses the program and site that `make run` starts with, in which all pages but the first are
+// placeholders.
 func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
 	packed := filepath.Join(filepath.Dir(program(t)), "www", "dist")
 	if _, err := os.Stat(packed); err != nil {

@@ -19,8 +19,7 @@ const (
 	// healTimeout bounds the time from the last fault until the cluster has recovered. Disconnected members must be
 	// removed first.
 	healTimeout = 4 * time.Minute
-	// lostTimeout is how long a cluster may have no leader after the last fault. Then heal opens more
-	// tabs.
+	// lostTimeout is how long a cluster may have no leader after the last fault before heal opens more tabs.
 	lostTimeout = 20 * time.Second
 	// minTabs and maxTabs bound the number of tabs.
 	minTabs, maxTabs = 3, 7
@@ -41,7 +40,7 @@ type soak struct {
 	offline  bool          // the signaling server is down
 	upcoming []fault       // the remaining faults of this round, shuffled; refilled when empty
 	rounds   int           // the number of rounds so far
-	deleted  []string      // ids of the servers whose data was deleted last
+	deleted  []string      // the IDs of the servers that lost their data in the latest deletion
 	counts   map[string]int
 	journal  []soakLogLine
 }
@@ -59,11 +58,11 @@ type repair struct {
 	do   func()
 }
 
-// A fault is a kind of fault. do injects it, or returns false if that is not possible now.
+// A fault describes one kind of fault. Its function do injects the fault, or returns false if that is not possible now.
 type fault struct {
 	name string
 	do   func(s *soak) bool
-	tab  *tabFault // an alternative to do
+	tab  *tabFault // if not nil, used instead of do
 	rare bool      // included in only one of every rareEvery rounds
 }
 
@@ -94,10 +93,10 @@ func (s *soak) run(d time.Duration) {
 	}
 }
 
-// upTo returns a random time below d.
+// upTo returns a random duration shorter than d.
 func (s *soak) upTo(d time.Duration) time.Duration { return time.Duration(s.random.Int64N(int64(d))) }
 
-// fault injects the next fault of the round that is currently possible.
+// fault injects the round's next fault, skipping faults that are not possible now.
 func (s *soak) fault() {
 	for range len(faults) {
 		if len(s.upcoming) == 0 {
@@ -130,7 +129,7 @@ func (s *soak) scheduleRepair(d time.Duration, what string, do func()) {
 	s.pending = slices.Insert(s.pending, i, r)
 }
 
-// repair does the first pending repair.
+// repair runs the earliest pending repair.
 func (s *soak) repair() {
 	r := s.pending[0]
 	s.pending = s.pending[1:]
@@ -182,8 +181,8 @@ func (s *soak) alone(tb *tab) bool {
 	})
 }
 
-// mayLose reports whether the cluster would keep its majority after losing n more servers. It also returns true at
-// random, with a probability of riskyFaultPercent.
+// mayLose reports whether the cluster would keep its majority after losing n more servers. In riskyFaultPercent percent
+// of the calls, chosen at random, it returns true regardless.
 func (s *soak) mayLose(n int) bool {
 	if s.random.IntN(100) < riskyFaultPercent {
 		return true
@@ -198,7 +197,7 @@ func (s *soak) mayLose(n int) bool {
 	return false
 }
 
-// openIn opens a tab in a browser and sets soakRemoveAfter.
+// openIn opens a tab in a browser, and sets the tab's removeAfterMs to soakRemoveAfter.
 func (s *soak) openIn(b *browser) *tab {
 	tb := s.open(b)
 	s.note("%v of browser %d is opened", tb, b.number)

@@ -95,15 +95,15 @@ func (f *tabFault) cause(s *soak, name string) bool {
 	return true
 }
 
-// reload reloads a tab. It first starts the signaling server if that is down, because it serves the page.
+// reload reloads a tab. The signaling server also serves the page, so reload first starts that server if it is down.
 func (s *soak) reload(tb *tab) {
 	s.serve()
 	tb.reload()
 }
 
-// faultDeleted deletes all of a browser's stored data, so its tabs become new servers. Deleting a majority would lose
-// committed entries. So it first repairs the other faults, and waits until all members are healthy and previously
-// deleted servers have been removed.
+// faultDeleted deletes all of a browser's stored data, so its tabs become new servers. Deleting the data of a majority
+// would lose committed entries. So faultDeleted first repairs the other faults, and waits until all members are healthy
+// and previously deleted servers have been removed.
 func (s *soak) faultDeleted() bool {
 	for len(s.pending) > 0 {
 		s.repair()
@@ -247,7 +247,8 @@ func (s *soak) faultKillAll() bool {
 	return true
 }
 
-// faultLink sets a fault on the link between two tabs for a while, in one direction or both.
+// faultLink sets a fault on the link between two tabs for a while, in one direction or both. The parameters fault and
+// healed are options for tabraft.link, and fault has a %q for the direction.
 func (s *soak) faultLink(fault, healed string) bool {
 	tb := s.pick(nil)
 	if tb == nil {
@@ -289,7 +290,7 @@ func (s *soak) faultSignaling() bool {
 	return true
 }
 
-// serve starts the server if it is down.
+// serve starts the signaling server if it is down.
 func (s *soak) serve() {
 	if s.offline {
 		s.server.start()

@@ -22,9 +22,9 @@ func soakTime(t testing.TB) time.Duration {
 	return time.Duration(minutes * float64(time.Minute))
 }
 
-// Clients use tabs of several browsers under random faults of all kinds. After the last fault the
-// tabs are one cluster again with equal maps. The history is linearizable, no acknowledged command
-// is lost, no term had two leaders, and no server ran twice.
+// Clients use tabs of several browsers under random faults of all kinds. After the last fault the tabs form one cluster
+// again, with the same keys and values. The history is linearizable, no acknowledged command is lost, no term had two
+// leaders, and no server ran in two pages at once.
 func TestSoak(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()

@@ -11,8 +11,8 @@ import (
 )
 
 // A spare is a running browser that a test has finished with. The next test reuses it, because starting a browser costs
-// as much CPU time as two tabs. That test's pages have a different port and origin, so they see none of the earlier
-// stored data.
+// as much CPU time as opening two tabs. The next test's pages have a different port, and so a different origin, which
+// hides the earlier test's stored data from them.
 type spare struct {
 	profile string
 	ctx     context.Context
@@ -38,8 +38,8 @@ func (b *browser) takeSpare() bool {
 	return true
 }
 
-// leave closes all tabs except the first blank one, and returns the browser to the pool. It returns false if the
-// browser cannot be reused.
+// leave closes all tabs except the first blank one, and adds the browser to the spares. It returns false if the browser
+// cannot be reused.
 func (b *browser) leave() bool {
 	if !b.options.plain() || b.restarted || !b.running() || b.t.Failed() {
 		return false

@@ -10,8 +10,8 @@ import (
 	"github.com/chromedp/cdproto/storage"
 )
 
-// inFlight keeps 32 commands of a tab in flight until its server stops. The page's e2eAcked has the
-// acknowledged keys.
+// inFlight is JavaScript that keeps 32 commands of a tab in flight until the tab's server stops. It collects the
+// acknowledged keys in window.e2eAcked.
 const inFlight = `(() => {
 	const acked = window.e2eAcked = [], began = Date.now();
 	let n = 0;
@@ -38,7 +38,7 @@ const smallQuota = 4 << 20
 // A failure is a way in which storage fails.
 type failure struct {
 	name, cause, words string
-	quota              float64 // in bytes, if above 0
+	quota              float64 // the origin's storage quota in bytes; 0 for the browser's default
 	fail               func(tb *tab)
 }
 
@@ -50,9 +50,8 @@ var failures = []failure{
 		fail: func(tb *tab) { tb.failSaves("AbortError") }},
 }
 
-// quota sets how many bytes an origin may store. 0 restores the browser's own limit. The first call
-// must come before the origin's first page, since the browser checks the quota again only after 30
-// s.
+// quota sets how many bytes an origin may store. 0 restores the browser's own limit. The first call must come before
+// any page of the origin is opened, because the browser caches the quota for 30 s.
 func (b *browser) quota(origin string, bytes float64) {
 	b.t.Helper()
 	p := storage.OverrideQuotaForOriginParams{Origin: origin}
@@ -66,7 +65,7 @@ func (b *browser) quota(origin string, bytes float64) {
 }
 
 // A single server's storage fails while commands are in flight. Afterwards the server still has every acknowledged
-// command. It needs a reload to resume, except after a full disk.
+// command. After a full disk the server resumes by itself, and after any other failure it needs a reload.
 func TestOnlyServerSurvivesStorageFailure(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -134,8 +133,8 @@ func TestDataDeleted(t *testing.T) {
 	}
 }
 
-// failInFlight makes a tab's storage fail while commands are in flight, and records the acknowledged ones. The tab must
-// report the failure.
+// failInFlight makes a tab's storage fail while commands are in flight, and records the acknowledged commands in
+// r.acked. The tab must report the failure.
 func (r *room) failInFlight(tb *tab, f failure) {
 	t := r.t
 	t.Helper()
@@ -171,7 +170,7 @@ const holdServers = `new Promise((resolve, reject) => {
 })`
 
 // While one tab blocks the storage, a new tab reports that it is waiting, and starts automatically when the blocking
-// tab closes. Restarting an open tab is not delayed.
+// tab closes. A tab that is already open can restart its server without waiting.
 func TestStorageIsBusy(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

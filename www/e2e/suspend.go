@@ -17,8 +17,8 @@ type suspension struct {
 	begin, wake func(*tab)
 }
 
-// suspensions lists the two ways. Stopping the renderer process can leave work unfinished, such as a transaction.
-// Freezing the page suspends it cleanly.
+// suspensions lists the two ways to suspend a tab. Stopping the renderer process can leave work unfinished, such as a
+// transaction. Freezing the page suspends it cleanly.
 var suspensions = []suspension{
 	{"stopped process", func(tb *tab) { tb.signal(syscall.SIGSTOP) }, func(tb *tab) { tb.signal(syscall.SIGCONT) }},
 	{"frozen page", func(tb *tab) { tb.lifecycle(page.SetWebLifecycleStateStateFrozen) },
@@ -42,7 +42,7 @@ func (tb *tab) lifecycle(state page.SetWebLifecycleStateState) {
 	mustCall(tb, page.SetWebLifecycleState, page.SetWebLifecycleStateParams{State: state})
 }
 
-// crash is like kill, but needs no process id, which is ambiguous for a page whose frames have their own renderers.
+// crash is like kill, but needs no process ID. Use it for a page whose frames have their own renderer processes.
 func (tb *tab) crash() {
 	tb.browser.t.Helper()
 	go call(tb, page.Crash, cdp.Empty{}) // a crashed page does not answer
@@ -54,8 +54,8 @@ func (tb *tab) crash() {
 }
 
 // discard imitates a browser discarding a hidden tab under memory pressure: the process is killed without notice, and
-// the page reloads when the user returns. Browsers wait minutes before they do that, but discard waits only until the
-// JavaScript expression in the parameter kept is true. It returns the new tab.
+// the page reloads when the user returns. Browsers wait minutes before they discard a tab, but this function waits only
+// until the JavaScript expression `kept` is true. It returns the new tab.
 func (tb *tab) discard(kept string) *tab {
 	b := tb.browser
 	b.t.Helper()

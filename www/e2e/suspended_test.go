@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/util/tier"
 )
 
-// suspendDurations returns how long tabs are suspended. The long form adds a minute.
+// suspendDurations returns how long tabs are suspended. The long form of the tests adds a suspension of one minute.
 func suspendDurations() []time.Duration {
 	if longForm() {
 		return []time.Duration{5 * time.Second, time.Minute}
@@ -18,7 +18,7 @@ func suspendDurations() []time.Duration {
 	return []time.Duration{5 * time.Second}
 }
 
-// longForm reports whether tests run in their long form.
+// longForm reports whether TABRAFT_LONG is set, which makes some tests run longer and check more.
 func longForm() bool { return os.Getenv("TABRAFT_LONG") != "" }
 
 // A follower and then the leader are suspended and resumed under client load. No acknowledged command is lost, and no
@@ -58,8 +58,8 @@ func TestSuspended(t *testing.T) {
 // other reasons, which forces a retry.
 const suspendAttempts = 5
 
-// suspendOne suspends the leader or a follower once. It reports whether the other tabs kept their leader during the
-// suspension, because only then can the test tell whether the resumed server disrupts them.
+// suspendOne suspends the leader or a follower once. It returns false if the leader changed while a follower was
+// suspended, because the test then cannot tell whether the resumed server disrupts the others.
 func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load,
 	w *monitor) (stable bool) {
 	t := r.t
@@ -93,7 +93,7 @@ func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, le
 		}
 		return nil
 	})
-	time.Sleep(time.Until(began.Add(duration))) // the duration of the suspension
+	time.Sleep(time.Until(began.Add(duration))) // keeps the tab suspended for the whole duration
 	between := awake[0].state()
 	// On a very busy machine the leader can change for other reasons.
 	stable = leads || between.Leader == before.Leader && between.Term == before.Term

@@ -45,7 +45,7 @@ type tab struct {
 	gone    bool
 }
 
-// attach makes a tab from its new context.
+// attach connects to a new chromedp context, and returns the tab that the context controls.
 func (b *browser) attach(ctx context.Context, cancel context.CancelFunc) (*tab, error) {
 	if err := connect(ctx); err != nil {
 		cancel()
@@ -139,8 +139,8 @@ func (tb *tab) lifetime() (context.Context, context.CancelFunc) {
 
 func (tb *tab) in() string { return fmt.Sprintf("%v of browser %d", tb, tb.browser.number) }
 
-// evalIn is like tryEval, but takes a context derived from the tab's. It also returns when the tab ends, since the
-// browser does not answer for a killed renderer.
+// evalIn is like tryEval, but takes a context derived from the tab's context. It returns early if the tab is closed or
+// killed, because the browser does not answer for a killed renderer.
 func (tb *tab) evalIn(ctx context.Context, expression string, out any) error {
 	ctx, done := context.WithCancelCause(ctx)
 	defer done(nil)
@@ -202,7 +202,7 @@ func (tb *tab) duplicate() *tab {
 	return b.adopt(newTab(b.t, b.pages, func() { tb.eval("Boolean(window.open(location.href))", nil) }))
 }
 
-// newTab returns the id of the tab that a function opens.
+// newTab calls open, and returns the ID of the tab that appears as a result. The function ids lists the open tabs.
 func newTab[T comparable](t testing.TB, ids func() ([]T, error), open func()) (opened T) {
 	t.Helper()
 	before, err := ids()
@@ -244,9 +244,8 @@ func (tb *tab) askToClose() error {
 	return err
 }
 
-// waitGone waits until a tab that was asked to close is gone. It repeats the request, since
-// Chromium can lose it during a navigation (once in 150 tabs that were closed within 0.6 s of their
-// navigation).
+// waitGone waits until a tab that was asked to close is gone. It repeats the request, because Chromium can lose the
+// request during a navigation. That happened to 1 of 150 tabs that were closed within 0.6 s of a navigation.
 func (tb *tab) waitGone() {
 	b := tb.browser
 	b.t.Helper()

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// pollEvery is the initial interval between checks of a condition. waitFor backs off, because each check takes CPU
-	// time from the work that it waits for.
+	// pollEvery and pollSlowly are the initial and the longest interval between checks of a condition. waitFor backs
+	// off, because each check takes CPU time from the work that it waits for.
 	pollEvery, pollSlowly = 50 * time.Millisecond, 250 * time.Millisecond
 	// loadTimeout bounds the loading of a page and the start of its program,
 	// on a busy machine.
@@ -19,7 +19,7 @@ const (
 )
 
 // waitFor polls condition until it returns nil, and returns how long that took. The condition's error describes what is
-// missing, and the test fails with the last one after the limit. Waits longer than half the limit are logged.
+// missing. If the limit passes, the test fails with the last error. Waits longer than half the limit are logged.
 func waitFor(t testing.TB, what string, limit time.Duration, condition func() error) time.Duration {
 	t.Helper()
 	start := time.Now()
@@ -39,7 +39,7 @@ func waitFor(t testing.TB, what string, limit time.Duration, condition func() er
 	}
 }
 
-// Parts of the page that tests read.
+// These are the CSS selectors of the parts of the page that tests read.
 const (
 	// notice is the banner. It says what is wrong and what to do.
 	notice = "tabraft-banner"
@@ -98,7 +98,7 @@ func contains(text, part string) bool {
 }
 
 // retryIfDisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's
-// last message. A real bug fails every attempt, so the gate allows several. The nightly tier allows only one attempt.
+// last message. A real bug fails every attempt, so retrying does not hide it. The nightly tier allows only one attempt.
 func retryIfDisturbed(t *testing.T, attempt func() error) {
 	t.Helper()
 	attempts := 4

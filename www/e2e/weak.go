@@ -2,12 +2,12 @@ package e2e
 
 import "os"
 
-// allOnHalfCore makes every browser run on half a core (see onHalfCore). make bench-weak sets it.
+// allOnHalfCore makes every browser run on half a core (see onHalfCore). `make bench-weak` turns it on.
 var allOnHalfCore = os.Getenv("TABRAFT_HALF_CORE") != ""
 
-// asWeak runs a program in a control group that simulates a slow computer. The quota applies in short periods of 10 ms,
-// so that it resembles a slow processor, and holds even when other programs compete. Under cgroup v1, memory is not
-// limited.
+// asWeak is a shell script that runs a program in a control group that simulates a slow computer. The CPU quota applies
+// in short periods of 10 ms, to resemble a slow processor. The group's high weight lets it use the whole quota even
+// when other programs compete. Under cgroup v1, memory is not limited.
 const asWeak = `set -e
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
 	group=/sys/fs/cgroup/tabraft-weak

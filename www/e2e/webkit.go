@@ -24,7 +24,7 @@ import (
 const (
 	// webkitTimeout bounds the start of a WebKit on a busy machine.
 	webkitTimeout = 60 * time.Second
-	// webkitScripts bounds a script. The callers have shorter limits.
+	// webkitScripts is WebDriver's own timeout for a script. The callers of evalWithin set shorter limits.
 	webkitScripts = 10 * time.Minute
 )
 
@@ -37,7 +37,7 @@ type webkit struct {
 	t       testing.TB
 	life    *process // the browser's process
 	driver  *process
-	session string // address of the session
+	session string // the URL of the WebDriver session
 
 	mu      sync.Mutex // held while selecting a tab and running a command
 	current string     // handle of the tab that gets the commands
@@ -100,7 +100,7 @@ func startWebKit(t testing.TB) *webkit {
 	return w
 }
 
-// call runs a command and decodes its value into out, unless out is nil.
+// call runs a WebDriver command and decodes its value into out, unless out is nil.
 func (w *webkit) call(limit time.Duration, method, path string, params, out any) error {
 	var body io.Reader
 	if params != nil {
@@ -239,8 +239,8 @@ func (tb *webkitTab) press(keys string) {
 		"actions": strokes}}}, nil)
 }
 
-// saveArtifacts writes the browser's output, with the consoles of its pages, and the state of every tab. It writes a
-// screenshot of the first tab, which is not hidden.
+// saveArtifacts saves the browser's output, which includes the consoles of its pages, and the state of every tab. It
+// takes a screenshot only of the first tab, because the other tabs are hidden.
 func (w *webkit) saveArtifacts() {
 	keep(w.t, "webkit.txt", []byte(w.life.output.String()+w.driver.output.String()))
 	for _, tb := range w.tabs {

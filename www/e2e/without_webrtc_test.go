@@ -9,8 +9,8 @@ import (
 // withoutWebRTC disables WebRTC as privacy extensions do.
 const withoutWebRTC = `window.RTCPeerConnection = function () {}`
 
-// In a Chromium without WebRTC, tabs still form a cluster, and the page notes without an alarm that others cannot join.
-// A guest in another such browser is told why it cannot join.
+// In a Chromium without WebRTC, tabs still form a cluster, and the page shows a note, not a warning, that others cannot
+// join. A guest in another such browser is told why it cannot join.
 func TestWithoutWebRTC(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()

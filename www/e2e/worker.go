@@ -14,8 +14,8 @@ import (
 
 // worker.go: runs JavaScript in the Worker that hosts a tab's server.
 
-// noteWorker records the Workers of the tab's current page. The first runs the page's own server, and the others run
-// extras.
+// noteWorker records the Workers of the tab's current page. The first Worker runs the page's own server, and the others
+// run the servers of closed tabs.
 func (tb *tab) noteWorker(event any) {
 	tb.mu.Lock()
 	defer tb.mu.Unlock()
@@ -31,8 +31,8 @@ func (tb *tab) noteWorker(event any) {
 	}
 }
 
-// server returns the Worker that runs the tab's server, in which eval works as in the page. After a reload there is a
-// new Worker.
+// server returns the Worker that runs the tab's server. The result has the type *tab, so that eval runs JavaScript in
+// the Worker. After a reload there is a new Worker.
 func (tb *tab) server() *tab {
 	b := tb.browser
 	b.t.Helper()
@@ -73,8 +73,8 @@ func (tb *tab) restoreSaves() {
 	tb.server().eval(`FileSystemSyncAccessHandle.prototype.write = self.write, true`, nil)
 }
 
-// beforeServer runs JavaScript in the Workers of every page that the tab loads from now on,
-// before their own scripts. The name of a Worker is "reload" if its page was reloaded.
+// beforeServer runs JavaScript in the Workers of every page that the tab loads from now on, before the Workers' own
+// scripts. The script can read the global variable name, which is "reload" if the page was reloaded.
 func (tb *tab) beforeServer(source string) {
 	tb.browser.t.Helper()
 	mustCall(tb, page.SetBypassCSP, page.SetBypassCSPParams{Enabled: true})

@@ -268,7 +268,8 @@ func TestUnbuiltSiteGivesInstructions(t *testing.T) {
 	}
 }
 
-// A standalone page works from a local file. No data can close the element that contains it.
+// A standalone page works from a local file. Its embedded data cannot close the <script> element that contains the
+// data.
 func TestStandalone(t *testing.T) {
 	tree := builtTree()
 	tree["lab/report/index.html"] = &fstest.MapFile{Data: []byte(`<head><meta http-equiv="Content-Security-Policy" content="x">

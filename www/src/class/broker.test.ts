@@ -39,7 +39,7 @@ class BrokerSocket {
     queueMicrotask(() => this.onopen?.());
   }
 
-  /** Splits a body into its length-prefixed fields. */
+  /** Splits a packet's body into its length-prefixed fields, skipping `behind` bytes after each field. */
   static fields(body: Uint8Array, behind = 0): Uint8Array[] {
     const found: Uint8Array[] = [];
     for (let at = 0; at < body.length;) {

@@ -35,7 +35,7 @@ const ann = "00000000000000aa",
   cleo = "00000000000000cc";
 const page = (id: string, incarnation = "1") => ({ id, incarnation });
 
-/** Returns the storage of a browser that has just joined. */
+/** Returns the storage of a browser that has just joined a class. */
 function storageOf(id: string): MembershipStorage {
   let text = JSON.stringify(newMembership("k", "s", id));
   return {
@@ -351,7 +351,7 @@ test("the projector shows totals and common mistakes, but no names", () => {
     "2 students: “A server votes for at most one candidate in a term”",
     "1 student: “Only one”",
   ]);
-  assert.equal(projectorMistakes(all).length, 1); // a mistake of one student could identify them
+  assert.equal(projectorMistakes(all).length, 1); // showing a mistake that only one student made could identify them
   assert.deepEqual(countVotes(people, 2, 3), [1, 0, 2]);
 });
 

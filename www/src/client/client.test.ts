@@ -197,7 +197,7 @@ function setUpWithTimers(t: TestContext) {
     t.mock.timers.tick(1000);
     await settled();
   };
-  /** Returns the keys and values of the updates sent so far. */
+  /** Returns the checks and writes of the updates sent so far. */
   const updates = () =>
     batches
       .flat()

@@ -18,7 +18,7 @@ class IdleWorker {
   terminate(): void {
     this.ended = true;
   }
-  /** The page's first message. */
+  /** The description of the page, from the first message that the Worker received. */
   get page() {
     return (this.heard[0] as { page: Page }).page;
   }

@@ -254,7 +254,7 @@ const help: Help[] = [1, 2].map((gap) => ({
   answer: "yes()",
   ...(gap === 2 && { needs: [1] }),
 }));
-/** Returns a fake program's answers to the test cases, which are the texts in its gaps. */
+/** Returns a fake program's answers to the test cases. Each answer is the text written in the gap. */
 const caseAnswers = (program: string) => [
   { gap: 1, rows: [{ you: /grant := (\w+)/.exec(program)![1] }] },
   { gap: 2, rows: [{ you: /commit\((\w*)\)/.exec(program)![1] }] },
@@ -459,7 +459,7 @@ test("a failure points to the method first, and to the exact line after a record
   });
   const first = model.runs.find("First")!;
   await model.runs.runPart();
-  assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // not instrumented yet
+  assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // no instrumented build yet
   await model.runs.investigation(first).record();
   assert.deepEqual([first.shown?.code?.line, first.shown?.replay, first.runs], [147, undefined, 1]);
 });
@@ -630,7 +630,7 @@ test("the debugger opens at a failure, unless an unfilled gap explains it or the
   first.changed.on(() => first.state === "running" && model.files.write("word.go", "package raft\n"));
   await model.runs.run(first, 2);
   assert.equal(model.debug.active, false);
-  await model.debug.reproduce(first, 1); // as a link does
+  await model.debug.reproduce(first, 1); // as opening a link to the run does
   assert.equal(model.debug.active, true);
 });
 

@@ -28,8 +28,7 @@ async function drain(): Promise<void> {
   while (pending.size > 0);
 }
 
-/** A fake simulator that replies asynchronously. Each command takes 1 ms of virtual time, except that "play 5ms" takes
- * 5. */
+/** A fake simulator that replies asynchronously. A command takes 1 ms of virtual time, but "play Nms" takes N ms. */
 class FakeWorker {
   onmessage: (event: unknown) => void = () => {};
   end = 0;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { labelBox, layOut, meet, way } from "./ring-geometry";
 
-// The panel sizes to test.
+// The cases to test: a panel's width and height, and the width of a server's name.
 const boxes = [
   [370, 320],
   [700, 240],

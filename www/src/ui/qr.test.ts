@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { qrPath } from "./qr";
 
-// The scanner zbarimg reads this code as "tabraft". "#" is dark.
+// The scanner zbarimg reads this QR code as "tabraft". Each "#" is a dark square.
 const read = `
 .............................
 .............................

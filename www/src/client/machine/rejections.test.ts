@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Rejected } from "./log";
 import { Rejections } from "./rejections";
 
-/** Records entry number `at`. In the outcomes, "x" marks a rejected action. */
+/** Records the log entry number `at`. `outcomes` has one letter for each action, and "x" marks a rejected action. */
 function record(page: Rejections<null>, at: number, outcomes: string, isOwn: boolean, rejected?: Rejected): void {
   const entry = { version: 1, by: "", token: "", actions: [], notes: { device: "", rejected } };
   const results = [...outcomes].map((letter) => (letter === "x" ? { error: new Error() } : { state: null }));

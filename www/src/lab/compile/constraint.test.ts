@@ -7,7 +7,7 @@ const uses = (text: string, name = "raft.go") => isUsed({ name, text });
 
 test("a file is compiled unless a build constraint excludes it", () => {
   assert.ok(uses("package raft\n\n//go:build ignore\n"));
-  assert.ok(uses("/*\npackage of mine\n*/\n\n// +build ignore\npackage raft\n")); // part of the package's comment
+  assert.ok(uses("/*\npackage of mine\n*/\n\n// +build ignore\npackage raft\n")); // +build needs a blank line after it
   assert.ok(!uses("package raft\n", "raft_test.go"));
   assert.ok(!uses("module myraft\n", "go.mod"));
   for (const before of [

@@ -18,7 +18,7 @@ const seat = (term: number, leader: boolean, operations?: Partial<Operation>[], 
 
 const vacant: Seat = { up: false, ageMs: 0, digest: null };
 
-/** Returns the model of a room with these seats, whose server gives the specified answers. */
+/** Returns the model of a room with these seats. The option `answer` provides the replies of the tab's server. */
 function setUp(
   seats: Seat[],
   {

@@ -5,7 +5,7 @@ import { realLessons, LessonProgress } from "./real";
 
 const normal: Teaching = { slow: 1, groups: [], preVote: true, checkQuorum: true, stickiness: true };
 
-/** Returns the state of a three-server cluster in which a leads term 2, with the given overrides. */
+/** Returns the state of a three-server cluster in which server "a" leads term 2, with the given overrides. */
 function room(
   changes: Partial<Record<"a" | "b" | "c", Partial<Member>>> = {},
   teaching: Partial<Teaching> = {},
