@@ -233,7 +233,12 @@ func (n *Node) checkRivals(now time.Duration) {
 		}
 	}
 	if by := recovery.SupersededBy(n.cfg.ID, n.core.Configuration(), rivals); by != nil {
-		if r.noteLoss(n.core, now, ErrSuperseded.Error()); n.cfg.Repair && r.superseded == nil {
+		reason := ErrSuperseded.Error()
+		if r.noteLoss(n.core, now, reason); r.stored.Lost != reason {
+			r.stored.Lost = reason // the server was already recovering, but waiting no longer helps it
+			r.save()
+		}
+		if n.cfg.Repair && r.superseded == nil {
 			r.superseded = fmt.Errorf("%w: servers %d", ErrSuperseded, by)
 		}
 	}

@@ -62,6 +62,13 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 	runSeeds(t, *firstFlag, seeds)
 }
 
+// A longer search found these rare schedules, in each of which one history has superseded another.
+func TestSupersededServersStop(t *testing.T) {
+	for _, seed := range []uint64{618810372, 5003496, 5003704} {
+		runSeeds(t, seed, 1)
+	}
+}
+
 func TestServersSurviveManyRandomFaults(t *testing.T) {
 	tier.Nightly(t)
 	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds)

@@ -234,9 +234,26 @@ func (c *cluster) checkOneHistory() {
 			if _, both := servedBy(b); both {
 				c.fail("two histories: servers %d and %d both answer reads, with different commands", a.id, b.id)
 			}
-			c.fail("superseded server runs: server %d answers reads, and server %d has other commands", a.id, b.id)
+			if !c.waitsForHalted(b) {
+				c.fail("superseded server runs: server %d answers reads, and server %d has other commands", a.id, b.id)
+			}
 		}
 	}
+}
+
+// waitsForHalted reports whether a server's history lacks a quorum, but would have one if the halted servers returned
+// with that history. The server cannot know that they will not, so it may keep waiting.
+func (c *cluster) waitsForHalted(waiting *server) bool {
+	conf, h := waiting.Status().Configuration, waiting.machine.history()
+	hasQuorum := func(withHalted bool) bool {
+		return conf.HasQuorum(func(id raft.ID) bool {
+			return slices.ContainsFunc(c.servers, func(s *server) bool {
+				agrees := s.incarnation != nil && h.agrees(s.machine.history())
+				return s.id == id && (agrees || withHalted && s.halted != nil)
+			})
+		})
+	}
+	return !hasQuorum(false) && hasQuorum(true)
 }
 
 // checkWaiting checks that every server in a bootstrap or a survey reports which servers it waits for. A server that
