@@ -111,9 +111,11 @@ func (w *monitor) all() []statusReport {
 func (w *monitor) check() {
 	w.t.Helper()
 	said := w.all()
+	w.mu.Lock()
 	if w.bad != nil {
-		w.t.Errorf("a page said what cannot be read: %v", w.bad)
+		w.t.Errorf("a page sent a malformed report: %v", w.bad)
 	}
+	w.mu.Unlock()
 	for _, err := range []error{oneLeaderPerTerm(said), oneIncarnationEach(said), termsNeverDecrease(said)} {
 		if err != nil {
 			w.t.Error(err)

@@ -33,7 +33,7 @@ func runLimited(ctx context.Context, cmd *exec.Cmd, timeout time.Duration) (stri
 		var why error
 		select {
 		case err := <-done:
-			return out.String(), err
+			return out.kept.String(), err
 		case <-ctx.Done():
 			why = ctx.Err()
 		case <-look.C:
@@ -46,7 +46,7 @@ func runLimited(ctx context.Context, cmd *exec.Cmd, timeout time.Duration) (stri
 		if why != nil {
 			cmd.Process.Kill()
 			<-done
-			return out.String(), why
+			return out.kept.String(), why
 		}
 	}
 }
@@ -66,13 +66,13 @@ func memoryOf(pid int) int64 {
 
 // cappedWriter is an io.Writer that keeps the first limit bytes and discards the rest.
 type cappedWriter struct {
-	bytes.Buffer
+	kept  bytes.Buffer // not embedded, because io.Copy would prefer its ReadFrom to Write
 	limit int
 }
 
 func (h *cappedWriter) Write(p []byte) (int, error) {
-	if room := h.limit - h.Len(); room > 0 {
-		h.Buffer.Write(p[:min(len(p), room)])
+	if room := h.limit - h.kept.Len(); room > 0 {
+		h.kept.Write(p[:min(len(p), room)])
 	}
 	return len(p), nil
 }

@@ -60,7 +60,7 @@ type causeError string
 func (e causeError) Error() string        { return "the storage is " + string(e) }
 func (e causeError) StorageCause() string { return string(e) }
 
-func TestMessagesForSlowNetworks(t *testing.T) {
+func TestMessagesForSlowStorage(t *testing.T) {
 	for kind, part := range map[signaling.Kind]string{signaling.KindTab: "a debugger has stopped another tab", signaling.KindNative: "Check the disk"} {
 		words := explainSlowStorage(kind)
 		checkDisplayable(t, SlowStorage, words)

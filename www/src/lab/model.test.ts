@@ -573,7 +573,7 @@ test("switching services cancels the previous service's tests, and deselects the
   const { runs, files, gaps } = model;
   for (const service of Object.values(lab.services)) files.write(service.files[0]!.name, service.files[0]!.text);
   gaps.go(3);
-  runs.times = 100;
+  runs.repeats = 100;
   const many = runs.many();
   await settle();
   gaps.go(4);

@@ -51,7 +51,7 @@ func (c *cluster) shards() *Shards {
 func TestOnlyShardsOfGroupWithoutMajorityBlock(t *testing.T) {
 	inShards(t, func(t *testing.T, c *cluster) {
 		if got := c.write(4, "a"); len(got) != 12 {
-			t.Fatalf("group 1 bareRaft serves %v", got)
+			t.Fatalf("group 1 serves %v", got)
 		}
 		if _, err := c.running(2).Ask("join", "2", ""); err != nil {
 			t.Fatal(err)

@@ -128,7 +128,7 @@ func TestEachFilledGapOfTheServiceMakesItsTestPass(t *testing.T) {
 	}
 	for i, g := range gaps {
 		failed := run(i, g.Test, *seeds)
-		if g.Title == "Read through the log" {
+		if g.Title == "Linearizable reads" {
 			// A client does not always contact the stale server first, so one run in ten passes.
 			failed = slices.DeleteFunc(run(i, g.Test, 5), func(r builder.Result) bool { return r.Verdict == suite.Passed })
 			if len(failed) == 0 {
