@@ -269,6 +269,11 @@ func (tb *tab) waitGone() {
 func (tb *tab) kill() {
 	t := tb.browser.t
 	t.Helper()
+	if tb.renderer == 0 { // another process, such as a service worker's, started along with the tab's
+		tb.markGone()
+		tb.crash()
+		return
+	}
 	tb.startKill()
 	select {
 	case <-tb.crashed:
