@@ -85,6 +85,14 @@ func TestFirefoxEditor(t *testing.T) {
 	tb.press(foxAlt, foxLeft)
 	tb.press(foxControl, "s")
 	wait(".cm-activeLine", "_ = rf.lastIndex()")
+	// The editor is updated while the description is pending, as happens when a compilation ends at that moment.
+	tb.eval(`(() => {
+		const { view } = `+editorRoot+`.querySelector(".cm-content").cmTile, post = Worker.prototype.postMessage;
+		Worker.prototype.postMessage = function (message, ...rest) {
+			if (message?.request?.includes?.('"kind":"describe"')) view.dispatch({});
+			post.call(this, message, ...rest);
+		};
+	})()`, nil)
 	tb.press(foxControl, "ki")
 	wait(".about", "lastIndex() int")
 	tb.press("", foxEnd+"+max(")

@@ -129,7 +129,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     const { doc, selection } = this.#view.state,
       found = await this.#command("describe");
     if (!found || this.#view.state.doc !== doc || this.#view.state.selection.main.head !== selection.main.head) return;
-    if (!found.position) return showHover(this.#view);
+    if (!found.position) return showHover(this.#view, this.language, this.#open);
     this.#backStack.push(this.#cursor);
     this.#files.reveal(found.position);
   }

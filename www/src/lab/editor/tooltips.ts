@@ -21,24 +21,46 @@ function tooltip(code: (string | Node)[], doc: string): { dom: HTMLElement } {
   return { dom };
 }
 
+async function describe(
+  language: Language,
+  file: string,
+  state: cm.EditorState,
+  position: number,
+): Promise<cm.Tooltip | null> {
+  const word = state.wordAt(position);
+  const found = word && (await language.ask("describe", file, position).catch(() => null));
+  if (!word || !found) return null;
+  const { dom } = tooltip([found.declaration], found.doc),
+    { position: declared } = found;
+  if (declared) dom.append(h("small", {}, `${withMacKeys("F12 or Ctrl-click")}: ${declared.file}:${declared.line}`));
+  return { pos: word.from, end: word.to, above: true, create: () => ({ dom }) };
+}
+
+/**
+ * The tooltip that showHover is opening. The hover source must return it synchronously: on any update of the editor,
+ * CodeMirror drops a pending tooltip and asks again at the position of the mouse.
+ */
+let opening: cm.Tooltip | null | undefined;
+
 /** Describes the name at the cursor until the cursor moves. */
-export function showHover(view: cm.EditorView): void {
+export async function showHover(view: cm.EditorView, language: Language, file: string): Promise<void> {
+  const { state } = view,
+    { head } = state.selection.main;
+  const found = await describe(language, file, state, head);
+  if (view.state.doc !== state.doc || view.state.selection.main.head !== head) return;
   const until = ({ docChanged, selection }: cm.Transaction) => docChanged || selection !== undefined;
-  cm.activateHover(view, view.state.selection.main.head, 1, { until });
+  opening = found;
+  cm.activateHover(view, head, 1, { until });
+  opening = undefined;
 }
 
 export function hover(language: Language, file: string): cm.Extension {
-  const source = async ({ state }: cm.EditorView, position: number): Promise<cm.Tooltip | null> => {
-    const word = state.wordAt(position);
-    const found = word && language.started && (await language.ask("describe", file, position).catch(() => null));
-    if (!word || !found) return null;
-    const { dom } = tooltip([found.declaration], found.doc),
-      { position: declared } = found;
-    if (declared) dom.append(h("small", {}, `${withMacKeys("F12 or Ctrl-click")}: ${declared.file}:${declared.line}`));
-    return { pos: word.from, end: word.to, above: true, create: () => ({ dom }) };
+  const source = ({ state }: cm.EditorView, position: number) => {
+    if (opening !== undefined) return opening;
+    return language.started ? describe(language, file, state, position) : null;
   };
   const byKeyboard = (view: cm.EditorView) => {
-    void language.warmUp().then(() => showHover(view));
+    void showHover(view, language, file);
     return true;
   };
   const close = (view: cm.EditorView) => {
