@@ -113,7 +113,8 @@ func entries(server *tab.Server, prefix string) map[string]string {
 	return values
 }
 
-// query executes entries or watch.
+// query handles the call "entries", which returns the keys and values with a prefix, and the call "watch", which
+// subscribes to them.
 func (p *peerCalls) query(server *tab.Server, call string, arguments []json.RawMessage) (any, *node.Failure) {
 	var prefix string
 	if len(arguments) != 1 || json.Unmarshal(arguments[0], &prefix) != nil {

@@ -17,7 +17,7 @@ type watches struct {
 	mu      sync.Mutex
 	byID    map[uint64]*watch // the page chooses the ids
 	applied uint64            // index of the last applied entry
-	round   []change          // the unsent part of the current round
+	unsent  []change          // the changes of the current round that have not been sent to the page
 }
 
 type watch struct {
@@ -114,15 +114,15 @@ func (ws *watches) needMap() bool {
 func (ws *watches) next(values *kv.Map) *changes {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	if len(ws.round) == 0 {
+	if len(ws.unsent) == 0 {
 		ws.beginRound(values)
 	}
-	if len(ws.round) == 0 {
+	if len(ws.unsent) == 0 {
 		return nil
 	}
 	part := &changes{}
-	for bytes := 0; len(ws.round) > 0 && bytes < partBytes; {
-		c := &ws.round[0]
+	for bytes := 0; len(ws.unsent) > 0 && bytes < partBytes; {
+		c := &ws.unsent[0]
 		sent := change{ID: c.ID, All: c.All, Values: map[string]*string{}}
 		for ; len(c.rest) > 0 && bytes < partBytes; c.rest = c.rest[1:] {
 			e := c.rest[0]
@@ -132,10 +132,10 @@ func (ws *watches) next(values *kv.Map) *changes {
 			}
 		}
 		if part.Of = append(part.Of, sent); len(c.rest) == 0 {
-			*c, ws.round = change{}, ws.round[1:]
+			*c, ws.unsent = change{}, ws.unsent[1:]
 		}
 	}
-	part.More = len(ws.round) > 0
+	part.More = len(ws.unsent) > 0
 	return part
 }
 
@@ -156,6 +156,6 @@ func (ws *watches) beginRound(values *kv.Map) {
 			c.rest = append(c.rest, keyValue{key, value})
 		}
 		w.changed, w.shown = map[string]*string{}, ws.applied
-		ws.round = append(ws.round, c)
+		ws.unsent = append(ws.unsent, c)
 	}
 }

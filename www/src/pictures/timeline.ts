@@ -179,7 +179,7 @@ export interface Flight extends MessageSent {
   at: number;
 }
 
-/** The cluster after the first `place` events of a timeline. The ring and the logs draw it. */
+/** The cluster's state after the first `place` events of a timeline, as the pictures of servers and logs show it. */
 export interface Moment {
   place: number;
   servers: ServerNow[];

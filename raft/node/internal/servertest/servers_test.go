@@ -97,7 +97,8 @@ func runSeeds(t *testing.T, first, count uint64) {
 	}
 }
 
-// runEpisodes starts the cluster, and runs a few episodes.
+// runEpisodes starts and grows the cluster, and then runs three random fault episodes. A fault-free period follows each
+// of these steps.
 func (c *cluster) runEpisodes() {
 	for range c.initial {
 		c.add(false)

@@ -148,7 +148,7 @@ func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
 	// deduplication table, without contacting a majority.
 	if !l.majority(ack.heard+1) && (readable || len(l.delivered(write)) == 1) {
 		return newFinding(RepliedBeforeCommit, ack.handled, id, "", "server %d acknowledged %v after %s%s",
-			id, o, millis(ack.handled-ack.delivered), heardOf(ack))
+			id, o, millis(ack.handled-ack.delivered), peersHeardClause(ack))
 	}
 	if readable && l.previousWriteIsLogged(write) {
 		return newFinding(RepliedBeforeCommit, ack.handled, id, "",
@@ -160,7 +160,8 @@ func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
 
 func millis(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
 
-func heardOf(c *call) string {
+// peersHeardClause returns a clause that says how many other servers a server heard from during a call.
+func peersHeardClause(c *call) string {
 	if c.heard == 0 {
 		return " without hearing from any other server"
 	}
@@ -183,7 +184,7 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 		why = "; it had been partitioned from the majority since " + seconds(cut)
 	}
 	return newFinding(ReadWithoutMajority, got.handled, id, proof, "server %d answered %v after %s%s%s",
-		id, o, millis(got.handled-got.delivered), heardOf(got), why)
+		id, o, millis(got.handled-got.delivered), peersHeardClause(got), why)
 }
 
 // mayHaveProposed reports whether a server may have passed a read to its Raft, in which case the Raft could be at
@@ -219,7 +220,7 @@ func (r *Recorder) WithoutMajority(ops []linearizability.Op) *rules.Finding {
 	}
 	return newFinding(RepliedBeforeCommit, c.handled, c.server, "", "server %d acknowledged %v after %s%s",
 		c.server, ops[last],
-		millis(c.handled-c.delivered), heardOf(c))
+		millis(c.handled-c.delivered), peersHeardClause(c))
 }
 
 // Contradiction explains a history that is not linearizable.

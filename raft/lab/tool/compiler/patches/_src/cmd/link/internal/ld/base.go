@@ -40,8 +40,9 @@ func (ctxt *Link) moduleDataSize() int64 {
 	return decodetypeSize(ctxt.Arch, ctxt.loader.Data(ctxt.loader.Lookup("type:runtime.moduledata", 0)))
 }
 
-// setBaseDataAddr makes offsets of the base program's types relative to the module's runtime.types, like all type
-// offsets in the module. It must be called after addresses have been assigned.
+// The linker computes a type's offset from the start of its section. setBaseDataAddr gives the base program's data
+// section the address of the module's type section, so that all offsets have one origin. It must be called after
+// addresses have been assigned.
 func (ctxt *Link) setBaseDataAddr() {
 	if loader.Base != nil {
 		loader.Base.Data.Vaddr = ctxt.loader.SymSect(ctxt.loader.Lookup("runtime.types", 0)).Vaddr
