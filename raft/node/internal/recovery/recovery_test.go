@@ -127,6 +127,18 @@ func TestWatermarkShowsARollbackUntilTheServerCatchesUp(t *testing.T) {
 	}
 }
 
+// The leader never sends an acknowledged entry again, so a server must learn that it has lost one, of whichever term.
+func TestEveryAcknowledgmentLeavesAWatermark(t *testing.T) {
+	for _, term := range []uint64{7, 9} {
+		all, reply := Watermarks{}, raft.Message{Type: raft.AppendEntriesReply, From: 1, Term: term, LogIndex: 100}
+		all.NoteReply(compacted(t, 7, 100), &reply)
+		var r Report
+		if all.Remind(1, &r); r.ShowsLoss(newCore(t, raft.Stored{}), true) == "" {
+			t.Errorf("an empty server does not learn that it acknowledged an entry of term 7 in term %d", term)
+		}
+	}
+}
+
 func TestBootstrapDecision(t *testing.T) {
 	first := raft.BootstrapCluster(three.Voters...)
 	core := newCore(t, raft.Stored{HardState: first.HardState, Entries: first.Entries})

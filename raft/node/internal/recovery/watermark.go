@@ -93,8 +93,11 @@ func (all Watermarks) NoteReply(core *raft.Core, m *raft.Message) {
 		return
 	case m.Type == raft.RequestVoteReply:
 		mark.Vote = m.To
-	case m.Type == raft.AppendEntriesReply && termAt(core, m.LogIndex) == m.Term:
-		mark.Index = m.LogIndex
+	case m.Type == raft.AppendEntriesReply:
+		// A server that is still receiving the entries of earlier terms has stored this term, at least.
+		if termAt(core, m.LogIndex) == m.Term {
+			mark.Index = m.LogIndex
+		}
 	default:
 		return
 	}
