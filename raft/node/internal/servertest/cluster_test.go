@@ -44,6 +44,8 @@ type cluster struct {
 	backup   *backup
 	quiet    bool // the clients send nothing
 	schedule []string
+	// transfers counts the leadership transfers in progress, which may depose the leader without a fault.
+	transfers atomic.Int32
 }
 
 // server is one machine, with its command line and its data directory.

@@ -458,6 +458,11 @@ func (c *cluster) snapshot() {
 func (c *cluster) transfer() {
 	if leader, to := c.leader(), pick(c, c.servers); leader != nil {
 		c.note("%d transfers leadership to %d", leader.id, to.id)
-		go leader.Transfer(context.Background(), to.id)
+		n := leader.Node
+		c.transfers.Add(1)
+		go func() {
+			defer c.transfers.Add(-1)
+			_ = n.Transfer(context.Background(), to.id) // a transfer may fail during faults
+		}()
 	}
 }

@@ -53,7 +53,7 @@ func (c *cluster) requestRemoval(at *server, id raft.ID) {
 // requests the removals that are still due.
 func (c *cluster) converged() bool {
 	leader := c.leader()
-	if leader == nil {
+	if leader == nil || c.transfers.Load() > 0 {
 		return false
 	}
 	lead := leader.Status()
