@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -331,12 +332,17 @@ func (b *browser) openAll(url string, n int) []*tab {
 // adopt attaches to a tab that a page or openAll opened.
 func (b *browser) adopt(id target.ID) *tab {
 	b.t.Helper()
-	ctx, cancel := chromedp.NewContext(b.ctx, chromedp.WithTargetID(id), chromedp.WithDetachOnCancel())
-	tb, err := b.attach(ctx, cancel)
-	if err != nil {
-		b.t.Fatalf("attach to a tab: %v", err)
+	for start := time.Now(); ; time.Sleep(pollEvery) {
+		ctx, cancel := chromedp.NewContext(b.ctx, chromedp.WithTargetID(id), chromedp.WithDetachOnCancel())
+		tb, err := b.attach(ctx, cancel)
+		if err == nil {
+			return tb
+		}
+		// chromedp evaluates an expression when it attaches, which fails while a new tab is between two documents.
+		if !strings.Contains(err.Error(), "execution context") || time.Since(start) > loadTimeout {
+			b.t.Fatalf("attach to a tab: %v", err)
+		}
 	}
-	return tb
 }
 
 // targets returns the browser's tabs, frames and Workers.
