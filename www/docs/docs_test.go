@@ -15,26 +15,26 @@ import (
 )
 
 var (
-	generatedTable = regexp.MustCompile(`<!-- \w+: go generate .* -->\n\n(\|.*\n)+`)
-	codeBlock      = regexp.MustCompile("(?ms)^```.*?^```$")
-	link           = regexp.MustCompile(`\]\(([^)#\s]*)#?([^)\s]*)\)`)
-	heading        = regexp.MustCompile(`(?m)^#+ (.*)`)
+	tableRow  = regexp.MustCompile(`(?m)^\|.*`)
+	codeBlock = regexp.MustCompile("(?ms)^```.*?^```$")
+	link      = regexp.MustCompile(`\]\(([^)#\s]*)#?([^)\s]*)\)`)
+	heading   = regexp.MustCompile(`(?m)^#+ (.*)`)
 )
 
 func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// The word limit includes code blocks. It excludes generated reference pages and bare markup, such as the bars of a
-// table.
+// The word limit is for text that is read from start to end. It excludes examples (code blocks), tables, generated
+// reference pages and bare markup.
 func TestDocumentationIsShort(t *testing.T) {
 	const limit = 24_000
 	total := 0
 	for _, file := range doctest.Files(t) {
-		text := doctest.Read(t, file)
+		text := prose(t, file)
 		if strings.Contains(text, generatedMark) {
 			continue
 		}
 		words := 0
-		for word := range strings.FieldsSeq(generatedTable.ReplaceAllString(text, "")) {
+		for word := range strings.FieldsSeq(tableRow.ReplaceAllString(text, "")) {
 			if strings.ContainsFunc(word, alphanumeric) {
 				words++
 			}
