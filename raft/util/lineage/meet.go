@@ -1,0 +1,66 @@
+package lineage
+
+// Meeting has the facts from which a server decides about another history.
+type Meeting struct {
+	Own, Other Record
+	// InRoom is set for two clusters of one room. They compare their writes, and the fields below do not apply.
+	InRoom bool
+
+	// HoldsPlace is set if a server of the other history has the id of one of this history's members, and answers at
+	// the address where this history dials that member. HoldsQuorum is set if such servers are a quorum of the voters.
+	HoldsPlace, HoldsQuorum bool
+	// Outlived is set if this history was in service when the other began, so that the other cannot be the answer to
+	// its failure, or if a person has chosen to keep it.
+	Outlived bool
+	// Usurps is set if this server has begun to serve alone, from an empty or copied directory, while the other history
+	// was running and dialing it as a voter. It would have waited, had it heard from the other in time.
+	Usurps bool
+}
+
+// Verdict says what a server does about another history.
+type Verdict uint8
+
+const (
+	// Ignore: keep serving, and warn.
+	Ignore Verdict = iota
+	// Prevail: keep serving, and tell the other history, which may have to stop or to join.
+	Prevail
+	// Stop: stop serving, keep the data, and tell the other members.
+	Stop
+	// Join: the other history has every application write of this one. The verdict is final only if this history had
+	// stopped accepting writes when its record was made.
+	Join
+	// Conflict: each history has writes that the other lacks. Keep both, and let a person choose.
+	Conflict
+)
+
+// Meet decides what a server does when it meets another history.
+func Meet(m Meeting) Verdict {
+	switch {
+	case m.InRoom:
+		return compareWrites(m.Own, m.Other)
+	case m.Own.Succeeds(m.Other):
+		return Prevail
+	case m.Outlived:
+		return Ignore
+	case m.Other.Succeeds(m.Own) && m.HoldsPlace, m.HoldsQuorum, m.Usurps:
+		return Stop
+	}
+	return Ignore
+}
+
+// compareWrites decides between two clusters of a room. If they have the same writes, the greater id stays.
+func compareWrites(own, other Record) Verdict {
+	a, b, related := own.sharedEnd(other)
+	if !related || own.ID == other.ID {
+		return Ignore
+	}
+	losesNothing := func(r Record) bool { return includes(a, r.LastWrite) && includes(b, r.LastWrite) }
+	switch {
+	case losesNothing(own) && (!losesNothing(other) || own.ID < other.ID):
+		return Join
+	case losesNothing(other):
+		return Prevail
+	}
+	return Conflict
+}
