@@ -33,6 +33,10 @@ packages: ## make the npm package, build/packages/tabraft.tgz
 	$(DEV)
 release: ## release the current commit: TAG=v1.0.0 MODULE=github.com/NAME/tabraft; PLATFORMS=linux/amd64 picks one
 	$(DEV)
+node-modules: ## install the front end's libraries, linters and test tools into www/node_modules
+	$(DEV)
+vendor: ## generate the bundles in www/vendor from www/package-lock.json
+	$(DEV)
 clean: ## remove what was built
 	$(DEV)
 
@@ -57,7 +61,7 @@ lint: ## gofmt, go mod tidy, go vet (also for macOS and Windows), staticcheck, P
 	$(DEV)
 format: ## format Go, TypeScript and CSS
 	$(DEV)
-lint-pages: ## only Prettier, TypeScript and ESLint
+lint-pages: ## only Prettier, TypeScript, ESLint, and whether www/vendor is up to date
 	$(DEV)
 install-test-deps: ## install the browsers and tools that all tiers need, on Debian and Ubuntu
 	@.ci/install
@@ -85,10 +89,7 @@ bench-weak: ## measure lessons and the lab on half a core; needs root on Linux
 	$(DEV)
 bench-core: ## measure beside the Rafts of etcd and hashicorp, and the commits BASE=a,b; BENCH=-short for a rough run
 	@cd raft/bench && $(GO) run . -base '$(BASE)' $(BENCH)
-bench-signaling: build ## open 10,000 tabs at our signaling server, peerjs's and y-webrtc's; needs Linux and npm
-	@mkdir -p build/rivals
-	@[ -d build/rivals/node_modules/y-webrtc ] || \
-		npm install --no-save --prefix build/rivals --silent peer@1.0.2 y-webrtc@10.3.0
+bench-signaling: build node-modules ## open 10,000 tabs at our signaling server, peerjs's and y-webrtc's; needs Linux and npm
 	@$(GO) build -o build/bench-signaling ./signaling/bench
 	@ulimit -n $$(ulimit -Hn) && taskset -c 1 build/bench-signaling
 screenshot: ## make the README's animation and the manual's pictures; RUN=failover selects one

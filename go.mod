@@ -68,4 +68,7 @@ tool (
 	honnef.co/go/tools/cmd/staticcheck
 )
 
-ignore ./build
+ignore (
+	./build
+	./www/node_modules
+)

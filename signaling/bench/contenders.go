@@ -96,7 +96,7 @@ var contenders = []*contender{
 	{
 		name: "peerjs-server",
 		command: func(port string) []string {
-			return []string{"node", "build/rivals/node_modules/peer/dist/bin/peerjs.js", "--host", "127.0.0.1",
+			return []string{"node", "www/node_modules/peer/dist/bin/peerjs.js", "--host", "127.0.0.1",
 				"--port", port, "--concurrent_limit", "100000"}
 		},
 		path: func(t *tab) string {
@@ -126,7 +126,7 @@ var contenders = []*contender{
 	{
 		name: "y-webrtc",
 		command: func(port string) []string {
-			return []string{"env", "PORT=" + port, "node", "build/rivals/node_modules/y-webrtc/bin/server.js"}
+			return []string{"env", "PORT=" + port, "node", "www/node_modules/y-webrtc/bin/server.js"}
 		},
 		path:              func(*tab) string { return "/" },
 		protocol:          func(*tab) string { return "" },

@@ -99,20 +99,3 @@ func outputsOf(artifacts []*artifact) (files []string) {
 	}
 	return files
 }
-
-// npmInstall returns the artifact that installs packages into the folder build/NAME.
-func npmInstall(name string, packages ...string) *artifact {
-	folder := "build/" + name
-	return &artifact{
-		name: name, doing: "installing npm packages into " + folder,
-		settings: packages, outputs: []string{folder + "/package-lock.json"},
-		step: func(sh *shell) error {
-			err := writeFile(folder+"/package.json", `{"name": "`+name+`", "private": true, "type": "module"}`)
-			if err != nil {
-				return err
-			}
-			args := []string{"install", "--no-audit", "--no-fund", "--loglevel=error", "--save-exact"}
-			return sh.in(folder).run("npm", append(args, packages...)...)
-		},
-	}
-}

@@ -75,7 +75,7 @@ func moduleOf(repository fs.FS, file string) string {
 
 // pageTests returns the files with the unit tests of the pages.
 func pageTests() (files []string, err error) {
-	err = fs.WalkDir(os.DirFS("."), "www", func(name string, entry fs.DirEntry, err error) error {
+	err = fs.WalkDir(os.DirFS("."), "www/src", func(name string, entry fs.DirEntry, err error) error {
 		if strings.HasSuffix(name, ".test.ts") {
 			files = append(files, name)
 		}

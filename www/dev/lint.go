@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -12,17 +11,6 @@ import (
 )
 
 var (
-	pageLinters = &artifact{
-		name: "lint", doing: "installing the pages' linters into build/lint", inputs: []string{"www/dev/linters"},
-		outputs: []string{"build/lint/node_modules/.package-lock.json"},
-		step: func(sh *shell) error {
-			if err := cmp.Or(os.RemoveAll("build/lint"), os.CopyFS("build/lint", os.DirFS("www/dev/linters"))); err != nil {
-				return err
-			}
-			return sh.in("build/lint").run("npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
-		},
-	}
-
 	// staticcheck is built for this computer, because `go tool` under GOOS=js would build it for js.
 	staticcheck = &artifact{
 		name: "staticcheck", doing: "building staticcheck", inputs: []string{"go.mod"},
@@ -65,7 +53,7 @@ func lintGo(sh *shell) error {
 	if err := errors.Join(err, sh.build(staticcheck)); err != nil {
 		return err
 	}
-	unformatted, err := sh.output(sh.gofmt(), append([]string{"-l"}, topFolders...)...)
+	unformatted, err := sh.output(sh.gofmt(), append([]string{"-l"}, goSources()...)...)
 	if unformatted != "" {
 		err = errors.New("`make format` would change:\n" + unformatted)
 	}
@@ -122,36 +110,38 @@ func lintPages(sh *shell) error {
 		sh.say("skip\tthe pages' linters: they need Node (https://nodejs.org)")
 		return nil
 	}
-	if err := sh.build(pageLinters); err != nil {
+	if err := sh.build(nodeModules); err != nil {
 		return err
 	}
-	modules := sh.abs("build/lint/node_modules")
-	return errors.Join(
-		sh.prettier("--check"),
-		sh.check("node", "build/lint/node_modules/typescript/bin/tsc", "--project", "www/tsconfig.json"),
-		sh.in("www").with("NODE_PATH="+modules).check("node", "../build/lint/node_modules/eslint/bin/eslint.js", "src"))
-}
-
-func (sh *shell) prettier(mode string) error {
-	return sh.in("www").check("node", "../build/lint/node_modules/prettier/bin/prettier.cjs", mode, "--log-level=warn",
-		"--cache", "--cache-location=../build/lint/prettier.cache", "src/**/*.{ts,css}")
+	return errors.Join(sh.in("www").check("npm", "run", "--silent", "lint"),
+		sh.check("go", "run", "./www/cmd/bundle", "-check"))
 }
 
 func format(sh *shell) error {
-	if err := sh.run(sh.gofmt(), append([]string{"-w"}, topFolders...)...); err != nil {
+	if err := sh.run(sh.gofmt(), append([]string{"-w"}, goSources()...)...); err != nil {
 		return err
 	}
 	if !isInstalled("npm") {
 		sh.say("skip\tformatting the pages: that needs Node (https://nodejs.org)")
 		return nil
 	}
-	if err := sh.build(pageLinters); err != nil {
+	if err := sh.build(nodeModules); err != nil {
 		return err
 	}
-	return sh.prettier("--write")
+	return sh.in("www").check("npm", "run", "--silent", "format")
 }
 
-var topFolders = []string{"raft", "signaling", "wasm", "www"}
+// goSources returns the arguments of gofmt. They leave out www/node_modules, where some packages have Go files.
+func goSources() []string {
+	paths := []string{"raft", "signaling", "wasm"}
+	entries, _ := os.ReadDir("www")
+	for _, entry := range entries {
+		if name := entry.Name(); entry.IsDir() && name != "node_modules" || filepath.Ext(name) == ".go" {
+			paths = append(paths, "www/"+name)
+		}
+	}
+	return paths
+}
 
 func (sh *shell) gofmt() string { return filepath.Join(sh.goroot, "bin", "gofmt") }
 

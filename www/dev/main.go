@@ -10,6 +10,7 @@
 //	artifact.go   builds a file again when the content of its inputs has changed
 //	programs.go   the WebAssembly programs and the lab's files
 //	site.go       the site, the program tabraft, the npm package and releases
+//	npm.go        installs the front end's packages
 //	notices.go    the licenses of the code that they contain
 //	run.go        serves the first page while the rest is built
 //	inventory.go  finds the tests and the tiers that they declare
@@ -48,8 +49,10 @@ var targets = map[string]func(*shell) error{
 	"release":     release,
 	"clean":       clean,
 
-	"lint":       lint,
-	"lint-pages": lintPages,
+	"node-modules": func(sh *shell) error { return sh.build(nodeModules) },
+	"vendor":       vendor,
+	"lint":         lint,
+	"lint-pages":   lintPages,
 
 	"test":         tierTarget("fast", testFast),
 	"test-pages":   tierTarget("pages", testPages),

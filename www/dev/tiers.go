@@ -29,16 +29,6 @@ var (
 	}
 )
 
-// The sample projects in which the browser tests install the npm package, and the package managers that they use.
-var (
-	npmProject = npmInstall("project", "vite@8.4.4", "vite7@npm:vite@7.3.8", "webpack@5.114.1", "webpack-cli@7.3.3",
-		"react@19.3.1", "react-dom@19.3.1", "yjs@13.6.33")
-	npmComponents = npmInstall("components", "vitest@4.1.12", "jsdom@26.1.0", "@testing-library/react@16.3.3",
-		"@testing-library/dom@10.4.2", "react@19.3.1", "react-dom@19.3.1")
-	npmManagers = npmInstall("managers", "npm10@npm:npm@10.9.11", "npm11@npm:npm@11.21.3", "npm12@npm:npm@12.2.3",
-		"pnpm@12.30.1")
-)
-
 // native returns a predicate for the tests of the main module that are in one of the tiers.
 func native(tiers ...string) func(test) bool {
 	return func(t test) bool { return t.module == "." && slices.Contains(tiers, t.tier) }
@@ -190,11 +180,7 @@ func (r *testRun) inBrowsers(tests []test, site *artifact, env ...string) error 
 		return err
 	}
 	if isInstalled("npm") {
-		needs := []*artifact{npmPackage, npmProject, npmComponents}
-		if slices.ContainsFunc(tests, inBrowser("nightly")) {
-			needs = append(needs, npmManagers)
-		}
-		if err := sh.build(needs...); err != nil {
+		if err := cmp.Or(sh.build(npmPackage, nodeModules), linkPackage()); err != nil {
 			return err
 		}
 	}

@@ -124,6 +124,9 @@ func testsOfDocumentation(t *testing.T) map[string]bool {
 	declared, uses := map[string][]string{}, map[string]bool{}
 	for _, top := range []string{"raft", "signaling", "wasm", "www"} {
 		must.Succeed(t, fs.WalkDir(root, top, func(file string, _ fs.DirEntry, err error) error {
+			if file == "www/node_modules" {
+				return fs.SkipDir
+			}
 			if err != nil || !strings.HasSuffix(file, "_test.go") {
 				return err
 			}

@@ -129,13 +129,13 @@ func TestInstallCommandsForGoPrograms(t *testing.T) {
 	}
 }
 
-// managers are the package managers in build/managers.
+// managers are the package managers in www/package.json.
 var managers = []string{"npm10", "npm11", "npm12", "pnpm"}
 
 // useManager puts the named package manager on the PATH as `npm` or `pnpm`, in offline mode.
 func useManager(t *testing.T, name string) {
 	t.Helper()
-	script, err := filepath.Abs("../../build/managers/node_modules/" + name + "/bin/npm-cli.js")
+	script, err := filepath.Abs("../node_modules/" + name + "/bin/npm-cli.js")
 	command := "npm"
 	if name == "pnpm" {
 		script, command = strings.Replace(script, "npm-cli.js", "pnpm.mjs", 1), name

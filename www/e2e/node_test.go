@@ -2,14 +2,12 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
 
@@ -63,12 +61,7 @@ func TestMachinesOfTheLastRelease(t *testing.T) {
 func TestComponentsInVitest(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	if _, err := exec.LookPath("npm"); err != nil {
-		tier.Missing(t, "npm")
-	}
-	p := project{t, t.TempDir()}
-	must.Succeed(t, os.CopyFS(p.folder, os.DirFS("../../build/components")))
-	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", archive(t))
+	p := projectWith(t, archive(t), "vitest", "jsdom", "@testing-library", "react", "react-dom")
 	p.write("hooks.test.jsx", doctest.Read(t, nodeTests+"hooks.test.jsx"))
 	example := ""
 	for _, name := range []string{"poker.jsx", "poker.test.jsx"} {

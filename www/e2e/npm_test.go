@@ -23,15 +23,28 @@ type project struct {
 // viteTimeout bounds the start of Vite's development server.
 const viteTimeout = time.Minute
 
-// newProject makes a project and installs tabraft in it from the given address. The project's script react.js uses
-// tabraft's hooks in React's strict mode.
-func newProject(t *testing.T, address string) project {
+// projectWith makes a project, installs tabraft in it from the given address, and links the named packages of
+// www/package.json into it.
+func projectWith(t *testing.T, address string, packages ...string) project {
 	t.Helper()
 	if _, err := exec.LookPath("npm"); err != nil {
 		tier.Missing(t, "npm")
 	}
 	p := project{t, t.TempDir()}
-	must.Succeed(t, os.CopyFS(p.folder, os.DirFS("../../build/project")))
+	p.write("package.json", `{"name": "mine", "private": true, "type": "module"}`)
+	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", address)
+	for _, name := range packages {
+		installed, err := filepath.Abs("../node_modules/" + name)
+		must.Succeed(t, err)
+		must.Succeed(t, os.Symlink(installed, filepath.Join(p.folder, "node_modules", name)))
+	}
+	return p
+}
+
+// newProject makes a project with bundlers. Its script react.js uses tabraft's hooks in React's strict mode.
+func newProject(t *testing.T, address string) project {
+	t.Helper()
+	p := projectWith(t, address, "vite", "vite7", "webpack", "webpack-cli", "react", "react-dom", "yjs")
 	p.write("react.js", `import { createElement, StrictMode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { join } from "tabraft";
@@ -60,7 +73,6 @@ createRoot(document.querySelector("main")).render(createElement(StrictMode, null
 window.join = join;
 `)
 	p.write("main.js", `import { join } from "tabraft"; window.tabraft = await join();`)
-	p.run("npm", "install", "--offline", "--no-audit", "--no-fund", address)
 	return p
 }
 

@@ -28,7 +28,11 @@ export function App() {
   const hash = useSyncExternalStore(onHashChange, () => location.hash);
   const { room, key } = Object.fromEntries(new URLSearchParams(hash.slice(1)));
   const options = { signal: "https://raft.example.org/", quorum: "dynamic", room, key };
-  return <RoomProvider options={options}><Table /></RoomProvider>;
+  return (
+    <RoomProvider options={options}>
+      <Table />
+    </RoomProvider>
+  );
 }
 
 export function Table() {
@@ -40,10 +44,16 @@ export function Table() {
       <p role="status">{waiting ? reason || "Reconnecting…" : <a href={cluster.state().room.link}>Invitation</a>}</p>
       <ul>
         {Object.entries(votes).map(([id, card], i) => (
-          <li key={id}>{id === device ? "You" : `Player ${i + 1}`}: {card ? isShown ? card : "voted" : "thinking"}</li>
+          <li key={id}>
+            {id === device ? "You" : `Player ${i + 1}`}: {card ? (isShown ? card : "voted") : "thinking"}
+          </li>
         ))}
       </ul>
-      {cards.map((n) => <button key={n} aria-pressed={votes[device] === n} onClick={send(n)}>{n}</button>)}
+      {cards.map((n) => (
+        <button key={n} aria-pressed={votes[device] === n} onClick={send(n)}>
+          {n}
+        </button>
+      ))}
       <button onClick={send(isShown ? "next" : "show")}>{isShown ? "Next round" : "Show cards"}</button>
     </main>
   );

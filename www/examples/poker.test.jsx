@@ -9,13 +9,20 @@ import { Table } from "./poker.jsx";
 test("players see each other's cards once they are shown, and who has left", async () => {
   const room = await createRoom({ members: 2 });
   onTestFinished(room.close);
-  const [mia, tom] = room.members.map((member) => render(<RoomProvider cluster={member}><Table /></RoomProvider>));
+  const [mia, tom] = room.members.map((member) =>
+    render(
+      <RoomProvider cluster={member}>
+        <Table />
+      </RoomProvider>,
+    ),
+  );
   const patient = { timeout: 20_000 };
   const click = async (page, name) => fireEvent.click(await within(page.container).findByText(name, {}, patient));
-  const sees = (page, rows) => waitFor(() => {
-    const shown = [...page.container.querySelectorAll("li")].map((row) => row.textContent.replace(/ \d+:/, ":"));
-    expect(shown.sort()).toEqual(rows);
-  }, patient);
+  const sees = (page, rows) =>
+    waitFor(() => {
+      const shown = [...page.container.querySelectorAll("li")].map((row) => row.textContent.replace(/ \d+:/, ":"));
+      expect(shown.sort()).toEqual(rows);
+    }, patient);
 
   await click(tom, "8");
   await sees(mia, ["Player: voted", "You: thinking"]);

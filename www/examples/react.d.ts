@@ -19,7 +19,10 @@ export declare function RoomProvider(props: {
  * Gives a React component all keys that begin with `prefix`, and their values. `cluster` is set as soon as this page
  * has joined, and `error` is set if the page cannot join. All components of a page share one server.
  */
-export declare function useCluster(prefix: string, options?: Options): [
+export declare function useCluster(
+  prefix: string,
+  options?: Options,
+): [
   entries: Record<string, string>,
   cluster: Tabraft | undefined,
   error: Error | undefined,
@@ -29,5 +32,8 @@ export declare function useCluster(prefix: string, options?: Options): [
 /** Gives a React component the state of a machine: see `machine()`. `state` is `definition.initial` until
  * `status.ready`. `dispatch` waits until this page has joined. `error` says why it cannot join, or why the machine
  * has stopped. Components with the same room, name and version share one machine. */
-export declare function useMachine<S, A>(name: string, definition: Definition<S, A>, options?: Options):
-  [state: S, dispatch: (action: A) => Promise<S>, error: Error | undefined, status: Status];
+export declare function useMachine<S, A>(
+  name: string,
+  definition: Definition<S, A>,
+  options?: Options,
+): [state: S, dispatch: (action: A) => Promise<S>, error: Error | undefined, status: Status];

@@ -22,7 +22,8 @@ const resources = new Map();
 
 // Acquires the resource of a source. Components pass the callback `changed`; pending actions pass none.
 function hold(source, changed) {
-  const { key } = source, holder = { changed };
+  const { key } = source,
+    holder = { changed };
   let resource = resources.get(key);
   if (changed && resource?.view.error && resource.holders.size === 0) {
     resource.close(); // retry after an error, once all of its components have remounted
@@ -52,8 +53,12 @@ function hold(source, changed) {
 
 // Returns the view of a source, which may be undefined. Rendering opens nothing, so it also works on a server.
 function useView(source) {
-  const subscribe = useMemo(() => (changed) => source ? hold(source, changed).release : () => {}, [source]);
-  return useSyncExternalStore(subscribe, () => resources.get(source?.key)?.view ?? nothing, () => nothing);
+  const subscribe = useMemo(() => (changed) => (source ? hold(source, changed).release : () => {}), [source]);
+  return useSyncExternalStore(
+    subscribe,
+    () => resources.get(source?.key)?.view ?? nothing,
+    () => nothing,
+  );
 }
 
 const clusterIDs = new WeakMap();
@@ -82,10 +87,13 @@ const roomSource = (key, options, given) => ({
     };
     resource.joined = given ? Promise.resolve(given) : join(options);
     resource.joined.then(follow, (error) => show({ error, status: stopped(error) }));
-    return () => resource.joined.then((cluster) => {
-      for (const end of ends) end();
-      return given ? undefined : cluster.leave();
-    }).catch(() => {});
+    return () =>
+      resource.joined
+        .then((cluster) => {
+          for (const end of ends) end();
+          return given ? undefined : cluster.leave();
+        })
+        .catch(() => {});
   },
 });
 
@@ -101,17 +109,22 @@ const machineSource = (cluster, name, definition) => ({
   // A timer leaves time for an action that the last component dispatched in its effect cleanup.
   defer: (close) => setTimeout(close),
   open(show, resource) {
-    const { initial, version, migrate } = definition, current = { initial, version, migrate };
+    const { initial, version, migrate } = definition,
+      current = { initial, version, migrate };
     // The machine calls the functions of the component that mounted last, so that a hot reload takes effect.
     for (const call of ["reduce", "onArrive", "onDepart"]) {
-      const first = definition[call], latest = (...args) => (resource.source.definition[call] ?? first)(...args);
+      const first = definition[call],
+        latest = (...args) => (resource.source.definition[call] ?? first)(...args);
       current[call] = typeof first === "function" ? latest : first;
     }
     try {
-      const machine = resource.machine = cluster.machine(name, current);
+      const machine = (resource.machine = cluster.machine(name, current));
       // The status may report `ready` before the subscriber gets the first state, so the state is passed along with it.
       machine.onStatus((status) => show(status.ready ? { status, state: machine.state } : { status }));
-      machine.subscribe((state) => show({ state }), (error) => show({ error }));
+      machine.subscribe(
+        (state) => show({ state }),
+        (error) => show({ error }),
+      );
       return machine.close;
     } catch (error) {
       show({ error, status: stopped(error) });
@@ -124,7 +137,8 @@ const Provided = createContext(nothing);
 
 function useRoomSource(own, provided) {
   const entries = [provided.options, own].flatMap((options) => Object.entries(options ?? {}));
-  const options = Object.fromEntries(entries.filter(([, value]) => value !== undefined)), { cluster } = provided;
+  const options = Object.fromEntries(entries.filter(([, value]) => value !== undefined)),
+    { cluster } = provided;
   const key = JSON.stringify(["room", cluster ? idOf(cluster) : Object.entries(options).sort()]);
   return useMemo(() => roomSource(key, options, cluster), [key]);
 }
@@ -137,7 +151,8 @@ export function RoomProvider({ options, cluster, children }) {
 }
 
 export function useCluster(prefix, options) {
-  const room = useView(useRoomSource(options, useContext(Provided))), { cluster, error } = room;
+  const room = useView(useRoomSource(options, useContext(Provided))),
+    { cluster, error } = room;
   const { items } = useView(useMemo(() => cluster && watchSource(cluster, prefix), [cluster, prefix]));
   const ready = items !== undefined;
   const status = useMemo(() => ({ ...joining, ...room.status, ready, cluster }), [room, ready]);
@@ -151,7 +166,8 @@ const queues = new Map();
 function dispatcher(room, name, definition) {
   const sender = { initial: definition.initial, definition, isUnmounted: false };
   sender.dispatch = async (action) => {
-    const held = [], take = (source) => held[held.push(hold(source)) - 1].resource;
+    const held = [],
+      take = (source) => held[held.push(hold(source)) - 1].resource;
     // An action dispatched after unmounting must not rejoin a room that the page has left. A missing room alone does
     // not show that, because the effects of child components run before this hook has joined.
     const isLate = () => sender.isUnmounted && !resources.has(room.key);
@@ -161,9 +177,17 @@ function dispatcher(room, name, definition) {
       const { machine, view } = take(machineSource(await (joined ??= take(room).joined), name, definition));
       return { done: machine ? machine.dispatch(action) : Promise.reject(view.error) };
     });
-    queues.set(name, sent.then(() => {}, () => {}));
+    queues.set(
+      name,
+      sent.then(
+        () => {},
+        () => {},
+      ),
+    );
     try {
-      return await (await sent).done;
+      return await (
+        await sent
+      ).done;
     } finally {
       for (const { release } of held) release(); // the page leaves the room only after its actions
     }
@@ -172,11 +196,15 @@ function dispatcher(room, name, definition) {
 }
 
 export function useMachine(name, definition, options) {
-  const source = useRoomSource(options, useContext(Provided)), room = useView(source), { cluster } = room;
+  const source = useRoomSource(options, useContext(Provided)),
+    room = useView(source),
+    { cluster } = room;
   const sender = useMemo(() => dispatcher(source, name, definition), [source, name, definition.version]);
   useEffect(() => {
     sender.isUnmounted = false;
-    return () => { sender.isUnmounted = true; };
+    return () => {
+      sender.isUnmounted = true;
+    };
   }, [sender]);
   const view = useView(useMemo(() => cluster && machineSource(cluster, name, sender.definition), [cluster, sender]));
   const status = useMemo(

@@ -13,7 +13,10 @@ async function play(t) {
 }
 
 test("a player steers its own snake, but not backwards, and a spectator steers none", async (t) => {
-  const { games: [host, player, spectator], here } = await play(t);
+  const {
+    games: [host, player, spectator],
+    here,
+  } = await play(t);
   const move = async () => (await host.dispatch({ here: here.slice(0, 2) })).snakes.slice(0, 2).map(({ way }) => way);
   await move();
   await player.dispatch({ turn: "ArrowDown" });
@@ -28,7 +31,10 @@ test("the game goes on without its host, and all pages see the same robots and a
   await moves(games[0], here);
   await room.stop(room.members[0]);
   const last = (await moves(games[1], here.slice(1))).at(-1);
-  assert.deepEqual(last.snakes.map(({ player }) => player), [undefined, here[1], here[2], undefined]);
+  assert.deepEqual(
+    last.snakes.map(({ player }) => player),
+    [undefined, here[1], here[2], undefined],
+  );
   assert.equal(last.host, here[1]);
   await room.start(room.members[0]);
   await room.settled();

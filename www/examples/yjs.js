@@ -12,13 +12,18 @@ import * as Y from "yjs";
 
 const encode = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 const decode = (text) => Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
-const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
+const pause = (ms) =>
+  new Promise((done) => {
+    setTimeout(done, ms);
+  });
 
 /** Stores a Yjs document in the keys that begin with prefix, and keeps it in sync. Returns a function that stops
  * this. */
 export function keepInRoom(doc, cluster, prefix) {
   const newKey = () => `${prefix}${Date.now()}-${crypto.getRandomValues(new Uint32Array(2)).join("-")}`;
-  let all = {}, waiting = [], sends = false;
+  let all = {},
+    waiting = [],
+    sends = false;
 
   const endWatch = cluster.watch(prefix, (now) => {
     const fresh = Object.keys(now).filter((key) => !(key in all));

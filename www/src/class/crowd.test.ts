@@ -31,6 +31,7 @@ const nothing: Progress = {
   serviceOf: 23,
   shards: 0,
   shardsOf: 23,
+  exam: "",
   work: "",
 };
 

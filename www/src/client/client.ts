@@ -44,7 +44,7 @@ const resignTimeout = 4000;
 
 /** Waits for a promise, but for at most `ms` milliseconds. */
 async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
-  let timer = 0;
+  let timer: ReturnType<typeof setTimeout>;
   const late = new Promise((done) => {
     timer = setTimeout(done, ms);
   });

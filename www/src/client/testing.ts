@@ -141,7 +141,7 @@ const now = performance.now.bind(performance);
 async function startMember(module: WebAssembly.Module, network: Network, fragment: string) {
   let isOver = false,
     hear: (calls: string) => void = () => {};
-  const timers = new Set<unknown>(),
+  const timers = new Set<NodeJS.Timeout>(),
     channels = new Set<Channel>();
   const later = (run: () => void) => {
     setImmediate(() => {
@@ -165,7 +165,7 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
     timers.add(timer);
     return timer;
   };
-  const clear = (timer: unknown) => {
+  const clear = (timer: NodeJS.Timeout) => {
     timers.delete(timer);
     clearTimeout(timer);
   };

@@ -396,7 +396,7 @@ test("moving between gaps shows each gap's rule and position", async () => {
 
 test("the first failure is shown, and stays until the next gap's test has run", async () => {
   const { model } = setUp(({ test }) => (test === "Second2A" ? failed("vote-refused") : { verdict: "passed" }));
-  assert.equal(model.runs.selected, undefined);
+  assert.equal(model.runs.selected?.test.name, undefined);
   await model.runs.runPart();
   assert.equal(model.runs.selected?.test.name, "Second");
   model.gaps.go(2);

@@ -33,6 +33,7 @@ function member(id: string, name: string, more: Partial<Member> = {}): Member {
   return {
     id,
     name,
+    device: "",
     role: "follower",
     voter: true,
     self: false,
@@ -67,6 +68,7 @@ function state(more: Partial<State> = {}): State {
   return {
     id: "b2",
     name: "otter",
+    device: "",
     room: { name: "meadow", link: "", guest: false },
     cluster: "c",
     role: "follower",
@@ -78,6 +80,9 @@ function state(more: Partial<State> = {}): State {
     leader: "a1",
     transfer: "",
     votes: null,
+    election: null,
+    waiting: null,
+    voting: { quorum: "fixed", host: "" },
     commitIndex: 9,
     lastApplied: 9,
     lastIndex: 9,

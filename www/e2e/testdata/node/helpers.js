@@ -11,16 +11,22 @@ export async function roomOf(t, members = 3) {
   return room;
 }
 
-export const failureOf = (machine) => new Promise((resolve) => { machine.subscribe(() => {}, resolve); });
+export const failureOf = (machine) =>
+  new Promise((resolve) => {
+    machine.subscribe(() => {}, resolve);
+  });
 
 /** Resolves when the keys of a machine, without their common prefix, satisfy a condition. */
-export const stored = (member, name, holds) => new Promise((resolve) => {
-  const prefix = `\0machine/${name}\0`, stop = member.watch(prefix, (all) => {
-    if (!holds(Object.fromEntries(Object.entries(all).map(([key, text]) => [key.slice(prefix.length), text])))) return;
-    stop();
-    resolve();
+export const stored = (member, name, holds) =>
+  new Promise((resolve) => {
+    const prefix = `\0machine/${name}\0`,
+      stop = member.watch(prefix, (all) => {
+        if (!holds(Object.fromEntries(Object.entries(all).map(([key, text]) => [key.slice(prefix.length), text]))))
+          return;
+        stop();
+        resolve();
+      });
   });
-});
 
 /** Resolves when a member has a snapshot of a machine that includes the action with the number seq. */
 export const snapshotAfter = (member, seq, name = "m") =>

@@ -14,26 +14,40 @@ const rules = {
     if (id % 10 === 0) throw new Error("refused by the rules");
     return { ids: [...ids, id], present, faults: faults + !present.includes(device) };
   },
-  onArrive: ({ ids, present, faults }, { device }) =>
-    ({ ids, present: [...present, device], faults: faults + present.includes(device) }),
-  onDepart: ({ ids, present, faults }, { device }) =>
-    ({ ids, present: present.filter((other) => other !== device), faults: faults + !present.includes(device) }),
+  onArrive: ({ ids, present, faults }, { device }) => ({
+    ids,
+    present: [...present, device],
+    faults: faults + present.includes(device),
+  }),
+  onDepart: ({ ids, present, faults }, { device }) => ({
+    ids,
+    present: present.filter((other) => other !== device),
+    faults: faults + !present.includes(device),
+  }),
 };
 
 const room = await createRoom({ members: 5 });
 const machines = room.members.map((member) => member.machine("history", rules));
-const actions = [], seen = [], faults = {};
+const actions = [],
+  seen = [],
+  faults = {};
 let clock = 0;
 
-machines.forEach((machine, page) => machine.subscribe(({ ids }) => seen.push({ page, length: ids.length, last: ids.at(-1) })));
+machines.forEach((machine, page) =>
+  machine.subscribe(({ ids }) => seen.push({ page, length: ids.length, last: ids.at(-1) })),
+);
 
 async function client(page) {
   while (performance.now() < until) {
     const action = { id: actions.length + 1, page, began: ++clock };
     actions.push(action);
     await machines[page].dispatch(action.id).then(
-      ({ ids }) => { [action.outcome, action.place] = ["applied", ids.length - 1]; },
-      ({ code }) => { action.outcome = code; },
+      ({ ids }) => {
+        [action.outcome, action.place] = ["applied", ids.length - 1];
+      },
+      ({ code }) => {
+        action.outcome = code;
+      },
     );
     action.ended = ++clock;
     await sleep(Math.random() * (action.outcome === "stopped" ? 500 : 50));
@@ -61,7 +75,8 @@ const kinds = {
     await room.heal();
   },
   "lost messages": async () => {
-    const member = pick(room.members), others = room.members.filter((other) => other !== member);
+    const member = pick(room.members),
+      others = room.members.filter((other) => other !== member);
     await Promise.all(others.map((other) => member.link(other.state().id, { drop: 0.3 })));
     await pause();
     await Promise.all(others.map((other) => member.link(other.state().id)));
@@ -87,7 +102,9 @@ assert.deepEqual([machines[0].state.present.length, machines[0].state.faults], [
 assert.deepEqual(machines.map(({ error }) => error).filter(Boolean), []);
 await room.close();
 
-const { ids } = machines[0].state, places = new Map(ids.map((id, place) => [id, place])), outcomes = {};
+const { ids } = machines[0].state,
+  places = new Map(ids.map((id, place) => [id, place])),
+  outcomes = {};
 for (const { state } of machines) assert.equal(state.ids.join(), ids.join(), "two members have different states");
 assert.equal(places.size, ids.length, "an action was applied twice");
 const applied = actions.filter(({ outcome }) => outcome === "applied").sort((a, b) => a.place - b.place);
@@ -95,7 +112,8 @@ assert.ok(applied.length > 0);
 for (const { id, outcome, place } of actions) {
   outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   if (outcome === "applied") assert.equal(places.get(id), place, `action ${id} is lost or has moved`);
-  else if (id % 10 === 0 || !["uncertain", "stopped"].includes(outcome)) assert.ok(!places.has(id), `${id}: ${outcome}`);
+  else if (id % 10 === 0 || !["uncertain", "stopped"].includes(outcome))
+    assert.ok(!places.has(id), `${id}: ${outcome}`);
 }
 
 // The order of the log respects real time, and the order of each page's calls.
@@ -110,7 +128,10 @@ for (const { id, page, began, ended } of applied) {
 // Subscribers see prefixes of the final state, and never an older one.
 const lengths = [];
 for (const { page, length, last } of seen) {
-  assert.ok(ids[length - 1] === last && length >= (lengths[page] ?? 0), `page ${page} saw a state that is not in the history`);
+  assert.ok(
+    ids[length - 1] === last && length >= (lengths[page] ?? 0),
+    `page ${page} saw a state that is not in the history`,
+  );
   lengths[page] = length;
 }
 console.log(JSON.stringify({ actions: actions.length, outcomes, statesSeen: seen.length, faults }));

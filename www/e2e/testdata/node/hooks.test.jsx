@@ -9,12 +9,17 @@ import { createRoom } from "tabraft/testing";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { App } from "./poker.jsx";
 
-const room = await createRoom({ members: 1 }), [member] = room.members;
+const room = await createRoom({ members: 1 }),
+  [member] = room.members;
 afterEach(cleanup);
 afterAll(room.close);
 
 const list = { initial: [], reduce: (all, item) => [...all, item] };
-const wrapper = ({ children }) => <StrictMode><RoomProvider cluster={member}>{children}</RoomProvider></StrictMode>;
+const wrapper = ({ children }) => (
+  <StrictMode>
+    <RoomProvider cluster={member}>{children}</RoomProvider>
+  </StrictMode>
+);
 const until = (check) => waitFor(check, { timeout: 20_000 });
 
 /** Appends each result of the hook to `results`. */
@@ -25,7 +30,8 @@ function Probe({ name, results, definition = list }) {
 
 test("components share one machine, and their actions keep their order", async () => {
   let calls = 0;
-  const definition = { ...list, reduce: (...args) => (calls++, list.reduce(...args)) }, [a, b, late] = [[], [], []];
+  const definition = { ...list, reduce: (...args) => (calls++, list.reduce(...args)) },
+    [a, b, late] = [[], [], []];
   const probes = (...all) => all.map((results, i) => <Probe key={i} {...{ name: "order", results, definition }} />);
   const { rerender } = render(probes(a, b), { wrapper });
   expect(a[0][3]).toMatchObject({ ready: false, present: [], waiting: { helps: true } });
@@ -42,7 +48,8 @@ test("components share one machine, and their actions keep their order", async (
 });
 
 test("the actions of effects and cleanups are applied in order and acknowledged, including the last", async () => {
-  const sent = [], done = [];
+  const sent = [],
+    done = [];
   function Seat({ dispatch }) {
     useEffect(() => {
       const send = (action) => void (sent.push(action), done.push(dispatch(action)));
@@ -52,7 +59,13 @@ test("the actions of effects and cleanups are applied in order and acknowledged,
     return null;
   }
   const Parent = () => <Seat dispatch={useMachine("seat", list)[1]} />;
-  const { unmount } = render(<StrictMode><RoomProvider cluster={member}><Parent /></RoomProvider></StrictMode>);
+  const { unmount } = render(
+    <StrictMode>
+      <RoomProvider cluster={member}>
+        <Parent />
+      </RoomProvider>
+    </StrictMode>,
+  );
   expect(await done.at(-1)).toEqual(["sit", "stand", "sit"]);
   unmount();
   expect(await done.at(-1)).toEqual(sent);
@@ -60,7 +73,8 @@ test("the actions of effects and cleanups are applied in order and acknowledged,
 });
 
 test("an action long after the last unmount does not join the room again", async () => {
-  const results = [], { unmount } = render(<Probe name="late" results={results} />, { wrapper });
+  const results = [],
+    { unmount } = render(<Probe name="late" results={results} />, { wrapper });
   const [, dispatch] = results.at(-1);
   await dispatch("in time");
   unmount();
@@ -69,7 +83,8 @@ test("an action long after the last unmount does not join the room again", async
 });
 
 test("a stopped machine reports its error, and remounting reopens it", async () => {
-  const results = [], { rerender } = render(<Probe key="1" name="gone" results={results} />, { wrapper });
+  const results = [],
+    { rerender } = render(<Probe key="1" name="gone" results={results} />, { wrapper });
   await results.at(-1)[1]("deleted");
   await member.deleteMachine("gone");
   await until(() => expect(results.at(-1)[2]).toMatchObject({ code: "stopped" }));
@@ -82,7 +97,10 @@ test("a bad definition and a failed join() are errors", async () => {
   const [bad, alone] = [[], []];
   render(<Probe name="bad" results={bad} definition={{ initial: 0 }} />, { wrapper });
   render(<Probe name="alone" results={alone} />); // join() does not work in Node
-  for (const [results, code] of [[bad, "invalid"], [alone, "failed"]]) {
+  for (const [results, code] of [
+    [bad, "invalid"],
+    [alone, "failed"],
+  ]) {
     await expect(results.at(-1)[1]("action")).rejects.toMatchObject({ code });
     await until(() => expect(results.at(-1).slice(2)).toMatchObject([{ code }, { waiting: { helps: false } }]));
   }

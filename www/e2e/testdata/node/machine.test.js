@@ -13,10 +13,19 @@ test("all members apply concurrent actions once, in one order, with the same con
   await room.settled();
   const { state } = machines[0];
   for (const machine of machines) assert.deepEqual(machine.state, state);
-  assert.deepEqual(state.map(({ seq }) => seq), Array.from({ length: 15 }, (_, i) => i + 1));
-  assert.deepEqual(results.map(({ length }) => length).sort((a, b) => a - b), state.map(({ seq }) => seq));
+  assert.deepEqual(
+    state.map(({ seq }) => seq),
+    Array.from({ length: 15 }, (_, i) => i + 1),
+  );
+  assert.deepEqual(
+    results.map(({ length }) => length).sort((a, b) => a - b),
+    state.map(({ seq }) => seq),
+  );
   for (const member of room.members) {
-    assert.deepEqual(state.filter(({ by }) => by === member.state().id).map(({ i }) => i), [0, 1, 2, 3, 4]);
+    assert.deepEqual(
+      state.filter(({ by }) => by === member.state().id).map(({ i }) => i),
+      [0, 1, 2, 3, 4],
+    );
   }
   const numbers = new Set(state.flatMap(({ random }) => random));
   assert.ok(numbers.size > 25 && [...numbers].every((n) => n >= 0 && n < 1));
@@ -26,15 +35,27 @@ test("all members apply concurrent actions once, in one order, with the same con
 test("bad input gets a clear error and changes nothing", async (t) => {
   const [member] = (await roomOf(t, 1)).members;
   const rules = {
-    low() { throw new RangeError("the bid is too low"); },
-    text() { throw "no"; },
-    mutate(state) { state.bids.push(1); },
+    low() {
+      throw new RangeError("the bid is too low");
+    },
+    text() {
+      throw "no";
+    },
+    mutate(state) {
+      state.bids.push(1);
+    },
     forget() {},
     date: () => ({ bids: [new Date(0)] }),
     wait: async (state) => state,
-    async later() { throw new Error("this must not become an unhandled rejection"); },
-    coded() { throw { code: "too-low", message: "bid more" }; },
-    sealed() { throw Object.freeze(new Error("closed")); },
+    async later() {
+      throw new Error("this must not become an unhandled rejection");
+    },
+    coded() {
+      throw { code: "too-low", message: "bid more" };
+    },
+    sealed() {
+      throw Object.freeze(new Error("closed"));
+    },
     bid: ({ bids }) => ({ bids: [...bids, -0], winner: undefined }),
   };
   const machine = member.machine("m", { initial: { bids: [] }, reduce: (state, { type }) => rules[type](state) });
@@ -57,20 +78,29 @@ test("bad input gets a clear error and changes nothing", async (t) => {
     [{ type: "later" }, "invalid", /must not be async/],
     [{ type: "coded" }, "too-low", /^bid more$/],
     [{ type: "sealed" }, "rejected", /^closed$/],
-  ]) await assert.rejects(machine.dispatch(action), { code, message });
+  ])
+    await assert.rejects(machine.dispatch(action), { code, message });
   assert.deepEqual(machine.state, { bids: [] });
   assert.deepEqual(await machine.dispatch({ type: "bid", pad: "x".repeat(64_970) }), { bids: [0] });
-  for (const args of [["", counter], [1, counter], ["m"], ["m", { reduce() {} }],
-    ["m", { ...counter, version: "2" }]]) {
+  for (const args of [
+    ["", counter],
+    [1, counter],
+    ["m"],
+    ["m", { reduce() {} }],
+    ["m", { ...counter, version: "2" }],
+  ]) {
     assert.throws(() => member.machine(...args), { code: "invalid" });
   }
 });
 
 test("a subscriber is called initially and after changes, also through a Proxy or destructured", async (t) => {
-  const room = await roomOf(t, 1), { machine } = new Proxy(room.members[0], {});
+  const room = await roomOf(t, 1),
+    { machine } = new Proxy(room.members[0], {});
   await machine("m", counter).dispatch(5);
-  const game = new Proxy(machine("m", { ...counter, initial: { n: 100 } }), {}), { dispatch, subscribe } = game;
-  const seen = [], stop = subscribe(({ n }) => seen.push(n));
+  const game = new Proxy(machine("m", { ...counter, initial: { n: 100 } }), {}),
+    { dispatch, subscribe } = game;
+  const seen = [],
+    stop = subscribe(({ n }) => seen.push(n));
   await game.ready;
   await dispatch(1);
   await assert.rejects(dispatch(NaN));
@@ -82,7 +112,8 @@ test("a subscriber is called initially and after changes, also through a Proxy o
 });
 
 test("a late member loads a snapshot of many values, and does not apply the actions before it", async (t) => {
-  const room = await roomOf(t), machine = room.members[0].machine("m", list);
+  const room = await roomOf(t),
+    machine = room.members[0].machine("m", list);
   await Promise.all(Array.from({ length: 5 }, (_, i) => machine.dispatch(`${i}😀"ä`.repeat(6000))));
   await snapshotAfter(room.members[0], 5);
   const late = (await room.join()).machine("m", { ...list, reduce: () => assert.fail("an action is applied again") });
@@ -92,16 +123,23 @@ test("a late member loads a snapshot of many values, and does not apply the acti
 
 test("compaction bounds the storage", async (t) => {
   const [member] = (await roomOf(t, 1)).members;
-  const machine = member.machine("m", { initial: 0, reduce: (n) => n + 1 }), action = "x".repeat(30_000);
+  const machine = member.machine("m", { initial: 0, reduce: (n) => n + 1 }),
+    action = "x".repeat(30_000);
   let most = 0;
-  member.watch("\0machine/", (all) => { most = Math.max(most, Object.values(all).reduce((n, v) => n + v.length, 0)); });
+  member.watch("\0machine/", (all) => {
+    most = Math.max(
+      most,
+      Object.values(all).reduce((n, v) => n + v.length, 0),
+    );
+  });
   await Promise.all(Array.from({ length: 300 }, () => machine.dispatch(action)));
   assert.equal(machine.state, 300);
   assert.ok(most < 2_000_000, `${most} bytes are stored after actions of 9 MB`);
 });
 
 test("the state survives a crash of the leader, and of all members", async (t) => {
-  const room = await roomOf(t), leader = await room.leader();
+  const room = await roomOf(t),
+    leader = await room.leader();
   const machine = room.members.find((member) => member !== leader).machine("m", counter);
   await machine.dispatch(1);
   await room.stop(leader);
@@ -116,7 +154,9 @@ test("the state survives a crash of the leader, and of all members", async (t) =
 });
 
 test("a member that was partitioned catches up across snapshots", async (t) => {
-  const room = await roomOf(t), leader = await room.leader(), away = room.members.find((member) => member !== leader);
+  const room = await roomOf(t),
+    leader = await room.leader(),
+    away = room.members.find((member) => member !== leader);
   const [here, there] = [leader, away].map((member) => member.machine("m", { initial: 0, reduce: (n) => n + 1 }));
   await there.dispatch("");
   await room.cutOff(away);
@@ -129,7 +169,8 @@ test("a member that was partitioned catches up across snapshots", async (t) => {
 });
 
 test("a reducer that is not deterministic is reported", async (t) => {
-  const room = await roomOf(t, 2), rules = { initial: 0, reduce: (n) => n + Math.random() };
+  const room = await roomOf(t, 2),
+    rules = { initial: 0, reduce: (n) => n + Math.random() };
   const machines = room.members.map((member) => member.machine("dice", rules));
   const failed = Promise.race(machines.map(failureOf));
   await Promise.all(machines.map(({ ready }) => ready));
@@ -139,7 +180,8 @@ test("a reducer that is not deterministic is reported", async (t) => {
 });
 
 test("a page stops if only its own reducer throws, and erases nothing", async (t) => {
-  const room = await roomOf(t, 1), [member] = room.members;
+  const room = await roomOf(t, 1),
+    [member] = room.members;
   // The diverging page also accepts an action that the others reject.
   const rules = (thrown) => ({
     initial: [],
@@ -176,21 +218,33 @@ test("a page stops if only its own reducer throws, and erases nothing", async (t
       await Promise.allSettled(["bad", "new"].map(odd.dispatch));
     },
   };
-  await Promise.all(Object.entries(scenarios).flatMap(([scenario, run]) =>
-    [new TypeError("groupBy is not a function"), new Error("odd")].map(async (thrown) => {
-      const name = `${scenario}: ${thrown.name}`, pages = [], odd = member.machine(name, rules(thrown));
-      const open = () => pages[pages.push(member.machine(name, rules())) - 1], failed = failureOf(odd);
-      await odd.ready;
-      await run(open, odd, name);
-      assert.equal((await failed).code, "diverged", name);
-      assert.deepEqual(await open().dispatch("end"), ["new", "end"], name);
-      assert.deepEqual(pages.flatMap(({ error }) => error ?? []), [], name);
-    })));
+  await Promise.all(
+    Object.entries(scenarios).flatMap(([scenario, run]) =>
+      [new TypeError("groupBy is not a function"), new Error("odd")].map(async (thrown) => {
+        const name = `${scenario}: ${thrown.name}`,
+          pages = [],
+          odd = member.machine(name, rules(thrown));
+        const open = () => pages[pages.push(member.machine(name, rules())) - 1],
+          failed = failureOf(odd);
+        await odd.ready;
+        await run(open, odd, name);
+        assert.equal((await failed).code, "diverged", name);
+        assert.deepEqual(await open().dispatch("end"), ["new", "end"], name);
+        assert.deepEqual(
+          pages.flatMap(({ error }) => error ?? []),
+          [],
+          name,
+        );
+      }),
+    ),
+  );
 });
 
 test("other pages take a snapshot after a rejection, when its author has closed", async (t) => {
-  const [member] = (await roomOf(t, 1)).members, rules = { initial: 0, reduce: (n, ok) => ok ? n + 1 : assert.fail() };
-  const [author, other] = [0, 1].map(() => member.machine("m", rules)), rejected = author.dispatch(false);
+  const [member] = (await roomOf(t, 1)).members,
+    rules = { initial: 0, reduce: (n, ok) => (ok ? n + 1 : assert.fail()) };
+  const [author, other] = [0, 1].map(() => member.machine("m", rules)),
+    rejected = author.dispatch(false);
   author.close();
   await assert.rejects(rejected);
   await other.dispatch(true);
@@ -199,15 +253,18 @@ test("other pages take a snapshot after a rejection, when its author has closed"
 
 test("an action that exceeds a limit of the state is rejected, and the state before it can be loaded", async (t) => {
   const [member] = (await roomOf(t, 1)).members;
-  const reduce = (state, action) => action === "undo" ? state.previous : { previous: state };
+  const reduce = (state, action) => (action === "undo" ? state.previous : { previous: state });
   const undo = member.machine("m", { initial: {}, reduce });
   const results = await Promise.allSettled(Array.from({ length: 257 }, () => undo.dispatch("move")));
-  assert.equal(results.findIndex(({ reason }) => reason), 255);
+  assert.equal(
+    results.findIndex(({ reason }) => reason),
+    255,
+  );
   assert.match(results[256].reason.message, /257 levels deep, at most 256/);
   await snapshotAfter(member, 255);
   assert.deepEqual(await member.machine("m", { initial: {}, reduce }).dispatch("undo"), results[253].value);
 
-  const double = (state, times) => times === 0 ? state : double([state, state], times - 1);
+  const double = (state, times) => (times === 0 ? state : double([state, state], times - 1));
   const tree = member.machine("tree", { initial: [], reduce: double });
   await assert.rejects(tree.dispatch(100), { code: "refused", message: /bytes as JSON, at most 10485760/ });
 });
@@ -225,6 +282,9 @@ test("a member holds megabytes, and a state that shrinks frees them", async (t) 
 
 test("createRoom refuses a number in place of its options", async () => {
   for (const options of [5, "5", null, { members: 0 }]) {
-    await assert.rejects(createRoom(options).then((room) => room.close()), { code: "invalid", message: /members: 3/ });
+    await assert.rejects(
+      createRoom(options).then((room) => room.close()),
+      { code: "invalid", message: /members: 3/ },
+    );
   }
 });

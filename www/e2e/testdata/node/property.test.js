@@ -9,7 +9,7 @@ const [seeds = 24, first = 1] = process.argv.slice(2).map(Number);
 
 /** Returns a seeded function that picks an integer below its argument. */
 function generator(seed) {
-  return (n) => Math.floor((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32 * n);
+  return (n) => Math.floor(((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32) * n);
 }
 
 const isObject = (value) => typeof value === "object" && value !== null;
@@ -19,7 +19,7 @@ const constant = { of: ["the module"] };
 
 function anyValue(pick, levels = 3) {
   const items = () => Array.from({ length: pick(4) }, () => anyValue(pick, levels - 1));
-  if (levels === 0 || pick(4) === 0) return oneOf(pick, [null, true, -0, 1e21, 0.1, "", "\ud83d", "😀\"\\", constant]);
+  if (levels === 0 || pick(4) === 0) return oneOf(pick, [null, true, -0, 1e21, 0.1, "", "\ud83d", '😀"\\', constant]);
   return pick(2) ? items() : Object.fromEntries(items().map((item) => [oneOf(pick, keys), item]));
 }
 
@@ -32,25 +32,30 @@ function anyPart(pick, value) {
 function edit(pick, value, change) {
   const inner = Object.keys(value).filter((key) => isObject(value[key]));
   if (inner.length === 0 || pick(3) === 0) return change(value);
-  const key = oneOf(pick, inner), item = edit(pick, value[key], change);
+  const key = oneOf(pick, inner),
+    item = edit(pick, value[key], change);
   return Array.isArray(value) ? value.with(Number(key), item) : { ...value, [key]: item };
 }
 
 const insert = (pick, data, item) =>
-  edit(pick, data, (part) => Array.isArray(part) ? [item, ...part] : { ...part, [oneOf(pick, keys)]: item });
+  edit(pick, data, (part) => (Array.isArray(part) ? [item, ...part] : { ...part, [oneOf(pick, keys)]: item }));
 const repeat = (times, value, change) => Array.from({ length: times }).reduce((last) => change(last), value);
 
 const operations = {
   insert: (pick, data) => insert(pick, data, anyValue(pick)),
   share: (pick, data) => insert(pick, data, anyPart(pick, data)),
   shareNew: (pick, data) => insert(pick, data, Array(2).fill(anyValue(pick))),
-  copy: (pick, data) => edit(pick, data, (part) => Array.isArray(part) ? [...part] : { ...part }),
-  remove: (pick, data) => edit(pick, data, (part) =>
-    Array.isArray(part) ? part.slice(1) : Object.fromEntries(Object.entries(part).slice(1))),
+  copy: (pick, data) => edit(pick, data, (part) => (Array.isArray(part) ? [...part] : { ...part })),
+  remove: (pick, data) =>
+    edit(pick, data, (part) =>
+      Array.isArray(part) ? part.slice(1) : Object.fromEntries(Object.entries(part).slice(1)),
+    ),
   droppedFields: (pick, data) => insert(pick, data, { gone: undefined, [Symbol.iterator]: 1, kept: 1 }),
   nest: (pick, data) => repeat(pick(150), data, (previous) => ({ previous })),
-  explode: (pick, data) => pick(4) ? data : [data, Array(200).fill("x".repeat(60_000))],
-  refuse: () => { throw new Error("refused by the rules"); },
+  explode: (pick, data) => (pick(4) ? data : [data, Array(200).fill("x".repeat(60_000))]),
+  refuse: () => {
+    throw new Error("refused by the rules");
+  },
 };
 
 /** Describes everything that a reducer can observe in a value, including the order of keys and object identity. */
@@ -63,7 +68,8 @@ function describe(value, seen = new Map([[constant, "constant"]])) {
 
 /** Returns a random machine definition whose states depend on everything that its reducer can observe. */
 function anyDefinition(pick) {
-  const names = ["insert", ...Object.keys(operations).filter(() => pick(3) > 0)], shared = [anyValue(pick)];
+  const names = ["insert", ...Object.keys(operations).filter(() => pick(3) > 0)],
+    shared = [anyValue(pick)];
   const reduce = ({ data, sum }, seed, { random, seq }) => {
     const pick = generator(seed + Math.floor(random() * 1000));
     sum = [...describe(data)].reduce((sum, letter) => (sum * 31 + letter.charCodeAt()) | 0, sum);
@@ -78,15 +84,21 @@ function checkRejection({ code, message }) {
 
 async function check(room, seed) {
   const [member] = room.members;
-  const pick = generator(Math.imul(seed, 0x9e3779b9)), name = `seed ${seed}`, definition = anyDefinition(pick);
-  const open = () => member.machine(name, definition), live = open(), pages = [live];
+  const pick = generator(Math.imul(seed, 0x9e3779b9)),
+    name = `seed ${seed}`,
+    definition = anyDefinition(pick);
+  const open = () => member.machine(name, definition),
+    live = open(),
+    pages = [live];
   let latest = live.state;
   for (let round = 0; round < 3; round++) {
     const reloaded = open();
     pages.push(reloaded);
     for (let i = 0; i < 4; i++) {
       const page = oneOf(pick, pages);
-      const dispatch = async () => { latest = await page.dispatch(pick(1e6)); };
+      const dispatch = async () => {
+        latest = await page.dispatch(pick(1e6));
+      };
       await Promise.all(Array.from({ length: 1 + pick(3) }, () => dispatch().catch(checkRejection)));
     }
     if (round < 2) await snapshotAfter(member, latest.seq, name);

@@ -9,22 +9,28 @@ import { counter, failureOf, list, roomOf, snapshotAfter, stored } from "./helpe
 const { machine } = await import(pathToFileURL(process.argv[2]));
 
 /** Runs the released build's machine on a current member, by emulating the server calls of that build. */
-const released = (member, name, definition) => machine({
-  id: () => member.state().id,
-  async append(log, entry) {
-    const { values } = await member.updateAll([log], (now) => {
-      const n = String(Number(now[log]) + 1);
-      return { [log]: n, [log + n.padStart(16, "0")]: entry };
-    });
-    return Number(values[log]);
-  },
-  write: ({ checks, writes }) => member.updateAll(Object.keys(checks), (now) => {
-    if (Object.keys(checks).every((key) => checks[key] === now[key])) return writes;
-    throw Object.assign(new Error("a check has failed"), { code: "mismatch" });
-  }),
-  watch: (prefix, listener) => member.watch(prefix, (all) => listener(new Map(Object.entries(all)))),
-  onServerChange: (_, ended) => member.on("end", () => ended(new Error("ended"))),
-}, name, definition);
+const released = (member, name, definition) =>
+  machine(
+    {
+      id: () => member.state().id,
+      async append(log, entry) {
+        const { values } = await member.updateAll([log], (now) => {
+          const n = String(Number(now[log]) + 1);
+          return { [log]: n, [log + n.padStart(16, "0")]: entry };
+        });
+        return Number(values[log]);
+      },
+      write: ({ checks, writes }) =>
+        member.updateAll(Object.keys(checks), (now) => {
+          if (Object.keys(checks).every((key) => checks[key] === now[key])) return writes;
+          throw Object.assign(new Error("a check has failed"), { code: "mismatch" });
+        }),
+      watch: (prefix, listener) => member.watch(prefix, (all) => listener(new Map(Object.entries(all)))),
+      onServerChange: (_, ended) => member.on("end", () => ended(new Error("ended"))),
+    },
+    name,
+    definition,
+  );
 
 const current = (member, name, definition) => member.machine(name, definition);
 
@@ -34,7 +40,8 @@ const cases = {
       if (item === "bad") throw new Error("refused");
       return { all: [...all, { item, random: random() }], first: all[0] ?? null };
     };
-    const rules = { initial: { all: [], first: null }, reduce }, pages = [];
+    const rules = { initial: { all: [], first: null }, reduce },
+      pages = [];
     let state;
     for (const open of [released, current, released, current]) {
       pages.push(open(member, name, rules));
@@ -67,7 +74,8 @@ const cases = {
   async "a rollback repairs a machine that a released page's failed upgrade has stopped"(member, name) {
     const old = current(member, name, counter);
     await old.dispatch(1);
-    const broken = released(member, name, { ...counter, version: 2, migrate() {} }), failed = failureOf(broken);
+    const broken = released(member, name, { ...counter, version: 2, migrate() {} }),
+      failed = failureOf(broken);
     await assert.rejects(broken.dispatch(100), await failed);
     await stored(member, name, (keys) => Object.values(keys).some((entry) => entry.endsWith("\n100")));
     assert.deepEqual(await old.dispatch(1), { n: 2 });
@@ -75,8 +83,12 @@ const cases = {
   },
 
   async "a state that a released page has made too deep is loaded, and can shrink"(member, name) {
-    const rules = { initial: {}, reduce: (state, action) => action === "undo" ? state.previous : { previous: state } };
-    const old = released(member, name, rules), live = current(member, name, rules);
+    const rules = {
+      initial: {},
+      reduce: (state, action) => (action === "undo" ? state.previous : { previous: state }),
+    };
+    const old = released(member, name, rules),
+      live = current(member, name, rules);
     await live.ready;
     await Promise.all(Array.from({ length: 600 }, () => old.dispatch("move")));
     await snapshotAfter(member, 600, name);
@@ -86,7 +98,8 @@ const cases = {
   },
 
   async "a deletion stops a released page, which can open the next machine of that name"(member, name) {
-    const old = released(member, name, list), failed = failureOf(old);
+    const old = released(member, name, list),
+      failed = failureOf(old);
     await old.dispatch("deleted");
     await member.deleteMachine(name);
     await failed;

@@ -12,9 +12,12 @@ test("join() says that it needs a page", async () => {
 test("a watch never shows a part of an updateAll(), and the changes add up to the same", async (t) => {
   const room = await createRoom();
   t.after(room.close);
-  const keys = ["k/a", "k/b", "k/c", "k/d"], letters = (all) => keys.map((key) => all[key]?.[0] ?? "-").join("");
+  const keys = ["k/a", "k/b", "k/c", "k/d"],
+    letters = (all) => keys.map((key) => all[key]?.[0] ?? "-").join("");
   const seen = room.members.flatMap((member) => {
-    const whole = [], changed = [], sum = {};
+    const whole = [],
+      changed = [],
+      sum = {};
     member.watch("k/", (all) => whole.push(letters(all)));
     member.watch("k", (changes) => changed.push(letters(Object.assign(sum, changes))), { changes: true });
     return [whole, changed];
@@ -26,13 +29,18 @@ test("a watch never shows a part of an updateAll(), and the changes add up to th
   await write(null);
   await room.settled();
   for (const calls of seen) {
-    assert.deepEqual(calls.filter((call) => !/^(.)\1{3}$/.test(call)), []);
+    assert.deepEqual(
+      calls.filter((call) => !/^(.)\1{3}$/.test(call)),
+      [],
+    );
     assert.equal(calls.at(-1), "----");
   }
 });
 
 test("a watch is not called by other watches, by equal values or by a restart", async (t) => {
-  const room = await createRoom({ members: 1 }), [member] = room.members, calls = [];
+  const room = await createRoom({ members: 1 }),
+    [member] = room.members,
+    calls = [];
   t.after(room.close);
   await member.put("a", "1");
   await member.put("a", "2");

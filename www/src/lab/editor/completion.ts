@@ -51,7 +51,7 @@ function typedAt({ doc }: cm.EditorState, position: number): string {
 function closeIfTyped(view: cm.EditorView): boolean {
   const { state } = view;
   const selected = cm.selectedCompletion(state);
-  if (selected?.label === typedAt(state, state.selection.main.head) && !isCallable(selected.type))
+  if (selected?.label === typedAt(state, state.selection.main.head) && !isCallable(selected.type ?? ""))
     cm.closeCompletion(view);
   return false;
 }
