@@ -28,9 +28,23 @@ const (
 	Append
 )
 
-var opNames = [...]string{"?", "open session", "put", "get", "cas", "delete", "update", "end", "append"}
+// ops has each op's name, and the version that introduced it. An op without a version is unknown, so a new one cannot
+// be encoded or executed until it declares its version here.
+var ops = [...]struct {
+	name    string
+	version uint8
+}{
+	OpenSession: {"open session", 1},
+	Put:         {"put", 1},
+	Get:         {"get", 1},
+	CAS:         {"cas", 1},
+	Delete:      {"delete", 1},
+	Update:      {"update", 2},
+	End:         {"end", 2},
+	Append:      {"append", 3},
+}
 
-func (o Op) known() bool { return o > 0 && int(o) < len(opNames) }
+func (o Op) known() bool { return int(o) < len(ops) && ops[o].version > 0 }
 
 func (o Op) hasValue() bool { return o == Put || o == CAS || o == Append }
 
@@ -44,7 +58,7 @@ func (o Op) maxKey() int {
 
 func (o Op) String() string {
 	if o.known() {
-		return opNames[o]
+		return ops[o].name
 	}
 	return fmt.Sprintf("Op(%d)", uint8(o))
 }

@@ -229,3 +229,18 @@ func FuzzDecodeResult(f *testing.F) {
 		}
 	})
 }
+
+// Servers of a released version refuse any op beyond these, so a new op in such a version would make replicas diverge.
+func TestNewOpNeedsANewVersion(t *testing.T) {
+	lastOp := map[uint8]Op{1: Delete, 2: End, 3: Append, 4: Append}
+	for op := OpenSession; op != 0; op++ {
+		for version, last := range lastOp {
+			if (op.Version() <= version) != (op <= last) {
+				t.Errorf("%v declares version %d, but version %d ends with %v", op, op.Version(), version, last)
+			}
+		}
+		if op.known() && op.Version() > Version {
+			t.Errorf("%v declares version %d: raise Version", op, op.Version())
+		}
+	}
+}

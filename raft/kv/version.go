@@ -45,14 +45,12 @@ func (m *Map) Upgrade(version uint8) error {
 }
 
 // Version returns the version that introduced the op, which is the version that a cluster needs to execute it.
+// For an unknown op it is higher than Version.
 func (o Op) Version() uint8 {
-	switch {
-	case o >= Append:
-		return 3
-	case o >= Update:
-		return 2
+	if !o.known() {
+		return Version + 1
 	}
-	return 1
+	return ops[o].version
 }
 
 // VersionFor returns the version to which the cluster should be upgraded before a valid command is proposed. That is
