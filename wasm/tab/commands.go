@@ -21,7 +21,7 @@ type Result struct {
 }
 
 // Do runs a command and calls done exactly once, either before it returns or from one of the server's goroutines.
-// done must not block.
+// done must not block. Commands keep the order of the calls: see order.go.
 func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 	inc, stopped := s.running()
 	if stopped != nil {
@@ -31,23 +31,15 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 	if c = asCAS(c); c.Op == kv.Update && c.Batch != nil {
 		inc.ephemeral.prepareUpdate(&c)
 	}
-	switch err := c.Check(); {
-	case err != nil:
+	if err := c.Check(); err != nil {
 		done(Result{}, newFailure(CodeInvalid, err.Error()))
-	case c.Op == kv.Get:
-		inc.get(c.Key, done)
-	case c.Op < kv.Update:
-		s.presence.forget(c.Key)
-		inc.commands.do(c, done)
-	default:
-		inc.upgrade(inc.machine.VersionFor(&c), func(err *node.Failure) {
-			if err != nil {
-				done(Result{}, err)
-				return
-			}
-			inc.update(c, done)
-		})
+		return
 	}
+	s.presence.forget(&c)
+	if !inc.queue.add(c, done) {
+		done(Result{}, nodeFailure(node.ErrOverloaded))
+	}
+	inc.queue.drain()
 }
 
 // asCAS rewrites a single-key update as a CAS, which older versions understand without a cluster upgrade.
@@ -61,8 +53,13 @@ func asCAS(c kv.Command) kv.Command {
 	return c
 }
 
-// update runs a kv.Update command (a transaction) or a kv.End command (which deletes an owner's ephemeral keys).
-func (inc *incarnation) update(c kv.Command, done func(Result, *node.Failure)) {
+// execute passes a command to the node.
+func (inc *incarnation) execute(c kv.Command, done func(Result, *node.Failure)) {
+	if c.Op == kv.Get {
+		inc.get(c.Key, done)
+		return
+	}
+	inc.s.presence.forget(&c) // again, because an earlier command may have set the key in the meantime
 	if c.Op == kv.Update {
 		inc.s.presence.track(&c, false)
 	}

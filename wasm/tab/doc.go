@@ -16,7 +16,8 @@
 //
 //	server.go, incarnation.go, frames.go       a server, and how an incarnation connects the layers
 //	lifecycle.go, phases.go, stop_reasons.go   starting, crashing and stopping
-//	commands.go, codes.go, upgrade.go          key-value commands
+//	commands.go, order.go,
+//	codes.go, upgrade.go                       key-value commands
 //	ephemeral.go, presence.go, lock.go         ephemeral keys and locks
 //	store.go, store_js.go, store_native.go     persistent state; migrate_v2.go reads old directories
 //	open_js.go, extras.go, memory_js.go        starting servers in a page

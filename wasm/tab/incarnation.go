@@ -30,6 +30,7 @@ type incarnation struct {
 	node        *node.Node
 	telemetry   *telemetry
 	commands    commands
+	queue       commandQueue
 	ephemeral   ephemeralKeys
 	tickets     atomic.Uint64 // makes the keys of lock queue entries unique
 	link        string        // the value of linkKey that followLink last saw
@@ -68,6 +69,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	})
 	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
 	inc.search.inc = inc
+	inc.queue.inc, inc.queue.inFlight = inc, map[string]keyUse{}
 	inc.ephemeral.init(inc)
 	inc.telemetry = newTelemetry(s.cfg.Clock, inc.digest, inc.sendDigest)
 	inc.node, err = node.Start(node.Config{

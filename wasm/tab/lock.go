@@ -30,33 +30,52 @@ type Lock struct {
 }
 
 // Lock requests a lock. It waits until the queue entry is committed, not until the lock is held.
-func (s *Server) Lock(name string) (*Lock, *node.Failure) {
+func (s *Server) Lock(name string) (l *Lock, err *node.Failure) {
+	done := make(chan struct{})
+	s.LockFunc(name, func(queued *Lock, failed *node.Failure) {
+		l, err = queued, failed
+		close(done)
+	})
+	<-done
+	return l, err
+}
+
+// LockFunc is the asynchronous form of Lock. The request keeps its place among the server's commands. After a failure
+// it leaves nothing in the lock's queue. done must not block.
+func (s *Server) LockFunc(name string, done func(*Lock, *node.Failure)) {
 	if err := kv.CheckLock(name); err != nil {
-		return nil, newFailure(CodeInvalid, err.Error())
+		done(nil, newFailure(CodeInvalid, err.Error()))
+		return
 	}
 	inc, stopped := s.running()
 	if stopped != nil {
-		return nil, stopped
+		done(nil, stopped)
+		return
 	}
 	ticket := inc.ephemeral.self + strconv.FormatUint(inc.tickets.Add(1), 16)
 	l := &Lock{inc: inc, name: name, key: kv.LockKey(name, ticket), held: make(chan struct{}),
 		lost: make(chan struct{})}
-	enqueue := kv.Command{Op: kv.Update, Batch: &kv.Batch{
-		Checks: []kv.Check{{Key: l.key, Absent: true}},
-		Writes: []kv.Write{{Key: l.key, Owned: true}},
-	}}
-	// After an uncertain result the key may exist already, in which case the retry reports a mismatch.
-	for {
-		_, err := s.doSync(enqueue)
-		if err == nil || err.Code == CodeMismatch {
-			break
+	l.enqueue(false, done)
+}
+
+// enqueue writes the queue entry. isRetry is set after an uncertain result. The entry may then exist already, which
+// causes a mismatch, or may still be committed after this attempt has failed.
+func (l *Lock) enqueue(isRetry bool, done func(*Lock, *node.Failure)) {
+	batch := &kv.Batch{Checks: []kv.Check{{Key: l.key, Absent: true}}, Writes: []kv.Write{{Key: l.key, Owned: true}}}
+	l.inc.s.Do(kv.Command{Op: kv.Update, Batch: batch}, func(_ Result, err *node.Failure) {
+		switch {
+		case err == nil || err.Code == CodeMismatch:
+			l.inc.ephemeral.add(l)
+			done(l, nil)
+		case err.Code == CodeUncertain:
+			l.enqueue(true, done)
+		default:
+			if isRetry {
+				l.deleteKey()
+			}
+			done(nil, err)
 		}
-		if err.Code != CodeUncertain {
-			return nil, err
-		}
-	}
-	inc.ephemeral.add(l)
-	return l, nil
+	})
 }
 
 // A lease releases a lock whose page is blocked, by a dialog or an endless loop, while its server keeps running.

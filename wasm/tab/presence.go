@@ -47,11 +47,14 @@ func (q *presence) track(c *kv.Command, done bool) {
 	}
 }
 
-// forget stops restoring a key. It is called before a put, cas or delete changes the key.
-func (q *presence) forget(key string) {
+// forget stops restoring the key that a put, cas or delete is about to change.
+func (q *presence) forget(c *kv.Command) {
+	if c.Op == kv.Get {
+		return
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	delete(q.values, key)
+	delete(q.values, c.Key)
 }
 
 // restore writes the page's ephemeral keys again if the leader has deleted them. It reports whether to check again
@@ -88,12 +91,16 @@ func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
 		maps.DeleteFunc(q.values, isLost)
 		return false
 	}
-	q.writing = true
-	go p.inc.s.Do(c, func(_ Result, err *node.Failure) {
+	if p.prepareUpdate(&c); c.Check() != nil {
+		return false // the keys exceed the size of a command
+	}
+	// The command is queued while mu is held, so that it cannot follow a deletion of one of its keys.
+	q.writing = p.inc.queue.add(c, func(_ Result, err *node.Failure) {
 		q.mu.Lock()
 		q.writing, q.expired = false, q.expired && err != nil
 		q.mu.Unlock()
 		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // checks again in case the write failed
 	})
-	return false
+	go p.inc.queue.drain()
+	return !q.writing
 }

@@ -17,32 +17,34 @@ import (
 // Each server announces its version in its digests. The leader upgrades the cluster once all connected members
 // support the version: see node.Upgrade. An old page that returns later cannot apply the log, and must be reloaded.
 
-// upgradePause is the time between two attempts to upgrade.
-const upgradePause = 100 * time.Millisecond
+const (
+	// upgradePause is the time between two attempts to upgrade, and upgradePoll between two checks for the result.
+	upgradePause = 100 * time.Millisecond
+	upgradePoll  = 10 * time.Millisecond
+	// outdatedAfter is how long a command waits for outdated members to disconnect. It is short, because the page's
+	// later commands wait too.
+	outdatedAfter = 300 * time.Millisecond
+)
 
-// upgrade raises the cluster's command version to the given version if necessary. It calls the callback with nil once
-// the key-value store accepts commands of that version, or with a failure if the upgrade does not succeed.
-func (inc *incarnation) upgrade(version uint8, then func(*node.Failure)) {
-	if inc.machine.Version() >= version {
-		then(nil)
-		return
-	}
-	go func() {
-		deadline := inc.s.slowClock.Now() + node.ProposeTimeout
-		for inc.machine.Version() < version {
-			if err := inc.node.Err(); err != nil {
-				then(nodeFailure(err))
-				return
-			}
-			if inc.s.slowClock.Now() >= deadline {
-				then(inc.upgradeFailure(version))
-				return
-			}
+// upgrade blocks until the key-value store accepts commands of the given version, for a command that has been waiting
+// since the given time.
+func (inc *incarnation) upgrade(version uint8, since time.Duration) *node.Failure {
+	for slept := time.Duration(0); inc.machine.Version() < version; slept += upgradePoll {
+		old, _ := inc.outdatedMembers(version)
+		switch waited := inc.s.slowClock.Now() - since; {
+		case inc.node.Err() != nil:
+			return nodeFailure(inc.node.Err())
+		case len(old) > 0 && waited >= outdatedAfter:
+			return newFailure(CodeOutdated, fmt.Sprintf("not every open page knows this command yet: reload or "+
+				"close %s, which have an older tabraft; nothing was changed", view.Names(old)))
+		case waited >= node.ProposeTimeout:
+			return nodeFailure(inc.node.NoLeader())
+		case slept%upgradePause == 0:
 			inc.requestUpgrade(version)
-			inc.sleep(upgradePause)
 		}
-		then(nil)
-	}()
+		inc.sleep(upgradePoll)
+	}
+	return nil
 }
 
 // requestUpgrade upgrades the cluster if this server is the leader, or else asks the leader to. It does nothing while
@@ -84,15 +86,6 @@ func (inc *incarnation) outdatedMembers(version uint8) (old []raft.ID, unknown b
 		}
 	}
 	return old, unknown
-}
-
-func (inc *incarnation) upgradeFailure(version uint8) *node.Failure {
-	old, _ := inc.outdatedMembers(version)
-	if len(old) == 0 {
-		return nodeFailure(inc.node.NoLeader())
-	}
-	return newFailure(CodeOutdated, fmt.Sprintf("not every open page knows this command yet: reload or close %s, "+
-		"which have an older tabraft; nothing was changed", view.Names(old)))
 }
 
 // mayJoin refuses a server that is too old to apply the log.

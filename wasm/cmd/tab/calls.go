@@ -7,6 +7,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
+	"tabraft/raft/node"
 	"tabraft/wasm/tab"
 )
 
@@ -21,8 +22,10 @@ import (
 type call struct {
 	// do executes a call that needs a server. Its result resolves the page's promise.
 	do func(s *tab.Server, a arguments) (any, error)
+	// start is the asynchronous form of do, for a call that waits but must keep its order.
+	start func(s *tab.Server, a arguments, done func(any, error))
 	// local executes a call that affects only the connection to the page, and so works without a server. A call has
-	// either do or local.
+	// one of do, start and local.
 	local func(p *page, a arguments)
 	// blocks is set if the call waits for storage or other servers. All other calls are executed in order.
 	blocks bool
@@ -309,15 +312,17 @@ var controls = map[string]call{
 
 	// The steps of lock(): "lock" joins the queue and returns a key, which the other calls take as Name. "held" waits
 	// for the lock, "lost" for its loss, and "unlock" releases it. With On, the page must "renew" a lease.
-	"lock": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
-		l, err := s.Lock(a.Name)
-		if err != nil {
-			return nil, err
-		}
-		if a.On {
-			l.Lease()
-		}
-		return l.Key(), nil
+	"lock": {start: func(s *tab.Server, a arguments, done func(any, error)) {
+		s.LockFunc(a.Name, func(l *tab.Lock, err *node.Failure) {
+			if err != nil {
+				done(nil, err)
+				return
+			}
+			if a.On {
+				l.Lease()
+			}
+			done(l.Key(), nil)
+		})
 	}},
 	"held": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return s.WaitForLock(a.Name, tab.LockTimeout(a.WaitMs))

@@ -21,8 +21,8 @@ func TestEachCallHasOneHandler(t *testing.T) {
 	}
 	for _, rows := range []map[string]call{queries, controls} {
 		for name, c := range rows {
-			if _, twice := commands[name]; twice || (c.do == nil) == (c.local == nil) {
-				t.Errorf("%s: must not be a command as well, and must have exactly one of do and local", name)
+			if _, twice := commands[name]; twice || (c.do == nil && c.start == nil) == (c.local == nil) {
+				t.Errorf("%s: must not be a command as well, and must have exactly one of do, start and local", name)
 			}
 		}
 	}

@@ -67,17 +67,16 @@ func (p *page) execute(id uint64, name string, texts []string) {
 	if !isQuery {
 		c = controls[name]
 	}
-	settle := func() {
-		result, err := p.invoke(c, texts[0])
+	settle := func(result any, err error) {
 		if !isQuery {
 			p.requestUpdate()
 		}
 		p.answerCall(id, result, err)
 	}
 	if c.blocks {
-		go settle()
+		go p.invoke(c, texts[0], settle)
 	} else {
-		settle()
+		p.invoke(c, texts[0], settle)
 	}
 }
 
@@ -103,21 +102,23 @@ func (p *page) command(id uint64, c kv.Command) {
 }
 
 // invoke executes a call that is not a command.
-func (p *page) invoke(c call, text string) (any, error) {
+func (p *page) invoke(c call, text string, done func(any, error)) {
 	var a arguments
-	if err := decodeStrict([]byte(text), &a); err != nil {
-		return nil, err
-	}
-	switch {
+	switch err := decodeStrict([]byte(text), &a); {
+	case err != nil:
+		done(nil, err)
 	case c.local != nil:
 		c.local(p, a)
-		return nil, nil
+		done(nil, nil)
 	case p.server == nil:
-		return nil, p.noServer()
+		done(nil, p.noServer())
 	case c.needsID && a.ID == raft.None:
-		return nil, invalid("name a server by its id, 16 hex digits")
+		done(nil, invalid("name a server by its id, 16 hex digits"))
+	case c.start != nil:
+		c.start(p.server, a, done)
+	default:
+		done(c.do(p.server, a))
 	}
-	return c.do(p.server, a)
 }
 
 func (p *page) noServer() error {

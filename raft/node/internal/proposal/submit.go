@@ -41,6 +41,9 @@ type scan struct {
 	done uint64        // the last request number that Submit has looked at
 	next time.Duration // time of the next check of all commands
 	own  []uint64      // reused buffer for the requests that this server appends as the leader
+	// paused is set when a leader has refused a command for the moment. New commands then wait for the next check of
+	// all commands, because they would overtake it.
+	paused bool
 }
 
 // PeerDown is called when the connection to a server has closed. Frames to and from it may be lost.
@@ -64,7 +67,9 @@ func (t *Tracker[C]) Submit(r *Round) {
 	}
 	all := changed || r.Now >= s.next
 	if all {
-		s.done, s.next = 0, r.Now+RecheckInterval
+		s.done, s.next, s.paused = 0, r.Now+RecheckInterval, false
+	} else if s.paused {
+		return
 	}
 	var forward []wire.Proposal
 	own, held := s.own[:0], uint64(0) // held is the first command that exceeds maxUnacknowledged
@@ -145,6 +150,8 @@ func (t *Tracker[C]) appendOwn(r *Round, requests []uint64) {
 			t.appended.Set(index, appended{request, term})
 		case errors.Is(err, raft.ErrOverloaded) && p.sent == 0:
 			t.fail(request, LeaderOverloaded)
+		default:
+			t.scan.paused = true
 		}
 	}
 }

@@ -253,7 +253,7 @@ func (t *Tracker[C]) HandleReplies(r *Round, replies []wire.ProposalReply) {
 			if reply.Code == wire.CodeNotLeader || reply.Code == wire.CodeUnavailable {
 				p.refused()
 			}
-			p.leader = raft.None
+			p.leader, t.scan.paused = raft.None, true
 			t.link.release(&p.attempts)
 		}
 	}

@@ -1,0 +1,174 @@
+package tab
+
+import (
+	"sync"
+	"time"
+
+	"tabraft/raft/kv"
+	"tabraft/raft/node"
+)
+
+// This file keeps a page's commands in the order of its calls. All of them pass through one FIFO queue, whose first
+// command waits for two things:
+//
+//   - an upgrade of the cluster, if it needs a newer version: see upgrade.go;
+//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and a write may have to
+//     be sent again, so either could otherwise be overtaken.
+//
+// All other commands are pipelined, and the node sends and resends them in order.
+
+// maxQueued limits the commands that wait in a commandQueue. Further ones fail with CodeOverloaded.
+const maxQueued = kv.MaxOutstanding
+
+// commandQueue holds the commands that an incarnation has accepted, until it can pass them to its node.
+type commandQueue struct {
+	inc *incarnation
+
+	mu       sync.Mutex
+	waiting  []*queuedCommand
+	inFlight map[string]keyUse
+	draining bool // a goroutine is in drain, or is waiting for an upgrade on its behalf
+	// progressAt is when a command last succeeded while others were waiting.
+	progressAt time.Duration
+}
+
+type queuedCommand struct {
+	kv.Command
+	done func(Result, *node.Failure)
+	// since is when the command began to wait. It is 0 if it has not waited, because reading the clock is slow.
+	since time.Duration
+}
+
+// keyUse counts the commands in flight on one key, which are all of one kind.
+type keyUse struct {
+	op    kv.Op
+	count int
+}
+
+// keys yields the keys that the command reads or writes.
+func (c *queuedCommand) keys(yield func(string) bool) {
+	if c.Op != kv.Update {
+		yield(c.Key)
+		return
+	}
+	for _, check := range c.Batch.Checks {
+		if !yield(check.Key) {
+			return
+		}
+	}
+	for _, w := range c.Batch.Writes {
+		if !yield(w.Key) {
+			return
+		}
+	}
+}
+
+// add appends a valid command, unless the queue is full. The caller then calls drain.
+func (q *commandQueue) add(c kv.Command, done func(Result, *node.Failure)) (added bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) >= maxQueued {
+		return false
+	}
+	queued := &queuedCommand{Command: c, done: done}
+	if len(q.waiting) > 0 || q.draining {
+		queued.since = q.inc.s.slowClock.Now()
+	}
+	q.waiting = append(q.waiting, queued)
+	return true
+}
+
+// drain starts commands until one has to wait. It does not block.
+func (q *commandQueue) drain() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.draining {
+		return
+	}
+	for q.draining = true; len(q.waiting) > 0; {
+		c := q.waiting[0]
+		if c.since > 0 && q.inc.s.slowClock.Now()-max(c.since, q.progressAt) >= node.ProposeTimeout {
+			q.failFirst(nodeFailure(node.ErrNoLeader))
+			continue
+		}
+		version := q.inc.machine.VersionFor(&c.Command)
+		needsUpgrade := version > q.inc.machine.Version()
+		if !needsUpgrade && !q.conflicts(c) {
+			q.startFirst()
+			continue
+		}
+		if c.since == 0 {
+			c.since = max(1, q.inc.s.slowClock.Now())
+		}
+		if needsUpgrade {
+			go q.awaitUpgrade(version, max(c.since, q.progressAt))
+			return
+		}
+		break
+	}
+	q.draining = false
+}
+
+func (q *commandQueue) awaitUpgrade(version uint8, since time.Duration) {
+	err := q.inc.upgrade(version, since)
+	q.mu.Lock()
+	if err != nil {
+		q.failFirst(err)
+	}
+	q.draining = false
+	q.mu.Unlock()
+	q.drain()
+}
+
+// conflicts reports whether a command of another kind is in flight on one of c's keys.
+func (q *commandQueue) conflicts(c *queuedCommand) bool {
+	for key := range c.keys {
+		if use := q.inFlight[key]; use.count > 0 && use.op != c.Op {
+			return true
+		}
+	}
+	return false
+}
+
+// count adds a command to inFlight, or subtracts it.
+func (q *commandQueue) count(c *queuedCommand, sign int) {
+	for key := range c.keys {
+		if n := q.inFlight[key].count + sign; n > 0 {
+			q.inFlight[key] = keyUse{c.Op, n}
+		} else {
+			delete(q.inFlight, key)
+		}
+	}
+}
+
+func (q *commandQueue) pop() (c *queuedCommand) {
+	c, q.waiting[0], q.waiting = q.waiting[0], nil, q.waiting[1:]
+	return c
+}
+
+// failFirst fails the first command. Like startFirst, it releases mu meanwhile, because a callback may add commands.
+func (q *commandQueue) failFirst(err *node.Failure) {
+	c := q.pop()
+	q.mu.Unlock()
+	defer q.mu.Lock()
+	c.done(Result{}, err)
+}
+
+func (q *commandQueue) startFirst() {
+	c := q.pop()
+	q.count(c, +1)
+	q.mu.Unlock()
+	defer q.mu.Lock()
+	q.inc.execute(c.Command, func(r Result, err *node.Failure) {
+		q.mu.Lock()
+		q.count(c, -1)
+		othersWait := len(q.waiting) > 0
+		if othersWait && (err == nil || err.Code == CodeMismatch) {
+			q.progressAt = q.inc.s.slowClock.Now()
+		}
+		q.mu.Unlock()
+		if c.done(r, err); othersWait {
+			q.drain()
+		}
+	})
+}
