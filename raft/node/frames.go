@@ -87,7 +87,7 @@ func (n *Node) handleMessages(now time.Duration, f *wire.Frame) {
 					n.noteLate(now, now-n.heardLeader-n.leaderSilence(), 1)
 				}
 				n.heardTerm, n.heardCommit = m.Term, m.Commit
-				n.noteLeader(now)
+				n.heardLeader = now
 			}
 		case raft.RequestPreVote, raft.RequestVote:
 			n.notifyRemoved(f.From)

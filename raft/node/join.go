@@ -19,9 +19,6 @@ import (
 const (
 	// MinRemoveAfter is the minimum of Config.RemoveAfter. Shorter times are raised to it.
 	MinRemoveAfter = time.Second
-	// awayAfter is how long a server hears from no leader before it considers itself disconnected. If it learns of its
-	// removal within awayAfter of hearing from a leader again, it stops with ErrRemovedAway.
-	awayAfter = 5 * time.Second
 	// joinReplyTimeout is how long the reply to a Join may take; later replies are ignored. It allows for the
 	// linearizable read with which a leader confirms its leadership before it reports a removal.
 	joinReplyTimeout = 2 * ProposeTimeout
@@ -113,6 +110,9 @@ func (n *Node) changeMembers(now time.Duration) bool {
 	if _, err := n.core.Reconfigure(d.Voters, d.Learners); err != nil {
 		n.reject(raft.None, fmt.Errorf("changing the members: %w", err))
 		return false
+	}
+	for _, id := range d.Requested {
+		n.dismiss(id)
 	}
 	for _, id := range d.Away {
 		n.emit(Event{Kind: EventExpired, Peer: id})
@@ -219,7 +219,7 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 	case reply.Code == wire.CodeRemoved:
 		if n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter()) &&
 			(v.Leader == raft.None || v.Leader == f.From) {
-			n.end(n.removalError(member))
+			n.end(n.removalError())
 		}
 	case member:
 		joiner.Follow(reply.Leader)
@@ -229,29 +229,6 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 			n.membership.changes++
 		}
 	}
-}
-
-// removalError returns ErrRemovedAway if this server was removed while it was disconnected, and otherwise ErrRemoved.
-// The parameter unknown is set if the log does not have the removal. The server counts as disconnected if unknown is
-// set and it has heard from no leader for awayAfter, or if it has only just heard from one again: a tab that was
-// suspended finds the notice among its queued messages. A server that has requested its own removal always gets
-// ErrRemoved.
-func (n *Node) removalError(unknown bool) error {
-	silent := n.heardLeader < 0 || n.now()-n.heardLeader > awayAfter
-	cameBack := n.heardAgain >= 0 && n.now()-n.heardAgain < awayAfter
-	if !n.membership.requested(n.cfg.ID) && (unknown && silent || cameBack) {
-		return ErrRemovedAway
-	}
-	return ErrRemoved
-}
-
-// noteLeader records that this server has heard from a leader. heardAgain changes after a restart, and after a silence
-// that is long enough for a leader to remove a server.
-func (n *Node) noteLeader(now time.Duration) {
-	if n.heardLeader < 0 && n.cfg.Cluster != 0 || n.heardLeader >= 0 && now-n.heardLeader > MinRemoveAfter {
-		n.heardAgain = now
-	}
-	n.heardLeader = now
 }
 
 // enterCluster stores the id of the cluster that admits this server. The server takes part in the cluster once the id

@@ -179,10 +179,32 @@ func stopUntilRemoved(t *testing.T, after time.Duration) {
 	})
 }
 
-// A server restarts just as it is being removed for absence. It sees the removal in its log, and must still stop with
-// ErrRemovedAway. A later removal counts as deliberate.
-func TestRestartedServerStopsWithErrRemovedAway(t *testing.T) {
-	for _, after := range []time.Duration{0, awayAfter + time.Second} {
+// A server that hears the leader, but cannot answer, is removed for its absence although it has noticed no silence.
+func TestRemovalForAbsenceDoesNotDependOnTiming(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		c.configure = removing
+		c.form(4)
+		leader := c.leader()
+		mute := c.others(leader)[0]
+		transport := mute.cfg.Transport
+		mute.call(func() { mute.cfg.Transport = muteTransport{} }, func(error) {})
+		time.Sleep(100 * time.Millisecond)
+		leader.PeerDown(mute.id)
+		c.until("it is removed", 2*removeAfter, func() bool { return len(c.voters()) == 3 })
+		mute.call(func() { mute.cfg.Transport = transport }, func(error) {})
+		leader.PeerUp(mute.id)
+		if <-mute.Done(); mute.Err() != ErrRemovedAway {
+			t.Errorf("it stopped with %v", mute.Err())
+		}
+	})
+}
+
+type muteTransport struct{}
+
+func (muteTransport) Send(raft.ID, []byte) bool { return true }
+
+func TestRemovalOnRequestDoesNotDependOnTiming(t *testing.T) {
+	for _, after := range []time.Duration{0, time.Minute} {
 		ofThree(t, func(t *testing.T, c *cluster) {
 			leader := c.leader()
 			back := c.others(leader)[0]
@@ -193,7 +215,7 @@ func TestRestartedServerStopsWithErrRemovedAway(t *testing.T) {
 			time.Sleep(after)
 			must.Succeed(t, leader.Remove(t.Context(), back.id))
 			<-back.Done()
-			if away := back.Err() == ErrRemovedAway; away != (after == 0) {
+			if back.Err() != ErrRemoved {
 				t.Errorf("removed %v after it was back, it stopped with %v", after, back.Err())
 			}
 		})

@@ -13,6 +13,9 @@ import (
 
 // remove.go: removes a member on request. The caller repeats its request to the leader until it sees the committed
 // configuration, or the leader refuses.
+//
+// A configuration does not say why it omits a server, and its format is fixed. So the leader passes the request on to
+// that server, ahead of the configuration. Older versions ignore that frame.
 
 var (
 	// ErrNotMember: the server to remove is not in the cluster.
@@ -33,6 +36,8 @@ type removals struct {
 	calls []*removal
 	// requesters has, on the leader, the other members that have requested each member's removal.
 	requesters map[raft.ID][]raft.ID
+	// dismissedIn is the term in which a leader said that it is removing this server on request, or 0.
+	dismissedIn uint64
 }
 
 // removal is one call of Remove.
@@ -108,6 +113,9 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	m, self := &n.membership, n.cfg.ID
 	switch v, conf := n.view(); {
 	case v.Role != raft.Leader:
+		if from == v.Leader && id == self {
+			m.dismissedIn = v.Term
+		}
 		if from == self && v.Leader != raft.None {
 			n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
 		}
@@ -122,4 +130,25 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 			m.requesters[id] = append(m.requesters[id], from)
 		}
 	}
+}
+
+// dismiss tells a member that this leader is removing it on request.
+func (n *Node) dismiss(id raft.ID) {
+	if id == n.cfg.ID {
+		n.membership.dismissedIn = n.core.View().Term
+	} else {
+		n.cfg.Transport.Send(id, wire.AppendRemove(nil, n.header(), id))
+	}
+}
+
+// removalError returns ErrRemoved if this server has asked for its removal, or was told that somebody else has.
+// Otherwise it was removed for its absence or during it, and the result is ErrRemovedAway.
+func (n *Node) removalError() error {
+	v, conf := n.view()
+	m := &n.membership
+	// A removal that a change of leader has interrupted counts only if it has reached this server's log.
+	if m.requested(n.cfg.ID) || m.dismissedIn > 0 && (m.dismissedIn == v.Term || v.LeftOut || conf.Joint()) {
+		return ErrRemoved
+	}
+	return ErrRemovedAway
 }

@@ -60,6 +60,8 @@ type Decision struct {
 	Voters, Learners []raft.ID
 	// Away has the members that this configuration removes because they have been disconnected for too long.
 	Away []raft.ID
+	// Requested has the members that this configuration removes on request.
+	Requested []raft.ID
 	// Refused has the voters whose requested removal would leave no live quorum. Those requests are dropped.
 	Refused []raft.ID
 	// Due has the time at which each disconnected member will be removed.
@@ -128,9 +130,8 @@ func (p *Policy) Decide(c *Cluster) (d Decision) {
 	if away, d.Due = p.silentMembers(c); busy {
 		return d
 	}
-	var removed []raft.ID
-	removed, d.Refused = p.reviewRemovals(c)
-	voters, learners := p.assignVotes(c, removed)
+	d.Requested, d.Refused = p.reviewRemovals(c)
+	voters, learners := p.assignVotes(c, d.Requested)
 	learners = append(learners, slices.Sorted(maps.Keys(p.joining))...)
 	d.Voters, d.Learners, d.Away = withoutAway(voters, learners, away)
 	d.Changed = !sameServers(d.Voters, conf.Voters) || !sameServers(d.Learners, conf.Learners)
