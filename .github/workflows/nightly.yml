@@ -21,8 +21,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: nightly tier, command: make test-nightly MINUTES=170 }
+          - { name: nightly tier, command: make test-nightly MINUTES=240 }
           - { name: long forms in browsers, command: make test-nightly PKG=./www/e2e MINUTES=170 TABRAFT_LONG=10 }
+          - { name: benchmarks, command: make test-nightly RUN=NoSlowerThanBase }
           - { name: next Go, command: .ci/next-go }
           - { name: soak, command: make soak MINUTES=30 }
           - { name: simulator, command: make sim FIRST=$((GITHUB_RUN_NUMBER * 10000)) SEEDS=10000 }

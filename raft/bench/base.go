@@ -1,8 +1,6 @@
 package main
 
 import (
-	"archive/zip"
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +9,7 @@ import (
 	"slices"
 
 	"tabraft/raft/bench/load"
+	"tabraft/raft/util/baseline"
 	"tabraft/raft/util/ratio"
 )
 
@@ -47,28 +46,18 @@ func (s *session) withBases(contenders []contender) (all []contender) {
 	return all
 }
 
-// checkOut copies a commit's tabraft module to dir, and returns the path of a go.mod that builds the benchmark against
-// that copy.
-func checkOut(commit, dir string) (modfile string, err error) {
-	git := exec.Command("git", "archive", "--format=zip", "--end-of-options", commit, "go.mod", "go.sum", "raft")
-	git.Dir, git.Stderr = "../..", os.Stderr
-	archive, err := git.Output()
-	if err != nil {
-		return "", fmt.Errorf("%q must be a commit of this clone, which `git fetch --unshallow --tags` completes: %w",
-			commit, err)
-	}
-	tree, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
-	if err == nil {
-		err = os.CopyFS(dir, tree)
-	}
+// modfileFor writes a go.mod into dir that builds the benchmark against a commit's tabraft, and returns its path.
+func modfileFor(commit, dir string) (modfile string, err error) {
+	source, err := baseline.CheckOut("../..", commit)
 	if err != nil {
 		return "", err
 	}
 	// Use the commit's go.sum, because its dependencies may differ from this tree's.
+	sums, unread := os.ReadFile(filepath.Join(source, "go.sum"))
 	modfile = filepath.Join(dir, "bench.mod")
-	mod, err := exec.Command("go", "mod", "edit", "-print", "-replace", "tabraft="+dir).Output()
-	return modfile, errors.Join(err, os.WriteFile(modfile, mod, 0o600),
-		os.Rename(filepath.Join(dir, "go.sum"), filepath.Join(dir, "bench.sum")))
+	mod, err := exec.Command("go", "mod", "edit", "-print", "-replace", "tabraft="+source).Output()
+	return modfile, errors.Join(err, unread, os.Mkdir(dir, 0o700), os.WriteFile(modfile, mod, 0o600),
+		os.WriteFile(filepath.Join(dir, "bench.sum"), sums, 0o600))
 }
 
 // speed has the operations per second of one case, round by round.

@@ -42,7 +42,7 @@ func newSession(o options) (*session, error) {
 	fmt.Printf("%s, %d CPUs, GOGC=100\n", runtime.Version(), runtime.NumCPU())
 	s := &session{options: o, dir: dir, running: map[string]*program{}, modfiles: map[string]string{}}
 	for i, base := range o.bases {
-		if s.modfiles[base], err = checkOut(base, filepath.Join(dir, fmt.Sprint("base", i))); err != nil {
+		if s.modfiles[base], err = modfileFor(base, filepath.Join(dir, fmt.Sprint("base", i))); err != nil {
 			s.close()
 			return nil, err
 		}

@@ -8,6 +8,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"tabraft/raft/util/baseline"
 )
 
 // testMutants runs the lab's mutation tests: every Raft and service with an injected bug, the correct variants, and the
@@ -73,32 +75,19 @@ func (r *testRun) benchmark(tests []test, site *artifact, bases string) error {
 // buildCommit builds the tabraft of another commit with that commit's Makefile, and returns the program's path. The
 // program is kept for later runs.
 func (sh *shell) buildCommit(name, pack string) (string, error) {
-	commit, err := sh.output("git", "rev-parse", "--verify", "--end-of-options", name+"^{commit}")
+	source, err := baseline.CheckOut(sh.root, name)
 	if err != nil {
-		return "", fmt.Errorf("this clone has no such commit; a shallow one needs `git fetch --unshallow`: %w", err)
+		return "", err
 	}
-	kept := sh.abs(filepath.Join("build", "bases", commit+pack))
+	kept := filepath.Join(source, "build", "base"+pack)
 	if exists(kept) {
 		return kept, nil
 	}
 	sh.say("building %s, which takes some minutes, once", name)
-	clone, err := os.MkdirTemp("", "tabraft-base")
-	if err != nil {
+	if err := sh.in(source).with("MAKEFLAGS=").run("make", "build", "PACK="+pack); err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(clone)
-	for _, command := range [][]string{
-		{"git", "clone", "--quiet", "--shared", "--no-checkout", sh.root, "."},
-		{"git", "checkout", "--quiet", commit},
-		{"make", "build", "PACK=" + pack},
-		{"mkdir", "-p", filepath.Dir(kept)},
-		{"cp", "build/tabraft", kept + ".new"},
-	} {
-		if err := sh.in(clone).with("MAKEFLAGS=").run(command[0], command[1:]...); err != nil {
-			return "", err
-		}
-	}
-	return kept, os.Rename(kept+".new", kept)
+	return kept, os.Rename(filepath.Join(source, program), kept)
 }
 
 func screenshot(r *testRun) error {

@@ -1,8 +1,7 @@
 package main
 
 // The nightly tier runs the tests of all tiers with a fresh seed and in their long forms. That would take hours, so the
-// tier has a time budget. The quick tests run every night, and the seed decides which of the slow parts fill the
-// remaining time.
+// tier has a time budget. It begins with the tests that the gate never runs, and ends with the benchmarks.
 
 import (
 	"fmt"
@@ -34,37 +33,47 @@ var slowTests = map[string]time.Duration{
 	"raft/lab/tool/mutants TestEveryMutantIsAFailureOrAFinding":              10 * time.Minute,
 	"raft/server/internal/faults TestHistoryIsLinearizableUnderRandomFaults": 3 * time.Minute,
 	"www/e2e TestClassOfThirty":                                              3 * time.Minute,
-	"www/e2e TestCommandsOfTheREADME":                                        3 * time.Minute,
 	"www/e2e TestFarApart":                                                   3 * time.Minute,
 	"www/e2e TestFarJoin":                                                    3 * time.Minute,
 	"www/e2e TestLongHidden":                                                 22 * time.Minute,
 	"www/e2e TestLongIdle":                                                   6 * time.Minute,
 	"www/e2e TestMillionCommands":                                            2 * time.Minute,
-	"www/e2e TestPackageFromGit":                                             3 * time.Minute,
+	"www/e2e TestPackageFromGitInOtherSetups":                                3 * time.Minute,
 	"www/e2e TestRelease":                                                    6 * time.Minute,
 	"www/e2e TestSteadyLoad":                                                 4 * time.Minute,
 }
 
-// quickParts groups the tests that are not in slowTests. The field each is the average duration of one test on two
-// cores.
+// A phase is a position in the order of the parts. Within a phase, the seed decides.
+type phase int
+
+const (
+	quickNightly phase = iota // tests that the gate never runs
+	slowNightly               // those of them in slowTests
+	repeated                  // the gate's tests, with a fresh seed and in their long forms
+	benchmarks
+)
+
+// quickParts groups the tests that are not in slowTests. A test belongs to the first group that has it. The field each
+// is the average duration of one test on two cores.
 var quickParts = []struct {
-	name       string
-	has        func(test) bool
-	each       time.Duration
-	everyNight bool
+	name  string
+	has   func(test) bool
+	each  time.Duration
+	phase phase
 }{
-	{"the fast tier", native("fast"), 60 * time.Millisecond, true},
-	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" }, 2 * time.Second, true},
 	{"Go's speed against the last release", func(t test) bool { return t.name == "TestNoSlowerThanBase" },
-		3 * time.Minute, true},
+		3 * time.Minute, benchmarks},
 	{"the tabs' speed against the last release", func(t test) bool { return t.name == tabsBenchmark },
-		8 * time.Minute, true},
-	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, true},
-	{"native nightly tests", native("nightly"), 15 * time.Second, true},
-	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, false},
-	{"the long tier", native("long"), 2 * time.Second, false},
-	{"the lab tier", native("lab"), 4 * time.Second, false},
-	{"the browser tier", inBrowser("browser"), 5 * time.Second, false},
+		15 * time.Minute, benchmarks},
+	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" },
+		2 * time.Second, quickNightly},
+	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, quickNightly},
+	{"native nightly tests", native("nightly"), 15 * time.Second, quickNightly},
+	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, benchmarks},
+	{"the fast tier", native("fast"), 60 * time.Millisecond, repeated},
+	{"the long tier", native("long"), 2 * time.Second, repeated},
+	{"the lab tier", native("lab"), 4 * time.Second, repeated},
+	{"the browser tier", inBrowser("browser"), 5 * time.Second, repeated},
 }
 
 // tabsBenchmark is the name of the nightly test that needs a build of the last release.
@@ -75,37 +84,37 @@ type part struct {
 	name     string
 	tests    []test
 	estimate time.Duration
+	phase    phase
 }
 
-// plan divides tests into parts, and orders them: first the parts that run every night, then the others in an order
-// that the seed determines.
-func plan(tests []test, seed uint64) []part {
-	var everyNight, others []part
+// plan divides tests into parts, and orders them.
+func plan(tests []test, seed uint64) (parts []part) {
 	tests = slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
 		name := path.Dir(t.file) + " " + t.name
 		if slowTests[name] > 0 {
-			others = append(others, part{name, []test{t}, slowTests[name]})
+			p := part{name, []test{t}, slowTests[name], repeated}
+			if t.tier == "nightly" {
+				p.phase = slowNightly
+			}
+			parts = append(parts, p)
 		}
 		return slowTests[name] > 0
 	})
 	for _, quick := range quickParts {
-		p := part{name: quick.name}
+		p := part{name: quick.name, phase: quick.phase}
 		tests = slices.DeleteFunc(tests, func(t test) bool {
 			if quick.has(t) {
 				p.tests, p.estimate = append(p.tests, t), p.estimate+quick.each
 			}
 			return quick.has(t)
 		})
-		switch {
-		case len(p.tests) == 0:
-		case quick.everyNight:
-			everyNight = append(everyNight, p)
-		default:
-			others = append(others, p)
+		if len(p.tests) > 0 {
+			parts = append(parts, p)
 		}
 	}
-	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	return append(everyNight, others...)
+	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
+	slices.SortStableFunc(parts, func(a, b part) int { return int(a.phase - b.phase) })
+	return parts
 }
 
 func testNightly(r *testRun) error {
@@ -125,13 +134,17 @@ func testNightly(r *testRun) error {
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "2fa023a"
+const untaggedRelease = "c78f291"
 
-// lastRelease returns the newest tag before this commit. The benchmarks use that release as their baseline.
+// lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
+// baseline. A release's tag is on no branch, but its parent is.
 func (sh shell) lastRelease() string {
 	sh.err = io.Discard
-	if tag, err := sh.output("git", "describe", "--tags", "--abbrev=0", "HEAD^"); err == nil {
-		return tag
+	tags, _ := sh.output("git", "-c", "versionsort.suffix=-", "tag", "--list", "--sort=-version:refname", "v[0-9]*")
+	for tag := range strings.FieldsSeq(tags) {
+		if sh.run("git", "merge-base", "--is-ancestor", tag+"^", "HEAD^") == nil {
+			return tag
+		}
 	}
 	return untaggedRelease
 }

@@ -10,7 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tabraft/raft/util/baseline"
+	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
 func TestNightlyPlanHasEveryTestOnce(t *testing.T) {
@@ -78,5 +81,73 @@ func TestNightlyFailureComesWithItsCommand(t *testing.T) {
 		if got := (&testRun{seed: "7"}).repeat(failure); got != want {
 			t.Errorf("%s: %q, want %q", failure, got, want)
 		}
+	}
+}
+
+func TestNightlyPlanBeginsOutsideTheGateAndEndsWithBenchmarks(t *testing.T) {
+	tests, err := inventory(os.DirFS("../.."))
+	must.Succeed(t, err)
+	for seed := range uint64(5) {
+		var kinds []string
+		for _, p := range plan(tests, seed) {
+			for _, x := range p.tests {
+				switch {
+				case x.name == tabsBenchmark || strings.HasPrefix(x.module, "raft/bench"):
+					kinds = append(kinds, "benchmark")
+				case x.tier == "nightly":
+					kinds = append(kinds, "nightly")
+				default:
+					kinds = append(kinds, "gate")
+				}
+			}
+		}
+		if kinds = slices.Compact(kinds); !slices.Equal(kinds, []string{"nightly", "gate", "benchmark"}) {
+			t.Errorf("seed %d: %v", seed, kinds)
+		}
+	}
+}
+
+func TestExamplesOfTheREADMEAreInTheGate(t *testing.T) {
+	tests, err := inventory(os.DirFS("../.."))
+	must.Succeed(t, err)
+	for _, block := range doctest.All(t) {
+		isGated := func(x test) bool { return x.name == block.Test && x.tier != "nightly" && x.tier != "manual" }
+		if block.File == "README.md" && block.Test != "" && !slices.ContainsFunc(tests, isGated) {
+			t.Errorf("%s tests the README, so it must be in the gate", block.Test)
+		}
+	}
+}
+
+func TestBaselineIsTheSourceOfTheLastRelease(t *testing.T) {
+	tier.Long(t)
+	t.Chdir(t.TempDir())
+	sh := &shell{ctx: t.Context(), err: t.Output()}
+	git := func(args ...string) {
+		identity := []string{"-c", "user.name=test", "-c", "user.email=test@example.org"}
+		must.Succeed(t, sh.with("GIT_CONFIG_GLOBAL="+os.DevNull).run("git", append(identity, args...)...))
+	}
+	commit := func(mod string) {
+		must.Succeed(t, writeFile("go.mod", mod))
+		git("add", "go.mod")
+		git("commit", "-qm", "change")
+	}
+	git("init", "-qb", "main")
+	previous := untaggedRelease
+	for _, tag := range []string{"v1.9.0", "v1.10.0-rc.1", "v1.10.0", "v1.11.0"} {
+		source := "module tabraft\n// " + tag
+		commit(source)
+		git("checkout", "-q", "--detach")
+		commit("module example.org/tabraft\n")
+		git("tag", "-am", "release", tag)
+		git("checkout", "-q", "main")
+		if got := sh.lastRelease(); got != previous {
+			t.Errorf("the source of %s is compared with %s, want %s", tag, got, previous)
+		}
+		folder, err := baseline.CheckOut(".", tag)
+		must.Succeed(t, err)
+		if got, err := os.ReadFile(folder + "/go.mod"); string(got) != source {
+			t.Errorf("%s is built from %q (%v)", tag, got, err)
+		}
+		previous = tag
 	}
 }

@@ -54,7 +54,7 @@ func (r *firefoxRoom) checkBrowserLog() {
 
 // Runs the steps of TestThreeTabs in Firefox.
 func TestFirefoxThreeTabs(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
 	t.Parallel()
 	r := startFoxRoom(t)
 	tabs := r.openTabs(3)

@@ -23,7 +23,7 @@ const cloneTimeout = 10 * time.Minute
 // package doctest.
 
 func TestCommandsOfTheREADME(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
 	clone, address := filepath.Join(t.TempDir(), "tabraft"), "127.0.0.1:"+freePort(t)
 	output(t, "../..", "git", "clone", "--quiet", ".", clone)
 	lines := doctest.Lines(t)
@@ -71,7 +71,8 @@ func pageWith(t *testing.T, script func() string) string {
 }
 
 func TestJavaScriptOfTheREADME(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
+	t.Parallel()
 	script := doctest.Blocks(t)[0] + "window.value = value"
 	tb := startBrowser(t, browserOptions{}).open(pageWith(t, func() string { return script }))
 	waitTrue(t, tb, "the value", gatherTimeout, `window.value === "green"`)
@@ -94,7 +95,8 @@ func TestJavaScriptGuide(t *testing.T) {
 }
 
 func TestJavaScriptGuideOnTwoDevices(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
+	t.Parallel()
 	script, signaling := doctest.Blocks(t)[0], startServer(t)
 	page := pageWith(t, func() string { return strings.Replace(script, "https://raft.example.org/", signaling.url, 1) })
 	signaling.stop()

@@ -25,9 +25,8 @@ func wantList(t *testing.T, want string, tabs ...*tab) {
 	}
 }
 
-// This test is nightly because about one run in twenty stalls beyond all its time limits, for an unknown reason.
 func TestMachineSurvivesItsLeaderAndAllTabs(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)

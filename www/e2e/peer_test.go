@@ -8,7 +8,7 @@ import (
 
 // A native server joins a cluster of tabs as a voter, and keeps its state in files.
 func TestNativePeer(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(2)

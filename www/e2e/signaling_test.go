@@ -14,7 +14,7 @@ const rejoinTimeout = 40 * time.Second
 // Without its signaling server a cluster elects leaders and commits commands. After a restart of
 // the signaling server, the tabs connect to it and new tabs can join.
 func TestSignalingKilled(t *testing.T) {
-	tier.Nightly(t)
+	tier.Browser(t)
 	t.Parallel()
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(4)
