@@ -10,9 +10,11 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"tabraft/raft/util/gowasm"
+	"time"
 
 	"github.com/evanw/esbuild/pkg/api"
+
+	"tabraft/raft/util/gowasm"
 )
 
 // hashDigits is how many hex digits of its SHA-256 an asset's file name contains: 48 bits.
@@ -20,8 +22,9 @@ const hashDigits = 12
 
 // assets holds the files that pages refer to, keyed by the names that the pages use.
 type assets struct {
-	names  []string // in the order of first use
-	pieces map[string]*siteFile
+	names   []string // in the order of first use
+	pieces  map[string]*siteFile
+	watcher *watcher // nil without -watch
 }
 
 func (a *assets) find(name string) (*siteFile, error) {
@@ -51,6 +54,9 @@ func (a *assets) add(name string, raw []byte) {
 		ext = ".txt" // so that browsers show the text
 	}
 	base := strings.TrimSuffix(path.Base(name), path.Ext(name))
+	if name == reloadScript { // each build gives it a new name
+		raw = fmt.Appendln(raw, "//", time.Now().UnixNano())
+	}
 	sum := sha256.Sum256(raw)
 	target := "assets/" + base + "-" + hex.EncodeToString(sum[:])[:hashDigits] + ext
 	switch {
@@ -70,7 +76,7 @@ const largeProgram = 16 << 20
 
 // readAssets reads or bundles all files that the pages and the module refer to.
 func readAssets(o options, pages []page) (*assets, error) {
-	a := &assets{pieces: make(map[string]*siteFile)}
+	a := &assets{pieces: make(map[string]*siteFile), watcher: o.watcher}
 	note := func(name string) (*siteFile, error) {
 		if a.pieces[name] == nil {
 			a.names = append(a.names, name)
@@ -86,6 +92,9 @@ func readAssets(o options, pages []page) (*assets, error) {
 	for _, name := range append(moduleWorker, moduleProgram) {
 		_, _ = note(name)
 	}
+	if o.watcher != nil {
+		_, _ = note(reloadScript)
+	}
 	built := make(map[string]string)
 	for _, name := range o.built {
 		built[filepath.Base(name)] = name
@@ -94,6 +103,10 @@ func readAssets(o options, pages []page) (*assets, error) {
 	for _, name := range a.names {
 		if ext := path.Ext(name); built[name] == "" && !isOutsideSrc(name) && (ext == ".ts" || ext == ".css") {
 			bundled = append(bundled, name)
+			continue
+		}
+		if o.watcher != nil && o.watcher.built[name] != nil {
+			a.pieces[name] = o.watcher.built[name]
 			continue
 		}
 		file := built[name]
@@ -110,6 +123,9 @@ func readAssets(o options, pages []page) (*assets, error) {
 			}
 		}
 		a.add(name, raw)
+		if o.watcher != nil && built[name] != "" {
+			o.watcher.built[name] = a.pieces[name]
+		}
 	}
 	return a, a.bundle(o.src, bundled, api.BuildOptions{Format: api.FormatIIFE})
 }
@@ -128,8 +144,12 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 	// Ignore "sideEffects" in package.json: the npm package has no side effects, but the pages do.
 	options.IgnoreAnnotations = true
 	options.Charset, options.Target, options.LogLevel = api.CharsetUTF8, api.ES2022, api.LogLevelWarning
-	options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = true, true, true
-	result := api.Build(options)
+	build := a.watcher.bundle
+	if a.watcher == nil {
+		options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = true, true, true
+		build = api.Build
+	}
+	result := build(options)
 	if len(result.Errors) > 0 {
 		return errors.New("esbuild found errors")
 	}

@@ -1,6 +1,6 @@
 // Command pack builds the site: the pages, their assets, and the manual.
 //
-//	go run ./www/cmd/pack [-fast] [-plain] [-signal ADDRESS] [-out DIR] BUILT...
+//	go run ./www/cmd/pack [-fast | -watch] [-plain] [-signal ADDRESS] [-out DIR] BUILT...
 //	go run ./www/cmd/pack -package -out DIR BUILT...
 //
 // A page is a folder below www/src with an index.html, and has the folder's address:
@@ -26,7 +26,7 @@
 //
 // The same input gives the same output, byte for byte. Compressed forms are kept in build/pack
 // under the hash of their input, because brotli at its best level takes some 15 s for the wasm.
-// -fast uses a quick level, for work on the page.
+// -fast uses a quick level, and -watch, which `make dev` uses, does not compress: see watch.go.
 package main
 
 import (
@@ -53,6 +53,8 @@ type options struct {
 	built  []string          // files that other programs built, such as tab.wasm
 	later  []string          // names of built files that are not finished yet
 	unmade map[string]string // built files that cannot be made, with the reason
+
+	watcher *watcher // nil without -watch
 }
 
 func main() {
@@ -67,6 +69,7 @@ func main() {
 	flag.BoolVar(&o.plain, "plain", false, "write uncompressed files, too, for a plain file server")
 	flag.BoolVar(&o.npm, "package", false, "write the files of the npm package instead of the site")
 	later := flag.String("later", "", "BUILT `files` that are still being built; separate several by spaces")
+	watching := flag.Bool("watch", false, "build again whenever a source changes, and make open pages reload")
 	flag.Parse()
 	for name := range strings.FieldsSeq(*later) {
 		o.later = append(o.later, filepath.Base(name))
@@ -87,6 +90,8 @@ func main() {
 	make := run
 	if o.npm {
 		make = runPackage
+	} else if *watching {
+		make = watch
 	}
 	if err := make(o); err != nil {
 		fmt.Fprintln(os.Stderr, "pack:", err)
@@ -120,7 +125,8 @@ func run(o options) error {
 	}
 	pieces := append(files.all(), shown...)
 	for _, p := range pages {
-		body, err := p.render(templateContext{src: o.src, signal: o.signal, later: o.later, asset: files.find})
+		body, err := p.render(templateContext{src: o.src, signal: o.signal, later: o.later, asset: files.find,
+			watching: o.watcher != nil})
 		if err != nil {
 			return err
 		}
@@ -129,6 +135,9 @@ func run(o options) error {
 			target += "index.html"
 		}
 		pieces = append(pieces, &siteFile{source: p.address(), target: target, raw: body})
+	}
+	if o.watcher != nil {
+		return write(o.out, pieces, true)
 	}
 	if err := compressAll(pieces, o.cache, o.fast); err != nil {
 		return err
@@ -151,6 +160,7 @@ type siteFile struct {
 	target string // path below the output folder, "assets/tab-0123456789ab.wasm"
 	raw    []byte
 	packed map[string][]byte // compressed forms, keyed by suffix; only those that are smaller than raw
+	onDisk bool              // an earlier build of -watch has written the file
 }
 
 // write replaces the files that an earlier run wrote into the folder. It does not touch other files there, since the
@@ -168,6 +178,9 @@ func write(out string, pieces []*siteFile, plain bool) error {
 		for suffix, body := range forms {
 			written = append(written, p.target+suffix)
 			name := filepath.Join(out, filepath.FromSlash(p.target+suffix))
+			if _, err := os.Stat(name); p.onDisk && err == nil {
+				continue
+			}
 			if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 				return err
 			}
@@ -175,6 +188,7 @@ func write(out string, pieces []*siteFile, plain bool) error {
 				return err
 			}
 		}
+		p.onDisk = true
 	}
 	return keepOnly(out, written)
 }

@@ -27,6 +27,8 @@ type templateContext struct {
 	signal string
 	later  []string // names of assets that are still being built
 	asset  func(name string) (*siteFile, error)
+
+	watching bool // pages load reloadScript
 }
 
 // templatePage is a page rendered from a folder's index.html. The string is the folder's address.
@@ -100,6 +102,7 @@ func (s templateContext) fill(name, address string, data any) ([]byte, error) {
 		"signal":        func() string { return signal },
 		"policy":        func() string { return site.Policy(elsewhere) },
 		"sandboxPolicy": func() string { return site.SandboxPolicy },
+		"watching":      func() bool { return s.watching },
 		"asset":         asset,
 		"made": func(name string) (string, error) {
 			if slices.Contains(s.later, name) {

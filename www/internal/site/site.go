@@ -9,6 +9,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -117,7 +118,7 @@ func New(tree fs.FS) *Site {
 		}
 		for _, e := range encodings {
 			sum := sha256.New()
-			if size, err := s.copy(sum, name+e.suffix); err == nil {
+			if size, err := s.identify(sum, name+e.suffix); err == nil {
 				f.forms = append(f.forms, form{e.name, hex.EncodeToString(sum.Sum(nil)[:8]), name + e.suffix, size})
 			}
 		}
@@ -127,6 +128,20 @@ func New(tree fs.FS) *Site {
 		return nil
 	})
 	return s
+}
+
+// identify writes to w what distinguishes this version of a file from others, and returns the file's size. An asset is
+// not read, because it can be large and its name contains a hash.
+func (s *Site) identify(w io.Writer, name string) (int64, error) {
+	if !strings.HasPrefix(name, assetsPrefix) {
+		return s.copy(w, name)
+	}
+	info, err := fs.Stat(s.tree, name)
+	if err != nil {
+		return 0, err
+	}
+	_, err = fmt.Fprintln(w, name, info.Size())
+	return info.Size(), err
 }
 
 // copy copies a file of the tree to w.
