@@ -4,10 +4,14 @@
 
 # The one set of Go flags for all targets; www/dev/shell.go has the same. Settings for other projects, also those of
 # `go env -w`, change nothing here.
-HOST := $(shell GO111MODULE=on go env GOHOSTOS GOHOSTARCH)
-GO   := GO111MODULE=on GOWORK=off CGO_ENABLED=0 GOOS=$(word 1,$(HOST)) GOARCH=$(word 2,$(HOST)) \
-        GOFLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter -modcacherw,$(GOFLAGS))' go
-DEV   = @$(GO) build -ldflags='-s -w' -o build/ ./www/dev && exec build/dev $@
+HOST  := $(shell GO111MODULE=off go env GOHOSTOS GOHOSTARCH)
+PLAIN := GOWORK=off CGO_ENABLED=0 GOOS=$(word 1,$(HOST)) GOARCH=$(word 2,$(HOST))
+# Selects a release of Go that the lab knows, for the rest of the command line.
+SELECT := GOTOOLCHAIN=$$($(PLAIN) GO111MODULE=off GOFLAGS='-trimpath -gcflags=all=-dwarf=false' \
+          go run "$(CURDIR)/www/dev/selectgo.go") && export GOTOOLCHAIN
+GO    := $(SELECT) && $(PLAIN) GO111MODULE=on \
+         GOFLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter -modcacherw,$(GOFLAGS))' go
+DEV    = @$(GO) build -ldflags='-s -w' -o build/ ./www/dev && exec build/dev $@
 
 .DEFAULT_GOAL := help
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
@@ -18,6 +22,8 @@ help:
 
 ## Run and build
 run: ## build everything and serve it; ADDR=:8081 for another port
+	$(DEV)
+dev: ## like run, but rebuild and reload the open pages whenever TypeScript, CSS, HTML or the manual is saved
 	$(DEV)
 lab: ## serve the lab with your Raft to this computer: RAFT=./myraft, otherwise the textbook's
 	$(DEV)

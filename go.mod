@@ -2,8 +2,6 @@ module tabraft
 
 go 1.26.0
 
-toolchain go1.26.8
-
 require (
 	github.com/andybalholm/brotli v1.2.8
 	github.com/anishathalye/porcupine v1.3.1

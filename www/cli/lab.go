@@ -66,6 +66,9 @@ func labNew(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		}
 		return exitFailed
 	}
+	if err := toolchain.Check(ctx); err != nil {
+		fmt.Fprintln(stderr, err)
+	}
 	goTest := toolchain.Before(ctx) + "go test"
 	if work == nil {
 		fmt.Fprintf(stdout, "%[1]s is ready. Write your Raft in %[1]s/raft.go; then\n", dir)

@@ -20,7 +20,7 @@ func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
 	if !strings.Contains(string(text), "GOFLAGS='"+goFlags+" ") {
 		t.Errorf("the Makefile does not compile with %s", goFlags)
 	}
-	forwarded := []string{"npm-files"} // www/cmd/pack/prepare.mjs runs this target
+	forwarded := []string{"npm-files"} // package.json runs this target
 	for _, match := range regexp.MustCompile(`(?m)^([a-z-]+):.*\n\t\$\(DEV\)`).FindAllStringSubmatch(string(text), -1) {
 		if forwarded = append(forwarded, match[1]); targets[match[1]] == nil {
 			t.Errorf("make %s has no target here", match[1])
@@ -146,6 +146,21 @@ func TestUsageErrorsAreReported(t *testing.T) {
 		}
 		if err := dev(t.Context(), strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", args, err, want)
+		}
+	}
+}
+
+func TestExperimentIsSetOnlyIfGoHasIt(t *testing.T) {
+	sh, err := newShell(t.Context())
+	must.Succeed(t, err)
+	t.Chdir(t.TempDir())
+	must.Succeed(t, writeFile("go.mod", "module tabraft\n"))
+	const experiment = "GOEXPERIMENT=nojsonv2"
+	_, rejected := sh.with(experiment).output("go", "list", "errors")
+	for goroot, want := range map[string]bool{sh.goroot: rejected == nil, t.TempDir(): false} {
+		js, err := (&shell{goroot: goroot}).forBrowser()
+		if must.Succeed(t, err); slices.Contains(js.env, experiment) != want {
+			t.Errorf("with the Go in %s, the environment is %v", goroot, js.env)
 		}
 	}
 }

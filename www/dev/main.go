@@ -6,13 +6,14 @@
 //
 // `make help` describes the targets. A setting such as ADDR is an argument or an environment variable.
 //
+//	selectgo.go   selects the Go that compiles this program
 //	shell.go      runs commands, all with one set of Go flags
 //	artifact.go   builds a file again when the content of its inputs has changed
 //	programs.go   the WebAssembly programs and the lab's files
 //	site.go       the site, the program tabraft, the npm package and releases
 //	npm.go        installs the front end's packages
 //	notices.go    the licenses of the code that they contain
-//	run.go        serves the first page while the rest is built
+//	run.go        serves the first page while the rest is built; rebuilds pages on save
 //	inventory.go  finds the tests and the tiers that they declare
 //	tiers.go      what each tier runs and needs
 //	nightly.go    the nightly tier's budget and summary
@@ -20,7 +21,7 @@
 //	gotest.go     runs go test and prints its results
 //	lint.go       the linters
 //
-// The first page of a fresh clone waits for this program to compile, so it imports only a few standard packages.
+// The first page of a fresh clone waits for this program to compile, so it imports only a few small packages.
 package main
 
 import (
@@ -34,10 +35,13 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"tabraft/raft/lab/harness/toolchain/gorelease"
 )
 
 var targets = map[string]func(*shell) error{
 	"run":         run,
+	"dev":         develop,
 	"lab":         serveLab,
 	"format":      format,
 	"build":       buildProgram,
@@ -108,11 +112,29 @@ func dev(ctx context.Context, args []string) error {
 	if !exists("www/dev") {
 		return errors.New("run this from the top folder of the repository")
 	}
+	if err := selectGo(ctx, names[0]); err != nil {
+		return err
+	}
 	sh, err := newShell(ctx)
 	if err != nil {
 		return err
 	}
 	return targets[names[0]](sh)
+}
+
+// withoutLab lists the targets that are useful even if the lab cannot be built. The site of run and dev then says why.
+var withoutLab = strings.Fields(
+	"run dev wasm npm-files packages clean format node-modules vendor lint-pages test-pages")
+
+// selectGo makes all go commands use a release that the lab knows.
+func selectGo(ctx context.Context, target string) error {
+	switch choice := gorelease.Select(ctx, os.Stderr); {
+	case choice.Toolchain != "":
+		return os.Setenv("GOTOOLCHAIN", choice.Toolchain)
+	case choice.TooOld || !slices.Contains(withoutLab, target):
+		return choice.Err
+	}
+	return nil
 }
 
 // setting returns a setting of the command line or the environment, or its default.

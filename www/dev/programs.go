@@ -81,7 +81,11 @@ func (sh *shell) forBrowser() (*shell, error) {
 		module := regexp.MustCompile(`module \S+`).FindString(string(text))[len("module "):]
 		replace += fmt.Sprintf("replace %s => ../%s\n", module, filepath.ToSlash(filepath.Dir(file)))
 	}
-	return sh.with("GOOS=js", "GOARCH=wasm", "GOEXPERIMENT=nojsonv2").inWorkspace("build/browser.work", replace)
+	// Naming an experiment that a release does not have is a fatal error.
+	if exists(filepath.Join(sh.goroot, "src/internal/goexperiment/exp_jsonv2_off.go")) {
+		sh = sh.with("GOEXPERIMENT=nojsonv2")
+	}
+	return sh.with("GOOS=js", "GOARCH=wasm").inWorkspace("build/browser.work", replace)
 }
 
 // inWorkspace writes a workspace file with some replace directives, and returns a shell that uses it.

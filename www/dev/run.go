@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -42,11 +44,41 @@ func run(sh *shell) error {
 	background.ctx, stop = context.WithCancel(sh.ctx)
 	return runConcurrently(func() error {
 		defer stop()
-		return sh.serve(executable("build/run/tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
+		return sh.serveLive()
 	}, func() error {
 		background.buildRest(later)
 		return nil
 	})
+}
+
+// develop serves the site, while www/cmd/pack rebuilds it after every change.
+func develop(sh *shell) error {
+	if err := sh.buildLive("build/run/", "./signaling/cmd/tabraft"); err != nil {
+		return err
+	}
+	err := cmp.Or(sh.build(pageFiles...), sh.run("go", "build", "-o", toolPath("pack"), "./www/cmd/pack"))
+	// Other targets must not take these pages, which reload themselves, for the finished site.
+	if err := cmp.Or(err, writeFile(quickSite.stamp(), "incomplete\n")); err != nil {
+		return err
+	}
+	watch := sh.command(toolPath("pack"), sh.packArguments(nil, "-watch")...)
+	watch.Stdout = nil
+	pipe, err := watch.StdoutPipe()
+	if err := cmp.Or(err, watch.Start()); err != nil {
+		return err
+	}
+	defer watch.Wait()
+	defer watch.Process.Kill()
+	reports := bufio.NewReader(pipe)
+	if _, err := reports.ReadString('\n'); err != nil { // wait for the first build
+		return errReported
+	}
+	go reports.WriteTo(sh.out)
+	return sh.serveLive()
+}
+
+func (sh *shell) serveLive() error {
+	return sh.serve(executable("build/run/tabraft", runtime.GOOS), "serve", "-addr", setting("ADDR", ":8080"))
 }
 
 // buildLive builds what the first page needs: tab.wasm, and the given programs. The programs are built with the tag

@@ -2,8 +2,6 @@ module tabraft/www/e2e
 
 go 1.26.0
 
-toolchain go1.26.8
-
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.22.1

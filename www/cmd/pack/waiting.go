@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/harness/toolchain/gorelease"
 )
 
 // waitingPage is a placeholder (www/src/waiting/waiting.html) for a page whose files `make run` is still building. It
@@ -50,7 +50,7 @@ func (o *options) leaveOutUnmade() {
 		}
 		defer file.Close()
 		text, _ := io.ReadAll(io.LimitReader(file, 1000))
-		if !strings.HasPrefix(string(text), toolchain.Unknown) {
+		if !strings.HasPrefix(string(text), gorelease.Unknown) {
 			return false
 		}
 		name = filepath.Base(name)

@@ -1,9 +1,10 @@
 // Package toolchain runs the go command for the lab, and patches Go's own source through a build overlay.
 //
 //	command.go  the environment of every go command
-//	source.go   the supported Go releases, and the overlay
+//	source.go   the overlay
 //	patch.go    the patch format, and which program gets which patches
 //	vet.go      runs go vet on the patched packages
+//	gorelease   the supported Go releases, and which one is used
 //	patches     virtualtime for all test programs, course for a course's own tests, sandbox for grading
 package toolchain
 
@@ -17,6 +18,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
+
+	"tabraft/raft/lab/harness/toolchain/gorelease"
 )
 
 // noDWARF omits debug information, which takes a sixth of the compile time. Stack traces do not need it.
@@ -36,14 +40,43 @@ func goEnv() []string {
 		"CGO_ENABLED=0"}
 }
 
+// choices caches the results of gorelease.Select, by the variables that select the go command.
+var (
+	choosing sync.Mutex
+	choices  = map[[2]string]gorelease.Choice{}
+)
+
+// choose returns the release for this program's go commands. If it is not the installed one, the user is told once.
+func choose(ctx context.Context) gorelease.Choice {
+	choosing.Lock()
+	defer choosing.Unlock()
+	key := [2]string{os.Getenv("PATH"), os.Getenv("GOTOOLCHAIN")}
+	choice, ok := choices[key]
+	if !ok {
+		if choice = gorelease.Select(ctx, os.Stderr); ctx.Err() == nil {
+			choices[key] = choice
+		}
+	}
+	return choice
+}
+
+// Check returns an *UnknownError if Go is installed, but no release that the lab knows is available.
+func Check(ctx context.Context) error { return choose(ctx).Err }
+
 // Command returns a go command that runs in dir, independent of the user's Go settings, except those that locate
-// modules and toolchains.
+// modules and toolchains. It uses a known release if possible. A Go that is too old fails with an *UnknownError.
 func Command(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "go", args...)
 	c.Dir = dir
 	// Environ sets PWD to Dir. Without it, the go command would resolve symbolic links in the folder's path, such as
 	// macOS's /var, and the paths of an overlay would no longer match.
 	c.Env = append(c.Environ(), goEnv()...)
+	switch choice := choose(ctx); {
+	case choice.TooOld:
+		c.Err = choice.Err
+	case choice.Toolchain != "":
+		c.Env = append(c.Env, "GOTOOLCHAIN="+choice.Toolchain)
+	}
 	return c
 }
 
@@ -64,11 +97,12 @@ func Before(ctx context.Context) string {
 	if err != nil || len(values) < 6 {
 		return ""
 	}
-	before := ""
+	before, toolchain := "", choose(ctx).Toolchain
 	for _, setting := range []struct {
 		wrong bool
 		text  string
 	}{
+		{toolchain != "", "GOTOOLCHAIN=" + toolchain + " "},
 		{values[0] == "off", "GO111MODULE=on "}, {values[1] != values[2], "GOOS=" + values[2] + " "},
 		{values[3] != values[4], "GOARCH=" + values[4] + " "},
 		{strings.Contains(values[5], "-mod=vendor") || strings.Contains(values[5], "-modfile"), "GOFLAGS=-mod=readonly "},

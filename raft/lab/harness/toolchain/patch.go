@@ -34,7 +34,7 @@ func ForCourses(ctx context.Context, dir, temp string) (*Source, error) {
 		return nil, err
 	}
 	if err := s.AddsPackages(); err != nil {
-		return nil, &UnknownError{s.release, ", which cannot build a course's own tests for virtual time"}
+		return nil, &UnknownError{Release: s.release, Why: ", which cannot build a course's own tests for virtual time"}
 	}
 	return s, s.Apply(patches, "patches/course")
 }

@@ -5,31 +5,21 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"go/version"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+
+	"tabraft/raft/lab/harness/toolchain/gorelease"
 )
 
-// Known lists the tested release of each supported Go version, oldest first. go.mod requires the first release in the
-// list, so an older go command downloads that release. CONTRIBUTING.md explains how to add a version.
-var Known = []string{"go1.26.8", "go1.27.4"}
-
-// Unknown is the beginning of an UnknownError's text.
-const Unknown = "tabraft's lab does not know your Go"
+// Known lists the tested release of each supported Go version, oldest first.
+var Known = gorelease.Known
 
 // An UnknownError reports that the lab cannot patch a Go release, and names the release to install.
-type UnknownError struct{ Release, Why string }
-
-func (e *UnknownError) Error() string {
-	newest := Known[len(Known)-1]
-	return fmt.Sprintf("%s, %s%s. Install %s from https://go.dev/dl, or put GOTOOLCHAIN=%s before the command: "+
-		"Go then downloads it.",
-		Unknown, e.Release, e.Why, newest, newest)
-}
+type UnknownError = gorelease.UnknownError
 
 // A Source is Go's source tree with an overlay, for builds in one folder. Files are named relative to GOROOT/src.
 type Source struct {
@@ -52,7 +42,10 @@ func Open(ctx context.Context, dir, temp string) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, checkRelease(s.release)
+	if !gorelease.IsKnown(s.release) {
+		return s, cmp.Or[error](choose(ctx).Err, &UnknownError{Release: s.release})
+	}
+	return s, nil
 }
 
 // Unchanged is like Open, but accepts any release, for builds without patches.
@@ -75,27 +68,18 @@ func Unchanged(ctx context.Context, dir, temp string) (*Source, error) {
 	return s, nil
 }
 
-// checkRelease returns an *UnknownError if a Go release is not supported.
-func checkRelease(release string) error {
-	number, _, _ := strings.Cut(release, " ") // drop the list of experiments that follows the number
-	if slices.ContainsFunc(Known, func(tried string) bool { return version.Lang(tried) == version.Lang(number) }) {
-		return nil
-	}
-	return &UnknownError{Release: release}
-}
-
 // AddsPackages returns an *UnknownError if this Go release is older than go1.26.5. Those releases ignore packages that
 // an overlay adds to GOROOT.
 func (s *Source) AddsPackages() error {
-	if number, _, _ := strings.Cut(s.release, " "); version.Compare(number, "go1.26.5") < 0 {
-		return &UnknownError{s.release, ", which cannot build the lab's page"}
+	if !gorelease.AddsPackages(s.release) {
+		return &UnknownError{Release: s.release, Why: ", which cannot build the lab's page"}
 	}
 	return nil
 }
 
 // Changed returns the error for a Go source file that differs from what the lab expects.
 func (s *Source) Changed(file string) error {
-	return &UnknownError{s.release, ", whose " + file + " has changed"}
+	return &UnknownError{Release: s.release, Why: ", whose " + file + " has changed"}
 }
 
 // linkGOROOT makes the go command reach its GOROOT through a symbolic link. A downloaded toolchain is in the module

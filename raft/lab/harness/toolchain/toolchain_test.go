@@ -34,20 +34,6 @@ func TestUserGoSettingsAreIgnored(t *testing.T) {
 	}
 }
 
-// For an unsupported Go version, the error names the release to install.
-func TestUnknownGo(t *testing.T) {
-	for _, known := range []string{"go1.26.0", "go1.26.8", "go1.27.4", "go1.27rc1", "go1.27.5 X:simd"} {
-		if err := checkRelease(known); err != nil {
-			t.Error(err)
-		}
-	}
-	for _, unknown := range []string{"go1.25.9", "go1.28.0", "devel go1.28-0123456 Mon Jan 4 2027"} {
-		if err := checkRelease(unknown); err == nil || !strings.Contains(err.Error(), "Install go1.27.4 from") {
-			t.Errorf("%s: %v", unknown, err)
-		}
-	}
-}
-
 // For a Go release that can test a Raft but cannot build the lab's page, the error names the release to install.
 func TestGoThatIgnoresAddedPackages(t *testing.T) {
 	const advice = "cannot build the lab's page. Install go1.27.4 from"
@@ -137,12 +123,5 @@ func TestToolchainInModuleCacheCanBePatched(t *testing.T) {
 	if out, err := Output(t.Context(), list); err != nil ||
 		!strings.Contains(string(out), filepath.FromSlash("/go/src/runtime\n")) {
 		t.Errorf("%v\n%s", err, out)
-	}
-}
-
-func TestOlderGoFetchesAKnownRelease(t *testing.T) {
-	text, err := os.ReadFile("../../../../go.mod")
-	if want := "\ntoolchain " + Known[0] + "\n"; err != nil || !strings.Contains(string(text), want) {
-		t.Errorf("go.mod has no line%s(%v)", want, err)
 	}
 }

@@ -1,0 +1,140 @@
+// Package gorelease decides which release of Go tabraft uses. The lab patches Go's source, so it works only with the
+// versions that it knows.
+//
+// The installed Go compiles this package for www/dev/selectgo.go, so it may use nothing that Go 1.13 lacks.
+package gorelease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Known lists the tested release of each supported Go version, oldest first. CONTRIBUTING.md explains how to add one.
+var Known = []string{"go1.26.8", "go1.27.4"}
+
+// Unknown is the beginning of an UnknownError's text.
+const Unknown = "tabraft's lab does not know your Go"
+
+// An UnknownError reports that the lab cannot use a Go release, and names the release to install.
+type UnknownError struct {
+	Release, Why string
+	noDownload   bool // GOTOOLCHAIN would not help
+}
+
+func (e *UnknownError) Error() string {
+	newest := Known[len(Known)-1]
+	text := fmt.Sprintf("%s, %s%s. Install %s from https://go.dev/dl", Unknown, e.Release, e.Why, newest)
+	if e.noDownload {
+		return text + "."
+	}
+	return text + ", or put GOTOOLCHAIN=" + newest + " before the command: Go then downloads it."
+}
+
+// parse returns 26 and 8 for go1.26.8. It ignores what follows, such as rc1 or a list of experiments.
+func parse(release string) (minor, patch int) {
+	_, _ = fmt.Sscanf(strings.TrimPrefix(release, "devel "), "go1.%d.%d", &minor, &patch)
+	return minor, patch
+}
+
+func minor(release string) int {
+	n, _ := parse(release)
+	return n
+}
+
+// IsKnown reports whether a release belongs to a supported version.
+func IsKnown(release string) bool {
+	for _, known := range Known {
+		if minor(known) == minor(release) && !strings.Contains(release, "devel") {
+			return true
+		}
+	}
+	return false
+}
+
+// AddsPackages reports whether a release sees the packages that an overlay adds to GOROOT, which the lab's page and a
+// course's own tests need.
+func AddsPackages(release string) bool {
+	minor, patch := parse(release)
+	return minor > 26 || minor == 26 && patch >= 5
+}
+
+// A Choice is the result of Select. The zero value means that the installed Go is used as it is.
+type Choice struct {
+	Toolchain string // the value for GOTOOLCHAIN, if another release is used
+	Err       error  // an *UnknownError, if no known release is available
+	TooOld    bool   // set with Err if the installed Go cannot even compile the code that needs no patches
+}
+
+// Select chooses the installed Go if it is known. Otherwise it has Go download the nearest known release, unless the
+// user's GOTOOLCHAIN forbids that, and says so in one line. If there is no working go command, it chooses nothing, so
+// that the caller's own command reports the problem.
+func Select(ctx context.Context, notices io.Writer) Choice {
+	version, err := goOutput(ctx, "", "version")
+	words := strings.Fields(strings.Replace(version, "devel ", "", 1)) // go version go1.26.8 linux/amd64
+	if err != nil || len(words) < 3 {
+		return Choice{}
+	}
+	installed := words[2]
+	known := IsKnown(installed) && !strings.Contains(version, "devel")
+	if known && AddsPackages(installed) {
+		return Choice{}
+	}
+	toolchain, err := switchFrom(ctx, installed, notices)
+	if err == nil || known { // an early release of a known version can still run the built-in tests
+		return Choice{Toolchain: toolchain}
+	}
+	return Choice{Err: err, TooOld: minor(installed) < minor(Known[0])}
+}
+
+// switchFrom makes a known release available, and returns the GOTOOLCHAIN that selects it.
+func switchFrom(ctx context.Context, installed string, notices io.Writer) (string, error) {
+	if minor(installed) < 21 {
+		return "", &UnknownError{installed, ", which is too old to download another", true}
+	}
+	setting, _ := goOutput(ctx, "", "env", "GOTOOLCHAIN")
+	mode := setting[strings.LastIndex(setting, "+")+1:]
+	if mode != "auto" && mode != "path" {
+		return "", &UnknownError{installed, ", and GOTOOLCHAIN=" + setting + " forbids using another", false}
+	}
+	release := Known[len(Known)-1]
+	if minor(installed) <= minor(Known[0]) {
+		release = Known[0]
+	}
+	var once sync.Once
+	announce := func() {
+		once.Do(func() {
+			fmt.Fprintf(notices, "tabraft: using %s (downloaded once), because the lab does not support your %s\n",
+				release, installed)
+		})
+	}
+	defer time.AfterFunc(3*time.Second, announce).Stop() // explains a long download
+	toolchain := release + "+" + mode                    // a student's go.mod may still ask for a later release
+	if _, err := goOutput(ctx, toolchain, "version"); err != nil {
+		return "", &UnknownError{installed, fmt.Sprintf(", and could not get %s (%v)", release, err), mode == "auto"}
+	}
+	announce()
+	return toolchain, nil
+}
+
+// goOutput runs a go command outside any module. If it fails, the error is the last line of its messages.
+func goOutput(ctx context.Context, toolchain string, args ...string) (string, error) {
+	c := exec.CommandContext(ctx, "go", args...)
+	c.Dir = os.TempDir() // Go ignores a go.mod in this folder
+	c.Env = append(os.Environ(), "PWD="+c.Dir, "GO111MODULE=on", "GOWORK=off")
+	if toolchain != "" {
+		c.Env = append(c.Env, "GOTOOLCHAIN="+toolchain)
+	}
+	out, err := c.Output()
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && len(exit.Stderr) > 0 {
+		said := strings.TrimSpace(string(exit.Stderr))
+		err = errors.New(said[strings.LastIndex(said, "\n")+1:])
+	}
+	return strings.TrimSpace(string(out)), err
+}

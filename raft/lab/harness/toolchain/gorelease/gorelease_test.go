@@ -1,0 +1,15 @@
+package gorelease
+
+import "testing"
+
+// TestAnyInstalledGo in www/cli tests Select with real releases.
+func TestKnownReleases(t *testing.T) {
+	for release, want := range map[string]bool{
+		"go1.26.0": true, "go1.26.8": true, "go1.27rc1": true, "go1.27.5 X:simd": true, "go1.26.8-X:nodwarf5": true,
+		"": false, "go1.2": false, "go1.25.9": false, "go1.99.0": false, "devel go1.27-0123456 Mon Jan 4 2027": false,
+	} {
+		if IsKnown(release) != want {
+			t.Errorf("IsKnown(%q) is %v", release, !want)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+//go:build ignore
+// +build ignore
+
+// This program prints the GOTOOLCHAIN with which to compile www/dev. The Makefile and start.mjs run it with
+// GO111MODULE=off, because an old Go cannot read go.mod. That is also why its import is relative.
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"../../raft/lab/harness/toolchain/gorelease"
+)
+
+func main() {
+	switch choice := gorelease.Select(context.Background(), os.Stderr); {
+	case choice.TooOld:
+		fmt.Fprintln(os.Stderr, choice.Err)
+		os.Exit(1)
+	case choice.Toolchain != "":
+		fmt.Print(choice.Toolchain)
+	default:
+		fmt.Print(os.Getenv("GOTOOLCHAIN"))
+	}
+}
