@@ -33,12 +33,13 @@ func TestMakeDevReloadsAfterSaving(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).open("http://" + address + "/")
 	waitState(t, "a leader", gatherTimeout, func(s State) bool { return s.Leader != "" }, tb)
 
-	const script, sheet = "www/src/room/main.ts", "www/src/room/room.css"
+	// The page imports the script indirectly, like most other pages.
+	const script, sheet = "www/src/ui/dom.ts", "www/src/room/room.css"
 	p.write(script, "a syntax error")
 	_, err = dev.line("the pages were not rebuilt", loadTimeout)
 	must.Succeed(t, err)
 	for _, c := range []struct{ file, addition, shown string }{
-		{script, "Object.assign(window, { edit: %d });", "window.edit"},
+		{script, "Object.assign(globalThis, { edit: %d });", "window.edit"},
 		{sheet, "body { order: %d; }", "getComputedStyle(document.body).order"},
 	} {
 		for edit := 1; edit <= 2; edit++ {
@@ -48,5 +49,4 @@ func TestMakeDevReloadsAfterSaving(t *testing.T) {
 			t.Logf("%s: shown %v after saving", c.file, time.Since(saved).Round(time.Millisecond))
 		}
 	}
-	t.Logf("make dev said:\n%s", dev.output)
 }

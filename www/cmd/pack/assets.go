@@ -101,12 +101,12 @@ func readAssets(o options, pages []page) (*assets, error) {
 	}
 	var bundled []string
 	for _, name := range a.names {
-		if ext := path.Ext(name); built[name] == "" && !isOutsideSrc(name) && (ext == ".ts" || ext == ".css") {
-			bundled = append(bundled, name)
+		if kept := o.watcher.reusable(name); kept != nil {
+			a.pieces[name] = kept
 			continue
 		}
-		if o.watcher != nil && o.watcher.built[name] != nil {
-			a.pieces[name] = o.watcher.built[name]
+		if ext := path.Ext(name); built[name] == "" && !isOutsideSrc(name) && (ext == ".ts" || ext == ".css") {
+			bundled = append(bundled, name)
 			continue
 		}
 		file := built[name]
@@ -124,7 +124,7 @@ func readAssets(o options, pages []page) (*assets, error) {
 		}
 		a.add(name, raw)
 		if o.watcher != nil && built[name] != "" {
-			o.watcher.built[name] = a.pieces[name]
+			o.watcher.kept[name] = keptAsset{file: a.pieces[name]}
 		}
 	}
 	return a, a.bundle(o.src, bundled, api.BuildOptions{Format: api.FormatIIFE})
@@ -144,12 +144,10 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 	// Ignore "sideEffects" in package.json: the npm package has no side effects, but the pages do.
 	options.IgnoreAnnotations = true
 	options.Charset, options.Target, options.LogLevel = api.CharsetUTF8, api.ES2022, api.LogLevelWarning
-	build := a.watcher.bundle
-	if a.watcher == nil {
-		options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = true, true, true
-		build = api.Build
-	}
-	result := build(options)
+	minify := a.watcher == nil
+	options.MinifyWhitespace, options.MinifyIdentifiers, options.MinifySyntax = minify, minify, minify
+	options.Metafile = a.watcher != nil
+	result := api.Build(options)
 	if len(result.Errors) > 0 {
 		return errors.New("esbuild found errors")
 	}
@@ -160,5 +158,5 @@ func (a *assets) bundle(src string, names []string, options api.BuildOptions) er
 		}
 		a.add(names[i], f.Contents)
 	}
-	return nil
+	return a.watcher.keepBundles(src, names, a.pieces, result.Metafile)
 }
