@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/node/internal/recovery"
+	"tabraft/raft/internal/recovery"
 )
 
 // bootstrap.go: bootstraps a cluster of several servers. internal/recovery/bootstrap.go has the rules.

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"tabraft/raft"
-	"tabraft/raft/node/internal/recovery"
+	"tabraft/raft/internal/recovery"
 )
 
 // protocol.go: tracks which servers understand sessions and external snapshots. Each server announces its protocol

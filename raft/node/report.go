@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/node/internal/recovery"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/wire"
 )
 

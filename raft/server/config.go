@@ -76,9 +76,17 @@ func (cfg *Config) addresses() map[raft.ID]string {
 	return all
 }
 
-// timeouts returns the core's election timeout and heartbeat interval.
-func (cfg *Config) timeouts() raft.Config {
-	c := raft.Config{ElectionTimeout: cfg.ElectionTimeout, HeartbeatInterval: cfg.HeartbeatInterval}
+// A leader keeps up to maxInflightBytes in flight to a follower, in messages of maxAppendBytes. The core's smaller
+// defaults are meant for WebRTC data channels.
+const (
+	maxInflightBytes = 1 << 20
+	maxAppendBytes   = 192 << 10
+)
+
+// core returns the settings of the core.
+func (cfg *Config) core() raft.Config {
+	c := raft.Config{ElectionTimeout: cfg.ElectionTimeout, HeartbeatInterval: cfg.HeartbeatInterval,
+		MaxInflightBytes: maxInflightBytes, MaxAppendBytes: maxAppendBytes}
 	if c.HeartbeatInterval == 0 {
 		c.HeartbeatInterval = c.ElectionTimeout / 8
 	}

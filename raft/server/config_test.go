@@ -33,7 +33,7 @@ func TestTimeouts(t *testing.T) {
 		{8 * time.Second, 0, 8 * time.Second, time.Second},
 		{0, time.Millisecond, 400 * time.Millisecond, time.Millisecond},
 	} {
-		got := (&Config{ElectionTimeout: c.election, HeartbeatInterval: c.heartbeat}).timeouts().WithDefaults()
+		got := (&Config{ElectionTimeout: c.election, HeartbeatInterval: c.heartbeat}).core().WithDefaults()
 		if got.ElectionTimeout != c.wantElection || got.HeartbeatInterval != c.wantHeartbeat {
 			t.Errorf("%+v gives %v and %v", c, got.ElectionTimeout, got.HeartbeatInterval)
 		}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft/internal/environment"
 	"tabraft/raft/node"
 	"tabraft/raft/node/tlsnet"
 	"tabraft/raft/node/wal"
@@ -34,7 +35,16 @@ type Server struct {
 
 // Start starts a server, for the first time or again. It does not wait for other servers. If the server can never
 // rejoin, for example because it was removed, it stops: see Done and Err.
-func Start(cfg Config) (_ *Server, err error) {
+func Start(cfg Config) (*Server, error) {
+	return startIn(cfg, environment.Environment{
+		Disk:  func(dir *wal.Dir, snapshots *wal.Snapshots) (wal.Store, node.SnapshotStore) { return dir, snapshots },
+		Clock: node.NewSystemClock(), Tune: func(*node.Config) {},
+	})
+}
+
+func init() { environment.StartServer = startIn }
+
+func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}
@@ -62,7 +72,12 @@ func Start(cfg Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.close = append(s.close, dir.Close)
-	log, err := wal.Open(dir)
+	files, err := wal.OpenSnapshots(cfg.Dir)
+	if err != nil {
+		return nil, err
+	}
+	records, snapshots := env.Disk(dir, files)
+	log, err := wal.Open(records)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +85,7 @@ func Start(cfg Config) (_ *Server, err error) {
 	started := make(chan struct{})
 	defer close(started)
 	c := node.Config{
-		Storage: log, Machine: cfg.Machine, Raft: cfg.timeouts(), RemoveAfter: RemoveAfter, Clock: node.NewSystemClock(),
+		Storage: log, Machine: cfg.Machine, Raft: cfg.core(), RemoveAfter: RemoveAfter, Clock: env.Clock,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 		Observer: func(e node.Event) {
 			if e.Message == nil {
@@ -82,7 +97,7 @@ func Start(cfg Config) (_ *Server, err error) {
 	if err := setClusterIdentity(&c, log, &cfg); err != nil {
 		return nil, err
 	}
-	s.network, err = tlsnet.Listen(tlsnet.Config{
+	s.network, err = listen(env.Network, tlsnet.Config{
 		ID: c.ID, Servers: cfg.addresses(), Listen: cfg.Listen, TLS: secure, Logger: cfg.Logger,
 	})
 	if err != nil {
@@ -90,7 +105,8 @@ func Start(cfg Config) (_ *Server, err error) {
 	}
 	s.close = append(s.close, s.network.Close)
 	c.Transport = s.network
-	if s.Node, err = startNode(cfg.Dir, c); err != nil {
+	env.Tune(&c)
+	if s.Node, err = node.StartConcurrent(c, snapshots); err != nil {
 		return nil, err
 	}
 	s.network.Attach(s.Node)
@@ -100,6 +116,13 @@ func Start(cfg Config) (_ *Server, err error) {
 		go s.changes.deliver(cfg.OnLeaderChange, s.Done())
 	}
 	return s, nil
+}
+
+func listen(network environment.Network, cfg tlsnet.Config) (*tlsnet.Transport, error) {
+	if network == nil {
+		return tlsnet.Listen(cfg)
+	}
+	return environment.NewTransport.(func(tlsnet.Config, environment.Network) *tlsnet.Transport)(cfg, network), nil
 }
 
 // View is a linearizable read. It calls look once this server's state machine has applied everything that was committed

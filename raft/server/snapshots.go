@@ -4,26 +4,9 @@ import (
 	"errors"
 
 	"tabraft/raft/node"
-	"tabraft/raft/node/wal"
 )
 
-// snapshots.go: starts the node with its snapshots in the server's directory, and tells operators about them.
-
-// A leader keeps up to maxInflightBytes in flight to a follower, in messages of maxAppendBytes. The core's smaller
-// defaults are meant for WebRTC data channels.
-const (
-	maxInflightBytes = 1 << 20
-	maxAppendBytes   = 192 << 10
-)
-
-func startNode(dir string, cfg node.Config) (*node.Node, error) {
-	store, err := wal.OpenSnapshots(dir)
-	if err != nil {
-		return nil, err
-	}
-	cfg.Raft.MaxInflightBytes, cfg.Raft.MaxAppendBytes = maxInflightBytes, maxAppendBytes
-	return node.StartConcurrent(cfg, store)
-}
+// snapshots.go: tells operators about snapshots.
 
 // logSnapshot logs an event if it concerns a snapshot.
 func (s *Server) logSnapshot(e node.Event) {

@@ -3,7 +3,6 @@ package tlsnet
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"net"
 	"slices"
 	"sync"
@@ -30,7 +29,8 @@ const (
 type link struct {
 	peer   raft.ID
 	dialer raft.ID // the server that dialed
-	conn   *tls.Conn
+	conn   net.Conn
+	raw    net.Conn      // the connection below TLS, which closes without waiting
 	ended  chan struct{} // closed when the node was told that the connection has ended
 
 	wake     chan struct{} // signals that there is data to write
@@ -43,9 +43,9 @@ type link struct {
 	trips    []time.Duration // the latest round-trip times, at most rttSamples
 }
 
-func newLink(peer, caller raft.ID, conn *tls.Conn) *link {
+func newLink(peer, caller raft.ID, conn, raw net.Conn) *link {
 	return &link{
-		peer: peer, dialer: caller, conn: conn,
+		peer: peer, dialer: caller, conn: conn, raw: raw,
 		ended: make(chan struct{}), wake: make(chan struct{}, 1), pingNow: make(chan struct{}, 1),
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/environment"
 	"tabraft/raft/node"
 )
 
@@ -44,6 +45,7 @@ type Transport struct {
 	cfg        Config
 	listener   net.Listener
 	dial       func(ctx context.Context, address string) (net.Conn, error)
+	secure     func(raw net.Conn, to raft.ID) net.Conn // to is as in handshake
 	node       *node.Node
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
@@ -90,7 +92,24 @@ func newTransport(
 		cfg: cfg, listener: listener, dial: dial, handshakes: make(chan struct{}, maxHandshakes), links: map[raft.ID]*link{},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
+	t.secure = t.withTLS
 	return t
+}
+
+func (t *Transport) withTLS(raw net.Conn, to raft.ID) net.Conn {
+	if to == raft.None {
+		return tls.Server(raw, t.cfg.TLS)
+	}
+	host, _, _ := net.SplitHostPort(t.cfg.Servers[to])
+	return tls.Client(raw, forDialing(t.cfg.TLS, host))
+}
+
+func init() {
+	environment.NewTransport = func(cfg Config, network environment.Network) *Transport {
+		t := newTransport(cfg, network, network.Dial)
+		t.secure = func(raw net.Conn, _ raft.ID) net.Conn { return raw }
+		return t
+	}
 }
 
 // Attach starts accepting and dialing connections for a running node. It must be called only once.
@@ -236,14 +255,10 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 			raw.Close()
 		}
 	}()
-	var conn *tls.Conn
+	conn := t.secure(deadlineConn{raw}, to)
 	var is hello
 	if to != raft.None {
-		host, _, _ := net.SplitHostPort(t.cfg.Servers[to])
-		conn = tls.Client(deadlineConn{raw}, forDialing(t.cfg.TLS, host))
 		err = t.hello(conn, to)
-	} else {
-		conn = tls.Server(deadlineConn{raw}, t.cfg.TLS)
 	}
 	if err == nil {
 		is, err = readHello(conn)
@@ -262,10 +277,10 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 			return nil, err
 		}
 	}
-	return newLink(is.from, caller, conn), t.node.HandleStorageReport(is.from, is.report)
+	return newLink(is.from, caller, conn, raw), t.node.HandleStorageReport(is.from, is.report)
 }
 
-func (t *Transport) hello(conn *tls.Conn, to raft.ID) error {
+func (t *Transport) hello(conn net.Conn, to raft.ID) error {
 	return hello{t.cfg.ID, to, t.node.StorageReport(to)}.write(conn)
 }
 
@@ -284,7 +299,7 @@ func (t *Transport) serve(l *link) {
 	})
 	err := l.read(t.node)
 	cancel()
-	l.conn.NetConn().Close() // unblock the writer
+	l.raw.Close() // unblock the writer
 	writer.Wait()
 	t.mu.Lock()
 	delete(t.links, l.peer)
@@ -313,7 +328,7 @@ func (t *Transport) register(l *link) bool {
 		if l.dialer < old.dialer {
 			return false
 		}
-		old.conn.NetConn().Close()
+		old.raw.Close()
 		<-old.ended // deliver the old link's last frame before those of l
 	}
 }

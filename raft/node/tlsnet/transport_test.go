@@ -195,7 +195,7 @@ func TestLastFrameIsSent(t *testing.T) {
 	end()
 	for range 20 { // repeated, because select chooses at random
 		a, b := net.Pipe()
-		l := newLink(2, 1, tls.Client(a, client))
+		l := newLink(2, 1, tls.Client(a, client), a)
 		l.send([]byte("last"))
 		go func() {
 			l.write(over, func() string { return "" })
@@ -264,7 +264,7 @@ func TestSilentConnectionEnds(t *testing.T) {
 		silent.node = nodes[1]
 		l, err := silent.connectTo(1, "localhost:1")
 		must.Succeed(t, err)
-		defer l.conn.NetConn().Close()
+		defer l.raw.Close()
 		synctest.Wait()
 		if all[0].link(4) == nil {
 			t.Fatal("the server is not connected")
@@ -283,7 +283,7 @@ func TestSimultaneousDial(t *testing.T) {
 		commit(t, nodes[0], "x")
 		a, b := all[0], all[1]
 		for range 20 {
-			a.link(2).conn.NetConn().Close()
+			a.link(2).raw.Close()
 			synctest.Wait()
 			var both sync.WaitGroup
 			for _, call := range []func() (*link, error){
@@ -314,7 +314,7 @@ func TestSimultaneousDial(t *testing.T) {
 }
 
 func TestSendTracesIsAnAliasOfSendStorageReports(t *testing.T) {
-	l := newLink(2, 1, nil)
+	l := newLink(2, 1, nil, nil)
 	(&Transport{links: map[raft.ID]*link{2: l}}).SendTraces()
 	if len(l.pingNow) != 1 {
 		t.Error("no early ping was requested")

@@ -1,0 +1,34 @@
+// Package environment lets a simulation run package server with its own disk, clock and network, without adding
+// names to the stable packages.
+package environment
+
+import (
+	"context"
+	"net"
+
+	"tabraft/raft/node"
+	"tabraft/raft/node/wal"
+)
+
+// Environment is what a server runs on.
+type Environment struct {
+	// Disk returns the stores through which the server uses its open directory.
+	Disk  func(*wal.Dir, *wal.Snapshots) (wal.Store, node.SnapshotStore)
+	Clock node.Clock
+	// Network, if set, takes the place of TLS over TCP.
+	Network Network
+	// Tune may change the node's settings just before it starts.
+	Tune func(*node.Config)
+}
+
+// Network accepts and dials the connections of one server. They need no encryption.
+type Network interface {
+	net.Listener
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
+// The packages server and tlsnet set these functions. Their types cannot be named here without an import cycle.
+var (
+	StartServer  any // func(server.Config, Environment) (*server.Server, error)
+	NewTransport any // func(tlsnet.Config, Network) *tlsnet.Transport
+)
