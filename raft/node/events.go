@@ -39,9 +39,8 @@ const (
 	EventSnapshotFailed
 	// EventRecovery: Status.Recovery changed.
 	EventRecovery
-	// EventSlowApply: with Err set, the state machine hangs in the Apply of entry Index. If Peer is set, too, this
-	// leader transfers leadership to Peer for that reason. With a nil Err, that Apply call has returned. See
-	// StartConcurrent.
+	// EventSlowApply: with Err set, the state machine has fallen behind at entry Index. If Peer is set, too, this
+	// leader transfers leadership to Peer for that reason. With a nil Err, it has caught up. See StartConcurrent.
 	EventSlowApply
 )
 

@@ -49,9 +49,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	case wire.KindPropose, wire.KindProposeSession:
 		n.handlePropose(now, f)
 	case wire.KindFetch, wire.KindBlock:
-		if n.worker != nil {
-			n.worker.handleBlock(now, f)
-		}
+		n.executor.handleBlock(now, f)
 	case wire.KindProposeReply:
 		n.proposals.HandleReplies(n.proposalRound(now), f.Replies)
 	case wire.KindRemove:
@@ -100,10 +98,7 @@ func (n *Node) step(now time.Duration, m *raft.Message) error {
 		return err
 	}
 	if m.Chunk != nil && m.Chunk.External {
-		if n.worker == nil {
-			return errNotConcurrent
-		}
-		return n.worker.install(now, m)
+		return n.executor.install(now, m)
 	}
 	return n.core.Step(now, *m)
 }

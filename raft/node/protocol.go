@@ -27,7 +27,7 @@ func (n *Node) noteProtocol(peer raft.ID, protocol int) {
 // outdatedMembers returns the members that have announced an older protocol than this server's. In a cluster that has
 // commands but no sessions, a member that has announced nothing counts as old, too.
 func (n *Node) outdatedMembers() (old []raft.ID) {
-	presumedOld := n.worker != nil && n.worker.hasOnlyPlainCommands()
+	presumedOld := n.executor.hasOnlyPlainCommands()
 	for _, id := range n.core.Configuration().Members() {
 		protocol, heard := n.protocols[id]
 		if heard && protocol < n.protocol || !heard && presumedOld && id != n.cfg.ID {

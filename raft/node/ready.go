@@ -32,11 +32,13 @@ func (n *Node) processReady(now time.Duration) {
 			n.save(now, rd.Save)
 		}
 		if rd.Snapshot != nil {
-			if n.restore(rd.Snapshot); n.err != nil {
+			if n.executor.restore(rd.Snapshot); n.err != nil {
 				return
 			}
 		}
-		n.apply(rd.Committed)
+		if len(rd.Committed) > 0 {
+			n.executor.apply(rd.Committed)
+		}
 		n.reads.Grant(rd.Reads)
 		if rd.Save != nil {
 			n.takeSaveResults(now) // a fast storage may have finished the save already
@@ -80,38 +82,4 @@ func (n *Node) send(ms []raft.Message) {
 func sameAppend(a, b raft.Message) bool {
 	return a.Type == raft.AppendEntries && b.Type == raft.AppendEntries && a.Term == b.Term && a.Round == b.Round &&
 		a.Commit == b.Commit && a.LogIndex == b.LogIndex && len(a.Entries) == len(b.Entries)
-}
-
-// apply applies committed entries, and answers the clients that wait for them.
-func (n *Node) apply(entries []raft.Entry) {
-	if len(entries) == 0 {
-		return
-	}
-	if n.worker != nil {
-		n.worker.apply(entries)
-		return
-	}
-	bytes := 0
-	for i := range entries {
-		e := &entries[i]
-		bytes += appliedOverhead + len(e.Data)
-		var result []byte
-		switch e.Kind {
-		case raft.EntryCommand:
-			result = n.cfg.Machine.Apply(e.Index, e.Data)
-		case raft.EntryUpgrade:
-			if err := upgrade(n.cfg.Machine, e); err != nil {
-				n.end(err)
-				return
-			}
-		case raft.EntrySession:
-			n.end(errNotConcurrent)
-			return
-		}
-		n.answer(e, result, true)
-	}
-	n.applied, n.busy = entries[len(entries)-1].Index, len(entries) > 1
-	n.emit(Event{Kind: EventApplied, Entries: entries})
-	n.forwarded.Flush(n.cfg.Transport, n.header(), n.peers)
-	n.noteApplied(bytes)
 }

@@ -134,7 +134,7 @@ func (n *Node) takeSaveResults(now time.Duration) {
 		if n.saving.end(x.seq); x.seq == 0 {
 			continue // a save by storeCommit, which the core did not request
 		}
-		if n.worker != nil && n.worker.holdSave(x.seq) {
+		if n.executor.holdSave(x.seq) {
 			continue
 		}
 		if n.saved(now, x.seq); n.err != nil {

@@ -7,26 +7,41 @@ import (
 	"tabraft/raft"
 )
 
-// slow_apply.go: handles a worker's state machine that hangs in Apply, for example because its database is stalled.
-// The server keeps voting and storing entries. But as the leader it could answer none of its own clients, and only a
-// limited number of other servers' commands may wait for it. So it notifies the observer and transfers leadership.
+// slow_apply.go: handles a worker's state machine that falls behind, because one of its calls hangs or because all are
+// slow. The server keeps voting and storing entries. But as the leader it could answer none of its own clients in time,
+// and only a limited number of other servers' commands may wait for it. So it notifies the observer and transfers
+// leadership.
 //
-// It transfers only to a voter whose storage report shows that it has applied the entry. So a command that is slow on
-// every server causes no election.
+// It transfers only to a voter whose storage report shows that it keeps up. So commands that are slow on every server
+// cause no election.
 
-// slowApply is how long one call of Apply may take before it counts as hanging, and the time between two attempts to
-// transfer leadership. It is less than ProposeTimeout, so that other servers' commands wait for the new leader.
-const slowApply = 3 * time.Second
+const (
+	// slowApply is how far a state machine may fall behind, and the time between two attempts to transfer leadership.
+	// It is less than ProposeTimeout, so that other servers' commands wait for the new leader.
+	slowApply = 3 * time.Second
+	// keepsUp is how far the next leader may seem to be behind. It allows for the age of its report.
+	keepsUp = 2 * time.Second
+	// The commitIndex is sampled every sampleInterval, as long as fewer than maxSamples are unapplied.
+	sampleInterval = 250 * time.Millisecond
+	maxSamples     = 1024
+)
 
-var errSlowApply = errors.New("the state machine's Apply has not returned for 3 seconds")
+var errSlowApply = errors.New("the state machine is more than 3 seconds behind")
 
-// applyWatch detects calls of Apply that hang. Only the event loop uses it.
-type applyWatch struct {
-	// index is the entry that the worker was applying in the last round, or 0, and since is when that was first seen.
+// commitSample says that an entry was committed at a certain time.
+type commitSample struct {
 	index uint64
-	since time.Duration
-	slow  bool          // the call has taken at least slowApply
-	next  time.Duration // the earliest next attempt to transfer
+	at    time.Duration
+}
+
+// applyWatch measures how far the state machine is behind. Only the event loop uses it.
+type applyWatch struct {
+	unapplied []commitSample // the oldest first
+	sampledAt time.Duration
+	since     time.Duration // the time of the oldest sample or, if that is earlier, the start of the current call
+	slow      bool          // since is at least slowApply ago
+	index     uint64        // the next entry to apply when slow was set
+	next      time.Duration // the earliest next attempt to transfer
 	// reported has the last applied index of other servers, from their latest storage reports.
 	reported map[raft.ID]uint64
 }
@@ -39,29 +54,43 @@ func (a *applyWatch) noteReport(from raft.ID, applied uint64) {
 	a.reported[from] = applied
 }
 
-// checkSlowApply checks whether Apply hangs. It needs no timer, because the core's deadlines cause rounds often enough.
+// checkSlowApply checks whether the state machine is behind. It needs no timer, because the core's deadlines cause
+// rounds often enough.
 func (w *worker) checkSlowApply(now time.Duration) {
 	n, a := w.n, &w.n.applyWatch
-	if index := w.applying.Load(); index != a.index || index == 0 {
-		if a.slow {
-			n.emit(Event{Kind: EventSlowApply, Index: a.index})
-		}
-		a.index, a.since, a.slow = index, now, false
-		return
+	for len(a.unapplied) > 0 && a.unapplied[0].index <= n.applied {
+		a.unapplied = a.unapplied[1:]
 	}
-	if now-a.since < slowApply {
-		return
+	if n.observed.commit > n.applied && now-a.sampledAt >= sampleInterval && len(a.unapplied) < maxSamples {
+		a.unapplied, a.sampledAt = append(a.unapplied, commitSample{n.observed.commit, now}), now
 	}
-	if !a.slow {
-		a.slow = true
+	if a.since = time.Duration(w.calledAt.Load()); len(a.unapplied) > 0 {
+		a.since = min(a.since, a.unapplied[0].at)
+	}
+	switch slow := a.since <= now-slowApply; {
+	case slow && !a.slow:
+		a.slow, a.index = true, n.applied+1
 		n.emit(Event{Kind: EventSlowApply, Index: a.index, Err: errSlowApply})
+	case a.slow && a.since > now-keepsUp:
+		a.slow = false
+		n.emit(Event{Kind: EventSlowApply, Index: a.index})
+	case slow && len(a.unapplied) > 0 && now >= a.next && n.observed.role == raft.Leader:
+		w.transferToFaster(now)
 	}
-	if now < a.next || n.core.View().Role != raft.Leader {
-		return
+}
+
+// transferToFaster transfers leadership to the voter that has applied the most, provided that it keeps up.
+func (w *worker) transferToFaster(now time.Duration) {
+	n, a := w.n, &w.n.applyWatch
+	due := a.unapplied[0].index
+	for _, sample := range a.unapplied {
+		if now-sample.at >= keepsUp {
+			due = sample.index
+		}
 	}
 	st, best := n.core.Status(), raft.None
 	for _, p := range st.Progress {
-		if st.Configuration.IsVoter(p.ID) && now-p.LastHeard < n.electionTimeout() && a.reported[p.ID] >= a.index &&
+		if st.Configuration.IsVoter(p.ID) && now-p.LastHeard < n.electionTimeout() && a.reported[p.ID] >= due &&
 			(best == raft.None || a.reported[p.ID] > a.reported[best]) {
 			best = p.ID
 		}

@@ -76,39 +76,18 @@ func (n *Node) snapshotNow(done func(uint64, error)) {
 		done(0, ErrNothingApplied)
 		return
 	}
-	if n.applied > s.index && n.worker != nil {
-		s.waiting = append(s.waiting, snapshotWaiter{n.applied, done}) // the worker takes a snapshot in this round
-		return
-	}
 	if n.applied > s.index {
-		if err := n.compact(); err != nil {
+		if err := n.executor.requestSnapshot(); err != nil {
 			done(0, err)
 			return
 		}
 	}
-	if s.index <= s.durable {
-		done(s.index, nil)
+	index := max(s.index, n.applied)
+	if index <= s.durable {
+		done(index, nil)
 		return
 	}
-	s.waiting = append(s.waiting, snapshotWaiter{s.index, done})
-}
-
-// restore sets the state machine to a snapshot from storage or from the leader.
-func (n *Node) restore(snapshot *raft.Snapshot) {
-	if n.worker != nil {
-		n.worker.restore(snapshot)
-		return
-	}
-	if snapshot.External {
-		n.end(errNotConcurrent)
-		return
-	}
-	if err := n.cfg.Machine.Restore(snapshot.Data); err != nil {
-		n.end(fmt.Errorf("restoring the snapshot up to entry %d: %w", snapshot.Index, err))
-		return
-	}
-	n.restored(snapshot.Index, len(snapshot.Data))
-	n.planSnapshot(len(snapshot.Data))
+	s.waiting = append(s.waiting, snapshotWaiter{index, done})
 }
 
 // restored updates the node's bookkeeping after the state machine was restored from a snapshot.
@@ -118,52 +97,6 @@ func (n *Node) restored(index uint64, size int) {
 	n.proposals.Restored(index)
 	n.forwarded.Restored(index)
 	n.emit(Event{Kind: EventRestored, Index: index, Size: size})
-}
-
-// noteApplied counts applied bytes, and takes a snapshot if it is time.
-func (n *Node) noteApplied(bytes int) {
-	s := &n.snapshots
-	s.applied += bytes
-	if n.cfg.SnapshotBytes < 0 || s.applied < s.due || n.transfersBeforeSnapshot() {
-		return
-	}
-	if err := n.compact(); err != nil {
-		n.reject(raft.None, err)
-		n.snapshotFailed(err)
-		n.planSnapshot(2 * s.due)
-	}
-}
-
-// transfersBeforeSnapshot reports whether this leader is transferring leadership, in order to take its snapshot as a
-// follower. It tries once per term and snapshot.
-func (n *Node) transfersBeforeSnapshot() bool {
-	s, v := &n.snapshots, n.core.View()
-	if s.took < n.electionTimeout()/4 || v.Role != raft.Leader {
-		return false
-	}
-	if s.asked != v.Term {
-		s.asked = v.Term
-		n.transferToBest(n.now(), 0)
-	}
-	return n.core.View().Transferring != raft.None
-}
-
-// compact takes a snapshot.
-func (n *Node) compact() error {
-	began := n.now()
-	data := n.cfg.Machine.Snapshot()
-	n.snapshots.took = n.now() - began
-	size := len(data)
-	if err := n.checkSnapshotSize(size); err != nil {
-		return err
-	}
-	err := n.core.Compact(n.applied, data)
-	if err != nil {
-		return fmt.Errorf("taking a snapshot up to entry %d: %w", n.applied, err)
-	}
-	n.compacted(n.applied, size)
-	n.planSnapshot(size)
-	return nil
 }
 
 func (n *Node) checkSnapshotSize(size int) error {

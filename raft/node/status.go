@@ -18,7 +18,8 @@ type Status struct {
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
-	// ApplySilent is how long the current call of Apply has taken after StartConcurrent, or 0 if it does not hang.
+	// ApplySilent is how far the state machine is behind after StartConcurrent: how long its current call has taken, or
+	// a committed entry has waited for it. It is 0 until that reaches 3 seconds.
 	ApplySilent time.Duration
 	// RemoveAfter is the current value of Config.RemoveAfter.
 	RemoveAfter time.Duration

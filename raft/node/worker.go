@@ -8,7 +8,6 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/internal/proposal"
-	"tabraft/raft/wire"
 )
 
 // worker.go: runs the state machine on its own goroutine, so that Raft never waits for it. The event loop queues
@@ -24,28 +23,11 @@ const (
 	reportInterval = 5 * time.Millisecond
 )
 
-// background is the part of a node that only StartConcurrent adds. It is an interface so that programs which use Start,
-// such as tabs, do not link the worker's code. propose and betweenEntries may be called from any goroutine, and the
-// other methods only from the event loop.
-type background interface {
-	propose(command []byte, deadline time.Duration, done func(Result, error))
-	betweenEntries(f func(ReadResult, error))
-	maySession() (may, known bool)
-	hasOnlyPlainCommands() bool
-	apply(entries []raft.Entry)
-	restore(s *raft.Snapshot)
-	collect(now time.Duration)
-	holdSave(seq uint64) bool
-	install(now time.Duration, m *raft.Message) error
-	handleBlock(now time.Duration, f wire.Frame) // by value, or every frame would escape to the heap
-	stop()
-}
-
 // StartConcurrent is like Start, for a server in its own process. It adds three things:
 //
 //   - Propose and ProposeFunc apply a command exactly once, with any state machine, and deliver results of any size.
 //   - The state machine has its own goroutine, so it may be slow. It still gets one call at a time. A leader whose
-//     Apply hangs transfers leadership to a server that has applied the command.
+//     state machine falls behind transfers leadership to a server that keeps up.
 //   - Snapshots are files in store. They are written and transferred while commands are committed, and the snapshots of
 //     a Streamer are never in memory as a whole.
 //
@@ -63,16 +45,17 @@ func StartConcurrent(cfg Config, store SnapshotStore) (*Node, error) {
 	}
 	w.n, w.acknowledged = n, n.saving.stored
 	w.wake.L = &w.mu
+	w.calledAt.Store(int64(never))
 	w.client = NewClient(n, appendStamp(nil, cfg.ID, Stamp{}), sessionWindow)
 	w.client.kind, w.stamp = raft.EntrySession, stamper(cfg.ID)
-	n.worker, n.protocol = w, sessionProtocol
+	n.executor, n.protocol = w, sessionProtocol
 	w.running.Go(w.run)
 	w.running.Go(w.serveBlocks)
 	go n.run()
 	return n, nil
 }
 
-// worker runs the state machine on its own goroutine. It implements background.
+// worker runs the state machine on its own goroutine. It implements executor.
 type worker struct {
 	n        *Node
 	store    SnapshotStore
@@ -81,9 +64,9 @@ type worker struct {
 	requests chan blockRequest
 	quit     chan struct{} // closed when the server stops
 	running  sync.WaitGroup
-	backlog  atomic.Int64  // bytes of entries that are queued
-	applying atomic.Uint64 // the index of the entry that is being applied, or 0
-	evicted  uint64        // the last entry that was left in storage at the start, or 0: see evict.go
+	backlog  atomic.Int64 // bytes of entries that are queued
+	calledAt atomic.Int64 // when the current call of the state machine began, or never
+	evicted  uint64       // the last entry that was left in storage at the start, or 0: see evict.go
 
 	mu        sync.Mutex
 	wake      sync.Cond
@@ -171,15 +154,28 @@ func (w *worker) betweenEntries(f func(ReadResult, error)) {
 	w.wake.Signal()
 }
 
+func (w *worker) withMachine(done func(Result, error)) func(Result, error) {
+	return func(r Result, err error) {
+		if err != nil {
+			done(r, err)
+			return
+		}
+		w.betweenEntries(func(ReadResult, error) { done(r, nil) })
+	}
+}
+
 // run is the worker's goroutine.
 func (w *worker) run() {
 	reported := w.n.now()
+	w.calledAt.Store(int64(reported))
 	w.mu.Lock()
 	for w.err == nil {
 		if len(w.calls) == 0 && len(w.queue) == 0 && w.restores == nil {
 			w.busySince = never
+			w.calledAt.Store(int64(never))
 			w.wake.Wait()
 			w.busySince = w.n.now()
+			w.calledAt.Store(int64(w.busySince))
 			continue
 		}
 		if w.restores == nil && len(w.queue) > 0 && w.queue[0][0].Index > w.at.Index+1 {
@@ -195,11 +191,10 @@ func (w *worker) run() {
 		if o.restored != nil {
 			o.err = w.load(o.restored, w.quit)
 		} else if o.entry != nil {
-			w.applying.Store(o.entry.Index)
 			w.execute(&o)
-			w.applying.Store(0)
 		}
 		now := w.n.now()
+		w.calledAt.Store(int64(now))
 		w.mu.Lock()
 		if o.restored == nil && o.entry == nil {
 			continue

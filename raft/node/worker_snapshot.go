@@ -34,6 +34,9 @@ type Streamer interface {
 	RestoreStream(r io.Reader) error
 }
 
+// requestSnapshot has nothing to do, because snapshotIfDue sees the waiting caller later in this round.
+func (w *worker) requestSnapshot() error { return nil }
+
 // snapshotIfDue begins a snapshot if a caller of Snapshot or a follower needs it, or if enough bytes were applied.
 func (w *worker) snapshotIfDue(now time.Duration) {
 	s := &w.n.snapshots

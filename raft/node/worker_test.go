@@ -155,7 +155,7 @@ func TestTransferOfASnapshotSurvivesFaults(t *testing.T) {
 				c.until("the transfer is under way", 5*time.Second, func() bool {
 					joiner.mu.Lock()
 					defer joiner.mu.Unlock()
-					f := joiner.worker.(*worker).fetch
+					f := joiner.executor.(*worker).fetch
 					return f != nil && f.received > 0
 				})
 				fault(c, joiner)

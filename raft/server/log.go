@@ -75,12 +75,12 @@ func (s *Server) logEvent(e node.Event) {
 func (s *Server) logSlowApply(e node.Event) {
 	switch {
 	case e.Err == nil:
-		s.log.Info("the state machine's Apply has returned", "index", e.Index)
+		s.log.Info("the state machine has caught up", "index", e.Index)
 	case e.Peer != raft.None:
-		s.log.Warn("handing leadership over, because the state machine's Apply hangs", "server", uint64(e.Peer))
+		s.log.Warn("handing leadership over, because the state machine is behind", "server", uint64(e.Peer))
 	default:
-		s.log.Warn("commands and reads at this server wait: find out what Apply waits for, or restart the server",
-			"index", e.Index, "error", e.Err)
+		s.log.Warn("commands and reads at this server wait: find out what Apply waits for, which may be Snapshot, "+
+			"Restore or a View, or restart the server", "index", e.Index, "error", e.Err)
 	}
 }
 

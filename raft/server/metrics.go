@@ -33,7 +33,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	write("tabraft_applied_index", "The last log entry that the state machine has applied.", st.LastApplied)
 	write("tabraft_snapshot_index", "The last log entry in the latest snapshot.", st.SnapshotIndex)
 	write("tabraft_storage_silent_seconds", "How long the disk has not answered.", st.StorageSilent.Seconds())
-	write("tabraft_apply_silent_seconds", "How long a call of Apply has been hanging.", st.ApplySilent.Seconds())
+	write("tabraft_apply_silent_seconds", "How far the state machine is behind.", st.ApplySilent.Seconds())
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))
