@@ -104,8 +104,11 @@ func TestSurvey(t *testing.T) {
 				reportOf(1, 2, 6, suspected, among(1, 2), uncommitted)}},
 			surveying(4)},
 		"force takes the best log that can win": {
-			survey{reports: []Report{reportOf(2, 2, 5), reportOf(4, 2, 9, learning), self}, forced: true},
+			survey{reports: []Report{reportOf(2, 2, 5), reportOf(4, 2, 9, learning, uncommitted), self}, forced: true},
 			catchUp(2+forcedTermGap, Position{2, 5}, 2)},
+		"force keeps what a learner has committed": {
+			survey{reports: []Report{reportOf(2, 2, 5), reportOf(4, 2, 9, learning), self}, forced: true},
+			surveying(3)},
 		"force needs a majority": {survey{reports: []Report{self}, forced: true}, surveying(2, 3)},
 	} {
 		if got := c.conclude(); fmt.Sprint(got) != fmt.Sprint(c.want) {

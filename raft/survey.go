@@ -18,11 +18,12 @@ import "slices"
 // voters includes an intact server, which would know of a later configuration. Otherwise only the driver's list of
 // servers can tell.
 //
-// Force. The operator accepts the loss, and the most up-to-date log that can win an election becomes the floor.
+// Force. The operator accepts the loss, and the most up-to-date log that can win an election becomes the floor. Only
+// the entries of absent servers are given up, so that log must have all that a connected learner has committed.
 
 // forcedTermGap is added to the term by a forced recovery. The absent servers may have used later terms than the
 // connected ones know. If both sides had different entries with the same index and term, the consistency check could
-// not tell them apart.
+// not tell them apart. The gap also records the forced recovery in the log, for package internal/recovery.
 const forcedTermGap = 1000
 
 // survey holds all inputs to the decision whether a survey can end.
@@ -48,7 +49,8 @@ func (s *survey) conclude() surveyResult {
 	if witness := s.best(s.showsNewCommit); witness != nil {
 		return surveyResult{phase: CatchingUp, term: s.fence.Term, floor: s.fence, holder: witness.From}
 	}
-	if winner := s.best(func(r *Report) bool { return s.canWin(r, anyServer) }); s.forced && winner != nil {
+	winner := s.best(func(r *Report) bool { return s.canWin(r, anyServer) })
+	if s.forced && winner != nil && s.isCurrent(winner) {
 		return s.catchUpWith(winner, forcedTermGap)
 	}
 	if s.best(func(r *Report) bool { return s.canWin(r, isIntact) }) != nil && s.best(isOutdated) == nil {
@@ -58,25 +60,16 @@ func (s *survey) conclude() surveyResult {
 }
 
 func (s *survey) concludeFromEverybody() surveyResult {
-	var committed Position
-	for i := range s.reports {
-		if committed.before(s.reports[i].Commit) {
-			committed = s.reports[i].Commit
-		}
-	}
-	// A log without the committed entries cannot win an election, and its configuration may name servers that were
-	// removed long ago.
-	current := func(r *Report) bool { return !r.Last.before(committed) }
 	everybody := union(s.servers, nil)
 	for i := range s.reports {
-		if r := &s.reports[i]; current(r) {
+		if r := &s.reports[i]; s.isCurrent(r) {
 			everybody = union(everybody, r.Configuration.voters())
 		}
 	}
 	waiting := slices.DeleteFunc(everybody, func(id ID) bool { return s.reportOf(id) != nil })
 	latest := &s.best(anyServer).Configuration
 	// Only a server that may lead is considered, because a learner's uncommitted entries may never reach any leader.
-	candidate := s.best(func(r *Report) bool { return r.MayLead && current(r) })
+	candidate := s.best(func(r *Report) bool { return r.MayLead && s.isCurrent(r) })
 	switch {
 	case len(waiting) > 0:
 		return surveyResult{phase: Surveying, waiting: waiting}
@@ -93,6 +86,12 @@ func isIntact(r *Report) bool     { return r.Phase == Intact }
 func isRecovering(r *Report) bool { return r.Phase != Intact }
 func isLost(r *Report) bool       { return r.Lost }
 func isOutdated(r *Report) bool   { return r.Outdated }
+
+// isCurrent reports whether a log has all entries that are known to be committed. Any other log cannot win an election,
+// and its configuration may name servers that were removed long ago.
+func (s *survey) isCurrent(r *Report) bool {
+	return s.best(func(other *Report) bool { return r.Last.before(other.Commit) }) == nil
+}
 
 func (s *survey) showsNewCommit(r *Report) bool {
 	return s.fence.Term > 0 && r.Commit.Term == s.fence.Term && r.Commit.Index > s.fence.Index
