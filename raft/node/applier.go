@@ -19,11 +19,15 @@ type applier struct {
 
 // Replay sets a state machine to the state at the end of a stopped server's log, and returns the position of the last
 // entry. Unlike a running server, it also applies the entries that are not known to be committed, because some of
-// them may have been acknowledged. It calls storage.Load, and saves nothing.
+// them may have been acknowledged. It calls storage.Load, and saves nothing. If the log is empty, the
+// result is the latest snapshot in a store from wal.OpenReadOnly, whose term is unknown and given as 1.
 func Replay(storage Storage, store SnapshotStore, machine StateMachine) (ReadResult, error) {
 	st, readEvicted, err := loadTail(storage)
 	if err != nil {
 		return ReadResult{}, err
+	}
+	if st.Snapshot == nil && len(st.Entries) == 0 {
+		st.Snapshot = survivingSnapshot(store)
 	}
 	a := applier{machine: machine}
 	if st.Snapshot != nil {

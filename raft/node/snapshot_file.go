@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 
 	"tabraft/raft"
 )
@@ -63,6 +64,21 @@ func (r reference) encode() []byte {
 
 // name returns the name of the file. Names sort by index.
 func (r reference) name() string { return fmt.Sprintf("snapshot-%020d-%016x", r.index, r.sum) }
+
+// survivingSnapshot returns the latest snapshot of a store that can name it without the log, or nil.
+func survivingSnapshot(store SnapshotStore) *raft.Snapshot {
+	finder, ok := store.(interface{ Latest() fs.FileInfo })
+	if !ok || finder.Latest() == nil {
+		return nil
+	}
+	file, r := finder.Latest(), reference{}
+	if _, err := fmt.Sscanf(file.Name(), "snapshot-%d-%x", &r.index, &r.sum); err != nil {
+		return nil
+	}
+	size := uint64(file.Size())
+	r.size = size - (size+blockSize+crcSize-1)/(blockSize+crcSize)*crcSize
+	return &raft.Snapshot{Index: r.index, Term: 1, Data: r.encode(), External: true}
+}
 
 func (r reference) blocks() uint64 { return (r.size + blockSize - 1) / blockSize }
 

@@ -17,7 +17,8 @@ import (
 //   - An empty marker file, which gets a new name whenever the directory is opened or closed. A copy that is written
 //     over the existing files brings back a marker with an earlier name, unless the server has run ever since.
 //
-// A snapshot of a whole file system or disk leaves neither kind of evidence.
+// Both are only hints. A snapshot of a whole file system leaves neither, and neither does a tool that overwrites only
+// the changed files and deletes the others.
 
 const (
 	originName   = "origin"

@@ -117,7 +117,7 @@ func eachItem(payload []byte, f func(kind byte, item []byte) error) error {
 func replay(log io.ReaderAt, h *header, size int64, f func(payload []byte) error) (end int64, err error) {
 	salt := h.salt[:]
 	end = headerSize
-	in := bufio.NewReaderSize(io.NewSectionReader(log, end, size-end), 1<<20)
+	in := bufio.NewReaderSize(io.NewSectionReader(log, end, size-end), int(min(size, 1<<20)))
 	for end < size {
 		payload, torn, err := readRecord(in, salt, end, size)
 		if err != nil {

@@ -82,12 +82,12 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		return err
 	}
 	switch {
+	case !known && d.intact == headerSize && latestSnapshot(d.identity.path) != nil:
+		err = d.noteDamage(fieldLost, "the log is empty, but the directory has a snapshot", f)
 	case !known && !hadLength:
 	case was.generation > d.header.generation || was.generation == d.header.generation && was.size > d.intact:
 		d.logger.Warn("the log is shorter than it was", "file", d.log().Name(), "bytes", d.intact, "before", was.size)
-		if d.intact > headerSize { // with no intact record, even the server's id is lost
-			err = d.noteDamage(fieldLost, "the log is shorter than it was", f)
-		}
+		err = d.noteDamage(fieldLost, "the log is shorter than it was", f)
 	case !known || d.identity.isCopy(was.fingerprint):
 		const reason = "the directory was copied or restored"
 		d.logger.Warn(reason, "file", d.log().Name())

@@ -4,6 +4,7 @@ package wal
 
 import (
 	"errors"
+	"io"
 	"os"
 	"syscall"
 )
@@ -13,12 +14,28 @@ import (
 type dirLock struct{ file *os.File }
 
 func lockDir(path string) (*dirLock, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := openLocked(path, os.O_RDWR|os.O_CREATE, syscall.LOCK_EX)
+	if err != nil {
+		return nil, err
+	}
+	if err := writePID(f); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return &dirLock{f}, nil
+}
+
+func lockForReading(path string) (io.Closer, error) {
+	return openLocked(path, os.O_RDONLY, syscall.LOCK_SH)
+}
+
+func openLocked(path string, flag, how int) (*os.File, error) {
+	f, err := os.OpenFile(path, flag, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	for {
-		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		err = syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB)
 		if !errors.Is(err, syscall.EINTR) {
 			break
 		}
@@ -30,11 +47,7 @@ func lockDir(path string) (*dirLock, error) {
 		}
 		return nil, err
 	}
-	if err := writePID(f); err != nil {
-		f.Close()
-		return nil, err
-	}
-	return &dirLock{f}, nil
+	return f, nil
 }
 
 func (l *dirLock) Close() error { return l.file.Close() }

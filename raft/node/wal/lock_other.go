@@ -4,6 +4,7 @@ package wal
 
 import (
 	"errors"
+	"io"
 	"os"
 )
 
@@ -24,6 +25,14 @@ func lockDir(path string) (*dirLock, error) {
 		return nil, err
 	}
 	return &dirLock{path}, nil
+}
+
+// lockForReading only checks that no server has the directory.
+func lockForReading(path string) (io.Closer, error) {
+	if _, err := os.Stat(path); err != nil {
+		return nil, err
+	}
+	return nil, lockedError(path, "; if that does not run any more, delete "+path)
 }
 
 func (l *dirLock) Close() error { return os.Remove(l.path) }
