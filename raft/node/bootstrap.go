@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/internal/recovery"
 )
 
-// bootstrap.go: bootstraps a cluster of several servers. internal/recovery/bootstrap.go has the rules.
+// bootstrap.go: finds the cluster of an empty server, or bootstraps one. Package recovery has the rules.
 
 // Bootstrap describes the cluster that an empty server would bootstrap.
 type Bootstrap struct {
@@ -32,6 +32,8 @@ const canBootstrap = runtime.GOOS != "js"
 
 // errHalfBootstrapped is returned by beginBootstrap for a storage that has log entries but no cluster id.
 var errHalfBootstrapped = errors.New("the storage has entries, but no cluster id: start with empty storage")
+
+var errSeveralClusters = errors.New("the servers that answer belong to different clusters: stop those of the wrong one")
 
 // bootstrapping is the state of a server in PhaseBootstrap.
 type bootstrapping struct {
@@ -65,22 +67,36 @@ func storedAfter(first *raft.Save) raft.Stored {
 	return raft.Stored{HardState: first.HardState, Snapshot: first.Snapshot, Entries: slices.Clone(first.Entries)}
 }
 
-// advanceBootstrap bootstraps a cluster or enters an existing one, if the storage reports so far allow it.
+// findCluster lets an empty server enter an existing cluster or bootstrap one, if the storage reports so far allow it.
+func (n *Node) findCluster(now time.Duration) {
+	r := &n.recovery
+	mayBootstrap := r.bootstrap != nil && r.stored.Lost == ""
+	cluster, found := r.entry.Choose(now, r.others(n.cfg.ID), r.heard, func(report *recovery.Report) bool {
+		return !mayBootstrap || r.bootstrap.InUse(report, r.heard)
+	})
+	switch {
+	case cluster != 0:
+		r.bootstrap, r.history = nil, recovery.History{Joining: true}
+		r.noteLoss(n.core, now, recovery.EmptyStorage)
+		r.save()
+		n.enterCluster(cluster)
+		n.membership.changes++
+	case found > 1:
+		n.reject(raft.None, errSeveralClusters)
+	case canBootstrap && mayBootstrap && found == 0:
+		n.advanceBootstrap(now)
+	case r.bootstrap != nil:
+		r.setStatus(n.emit, RecoveryStatus{Phase: PhaseBootstrap, Reason: r.stored.Lost, Waiting: r.others(n.cfg.ID)})
+	}
+}
+
 func (n *Node) advanceBootstrap(now time.Duration) {
 	r := &n.recovery
-	if n.membership.entering {
-		return
-	}
-	switch d := r.bootstrap.Decide(now, r.heard); {
-	case d.Cluster == 0:
+	switch d := r.bootstrap.Decide(now, r.heard); d.Cluster {
+	case 0:
 		r.setStatus(n.emit, RecoveryStatus{Phase: PhaseBootstrap, Waiting: d.Waiting, Mismatched: d.Mismatched})
-	case d.InUse:
-		r.bootstrap = nil
-		r.noteLoss(n.core, now, "the storage is empty, but the cluster exists")
-		n.enterCluster(d.Cluster)
-		n.membership.changes++
 	default:
-		r.history.Proposals = d.Proposals
+		r.history.Proposals, r.history.Age = d.Proposals, 0
 		r.save()
 		n.membership.entering = true
 		go n.completeBootstrap(d.Cluster, r.bootstrap.first)

@@ -31,8 +31,9 @@ type Config struct {
 	// unsafe once the cluster exists: a server that loses its disk and one that never started would begin a second one.
 	BootstrapWithMajority bool
 	// Repair makes a server recover under its id when other servers show that its storage was rolled back: see
-	// recovery.go. It needs a RecoveryStorage. Without Repair, a server that is behind a watermark which it reported to
-	// a running server stops with ErrRolledBack.
+	// recovery.go. A server that joins recovers, too, so that an id can be used again. Repair needs a RecoveryStorage.
+	// Without it, a server that is behind a watermark which it reported to a running server stops with
+	// ErrRolledBack.
 	Repair bool
 	// MayJoin, if set, returns the reason why a server must not be admitted, or nil. The event loop calls it, so it
 	// must not block.

@@ -21,8 +21,9 @@
 //	transfer.go    leadership transfer; placement.go moves leadership to a server with low latency
 //	latency.go     timeouts that follow the round-trip times; overload.go extends them on busy computers
 //	saving.go      saves in flight, and storage that hangs; slow_apply.go handles a state machine that lags
-//	recovery.go    evidence of lost data; report.go exchanges the storage reports, and internal/recovery reads them
-//	bootstrap.go   bootstrapping a cluster of several empty servers
+//	recovery.go    evidence of lost data; report.go exchanges the storage reports, and package recovery reads them
+//	rivals.go      servers with another history, or with a member's id
+//	bootstrap.go   how an empty server finds its cluster, or bootstraps one
 //	upgrade.go     switching to a newer version of commands
 //	executor.go    the interface to the state machine, which Start runs in the event loop
 //	worker.go      StartConcurrent: a goroutine for the state machine, exactly-once execution (dedup.go), and

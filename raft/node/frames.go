@@ -40,7 +40,7 @@ func (n *Node) handleFrame(now time.Duration, peer raft.ID, b []byte) {
 	if n.cluster == 0 {
 		return // no cluster has admitted this server yet
 	}
-	if !n.checkCluster(&f) {
+	if !n.checkCluster(&f) || n.recovery.stopAt != 0 {
 		return
 	}
 	switch f.Kind {
@@ -69,9 +69,6 @@ func (n *Node) handleMessages(now time.Duration, f *wire.Frame) {
 		m := &f.Messages[i]
 		m.To = n.cfg.ID
 		n.emitMessage(EventReceived, m.From, m)
-		if m.Type == raft.RequestPreVote || m.Type == raft.RequestVote {
-			n.checkVoterIsNotEmpty(now)
-		}
 		err := n.step(now, m)
 		if err != nil {
 			n.reject(f.From, err)

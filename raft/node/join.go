@@ -70,7 +70,7 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	} else if now < m.next {
 		return false
 	}
-	if n.recovery.Phase == PhaseBootstrap {
+	if n.recovery.Phase == PhaseBootstrap || n.cfg.Repair && n.cluster == 0 { // findCluster comes first
 		m.next = never
 		return false
 	}
@@ -84,7 +84,8 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 	m.next = next
 	if to != raft.None {
 		n.noteAsked(to)
-		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled || n.isEmptyInitialVoter()}))
+		expelled = expelled && !n.recovery.history.Joining || n.isEmptyInitialVoter()
+		n.cfg.Transport.Send(to, wire.AppendJoin(nil, n.header(), wire.Join{Expelled: expelled}))
 	}
 	return false
 }

@@ -26,7 +26,7 @@ func (n *Node) processReady(now time.Duration) {
 		n.send(rd.Messages)
 		if rd.Save != nil {
 			if rd.Save.Snapshot != nil {
-				n.recovery.saveHistory()
+				n.recovery.saveHistory() // it summarizes the entries that compaction deletes
 			}
 			n.noteSave(rd.Save)
 			n.save(now, rd.Save)

@@ -173,6 +173,7 @@ func TestServerWithTheLostWritesStopsAfterBothSidesHaveCompacted(t *testing.T) {
 		f.up(1, 2, 3)
 		f.until("it stops", 5*time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
 		f.down(1)
+		time.Sleep(time.Second) // the others notice that
 		f.settle()
 	})
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -12,23 +11,20 @@ import (
 	"tabraft/raft/wire"
 )
 
-// report.go: exchanges storage reports with the other servers, and acts on them as internal/recovery decides.
+// report.go: exchanges storage reports with the other servers, and acts on them as package recovery decides.
 
 var (
 	// ErrRolledBack: the stored state is older than a state that this server reported to its peers.
 	ErrRolledBack = errors.New("storage was rolled back: it is older than the state that this server reported to " +
 		"its peers, as if a backup had been restored")
-	// ErrSuperseded: other servers have another history, which has replaced this server's or competes with it. The
-	// storage is kept, but the server does not serve from it again without AcceptLoss.
+	// ErrSuperseded: other servers have another history, which has replaced this server's. The storage is kept,
+	// but the server does not serve from it again without AcceptLoss.
 	ErrSuperseded = errors.New("other servers have committed different commands")
 )
 
 const (
 	// askInterval is the shortest time between two requests for reports, over a transport that does not exchange them.
 	askInterval = 250 * time.Millisecond
-	// A server with a competing history counts as serving clients if it has had a leader for servesAfter election
-	// timeouts. By then CheckQuorum has deposed a leader that merely resumed after a suspension.
-	servesAfter = 4
 	// maxDiverged limits Report.Diverged, because transports limit the size of a report.
 	maxDiverged = 16
 )
@@ -37,37 +33,11 @@ const (
 type reports struct {
 	// heard has the latest report of each server, until that server disconnects.
 	heard map[raft.ID]*recovery.Report
-	// ledSince has, for each server whose latest report shows a leader, the time since which all its reports have shown
-	// one.
-	ledSince map[raft.ID]time.Duration
 	// carried is set if the transport exchanges the reports itself. Otherwise this server sends them as frames. It does
 	// so at the time askAt while it is not in PhaseNormal, and whenever announce is set, which means that its status
 	// has changed.
 	carried, announce bool
 	askAt             time.Duration
-	// superseded is the error with which the server is about to stop.
-	superseded error
-}
-
-func (r *reports) init() {
-	r.heard, r.ledSince = map[raft.ID]*recovery.Report{}, map[raft.ID]time.Duration{}
-}
-
-func (r *reports) keep(now time.Duration, from raft.ID, report *recovery.Report) {
-	if r.heard[from] == nil && len(r.heard) >= recovery.MaxServers {
-		r.init()
-	}
-	r.heard[from] = report
-	if _, led := r.ledSince[from]; !report.HasLeader() {
-		delete(r.ledSince, from)
-	} else if !led {
-		r.ledSince[from] = now
-	}
-}
-
-func (r *reports) forget(id raft.ID) {
-	delete(r.heard, id)
-	delete(r.ledSince, id)
 }
 
 // StorageReport returns this server's storage report, with its watermarks, for another server's HandleStorageReport.
@@ -89,9 +59,21 @@ func (n *Node) report(to raft.ID) string {
 		}
 	}
 	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
+	report.Origin, report.Admitted = r.history.Origin, r.history.Admitted
+	report.Successor, report.Outlived = r.history.Successor, r.history.Outlived
+	if report.Incarnation = r.incarnation; n.cfg.Repair {
+		report.Serving, report.Twins = r.rivals.Serving(n.now()), r.twins.Refused(n.now())
+	}
+	for _, rival := range r.rivals.All {
+		if rival.Report.Incarnation != 0 {
+			report.Rivals = append(report.Rivals, rival.Report.Incarnation)
+		}
+	}
 	r.watermarks.Remind(to, report)
 	switch b := r.bootstrap; {
-	case b != nil:
+	case r.rivals.Superseded():
+		report.Phase = recovery.Surveying
+	case b != nil && r.stored.Lost == "":
 		report.Phase = recovery.Bootstrapping
 		report.Proposal, report.Digest, report.Majority = b.Proposal, b.Digest, b.Majority
 	case report.Log.Leads:
@@ -143,12 +125,14 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	r := &n.recovery
 	n.noteProtocol(from, report.Protocol)
 	n.applyWatch.noteReport(from, report.Applied)
-	r.keep(now, from, report)
-	if r.bootstrap != nil {
-		return
+	if len(r.heard) >= recovery.MaxServers && r.heard[from] == nil {
+		clear(r.heard)
+	}
+	if r.heard[from] = report; r.bootstrap != nil || n.cfg.Repair && n.cluster == 0 {
+		return // findCluster reads it
 	}
 	ours := n.cluster != 0 && report.Cluster == n.cluster
-	if ours && !n.diverged(from) && r.history.Contradicts(n.core, report) {
+	if !n.diverged(from) && n.contradicts(report) {
 		n.setForeign(func(m map[raft.ID]uint64) { m[from] = n.cluster })
 		n.core.PeerDown(now, from)
 	}
@@ -161,14 +145,23 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 	case n.err != nil || n.cluster == 0:
 	case report.Cluster == 0:
 		n.informCore(now, from)
+	case !ours && !n.cfg.Repair: // the clusters of a room compare their writes, which only the application knows
 	case !ours || n.diverged(from):
-		n.checkRivals(now)
+		// A transport that does not screen its connections reaches one server under each id.
+		n.meet(now, recovery.Rival{ID: from, Report: report, HoldsPlace: r.incarnation == 0})
 	default:
-		if n.core.View().Leader == from {
-			r.history.Adopt(report)
+		if v := n.core.View(); v.Leader == from {
+			r.history.Adopt(report, v.CommitIndex)
 		}
-		if phase, _ := n.core.Recovery(); r.noteRemoved(report.Removed) && recovery.PhaseOf(phase).Silent() {
-			n.core.Recover(now, r.stored.Lost != "", r.servers)
+		if r.reason() == "" { // this server's own log knows better who has joined again
+			report.Removed = slices.DeleteFunc(report.Removed, n.core.Configuration().IsMember)
+		}
+		if r.noteRemoved(report.Removed) {
+			r.surveyAgain(n.core, now)
+		}
+		r.rivals.Learn(n.self(now), from, report)
+		if n.cfg.Repair || report.Successor != nil || report.Outlived != nil {
+			n.followVerdict(now)
 		}
 		r.watermarks.NoteReport(from, report)
 		if now-r.savedAt >= watermarkPause {
@@ -189,7 +182,7 @@ func (n *Node) informCore(now time.Duration, from raft.ID) {
 	}
 	assumed := *n.core.Configuration()
 	if len(assumed.Voters) == 0 {
-		assumed.Voters = r.servers
+		assumed.Voters = r.history.Awaited(r.listed)
 	}
 	n.core.TakeReport(now, report.ForCore(from, assumed))
 }
@@ -209,50 +202,3 @@ func (n *Node) checkForLoss(now time.Duration, report *recovery.Report) {
 		}
 	}
 }
-
-// checkVoterIsNotEmpty starts a recovery if this server's storage is empty although a candidate counts it as a voter.
-// The candidate's last storage report may not have shown that yet.
-func (n *Node) checkVoterIsNotEmpty(now time.Duration) {
-	if n.cfg.Repair && n.cfg.Cluster == 0 && n.core.View().Term == 0 {
-		n.recovery.noteLoss(n.core, now, recovery.EmptyVoter)
-	}
-}
-
-// checkRivals takes this server out of service if another history has superseded its own. With Config.Repair it then
-// stops. Otherwise it keeps running, so that its user can choose between the histories.
-func (n *Node) checkRivals(now time.Duration) {
-	r := &n.recovery
-	var rivals []recovery.Rival
-	for _, id := range slices.Sorted(maps.Keys(r.heard)) {
-		if report := r.heard[id]; n.diverged(id) || report.Cluster != 0 && report.Cluster != n.cluster {
-			since, led := r.ledSince[id]
-			// Without Repair, another cluster in the same room is allowed and does not compete.
-			competes := n.diverged(id) || n.cfg.Repair
-			rivals = append(rivals, recovery.Rival{ID: id, Report: report,
-				Serves: competes && led && now-since >= servesAfter*n.electionTimeout()})
-		}
-	}
-	if by := recovery.SupersededBy(n.cfg.ID, n.core.Configuration(), rivals); by != nil {
-		reason := ErrSuperseded.Error()
-		if r.noteLoss(n.core, now, reason); r.stored.Lost != reason {
-			r.stored.Lost = reason // the server was already recovering, but waiting no longer helps it
-			r.save()
-		}
-		if n.cfg.Repair && r.superseded == nil {
-			r.superseded = fmt.Errorf("%w: servers %d", ErrSuperseded, by)
-		}
-	}
-}
-
-// stopSuperseded stops the server once the reason is durable, so that a restart does not put it back into service.
-func (n *Node) stopSuperseded() {
-	if len(n.saving.inFlight) > 0 {
-		return
-	}
-	why, save := n.recovery.superseded, &raft.Save{HardState: n.saving.stored}
-	n.saving.begin(save, n.now())
-	n.cfg.Storage.Save(save, func(err error) { n.inbox.put(input{kind: inputStop, err: errors.Join(why, err)}) })
-}
-
-// diverged reports whether a server of this cluster has committed different entries than this server.
-func (n *Node) diverged(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] == n.cluster }

@@ -14,7 +14,8 @@ type Status struct {
 	Cluster uint64
 	// Now is the Clock's time at that moment.
 	Now time.Duration
-	// Foreign maps each connected server of another cluster to that cluster's id. It must not be changed.
+	// Foreign maps each server with another history that is connected, or tries to connect, to its cluster's id. It
+	// must not be changed.
 	Foreign map[raft.ID]uint64
 	// StorageSilent is how long the oldest unfinished save has taken, or 0 if that is less than SlowSave.
 	StorageSilent time.Duration
@@ -44,7 +45,7 @@ func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	st := Status{Status: n.core.Status(), Cluster: n.cluster, Now: n.now(),
-		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreign}
+		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreignServers()}
 	st.LastApplied, st.Outdated = n.applied, n.outdatedMembers()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
 	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.silentServers()

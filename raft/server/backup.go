@@ -6,19 +6,20 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/lineage"
 	"tabraft/raft/wire"
 )
 
@@ -28,9 +29,13 @@ import (
 //
 //	streamMagic, index 8, term 8, the state
 //
-// No save begins with streamMagic, so older versions refuse such a file.
+// No save begins with streamMagic, so older versions refuse such a file. The extra field of the gzip header has the
+// subfield sourceField: the lineage.Record of the history that was backed up, as JSON. Older versions ignore it.
 
-const streamMagic = "tabraft stream\n"
+const (
+	streamMagic = "tabraft stream\n"
+	sourceField = "TR"
+)
 
 // Backup writes a linearizable copy of the state, for Config.Restore. Any server can write it, while the cluster keeps
 // committing. The state of a node.Streamer is not held in memory.
@@ -40,7 +45,7 @@ func (s *Server) Backup(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return compress(w, write)
+	return compress(w, recovery.NodeOf(s.Node).Lineage(), write)
 }
 
 // BackupDir writes a backup from the directory of a stopped server, for a cluster that has lost its quorum. It rebuilds
@@ -48,38 +53,36 @@ func (s *Server) Backup(w io.Writer) error {
 // the one with the highest Term, and then the highest Index, is the most complete.
 //
 // Unlike Backup, the result is not linearizable. It lacks the acknowledged commands that had not reached this server,
-// and may have commands that were never committed. The directory stays usable: it is opened as by Start, which
-// truncates a torn write.
+// and may have commands that were never committed. If the log was emptied, the backup has the latest snapshot.
+// BackupDir changes nothing in the directory, which may be read-only.
 func BackupDir(w io.Writer, dir string, machine node.StateMachine) (last node.ReadResult, err error) {
-	if last, err = replayDir(dir, machine); err != nil {
+	last, source, err := replayDir(dir, machine)
+	if err != nil {
 		return last, fmt.Errorf("reading the server's directory %s: %w", dir, err)
 	}
-	return last, compress(w, captureBackup(machine, last))
+	return last, compress(w, source, captureBackup(machine, last))
 }
 
-func replayDir(path string, machine node.StateMachine) (last node.ReadResult, err error) {
-	if _, err := os.Stat(filepath.Join(path, "log-a")); err != nil { // OpenDir would create a missing log
-		return last, err
-	}
-	dir, err := wal.OpenDir(path, slog.Default())
+func replayDir(path string, machine node.StateMachine) (last node.ReadResult, source lineage.Record, err error) {
+	dir, snapshots, err := wal.OpenReadOnly(path)
 	if err != nil {
-		return last, err
+		return last, source, err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
 	log, err := wal.Open(dir)
 	if err != nil {
-		return last, err
+		return last, source, err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	store, err := wal.OpenSnapshots(path)
-	if err != nil {
-		return last, err
-	}
-	return node.Replay(log, store, machine)
+	history := recovery.DecodeHistory(log.LoadRecovery().History)
+	last, err = node.Replay(log, snapshots, machine)
+	return last, history.Lineage(log.Meta().Cluster), err
 }
 
-func compress(w io.Writer, write func(io.Writer) error) error {
+func compress(w io.Writer, source lineage.Record, write func(io.Writer) error) error {
 	packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	text, _ := json.Marshal(source)                     // a Record always marshals
+	packed.Extra = append(binary.LittleEndian.AppendUint16([]byte(sourceField), uint16(len(text))), text...)
 	if err := write(packed); err != nil {
 		return err
 	}
@@ -136,21 +139,25 @@ func (w *watchedWriter) Write(b []byte) (int, error) {
 }
 
 // restoreBackup copies the state of a backup into a server's directory, and returns the first save of a cluster that
-// begins with it.
-func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, error) {
+// begins with it, and that cluster's ancestry.
+func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, []lineage.Branch, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer f.Close()
 	damaged := func(err error) error { return fmt.Errorf("%s is not a backup, or is damaged: %w", name, err) }
-	at, state, err := openBackup(f)
+	packed, err := gzip.NewReader(f)
 	if err != nil {
-		return nil, damaged(err)
+		return nil, nil, damaged(err)
+	}
+	at, state, err := openBackup(packed)
+	if err != nil {
+		return nil, nil, damaged(err)
 	}
 	store, err := wal.OpenSnapshots(dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	snapshot, err := node.StoreSnapshot(store, at.Index, func(w io.Writer) error {
 		_, err := io.Copy(w, state)
@@ -160,19 +167,25 @@ func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, error) {
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	snapshot.Term, snapshot.ConfigurationIndex = at.Term, at.Index
 	snapshot.Configuration = raft.Configuration{Voters: voters}
-	return &raft.Save{HardState: raft.HardState{Term: at.Term, Commit: at.Index}, Snapshot: snapshot}, nil
+	first := &raft.Save{HardState: raft.HardState{Term: at.Term, Commit: at.Index}, Snapshot: snapshot}
+	return first, sourceOf(packed.Extra).Successor(0, raft.Position{Term: at.Term, Index: at.Index}).Ancestry, nil
+}
+
+// sourceOf returns the history that the extra field of a backup names, or the zero Record if it names none.
+func sourceOf(extra []byte) (source lineage.Record) {
+	text, ok := bytes.CutPrefix(extra, []byte(sourceField))
+	if !ok || json.Unmarshal(text[min(2, len(text)):], &source) != nil {
+		return lineage.Record{}
+	}
+	return source
 }
 
 // openBackup returns the index and term of a backup's last entry, and a reader for its state.
-func openBackup(f io.Reader) (at node.ReadResult, state io.Reader, err error) {
-	packed, err := gzip.NewReader(f)
-	if err != nil {
-		return at, nil, err
-	}
+func openBackup(packed io.Reader) (at node.ReadResult, state io.Reader, err error) {
 	r := bufio.NewReader(packed)
 	if magic, _ := r.Peek(len(streamMagic)); string(magic) == streamMagic {
 		_, _ = r.Discard(len(magic)) // cannot fail, because the bytes are buffered

@@ -2,7 +2,9 @@ package server
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +15,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/server/internal/fixture"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -40,6 +43,8 @@ func TestBackupOfTheLastDirectoryRestoresTheCluster(t *testing.T) {
 	if _, err := BackupDir(io.Discard, leader.cfg.Dir, &store{}); !errors.Is(err, wal.ErrLocked) {
 		t.Errorf("while the server runs: %v", err)
 	}
+	// The followers may have committed the last entries without the leader's own disk.
+	fixture.Eventually(t, "it is stored", func() bool { st := leader.Status(); return st.DurableIndex == st.LastIndex })
 	stop(leader)
 	stop(others...)
 	backup := leader.backupDir(&store{})
@@ -77,7 +82,9 @@ func TestBackupDirAppliesTheWholeLogButNoDuplicate(t *testing.T) {
 	var backup bytes.Buffer
 	last, err := BackupDir(&backup, path, &textMachine{})
 	must.Succeed(t, err)
-	at, state, err := openBackup(&backup)
+	packed, err := gzip.NewReader(&backup)
+	must.Succeed(t, err)
+	at, state, err := openBackup(packed)
 	must.Succeed(t, err)
 	if got, err := io.ReadAll(state); err != nil || string(got) != "b" || at != last || at.Index != 5 || at.Term != 1 {
 		t.Errorf("the backup has %q at %v, reported as %v: %v", got, at, last, err)
@@ -102,5 +109,31 @@ func TestBackupDirRefusesADirectoryWithoutALog(t *testing.T) {
 	}
 	if files, _ := os.ReadDir(empty); len(files) > 0 {
 		t.Errorf("the empty directory has %v", files)
+	}
+}
+
+// Permissions do not restrict root, so the test also checks that no file has changed.
+func TestBackupDirOnlyReads(t *testing.T) {
+	dir := t.TempDir()
+	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/c78f291/server-1")))
+	for _, name := range []string{"log-a", "log-b", "partial-snapshot-1"} {
+		f, err := os.OpenFile(filepath.Join(dir, name), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		must.Succeed(t, err)
+		_, err = f.WriteString("torn")
+		must.Succeed(t, errors.Join(err, f.Close(), os.Chmod(f.Name(), 0o400)))
+	}
+	listing := func() (text string) {
+		files, err := os.ReadDir(dir)
+		must.Succeed(t, err)
+		for _, f := range files {
+			info, err := f.Info()
+			must.Succeed(t, err)
+			text += fmt.Sprintln(f.Name(), info.Size(), info.ModTime())
+		}
+		return text
+	}
+	before, state := listing(), registryMachine{}
+	if _, err := BackupDir(io.Discard, dir, state); err != nil || state["blue"] != "Zoë" || listing() != before {
+		t.Errorf("%v, %v. The files were\n%sand are\n%s", state, err, before, listing())
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 )
@@ -65,30 +66,37 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	c.ID, c.Repair = id, true
 	c.Admitted = func(cluster uint64) error {
 		if cfg.Restore != "" && !wasRestored(cluster) {
-			return errors.New("the old cluster still runs: to restore, stop all servers and move their directories away")
+			return errors.New("the old cluster still runs: to rejoin it, leave out Restore. To replace it and lose " +
+				"its later writes, stop all servers and move their directories away")
 		}
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
 	if !cfg.Join {
-		c.Bootstrap, c.BootstrapWithMajority = cfg.bootstrap, cfg.BootstrapWithMajority
+		c.Bootstrap = func() (node.Bootstrap, error) { return cfg.bootstrap(log) }
+		c.BootstrapWithMajority = cfg.BootstrapWithMajority
 	}
 	return nil
 }
 
-// bootstrap returns the node.Bootstrap with which this server would start a new cluster.
-func (cfg *Config) bootstrap() (b node.Bootstrap, err error) {
+// bootstrap returns the node.Bootstrap with which this server would start a new cluster, and stores the ancestry of
+// that cluster.
+func (cfg *Config) bootstrap(log *wal.Log) (b node.Bootstrap, err error) {
 	voters := slices.Sorted(maps.Keys(cfg.addresses()))
 	proposal, err := loadProposal(cfg.Dir)
 	if err != nil {
 		return b, err
 	}
 	b = node.Bootstrap{First: raft.BootstrapCluster(voters...), Cluster: proposal&^(idIsDigest|idRestored) | idNotZero}
+	history, lost := recovery.History{}, log.LoadRecovery().Lost
 	if cfg.Restore != "" {
-		if b.First, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
+		if b.First, history.Ancestry, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
 		}
-		b.Cluster |= idRestored
+		if b.Cluster |= idRestored; lost == recovery.EmptyStorage {
+			lost = "" // an earlier attempt has found the old cluster, and there is no data to protect
+		}
 	}
+	log.SaveRecovery(node.Recovery{Lost: lost, History: history.Encode()})
 	b.Digest = digestOf(b.First)
 	return b, nil
 }

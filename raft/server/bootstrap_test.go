@@ -199,7 +199,7 @@ func (o registryMachine) Restore(data []byte) error { clear(o); return json.Unma
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
-	for _, release := range []string{"027124a", "2fa023a"} {
+	for _, release := range []string{"027124a", "2fa023a", "c78f291"} {
 		t.Run(release, func(t *testing.T) { openRelease(t, filepath.Join("testdata", release)) })
 	}
 }

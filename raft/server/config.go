@@ -14,8 +14,8 @@ const RemoveAfter = time.Hour
 
 // Config configures a server.
 type Config struct {
-	// ID is the server's raft.ID, which is its position in Servers, counted from 1. It must never be reused for another
-	// computer.
+	// ID is the server's raft.ID, which is its position in Servers, counted from 1. Another computer may take it over
+	// with Join and an empty directory.
 	ID uint64
 	// Servers has the addresses of the servers as HOST:PORT, in the order of their IDs. The address of a server that is
 	// permanently gone may be empty. List every member, because a server that may have lost data cannot trust its log
@@ -63,6 +63,7 @@ type Config struct {
 	// AssumeRollback makes the server recover at each start, as if its directory had been replaced by an older copy.
 	// Then no acknowledged command is lost even if the disks of a minority are rolled back undetectably. The price is
 	// that a restarted server does not vote until a leader has committed without it, or it has heard from all Servers.
+	// Set it at least for the first start from copied files.
 	AssumeRollback bool
 }
 

@@ -2,12 +2,13 @@ package server
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node"
+	"tabraft/raft/util/lineage"
 )
 
 // log.go: log messages for the operator, which say what has happened and what to do about it.
@@ -42,7 +43,14 @@ func (s *Server) logEvent(e node.Event) {
 		if s.phase = r.Phase; r.Phase != node.PhaseBootstrap {
 			dropProposal(s.dir)
 		}
-		s.logRecovery(r)
+		if s.reminder != nil {
+			s.reminder.Stop()
+		}
+		if r.Phase == node.PhaseSurvey && len(r.Waiting) > 0 { // the servers may be about to connect
+			s.reminder = time.AfterFunc(time.Second, func() { s.logRecovery(r) })
+		} else {
+			s.logRecovery(r)
+		}
 	case node.EventStorage:
 		if e.Err != nil {
 			s.log.Warn("the disk is slow", "error", e.Err)
@@ -52,7 +60,7 @@ func (s *Server) logEvent(e node.Event) {
 	case node.EventExpired:
 		s.log.Warn("removing a server that was away for too long", "server", uint64(e.Peer))
 	case node.EventForeign:
-		s.logForeign(s.Status())
+		s.logRivals()
 	case node.EventRejected, node.EventNotYet:
 		if (e.Kind == node.EventRejected || s.phase == node.PhaseNormal) && time.Since(s.refusedAt) >= refusalInterval {
 			s.refusedAt = time.Now()
@@ -63,10 +71,15 @@ func (s *Server) logEvent(e node.Event) {
 		switch {
 		case errors.Is(e.Err, node.ErrRemoved):
 			s.log.Warn("this server is not a member of the cluster: to add one, start it with Join and an empty directory")
+		case errors.Is(e.Err, recovery.ErrOutvoted):
+			s.log.Warn("stopping, because most voters have another history. Check the list of addresses. If they have "+
+				"lost their data by accident, restore a backup of this directory (BackupDir). If they have the right "+
+				"data, move this directory away and start again with Join", "directory", s.dir)
 		case errors.Is(e.Err, node.ErrSuperseded):
-			s.log.Warn("stopping, because other servers have another history: to follow them, move this directory "+
-				"away and start again with Join. To keep this history instead, restore a backup of this directory on "+
-				"all servers",
+			s.log.Warn("stopping, because another history has replaced this one. The directory is kept, and BackupDir "+
+				"saves its writes. If the other history serves, move this directory away and start again with Join. "+
+				"To keep this one instead, stop the other's servers. Then start a quorum of this one's with "+
+				"AcceptLoss, or restore a backup of this directory",
 				"directory", s.dir, "error", e.Err)
 		}
 	}
@@ -104,10 +117,18 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 	case len(r.Mismatched) > 0:
 		s.log.Warn("cannot bootstrap: start all servers with the same list of addresses and the same backup",
 			"differing", decimalIDs(r.Mismatched))
+	case r.Reason == node.ErrSuperseded.Error():
+		s.log.Warn("out of service, because another history has replaced this one: telling the other members")
+	case r.Phase == node.PhaseBootstrap && r.Reason != "":
+		s.log.Warn("this server has had data, so it does not start an empty cluster: start the other servers. If "+
+			"there are none, move this directory away and restore a backup. BackupDir makes one from a snapshot that "+
+			"is left", "reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseBootstrap:
 		s.log.Info("the directory is empty: waiting for all other servers to bootstrap a cluster, or for one that "+
 			"has it. To start a new or restored cluster without them, set BootstrapWithMajority",
 			"waiting", decimalIDs(r.Waiting))
+	case r.Phase == node.PhaseSurvey && len(r.Waiting) == 0 && r.Reason == recovery.EmptyStorage:
+		s.log.Info("joining the cluster: this server does not vote until it has the log")
 	case r.Phase == node.PhaseSurvey && len(r.Waiting) == 0:
 		s.log.Info("this server may have lost data, and does not vote until a leader has committed without it",
 			"reason", r.Reason)
@@ -135,19 +156,28 @@ func (s *Server) logJoining() {
 
 // AcceptLoss logs a warning and calls node.Node.AcceptLoss.
 func (s *Server) AcceptLoss() {
-	s.log.Warn("AcceptLoss: if this server is recovering, it goes on with any majority, which can lose commands")
+	s.log.Warn("AcceptLoss: if this server is recovering, it goes on with any majority, which can lose commands. " +
+		"If it keeps waiting, the most complete log cannot be elected: restore a backup of that directory")
 	s.Node.AcceptLoss()
 }
 
-func (s *Server) logForeign(st node.Status) {
-	for _, id := range slices.Sorted(maps.Keys(st.Foreign)) {
-		if st.Foreign[id] == st.Cluster {
-			s.log.Warn("ignoring a server that has committed other commands, after a forced recovery or a rollback: "+
-				"move away the directories of the side to give up, and start those servers again", "server", uint64(id))
-		} else {
-			s.log.Warn("ignoring a server of another cluster, such as the one before a restore: "+
-				"move the directory of the outdated server away, and start it again", "server", uint64(id))
+func (s *Server) logRivals() {
+	for _, rival := range recovery.NodeOf(s.Node).Rivals() {
+		kind, relation := "of another cluster", "unknown"
+		if rival.Report.Cluster == s.Status().Cluster {
+			kind = "that has committed other commands"
 		}
+		switch {
+		case rival.Verdict == lineage.Stop:
+			continue
+		case rival.Verdict == lineage.Prevail:
+			relation = "predecessor"
+		case rival.Descends:
+			relation = "successor"
+		}
+		s.log.Warn("ignoring a server "+kind+": keep the side that clients should use. Stop the other side's servers, "+
+			"move their directories away, and start them with Join", "server", uint64(rival.ID),
+			"address", rival.Address, "relation", relation, "serving", rival.Report.HasLeader())
 	}
 }
 
@@ -161,6 +191,7 @@ func (s *Server) repeatWarnings() {
 		case now := <-tick.C:
 			s.certificates.check(now, s.log)
 			s.logRecovery(s.Status().Recovery)
+			s.logRivals()
 		case <-s.Done():
 			return
 		}

@@ -37,6 +37,7 @@ func (s *Server) ServeMetrics(w http.ResponseWriter, _ *http.Request) {
 	snapshotMetrics(st, write)
 	write("tabraft_recovering", "1 while this server waits to bootstrap, or recovers from a loss of data.",
 		number(st.Recovery.Phase != node.PhaseNormal || st.LastIndex == 0))
+	write("tabraft_foreign_servers", "Servers with another history that this server refuses.", len(st.Foreign))
 	own, ca, _ := s.certificates.read(time.Now()) // the error is logged elsewhere
 	if own != nil {
 		write("tabraft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.",

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -206,4 +209,56 @@ func TestClusterIDProposalSurvivesARestartDuringBootstrap(t *testing.T) {
 	if all[0].write("green"); proposal() != "" {
 		t.Error("the server could pass for a new one after a loss")
 	}
+}
+
+// The manual names these tools. The copy is made while the server runs, which leaves the least evidence.
+func TestServerRecoversAfterItsFilesWerePutBack(t *testing.T) {
+	tier.Long(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the manual promises this for Linux only")
+	}
+	for command, unnoticed := range map[string]bool{
+		"cp -a copy/. data": false, "tar -cC copy . | tar -xC data": false, "rsync -a --delete copy/ data": false,
+		"rsync -a --inplace --delete copy/ data": true,
+	} {
+		t.Run(command, func(t *testing.T) {
+			if _, err := exec.LookPath(strings.Fields(command)[0]); err != nil {
+				tier.Missing(t, err.Error())
+			}
+			t.Parallel()
+			all := startMembers(t, 3)
+			shell := func(line string) {
+				cmd := exec.Command("sh", "-c", line)
+				cmd.Dir = filepath.Dir(all[1].cfg.Dir)
+				must.Succeed(t, cmd.Run())
+			}
+			stop(all[2])
+			shell("cp -a data copy && touch -d yesterday copy/l*") // rsync compares whole seconds
+			all[0].write("red")
+			stop(all[0], all[1])
+			shell(command)
+			all[1].cfg.AssumeRollback = unnoticed
+			start(all[1], all[2])
+			awaitWaiting(t, all)
+			start(all[0])
+			all[2].want("red")
+		})
+	}
+}
+
+func TestMovedClusterContinuesOverAWrappedTransport(t *testing.T) {
+	tier.Long(t)
+	all := startMembers(t, 3)
+	stop(all...)
+	for _, m := range all {
+		cfg := m.cfg
+		cfg.Dir, cfg.Machine = t.TempDir(), &textMachine{}
+		must.Succeed(t, os.CopyFS(cfg.Dir, os.DirFS(m.cfg.Dir)))
+		env, err := realEnvironment(), error(nil)
+		env.Tune = func(c *node.Config) { c.Transport = struct{ node.Transport }{c.Transport} }
+		m.Server, err = startIn(cfg, env)
+		must.Succeed(t, err)
+	}
+	defer stop(all...)
+	all[0].want("green")
 }

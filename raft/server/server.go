@@ -31,15 +31,18 @@ type Server struct {
 	phase      node.Phase
 	members    string
 	refusedAt  time.Time
+	reminder   *time.Timer // logs a recovery that has not ended by itself
 }
 
 // Start starts a server, for the first time or again. It does not wait for other servers. If the server can never
 // rejoin, for example because it was removed, it stops: see Done and Err.
-func Start(cfg Config) (*Server, error) {
-	return startIn(cfg, environment.Environment{
+func Start(cfg Config) (*Server, error) { return startIn(cfg, realEnvironment()) }
+
+func realEnvironment() environment.Environment {
+	return environment.Environment{
 		Disk:  func(dir *wal.Dir, snapshots *wal.Snapshots) (wal.Store, node.SnapshotStore) { return dir, snapshots },
 		Clock: node.NewSystemClock(), Tune: func(*node.Config) {},
-	})
+	}
 }
 
 func init() { environment.StartServer = startIn }
@@ -54,7 +57,8 @@ func startIn(cfg Config, env environment.Environment) (_ *Server, err error) {
 	}
 	defer func() {
 		if errors.Is(err, wal.ErrCorrupt) {
-			err = fmt.Errorf("%w. Move %s away and start again: the server then recovers from the others", err, cfg.Dir)
+			err = fmt.Errorf("%w. Move %s away and start again with Join: the server then recovers from the others. "+
+				"If there are none, restore a backup", err, cfg.Dir)
 		}
 		if err != nil {
 			err = errors.Join(fmt.Errorf("starting server %d: %w", cfg.ID, err), s.closeAll())

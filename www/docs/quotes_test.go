@@ -16,13 +16,14 @@ import (
 // Users search for the message that they see, so the manual must quote it exactly.
 func TestTroubleshootingQuotesRealMessages(t *testing.T) {
 	source := productSource(t)
-	quotes := regexp.MustCompile(`"([^"]+)"`).FindAllStringSubmatch(prose(t, "www/docs/operate/troubleshooting.md"), -1)
+	pages := prose(t, "www/docs/operate/troubleshooting.md") + prose(t, "www/docs/operate/recovery.md")
+	quotes := regexp.MustCompile(`"([^"]+)"`).FindAllStringSubmatch(pages, -1)
 	if len(quotes) < 20 {
 		t.Errorf("only %d quotations were found", len(quotes))
 	}
 	for _, quote := range quotes {
 		if !strings.Contains(source, quote[1]) {
-			t.Errorf("troubleshooting.md quotes %q, but no message has those words", quote[1])
+			t.Errorf("the manual quotes %q, but no message has those words", quote[1])
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 //     lists the proposals of the others. Each of the others follows when it finds its proposal in the list.
 //   - A cluster was created, but no initial voter has seen an election. A crash has interrupted the bootstrap, and this
 //     server completes it.
-//   - A cluster is in use. This server may have been one of its voters, so it recovers.
+//   - A cluster is in use. This server may have been one of its voters, so it recovers: see entry.go.
 //
 // By default a majority of empty servers is not enough, because a server that has lost its disk and one that has never
 // started would begin a second history.
@@ -40,9 +40,8 @@ type Bootstrap struct {
 
 // Decision says what an empty server does next. It keeps waiting while Cluster is 0.
 type Decision struct {
-	// Cluster is the cluster to enter. If InUse is set, the server recovers. Otherwise it stores the first save.
+	// Cluster is the cluster for which the server stores the first save.
 	Cluster uint64
-	InUse   bool
 	// Proposals becomes History.Proposals of the new cluster.
 	Proposals []uint64
 	// Waiting lists the servers that this server waits for, and Mismatched those of them that have a different first
@@ -56,21 +55,26 @@ func (b *Bootstrap) unused(r *Report) bool {
 		r.Log.LastIndex == b.First.Last.Index && slices.Equal(r.Log.Voters, b.First.Configuration.Voters)
 }
 
-// Decide returns what to do next, based on the latest reports of the connected servers.
+// InUse reports whether the cluster of a report may have counted a vote of this server.
+func (b *Bootstrap) InUse(r *Report, heard map[raft.ID]*Report) bool {
+	for _, other := range heard {
+		if slices.Contains(other.Proposals, b.Proposal) {
+			return false
+		}
+	}
+	return !b.unused(r)
+}
+
+// Decide returns what to do next, based on the latest reports of the connected servers, none of which is InUse.
 func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decision {
-	var created, inUse uint64
+	var created uint64
 	for _, id := range slices.Sorted(maps.Keys(heard)) {
 		switch r := heard[id]; {
 		case slices.Contains(r.Proposals, b.Proposal):
 			return Decision{Cluster: r.Cluster, Proposals: r.Proposals}
 		case b.unused(r):
 			created = max(created, r.Cluster)
-		case r.Log == nil || r.Log.LastIndex > 0:
-			inUse = max(inUse, r.Cluster)
 		}
-	}
-	if inUse != 0 {
-		return Decision{Cluster: inUse, InUse: true}
 	}
 	d := Decision{Proposals: []uint64{b.Proposal}}
 	creator := b.Self // becomes the lowest id among the servers that are ready to create the cluster

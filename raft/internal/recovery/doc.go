@@ -4,6 +4,9 @@
 //
 //	report.go     the storage report
 //	watermark.go  has this server's storage been rolled back?
-//	history.go    has another server committed different entries, and which of the two must stop?
-//	bootstrap.go  is an empty server new, or has it lost its disk?
+//	history.go    has another server committed different entries?
+//	rivals.go     has its history replaced this server's?
+//	identity.go   which of two machines with one id is the member?
+//	entry.go      which cluster does an empty server enter?
+//	bootstrap.go  when do empty servers start a new one?
 package recovery

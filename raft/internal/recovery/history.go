@@ -5,20 +5,61 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/util/lineage"
 )
 
-// history.go: detects a second history, which begins with a forced recovery or with a loss that nobody could detect.
-// Servers that have committed different entries ignore each other, and one side stops, so that clients are not served
-// from both. No data is deleted, because only a person can decide whose entries to keep.
+// history.go: records where a server's history comes from, and detects a second history within its cluster. That begins
+// with a forced recovery, or with a loss that nobody could detect.
 
-// maxCommits is the number of recent terms for which a History keeps one committed entry each. The manual states this
-// number.
-const maxCommits = 8
+const (
+	// maxCommits is the number of recent terms for which a History keeps one committed entry each, and the number of
+	// forced recoveries that it keeps. The manual states this number.
+	maxCommits = 8
+	// forcedTermGap is the number of terms that a forced recovery skips (raft/survey.go). The gap records that recovery
+	// in the replicated log, together with the position at which it has branched off.
+	forcedTermGap = 1000
+)
 
-// History is what a server remembers of its cluster's past, even after compaction.
+// Origin says how a history came about. All its servers store it, and send it in their reports.
+type Origin struct {
+	// Ancestry leads to the backup with which the cluster has begun, if there was one.
+	Ancestry []lineage.Branch `json:"ancestry,omitempty"`
+	// Branches has the first entry after each forced recovery in this cluster, ordered by term.
+	Branches []commit `json:"branches,omitempty"`
+	// Age is a lower bound of the time since the latest restore or forced recovery.
+	Age time.Duration `json:"age,omitempty"`
+}
+
+// record describes the history that has this origin, for a server of the cluster viewer. A restore replaces a cluster
+// with all its branches, also those after the backup, so branches count only within a cluster.
+func (o *Origin) record(cluster, viewer uint64) lineage.Record {
+	r := o.Lineage(cluster)
+	for _, b := range o.Branches {
+		if viewer == cluster {
+			r = r.Successor(cluster^b.Term<<32^b.Index, raft.Position{Term: b.Before, Index: b.Index - 1})
+		}
+	}
+	return r
+}
+
+// Lineage returns the record of a cluster with this origin.
+func (o *Origin) Lineage(cluster uint64) lineage.Record {
+	return lineage.Record{ID: cluster, Ancestry: o.Ancestry}
+}
+
+// Grow adds the time that has passed to Age.
+func (o *Origin) Grow(passed time.Duration) {
+	if len(o.Ancestry)+len(o.Branches) > 0 {
+		o.Age += passed
+	}
+}
+
+// History is what a server remembers of its cluster's past and its own, even after compaction.
 type History struct {
+	Origin
 	// Commits has the earliest committed entry that this server knows in each of the latest terms, ordered by term.
 	Commits []commit `json:"commits,omitempty"`
 	// Removed has the servers that the cluster has removed, but only those that are still in this server's list of
@@ -26,6 +67,25 @@ type History struct {
 	Removed []raft.ID `json:"removed,omitempty"`
 	// Proposals has the Bootstrap.Proposal of every server that took part in the bootstrap.
 	Proposals []uint64 `json:"proposals,omitempty"`
+	// Successor is set if another history has replaced this one. Outlived lists the successors that have not.
+	Successor *Successor `json:"successor,omitempty"`
+	Outlived  []uint64   `json:"outlived,omitempty"`
+	// Joining is set from the time that an empty server enters a cluster until it is admitted. Meanwhile a removal of
+	// its id in the log is that of an earlier directory.
+	Joining bool `json:"joining,omitempty"`
+	// Admitted identifies this directory, and Admissions the latest directory of each listed server: see identity.go.
+	Admitted   raft.Position             `json:"admitted,omitzero"`
+	Admissions map[raft.ID]raft.Position `json:"admissions,omitempty"`
+}
+
+// Awaited returns the listed servers that a recovery waits for. It leaves out the removed ones only if they are a
+// minority, because this History may be an old copy, and they may have joined again.
+func (h *History) Awaited(listed []raft.ID) []raft.ID {
+	left := slices.DeleteFunc(slices.Clone(listed), func(id raft.ID) bool { return slices.Contains(h.Removed, id) })
+	if 2*len(left) > len(listed) {
+		return left
+	}
+	return listed
 }
 
 // commit describes a committed entry. Its JSON names are short, because leaders send it often.
@@ -81,25 +141,43 @@ func (h *History) NoteCommit(core *raft.Core, v *raft.View, random *rand.Rand) {
 	}
 }
 
-// Adopt adds the commits from the report of this server's leader. A server that installed a snapshot has never seen
-// those entries itself.
-func (h *History) Adopt(leader *Report) {
-	for _, c := range leader.Commits {
-		h.add(c)
+// Adopt adds the past from the report of this server's leader, as far as this server has committed. A server that
+// installed a snapshot has never seen those entries itself.
+func (h *History) Adopt(leader *Report, commitIndex uint64) {
+	for _, c := range slices.Concat(leader.Branches, leader.Commits) {
+		if c.Index <= commitIndex {
+			h.add(c)
+		}
 	}
 }
 
+// Trim drops the commits beyond the stored commitIndex, because a forced recovery may replace those entries.
+func (h *History) Trim(commitIndex uint64) {
+	beyond := func(c commit) bool { return c.Index > commitIndex }
+	h.Commits, h.Branches = slices.DeleteFunc(h.Commits, beyond), slices.DeleteFunc(h.Branches, beyond)
+}
+
 func (h *History) add(c commit) {
-	i, known := slices.BinarySearchFunc(h.Commits, c, func(a, b commit) int { return cmp.Compare(a.Term, b.Term) })
+	if h.Commits = insert(h.Commits, c); c.Before != 0 && c.Term >= c.Before+forcedTermGap {
+		if n := len(h.Branches); n == 0 || h.Branches[n-1].Term < c.Term {
+			h.Age = 0
+		}
+		h.Branches = insert(h.Branches, c)
+	}
+}
+
+// insert adds a commit to a list that is ordered by term, and keeps the latest maxCommits.
+func insert(all []commit, c commit) []commit {
+	i, known := slices.BinarySearchFunc(all, c, func(a, b commit) int { return cmp.Compare(a.Term, b.Term) })
 	if known {
-		old := &h.Commits[i]
+		old := &all[i]
 		if old.Nonce = cmp.Or(old.Nonce, c.Nonce); c.Index < old.Index {
 			old.Index, old.Before = c.Index, c.Before
 		}
-		return
+		return all
 	}
-	h.Commits = slices.Insert(h.Commits, i, c)
-	h.Commits = h.Commits[max(0, len(h.Commits)-maxCommits):]
+	all = slices.Insert(all, i, c)
+	return all[max(0, len(all)-maxCommits):]
 }
 
 // Contradicts reports whether the sender of a report has committed different entries than the server of the given core.
@@ -112,9 +190,9 @@ func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 		return false
 	}
 	// These comparisons need no log, so they work after compaction.
-	ours := commit{Term: own.Commit.Term, Index: own.Commit.Index}
-	for _, c := range append(slices.Clip(r.Commits), commit{Term: theirs.Term, Index: theirs.Index}) {
-		if c.contradicts(ours) || slices.ContainsFunc(h.Commits, c.contradicts) {
+	ours := slices.Concat(h.Branches, h.Commits, []commit{{Term: own.Commit.Term, Index: own.Commit.Index}})
+	for _, c := range slices.Concat(r.Branches, r.Commits, []commit{{Term: theirs.Term, Index: theirs.Index}}) {
+		if slices.ContainsFunc(ours, c.contradicts) {
 			return true
 		}
 	}
@@ -127,33 +205,4 @@ func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 	// Compare checksums, because after a rollback two leaders may have had the same term.
 	sum := checksum(core, theirs.Index)
 	return sum != 0 && r.Mine.CommitSum != 0 && sum != r.Mine.CommitSum
-}
-
-// Rival is a connected server with another history, in this cluster or in another one.
-type Rival struct {
-	ID     raft.ID
-	Report *Report
-	// Serves is set if the rival competes for this server's clients, and has had a leader for longer than a leader
-	// without a quorum can remain the leader.
-	Serves bool
-}
-
-// SupersededBy returns the rivals that force the server self, whose configuration is conf, to stop, or nil.
-//
-// The server's history must be abandoned if the rivals are a quorum of its voters, or if they serve clients and its
-// other voters are not a quorum. Two histories that both have a quorum cannot have the same voters, so at least one
-// side meets a rival that is not among its voters, and that side stops. A sole voter does not wait for such a rival to
-// elect a leader, because the sole voter has most likely lost the configuration that the rival knows.
-func SupersededBy(self raft.ID, conf *raft.Configuration, rivals []Rival) (ids []raft.ID) {
-	sole := conf.HasQuorum(func(id raft.ID) bool { return id == self })
-	serves, outside := false, false
-	for _, r := range rivals {
-		ids, serves = append(ids, r.ID), serves || r.Serves
-		outside = outside || !conf.IsVoter(r.ID) && (r.Serves || sole && r.Report.hasVoter(self))
-	}
-	isRival := func(id raft.ID) bool { return slices.Contains(ids, id) }
-	if outside || conf.HasQuorum(isRival) || serves && !conf.HasQuorum(func(id raft.ID) bool { return !isRival(id) }) {
-		return ids
-	}
-	return nil
 }

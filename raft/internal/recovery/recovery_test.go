@@ -56,7 +56,8 @@ func TestContradictionsShowAfterCompaction(t *testing.T) {
 func TestHistoryKeepsTheLatestTerms(t *testing.T) {
 	var h History
 	for term := range uint64(3 * maxCommits) {
-		h.Adopt(&Report{Commits: []commit{{Term: term, Index: 10*term + 5}, {Term: term, Index: 10 * term, Nonce: 1}}})
+		h.Adopt(&Report{Commits: []commit{{Term: term, Index: 10*term + 5}, {Term: term, Index: 10 * term, Nonce: 1}}},
+			1000)
 	}
 	if want := (commit{Term: 2 * maxCommits, Index: 20 * maxCommits, Nonce: 1}); len(h.Commits) != maxCommits ||
 		h.Commits[0] != want {
@@ -80,30 +81,6 @@ func TestHistoryHasTheTermsThatACommitSkips(t *testing.T) {
 		}
 		if !slices.Equal(h.Commits, want) {
 			t.Errorf("after commits at %d and 8: %+v", between, h.Commits)
-		}
-	}
-}
-
-func TestWhichDivergedHistoryStops(t *testing.T) {
-	rival := func(id raft.ID, serves bool) Rival {
-		return Rival{ID: id, Serves: serves, Report: &Report{Log: &Log{Voters: three.Voters}}}
-	}
-	for name, c := range map[string]struct {
-		voters []raft.ID
-		rivals []Rival
-		stops  bool
-	}{
-		"a returning minority does not stop a quorum": {three.Voters, []Rival{rival(3, true)}, false},
-		"nor does a removed server without a leader":  {three.Voters, []Rival{rival(4, false)}, false},
-		"a quorum of rivals": {
-			three.Voters, []Rival{rival(2, false), rival(3, false)}, true},
-		"a serving rival outside the voters":            {three.Voters, []Rival{rival(4, true)}, true},
-		"a sole voter that a rival counts as its voter": {[]raft.ID{1}, []Rival{rival(2, false)}, true},
-		"half of the voters, while neither side serves": {[]raft.ID{1, 2}, []Rival{rival(2, false)}, false},
-		"half of the voters, while they serve":          {[]raft.ID{1, 2}, []Rival{rival(2, true)}, true},
-	} {
-		if by := SupersededBy(1, &raft.Configuration{Voters: c.voters}, c.rivals); (by != nil) != c.stops {
-			t.Errorf("%s: %d", name, by)
 		}
 	}
 }
@@ -168,7 +145,11 @@ func TestBootstrapDecision(t *testing.T) {
 			t.Errorf("%s: the majority has not waited", name)
 		}
 		d := b.Decide(time.Second+majorityDelay, c.heard)
-		if got := fmt.Sprintf("%d %t %d", d.Cluster, d.InUse, d.Waiting); got != c.want {
+		used, found := new(Entry).Choose(0, nil, c.heard, func(r *Report) bool { return b.InUse(r, c.heard) })
+		if found > 0 {
+			d = Decision{Cluster: used}
+		}
+		if got := fmt.Sprintf("%d %t %d", d.Cluster, found > 0, d.Waiting); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}

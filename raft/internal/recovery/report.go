@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/util/lineage"
 )
 
 // Phase is the phase of a report's sender. The numbers are those of node.Phase.
@@ -63,6 +65,18 @@ type Report struct {
 	// of them; older programs read only Apart.
 	Diverged []raft.ID `json:"diverged,omitempty"`
 	Apart    bool      `json:"apart,omitempty"`
+	// These fields are those of the sender's History.
+	Origin
+	Successor *Successor    `json:"successor,omitempty"`
+	Outlived  []uint64      `json:"outlived,omitempty"`
+	Admitted  raft.Position `json:"admitted,omitzero"`
+	// Serving is for how long the sender's history has been in service.
+	Serving time.Duration `json:"serving,omitempty"`
+	// Incarnation is drawn at each start of a server whose transport screens its connections. Such a server names those
+	// that it refuses by their incarnations, because a member may have the same id.
+	Incarnation uint32   `json:"incarnation,omitempty"`
+	Rivals      []uint32 `json:"rivals,omitempty"`
+	Twins       []Twin   `json:"twins,omitempty"`
 	// Protocol is the version of the sender's protocol.
 	Protocol int `json:"protocol,omitempty"`
 	// Applied is the last index that the sender's state machine has applied.
@@ -116,7 +130,7 @@ func NewReport(core *raft.Core, stored raft.HardState) *Report {
 func DecodeReport(text string) (*Report, error) {
 	var r Report
 	err := json.Unmarshal([]byte(text), &r)
-	if err == nil && (len(r.Commits) > maxCommits ||
+	if err == nil && (max(len(r.Commits), len(r.Branches)) > maxCommits || len(r.Ancestry) > lineage.MaxAncestry ||
 		r.Log != nil && len(r.Log.Voters)+len(r.Log.Outgoing) > MaxServers) {
 		err = errors.New("a list is too long")
 	}
@@ -156,6 +170,11 @@ func (r *Report) ForCore(from raft.ID, assumed raft.Configuration) raft.Report {
 
 func (r *Report) committed() raft.Position {
 	return raft.Position{Term: r.Mine.CommitTerm, Index: r.Mine.Commit}
+}
+
+// hasHistory reports whether the sender has a log that others could follow.
+func (r *Report) hasHistory() bool {
+	return r.Cluster != 0 && (r.Log == nil || r.Log.LastIndex > 0) && r.Successor == nil
 }
 
 // hasVoter reports whether a server votes in the sender's configuration.

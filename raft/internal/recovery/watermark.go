@@ -121,10 +121,6 @@ func (all Watermarks) Remind(to raft.ID, r *Report) {
 	}
 }
 
-// EmptyVoter is the reason given when a voter's storage is empty. That proves a loss, because a new server becomes a
-// voter only after it has stored a term.
-const EmptyVoter = "the storage is empty, but this server is a voter"
-
 // ShowsLoss describes the loss of data that a report proves for the server of the given core, or returns "". isNew is
 // set if the server started with empty storage.
 func (r *Report) ShowsLoss(core *raft.Core, isNew bool) string {
@@ -136,8 +132,8 @@ func (r *Report) ShowsLoss(core *raft.Core, isNew bool) string {
 	switch {
 	case r.Yours != nil && !mark.covers(r.Yours.Watermark), r.Loaded != nil && !mark.covers(r.Loaded.Watermark):
 		return "the storage is older than the state that this server reported to its peers"
-	case isNew && own.Term == 0 && r.hasVoter(own.From):
-		return EmptyVoter
+	case isNew && own.Term == 0 && r.hasVoter(own.From): // a new server votes only after it has stored a term
+		return "the storage is empty, but this server is a voter"
 	}
 	return ""
 }

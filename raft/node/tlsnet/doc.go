@@ -4,6 +4,9 @@
 // connection ends, so it is enough that one of two servers knows the other's address. Package server sets all this up
 // in one call.
 //
+// A connection ends after the hellos if the peer has another history, or if the cluster has admitted another machine
+// under its id.
+//
 // # Trust
 //
 // Whoever has a certificate of the cluster's CA is one of its servers, and Raft trusts its servers. So use a private CA

@@ -32,6 +32,9 @@ type link struct {
 	conn   net.Conn
 	raw    net.Conn      // the connection below TLS, which closes without waiting
 	ended  chan struct{} // closed when the node was told that the connection has ended
+	// hello is the peer's first storage report. displaces is set if the node prefers it to a machine with the same id.
+	hello     string
+	displaces bool
 
 	wake     chan struct{} // signals that there is data to write
 	pingNow  chan struct{} // signals that a ping is to be sent early
@@ -127,7 +130,7 @@ func (l *link) beginPing() bool {
 }
 
 // read passes the peer's records to the node, until the connection ends.
-func (l *link) read(n *node.Node) error {
+func (l *link) read(n *node.Node, takeReport func(string) error) error {
 	r := bufio.NewReaderSize(l.conn, readChunk)
 	heard := func() { n.Heard(l.peer) }
 	for {
@@ -139,7 +142,7 @@ func (l *link) read(n *node.Node) error {
 		case kindFrame:
 			n.Deliver(l.peer, body)
 		case kindPing:
-			if err := n.HandleStorageReport(l.peer, string(body)); err != nil {
+			if err := takeReport(string(body)); err != nil {
 				return err
 			}
 			l.mu.Lock()

@@ -15,6 +15,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/internal/environment"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node"
 )
 
@@ -115,6 +116,7 @@ func init() {
 // Attach starts accepting and dialing connections for a running node. It must be called only once.
 func (t *Transport) Attach(n *node.Node) {
 	t.node = n
+	recovery.NodeOf(n).Attach(t.Servers())
 	t.running.Go(t.accept)
 	for id, address := range t.cfg.Servers {
 		if id != t.cfg.ID {
@@ -219,8 +221,9 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		wait := rand.N(maxBackoff / 4)
 		if t.cfg.ID < id {
 			wait += maxBackoff / 2
-		} else if first {
-			wait = 0
+		}
+		if first { // soon enough to hear of a successor before the first election
+			wait /= 8
 		}
 		if t.pause(wait); t.ctx.Err() != nil || t.link(id) != nil {
 			continue
@@ -230,6 +233,9 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 			t.serve(l)
 		} else if t.ctx.Err() == nil && said.shouldLog(address, err) {
 			t.cfg.Logger.Warn("tlsnet: not connected", "server", uint64(id), "address", address, "error", err)
+		}
+		if err != nil && l != nil {
+			t.pause(maxBackoff / 2) // a refusal is likely to last
 		}
 	}
 }
@@ -245,6 +251,7 @@ func (t *Transport) connectTo(id raft.ID, address string) (*link, error) {
 }
 
 // handshake exchanges certificates and hellos. to is the server that we dialed, or None for an incoming connection.
+// If the node refuses the peer, handshake returns the closed link with the error.
 func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 	late := time.AfterFunc(handshakeTimeout, func() { raw.Close() })
 	gone := context.AfterFunc(t.ctx, func() { raw.Close() })
@@ -271,13 +278,20 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 	case is.from == t.cfg.ID || is.from == raft.None:
 		return nil, errors.New("another server has this one's id")
 	}
-	caller := t.cfg.ID
-	if to == raft.None {
-		if caller, err = is.from, t.hello(conn, is.from); err != nil {
-			return nil, err
-		}
+	l := newLink(is.from, t.cfg.ID, conn, raw)
+	if l.hello = is.report; to == raft.None {
+		l.dialer = is.from
 	}
-	return newLink(is.from, caller, conn, raw), t.node.HandleStorageReport(is.from, is.report)
+	if l.displaces, err = t.screen(l, is.report, false); to == raft.None {
+		err = cmp.Or(err, t.hello(conn, is.from)) // a peer that is refused learns the reason from this report
+	}
+	return l, err
+}
+
+// screen asks the node whether the peer that has sent a report may be connected.
+func (t *Transport) screen(l *link, report string, up bool) (displaces bool, err error) {
+	peer := recovery.Peer{ID: l.peer, Address: l.raw.RemoteAddr().String(), Dialed: l.dialer == t.cfg.ID, Up: up}
+	return recovery.NodeOf(t.node).Screen(peer, report)
 }
 
 func (t *Transport) hello(conn net.Conn, to raft.ID) error {
@@ -297,7 +311,10 @@ func (t *Transport) serve(l *link) {
 		l.write(ctx, func() string { return t.node.StorageReport(raft.None) })
 		l.conn.Close()
 	})
-	err := l.read(t.node)
+	err := l.read(t.node, func(report string) error {
+		_, err := t.screen(l, report, true)
+		return err
+	})
 	cancel()
 	l.raw.Close() // unblock the writer
 	writer.Wait()
@@ -320,12 +337,13 @@ func (t *Transport) register(l *link) bool {
 		old := t.links[l.peer]
 		if old == nil {
 			t.links[l.peer] = l
+			_ = t.node.HandleStorageReport(l.peer, l.hello) // screen has decoded it
 			t.node.PeerUp(l.peer)
 			t.mu.Unlock()
 			return true
 		}
 		t.mu.Unlock()
-		if l.dialer < old.dialer {
+		if l.dialer < old.dialer && !l.displaces {
 			return false
 		}
 		old.raw.Close()

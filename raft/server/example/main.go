@@ -42,6 +42,7 @@ func main() {
 	restore := flag.String("restore", "", "begin with the backup in this `file`")
 	majority := flag.Bool("majority", false, "start or restore a cluster without waiting for all servers")
 	acceptLoss := flag.Bool("accept-loss", false, "recover with any majority, and lose what only others had")
+	copied := flag.Bool("assume-rollback", false, "recover before voting, because the directory may be an old copy")
 	backup := flag.Bool("backup", false, "write a backup of this stopped server to standard output, and exit")
 	flag.Parse()
 	state := owners{}
@@ -55,7 +56,7 @@ func main() {
 	}
 	s, err := server.Start(server.Config{
 		ID: *id, Servers: strings.Split(*servers, ","), Join: *join, Restore: *restore,
-		BootstrapWithMajority: *majority, Dir: fmt.Sprintf("server-%d", *id),
+		BootstrapWithMajority: *majority, AssumeRollback: *copied, Dir: fmt.Sprintf("server-%d", *id),
 		Certificate: "cert.pem", Key: "key.pem", Machine: state,
 	})
 	if err != nil {

@@ -31,6 +31,7 @@ type manual struct {
 	commands []string // the commands that have not run yet
 	local    *strings.Replacer
 	clients  []string // the HTTP address of each server
+	log      *os.File // what all commands have written to standard error
 	running  map[int]*exec.Cmd
 }
 
@@ -48,6 +49,10 @@ func readManual(t *testing.T) *manual {
 			fmt.Sprint("localhost:", 7001+i), addresses[i], fmt.Sprint("localhost:", 8001+i), m.clients[i])
 	}
 	m.local = strings.NewReplacer(pairs...)
+	var err error
+	m.log, err = os.Create(filepath.Join(m.dir, "log"))
+	must.Succeed(t, err)
+	t.Cleanup(func() { m.log.Close() })
 	t.Cleanup(func() { m.kill(slices.Collect(maps.Keys(m.running))...) })
 	return m
 }
@@ -65,7 +70,7 @@ func (m *manual) next(words string) string {
 
 func (m *manual) shell(line string) *exec.Cmd {
 	cmd := exec.Command("sh", "-c", m.local.Replace(line))
-	cmd.Dir, cmd.Stderr = m.dir, m.t.Output()
+	cmd.Dir, cmd.Stderr = m.dir, io.MultiWriter(m.t.Output(), m.log)
 	cmd.Env = append(cmd.Environ(), "GOPROXY=off", "GOSUMDB=off", "GOWORK=off", "no_proxy=*")
 	return cmd
 }
@@ -138,6 +143,20 @@ func (m *manual) file(name string) []byte {
 	b, err := os.ReadFile(filepath.Join(m.dir, name))
 	must.Succeed(m.t, err)
 	return b
+}
+
+// checkOutput checks that the commands have printed the sample output of a page, apart from its numbers.
+func (m *manual) checkOutput(page string) {
+	number := regexp.MustCompile(`\d+`)
+	printed := number.ReplaceAllString(string(m.file("log")), "0")
+	for _, block := range strings.Split(doctest.Read(m.t, page), "```text\n")[1:] {
+		sample, _, _ := strings.Cut(block, "```")
+		for line := range strings.Lines(sample) {
+			if !strings.Contains(printed, number.ReplaceAllString(line, "0")) {
+				m.t.Errorf("%s shows %q, which no command has printed", page, line)
+			}
+		}
+	}
 }
 
 // copyExample runs a command that copies the example to main.go, and puts the test's addresses into that file.
@@ -213,11 +232,8 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.run("rm -r server-2")
 	m.start(usual, 2)
 	m.want("blue", "Mia", 2)
-	m.kill(1, 2, 3)
-	m.run("rm -r server-2")
-	m.start(usual, 3)
-	m.start(m.next("-accept-loss"), 2)
-	m.want("blue", "Mia", 2, 3)
+	m.await(2, "/metrics", "\ntabraft_recovering 0\n")
+	m.kill(1)
 
 	// Section "Add or remove a server".
 	m.start(m.next("-id 4 -join"), 4)
@@ -271,6 +287,25 @@ func TestEveryCommandOfTheManual(t *testing.T) {
 	m.start(restore, 1)
 	m.want("blue", "Mia", 1)
 
+	// Section "Accept a loss".
+	m.kill(1, 2, 3)
+	m.run("rm -r server-2")
+	m.start(usual, 3)
+	m.start(m.next("-accept-loss"), 2)
+	m.want("blue", "Mia", 2, 3)
+
+	// Section "Start from copied files".
+	m.await(2, "/metrics", "\ntabraft_recovering 0\n")
+	m.kill(2)
+	m.start(m.next("-assume-rollback"), 2)
+	m.await(2, "/metrics", "\ntabraft_recovering 1\n")
+	m.run("rm -r server-1")
+	m.start(usual, 1)
+	m.want("blue", "Mia", 2)
+
+	m.kill(1, 2, 3)
+	m.checkOutput("www/docs/operate/cluster.md")
+	m.checkOutput("www/docs/operate/recovery.md")
 	if len(m.commands) > 0 {
 		t.Errorf("no test runs %q", m.commands)
 	}

@@ -41,9 +41,7 @@ func Meet(m Meeting) Verdict {
 		return compareWrites(m.Own, m.Other)
 	case m.Own.Succeeds(m.Other):
 		return Prevail
-	case m.Outlived:
-		return Ignore
-	case m.Other.Succeeds(m.Own) && m.HoldsPlace, m.HoldsQuorum, m.Usurps:
+	case m.Other.Succeeds(m.Own) && m.HoldsPlace && !m.Outlived, m.HoldsQuorum, m.Usurps:
 		return Stop
 	}
 	return Ignore

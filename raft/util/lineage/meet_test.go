@@ -15,7 +15,7 @@ func TestEveryMeetingOfServers(t *testing.T) {
 	grandchild := child.Successor(4, at(9))
 	// Each letter is the verdict for one combination of facts. The bits of its position are, from the lowest,
 	// HoldsPlace, HoldsQuorum, Usurps and Outlived.
-	const stranger, predecessor, successor = "iiSSSSSSiiiiiiii", "pppppppppppppppp", "iSSSSSSSiiiiiiii"
+	const stranger, predecessor, successor = "iiSSSSSSiiSSSSSS", "pppppppppppppppp", "iSSSSSSSiiSSSSSS"
 	for name, c := range map[string]struct {
 		own, other Record
 		want       string

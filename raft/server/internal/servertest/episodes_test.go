@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft"
-	"tabraft/raft/node"
 	"tabraft/raft/util/must"
 )
 
@@ -25,9 +23,21 @@ func (c *cluster) pause() {
 // startCluster starts a cluster whose servers all have empty directories. Some of them may lose power meanwhile.
 func (c *cluster) startCluster() {
 	for _, s := range c.servers {
-		s.list = idsOf(c.servers)
+		s.list = listOf(c.servers...)
 	}
-	crashes := len(c.servers) > 1 && c.chance(3)
+	if len(c.servers) >= 3 && !c.room && c.chance(4) {
+		present := c.shuffled()[:len(c.servers)/2+1]
+		c.note("%d start with BootstrapWithMajority", idsOf(present))
+		for _, s := range present {
+			s.majority = true
+			c.start(s)
+		}
+		if !c.commits(progressLimit) {
+			c.fail("endless wait: a majority does not bootstrap")
+		}
+		return
+	}
+	crashes := len(c.servers) > 1 && !c.room && c.chance(3)
 	c.note("%d start with empty directories", idsOf(c.servers))
 	for _, s := range c.shuffled() {
 		if c.start(s); crashes && !c.chance(3) {
@@ -44,7 +54,7 @@ func (c *cluster) startCluster() {
 // servers has the first entry.
 func (c *cluster) resumeBootstrap() {
 	all := c.shuffled()
-	stored := func(s *server) bool { return s.incarnation != nil && s.Status().DurableIndex > 0 }
+	stored := func(s *host) bool { return s.incarnation != nil && s.Status().DurableIndex > 0 }
 	if len(all) < 3 || c.assumeRollback || !slices.ContainsFunc(all[1:], stored) {
 		return
 	}
@@ -80,7 +90,8 @@ func (c *cluster) grow(size int) {
 func (c *cluster) randomFaults() {
 	all := []func(){
 		c.crashOne, c.powerCut, c.partition, c.isolateOne, c.copyAll, c.damageOne, c.damageOne, c.damageMinority,
-		c.join, c.remove, c.replaceOne, c.snapshot, c.transfer, c.takeBackup, c.checkWaiting,
+		c.join, c.remove, c.replaceOne, c.snapshot, c.transfer, c.checkWaiting, c.fillDisk, c.stallOne,
+		c.bootRetired,
 	}
 	steps := []func(){c.restartSome, c.heal}
 	for range 2 + c.random.IntN(5) {
@@ -92,13 +103,13 @@ func (c *cluster) randomFaults() {
 	}
 }
 
-// oldCopies restores the directories of a minority from their oldest copies, and restarts those servers during a
-// partition.
+// oldCopies restores the directories of a minority from their oldest or latest copies, and restarts those servers
+// during a partition.
 func (c *cluster) oldCopies() {
 	for _, s := range c.running() {
 		if len(s.copies) > 0 && c.mayDamage(s) {
 			c.crash(s, false)
-			c.restoreCopy(s, s.copies[0])
+			c.restoreCopy(s, pick(c, []image{s.copies[0], s.copies[len(s.copies)-1]}))
 		}
 	}
 	c.partition()
@@ -106,18 +117,18 @@ func (c *cluster) oldCopies() {
 	c.run(3 * time.Second)
 }
 
-// interruptedRecovery empties the oldest server's directory, and isolates that server after every few frames while it
+// interruptedRecovery empties the oldest server's directory, and isolates that server after every few packets while it
 // replays the old configurations.
 func (c *cluster) interruptedRecovery() {
 	s := c.servers[0]
-	if c.room || !c.mayDamage(s) {
+	if !c.mayDamage(s) {
 		return
 	}
 	c.crash(s, false)
 	c.note("%d loses its directory, and is then isolated again and again", s.id)
 	c.wipe(s)
 	for range 8 {
-		c.network.isolate(s.id, 1+c.random.IntN(3))
+		c.network.isolate(s.address, 1+c.random.IntN(12))
 		c.run(1500 * time.Millisecond)
 	}
 }
@@ -138,7 +149,7 @@ func (c *cluster) minorityDown() {
 		return // with AssumeRollback, restarted servers must wait for the others
 	}
 	for _, s := range c.shuffled() {
-		if c.hasQuorum(slices.DeleteFunc(c.running(), func(other *server) bool { return other == s })) {
+		if c.hasQuorum(slices.DeleteFunc(c.running(), func(other *host) bool { return other == s })) {
 			c.note("%d crashes, and stays down", s.id)
 			c.crash(s, false)
 		}
@@ -172,10 +183,10 @@ func (c *cluster) forcedRecovery() {
 		return
 	}
 	all := c.shuffled()
-	survivor := all[slices.IndexFunc(all, func(s *server) bool { return slices.Contains(voters, s.id) })]
+	survivor := all[slices.IndexFunc(all, func(s *host) bool { return slices.Contains(voters, s.id) })]
 	if !c.chance(4) {
 		c.note("%d is isolated", survivor.id)
-		c.network.isolate(survivor.id, c.random.IntN(2)*c.random.IntN(20))
+		c.network.isolate(survivor.address, c.random.IntN(2)*c.random.IntN(20))
 	}
 	c.run(c.between(time.Second, 6*time.Second))
 	if c.chance(2) {
@@ -183,10 +194,14 @@ func (c *cluster) forcedRecovery() {
 		c.run(time.Second)
 	}
 	if c.chance(2) {
-		c.note("%d reconnects, but too briefly to catch up", survivor.id)
-		c.disconnect(survivor.id)
-		c.network.isolate(survivor.id, 1+c.random.IntN(2))
-		c.run(time.Second)
+		c.note("%d reconnects, but has no space for a snapshot or no time to catch up", survivor.id)
+		for _, s := range all {
+			c.network.reset(s.address, survivor.address)
+		}
+		survivor.disk.nearlyFull.Store(true)
+		c.network.isolate(survivor.address, 1+c.random.IntN(60))
+		c.run(3 * time.Second)
+		survivor.disk.nearlyFull.Store(false)
 	}
 	for _, s := range all {
 		if s != survivor {
@@ -194,57 +209,49 @@ func (c *cluster) forcedRecovery() {
 			c.crash(s, false)
 		}
 	}
-	present := []*server{survivor}
+	present := []*host{survivor}
 	for _, s := range all {
 		if s == survivor || c.hasQuorum(present) && !c.chance(3) {
 			continue
 		}
-		if s.damaged = true; !c.minorityLost() {
-			c.suspendChecks("a majority loses data")
-		}
-		present = append(present, s)
+		s.damaged, present = true, append(present, s)
+	}
+	if !c.minorityLost() {
+		c.weaken(acceptedLoss, "a majority loses data")
+	}
+	for _, s := range present[1:] {
 		c.damage(s)
 	}
 	c.heal()
-	if !c.hasQuorum(c.running()) {
-		return // in a room, a wiped server has returned under a new ID
+	if c.weakened == undetectedMajority {
+		c.run(noticeLimit)
+		return // the operator may have to choose a history first
 	}
 	for attempts := 0; !c.commits(noticeLimit); attempts++ {
 		if c.checkWaiting(); !c.hasQuorum(c.running()) {
-			return
+			return // in a room, a wiped server has returned under a new ID
 		}
 		if (attempts > 2*len(present) || !c.acceptLoss()) && !c.commits(progressLimit) && c.hasQuorum(c.running()) {
+			if !c.bestLogCanLead() {
+				return // the operator has to restore that log
+			}
 			c.fail("no way out: no write commits, although a quorum is up and the operator has accepted the loss")
 		}
 	}
 }
 
-// restoreBackup starts a new cluster from a backup, with the current servers.
-func (c *cluster) restoreBackup() {
-	if c.room {
-		return
+func (c *cluster) fillDisk() {
+	if s := pick(c, c.servers); s.incarnation != nil {
+		c.note("the disk of %d fills up", s.id)
+		s.disk.nearlyFull.Store(true)
+		s.disk.full.CompareAndSwap(false, c.chance(2))
 	}
-	c.takeBackup()
-	c.run(time.Second)
-	for _, s := range c.servers {
-		c.crash(s, false)
-	}
-	b := c.backup // no read is in progress now
-	if b == nil {
-		return
-	}
-	c.note("all servers stop, to restore a backup with %d commands", len(b.history))
-	c.checker.resume(b.history)
-	c.configs.reset(0, raft.Configuration{Voters: idsOf(c.servers)})
-	for _, s := range c.servers {
-		s.dir, s.join, s.restore, s.copies = c.newDir(), false, b, nil
-	}
-	c.startCluster()
 }
 
-func (c *cluster) takeBackup() {
-	if running := c.running(); len(running) > 0 {
-		c.checker.read(pick(c, running).incarnation, func(at node.ReadResult, h history) { c.backup = &backup{at, h} })
+func (c *cluster) stallOne() {
+	if s, call := pick(c, c.servers), pick(c, []string{"Apply", "Snapshot", "View"}); s.incarnation != nil {
+		c.note("the state machine of %d hangs in %s", s.id, call)
+		s.machine.hangsIn.Store(call)
 	}
 }
 
@@ -257,13 +264,13 @@ func (c *cluster) crashOne() {
 func (c *cluster) powerCut() {
 	hit := c.running()
 	if c.chance(2) {
-		hit = slices.DeleteFunc(hit, func(*server) bool { return c.chance(2) })
+		hit = slices.DeleteFunc(hit, func(*host) bool { return c.chance(2) })
 	}
 	c.cutPower(hit)
 }
 
 // cutPower cuts the power to some servers, in the middle of a write if there is one.
-func (c *cluster) cutPower(hit []*server) {
+func (c *cluster) cutPower(hit []*host) {
 	for _, s := range hit {
 		s.disk.writesUntilFailure.Store(1)
 	}
@@ -295,23 +302,23 @@ func (c *cluster) restartAll() {
 
 // partition splits the servers into two groups. Sometimes only one direction is blocked.
 func (c *cluster) partition() {
-	all := idsOf(c.servers)
+	all := c.servers
 	if c.chance(2) { // otherwise the split separates older servers from newer ones
-		all = idsOf(c.shuffled())
+		all = c.shuffled()
 	}
 	at, oneWay, reset := 1+c.random.IntN(len(all)), c.chance(4), c.chance(2)
 	if oneWay {
-		c.note("%d cannot send to %d", all[:at], all[at:])
+		c.note("%d cannot send to %d", idsOf(all[:at]), idsOf(all[at:]))
 	} else {
-		c.note("partition %d | %d", all[:at], all[at:])
+		c.note("partition %d | %d", idsOf(all[:at]), idsOf(all[at:]))
 	}
 	for _, a := range all[:at] {
 		for _, b := range all[at:] {
-			if c.network.block(a, b); !oneWay {
-				c.network.block(b, a)
+			if c.network.block(a.address, b.address); !oneWay {
+				c.network.block(b.address, a.address)
 			}
 			if reset {
-				c.network.disconnect(a, b)
+				c.network.reset(a.address, b.address)
 			}
 		}
 	}
@@ -320,10 +327,10 @@ func (c *cluster) partition() {
 func (c *cluster) isolateOne() { c.isolate(pick(c, c.servers)) }
 
 // isolate partitions a server from the others in the middle of its next exchange.
-func (c *cluster) isolate(s *server) {
-	frames := c.random.IntN(12)
-	c.note("%d is isolated after %d more frames", s.id, frames)
-	c.network.isolate(s.id, frames)
+func (c *cluster) isolate(s *host) {
+	packets := c.random.IntN(24)
+	c.note("%d is isolated after %d more packets", s.id, packets)
+	c.network.isolate(s.address, packets)
 }
 
 func (c *cluster) heal() {
@@ -340,7 +347,7 @@ func (c *cluster) copyAll() {
 }
 
 // mayDamage marks a server as damaged and returns true, unless a majority would then have lost data.
-func (c *cluster) mayDamage(s *server) bool {
+func (c *cluster) mayDamage(s *host) bool {
 	was := s.damaged
 	if s.damaged = true; c.minorityLost() {
 		return true
@@ -373,7 +380,8 @@ func (c *cluster) damageMinority() {
 }
 
 // damage makes a stopped server lose data, and then starts the server.
-func (c *cluster) damage(s *server) {
+func (c *cluster) damage(s *host) {
+	s.durable = nil
 	switch kind := c.random.IntN(6); {
 	case kind < 2 && len(s.copies) > 0:
 		c.restoreCopy(s, pick(c, s.copies))
@@ -387,8 +395,7 @@ func (c *cluster) damage(s *server) {
 		name := files.longestLog()
 		size := c.random.IntN(len(files[name]) + 1)
 		c.note("the log of %d is truncated from %d to %d bytes", s.id, len(files[name]), size)
-		// An outdated lengthFile hides the truncation, and a very short log may make the directory look new.
-		if s.staleLength || c.staleLists && size < 200 {
+		if s.staleLength { // an outdated lengthFile hides the truncation
 			c.undetectable()
 		}
 		if files[name] != nil {
@@ -404,16 +411,16 @@ func (c *cluster) damage(s *server) {
 
 func (c *cluster) undetectable() {
 	if !c.assumeRollback || c.staleLists {
-		c.suspendChecks("the rollback leaves no evidence on the disk")
+		c.undetected("the rollback leaves no evidence on the disk")
 	}
 }
 
-func (c *cluster) restoreCopy(s *server, files image) {
+func (c *cluster) restoreCopy(s *host, files image) {
 	c.note("the directory of %d is restored from a copy with a log of %d bytes", s.id, len(files[files.longestLog()]))
-	if c.staleLists && !slices.Equal(s.list, idsOf(c.servers)) {
-		c.suspendChecks("the list of addresses lacks members that the copy may lack, too")
+	if c.staleLists && slices.ContainsFunc(without(c.servers, s), func(other *host) bool { return !s.dials(other) }) {
+		c.undetected("the list of addresses lacks members that the copy may lack, too")
 	}
-	s.dir = c.newDir()
+	c.empty(s)
 	files.writeTo(c.t, s.dir)
 }
 

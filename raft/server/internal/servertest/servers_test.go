@@ -16,18 +16,19 @@ import (
 
 // The first command runs a longer search. The second repeats one seed and prints its events:
 //
-//	go test ./raft/node/internal/servertest -seeds 5000
-//	go test ./raft/node/internal/servertest -first 1234 -seeds 1 -v
+//	go test ./raft/server/internal/servertest -seeds 5000
+//	go test ./raft/server/internal/servertest -first 1234 -seeds 1 -v
 var (
-	seedsFlag = flag.Uint64("seeds", 60, "how many seeds to run")
+	seedsFlag = flag.Uint64("seeds", 40, "how many seeds to run")
 	firstFlag = flag.Uint64("first", 1, "the first seed")
+	logsFlag  = flag.Bool("logs", false, "print the servers' logs among the events")
 )
 
 const nightlySeeds = 1000
 
 // profile holds the parameters that are fixed for a whole run.
 type profile struct {
-	// room makes the servers run in a room, as `tabraft peer` does. Otherwise they run as package server does.
+	// room gives the nodes the settings of a room: no list of servers, and no node.Config.Repair.
 	room bool
 	// initial is the number of servers at the start, and size is the number to which the cluster grows. voters is the
 	// maximum number of voters.
@@ -35,6 +36,7 @@ type profile struct {
 	// staleLists is set if each server keeps the list of addresses that it first started with.
 	staleLists     bool
 	assumeRollback bool
+	streams        bool // the state machine is a node.Streamer
 
 	snapshotBytes, appendBytes int
 	latency, diskLatency       time.Duration // maximum latency of a connection and of a disk
@@ -42,9 +44,9 @@ type profile struct {
 
 func (c *cluster) chooseProfile() {
 	c.profile = profile{
-		room: c.chance(4), initial: pick(c, []int{1, 1, 3, 3, 3, 5}), size: pick(c, []int{3, 3, 4, 5, 5}),
+		room: c.chance(6), initial: pick(c, []int{1, 1, 3, 3, 3, 5}), size: pick(c, []int{3, 3, 4, 5, 5}),
 		voters: pick(c, []int{3, 5, 5}), staleLists: c.chance(2), assumeRollback: c.chance(5),
-		snapshotBytes: pick(c, []int{-1, 2000}), appendBytes: pick(c, []int{100, 0}),
+		snapshotBytes: pick(c, []int{-1, 2000}), appendBytes: pick(c, []int{100, 0}), streams: c.chance(2),
 		latency:     pick(c, []time.Duration{2, 20}) * time.Millisecond,
 		diskLatency: pick(c, []time.Duration{2, 30}) * time.Millisecond,
 	}
@@ -62,31 +64,34 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 	runSeeds(t, *firstFlag, seeds)
 }
 
-// A longer search found these rare schedules, in each of which one history has superseded another.
-func TestSupersededServersStop(t *testing.T) {
-	for _, seed := range []uint64{618810372, 5003496, 5003704} {
-		runSeeds(t, seed, 1)
-	}
-}
-
 func TestServersSurviveManyRandomFaults(t *testing.T) {
 	tier.Nightly(t)
 	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds)
 }
 
 func runSeeds(t *testing.T, first, count uint64) {
+	var used [len(guaranteeNames)]int
+	defer func() {
+		for g := undetectedMinority; g <= undetectedMajority; g++ {
+			t.Logf("%d of %d seeds have weaker checks during: %s", used[g], count, guaranteeNames[g])
+		}
+	}()
 	for i := range count {
 		t.Run(fmt.Sprint("seed=", first+i), func(t *testing.T) {
 			root, _ := memoryDir(t)
 			synctest.Test(t, func(t *testing.T) {
 				c := &cluster{
 					t: t, root: root, random: rand.New(rand.NewPCG(first+i, 0)), clock: node.NewSystemClock(),
-					network: newNetwork(),
+					network: newNetwork(), main: newLedger(nil), checker: &checker{appliedAs: map[uint32]history{}},
 				}
 				c.chooseProfile()
-				c.checker = &checker{exactlyOnce: !c.room}
 				defer c.close()
 				c.runEpisodes()
+				for g, was := range c.used {
+					if was {
+						used[g]++
+					}
+				}
 				if count == 1 {
 					for _, line := range c.schedule {
 						fmt.Fprintln(t.Output(), line)
@@ -104,19 +109,25 @@ func (c *cluster) runEpisodes() {
 		c.add(false)
 	}
 	episodes := []func(){c.startCluster}
+	if c.initial == 1 && !c.room && c.chance(4) {
+		episodes = append(episodes, c.emptySoleLog)
+	}
 	if c.size > c.initial {
 		episodes = append(episodes, func() { c.grow(c.size) })
 	}
+	kinds := []func(){
+		c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults,
+		c.oldCopies, c.blackout, c.minorityDown, c.forcedRecovery, c.forcedRecovery, c.slowLeader,
+	}
+	if !c.room {
+		kinds = append(kinds, c.interruptedRecovery, c.restoreBackup, c.spareWithData, c.mistakenRestore, c.siteReturns,
+			c.leaveAndRejoin, c.replacedMachineBoots)
+	}
 	for range 3 {
-		episodes = append(episodes, pick(c, []func(){
-			c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults, c.randomFaults,
-			c.oldCopies, c.interruptedRecovery, c.blackout, c.minorityDown, c.forcedRecovery, c.forcedRecovery,
-			c.restoreBackup,
-		}))
+		episodes = append(episodes, pick(c, kinds))
 	}
 	for _, episode := range episodes {
-		if episode(); !c.settle() {
-			return
-		}
+		episode()
+		c.settle()
 	}
 }

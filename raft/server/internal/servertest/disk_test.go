@@ -5,6 +5,7 @@ package servertest
 import (
 	"bytes"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/util/must"
 )
@@ -20,7 +22,10 @@ import (
 // lengthFile is the only file that the log writes without an fsync.
 const lengthFile = "length"
 
-var errPowerOff = errors.New("the power is off")
+var (
+	errPowerOff = errors.New("the power is off")
+	errDiskFull = errors.New("no space left on the device")
+)
 
 // image is the content of a directory, by file name.
 type image map[string][]byte
@@ -74,11 +79,31 @@ type disk struct {
 	// writesUntilFailure, if positive, counts down to the write that a power failure interrupts.
 	writesUntilFailure atomic.Int32
 	blown              atomic.Bool
-	off                chan struct{} // closed when the server crashes
+	// full fails all writes, and nearlyFull only those of snapshots.
+	full, nearlyFull atomic.Bool
+	off              chan struct{} // closed when the server crashes
 	// syncedLength is the content of lengthFile at its last fsync. remains holds the files as the interrupted write
 	// left them.
 	syncedLength []byte
 	remains      image
+}
+
+// wrap is the Disk of an environment.Environment.
+func (d *disk) wrap(dir *wal.Dir, files *wal.Snapshots) (wal.Store, node.SnapshotStore) {
+	d.Dir = dir
+	return d, snapshots{files, d}
+}
+
+type snapshots struct {
+	*wal.Snapshots
+	disk *disk
+}
+
+func (s snapshots) Create(write func(io.Writer) (string, error)) error {
+	if s.disk.full.Load() || s.disk.nearlyFull.Load() {
+		return errDiskFull
+	}
+	return s.Snapshots.Create(write)
 }
 
 func (d *disk) Load(f func(record []byte) error) error {
@@ -101,6 +126,9 @@ func (d *disk) write(write func() error, mayTear bool) error {
 	case <-d.off:
 		return errPowerOff
 	case <-time.After(d.latency):
+	}
+	if d.full.Load() {
+		return errDiskFull
 	}
 	if d.writesUntilFailure.Add(-1) != 0 {
 		return write()

@@ -1,0 +1,185 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
+	"tabraft/raft/util/lineage"
+)
+
+// rivals.go: keeps out the servers that have another history or a member's id, and takes this server out of service if
+// its own history was replaced. Package recovery decides.
+
+// tellTime is how long a superseded server keeps running, so that the other members get its storage report.
+const tellTime = 3 * time.Second
+
+func (n *Node) self(now time.Duration) recovery.Self {
+	return recovery.Self{
+		Now: now, ID: n.cfg.ID, Cluster: n.cluster, Members: n.core.Configuration(),
+		HasLeader: n.core.View().Leader != raft.None, Shares: func(id raft.ID) bool { return n.sharing(id) != nil },
+	}
+}
+
+// sharing returns the report of a connected server, unless that server has another history.
+func (n *Node) sharing(id raft.ID) *recovery.Report {
+	if report := n.recovery.heard[id]; report != nil && n.peers[id] && !n.diverged(id) && !n.ofOtherCluster(report) {
+		return report
+	}
+	return nil
+}
+
+func (n *Node) ofOtherCluster(report *recovery.Report) bool {
+	return n.cluster != 0 && report.Cluster != 0 && report.Cluster != n.cluster
+}
+
+// contradicts reports whether the sender of a report is of this cluster, but has committed different entries.
+func (n *Node) contradicts(report *recovery.Report) bool {
+	return n.cluster != 0 && report.Cluster == n.cluster &&
+		(slices.Contains(report.Rivals, n.recovery.incarnation) || n.recovery.history.Contradicts(n.core, report))
+}
+
+// diverged reports whether a connected server of this cluster has committed different entries than this server.
+func (n *Node) diverged(id raft.ID) bool { return n.cluster != 0 && n.foreign[id] == n.cluster }
+
+func (n *Node) meet(now time.Duration, rival recovery.Rival) {
+	if n.recovery.rivals.Meet(n.self(now), rival) {
+		n.emit(Event{Kind: EventForeign})
+	}
+	n.followVerdict(now)
+}
+
+// followVerdict stores what this server has learned about its history, and steps down if that was superseded. While it
+// is, the server neither takes Raft's messages nor campaigns.
+func (n *Node) followVerdict(now time.Duration) {
+	r := &n.recovery
+	if r.saveHistory(); !r.rivals.Superseded() {
+		r.stopAt = 0
+	} else if r.stopAt == 0 {
+		r.stopAt = now + tellTime
+		n.core.Abstain(now, 0)
+	}
+}
+
+// watchHistory is called at the end of each round. With Config.Repair it stops a superseded server, once the reason is
+// durable. Otherwise such a server keeps running, so that its user can choose between the histories.
+func (n *Node) watchHistory(now time.Duration) {
+	r := &n.recovery
+	if r.history.Grow(now - r.watchedAt); n.observed.leader != raft.None && now-r.watchedAt < r.rivals.Outage {
+		r.rivals.NoteService(now, 0)
+	}
+	if r.watchedAt = now; r.history.Age > 2*r.savedAge+time.Second {
+		r.save()
+	}
+	if len(r.rivals.All) > 0 && r.rivals.Expire(now) {
+		n.emit(Event{Kind: EventForeign})
+	}
+	if r.stopAt == 0 || !n.cfg.Repair || len(n.saving.inFlight) > 0 || now < r.stopAt && n.hasMembersToTell() {
+		return
+	}
+	why := fmt.Errorf("%w, and %w", ErrSuperseded, recovery.ErrOutvoted)
+	if s := r.history.Successor; s != nil {
+		why = fmt.Errorf("%w: the history of server %d has replaced this one", ErrSuperseded, s.Place)
+	}
+	save := &raft.Save{HardState: n.saving.stored}
+	n.saving.begin(save, now)
+	n.cfg.Storage.Save(save, func(err error) { n.inbox.put(input{kind: inputStop, err: errors.Join(why, err)}) })
+}
+
+// hasMembersToTell reports whether another member may have this server's history. After a restart it is true until a
+// rival connects, which leaves time for AcceptLoss.
+func (n *Node) hasMembersToTell() bool {
+	foreign := n.foreignServers()
+	return len(foreign) == 0 || slices.ContainsFunc(n.core.Configuration().Members(), func(id raft.ID) bool {
+		return id != n.cfg.ID && foreign[id] == 0
+	})
+}
+
+// foreignServers returns Status.Foreign.
+func (n *Node) foreignServers() map[raft.ID]uint64 {
+	if len(n.recovery.rivals.All) == 0 {
+		return n.foreign
+	}
+	all := map[raft.ID]uint64{}
+	for _, rival := range n.recovery.rivals.All {
+		all[rival.ID] = rival.Report.Cluster
+	}
+	maps.Copy(all, n.foreign)
+	return all
+}
+
+// screen decides whether a server may be connected. A rival is refused, so that it cannot take a member's connection.
+func (n *Node) screen(now time.Duration, from recovery.Peer, report *recovery.Report) (displaces bool, err error) {
+	r := &n.recovery
+	listed := slices.Contains(r.listed, from.ID)
+	if n.ofOtherCluster(report) || n.contradicts(report) {
+		// Without an address for an id, only the cluster's own id shows that the sender has that place.
+		n.meet(now, recovery.Rival{ID: from.ID, Report: report, Address: from.Address,
+			HoldsPlace: from.Dialed || !listed && report.Cluster == n.cluster})
+		return false, recovery.ErrOtherHistory
+	}
+	for _, twin := range report.Twins {
+		if twin.ID == n.cfg.ID && twin.Incarnation == r.incarnation {
+			return false, recovery.ErrReplaced
+		} else if twin.ID == n.cfg.ID {
+			n.reject(from.ID, recovery.ErrTwin)
+		}
+	}
+	return r.twins.Screen(now, &r.history, from, listed && n.cluster != 0, report, n.sharing(from.ID))
+}
+
+// internalNode implements recovery.Node.
+type internalNode struct{ n *Node }
+
+func init() {
+	if canBootstrap {
+		recovery.NodeOf = func(n any) recovery.Node { return internalNode{n.(*Node)} }
+	}
+}
+
+func (i internalNode) Attach(servers []raft.ID) {
+	n, r := i.n, &i.n.recovery
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	r.incarnation, r.carried = rand.Uint32()|1, true
+	if _, lists := n.cfg.Transport.(serverLister); !lists { // the program has wrapped the transport
+		n.call(func() {
+			r.listed = servers
+			r.surveyAgain(n.core, n.now())
+		}, func(error) {})
+	}
+}
+
+func (i internalNode) Screen(from recovery.Peer, text string) (displaces bool, err error) {
+	report, err := recovery.DecodeReport(text)
+	if err != nil {
+		return false, err
+	}
+	done := make(chan struct{})
+	i.n.call(func() {
+		defer close(done)
+		now := i.n.now()
+		if displaces, err = i.n.screen(now, from, report); err == nil && from.Up {
+			i.n.takeReport(now, from.ID, report)
+		}
+	}, func(error) { close(done) }) // a server that has stopped ignores its connections
+	<-done
+	return displaces, err
+}
+
+func (i internalNode) Lineage() lineage.Record {
+	i.n.mu.Lock()
+	defer i.n.mu.Unlock()
+	return i.n.recovery.history.Lineage(i.n.cluster)
+}
+
+func (i internalNode) Rivals() []recovery.Rival {
+	i.n.mu.Lock()
+	defer i.n.mu.Unlock()
+	return slices.Clone(i.n.recovery.rivals.All)
+}

@@ -1,0 +1,19 @@
+// Package servertest tests whole servers under random faults, in virtual time. It has no code besides its tests.
+//
+// It runs package server with its transport and its write-ahead log. Only TLS over TCP, the disk's timing and
+// failures, and the clock are simulated. The directories are real, on a memory file system if there is one. A seed
+// chooses a profile and a schedule of episodes. Each episode injects faults, and ends with a fault-free period.
+//
+//	servers_test.go     the profiles, and how to run more seeds
+//	episodes_test.go    crashes, partitions and losses of data
+//	operations_test.go  what operators do, and do wrong: restores, spares, machines that return
+//	operator_test.go    the operator, who follows the advice in the logs
+//	settle_test.go      the fault-free period: liveness and one history
+//	guarantee_test.go   what must hold under which losses; no check is ever turned off
+//	checker_test.go     the clients: no lost write, no stale read
+//	cluster_test.go     virtual time; host_test.go starts and stops a server
+//	disk_test.go        power cuts and full disks; network_test.go and machine_test.go are the other parts
+//
+// The seed fixes the random choices, but not the order in which goroutines run. So a failure may need several runs of
+// its seed to appear again.
+package servertest

@@ -1,0 +1,329 @@
+//go:build !js
+
+package servertest
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"tabraft/raft/node"
+	"tabraft/raft/util/must"
+)
+
+// mustServe checks that the cluster commits, now and after the other machines have had time to disturb it.
+func (c *cluster) mustServe(despite string) {
+	if c.run(noticeLimit); !c.commits(progressLimit) {
+		c.fail("disturbed: no write commits after %s", despite)
+	}
+}
+
+// mustWarn checks that the log and the metrics of some server show another history.
+func (c *cluster) mustWarn() {
+	if !slices.ContainsFunc(c.running(), func(s *host) bool {
+		return s.says(adviceChoose) && s.metric("tabraft_foreign_servers") != "0"
+	}) {
+		c.fail("no warning: another history is connected")
+	}
+}
+
+// restartTogether crashes all servers, and starts them again.
+func (c *cluster) restartTogether() {
+	c.cutPower(c.running())
+	c.pause()
+	c.restartAll()
+}
+
+// restoreAlone starts a machine outside the cluster as the only server of a restored one.
+func (c *cluster) restoreAlone(s *host, b backup) {
+	c.empty(s)
+	c.servers, c.others = without(c.servers, s), append(c.others, s)
+	s.belongs, s.list, s.join, s.restore = newLedger(b.has), listOf(s), false, b.file
+	c.start(s)
+}
+
+// spareWithData adds a machine that has run another cluster, without emptying its directory.
+func (c *cluster) spareWithData() {
+	spare, b := c.newHost(c.lastID+1), backup{}
+	if c.chance(2) {
+		spare.id = pick(c, c.servers).id
+	}
+	if !c.chance(4) {
+		b = c.takeBackup()
+	}
+	c.note("a spare runs alone as %d, with a backup of %d commands", spare.id, len(b.has))
+	c.restoreAlone(spare, b)
+	c.run(c.between(time.Second, 5*time.Second))
+	c.crash(spare, false)
+	c.note("the spare starts with Join and the cluster's list")
+	spare.join, spare.restore, spare.list = true, "", listOf(append(slices.Clone(c.servers), spare)...)
+	c.start(spare)
+	if s := pick(c, c.servers); c.chance(2) {
+		c.restartTogether()
+	} else if c.chance(2) && c.mayDamage(s) {
+		c.rejoin(s)
+	}
+	if c.mustServe("a spare has connected"); len(c.servers) > 1 {
+		c.mustWarn()
+	}
+	if spare.id > c.lastID && len(c.servers) < maxServers {
+		c.lastID++
+		c.rejoin(spare)
+	}
+}
+
+// mistakenRestore restores a backup on one member, while the others keep serving.
+func (c *cluster) mistakenRestore() {
+	s, b := pick(c, c.servers), c.takeBackup()
+	if !c.mayDamage(s) {
+		return
+	}
+	c.note("%d restores a backup alone, by mistake", s.id)
+	c.crash(s, false)
+	c.pause()
+	if c.chance(2) {
+		c.network.isolate(s.address, 0)
+	}
+	c.restoreAlone(s, b)
+	c.pause()
+	c.heal()
+	c.mustServe("a restore on one member")
+	if slices.ContainsFunc(c.servers, func(other *host) bool { return other.dials(s) }) {
+		c.mustWarn()
+	}
+	if c.chance(2) && !c.assumeRollback {
+		stale := c.staleLists
+		c.staleLists = true // the lists still name that member
+		c.restartTogether()
+		c.staleLists = stale
+		c.mustServe("a restore on one member, and a restart")
+	}
+	c.rejoin(s)
+}
+
+// siteReturns loses a quorum, restores a backup on the survivors and on new machines, and boots the lost machines.
+func (c *cluster) siteReturns() {
+	b := c.takeBackup()
+	c.pause()
+	var site []*host
+	for _, s := range c.shuffled() {
+		if !c.hasQuorum(site) {
+			site, c.servers = append(site, s), without(c.servers, s)
+			c.crash(s, true)
+		}
+	}
+	c.note("the site of %d fails", idsOf(site))
+	survivors := slices.Clone(c.servers)
+	if len(survivors) > 0 && c.chance(2) {
+		b = c.backUpBest(survivors)
+	}
+	for len(c.servers) < 3 {
+		c.add(false)
+	}
+	c.restoreAll(b)
+	c.settle()
+	if c.chance(3) {
+		c.restartTogether()
+	}
+	c.note("the site returns")
+	c.others = append(c.others, site...)
+	for _, s := range site {
+		c.start(s)
+	}
+	c.mustServe("the return of a site")
+	if !slices.ContainsFunc(site, func(s *host) bool { return slices.ContainsFunc(survivors, s.dials) }) {
+		return // the two histories never meet
+	}
+	c.mustBeSuperseded(site)
+	c.note("the site restarts, and cannot reach its successor")
+	acked := locked(c.checker, func() uint32 { return site[0].belongs.acked })
+	for _, s := range site {
+		for _, other := range c.servers {
+			c.network.block(s.address, other.address)
+		}
+		s.halted = nil
+		c.start(s)
+	}
+	if c.mustBeSuperseded(site); locked(c.checker, func() bool { return site[0].belongs.acked != acked }) {
+		c.fail("two histories: the replaced one serves again after a restart")
+	}
+	if c.heal(); c.chance(2) {
+		site[0].copies = nil
+		c.rejoin(site[0])
+	} else {
+		c.keepReplaced(site)
+	}
+}
+
+// keepReplaced follows the advice for keeping a history that was replaced, which must still have all its writes.
+func (c *cluster) keepReplaced(site []*host) {
+	c.note("the operator tries the replaced history again")
+	c.cutPower(c.running())
+	before := c.commandsSoFar()
+	for _, s := range site {
+		s.halted = nil
+		c.start(s)
+		s.AcceptLoss()
+	}
+	if !c.until(progressLimit, func() bool {
+		return locked(c.checker, func() bool { return site[0].belongs.acked > before })
+	}) {
+		c.fail("no way out: the replaced history does not serve after AcceptLoss")
+	}
+}
+
+func (c *cluster) mustBeSuperseded(site []*host) {
+	for _, s := range site {
+		if !c.until(noticeLimit, func() bool { return errors.Is(s.halted, node.ErrSuperseded) }) {
+			c.fail("two histories: server %d of the replaced one has not stopped", s.id)
+		}
+		if c.backUpDir(s); !s.says(adviceMoveAway) || s.says("has lost data") {
+			c.fail("no advice: server %d was superseded", s.id)
+		}
+	}
+}
+
+// restoreBackup starts a new cluster from a backup, with the current servers.
+func (c *cluster) restoreBackup() {
+	b := c.takeBackup()
+	if c.pause(); c.chance(2) {
+		b = c.backUpBest(c.servers)
+		if seen := locked(c.checker, func() history { return c.main.longest[:c.main.seen] }); !b.has.extends(seen) {
+			c.fail("lost write: the most complete directory lacks acknowledged commands")
+		}
+	}
+	c.restoreAll(b)
+}
+
+// bootRetired starts a machine that was removed, with its old directory and command line.
+func (c *cluster) bootRetired() {
+	if len(c.retired) > 0 {
+		s := pick(c, c.retired)
+		c.note("the retired machine %d boots", s.id)
+		c.retired, c.others = without(c.retired, s), append(c.others, s)
+		c.start(s)
+	}
+}
+
+// leaveAndRejoin removes servers, and lets them join again under their ids. They restart in isolation while they catch
+// up.
+func (c *cluster) leaveAndRejoin() {
+	if len(c.servers) < 2 {
+		return
+	}
+	leavers := pick(c, [][]*host{c.servers[:1], c.servers[1:]})
+	for _, s := range leavers {
+		c.note("%d is removed", s.id)
+		s.leaving = true
+	}
+	c.settle()
+	if c.copyAll(); c.chance(2) && !c.assumeRollback {
+		c.restartTogether()
+		c.settle()
+	}
+	if c.chance(2) {
+		c.bootRetired()
+		c.mustServe("a removed machine has booted")
+		c.settle()
+	}
+	for _, s := range leavers {
+		c.retired, s.leaving = without(c.retired, s), false
+		c.rejoin(s)
+		some := 1 + c.random.Uint64N(8)
+		for end := c.clock.Now() + 3*time.Second; s.Status().DurableIndex < some && c.clock.Now() < end; {
+			c.run(c.latency + c.diskLatency)
+			if s.incarnation == nil {
+				return
+			}
+		}
+		c.note("%d restarts in isolation", s.id)
+		c.network.isolate(s.address, 0)
+		c.crash(s, false)
+		c.start(s)
+		c.run(time.Second)
+		c.heal()
+	}
+	if c.chance(2) {
+		c.settle()
+		c.oldCopies()
+	}
+}
+
+// replacedMachineBoots replaces a machine under its id, and then boots the old one at another address.
+func (c *cluster) replacedMachineBoots() {
+	s := pick(c, c.servers)
+	if !c.mayDamage(s) {
+		return
+	}
+	old := c.newHost(s.id)
+	old.dir, old.join, old.list = s.dir, true, listOf(append(slices.Clone(c.servers), old)...)
+	c.rejoin(s)
+	c.settle()
+	c.run(3 * time.Second)
+	c.note("the machine that was %d boots at another address", s.id)
+	c.others = append(c.others, old)
+	if c.chance(2) {
+		c.note("%d restarts meanwhile", s.id)
+		c.crash(s, false)
+	}
+	c.start(old)
+	c.pause()
+	c.start(s)
+	c.run(3 * time.Second)
+	ended, before := s.log.count("the connection has ended"), c.commandsSoFar()
+	c.mustServe("a replaced machine has booted")
+	c.checker.write(s.incarnation, 0)
+	if c.run(time.Second); s.log.count("the connection has ended") > ended ||
+		locked(c.checker, func() bool { return s.acked <= before }) {
+		c.fail("shared id: the admitted server %d does not keep its connections", s.id)
+	}
+	if !s.says(adviceSharedID) || !old.says(adviceSharedID) {
+		c.fail("no advice: two machines have the id %d", s.id)
+	}
+}
+
+// slowLeader makes the leader's state machine hang or crawl.
+func (c *cluster) slowLeader() {
+	s, call := c.leader(), pick(c, []string{"Apply", "Snapshot", "View", "no call"})
+	if len(c.servers) < 2 {
+		return
+	}
+	c.note("the state machine of %d is slow, and hangs in %s", s.id, call)
+	c.checker.write(s.incarnation, 0)
+	c.run(time.Second)
+	if s.machine.hangsIn.Store(call); call == "no call" {
+		s.machine.applyTime.Store(int64(time.Second))
+	}
+	c.checker.read(s.incarnation)
+	if !c.until(progressLimit, func() bool {
+		go s.Snapshot(context.Background())
+		return c.leader() != s && s.metric("tabraft_apply_silent_seconds") != "0"
+	}) {
+		c.fail("stuck leader: server %d neither hands over nor shows that its state machine is behind", s.id)
+	}
+}
+
+// emptySoleLog empties the log files of a cluster's only server, which has a snapshot.
+func (c *cluster) emptySoleLog() {
+	s := c.servers[0]
+	s.durable = s.machine.history()
+	_, err := s.Snapshot(context.Background())
+	must.Succeed(c.t, err)
+	c.crash(s, false)
+	files := pick(c, [][]string{{"log-a", "log-b"}, {"log-a", "log-b", lengthFile}})
+	c.note("the files %s of %d are emptied", files, s.id)
+	for _, name := range files {
+		must.Succeed(c.t, os.Truncate(filepath.Join(s.dir, name), 0))
+	}
+	for range 2 {
+		c.start(s)
+		if c.commits(2*time.Second) || !s.says(adviceRestore) {
+			c.fail("discarded evidence: server %d does not wait for a restore", s.id)
+		}
+		c.crash(s, false)
+	}
+	c.restoreAll(c.backUpBest(c.servers))
+}
