@@ -10,7 +10,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"time"
 	"unicode"
 
 	"tabraft/raft/lab/tool/grade"
@@ -131,15 +133,12 @@ func (c *gradedClass) printAdvice(decide string) {
 
 func (c *gradedClass) printPoints() {
 	p := c.options.Points
-	runs := fmt.Sprintf("%s of each", countWithNoun(p.Runs, "run"))
-	if p.Adaptive {
-		runs = fmt.Sprintf("up to %s, fewer if the results agree", runs)
-	}
 	rule := fmt.Sprintf("a test counts if %.4g%% of its runs pass", 100*p.Reliable)
 	if p.Reliable == 0 {
 		rule = "points are proportional to the passed runs"
 	}
-	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s; %s.\n", len(p.ByTest), p.Total(), runs, rule)
+	fmt.Fprintf(c.out, "Tests: %d, for %v points; %s.\n", len(p.ByTest), p.Total(), rule)
+	c.printRuns()
 	if p.Course == nil {
 		fmt.Fprintln(c.out,
 			"These are tabraft's built-in versions of the course's tests; -course uses your own test files.")
@@ -147,6 +146,40 @@ func (c *gradedClass) printPoints() {
 	}
 	fmt.Fprintf(c.out, "The tests come from %s. Submissions cannot replace these files: %s.\n", p.Course.Dir,
 		strings.Join(p.Course.TesterFiles(), ", "))
+}
+
+// printRuns prints how often each test runs, which failure rates that notices, and how long it takes.
+func (c *gradedClass) printRuns() {
+	p := c.options.Points
+	groups, cpu := p.Schedule()
+	for i, g := range groups {
+		which := strings.Join(g.Tests, ", ")
+		if len(groups) == 1 {
+			which = "every test"
+		} else if i == len(groups)-1 {
+			which = "every other test, where faults make failures likelier"
+		}
+		percent := func(failureRate float64) int { return int(min(99, 100*p.Detection(g.Runs, failureRate)+0.5)) }
+		fmt.Fprintf(c.out, "  %s of %s:\n      code that fails 5%%, 20%% or 50%% of its runs loses points "+
+			"in %d%%, %d%% or %d%% of cases\n", countWithNoun(g.Runs, "run"), which, percent(0.05), percent(0.2), percent(0.5))
+	}
+	if p.Adaptive {
+		fmt.Fprintf(c.out, "  After a failure, a test runs until its points are settled, at most %d times.\n", p.Runs)
+	}
+	cores := min(c.options.Parallel, runtime.GOMAXPROCS(0))
+	fmt.Fprintf(c.out, "Time: roughly %s of CPU time per submission, so %s on %s.\n", roughly(cpu),
+		roughly(cpu*time.Duration(len(c.submissions))/time.Duration(cores)), countWithNoun(cores, "core"))
+}
+
+// roughly formats an estimated duration.
+func roughly(d time.Duration) string {
+	switch {
+	case d < time.Minute:
+		return fmt.Sprintf("%.0f s", max(d.Round(10*time.Second).Seconds(), 10))
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	}
+	return fmt.Sprintf("%.0f h", d.Hours())
 }
 
 func (c *gradedClass) planTable(planned []*grade.Scorecard) error {

@@ -40,6 +40,8 @@ type Case struct {
 	Year course.Year
 	// Unreliable is set if the network loses and delays messages from the start.
 	Unreliable bool
+	// FaultFree is set for the Raft tests whose course steps lose no message, and disconnect or crash no server.
+	FaultFree bool
 
 	snapshots bool // the service takes snapshots
 	body      func(*lab)
@@ -66,25 +68,25 @@ func (c Case) functions() []string {
 // Cases returns the 28 tests in the course's order.
 func Cases() []Case {
 	return []Case{
-		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", body: initialElection},
+		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", FaultFree: true, body: initialElection},
 		{Name: "ReElection", Part: 'A', Servers: 3, Title: "election after network failure", body: reElection,
 			extra: []func(*lab){lateRequests, lateVote, oldRequest, competingCandidates}},
 		{Name: "ManyElections", Part: 'A', Servers: 7, Title: "multiple elections",
 			body: manyElections, extra: []func(*lab){fewVotes}},
 
-		{Name: "BasicAgree", Part: 'B', Servers: 3, Title: "basic agreement", body: basicAgree},
-		{Name: "RPCBytes", Part: 'B', Servers: 3, Title: "RPC byte count", body: rpcBytes},
+		{Name: "BasicAgree", Part: 'B', Servers: 3, Title: "basic agreement", FaultFree: true, body: basicAgree},
+		{Name: "RPCBytes", Part: 'B', Servers: 3, Title: "RPC byte count", FaultFree: true, body: rpcBytes},
 		{Name: "FollowerFailure", Part: 'B', Servers: 3, Title: "progressive failure of followers", body: followerFailure},
 		{Name: "LeaderFailure", Part: 'B', Servers: 3, Title: "failure of leaders", body: leaderFailure},
 		{Name: "FailAgree", Part: 'B', Servers: 3, Title: "agreement after a follower reconnects", body: failAgree},
 		{Name: "FailNoAgree", Part: 'B', Servers: 5, Title: "no agreement if too many followers disconnect",
 			body: failNoAgree, extra: []func(*lab){entryOfLastTerm, laterConflict, lateReplies}},
 		{Name: "ConcurrentStarts", Part: 'B', Servers: 3, Title: "concurrent Start()s", body: concurrentStarts,
-			extra: []func(*lab){slowService}},
+			FaultFree: true, extra: []func(*lab){slowService}},
 		{Name: "Rejoin", Part: 'B', Servers: 3, Title: "rejoin of a partitioned leader", body: rejoin,
 			extra: []func(*lab){shorterLog}},
 		{Name: "Backup", Part: 'B', Servers: 5, Title: "leader backs up quickly over incorrect follower logs", body: backup},
-		{Name: "Count", Part: 'B', Servers: 3, Title: "RPC counts aren't too high", body: count},
+		{Name: "Count", Part: 'B', Servers: 3, Title: "RPC counts aren't too high", FaultFree: true, body: count},
 
 		{Name: "Persist1", Part: 'C', Servers: 3, Title: "basic persistence", body: persist1,
 			extra: []func(*lab){competingCandidates, competingCandidatesAfterRestart}},
@@ -100,7 +102,7 @@ func Cases() []Case {
 		{Name: "UnreliableChurn", Part: 'C', Servers: 5, Title: "unreliable churn", Unreliable: true, body: churn},
 
 		{Name: "SnapshotBasic", Part: 'D', Servers: 3, Title: "snapshots basic",
-			snapshots: true, body: snapshotBasic, extra: []func(*lab){lateSnapshots}},
+			snapshots: true, FaultFree: true, body: snapshotBasic, extra: []func(*lab){lateSnapshots}},
 		{Name: "SnapshotInstall", Part: 'D', Servers: 3, Title: "install snapshots (disconnect)",
 			snapshots: true, body: snapshotInstall},
 		{Name: "SnapshotInstallUnreliable", Part: 'D', Servers: 3, Title: "install snapshots (disconnect, unreliable)",

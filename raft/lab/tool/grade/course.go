@@ -64,7 +64,9 @@ func OpenCourse(ctx context.Context, at string) (*Course, error) {
 		if p.IsService() {
 			common = suite.Case{}
 		}
-		c.cases = append(c.cases, suite.Case{Name: name, Service: true, Part: common.Part, Title: common.Title})
+		c.cases = append(c.cases, suite.Case{
+			Name: name, Service: true, Part: common.Part, Title: common.Title, FaultFree: common.FaultFree,
+		})
 	}
 	return c, p.Fetch(ctx)
 }

@@ -129,7 +129,8 @@ func init() {
 	if m := all[0]; m.Points != 1 || !strings.Contains(m.Tests[1].Rule(), "persists entries") || len(m.Lines) == 0 {
 		t.Errorf("%v points, lines %q: %s", m.Points, m.Lines, m.Tests[1].describe())
 	}
-	if m := all[1]; m.Points != 3 || m.Tests[0].Overturned != 1 {
+	if m := all[1]; m.Points != 0 || !strings.Contains(m.Problem, "virtual time cannot judge") ||
+		!strings.Contains(m.Remedy, "3 points if") {
 		t.Errorf("%+v", m)
 	}
 	if m := all[2]; m.Points != 3 || m.Tests[1].Beyond == nil {

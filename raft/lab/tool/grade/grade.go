@@ -15,7 +15,8 @@
 //	course.go       the teacher's own tests; clean.go checks that they come without a solution
 //	grade.go        grades all submissions in parallel; job.go grades one, and scorecard.go holds its results
 //	build.go        compiles a submission; leftout.go explains errors caused by files that were not compiled
-//	runs.go         decides how often a test runs
+//	runs.go         decides how often a test runs; schedule.go predicts that for the plan
+//	realtime.go     notices code that virtual time cannot judge
 //	worker.go       drives a sandbox process and enforces time limits
 //	host.go         the sandbox process; disk.go is its file system
 //	write.go        writes the results; disclosure.go limits what students see, and feedback.go packs their pages
@@ -43,8 +44,6 @@ const (
 	RunLimit = 3 * time.Minute
 	// compileLimit is the time that wazero may take to compile a submission to native code.
 	compileLimit = 10 * time.Minute
-	// firstSeed is the first seed of every test.
-	firstSeed = 1
 )
 
 // Options are the settings of Grade.
@@ -66,7 +65,8 @@ type Options struct {
 	Disclosure disclosure.Plan
 	// Version is tabraft's version. Saved results of another version are discarded.
 	Version string
-	// OnTest, if not nil, is called with a submission's scorecard before the first test and after each test.
+	// OnTest, if not nil, is called with a submission's scorecard before the first test and after each test. Such
+	// interim results may become final, so the most important runs then come first: see Points.rounds.
 	OnTest func(*Scorecard) error
 	// OnProgress, if not nil, is called with the current student, and the finished and total numbers of tests.
 	OnProgress func(name string, done, of int)

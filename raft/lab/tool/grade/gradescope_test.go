@@ -36,7 +36,7 @@ func gradeOne(ctx context.Context, t *testing.T, submitted files, o Options) (go
 // and lists the unfinished ones.
 func TestGradescopeTimeIsUp(t *testing.T) {
 	tier.Lab(t)
-	points, err := ParsePoints(nil, []byte("runs 20\nInitialElection 5\nReElection 5\nManyElections 5\n"))
+	points, err := ParsePoints(nil, []byte("runs 1\nInitialElection 5\nReElection 5\nManyElections 5\n"))
 	must.Succeed(t, err)
 	ctx, stop := context.WithCancelCause(t.Context())
 	got := gradeOne(ctx, t, textbookFiles(t), Options{Points: points, Host: os.Args[:1], Parallel: 1,

@@ -36,9 +36,9 @@ const (
 	clockStep = int64(time.Millisecond) / 1024
 	// epoch is the start of virtual time, 1 January 2000, in Unix seconds.
 	epoch = 946684800
-	// heartbeatReads is the number of clock reads between two heartbeats. Go's scheduler reads the clock at each
-	// goroutine switch, so a correct Raft sends several heartbeats a second, and an endless loop sends none.
-	heartbeatReads = 1 << 10
+	// heartbeatInterval is the least real time between two heartbeats, which are sent when the program reads the clock.
+	// Go's scheduler does that as it switches goroutines, so only an endless loop sends none.
+	heartbeatInterval = 100 * time.Millisecond
 )
 
 // environment is the complete environment of a submission. Without GOMEMLIMIT, garbage alone could exhaust the memory,
@@ -163,19 +163,16 @@ func (s *sandbox) run(ctx context.Context, o runner.Request) (builder.Result, js
 	token := rand.Text()
 	var stdout, stderr builder.Tail
 	events, random := &eventFile{token: []byte(token + " ")}, seededRandom(o.Seed)
-	var clock, reads int64
+	var clock int64
 	began, lastBeat := time.Now(), time.Now()
 	sleep := func(ns int64) {
 		if clock += max(0, ns); o.Real {
 			time.Sleep(min(time.Duration(ns), time.Second)) // Go sleeps again if it wakes too early
 		}
-		if o.Real && time.Since(lastBeat) > time.Second/10 {
-			lastBeat = time.Now()
-			s.heartbeat()
-		}
 	}
 	now := func() int64 {
-		if reads++; reads%heartbeatReads == 0 {
+		if time.Since(lastBeat) > heartbeatInterval {
+			lastBeat = time.Now()
 			s.heartbeat()
 		}
 		if clock += clockStep; o.Real {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,6 +25,8 @@ type job struct {
 	file     string // where card is saved
 	counted  int    // tests already reported to OnProgress
 	timeouts timeouts
+	built    bool
+	buildErr error
 }
 
 // gradeSubmission grades one submission and saves its scorecard.
@@ -68,38 +69,21 @@ func (j *job) test(ctx context.Context) error {
 	}
 	m.Tests = j.Points.tests(known)
 	j.Points.score(m)
-	program := filepath.Join(j.dir, "submission.wasm")
-	w := j.newWorker(program)
+	w := j.newWorker(filepath.Join(j.dir, "submission.wasm"))
 	defer w.stopHost()
-	if err := j.notify(); err != nil {
+	err := j.runRounds(ctx, w)
+	switch noResult := (*noResultError)(nil); {
+	case j.buildErr != nil:
+		m.setBuildError(err, j.source)
+		return j.environmentError(ctx, err)
+	case errors.As(err, &noResult):
+		m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
+		m.Remedy = "grade again, with a smaller -parallel if memory is low"
+		return nil
+	case err != nil:
 		return err
 	}
-	for built := false; ; built = true {
-		needsRun := j.Points.nextPhase(m.Tests)
-		todo := slices.DeleteFunc(slices.Clone(m.Tests), func(t *Test) bool { return t.Untested != "" || !needsRun(t) })
-		if len(todo) == 0 {
-			break
-		}
-		if !built {
-			if err := j.build(ctx, j.source, program, j.Points.UseTextbook); err != nil {
-				m.setBuildError(err, j.source)
-				return j.environmentError(ctx, err)
-			}
-		}
-		err := j.runTests(ctx, w, todo, needsRun, j.record)
-		if noResult := (*noResultError)(nil); errors.As(err, &noResult) {
-			m.Problem, m.Tests, m.Points = "the sandbox could not start it: "+noResult.why, nil, 0
-			m.Remedy = "grade again, with a smaller -parallel if memory is low"
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if i := slices.IndexFunc(m.Tests, func(t *Test) bool { return t.Untested != "" }); i >= 0 {
-		m.Problem = fmt.Sprintf("%s could not be tested: %s", m.Tests[i].Name, m.Tests[i].Untested)
-		m.Remedy = "read the submission, run its tests outside the sandbox, and enter the grade yourself"
-	}
+	j.Points.explainUntested(m)
 	w.stopHost()
 	if err := j.blame(ctx); err != nil {
 		return err
@@ -108,16 +92,43 @@ func (j *job) test(ctx context.Context) error {
 	return nil
 }
 
+// runRounds makes all runs that the submission's tests still need.
+func (j *job) runRounds(ctx context.Context, w *worker) error {
+	if err := j.notify(); err != nil {
+		return err
+	}
+	for _, needsRun := range j.Points.rounds(j.OnTest != nil) {
+		todo := slices.DeleteFunc(slices.Clone(j.card.Tests), func(t *Test) bool { return !needsRun(t) })
+		if len(todo) == 0 {
+			continue
+		}
+		if err := j.buildOnce(ctx, w); err != nil {
+			return err
+		}
+		if err := j.runTests(ctx, w, todo, needsRun, j.record); err != nil {
+			return err
+		}
+	}
+	return j.compareClocks(ctx, w)
+}
+
+// buildOnce compiles the submission before its first run. A submission with saved results may need no run.
+func (j *job) buildOnce(ctx context.Context, w *worker) error {
+	if !j.built {
+		j.built, j.buildErr = true, j.build(ctx, j.source, w.program, j.Points.UseTextbook)
+	}
+	return j.buildErr
+}
+
 // record replaces the test t by its updated copy, saves the scorecard and reports progress.
 func (j *job) record(t, updated *Test) error {
-	first := t.Runs == 0
 	*t = *updated
 	j.Points.score(j.card)
 	err := save(j.file, j.card)
 	if err == nil {
 		err = j.notify()
 	}
-	if first {
+	if !j.Points.needsRun(t) {
 		j.counted++
 		j.reportProgress(j.card.Name, 1)
 	}
@@ -236,14 +247,14 @@ func (j *job) runOnTextbook(ctx context.Context, tests []*Test, original map[str
 	if err != nil {
 		return err
 	}
-	needsRun := func(t *Test) bool { return t.Runs < original[t.ID].Runs }
+	needsRun := func(t *Test) bool { return t.Runs < original[t.ID].Runs && !t.Hung }
 	w := j.newWorker(program)
 	defer w.stopHost()
 	return j.runTests(ctx, w, tests, needsRun, func(_, updated *Test) error {
 		t := original[updated.ID]
 		t.TextbookPassed, t.Blame = updated.Passed,
 			builder.BlameFromRuns(*t.Failure, updated.results, t.Runs-t.Passed, t.Runs)
-		if updated.timedOut {
+		if updated.Hung {
 			t.Blame = &runner.Blame{Test: t.ID, Fault: runner.Unknown,
 				Text: "The fault may be in the service or in the Raft: a run on the textbook Raft timed out too."}
 		}

@@ -32,7 +32,7 @@ type Points struct {
 	UseTextbook bool
 	// Runs is how often each test runs, with the same seeds for everybody.
 	Runs int
-	// Adaptive makes Runs an upper bound: a test stops early if all its runs have the same verdict. See runs.go.
+	// Adaptive makes Runs an upper bound: a test stops early if all its runs pass, or its points are settled. See runs.go.
 	Adaptive bool
 	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
 	// the passed runs.
@@ -46,7 +46,7 @@ type Points struct {
 // exampleHeader begins each example file.
 const exampleHeader = `# Points for %s. Edit as needed.
 
-runs auto      # run each test up to 20 times, fewer if the results agree; or a fixed number, such as 20
+runs auto      # run each test 8 or 12 times, and up to 20 after a failure; or a fixed number, such as 20
 reliable 95%%   # a test counts if at least 95%% of its runs pass; 0%% gives proportional credit
 findings shown # findings beyond the course's tests cost no points; count makes them fail the run
 `
@@ -288,8 +288,9 @@ func (p *Points) Cases() (cases []suite.Case) {
 
 // key encodes the settings that affect test results, so that saved results are discarded when those settings change.
 func (p *Points) key() (key string) {
+	key = fmt.Sprint(" ", firstSeed)
 	if p.Service != "" {
-		key = fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
+		key += fmt.Sprintf(" %s %d %v", p.Service, p.Year, p.UseTextbook)
 	}
 	if p.Adaptive {
 		key += " auto"

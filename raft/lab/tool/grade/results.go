@@ -41,7 +41,8 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 	// If the container is killed or the time is up, the last results file is final, so each one says what is missing.
 	o.Folder, o.OnTest = temp, func(m *Scorecard) error {
 		interim := *m
-		interim.Note = strings.TrimSpace(m.Note + "\n" + unfinished(m))
+		interim.Note = strings.TrimSpace(m.Note + "\n" + o.Points.unfinished(m))
+		o.Points.explainUntested(&interim)
 		return write(&interim)
 	}
 	h := &Submission{Identity: Identity{Name: "submission"}, parts: []part{{path: dir, name: "."}}}
@@ -55,16 +56,20 @@ func GradeOne(ctx context.Context, dir, results string, o Options) (summary stri
 }
 
 // unfinished returns the note for the student in case grading is cut off at this point.
-func unfinished(m *Scorecard) string {
+func (p *Points) unfinished(m *Scorecard) string {
 	var names []string
 	points := 0.0
 	for _, t := range m.Tests {
-		if t.Runs == 0 || t.Unconfirmed {
+		if p.undecided(t) {
 			names, points = append(names, t.Name), points+t.MaxPoints-t.Points
 		}
 	}
+	if !slices.ContainsFunc(m.Tests, p.needsRun) {
+		return ""
+	}
 	if len(names) == 0 {
-		return "Every test has run, but grading ran out of time or memory before all repetitions were done."
+		return "This score is provisional. Every test has run, but grading ran out of time or memory before all " +
+			"repetitions were done, and those could still find a failure."
 	}
 	return fmt.Sprintf("This score is incomplete. Grading ran out of time or memory before these tests were decided, "+
 		"which are worth %v points: %s.\nFix the first test that failed, remove debug output, and submit again. "+
@@ -104,8 +109,9 @@ func Gradescope(m *Scorecard, o Options) ([]byte, error) {
 	results := struct {
 		Score  float64 `json:"score"`
 		Output string  `json:"output,omitempty"`
+		Format string  `json:"output_format"` // the default is HTML
 		Tests  []test  `json:"tests"`
-	}{m.Points, o.summary(m), []test{}}
+	}{m.Points, o.summary(m), "text", []test{}}
 	m, _ = o.forStudent(m)
 	for i, t := range m.Tests {
 		status, output := "passed", t.describe()

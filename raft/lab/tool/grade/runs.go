@@ -2,120 +2,89 @@ package grade
 
 import (
 	"slices"
-	"sort"
-	"time"
 
 	"tabraft/raft/lab/suite"
 )
 
-// runs.go: decides how often a test runs. An explicit count is always run in full. With "runs auto":
+// runs.go: decides how often a test runs. With "runs auto", a test stops after a sample of runs that all pass. After a
+// failure, a finding or a nearly missed deadline, it runs until its points are settled, and so earns exactly what it
+// would with "runs 20".
 //
-//   - A test stops once its remaining runs cannot change its points, such as after the second failure if 19 of 20
-//     runs must pass.
-//   - A test with both passes and failures continues until its points are settled.
-//   - A test whose runs all agree stops after a sample. The sample is larger if there is a sign of flakiness: another
-//     test of the same part has both passed and failed, or a run nearly missed a deadline.
-//   - A course's own tests cost more, so their samples share a budget, which goes to the cheapest tests first.
-//
-// All of this depends only on results, never on real time, so the grade is the same on every computer.
+// The decision depends only on the test's own results, never on time or on other tests. So neither the computer nor
+// the order of the runs affects a grade.
 
 const (
-	// A sample normally has sampleRuns runs. Cheap tests continue until they have cost minSampleCost, and expensive ones,
-	// such as ReliableChurn with thousands of entries, stop at maxSampleCost.
-	sampleRuns                   = 3
-	minSampleCost, maxSampleCost = 800 * time.Millisecond, 12 * time.Second
-	// suspectRuns and suspectCost replace sampleRuns and maxSampleCost if a test may be flaky.
-	suspectRuns = 10
-	suspectCost = 40 * time.Second
-	// courseBudget limits the cost of all samples of a course's tests together, unless one run of each costs more.
-	courseBudget = 25 * time.Second
+	// faultSample is the sample of a test with lost messages, partitions or crashes, and of any test that the lab does
+	// not know. faultFreeSample is the sample of the others. See Detection for what they notice.
+	faultSample, faultFreeSample = 12, 8
+	// firstSeed is the first seed of every test.
+	firstSeed = 1
 )
 
-// nextPhase is like needsRun, but puts the runs that matter most first, in case time runs out: one run of every test,
-// then the confirmations of failures, and only then the repetitions.
-func (p *Points) nextPhase(all []*Test) func(*Test) bool {
-	for _, isUrgent := range []func(*Test) bool{
-		func(t *Test) bool { return t.Runs == 0 && t.Untested == "" },
-		func(t *Test) bool { return t.Unconfirmed && t.Untested == "" },
-	} {
-		if slices.ContainsFunc(all, isUrgent) {
-			return isUrgent
-		}
+// sample returns how often a test runs if all its runs pass.
+func (p *Points) sample(c suite.Case) int {
+	switch {
+	case !p.Adaptive:
+		return p.Runs
+	case c.FaultFree:
+		return faultFreeSample
 	}
-	return p.needsRun(all)
+	return faultSample
 }
 
-// needsRun returns a function that reports whether a test needs another run, given the runs so far of all tests of the
-// submission.
-func (p *Points) needsRun(all []*Test) func(*Test) bool {
-	flaky := map[byte]bool{} // by part
-	for _, t := range all {
-		flaky[t.part] = flaky[t.part] || t.mixed()
+// needsRun reports whether a test needs another run.
+func (p *Points) needsRun(t *Test) bool {
+	switch {
+	case t.Untested != "" || t.Runs >= p.Runs:
+		return false
+	case !p.Adaptive: // a run that hangs is too slow to repeat when it cannot change the points
+		return !t.Hung || !p.settled(t)
 	}
-	limit := p.sampleLimit(all)
-	return func(t *Test) bool {
-		switch {
-		case t.Runs == 0, t.Unconfirmed:
-			return true
-		case t.Runs >= p.Runs:
-			return false
-		case !p.Adaptive:
-			return true
-		case p.settled(t):
-			return false
-		case t.mixed(), (flaky[t.part] || t.NearDeadline) && t.Runs < suspectRuns && t.Cost < suspectCost:
-			return true
-		}
-		return inSample(t.Runs, t.Cost, limit)
-	}
+	return !p.settled(t) && (t.Runs < t.sample || t.Passed < t.Runs || t.NearDeadline || t.Beyond != nil)
 }
-
-// inSample reports whether a test's sample needs another run, given the number of its runs so far and their cost. It
-// returns false if that run would probably raise the cost above limit.
-func inSample(runs int, cost, limit time.Duration) bool {
-	return cost+cost/time.Duration(runs) <= limit && (runs < sampleRuns && cost < maxSampleCost || cost < minSampleCost)
-}
-
-// sampleLimit returns the highest cost of one test's sample at which all samples fit into courseBudget.
-func (p *Points) sampleLimit(all []*Test) time.Duration {
-	const step = 50 * time.Millisecond
-	steps := sort.Search(int(2*maxSampleCost/step), func(steps int) bool {
-		total := time.Duration(0)
-		for _, t := range all {
-			each, runs := t.Cost/time.Duration(max(1, t.Runs)), 1
-			for runs < p.Runs && inSample(runs, time.Duration(runs)*each, time.Duration(steps+1)*step) {
-				runs++
-			}
-			total += time.Duration(runs) * each
-		}
-		return p.Course != nil && total > courseBudget
-	})
-	return time.Duration(steps) * step
-}
-
-// mixed reports whether a test has both passed and failed.
-func (t *Test) mixed() bool { return t.Passed > 0 && t.Passed < t.Runs }
 
 // settled reports whether a test gets the same points however its remaining runs end.
 func (p *Points) settled(t *Test) bool {
 	return t.Runs > 0 && p.share(t.Passed, p.Runs) == p.share(t.Passed+p.Runs-t.Runs, p.Runs)
 }
 
-// estimateCost estimates the CPU time of a run from figures that depend only on the seed, so that the estimate is the
-// same on every computer. RealSeconds is such a figure, because the sandbox's clock counts goroutine switches. Commits
-// are squared because a Raft persists its whole log for each entry. The weights were fitted to the textbook Raft and a
-// public Raft, and tend to overestimate.
-func estimateCost(r suite.Result) time.Duration {
-	switches := time.Duration(r.RealSeconds * float64(time.Second))
-	rpcs, commits := time.Duration(r.RPCs), time.Duration(min(r.Commits, 10_000))
-	return 25*time.Millisecond + 7*switches + rpcs*400*time.Microsecond + commits*commits*2*time.Microsecond
+// undecided reports whether a test has not run yet, or has failed and is not settled.
+func (p *Points) undecided(t *Test) bool {
+	return p.needsRun(t) && (t.Runs == 0 || t.Passed < t.Runs && !p.settled(t))
 }
 
-// estimateCourseCost is estimateCost for a course's own tests, which do not count goroutine switches, and whose labgob
-// encodes the whole log each time. The weights were fitted to four public Rafts with MIT's tests of 2025.
-func estimateCourseCost(r suite.Result) time.Duration {
-	rpcs, commits, bytes := time.Duration(r.RPCs), time.Duration(min(r.Commits, 10_000)), time.Duration(r.Bytes)
-	return 30*time.Millisecond + rpcs*450*time.Microsecond + commits*commits*6*time.Microsecond + bytes*150
+// rounds returns the passes over a submission's tests, each as the condition on which a test runs again. If time may
+// run out, the runs that matter most come first: one of every test, then those that settle failures, and then the
+// samples, which grow evenly.
+func (p *Points) rounds(hasDeadline bool) (all []func(*Test) bool) {
+	if hasDeadline {
+		all = append(all, func(t *Test) bool { return t.Runs == 0 && p.needsRun(t) })
+		for runs := 1; runs < p.Runs; runs *= 2 {
+			all = append(all, func(t *Test) bool { return p.undecided(t) || t.Runs < runs && p.needsRun(t) })
+		}
+	}
+	return append(all, p.needsRun)
+}
+
+// Detection returns the probability that a test with the given sample loses points, if each run fails with the given
+// probability. It is a lower bound, because findings and nearly missed deadlines extend the sample.
+func (p *Points) Detection(sample int, failureRate float64) (lost float64) {
+	failures := []float64{1} // failures[n] is the probability of n failures in the runs so far
+	for run := 1; run <= p.Runs; run++ {
+		failures = append(failures, 0)
+		for n := run; n > 0; n-- {
+			failures[n] = failures[n]*(1-failureRate) + failures[n-1]*failureRate
+		}
+		if failures[0] *= 1 - failureRate; run == sample {
+			failures[0] = 0 // the test stops here, with all its points
+		}
+	}
+	for n, probability := range failures {
+		if p.share(p.Runs-n, p.Runs) < 1 {
+			lost += probability
+		}
+	}
+	return lost
 }
 
 // nearDeadline reports whether a run used more than half of the time allowed for one of the test's steps.

@@ -1,86 +1,161 @@
 package grade
 
 import (
+	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
 )
 
-// Each string in results describes one test, with one character for each seed: a pass (.), a failure (X), or a pass
-// that nearly ran out of time (o). All further runs pass. The first two tests are in part A, and the third in part B.
-func TestFlakyTestsGetMoreRuns(t *testing.T) {
-	always := strings.Repeat("X", 20)
-	for _, test := range []struct {
-		name, settings string
-		rpcs           int
-		results        [3]string
-		runs           [3]int
-		points         float64
-	}{
-		{"all pass", "", 5000, [3]string{}, [3]int{3, 3, 3}, 3},
-		{"cheap tests run more often", "", 10, [3]string{}, [3]int{19, 19, 19}, 3},
-		{"costly tests run less often", "", 30_000, [3]string{}, [3]int{1, 1, 1}, 3},
-		{"two failures settle a test", "", 5000, [3]string{always}, [3]int{2, 3, 3}, 2},
-		{"one failure in 20 is allowed", "", 5000, [3]string{".X"}, [3]int{20, 10, 3}, 3},
-		{"a flaky test exposes its part", "", 5000, [3]string{"..X.X", ".......X...X"}, [3]int{5, 12, 3}, 1},
-		{"a run near its deadline", "", 5000, [3]string{2: ".o....X..X"}, [3]int{3, 3, 10}, 2},
-		{"proportional points need all runs", "reliable 0%", 5000, [3]string{"X.XXXX", always}, [3]int{20, 10, 3},
-			1.75},
-		{"an explicit number", "runs 20", 5000, [3]string{always}, [3]int{20, 20, 20}, 2},
-	} {
-		p, err := ParsePoints(nil, []byte(test.settings+"\nInitialElection 1\nReElection 1\nBasicAgree 1\n"))
-		must.Succeed(t, err)
-		m := &Scorecard{Tests: p.tests(nil)}
-		var runs [3]int
-		for more := true; more; {
-			more = false
-			needsRun := p.nextPhase(m.Tests)
-			for i, one := range m.Tests {
-				for ; needsRun(one); more = true {
-					r := suite.Result{Verdict: suite.Passed, RPCs: test.rpcs}
-					switch (test.results[i] + strings.Repeat(".", 20))[one.Runs] {
-					case 'X':
-						r.Verdict = suite.Failed
-					case 'o':
-						r.Gauges = []suite.Gauge{{Unit: "s", Value: 8, Limit: 10}}
-					}
-					one.add(builder.Result{Result: r})
-				}
-				runs[i] = one.Runs
+// simulate runs a test on results that have one character for each seed: a pass (.), a failure (X), an endless loop
+// (L), a finding (f), or a pass that nearly ran out of time (o). All further runs pass.
+func simulate(t Test, rounds []func(*Test) bool, results string) *Test {
+	for _, needsRun := range rounds {
+		for needsRun(&t) {
+			r := suite.Result{Verdict: suite.Passed}
+			switch c := (results + ".")[min(t.Runs, len(results))]; c {
+			case 'X', 'L':
+				r.Verdict, r.Failure, t.Hung = suite.Failed, &suite.Failure{}, t.Hung || c == 'L'
+			case 'f':
+				r.Beyond = &suite.Failure{}
+			case 'o':
+				r.Gauges = []suite.Gauge{{Unit: "s", Value: 8, Limit: 10}}
 			}
+			t.add(builder.Result{Result: r})
 		}
-		if p.score(m); runs != test.runs || m.Points != test.points {
-			t.Errorf("%s: %v runs and %v points, want %v and %v", test.name, runs, m.Points, test.runs, test.points)
+	}
+	return &t
+}
+
+// randomResults returns 20 results for simulate.
+func randomResults(random *rand.Rand, failureRate float64) string {
+	results := []byte(strings.Repeat(".", 20))
+	for i := range results {
+		if random.Float64() < failureRate {
+			results[i] = 'X'
+		}
+	}
+	return string(results)
+}
+
+func parsePoints(t *testing.T, c *Course, text string) *Points {
+	t.Helper()
+	p, err := ParsePoints(c, []byte(text))
+	must.Succeed(t, err)
+	return p
+}
+
+func TestRunsContinueUntilPointsAreSettled(t *testing.T) {
+	for _, test := range []struct {
+		settings, results string
+		runs              int
+		points            float64
+	}{
+		{"", "", 12, 1},
+		{"", "XX", 2, 0},
+		{"", "X", 20, 1},
+		{"", "...........X.......X", 20, 0},
+		{"", "o............XX", 15, 0},
+		{"", "f............XX", 15, 0},
+		{"", "L", 20, 1},
+		{"reliable 0%", "L.XXXX", 20, 0.75},
+		{"runs 20", "XXX", 20, 0},
+		{"runs 20", "LL", 2, 0},
+	} {
+		p := parsePoints(t, nil, test.settings+"\nFigure8 1")
+		for _, hasDeadline := range []bool{false, true} {
+			got := simulate(*p.tests(nil)[0], p.rounds(hasDeadline), test.results)
+			if points := p.Worth(got.ID, got.Passed, got.Runs); got.Runs != test.runs || points != test.points {
+				t.Errorf("%+v: %d runs and %v points", test, got.Runs, points)
+			}
 		}
 	}
 }
 
-// The time budget goes to the fast tests, but a slow test still runs once.
-func TestSamplesOfACoursesTestsShareABudget(t *testing.T) {
-	p := &Points{Course: &Course{}, Runs: 20, Adaptive: true, Reliable: 0.95}
-	var all []*Test
-	rpcs := append(slices.Repeat([]int{100, 1000}, 12), 8000, 8000, 12_000)
-	for range rpcs {
-		all = append(all, &Test{ofCourse: true})
-	}
-	total := time.Duration(0)
-	for more := true; more; {
-		more, total = false, 0
-		needsRun := p.nextPhase(all)
-		for i, one := range all {
-			for ; needsRun(one); more = true {
-				one.add(builder.Result{Result: suite.Result{Verdict: suite.Passed, RPCs: rpcs[i]}})
+func TestFlakyCodeLosesPointsAsOftenAsThePlanSays(t *testing.T) {
+	const rafts = 1000
+	own := &Course{cases: []suite.Case{{Name: "Mine1B", Service: true}}}
+	for text, c := range map[string]*Course{
+		"UnreliableChurn 1": nil, "BasicAgree 1": nil, "Mine1B 1": own, "reliable 0%\nFigure8 1": nil,
+	} {
+		p, random := parsePoints(t, c, text), rand.New(rand.NewPCG(1, 2))
+		groups, _ := p.Schedule()
+		fresh := *p.tests(nil)[0]
+		for _, rate := range []float64{0, 0.05, 0.2, 0.5} {
+			lost := 0.0
+			for range rafts {
+				results := randomResults(random, rate)
+				got := simulate(fresh, p.rounds(true), results)
+				if points := p.Worth(got.ID, got.Passed, got.Runs); points < 1 {
+					lost += 1.0 / rafts
+					if all := p.Worth(got.ID, strings.Count(results, "."), 20); points != all {
+						t.Fatalf("%q, %s: %v points, but all 20 runs give %v", text, results, points, all)
+					}
+				}
 			}
-			total += one.Cost
+			planned := p.Detection(groups[0].Runs, rate)
+			if math.Abs(lost-planned) > 0.04 || rate == 0 && lost > 0 || rate == 0.2 && planned < 0.8 {
+				t.Errorf("%q, failure rate %v: %.3f lose points, and the plan says %.3f", text, rate, lost, planned)
+			}
 		}
 	}
-	if total > courseBudget || total < courseBudget*9/10 || all[0].Runs < sampleRuns || all[len(all)-1].Runs != 1 {
-		t.Errorf("they cost %v, with %d runs of a cheap test", total, all[0].Runs)
+}
+
+// If an autograder's time runs out after the first round, a correct Raft has all its points, and a score that could
+// still change says so.
+func TestInterruptedScoreIsLabeled(t *testing.T) {
+	p := parsePoints(t, nil, "Figure8 1")
+	for results, want := range map[string][]string{"": {"provisional", ""}, "X": {"incomplete", ""}} {
+		var labels []string
+		for i := range p.rounds(true) {
+			m := &Scorecard{Tests: []*Test{simulate(*p.tests(nil)[0], p.rounds(true)[:i+1], results)}}
+			if p.score(m); results == "" && m.Points != 1 {
+				t.Errorf("a correct Raft has %v points after round %d", m.Points, i)
+			}
+			label, _, _ := strings.Cut(strings.TrimPrefix(p.unfinished(m), "This score is "), ".")
+			labels = append(labels, label)
+		}
+		if labels = slices.Compact(labels); !slices.Equal(labels, want) {
+			t.Errorf("%q: %q, want %q", results, labels, want)
+		}
+	}
+}
+
+func TestRealTimeOnlyNoticesWhatVirtualTimeCannotJudge(t *testing.T) {
+	const rafts = 500
+	for _, settings := range []string{"runs auto", "runs 1", "runs 20"} {
+		p, random := parsePoints(t, nil, settings+"\nFigure8 1"), rand.New(rand.NewPCG(1, 2))
+		fresh := *p.tests(nil)[0]
+		for _, test := range []struct {
+			virtual, real float64 // failure rates
+			least, most   int     // the number of Rafts that are left to the teacher
+		}{{0.2, 0.2, 0, 0}, {0.2, 0, 0, 0}, {0.8, 0.8, 0, rafts / 100}, {1, 1, 0, 0}, {1, 0, rafts, rafts}} {
+			left := 0
+			for range rafts {
+				results := randomResults(random, test.virtual)
+				got := simulate(fresh, p.rounds(false), results)
+				if before := *got; got.mayFailOnlyInVirtualTime() {
+					must.Succeed(t, got.compareClocks(func(seed uint64, real bool) (bool, error) {
+						return real && random.Float64() >= test.real || !real && results[seed-firstSeed] == '.', nil
+					}))
+					if got.Runs != before.Runs || got.Passed != before.Passed {
+						t.Fatalf("%s: real time has changed the results to %+v", results, got)
+					}
+				}
+				m := &Scorecard{Tests: []*Test{got}}
+				if p.explainUntested(m); m.Remedy != "" {
+					left++
+				}
+			}
+			if left < test.least || left > test.most {
+				t.Errorf("%s, %+v: %d have no grade", settings, test, left)
+			}
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"time"
+	"strings"
 
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
@@ -49,23 +49,17 @@ type Test struct {
 	Beyond *builder.Result `json:"beyond,omitempty"`
 	// Untested is set if the lab or the sandbox could not run the test, and gives the reason.
 	Untested string `json:"untested,omitempty"`
-	// Cost is the estimated CPU time of all runs. NearDeadline is set if a run nearly timed out. See runs.go.
-	Cost         time.Duration `json:"work,omitempty"`
-	NearDeadline bool          `json:"close,omitempty"`
-
-	// Confirmed is set when a course's test has also failed in real time. Overturned counts the runs that failed in
-	// virtual time only, and so count as passed. Unconfirmed is set while the last run is a failure that still has to
-	// be repeated in real time, and beforeLast is then the state of the test before that run.
-	Confirmed   bool `json:"confirmed,omitempty"`
-	Overturned  int  `json:"overturned,omitempty"`
-	Unconfirmed bool `json:"unconfirmed,omitempty"`
-	beforeLast  *Test
+	// NearDeadline is set if a run nearly timed out, and Hung if one was killed in an endless loop. See runs.go.
+	NearDeadline bool `json:"close,omitempty"`
+	Hung         bool `json:"hung,omitempty"`
+	// Compared is set once compareClocks has examined the test, and Confirmed if it then failed in real time too.
+	Compared  bool `json:"compared,omitempty"`
+	Confirmed bool `json:"confirmed,omitempty"`
 
 	part     byte
+	sample   int  // see Points.sample
 	findings bool // Points.Findings
-	ofCourse bool // the test is from the teacher's course
 	results  []builder.Result
-	timedOut bool // a run was killed at a time limit
 }
 
 // failures returns the test's first failure and its first finding, where present.
@@ -100,11 +94,11 @@ func (p *Points) tests(known []*Test) (all []*Test) {
 			t.Name = c.Name
 		}
 		for _, old := range known {
-			if old.ID == t.ID && !old.Unconfirmed && (p.Adaptive || old.Runs == p.Runs) {
+			if old.ID == t.ID && old.Runs <= p.Runs {
 				t = *old
 			}
 		}
-		t.part, t.findings, t.ofCourse = partOf(c), p.Findings, p.Course != nil
+		t.part, t.findings, t.sample = partOf(c), p.Findings, p.sample(c)
 		all = append(all, &t)
 	}
 	return all
@@ -141,11 +135,7 @@ func (t *Test) add(r builder.Result) {
 		}
 	}
 	t.Runs, t.results = t.Runs+1, append(t.results, r)
-	estimate := estimateCost
-	if t.ofCourse {
-		estimate = estimateCourseCost
-	}
-	t.Cost, t.NearDeadline = t.Cost+estimate(r.Result), t.NearDeadline || nearDeadline(r.Result)
+	t.NearDeadline = t.NearDeadline || nearDeadline(r.Result)
 	if r.Verdict == suite.Passed {
 		t.Passed++
 	} else if t.Failure == nil {
@@ -162,6 +152,24 @@ func (p *Points) score(m *Scorecard) {
 		m.Points += p.Worth(t.ID, t.Passed, t.Runs)
 	}
 	m.Points = round(m.Points)
+}
+
+// explainUntested leaves the grade empty if a test could not be judged, and tells the teacher what is at stake.
+func (p *Points) explainUntested(m *Scorecard) {
+	var names []string
+	var earned, open float64
+	for _, t := range m.Tests {
+		if t.Untested == "" {
+			earned += p.Worth(t.ID, t.Passed, t.Runs)
+			continue
+		}
+		m.Problem = cmp.Or(m.Problem, fmt.Sprintf("%s could not be tested: %s", t.Name, t.Untested))
+		names, open = append(names, t.Name), open+p.ByTest[t.ID]
+	}
+	if len(names) > 0 {
+		m.Remedy = fmt.Sprintf("read the submission, run %s with go test, and enter the grade yourself: "+
+			"%v points if that passes, and at least %v", strings.Join(names, ", "), round(earned+open), round(earned))
+	}
 }
 
 // textbookScore returns the points that a service would get on the textbook Raft.

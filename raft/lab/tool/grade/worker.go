@@ -44,69 +44,28 @@ func (w *worker) limits() (stall, total time.Duration) {
 	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 3)
 }
 
-// runTest runs a test with consecutive seeds as long as needsRun asks for more. If a run is killed, the remaining runs
-// count as failed, because they would probably hang too.
+// runTest runs a test with consecutive seeds as long as needsRun asks for more.
 func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool) error {
 	for needsRun(t) && t.Untested == "" {
-		step := w.runNext
-		if t.Unconfirmed {
-			step = w.confirm
-		}
-		err := step(ctx, t)
+		seed := uint64(firstSeed + t.Runs)
+		r, err := w.judge(ctx, t, seed)
 		switch noResult := (*noResultError)(nil); {
-		case !errors.As(err, &noResult):
-			if err != nil {
-				return err
+		case err == nil:
+			if r.Failure != nil && t.Failure == nil || r.Beyond != nil && t.Beyond == nil {
+				w.locate(ctx, r)
 			}
-		case noResult.exited: // a submission cannot end the sandbox process, but a lack of memory can
+			t.add(r)
+		case !errors.As(err, &noResult):
+			return err
+		case !noResult.hung: // a faster computer, or one with more memory, might have finished the run
 			t.Untested = noResult.why
 		case w.Points.Course != nil:
 			// go test has several threads, so the course's tests tolerate a busy loop that hangs the sandbox.
-			t.Untested = "in the sandbox, which is slower than go test and has one thread: " + noResult.why
+			t.Untested = "in the sandbox, which has only one thread: " + noResult.why
 		default:
-			t.add(builder.CrashResult(t.ID, uint64(firstSeed+t.Runs), noResult.why, ""))
-			t.Runs, t.timedOut = w.Points.Runs, true
+			t.add(builder.CrashResult(t.ID, seed, noResult.why, ""))
+			t.Hung = true
 		}
-	}
-	return nil
-}
-
-// runNext runs a test with its next seed. A failure of a course's test is marked as unconfirmed, unless that test has
-// already failed in real time or the run has violated safety.
-func (w *worker) runNext(ctx context.Context, t *Test) error {
-	r, err := w.judge(ctx, t, uint64(firstSeed+t.Runs))
-	noResult := (*noResultError)(nil)
-	if w.Points.Course != nil && errors.As(err, &noResult) && noResult.overlong {
-		r, err = w.run(ctx, runner.Request{Test: t.ID, Seed: uint64(firstSeed + t.Runs), Real: true})
-		if err == nil && r.Verdict == suite.Passed {
-			t.Overturned++
-		}
-	}
-	if err != nil {
-		return err
-	}
-	before := *t
-	if r.Failure != nil && t.Failure == nil || r.Beyond != nil && t.Beyond == nil {
-		w.locate(ctx, r)
-	}
-	t.add(r)
-	if w.Points.Course != nil && noResult == nil && r.Verdict == suite.Failed && r.Failure.Harm == "" && !t.Confirmed {
-		t.Unconfirmed, t.beforeLast = t.Untested == "", &before
-	}
-	return nil
-}
-
-// confirm repeats the last run of a course's test in real time. A pass replaces the failure, so virtual time alone
-// never costs points.
-func (w *worker) confirm(ctx context.Context, t *Test) error {
-	r, err := w.run(ctx, runner.Request{Test: t.ID, Seed: uint64(firstSeed + t.Runs - 1), Real: true})
-	if err != nil {
-		return err
-	}
-	if t.Unconfirmed, t.Confirmed = false, r.Verdict == suite.Failed; r.Verdict == suite.Passed {
-		*t = *t.beforeLast
-		t.Overturned++
-		t.add(r)
 	}
 	return nil
 }
@@ -178,7 +137,7 @@ func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, 
 		w.stopHost()
 		if errors.Is(err, errOverlong) {
 			w.timeouts.overlong.Add(1)
-			return nil, &noResultError{overlong: true, why: fmt.Sprintf(
+			return nil, &noResultError{why: fmt.Sprintf(
 				"the run was stopped after %v of CPU time: the Raft computes, sends or logs far too much", total)}
 		}
 		if !errors.Is(err, errNoHeartbeat) {
@@ -188,7 +147,7 @@ func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, 
 		w.slowdown.Store(int64(130 * float64(wait) / float64(max(used, stall/4))))
 		if used >= stall {
 			w.timeouts.stalled.Add(1)
-			return nil, &noResultError{why: fmt.Sprintf(
+			return nil, &noResultError{hung: true, why: fmt.Sprintf(
 				"an endless loop: a goroutine ran for %v of CPU time without blocking", stall)}
 		}
 	}
@@ -204,9 +163,8 @@ func (w *worker) stopHost() {
 
 // A noResultError reports that the sandbox process crashed or was killed before it produced a result.
 type noResultError struct {
-	why      string
-	overlong bool // the run exceeded its total CPU time, as opposed to hanging
-	exited   bool // the process ended without being killed by the grader
+	why  string
+	hung bool // a goroutine never blocked
 }
 
 func (e *noResultError) Error() string { return e.why }
@@ -293,5 +251,5 @@ func (h *host) readLine(limit time.Duration) ([]byte, error) {
 	}
 	err := h.process.Wait()
 	why := fmt.Sprintf("the sandbox process exited: %v\n%s", err, h.stderr.String())
-	return nil, &noResultError{exited: true, why: why}
+	return nil, &noResultError{why: why}
 }

@@ -18,7 +18,7 @@ func TestBusyComputerFailsNoSubmission(t *testing.T) {
 	w := scriptedWorker(t, points, "read order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n")
 	w.Limit = 900 * time.Millisecond
 	done := &Test{ID: "InitialElection2A"}
-	if err := w.runTest(t.Context(), done, points.needsRun(nil)); err != nil || done.Passed != 1 {
+	if err := w.runTest(t.Context(), done, points.needsRun); err != nil || done.Passed != 1 {
 		t.Errorf("%+v, %v; want a run that passed", done, err)
 	}
 }
@@ -40,31 +40,18 @@ func scriptedWorker(t *testing.T, points *Points, script string) *worker {
 func TestSandboxCrashFailsNoSubmission(t *testing.T) {
 	points, test := &Points{Runs: 1}, &Test{}
 	w := scriptedWorker(t, points, "read request\nexit 137\n")
-	err := w.runTest(t.Context(), test, points.needsRun(nil))
+	err := w.runTest(t.Context(), test, points.needsRun)
 	if err != nil || test.Failure != nil || test.Untested == "" {
 		t.Errorf("%+v, %v", test, err)
 	}
 }
 
-// A failure is confirmed by a run in real time. Such a run is slow, so it is deferred until every test has run once.
-func TestFailuresAreConfirmedAfterTheFirstRuns(t *testing.T) {
-	points := &Points{Course: &Course{}, Runs: 1, Reliable: 1}
-	w := scriptedWorker(t, points, `while read request; do case $request in
-		*'"slow"'*'"real"'*) echo '{"verdict":"passed"}';;
-		*) echo '{"verdict":"failed","failure":{}}';;
-	esac; done`)
-	all := []*Test{{ID: "slow"}, {ID: "wrong"}}
-	for _, want := range []string{"1 0 true, 1 0 true, ", "1 1 false, 1 0 false, "} {
-		got, needsRun := "", points.nextPhase(all)
-		for _, test := range all {
-			must.Succeed(t, w.runTest(t.Context(), test, needsRun))
-			got += fmt.Sprintf("%d %d %v, ", test.Runs, test.Passed, test.Unconfirmed)
-		}
-		if got != want {
-			t.Errorf("runs, passes and whether a failure is unconfirmed: %s; want %s", got, want)
-		}
-	}
-	if all[0].Failure != nil || all[0].Overturned != 1 || !all[1].Confirmed {
-		t.Errorf("%+v, %+v", all[0], all[1])
+// Whether a run ends within its CPU time depends on the computer, so it decides no points.
+func TestOverlongRunIsNotCounted(t *testing.T) {
+	points, test := &Points{Runs: 12}, &Test{}
+	w := scriptedWorker(t, points, fmt.Sprintf("read request\necho 0\necho %d\nread request\n", 2*RunLimit))
+	err := w.runTest(t.Context(), test, points.needsRun)
+	if err != nil || test.Runs != 0 || test.Untested == "" {
+		t.Errorf("%+v, %v", test, err)
 	}
 }
