@@ -50,6 +50,7 @@ func (s *Story) Open(text string) error {
 	}
 	s.replay(nil)
 	s.branches = nil
+	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	answer, comment := false, ""
 	for l := range strings.Lines(text + "\n") {
 		l = strings.TrimSpace(l)

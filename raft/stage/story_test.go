@@ -268,3 +268,13 @@ func TestFlawIsAnAliasOfBug(t *testing.T) {
 		t.Error("the bug was not injected")
 	}
 }
+
+func TestScenarioMayHaveAnyLineEnds(t *testing.T) {
+	const text = "# A comment\nnew 1 2 3\n----\noutput\n\nplay 1s\n"
+	for _, end := range []string{"\n", "\r\n", "\r"} {
+		s := NewStory()
+		if err := s.Open(strings.ReplaceAll(text, "\n", end)); err != nil || len(s.lines) != 3 {
+			t.Errorf("%q: %v, %v", end, s.lines, err)
+		}
+	}
+}
