@@ -251,7 +251,7 @@ func (f *gradeFlags) writeExample(dir string, stdout io.Writer) error {
 // readPoints returns the parsed points.txt and its text, or the default points if the file does not exist.
 func (f *gradeFlags) readPoints(dir string, stderr io.Writer) (*grade.Points, []byte, error) {
 	name := cmp.Or(f.points, filepath.Join(dir, pointsFile))
-	text, err := os.ReadFile(name)
+	text, err := grade.ReadFile(name, grade.MaxSettings)
 	if f.points == "" && f.results != "" {
 		err = os.ErrNotExist // ignore a points.txt that is inside a submission
 	}

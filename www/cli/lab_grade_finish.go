@@ -117,6 +117,9 @@ func (c *gradedClass) writeTable(all []*grade.Scorecard) (*grade.Filled, error) 
 	}
 	fmt.Fprintf(c.out, "%s is a copy of your table, with %s in the column %q.%s\n",
 		name, countWithNoun(filled.Written, "new grade"), filled.Column, upload)
+	if filled.Max == 0 {
+		fmt.Fprintf(c.out, "The column has %s.\n", c.scale(filled))
+	}
 	c.listRows(filled)
 	return filled, nil
 }

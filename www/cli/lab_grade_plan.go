@@ -49,7 +49,7 @@ func (c *gradedClass) makePlan(ctx context.Context) error {
 		return err
 	}
 	c.submissions = download.Submissions
-	text, err := os.ReadFile(choices)
+	text, err := grade.ReadFile(choices, grade.MaxSettings)
 	if err == nil {
 		err = grade.ReadChoices(text, c.submissions)
 	}
@@ -183,27 +183,28 @@ func roughly(d time.Duration) string {
 }
 
 func (c *gradedClass) planTable(planned []*grade.Scorecard) error {
-	file, err := os.Open(c.table)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if c.tableFile, err = io.ReadAll(io.LimitReader(file, grade.MaxTable+1)); err != nil {
+	var err error
+	if c.tableFile, err = grade.ReadFile(c.table, grade.MaxTable); err != nil {
 		return err
 	}
 	filled, err := c.fillTable(planned)
 	if err != nil {
 		return err
 	}
-	scale := "the points as they are, because the table names no maximum (-max sets one)"
-	if filled.Max > 0 {
-		scale = fmt.Sprintf("%v for the full %v points", filled.Max, c.options.Points.Total())
-	}
-	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s. Its copy %s gets, in the column %q, %s.\n", c.table,
+	fmt.Fprintf(c.out, "Table: %s (%s, %s) has %s.\n  Its copy %s gets, in the column %q, %s.\n", c.table,
 		cmp.Or(string(filled.Platform), "your own list"), filled.Format, countWithNoun(filled.Rows, "row"),
-		c.tableCopy(filepath.Ext(c.table)), filled.Column, scale)
+		c.tableCopy(filepath.Ext(c.table)), filled.Column, c.scale(filled))
 	c.listRows(filled)
 	return nil
+}
+
+// scale says how points become the table's grades.
+func (c *gradedClass) scale(filled *grade.Filled) string {
+	total := c.options.Points.Total()
+	if filled.Max == 0 {
+		return fmt.Sprintf("UNSCALED points out of %v, because the table names no maximum (-max sets one)", total)
+	}
+	return fmt.Sprintf("%v for the full %v points, as %s says", filled.Max, total, filled.MaxSource)
 }
 
 func (c *gradedClass) fillTable(all []*grade.Scorecard) (*grade.Filled, error) {

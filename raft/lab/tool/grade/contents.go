@@ -121,7 +121,7 @@ func (c *contents) newTree(prefix, attempt string) *tree {
 // attempt.
 func (c *contents) addPart(t *tree, p part, all []part) error {
 	if p.receipt {
-		text, _ := readFile(p.path, maxSmallFile)
+		text, _ := ReadFile(p.path, maxSmallFile)
 		if looksLikeRaft(text) {
 			c.misnamed = append(c.misnamed, filepath.Base(p.path))
 		}
@@ -273,8 +273,8 @@ func (c *contents) addArchive(name, attempt string, r io.Reader, depth int) erro
 
 const zipMagic = "PK\x03\x04"
 
-// readFile is os.ReadFile, but fails if the file has more than limit bytes.
-func readFile(name string, limit int64) ([]byte, error) {
+// ReadFile reads a file of at most limit bytes.
+func ReadFile(name string, limit int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -282,7 +282,7 @@ func readFile(name string, limit int64) ([]byte, error) {
 	defer f.Close()
 	all, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if err == nil && int64(len(all)) > limit {
-		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
+		return nil, fmt.Errorf("%s is larger than %d MiB", name, limit>>20)
 	}
 	return all, err
 }

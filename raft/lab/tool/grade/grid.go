@@ -18,8 +18,16 @@ import (
 // grid.go: reads a CSV file, and edits cells while preserving every other byte, including separators, quotes, line
 // ends and the encoding. xlsx.go does the same for Excel's workbooks.
 
-// MaxTable bounds the size of a table's file, in bytes.
-const MaxTable = 32 << 20
+const (
+	// MaxTable limits the size of a table's file, in bytes.
+	MaxTable = 32 << 20
+	// maxRows and maxCells limit a table. Empty cells count, but not the empty rows at its end.
+	maxRows  = 100_000
+	maxCells = 2_000_000
+)
+
+var errTooManyCells = fmt.Errorf("it has more than %d rows or %d cells: delete the unused rows, columns and sheets",
+	maxRows, maxCells)
 
 // A grid is one interpretation of a file as rows of cells: CSV with one of the separators, or one sheet of a workbook.
 type grid struct {
@@ -52,7 +60,7 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	case len(file) > MaxTable:
 		return nil, fmt.Errorf("it is larger than %d MiB", MaxTable>>20)
 	case bytes.HasPrefix(file, []byte(zipMagic)):
-		return readWorkbook(file)
+		return readWorkbook(file, maxWorkbook)
 	case bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")):
 		return nil, errors.New("it is in Excel's old .xls format, or has a password: save it as .xlsx or CSV without one")
 	}
@@ -67,7 +75,11 @@ func readGrids(file []byte, names []string) ([]*grid, error) {
 	}
 	var all []*grid
 	for _, separator := range []byte(separators) {
-		all = append(all, t.grid(separator))
+		g, err := t.grid(separator)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, g)
 	}
 	return all, nil
 }
@@ -114,7 +126,7 @@ func readText(file []byte, names []string) (*textFile, error) {
 	}
 	most := -1
 	for _, page := range codePages {
-		text, _ := page.NewDecoder().String(t.text) // a code page decodes every byte
+		text, _ := page.NewDecoder().String(t.text[:min(len(t.text), 1<<20)]) // a code page decodes every byte
 		text = strings.Join(words(text), "")
 		found := 0
 		for _, word := range words(strings.Join(names, " ")) {
@@ -132,8 +144,17 @@ func readText(file []byte, names []string) (*textFile, error) {
 // A span is the position of a CSV cell in the text, including the cell's quotes: text[from:to].
 type span struct{ from, to int }
 
-func (t *textFile) grid(separator byte) *grid {
-	spans := split(t.text, separator)
+func (t *textFile) grid(separator byte) (*grid, error) {
+	// A spreadsheet also saves rows that are only formatted, up to a million of them.
+	text, filled := t.text, len(strings.TrimRight(t.text, ",;\t| \r\n"))
+	if end := strings.IndexAny(text[filled:], "\r\n"); end >= 0 {
+		text = text[:filled+end]
+	}
+	lines := strings.Count(text, "\n") + strings.Count(text, "\r") - strings.Count(text, "\r\n")
+	if lines >= maxRows || lines+strings.Count(text, string(separator)) >= maxCells {
+		return nil, errTooManyCells
+	}
+	spans := split(text, separator)
 	g := &grid{
 		format: "CSV", separator: separator, utf8: t.utf16 == nil && t.page == nil,
 		hasFormula: func(_, _ int) bool { return false },
@@ -181,7 +202,7 @@ func (t *textFile) grid(separator byte) *grid {
 		text, err := cmp.Or(t.utf16, encoding.Nop).NewEncoder().String(out.String())
 		return []byte(t.bom + text), err
 	}
-	return g
+	return g, nil
 }
 
 func (t *textFile) value(cell span) string {

@@ -17,11 +17,12 @@ import (
 // A table is a grid whose layout is known.
 type table struct {
 	*grid
-	header   int      // the index of the row with the names of the columns
-	head     []string // the names of the columns
-	people   []int    // the indexes of the students' rows
-	target   int      // the column for the grades
-	maxGrade float64  // the maximum grade in the target column, or 0 if the table states none
+	header    int      // the index of the row with the names of the columns
+	head      []string // the names of the columns
+	people    []int    // the indexes of the students' rows
+	target    int      // the column for the grades
+	maxGrade  float64  // the maximum grade in the target column, or 0 if the table states none
+	maxSource string   // where maxGrade was read
 
 	platform Platform // empty for a teacher's own list
 	// id is the index of the column with the platform's student number or login, or -1. names has the indexes of the
@@ -49,6 +50,9 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	t, err := chooseGrid(grids, o)
 	if err != nil {
 		return nil, err
+	}
+	if len(t.rows) > maxCells/len(t.head) { // short rows are padded to the header's width
+		return nil, errTooManyCells
 	}
 	var maxRow []string
 	for i := t.header + 1; i < len(t.rows); i++ {
@@ -81,8 +85,8 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	if maxRow == nil {
 		maxRow = t.takeMaxRow(names)
 	}
-	if t.maxGrade = o.Max; t.maxGrade == 0 {
-		t.maxGrade, err = t.findScale(maxRow)
+	if t.maxGrade, t.maxSource = o.Max, "-max"; t.maxGrade == 0 {
+		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
 	}
 	return t, err
 }
@@ -157,9 +161,10 @@ func (t *table) values(row int) []string {
 
 // normalize removes invisible characters, and replaces unusual spaces and digits by plain ones.
 func normalize(text string) string {
-	text = strings.NewReplacer("\u200b", "", "\ufeff", "", "\u200e", "", "\u00ad", "").Replace(text)
-	return strings.Join(strings.Fields(norm.NFKC.String(text)), " ")
+	return strings.Join(strings.Fields(norm.NFKC.String(invisible.Replace(text))), " ")
 }
+
+var invisible = strings.NewReplacer("\u200b", "", "\ufeff", "", "\u200e", "", "\u00ad", "")
 
 // countFilled returns the number of cells that are not empty.
 func countFilled(row []string) (n int) {
@@ -212,11 +217,13 @@ var (
 	teamName          = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
 	otherPersonColumn = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
 		`^(assignment|course) (name|id|url)$`)
-	canvasStudent = regexp.MustCompile(`(?i)^student( name)?$`)
-	canvasID      = regexp.MustCompile(`(?i)^id$`)
-	canvasSection = regexp.MustCompile(`(?i)^(section|sis .* id)$`)
-	repository    = regexp.MustCompile(`(?i)^(student )?repo(sitory)?( name)?$`)
-	username      = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
+	canvasStudent  = regexp.MustCompile(`(?i)^student( name)?$`)
+	canvasID       = regexp.MustCompile(`(?i)^id$`)
+	canvasSection  = regexp.MustCompile(`(?i)^(section|sis .* id)$`)
+	canvasIdentity = regexp.MustCompile(`(?i)^(student( name)?|(last|first) ?name|(sis .* |integration )?id|` +
+		`root account|section)$`)
+	repository = regexp.MustCompile(`(?i)^(student )?repo(sitory)?( name)?$`)
+	username   = regexp.MustCompile(`(?i)^(user ?name|benutzername|nom d.utilisateur|` +
 		`nombre de usuario|gebruikersnaam)$`)
 
 	// maxRowLabel matches the label of the row with each column's maximum grade, as in Canvas.

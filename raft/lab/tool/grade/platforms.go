@@ -165,7 +165,7 @@ func receipts(dir string, entries []os.DirEntry) map[string]string {
 		if m := blackboardName.FindStringSubmatch(e.Name()); m == nil || m[3] != "" {
 			continue
 		}
-		file, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile) // on error, the login serves as the name
+		file, _ := ReadFile(filepath.Join(dir, e.Name()), maxSmallFile) // on error, the login serves as the name
 		text, _ := input.Text(file)
 		if m := receipt.FindStringSubmatch(text); m != nil {
 			names[m[2]] = m[1]
@@ -191,7 +191,7 @@ func (s *rubyString) UnmarshalYAML(n *yaml.Node) error {
 // returns an empty map.
 func gradescopeSubmissions(dir string) (map[string]*Submission, error) {
 	found := map[string]*Submission{}
-	text, err := readFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // large, because it has every attempt
+	text, err := ReadFile(filepath.Join(dir, gradescopeMetadata), 1<<30) // large, because it has every attempt
 	if errors.Is(err, fs.ErrNotExist) {
 		return found, nil
 	}

@@ -176,7 +176,7 @@ func ParsePoints(c *Course, file []byte) (*Points, error) {
 				err = fmt.Errorf("line %d already sets this; delete one of the two", seen[key])
 			}
 			if seen[key] = l.number; err != nil {
-				return nil, fmt.Errorf("line %d, %q: %w", l.number, l.text, err)
+				return nil, fmt.Errorf("line %d, %.80q: %w", l.number, l.text, err)
 			}
 		}
 	}

@@ -44,6 +44,7 @@ func TestPoints(t *testing.T) {
 		"runs 0\n3A 1": "from 1 to", "reliable 101\n3A 1": "at most 100%", "3A ten": `"ten" is not a number`,
 		"TestReElection3A 10\nReElection 5": "line 1 already sets this", "3A 1\n2a 2": "line 1 already sets",
 		`3C,"1,000"`: "may mean 1 or 1000", "3C 1.500": "may mean 1.5 or 1500",
+		"3A,25,3B,25": "not a number", "3A;25;30": "not a number", "3A,7,5,hard": "not a number",
 		"3A NaN":                   "not a number",
 		"Test ReElection 10\n3B 1": "line 1", "ReElektion 10\n3B 1": "no test or part", "runs 1,000\n3A 1": "whole number",
 		"3A 5\nInitialElection 1\nReElection 1\nManyElections 1": "none is left",
@@ -59,6 +60,10 @@ func TestPointsAsPeopleSaveThem(t *testing.T) {
 		"reliable 90 %\nTestFigure8\u00a07.5 points # f\u00fcr alle\n",
 		"Points for the Raft lab\r\n\r\nTest;Points\r\nreliable;0,9\r\nTestFigure8;7,5;;\r\n# f\xfcr alle\r\n",
 		"sep=,\n\"reliable\",\"90%\"\nTestFigure8,7.5\n",
+		"Test,Points,Notes\nreliable,90%,\nTestFigure8,7.5,\"hard, see\n3A 5\"\n",
+		"Comment;Test;Points\n#1;reliable;0,9\n2026;Figure8;7,5\nonly a remark;;\n",
+		"reliable\t90%\tas last year\nFigure8,7.5,2 leaders, then one\n",
+		string(workbook(t, [][]any{{"reliable", 0.9}, {"Figure8", 7.5, "the hard one"}}, "Sheet1")),
 		encodeUTF16("90%\treliable\n7.5\tFigure8\n"),
 		string(workbook(t, [][]any{{"test", "points"}, {"reliable", 0.9}, {"Figure8", 7.5}}, "Sheet1")),
 	} {

@@ -2,7 +2,6 @@ package grade
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -53,20 +52,46 @@ func (t *table) takeMaxRow(submitted []string) []string {
 // platforms accept only plain numbers.
 func (t *table) showsPercent(row int) bool { return !t.isExport() && t.isPercent(row, t.target) }
 
-// findScale returns the maximum grade of the target column, or 0 if the table states none.
-func (t *table) findScale(maxRow []string) (float64, error) {
+// findScale returns the maximum grade of the target column and where the table states it, or 0 if it states none. If
+// the table is unclear or contradicts itself, the error asks for the maximum.
+func (t *table) findScale(maxRow []string) (most float64, source string, err error) {
 	title := t.head[t.target]
 	if slices.ContainsFunc(t.people, t.showsPercent) {
-		return 100, nil
+		return 100, "the cells' percent format", nil
+	}
+	if most, err = maxInTitle(title); err != nil {
+		return 0, "", err
 	}
 	if maxRow != nil && maxRow[t.target] != "" {
-		if most, err := parseMaximum(maxRow[t.target]); most > 0 || err != nil {
-			return most, err
+		inRow, err := parseMaximum(maxRow[t.target])
+		switch {
+		case err != nil:
+		case inRow <= 0:
+			err = fmt.Errorf("the column %q allows %q points: choose another one with -column, "+
+				"or give its maximum with -max", title, maxRow[t.target])
+		case most > 0 && most != inRow && !t.isExport():
+			err = fmt.Errorf("the column %q has the maximum %v in a row below: give the right one with -max", title, inRow)
 		}
-		return 0, fmt.Errorf("the column %q allows %q points: choose another one with -column, "+
-			"or give its maximum with -max",
-			title, maxRow[t.target])
+		return inRow, "the row of maximum grades", err
 	}
+	if most > 0 {
+		return most, "the column's title", nil
+	}
+	if most, err = t.maxInColumns(); most > 0 || err != nil {
+		return most, "the column of maximum grades", err
+	}
+	if t.isExport() && (t.platform != Moodle || isGradeName(title)) ||
+		unclearMax.MatchString(title) && !weightTitle.MatchString(title) {
+		return 0, "", fmt.Errorf("the maximum grade of the column %q is missing or unclear: give it with -max", title)
+	}
+	return 0, "", nil
+}
+
+// unclearMax matches a title with a number that may be its maximum: Lab 3 (50), Lab 3/50, Lab 3 - 50 P.
+var unclearMax = regexp.MustCompile(`(?i)[(\[/][^)\]]*\d|\d[^\d.,]+\d|\d ?(p|pts?|points|punkte|marks)\b`)
+
+// maxInTitle returns the maximum grade that a column's title states, or 0.
+func maxInTitle(title string) (float64, error) {
 	for _, pattern := range []*regexp.Regexp{blackboardMax, ownListMax} {
 		if m := pattern.FindStringSubmatch(title); m != nil {
 			return parseMaximum(cmp.Or(m[1:]...))
@@ -75,6 +100,12 @@ func (t *table) findScale(maxRow []string) (float64, error) {
 	if percentTitle.MatchString(title) && !weightTitle.MatchString(title) {
 		return 100, nil
 	}
+	return 0, nil
+}
+
+// maxInColumns returns the maximum grade that another column states for the target column, or 0.
+func (t *table) maxInColumns() (float64, error) {
+	title := t.head[t.target]
 	columns := slices.DeleteFunc(t.matching(maxColumnName), func(at int) bool {
 		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
 	})
@@ -88,7 +119,7 @@ func (t *table) findScale(maxRow []string) (float64, error) {
 			if err != nil {
 				return 0, err
 			}
-			if x > 0 && !slices.Contains(maxima, x) {
+			if x > 0 && len(maxima) < 2 && !slices.Contains(maxima, x) {
 				maxima = append(maxima, x)
 			}
 		}
@@ -99,8 +130,6 @@ func (t *table) findScale(maxRow []string) (float64, error) {
 	case len(maxima) > 1:
 		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
 			maxima[0], maxima[1], title)
-	case t.platform == Moodle && isGradeName(title):
-		return 0, errors.New("this Moodle worksheet has no maximum grade: give it with -max")
 	}
 	return 0, nil
 }

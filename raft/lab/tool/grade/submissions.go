@@ -281,7 +281,7 @@ func holdsCode(dir string) bool {
 		}
 		if named[e.Name()] == nil && filepath.Ext(e.Name()) == ".go" && !submission.IsClutter(e.Name()) {
 			goFiles++
-			if text, _ := readFile(filepath.Join(dir, e.Name()), maxSmallFile); declaresMake.Match(text) {
+			if text, _ := ReadFile(filepath.Join(dir, e.Name()), maxSmallFile); declaresMake.Match(text) {
 				rafts++
 			}
 		}

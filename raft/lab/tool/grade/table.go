@@ -35,6 +35,8 @@ type Filled struct {
 	// Column is the name of the filled column, and Max its grade for full points, or 0 if points are not scaled.
 	Column string
 	Max    float64
+	// MaxSource says where Max was read.
+	MaxSource string
 	// Rows is the number of students in the table, and Written the number of cells that were changed.
 	Rows, Written int
 	// Missing lists the students without a submission, and Unknown the submissions without a row.
@@ -57,7 +59,7 @@ func FillTable(file []byte, o TableOptions, all []*Scorecard) (*Filled, error) {
 	}
 	f := &Filled{
 		Platform: t.platform, Format: t.format, Column: t.head[t.target], Max: t.maxGrade, Rows: len(t.people),
-		participants: map[*Scorecard][]string{},
+		MaxSource: t.maxSource, participants: map[*Scorecard][]string{},
 	}
 	var edits []edit
 	used := map[*Scorecard]bool{}
@@ -174,7 +176,7 @@ func (f *Filled) write(t *table, edits []edit) (err error) {
 	if ofPlatform {
 		first = t.header
 	}
-	switch needsCSV := t.platform == Moodle && t.separator != ',' || t.platform != Blackboard && !t.utf8; {
+	switch needsCSV := t.platform == Moodle && (t.separator != ',' || !t.utf8) || t.platform == Canvas; {
 	case ofPlatform && t.sheet != "":
 		if f.CSV, err = t.plainCSV(edits); err != nil {
 			return err
@@ -187,16 +189,32 @@ func (f *Filled) write(t *table, edits []edit) (err error) {
 	return err
 }
 
-// plainCSV returns the table from its header on, in UTF-8 and with commas.
+// plainCSV returns the table from its header on, in UTF-8 and with a separator that its platform accepts. Canvas gets
+// only the identity columns and the filled one. It imports every column, so the others would revert the grades that
+// were entered since the export.
 func (t *table) plainCSV(edits []edit) ([]byte, error) {
 	var out bytes.Buffer
-	w := csv.NewWriter(&out)
+	w, decimal := csv.NewWriter(&out), "."
+	if t.platform == Canvas && t.separator == ';' {
+		w.Comma, decimal = ';', ","
+	}
+	var columns []int
+	for at, name := range t.head {
+		if t.platform != Canvas || at == t.target || canvasIdentity.MatchString(name) || slices.Contains(t.names, at) {
+			columns = append(columns, at)
+		}
+	}
 	for i := t.header; i < len(t.rows); i++ {
 		row := make([]string, len(t.head))
 		if copy(row, t.rows[i]); len(edits) > 0 && edits[0].row == i {
-			row[t.target], edits = formatNumber(edits[0].points), edits[1:]
+			row[t.target], edits = strings.Replace(formatNumber(edits[0].points), ".", decimal, 1), edits[1:]
 		}
-		if countFilled(row) > 0 {
+		for to, from := range columns {
+			row[to] = row[from]
+		}
+		// A row with extra cells has another column's value in the place of its grade.
+		isShifted := t.platform == Canvas && t.hasExtraCells(i)
+		if row = row[:len(columns)]; countFilled(row) > 0 && !isShifted {
 			w.Write(row) // w.Error, below, reports a failure
 		}
 	}

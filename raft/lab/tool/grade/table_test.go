@@ -41,7 +41,7 @@ func marks(t *testing.T, lines string) (all []*Scorecard) {
 }
 
 // tables has sample gradebooks of each platform. Angle brackets mark the expected grades. The test empties those cells
-// to make its input.
+// to make its input. Braces mark the cells that the result must omit.
 var tables = []struct{ name, column, marks, table, says string }{{
 	name: "Moodle", marks: "Ana García López, 101, 43.75\nJane Doe, 8, 50",
 	says: "missing Participant 7 Max, the Second; unknown Jane Doe",
@@ -92,18 +92,20 @@ Participant 13,Tom,Submitted,Team A,<100>,100.00
 Participant 12,Submitted,Team 12,<10>,100.00
 `}, {
 	name: "Canvas", column: "lab 3", marks: "garcíalópezana, 101, 43.75\ndoejane, 55, 50\nroerita, 56, 0",
-	table: `Student,ID,SIS User ID,Section,Lab 2 (4710),Lab 3 (4711)
-    Points Possible,,,,50,100
-"Doe, Jane",55,101,Section 101,101,<100>
-"García López, Ana",101,55,A,55,<87.5>
-"Roe, Rita",56,,A,,EX`}, {
+	table: `Student,ID,SIS User ID,Section,{Notes,Lab 2 (4710),}Lab 3 (4711){,Final Score}
+"    Points Possible",,,,{,50,}100{,(read only)}
+"Doe, Jane",55,101,Section 101,{late,101,}<100>{,9}
+"García López, Ana",101,55,A,{,55,}<87.5>{,9}
+"Roe, Rita",56,,A,{,,}EX{,9}
+`}, {
 	name: "Canvas in German", column: "lab 3", marks: "garcíalópezana, 101, 43.75",
 	table: `Student;ID;Lab 3 (4711)
-    Points Possible;;100,00
+"    Points Possible";;100,00
 García López, Ana;101;<87,5>
 `}, {
 	name: "a team in Canvas", column: "lab 3", marks: "thefast, 56, 7", says: "missing Doe, Jane 55",
 	table: `Student,ID,Lab 3 (4711)
+Points Possible,,50
 "Doe, Jane",55,
 "Roe, Rita",56,<7>
 `}, {
@@ -129,7 +131,7 @@ Max,Moe,
 	table: "Maximum Grade,Full name,Grade,Identifier\n100.00,Jane Doe,<50>,Participant 1201\n",
 }, {
 	name: "Canvas's columns in another order", column: "Lab 1", marks: "doejane, 55, 25",
-	table: "Lab 10 (4),Lab 1 (3),ID,Student\n20,100,,Points Possible\n,<50>,55,\"Doe, Jane\"\n",
+	table: "{Lab 10 (4),}Lab 1 (3),ID,Student\n{20,}100,,Points Possible\n{,}<50>,55,\"Doe, Jane\"\n",
 }, {
 	name: "titles, and names far apart", column: "Lab 3", marks: "Jane Doe, , 12.5\nRita Roe, , 50",
 	table: "Lab 3;Spring\n# the \"final\n\nLast name;Partner name;First name;Lab 3 (out of 10)\n" +
@@ -149,18 +151,18 @@ Max,Moe,
 	table: "Name,Town,Grade,Remark\nJane,Bonn,<12>,\nRita,Paris,,Texas,\n",
 }}
 
-var right = regexp.MustCompile("<([^>]*)>")
+var notInInput, notInResult = regexp.MustCompile("<[^>]*>|[{}]"), regexp.MustCompile("{[^}]*}|[<>]")
 
 // Filling a platform's gradebook changes only the grades.
 func TestFillTable(t *testing.T) {
 	for _, test := range tables {
-		got, err := FillTable([]byte(right.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
+		got, err := FillTable([]byte(notInInput.ReplaceAllString(test.table, "")), TableOptions{Column: test.column},
 			marks(t, test.marks))
 		if err != nil {
 			t.Errorf("%s: %v", test.name, err)
 			continue
 		}
-		if want := right.ReplaceAllString(test.table, "$1"); string(got.Table) != want || got.says() != test.says {
+		if want := notInResult.ReplaceAllString(test.table, ""); string(got.Table) != want || got.says() != test.says {
 			t.Errorf("%s:\n%s\nsays %q, want\n%s\nand %q", test.name, got.Table, got.says(), want, test.says)
 		}
 	}
@@ -355,7 +357,7 @@ func TestWorkbookWithLongNumbersAndPercentCells(t *testing.T) {
 	must.Succeed(t, err)
 	got, err := FillTable(file.Bytes(), TableOptions{}, marks(t, "202612340001, , 10\n202612340002, , 50"))
 	must.Succeed(t, err)
-	sheets, err := readWorkbook(got.Table)
+	sheets, err := readWorkbook(got.Table, maxWorkbook)
 	if must.Succeed(t, err); sheets[0].rows[1][1] != "20.00%" || sheets[0].rows[2][1] != "100.00%" {
 		t.Errorf("%q", sheets[0].rows)
 	}
@@ -372,7 +374,7 @@ func TestWorkbook(t *testing.T) {
 	}
 	got, err := FillTable(file, TableOptions{Sheet: "friday"}, all)
 	must.Succeed(t, err)
-	sheets, err := readWorkbook(got.Table)
+	sheets, err := readWorkbook(got.Table, maxWorkbook)
 	must.Succeed(t, err)
 	if monday, friday := sheets[1], sheets[2]; monday.rows[3][2] != "" || friday.rows[3][2] != "24.5" ||
 		friday.rows[0][0] != "Lab 3" || !friday.hasFormula(4, 2) || len(got.Kept) != 1 {

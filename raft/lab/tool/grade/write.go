@@ -34,7 +34,7 @@ const tableStart = "name,points,of,"
 // not write.
 func CheckOutputs(dir string, inputs ...string) error {
 	table, folder := filepath.Join(dir, TableFile), filepath.Join(dir, OutFolder)
-	if old, err := readFile(table, MaxTable); err == nil && len(old) > 0 && !bytes.HasPrefix(old, []byte(tableStart)) {
+	if old, err := ReadFile(table, MaxTable); err == nil && len(old) > 0 && !bytes.HasPrefix(old, []byte(tableStart)) {
 		return fmt.Errorf("%s would be replaced, but tabraft did not write it: move or rename it", table)
 	}
 	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {

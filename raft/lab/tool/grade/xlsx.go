@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"archive/zip"
 	"bytes"
 	"errors"
 	"fmt"
@@ -14,28 +15,34 @@ import (
 
 // maxWorkbook limits the uncompressed size of a workbook, in bytes. Within that limit excelize uses no temporary files,
 // so the workbook need not be closed.
-const maxWorkbook = 128 << 20
-
-// maxCells limits the number of cells read from a sheet, including empty cells.
-const maxCells = 5_000_000
+const maxWorkbook = 64 << 20
 
 func openWorkbook(file []byte) (*excelize.File, error) {
 	limits := excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook}
 	return excelize.OpenReader(bytes.NewReader(file), limits)
 }
 
-// readWorkbook returns a grid for each visible sheet of an .xlsx file.
-func readWorkbook(file []byte) (all []*grid, err error) {
+// readWorkbook returns a grid for each visible sheet of an .xlsx file. limit is the maximum of its uncompressed size.
+func readWorkbook(file []byte, limit uint64) (all []*grid, err error) {
+	if z, err := zip.NewReader(bytes.NewReader(file), int64(len(file))); err == nil {
+		size := uint64(0)
+		for _, f := range z.File {
+			if size += min(f.UncompressedSize64, limit+1); size > limit {
+				return nil, fmt.Errorf("unpacked, it is larger than %d MiB: save the sheet as CSV", limit>>20)
+			}
+		}
+	}
 	const advice = "it is not a workbook that can be read: save it as .xlsx or CSV"
 	book, err := openWorkbook(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s (%w)", advice, err)
 	}
+	cells := 0
 	for _, sheet := range book.GetSheetList() {
 		if visible, _ := book.GetSheetVisible(sheet); !visible {
 			continue
 		}
-		rows, err := readSheet(book, sheet)
+		rows, err := readSheet(book, sheet, &cells)
 		if err != nil {
 			return nil, fmt.Errorf("sheet %q: %w", sheet, err)
 		}
@@ -55,21 +62,26 @@ func readWorkbook(file []byte) (all []*grid, err error) {
 	return all, nil
 }
 
-// readSheet returns the cells of a sheet as Excel shows them, but with all digits of long numbers.
-func readSheet(book *excelize.File, sheet string) (all [][]string, err error) {
+// readSheet returns the cells of a sheet as Excel shows them, but with all digits of long numbers. It adds their
+// number to cells.
+func readSheet(book *excelize.File, sheet string, cells *int) (all [][]string, err error) {
 	rows, err := book.Rows(sheet)
 	if err != nil {
 		return nil, nil // a chart has a sheet of its own, without cells
 	}
 	defer rows.Close()
-	for cells := 0; rows.Next(); {
+	for at := 0; rows.Next(); at++ {
 		row, err := rows.Columns()
 		if err != nil {
 			return nil, err
 		}
-		if cells += 1 + len(row); cells > maxCells {
-			return nil, fmt.Errorf("it has more than %d cells", maxCells)
+		if len(row) == 0 && at < excelize.TotalRows {
+			continue
 		}
+		if *cells += at - len(all) + len(row); *cells > maxCells || at >= maxRows {
+			return nil, errTooManyCells
+		}
+		all = append(all, make([][]string, at-len(all))...)
 		for column, cell := range row {
 			if exponent.MatchString(cell) {
 				row[column] = unabbreviatedNumber(book, sheet, cellName(len(all), column), cell)
