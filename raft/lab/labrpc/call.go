@@ -109,6 +109,9 @@ func (c *call) deliverRequest() (*host, Reason) {
 	if c.unreliable {
 		delay += c.rng.within(unreliableDelay)
 		lost = c.rng.intn(1000) < lossPerMille || lost
+		if n.cfg.Lateness != nil {
+			late += n.cfg.Lateness(c.rng.next())
+		}
 	}
 	if lost {
 		return nil, n.wait(delay, RequestDropped)

@@ -48,6 +48,8 @@ type Config struct {
 	// Jitter is the upper limit of a random delay that is added to each request and each reply. It makes runs differ by
 	// seed even on a reliable network.
 	Jitter time.Duration
+	// Lateness, if not nil, maps a random number to a request's extra delay while the network is unreliable.
+	Lateness func(random uint64) time.Duration
 	// Changes delay or drop individual messages.
 	Changes []Change
 	// Observe, if not nil, is called for each step of each call, by one goroutine at a time and in

@@ -175,7 +175,7 @@ func (l *Base) open() {
 		Panicked: l.handlerPanicked,
 	}
 	if !l.real {
-		cfg.Cost, cfg.Jitter = rpcCost, netJitter
+		cfg.Cost, cfg.Jitter, cfg.Lateness = rpcCost, netJitter, Lateness(l.seed)
 	}
 	l.net = labrpc.NewNetwork(cfg)
 	l.net.Reliable(!l.Unreliable)

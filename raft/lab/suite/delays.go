@@ -26,6 +26,30 @@ func HasDelays(seed uint64) bool {
 	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
 }
 
+// FirstLate is the start of the range of seeds with late requests. The page's earlier links have lower seeds.
+const FirstLate = 3_000_001
+
+// One request in lateOdds is late, by less than maxLate, which is a little more than the usual heartbeat interval.
+const lateOdds, maxLate = 16, 150 * time.Millisecond
+
+// Lateness returns the function that maps a random number to a request's extra delay on an unreliable network, or nil
+// if runs with this seed have no late requests.
+//
+// The course's network delays a request by less than 27 ms, so the next heartbeat never overtakes it. On a busy
+// computer it does, because the operating system suspends threads for much longer. A reliable network has no late
+// requests, because its tests count messages and allow no retries.
+func Lateness(seed uint64) func(random uint64) time.Duration {
+	if seed < FirstLate {
+		return nil
+	}
+	return func(random uint64) time.Duration {
+		if random%lateOdds != 0 {
+			return 0
+		}
+		return time.Duration(random / lateOdds % uint64(maxLate))
+	}
+}
+
 // The runtime of package toolchain calls these hooks, if they are set, with the position and the name of the function
 // that starts a goroutine or takes a lock. Go's own runtime ignores them.
 var (

@@ -34,7 +34,7 @@
 //
 // From seed 1,000,001 on, the seed also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
 // some goroutines are also delayed when they start or take a lock (HasDelays). Both need the runtime of package
-// toolchain.
+// toolchain. From 3,000,001 on, an unreliable network delivers some requests very late (Lateness).
 //
 // In a native program, Go's scheduler also affects the order of simultaneous events. On one core most runs repeat event
 // by event, and on all cores (OnAllCores) few do, although the result line is nearly always the same. Result.Digest
@@ -68,7 +68,7 @@
 //	lab.go server.go service.go
 //	                one run: the servers, and the service above each
 //	base.go api.go  what every run needs, also in package kvsuite: randomness, failures, calls into student code
-//	run.go bubble.go watchdog.go loopcheck.go stacks.go panic.go
+//	run.go bubble.go watchdog.go loopcheck.go stacks.go panic.go crash.go
 //	                control of a run: virtual time, deadlocks, endless loops, panics
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go

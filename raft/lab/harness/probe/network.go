@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/labrpc"
+	"tabraft/raft/lab/suite"
 )
 
 // These constants charge virtual time for work. Computation itself takes no virtual time, so without them a test that
@@ -31,11 +32,12 @@ const (
 
 // network is the state of the course's labrpc, as seen by the hooks. Run.mu guards it.
 type network struct {
-	course   any         // the course's Network
-	leadsTo  map[any]any // maps an end's name to its server's name
-	disabled map[any]bool
-	calls    uint64
-	arrival  time.Duration // the arrival time of the last message
+	course     any         // the course's Network
+	leadsTo    map[any]any // maps an end's name to its server's name
+	disabled   map[any]bool
+	unreliable bool
+	calls      uint64
+	arrival    time.Duration // the arrival time of the last message
 
 	operations int
 	// round is the time at which the waiting clients start their next operations, all together so that the operations
@@ -55,7 +57,14 @@ func MakeNetwork() {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	run.deadline = run.external.Elapsed() + run.Limit
-	run.cluster.byName, run.cluster.service = nil, nil
+	run.cluster.byName, run.cluster.service, run.net.unreliable = nil, nil, false
+}
+
+// Reliable is called when the tester makes its network reliable or unreliable.
+func Reliable(yes bool) {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.net.unreliable = !yes
 }
 
 // Connect is called when the tester connects an end to a server.
@@ -99,6 +108,7 @@ type Call struct {
 	end      any
 	event    labrpc.Event
 	handled  atomic.Bool
+	late     time.Duration
 }
 
 // Send is called at the beginning of ClientEnd.Call.
@@ -112,11 +122,19 @@ func Send(end any, method string, args any) *Call {
 	} else if c.byClient = run.cluster.newClientCall(run.net.leadsTo[end]); c.byClient.isForData() {
 		run.cluster.lastCalled = c.byClient.to
 	}
+	mayBeLate := run.net.unreliable && !run.Real && !run.net.disabled[end]
 	run.mu.Unlock()
 	c.step(labrpc.Event{Step: labrpc.Sent, Args: args})
+	if lateness := suite.Lateness(run.Seed); mayBeLate && lateness != nil {
+		c.late = lateness(rand.Uint64())
+	}
 	travel()
 	return c
 }
+
+// Delay is called when the course's labrpc has encoded the request, and is about to hand it to the network. An earlier
+// delay would let the caller's other goroutines change the arguments.
+func (c *Call) Delay() { time.Sleep(c.late) }
 
 // Handle calls a server's method in place of the course's labrpc. in has the receiver, the arguments and the reply.
 func (c *Call) Handle(method reflect.Value, in []reflect.Value) []reflect.Value {

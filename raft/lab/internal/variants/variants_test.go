@@ -64,7 +64,7 @@ func TestEveryVariantPassesASample(t *testing.T) {
 	const tests = "BasicAgree2B|Rejoin2B|Persist22C|SnapshotInstallUnreliable2D"
 	for _, v := range All() {
 		pass(t, Variant{Name: v.Name}, programs[v.Name],
-			builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: 1})
+			builder.Options{Run: tests, Seed: suite.FirstLate, Count: 1})
 	}
 }
 
@@ -84,7 +84,7 @@ func TestCorrect(t *testing.T) {
 	}
 	tests, seeds := cmp.Or(*inFlag, strings.Join(names, "|")), *seedsFlag
 	for _, v := range append(chosen, Variant{Name: mutants.Textbook}) {
-		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstDelayed, Count: (seeds + 1) / 2})
+		pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: suite.FirstLate, Count: (seeds + 1) / 2})
 		if seeds > 1 {
 			pass(t, v, programs[v.Name], builder.Options{Run: tests, Seed: 1, Count: seeds / 2})
 		}

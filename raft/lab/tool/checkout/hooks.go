@@ -78,7 +78,35 @@ func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
 			e.replace(f.tree.Imports[i].Path, strconv.Quote(path.Join(p.module, to)))
 		}
 	}
+	if placedHooks != nil && f.tester && p.submission != nil && p.hasRaft() {
+		e.useFastGob()
+	}
 	return e.String()
+}
+
+// hasRaft reports whether the tests use a Raft. The tests of a single server measure memory, which caches would distort.
+func (p *Package) hasRaft() bool {
+	for _, files := range p.folders {
+		if constructor(files) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// useFastGob replaces encoding/gob by package probe/gob, if that has all the names that the file uses.
+func (e *editor) useFastGob() {
+	i := slices.Index(e.imports(), "encoding/gob")
+	if i < 0 || e.tree.Imports[i].Name != nil {
+		return
+	}
+	offered := []string{"Encoder", "NewEncoder", "Decoder", "NewDecoder", "Register", "RegisterName"}
+	for n := range ast.Preorder(e.tree) {
+		if s, ok := n.(*ast.SelectorExpr); ok && types.ExprString(s.X) == "gob" && !slices.Contains(offered, s.Sel.Name) {
+			return
+		}
+	}
+	e.replace(e.tree.Imports[i].Path, strconv.Quote(probePackage+"/gob"))
 }
 
 // names returns the names in a list of receivers, parameters or results. It inserts a name for each unnamed element.
@@ -167,6 +195,7 @@ func (e *editor) hookNetwork() {
 	e.begin(makeNetwork.Body, "_probe.MakeNetwork()")
 	e.hook("Network", "Connect", "any,any", "", "_probe.Connect(%[1]s, %[2]s, %[3]s)")
 	e.hook("Network", "Enable", "any,bool", "", "_probe.Enable(%[2]s, %[3]s)")
+	e.hook("Network", "Reliable", "bool", "", "_probe.Reliable(%[2]s)")
 	e.hook("Network", "DeleteServer", "any", "", "_probe.DeleteServer(%[2]s)")
 	e.tail += "func (e *ClientEnd) TabraftName() interface{} { return e.endname }\n"
 	call := e.hook("ClientEnd", "Call", "string,any,any", "bool",
@@ -177,7 +206,7 @@ func (e *editor) hookNetwork() {
 	}
 	// The request carries the probe's Call from the client's end to the service.
 	e.insert(request.Opening+1, "_call *_probe.Call;")
-	e.tail += "func _carry(c *_probe.Call, r reqMsg) reqMsg { r._call = c; return r }\n"
+	e.tail += "func _carry(c *_probe.Call, r reqMsg) reqMsg { c.Delay(); r._call = c; return r }\n"
 	ast.Inspect(call.Body, func(n ast.Node) bool {
 		if send, ok := n.(*ast.SendStmt); ok {
 			e.insert(send.Value.Pos(), "_carry(_call, ")
