@@ -42,7 +42,9 @@ type Request struct {
 	// violation.
 	Shorten rules.Rule `json:"shorten,omitempty"`
 	// Explain is the standard error of a program that crashed. It asks the program to find the cause of that crash.
-	Explain string `json:"explain,omitempty"`
+	// If Test is set, the answer is the Result of the crashed run, and Finding is the failure of that run's FindingEvent.
+	Explain string         `json:"explain,omitempty"`
+	Finding *suite.Failure `json:"finding,omitempty"`
 	// Blame asks whether a service or its Raft caused a failure.
 	Blame *Comparison `json:"blame,omitempty"`
 	// Gaps asks the program to run the test cases of the listed gaps, and AllGaps those of all gaps. See package
@@ -59,7 +61,7 @@ type Request struct {
 const (
 	ResultEvent  = "result"  // Result: a run has ended
 	FindingEvent = "finding" // Result: a suite.Complete run has its first finding, and continues
-	CrashEvent   = "crash"   // CrashReport: the answer to Explain
+	CrashEvent   = "crash"   // CrashReport: the answer to Explain without Test
 	BlameEvent   = "blame"   // *Blame: the answer to Blame
 	GapsEvent    = "rows"    // []gapcases.Answers: the answers to Gaps so far
 	ShortEvent   = "short"   // []suite.ShortRun: the answer to Shorten

@@ -89,6 +89,9 @@ func Main(makeRaft any, services ...suite.Lab) {
 
 func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 	switch {
+	case h.Explain != "" && h.Test != "":
+		r, _ := suite.Crashed(h.Test, h.Seed, h.Explain, h.Finding)
+		h.emitResult(ResultEvent, r)
 	case h.Explain != "":
 		h.Emit(CrashEvent, h.explainCrash())
 	case h.Blame != nil:

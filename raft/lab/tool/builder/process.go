@@ -90,43 +90,16 @@ func (p *Process) Run(ctx context.Context, r runner.Request, handle func(kind st
 // Output returns the last lines that the program has printed so far.
 func (p *Process) Output() string { return LastLines(p.Stdout.String() + p.Stderr.String()) }
 
-// Crash returns the result for a test run during which the program exited.
-func (p *Process) Crash(test string, seed uint64) Result {
-	return CrashResult(test, seed, cmp.Or(p.Stderr.String(), p.status), p.Stdout.String())
+// Crash returns the result for a test run during which the program exited. finding is as for suite.Crashed.
+func (p *Process) Crash(test string, seed uint64, finding *suite.Failure) Result {
+	r, printed := suite.Crashed(test, seed, cmp.Or(p.Stderr.String(), p.status), finding)
+	return Result{Result: r, Output: LastLines(p.Stdout.String() + printed)}
 }
 
-// CrashResult returns the result for a test run during which the program exited, by a panic, log.Fatal or os.Exit.
+// CrashResult is like Process.Crash, for a program in a sandbox.
 func CrashResult(test string, seed uint64, stderr, stdout string) Result {
-	r := Result{Result: suite.Result{Test: test, Seed: seed, Verdict: suite.Failed, Course: suite.Failed}}
-	if c, err := suite.Find(test); err == nil {
-		r.Title, r.Peers = c.Title, c.Servers
-		if c.HasExtraSteps() { // the crash may have happened after the course's steps
-			r.Course = ""
-		}
-	}
-	if race := suite.ExplainRace(stderr); race != nil {
-		if r.Failure, r.Output = race, LastLines(stdout); race.Stacks == "" {
-			r.Verdict, r.Why, r.Course, r.Failure = suite.Untested, suite.LabPanic(race.Message), "", nil
-		}
-		return r
-	}
-	// A student's println also writes to the standard error, so treat everything before a crash report as output.
-	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
-		if i := strings.Index(stderr, begin); i >= 0 {
-			stdout, stderr = stdout+stderr[:i+1], stderr[i+1:]
-		}
-	}
-	if crash, ok := suite.ExplainCrash(stderr); ok && crash.InLab() {
-		r.Verdict, r.Why, r.Course = suite.Untested, suite.LabPanic(crash.Message), ""
-	} else if ok {
-		r.Failure = &suite.Failure{Message: crash.String(), Stacks: crash.Stack}
-	} else { // the last line has the reason, as after log.Fatal
-		stderr = strings.TrimSpace(stderr)
-		last := strings.LastIndexByte(stderr, '\n') + 1
-		r.Failure, stdout = &suite.Failure{Message: "the program ended: " + stderr[last:]}, stdout+stderr[:last]
-	}
-	r.Output = LastLines(stdout)
-	return r
+	r, printed := suite.Crashed(test, seed, stderr, nil)
+	return Result{Result: r, Output: LastLines(stdout + printed)}
 }
 
 // LastLines returns the end of a student's output.

@@ -274,12 +274,9 @@ func runRequest(
 	if err != nil || ran == request.Count || stuck || ran > 0 && staleBubble.MatchString(p.Stderr.String()) {
 		return ran, err
 	}
-	r := p.Crash(request.Test, request.Seed+uint64(ran))
+	r := p.Crash(request.Test, request.Seed+uint64(ran), finding)
 	r.Title, r.Service, r.Peers = test.Title, test.Service, test.Servers
-	if r.Failure != nil && finding != nil { // a finding skips the extra steps, so the course's steps crashed
-		r.Course = suite.Failed
-		r.Failure.ExplainBy(finding)
-	} else if r.Failure != nil && r.Service {
+	if r.Failure != nil && finding == nil && r.Service {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
 	}
 	done(r)

@@ -51,7 +51,7 @@ func (p *Program) runOnce(ctx context.Context, request runner.Request) (r builde
 	process, began := &builder.Process{Path: p.Path, Dir: p.Dir, Env: p.Env}, time.Now()
 	err = process.Run(ctx, request, func(_ string, value []byte) error { return json.Unmarshal(value, &r.Result) })
 	if r.Verdict == "" {
-		r = process.Crash(request.Test, request.Seed)
+		r = process.Crash(request.Test, request.Seed, nil)
 		if r.Lines = "=== RUN   Test" + request.Test + "\n"; r.Failure != nil {
 			r.Course = suite.Failed
 		}

@@ -1,0 +1,44 @@
+package suite
+
+import "strings"
+
+// Crashed returns the result of a run during which the program exited, by a panic, a data race, log.Fatal or os.Exit.
+// finding is the finding that the run had reported before, or nil. printed is the part of stderr that is ordinary
+// output. Like any result, this one may need Judge.
+func Crashed(test string, seed uint64, stderr string, finding *Failure) (r Result, printed string) {
+	r = Result{Test: test, Seed: seed, Verdict: Failed, Course: Failed}
+	if c, err := Find(test); err == nil {
+		r.Title, r.Peers = c.Title, c.Servers
+		// The crash may have happened in the extra steps, unless a finding made the run skip them.
+		if c.HasExtraSteps() && finding == nil {
+			r.Course = ""
+		}
+	}
+	inLab := false
+	if r.Failure, printed, inLab = crashFailure(stderr); inLab {
+		r.Verdict, r.Why, r.Course, r.Failure = Untested, LabPanic(r.Failure.Message), "", nil
+	} else if finding != nil {
+		r.Failure.ExplainBy(finding)
+	}
+	return r, printed
+}
+
+func crashFailure(stderr string) (f *Failure, printed string, inLab bool) {
+	if race := ExplainRace(stderr); race != nil {
+		return race, "", race.Stacks == ""
+	}
+	// A student's println also writes to the standard error, so treat everything before a crash report as output.
+	for _, begin := range []string{"\npanic: ", "\nfatal error: "} {
+		if i := strings.Index(stderr, begin); i >= 0 {
+			printed, stderr = printed+stderr[:i+1], stderr[i+1:]
+		}
+	}
+	if crash, ok := ExplainCrash(stderr); ok && crash.InLab() {
+		return &Failure{Message: crash.Message}, printed, true
+	} else if ok {
+		return &Failure{Message: crash.String(), Stacks: crash.Stack, Code: crash.Code}, printed, false
+	}
+	stderr = strings.TrimSpace(stderr) // the last line has the reason, as after log.Fatal
+	last := strings.LastIndexByte(stderr, '\n') + 1
+	return &Failure{Message: "the program ended: " + stderr[last:]}, printed + stderr[:last], false
+}
