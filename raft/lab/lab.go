@@ -30,6 +30,7 @@
 // Packages that the tabraft command and the build use, in tool:
 //
 //	submission   reads a student's folder, archive, file or link
+//	gofiles      decides which of its files are compiled
 //	builder      makes a module of a submission, and builds and runs its program
 //	instrument   inserts the calls to package record into a student's source
 //	checkout     runs a course's own tests in virtual time
@@ -90,10 +91,10 @@ var Services embed.FS
 //go:embed skeleton/raft.go skeleton/util.go skeleton/persister.go skeleton/raft_test.go
 var Skeleton embed.FS
 
-// Instrumenter has the files of package instrument, in the folder tool/instrument, for the compiler of the lab's page.
+// CompilerTools has the packages that are copied into the compiler of the lab's page, in the folder tool.
 //
-//go:embed tool/instrument/instrument.go tool/instrument/site.go
-var Instrumenter embed.FS
+//go:embed tool/instrument/instrument.go tool/instrument/site.go tool/gofiles/gofiles.go
+var CompilerTools embed.FS
 
 // Text returns a file of Textbook or Skeleton, with imports of this module rewritten to begin with "tabraft/". A
 // student's module expects that path, whereas a release uses the path of its repository.

@@ -14,7 +14,6 @@
 package checkout
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"go/ast"
@@ -22,7 +21,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/version"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -265,13 +263,14 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 	if !hasGo(from, folder) {
 		return nil, nil
 	}
-	err = submission.ReadSources(from, folder, func(name, text string, _ []byte) {
-		if compiles(name, text) {
-			f := parse(path.Join(as, name), text)
-			f.embedded = builder.Embedded(from, folder, text)
+	sources, err := submission.ReadSources(from, folder)
+	for _, s := range sources {
+		if s.Compiled {
+			f := parse(path.Join(as, s.Name), s.Text)
+			f.embedded = builder.Embedded(from, folder, s.Text)
 			files = append(files, f)
 		}
-	})
+	}
 	isNetwork := slices.ContainsFunc(files, func(f *file) bool { return f.function("", "MakeNetwork") != nil })
 	isWork := constructor(files) != nil
 	for _, f := range files {
@@ -279,14 +278,6 @@ func readFolder(from fs.FS, folder, as string) (files []*file, err error) {
 			submission.IsTesterFile(path.Base(f.path), f.text)
 	}
 	return files, err
-}
-
-// compiles reports whether the name and the build constraints of a file let Go compile it on this computer.
-func compiles(name, text string) bool {
-	context := build.Default
-	context.OpenFile = func(string) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader([]byte(text))), nil }
-	match, err := context.MatchFile("", name)
-	return match || err != nil // the compiler explains the error
 }
 
 func parse(name, text string) *file {

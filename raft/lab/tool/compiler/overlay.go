@@ -29,7 +29,7 @@ func patchCompiler(source *toolchain.Source) error {
 	o := &overlay{source}
 	for _, step := range []func() error{
 		o.AddsPackages, o.checkModuleData, func() error { return o.Apply(patches, "patches") },
-		o.addInstrumenter, o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
+		o.addTools, o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
 	} {
 		if err := step(); err != nil {
 			return err
@@ -48,12 +48,12 @@ func (o *overlay) checkModuleData() error {
 	return err
 }
 
-// addInstrumenter copies package instrument into the program: see patches/_src/cmd/compile/instrument.go.
-func (o *overlay) addInstrumenter() error {
-	for _, name := range []string{"instrument.go", "site.go"} {
-		text, err := lab.Instrumenter.ReadFile("tool/instrument/" + name)
+// addTools copies packages instrument and gofiles into the program: see patches/_src/cmd/compile.
+func (o *overlay) addTools() error {
+	for _, name := range []string{"instrument/instrument.go", "instrument/site.go", "gofiles/gofiles.go"} {
+		text, err := lab.CompilerTools.ReadFile("tool/" + name)
 		if err == nil {
-			err = o.Write("cmd/internal/instrument/"+name, string(text))
+			err = o.Write("cmd/internal/"+name, string(text))
 		}
 		if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -14,8 +15,7 @@ import (
 	"tabraft/raft/lab/tool/submission"
 )
 
-// choose.go: chooses which Raft of a submission counts. Names and modification times prove nothing: students work in
-// "lab - Copy", and Git and archivers overwrite times. So if two versions differ, the teacher chooses.
+// choose.go: applies submission.Choose to the archives and attempts of a submission, and to the teacher's choice.
 
 // A candidate is a Raft or service found in a submission, which may contain several.
 type candidate struct {
@@ -41,9 +41,6 @@ func (c candidate) syntaxError() error {
 	}
 	return nil
 }
-
-// maxCandidates limits how many Rafts of one submission are compared with each other and listed for the teacher.
-const maxCandidates = 12
 
 // A chooser picks the Raft or service to grade among the contents of one submission.
 type chooser struct {
@@ -79,20 +76,9 @@ func (ch *chooser) candidates() (all []candidate) {
 
 // raftsIn returns the Rafts in a folder, given its files.
 func raftsIn(t *tree, folder string, files fstest.MapFS) (all []candidate) {
-	var makers []string
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		text, base := files[name].Data, path.Base(name)
-		if declaresMake.Match(text) && looksLikeRaft(text) && compilesOn(linux, base, string(text)) &&
-			!strings.HasSuffix(base, "_test.go") {
-			makers = append(makers, base)
-		}
-	}
-	if len(makers) < 2 {
-		// A Raft with a syntax error is still a candidate, so that the note reports that error.
-		if found, _ := submission.Rafts(files); len(found)+len(makers) > 0 {
-			all = append(all, candidate{tree: t, folder: folder})
-		}
-		return all
+	makers := submission.RaftFiles(files, folder)
+	if len(makers) == 1 {
+		return []candidate{{tree: t, folder: folder}}
 	}
 	for i, file := range makers {
 		all = append(all, candidate{t, folder, file, slices.Delete(slices.Clone(makers), i, i+1)})
@@ -126,8 +112,10 @@ func (ch *chooser) choose(all []candidate) (candidate, Selection) {
 			return ch.undecided(fmt.Sprintf("%s may hold another version, but cannot be read: %v", u.name, u.why), left)
 		}
 	}
-	differs := func(c candidate) bool { return !ch.same(c, left[0]) }
-	if len(left) > maxCandidates || slices.ContainsFunc(left[1:], differs) {
+	if len(left) <= submission.MaxVersions { // each version is copied to disk
+		left = submission.Choose(left, ch.version)
+	}
+	if len(left) > 1 {
 		return ch.undecided(fmt.Sprintf("it has %d versions that could count", len(left)), left)
 	}
 	if len(ch.attempts) > 1 {
@@ -154,7 +142,7 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 		Fix:    "keep only the version that should count",
 	}
 	var names []string
-	for _, c := range all[:min(len(all), maxCandidates)] {
+	for _, c := range all[:min(len(all), submission.MaxVersions)] {
 		names = append(names, c.name())
 		s.Remedy += "\n" + folderOf(ch.submission) + ": " + c.name()
 	}
@@ -164,9 +152,9 @@ func (ch *chooser) undecided(why string, all []candidate) (candidate, Selection)
 
 func samePath(a, b string) bool { return submission.EntryName(a) == submission.EntryName(b) }
 
-// same reports whether two candidates have the same code.
-func (ch *chooser) same(a, b candidate) bool {
-	one, err := ch.copy(a)
-	other, otherErr := ch.copy(b)
-	return err == nil && otherErr == nil && one.key == other.key
+// version describes a candidate that is not the skeleton.
+func (ch *chooser) version(c candidate) submission.Version {
+	s, err := ch.copy(c)
+	return submission.Version{Files: os.DirFS(s.top), Folder: c.folder,
+		Data: fmt.Sprintf("%q %q %v", s.data, slices.Sorted(maps.Values(s.embedded)), err)}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/util/input"
 )
 
@@ -25,7 +26,7 @@ func (ch *chooser) leftOut(chosen candidate, s *staged) map[string]string {
 	var clause string
 	compiled := map[string]bool{}
 	for name, text := range s.files {
-		if !strings.Contains(name, "/") && compilesOn(target, name, text) {
+		if !strings.Contains(name, "/") && gofiles.Sandbox.Matches(name, text) {
 			name = path.Join(chosen.folder, name)
 			compiled[path.Join(chosen.prefix, cmp.Or(s.renamed[name], name))] = true
 			clause = packageClause.FindString(text)

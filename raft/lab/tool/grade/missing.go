@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
@@ -87,7 +88,7 @@ func (ch *chooser) looseCode() (ignored, partial string) {
 			isHere := func(c candidate) bool { return c.tree == t && c.folder == path.Dir(name) }
 			switch {
 			case strings.HasSuffix(name, "_test.go"), strings.Contains("/"+name, copiedLabPath):
-			case ch.service == "" && looksLikeRaft([]byte(text)) && !compilesOn(linux, name, text):
+			case ch.service == "" && looksLikeRaft([]byte(text)) && !gofiles.Linux.Matches(name, text):
 				ignored = path.Join(t.prefix, name)
 			case method.MatchString(text) && !slices.ContainsFunc(all, isHere) &&
 				submission.ServiceIn(t.files, path.Dir(name)) == "":

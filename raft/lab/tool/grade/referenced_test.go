@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/util/must"
 )
 
@@ -66,7 +67,7 @@ func TestPlatformFilesAreThoseOfLinuxUnlessThereIsAFallback(t *testing.T) {
 		s, selection := stageFiles(t, test.files, false)
 		got := slices.Sorted(maps.Keys(s.files))
 		if strings.Join(got, " ") != test.want || strings.Join(selection.Unused, " ") != test.unused ||
-			slices.ContainsFunc(got, func(name string) bool { return !compilesOn(target, name, s.files[name]) }) {
+			slices.ContainsFunc(got, func(name string) bool { return !gofiles.Sandbox.Matches(name, s.files[name]) }) {
 			t.Errorf("%v: %v, %+v", test.files, got, selection)
 		}
 	}

@@ -12,12 +12,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/util/input"
 )
@@ -34,7 +36,7 @@ type staged struct {
 	// embedded has the files that go:embed directives name, and leftOut the Go files that are not compiled. Both are
 	// keyed by their paths in the submission.
 	embedded, leftOut map[string]string
-	renamed           map[string]string // original paths by new path: see selectPlatformFiles
+	renamed           map[string]string // original paths by new path: see makePortable
 }
 
 var errNotCopied = errors.New("its files cannot be copied")
@@ -62,7 +64,7 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 			}
 		}
 	}
-	s.renamed = selectPlatformFiles(files)
+	s.renamed = makePortable(files)
 	err := toolchain.WriteFiles(top, files)
 	if err != nil {
 		return s, fmt.Errorf("%w: %w", errNotCopied, err)
@@ -81,6 +83,32 @@ func (ch *chooser) copy(c candidate) (*staged, error) {
 	}
 	s.key = hex.EncodeToString(sum.Sum(nil)[:12])
 	return s, nil
+}
+
+// constraintLine matches a build constraint.
+var constraintLine = regexp.MustCompile(`(?m)^//(go:build| ?\+build) .*`)
+
+// makePortable makes the go command compile the files that gofiles.Sandbox selects, on any computer. It removes their
+// platform from their names and build constraints, and deletes the files of other platforms. The result maps the new
+// path of each renamed file to its original path.
+func makePortable(files map[string]string) (renamed map[string]string) {
+	selected, renamed := gofiles.Sandbox.Select(files), map[string]string{}
+	for name, text := range maps.Clone(files) {
+		if gofiles.IsTest(name) || !gofiles.IsPlatformSpecific(name, text) {
+			continue
+		}
+		if delete(files, name); !selected[name] {
+			continue
+		}
+		portable := name
+		if gofiles.IsPlatformSpecific(name, "package p") {
+			stem, rest, _ := strings.Cut(path.Base(name), ".")
+			portable = path.Join(path.Dir(name), stem+"_any."+rest)
+			renamed[portable] = name
+		}
+		files[portable] = constraintLine.ReplaceAllString(text, "//")
+	}
+	return renamed
 }
 
 // lines returns the source lines that the failures point to, for Scorecard.Lines.
@@ -107,7 +135,7 @@ func (s *staged) lines(tests []*Test) map[string]string {
 func (s *staged) collision() (one, other, name string) {
 	declaredIn := map[[2]string]string{} // by folder and name
 	for _, file := range slices.Sorted(maps.Keys(s.files)) {
-		if !compilesOn(target, file, s.files[file]) {
+		if !gofiles.Sandbox.Matches(file, s.files[file]) {
 			continue
 		}
 		tree, _ := parser.ParseFile(token.NewFileSet(), "", s.files[file], parser.SkipObjectResolution)

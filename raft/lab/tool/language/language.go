@@ -33,6 +33,7 @@ type Workspace struct {
 	outlines  map[string][]string // the source files of each importable package, by import path
 	byName    map[string]string   // the import path that a package name stands for if a file lacks the import
 	files     map[string]*file
+	texts     map[string]string // all files that requests have sent, including those that are not compiled
 	positions *token.FileSet
 	trees     map[*token.File]*tree
 	imported  map[string]*types.Package // by import path; an entry is nil while its package is being checked
@@ -49,7 +50,7 @@ type tree struct {
 // New returns an empty workspace, whose files can import the packages that outline.Packages has returned.
 func New(outlines map[string][]string) *Workspace {
 	w := &Workspace{
-		outlines: outlines, byName: map[string]string{}, files: map[string]*file{},
+		outlines: outlines, byName: map[string]string{}, files: map[string]*file{}, texts: map[string]string{},
 		positions: token.NewFileSet(), trees: map[*token.File]*tree{}, imported: map[string]*types.Package{},
 	}
 	for _, importPath := range slices.Sorted(maps.Keys(outlines)) {

@@ -3,6 +3,8 @@ package language
 import (
 	"strings"
 	"unicode/utf16"
+
+	"tabraft/raft/lab/tool/gofiles"
 )
 
 // maxFileSize is the size in bytes of the largest file that is analyzed. A larger one is treated as empty.
@@ -35,12 +37,7 @@ type position struct {
 
 // Answer applies the changes of a request, and returns its answer, to be encoded as JSON.
 func (w *Workspace) Answer(r Request) any {
-	for name, text := range r.Changed {
-		if len(text) > maxFileSize {
-			text = ""
-		}
-		w.SetFile(name, text)
-	}
+	w.update(r)
 	f := w.files[r.File]
 	if f == nil {
 		return nil
@@ -61,6 +58,25 @@ func (w *Workspace) Answer(r Request) any {
 		}
 	}
 	return nil
+}
+
+// update applies the changes of a request. It analyzes the files that are compiled, and the file in question.
+func (w *Workspace) update(r Request) {
+	for name, text := range r.Changed {
+		if w.texts[name] = text; text == "" || len(text) > maxFileSize {
+			delete(w.texts, name)
+			w.SetFile(name, "")
+		}
+	}
+	compiled := gofiles.Page.Select(w.texts)
+	for name, text := range w.texts {
+		if name != r.File && (!compiled[name] || gofiles.IsTest(name)) {
+			text = ""
+		}
+		if f := w.files[name]; f == nil && text != "" || f != nil && f.text != text {
+			w.SetFile(name, text)
+		}
+	}
 }
 
 // byteOffset converts an offset in UTF-16 code units to an offset in bytes.

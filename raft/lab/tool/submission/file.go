@@ -1,19 +1,19 @@
 package submission
 
 import (
-	"bytes"
 	"fmt"
 	"go/ast"
 	"go/build/constraint"
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"path"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/util/input"
 )
 
@@ -27,9 +27,9 @@ type file struct {
 	names map[string]bool // all identifiers in the file
 	uses  map[string]bool // identifiers that the file uses but does not declare
 	// condition is the build constraint, or nil. conditions are the comment lines that state it.
-	condition   constraint.Expr
-	conditions  []*ast.Comment
-	badEncoding bool // saved in an encoding that Go cannot read
+	condition  constraint.Expr
+	conditions []*ast.Comment
+	needsCopy  bool // see Source
 }
 
 // An edit replaces the text of a node.
@@ -43,7 +43,7 @@ func (f *file) replace(n ast.Node, text string) {
 }
 
 // isTest reports whether only go test compiles the file.
-func (f *file) isTest() bool { return strings.HasSuffix(f.name, "_test.go") }
+func (f *file) isTest() bool { return gofiles.IsTest(f.name) }
 
 // read parses the Go files of a folder, except for files that a build constraint excludes.
 func read(files fs.FS, folder string) ([]*file, error) {
@@ -51,49 +51,69 @@ func read(files fs.FS, folder string) ([]*file, error) {
 	return all, err
 }
 
-// readWithExcluded is like read, but also returns the text of each file that a build constraint excludes, such as an
-// earlier attempt with "//go:build ignore".
-func readWithExcluded(files fs.FS, folder string) (all []*file, excluded map[string]string, err error) {
-	excluded = map[string]string{}
-	err = ReadSources(files, folder, func(name, text string, saved []byte) {
-		f := parse(name, text)
-		plain := bytes.ReplaceAll(bytes.TrimPrefix(saved, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
-		f.badEncoding = !bytes.Equal(plain, f.text)
-		if f.condition == nil || f.condition.Eval(isTagSatisfied) {
+// readWithExcluded is like read, but also returns the files that are not compiled on this computer, such as an earlier
+// attempt with "//go:build ignore".
+func readWithExcluded(files fs.FS, folder string) (all, excluded []*file, err error) {
+	sources, err := ReadSources(files, folder)
+	for _, s := range sources {
+		f := parse(s.Name, s.Text)
+		if f.needsCopy = s.needsCopy; s.Compiled {
 			all = append(all, f)
 		} else {
-			excluded[name] = text
+			excluded = append(excluded, f)
 		}
-	})
-	if err != nil {
-		return nil, nil, err
 	}
-	return all, excluded, nil
+	return all, excluded, err
 }
 
-// ReadSources calls a function for every Go file of a folder, passing the text converted to UTF-8 and the
-// original bytes. Like the go command, it skips names that begin with a dot or an underscore.
-func ReadSources(files fs.FS, folder string, each func(name, text string, saved []byte)) error {
-	entries, err := fs.ReadDir(files, folder)
+// A Source is a Go file, converted to UTF-8.
+type Source struct {
+	Name, Text string
+	Compiled   bool // package gofiles selects it on this computer
+	needsCopy  bool // the go command cannot build it in place, because of its encoding or a Redundant file beside it
+}
+
+// ReadSources returns the Go files of a folder, except for Redundant ones.
+func ReadSources(files fs.FS, folder string) (all []Source, err error) {
+	saved, err := readGoFiles(files, folder)
+	if err != nil {
+		return nil, err
+	}
+	texts, redundant := map[string]string{}, Redundant(saved)
+	for _, name := range redundant {
+		delete(saved, name)
+	}
+	names := slices.Sorted(maps.Keys(saved))
+	for _, name := range names {
+		if texts[name], err = input.Text(saved[name]); err != nil {
+			return nil, fmt.Errorf("%s: %w", path.Join(folder, name), err)
+		}
+	}
+	compiled := gofiles.Host.Select(texts)
+	for _, name := range names {
+		plain := strings.ReplaceAll(strings.TrimPrefix(string(saved[name]), "\ufeff"), "\r\n", "\n")
+		all = append(all, Source{name, texts[name], compiled[name], plain != texts[name] || len(redundant) > 0})
+	}
+	return all, nil
+}
+
+// readGoFiles returns the Go files of a folder by name, also after an error about one of them. Like the go command, it
+// does not open those whose names begin with a dot or an underscore.
+func readGoFiles(files fs.FS, folder string) (map[string][]byte, error) {
+	saved := map[string][]byte{}
+	entries, failed := fs.ReadDir(files, folder)
 	for _, entry := range entries {
 		name := path.Join(folder, entry.Name())
 		if entry.IsDir() || path.Ext(name) != ".go" || strings.ContainsAny(entry.Name()[:1], "._") {
 			continue
 		}
 		if info, err := entry.Info(); err == nil && info.Size() > MaxFile {
-			return fmt.Errorf("%s is longer than %d MiB", name, MaxFile>>20)
+			failed = fmt.Errorf("%s is longer than %d MiB", name, MaxFile>>20)
+		} else if saved[entry.Name()], err = fs.ReadFile(files, name); err != nil {
+			failed = err
 		}
-		saved, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
-		text, err := input.Text(saved)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		each(entry.Name(), text, saved)
 	}
-	return err
+	return saved, failed
 }
 
 func parse(name, text string) *file {
@@ -142,15 +162,6 @@ func (f *file) readConstraint() {
 			f.conditions = append(f.conditions, c)
 		}
 	}
-}
-
-// isTagSatisfied reports whether a build tag is satisfied for the test program.
-func isTagSatisfied(tag string) bool {
-	if strings.HasPrefix(tag, "go1") {
-		return true
-	}
-	return tag == "gc" || tag == runtime.GOOS || tag == runtime.GOARCH ||
-		tag == "unix" && runtime.GOOS != "windows" && runtime.GOOS != "js"
 }
 
 func pathOf(i *ast.ImportSpec) string {

@@ -5,13 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/tools/txtar"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/gofiles"
+	"tabraft/raft/util/input"
 )
 
 // ErrNoRaft means that no file has the function Make.
@@ -20,28 +24,104 @@ var ErrNoRaft = errors.New("there is no package with a function Make, which star
 // maxFolders is the maximum number of folders that Rafts and Services read.
 const maxFolders = 1000
 
-// Rafts returns the folders that contain a Raft. If the top folder has a function Make, it returns only that folder.
-// program reports whether the top folder has Go files.
+// Rafts returns the folders with the Rafts that could be meant: see Choose. If the top folder has a function Make, the
+// user has named it, so Rafts returns only that folder. program reports whether the top folder has Go files.
 func Rafts(files fs.FS) (found []string, program bool) {
 	top, _ := read(files, ".") // an error is reported later, when the Raft is opened
 	if slices.ContainsFunc(top, (*file).declaresMake) {
 		return []string{"."}, true
 	}
-	return folders(files, func(inside []*file) bool {
-		return slices.ContainsFunc(inside, (*file).isRaft)
+	all := folders(files, func(folder string) bool { return len(RaftFiles(files, folder)) > 0 })
+	return Choose(all, func(folder string) Version {
+		return Version{Files: files, Folder: folder, IsSkeleton: IsSkeleton(files, folder)}
 	}), len(top) > 0
+}
+
+// makeLine matches the declaration of Make, also after a syntax error.
+var makeLine = regexp.MustCompile(`(?m)^func Make\(`)
+
+// RaftFiles returns the names of the files in a folder that declare a Raft's Make. A file with a syntax error or a bad
+// encoding counts, so that its error is reported.
+func RaftFiles(files fs.FS, folder string) (names []string) {
+	saved, _ := readGoFiles(files, folder)
+	for _, name := range slices.Sorted(maps.Keys(saved)) {
+		text, err := input.Text(saved[name])
+		if err != nil {
+			text = string(saved[name])
+		}
+		if !strings.Contains(text, "Make") || gofiles.IsTest(name) || !gofiles.Linux.Matches(name, text) {
+			continue
+		}
+		if f := parse(name, text); f.isRaft() || folder == "." && f.declaresMake() ||
+			!f.declaresMake() && makeLine.MatchString(text) && strings.Contains(text, "labrpc") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// A Version is one of the Rafts or services in a submission.
+type Version struct {
+	Files      fs.FS
+	Folder     string
+	IsSkeleton bool
+	// Data identifies the other files that its code reads, if the caller has them.
+	Data string
+}
+
+// MaxVersions is the number of different versions after which Choose stops comparing.
+const MaxVersions = 12
+
+// Choose returns the versions that could count. It omits exact copies, and the skeleton unless there is nothing else.
+// If several remain, a person must choose. Names and modification times prove nothing: students work in "lab - Copy",
+// and Git and archivers overwrite times.
+func Choose[T any](all []T, describe func(T) Version) (left []T) {
+	if len(all) < 2 {
+		return all
+	}
+	seen := map[string]bool{}
+	for i, each := range all {
+		if len(left) == MaxVersions {
+			return append(left, all[i:]...)
+		}
+		v := describe(each)
+		if code := v.code(); !v.IsSkeleton && (code == "" || !seen[code]) {
+			left, seen[code] = append(left, each), true
+		}
+	}
+	if len(left) == 0 {
+		return all[:1]
+	}
+	return left
+}
+
+// code returns the student's own code with the packages that it imports, as one text, or "" if it cannot be read.
+func (v Version) code() string {
+	checkout, folder, err := checkoutOf(v.Files, v.Folder)
+	if err != nil {
+		return ""
+	}
+	w, err := Import(checkout, folder, Module)
+	if err != nil {
+		return ""
+	}
+	maps.DeleteFunc(w.Files, func(name, _ string) bool { return gofiles.IsTest(name) })
+	return fmt.Sprintf("%q %q", w.Files, v.Data)
 }
 
 // Services returns the folders with a service of a kind.
 func Services(files fs.FS, kind course.Kind) (found []string) {
-	all := folders(files, func(inside []*file) bool { return kindOf(inside) == kind })
+	all := folders(files, func(folder string) bool {
+		inside, err := read(files, folder)
+		return err == nil && kindOf(inside) == kind
+	})
 	return slices.DeleteFunc(all, func(folder string) bool { // skip subpackages of a service
 		return folder != "." && slices.Contains(all, path.Dir(folder))
 	})
 }
 
-// folders returns the folders whose files satisfy wanted.
-func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
+// folders returns the folders that satisfy wanted.
+func folders(files fs.FS, wanted func(folder string) bool) (found []string) {
 	n := 0
 	_ = fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -53,7 +133,7 @@ func folders(files fs.FS, wanted func(inside []*file) bool) (found []string) {
 			return fs.SkipDir
 		}
 		n++
-		if inside, err := read(files, name); err == nil && wanted(inside) {
+		if wanted(name) {
 			found = append(found, name)
 		}
 		return nil
@@ -81,7 +161,7 @@ func (x *extraction) open(inside string) (files fs.FS, folder string, err error)
 			return checkoutOf(files, named)
 		}
 	}
-	switch found := versions(files); len(found) {
+	switch found, _ := Rafts(files); len(found) {
 	case 0:
 		return files, cmp.Or(inside, "."), nil
 	case 1:
@@ -91,28 +171,6 @@ func (x *extraction) open(inside string) (files fs.FS, folder string, err error)
 		return nil, "", fmt.Errorf("%w: it has %d Rafts, %s; in a command, add one of them to the archive's path, "+
 			"or else pack one of them alone", ErrArchive, len(found), strings.Join(found, ", "))
 	}
-}
-
-// versions is like Rafts, but omits the skeleton and exact copies if another Raft remains, as the grader does.
-func versions(files fs.FS) []string {
-	found, _ := Rafts(files)
-	seen := map[string]bool{}
-	distinct := slices.DeleteFunc(slices.Clone(found), func(folder string) bool {
-		var text []byte
-		sources, _ := read(files, folder)
-		for _, f := range sources {
-			if !f.isTest() && !f.isTester() {
-				text = append(text, f.text...)
-			}
-		}
-		isCopy := seen[string(text)]
-		seen[string(text)] = true
-		return isCopy || IsSkeleton(files, folder)
-	})
-	if len(distinct) == 0 {
-		return found[:min(len(found), 1)]
-	}
-	return distinct
 }
 
 // checkoutOf returns the checkout around a package, and the package's folder in it.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"tabraft/raft/lab/harness/course"
+	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/util/input"
 )
 
@@ -39,12 +40,12 @@ type Work struct {
 }
 
 // NeedsImport reports whether the package in a folder needs Import before it can be tested: it imports the course's
-// packages, it is package main, or a file has an encoding that Go cannot read.
+// packages, it is package main, or a file is redundant or has an encoding that Go cannot read.
 func NeedsImport(files fs.FS, folder string) bool {
 	found, err := read(files, folder)
 	return errors.Is(err, input.ErrEncoding) || errors.Is(err, input.ErrNotText) ||
 		slices.ContainsFunc(found, func(f *file) bool {
-			return f.importsCourse() || f.badEncoding ||
+			return f.importsCourse() || f.needsCopy ||
 				f.tree.Name.Name == "main"
 		})
 }
@@ -83,11 +84,10 @@ func (t *importer) run() (*Work, error) {
 		return f.isTest() || !f.isTester()
 	}))...)
 	t.rename(own)
-	maps.Copy(t.work.Files, excluded)
 	if t.language != "" && version.Compare(t.language, modernGoVersion) < 0 {
 		t.work.Version = "//go:build " + t.language
 	}
-	if err := t.add("", own); err != nil {
+	if err := errors.Join(t.add("", own), t.addExcluded("", excluded)); err != nil {
 		return nil, err
 	}
 	beside := map[course.Kind]string{course.KVSrv1: "lock", course.Shards: "shardgrp",
@@ -301,6 +301,21 @@ func (t *importer) add(folder string, own []*file) error {
 	return nil
 }
 
+// addExcluded adds the files that are not compiled on this computer. It rewrites those that another one may compile.
+func (t *importer) addExcluded(folder string, excluded []*file) error {
+	for _, f := range excluded {
+		text := string(f.text)
+		if gofiles.IsPlatformSpecific(f.name, text) {
+			if err := t.mapImports(f); err != nil {
+				return err
+			}
+			text = t.text(f)
+		}
+		t.work.Files[path.Join(folder, f.name)] = text
+	}
+	return nil
+}
+
 func (t *importer) importPackage(folder string) error {
 	if t.imported[folder] {
 		return nil
@@ -312,8 +327,8 @@ func (t *importer) importPackage(folder string) error {
 	if err != nil {
 		return err
 	}
-	for name, text := range excluded {
-		t.work.Files[path.Join(t.destination(folder), name)] = text
+	if err := from.addExcluded(t.destination(folder), excluded); err != nil {
+		return err
 	}
 	// A package with an entry point also holds the course's tests.
 	tested := slices.ContainsFunc(found, (*file).hasEntryPoint)

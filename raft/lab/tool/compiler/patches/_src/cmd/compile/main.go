@@ -24,6 +24,9 @@ func main() {
 	if os.Args[0] == "instrument" {
 		task.Exit(instrumentFiles(os.Args[1:]))
 	}
+	if os.Args[0] == "select" {
+		task.Exit(selectFiles(os.Args[1:]))
+	}
 	// Discard the flags that the linker's packages have registered.
 	flag.CommandLine = flag.NewFlagSet("compile", flag.ExitOnError)
 	log.SetFlags(0)

@@ -1,0 +1,26 @@
+package main
+
+import (
+	"cmd/internal/gofiles"
+	"fmt"
+	"os"
+)
+
+// selectFiles prints the names of the files that belong to the program, one per line, and returns an exit status.
+// overlay.go copies the lab's package gofiles to cmd/internal/gofiles.
+func selectFiles(names []string) int {
+	sources := map[string]string{}
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return 1
+		}
+		sources[name] = string(text)
+	}
+	for name := range gofiles.Page.Select(sources) {
+		if !gofiles.IsTest(name) {
+			fmt.Println(name)
+		}
+	}
+	return 0
+}
