@@ -2,6 +2,7 @@ package suite
 
 import (
 	"runtime"
+	"strings"
 	"time"
 	_ "unsafe" // for go:linkname
 
@@ -16,18 +17,24 @@ import (
 // One in goOdds goroutines starts late, and one in lockOdds calls of Lock or RLock is delayed.
 const goOdds, lockOdds = 3, 12
 
-// FirstDelayed is the start of the range of seeds in which every run has delays.
+// FirstDelayed is the start of the range of seeds with delays.
 const FirstDelayed = 2_000_001
 
 // HasDelays reports whether a run in virtual time with this seed delays some of the student's goroutines when they
 // start or take a lock. Links and grades of earlier releases use seeds below FirstDelayed, and their runs must stay
 // reproducible. So a lower seed has delays only if it runs on all cores, where no run is reproducible anyway.
 func HasDelays(seed uint64) bool {
+	if seed >= FirstLate {
+		return isBusy(seed)
+	}
 	return seed >= FirstDelayed || OnAllCores(seed) && runtime.GOARCH != "wasm"
 }
 
-// FirstLate is the start of the range of seeds with late requests. The page's earlier links have lower seeds.
+// FirstLate is the start of the range of seeds that model a busy computer. The page's earlier links have lower seeds.
 const FirstLate = 3_000_001
+
+// isBusy reports whether runs with a seed have late requests and late wakeups. Every third seed models an idle computer.
+func isBusy(seed uint64) bool { return seed >= FirstLate && seed%3 != 0 }
 
 // One request in lateOdds is late, by less than maxLate, which is a little more than the usual heartbeat interval.
 const lateOdds, maxLate = 16, 150 * time.Millisecond
@@ -39,7 +46,7 @@ const lateOdds, maxLate = 16, 150 * time.Millisecond
 // computer it does, because the operating system suspends threads for much longer. A reliable network has no late
 // requests, because its tests count messages and allow no retries.
 func Lateness(seed uint64) func(random uint64) time.Duration {
-	if seed < FirstLate {
+	if !isBusy(seed) {
 		return nil
 	}
 	return func(random uint64) time.Duration {
@@ -64,6 +71,8 @@ var (
 // delay or a lookup.
 var (
 	delayState uint64
+	// lastWakeup is when the last delay of delayWakeup ended, in Unix nanoseconds.
+	lastWakeup int64
 	// studentCallCache caches rules.IsStudentCall: each element is a pc shifted left by one, with the answer in the
 	// lowest bit.
 	studentCallCache [1024]uintptr
@@ -72,9 +81,14 @@ var (
 // setDelays turns the delays on or off for the next run.
 //
 //go:norace
-func setDelays(on bool, seed uint64) {
-	if onGo, onLock, delayState = nil, nil, seed; on {
+func setDelays(seed uint64, test string) {
+	onGo, onLock, delayState, lastWakeup = nil, nil, mixSeed(seed, test), 0
+	switch {
+	case !HasDelays(seed):
+	case !isBusy(seed):
 		onGo, onLock = delayStart, delayLock
+	case !strings.Contains(test, "Speed"): // the limit of such a test assumes an idle computer
+		onGo, onLock = delayStart, delayWakeup
 	}
 }
 
@@ -93,6 +107,34 @@ func delayLock(pc uintptr, function string) {
 	time.Sleep(drawDelay(pc, function, lockOdds))
 }
 
+const (
+	// busyLockOdds replaces lockOdds on a busy computer.
+	busyLockOdds = 3
+	// condWait is the function that takes the lock when a condition variable wakes a goroutine.
+	condWait = "sync.(*Cond).Wait"
+	// sameInstant is the virtual time within which two calls count as simultaneous. Reading the clock advances it.
+	sameInstant = 20 * time.Microsecond
+)
+
+// delayWakeup is delayLock for a busy computer, where a goroutine that was signaled waits for a core, so that another
+// message can change the state first. Once a goroutine has its core, it is not delayed again at the same instant, so
+// code that takes many locks is no slower than other code.
+//
+//go:norace
+func delayWakeup(pc uintptr, function string) {
+	delay := drawDelay(pc, function, busyLockOdds)
+	if function == condWait {
+		delay = randomDelay(1)
+	}
+	if delay == 0 {
+		return
+	}
+	if time.Duration(time.Now().UnixNano()-lastWakeup) > sameInstant {
+		time.Sleep(delay)
+	}
+	lastWakeup = time.Now().UnixNano()
+}
+
 // drawDelay returns a random delay below rules.MaxDelay with probability 1/odds if the caller is the student's code,
 // and otherwise 0. Other callers draw no random number, so a change to the lab does not change a seed's delays.
 //
@@ -109,6 +151,11 @@ func drawDelay(pc uintptr, function string, odds uint64) time.Duration {
 	if known&1 == 0 {
 		return 0
 	}
+	return randomDelay(odds)
+}
+
+//go:norace
+func randomDelay(odds uint64) time.Duration {
 	delayState += 0x9e3779b97f4a7c15 // SplitMix64
 	z := (delayState ^ delayState>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

@@ -34,7 +34,7 @@
 //
 // From seed 1,000,001 on, the seed also decides which of several goroutines runs first (AnyOrder). From 2,000,001 on,
 // some goroutines are also delayed when they start or take a lock (HasDelays). Both need the runtime of package
-// toolchain. From 3,000,001 on, an unreliable network delivers some requests very late (Lateness).
+// toolchain. From 3,000,001 on, two of three seeds model a busy computer instead, with late wakeups and late requests.
 //
 // In a native program, Go's scheduler also affects the order of simultaneous events. On one core most runs repeat event
 // by event, and on all cores (OnAllCores) few do, although the result line is nearly always the same. Result.Digest

@@ -14,7 +14,7 @@ type External struct{ l *Base }
 // NewExternal prepares the process for one run. It must be called outside the run's bubble.
 func NewExternal(test string, seed uint64) External {
 	prepare()
-	setDelays(HasDelays(seed), mixSeed(seed, test))
+	setDelays(seed, test)
 	return External{newBase(Case{Name: test, Service: true}, seed, false)}
 }
 

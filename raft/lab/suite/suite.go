@@ -146,7 +146,7 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	}
 	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1, orderSeed(seed, c.Name))
 	seedGlobal(mixSeed(seed, c.Name))
-	setDelays(HasDelays(seed), mixSeed(seed, c.Name))
+	setDelays(seed, c.Name)
 	if o.Before != nil {
 		o.Before(c, seed)
 	}

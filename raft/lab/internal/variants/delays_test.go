@@ -49,3 +49,40 @@ func (rf *Raft) replicateNow(peer int) {
 		t.Error("a seed of an earlier release has delays")
 	}
 }
+
+// Both mutants truncate the log on a stale AppendEntries. One sends entries only with its heartbeats, so it needs a late
+// request. The other repairs the follower's log, so it fails only if the applier wakes up late and finds entries missing.
+func TestBusyComputerExposesATruncatingFollower(t *testing.T) {
+	tier.Lab(t)
+	periodic := []mutants.Patch{
+		{File: "raft.go", Old: "peer != rf.me && !rf.awaiting[peer]", New: "false"},
+		{File: "leader.go", Old: "if rf.nextIndex[peer] <= rf.lastIndex() {", New: "if false {"},
+		{File: "leader.go", Old: "100 * time.Millisecond", New: "50 * time.Millisecond"},
+	}
+	truncates := mutants.Patch{File: "follower.go", Old: "if rf.termAt(index) == entry.Term {", New: "if entry.Term < 0 {"}
+	programs, err := mutants.Build(t.Context(), root, t.TempDir(), []mutants.Mutant{
+		{Name: "correct", Patches: periodic}, {Name: "periodic", Patches: append(periodic, truncates)},
+		{Name: "repairs", Patches: []mutants.Patch{truncates,
+			{File: "leader.go", Old: "max(next, rf.matchIndex[peer]+1)", New: "next"}}},
+	})
+	must.Succeed(t, err)
+	failures := func(name string, seed uint64) (n int) {
+		o := builder.Options{Run: "UnreliableAgree", Seed: seed, Count: 40, Parallel: 1, Judge: true}
+		report, err := builder.Run(t.Context(), programs[name], o)
+		must.Succeed(t, err)
+		for _, r := range report.Results {
+			if r.Verdict != suite.Passed {
+				n++
+			}
+		}
+		return n
+	}
+	for _, name := range []string{"periodic", "repairs"} {
+		if n := failures(name, suite.FirstLate); n < 2 {
+			t.Errorf("%s fails %d runs", name, n)
+		}
+	}
+	if failures("correct", suite.FirstLate)+failures("periodic", suite.FirstDelayed) > 0 {
+		t.Error("a correct Raft fails, or a seed of an earlier release has late requests")
+	}
+}

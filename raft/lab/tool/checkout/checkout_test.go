@@ -288,3 +288,34 @@ func TestOtherVersionsOfGoRunACourse(t *testing.T) {
 		want(t, run(restart), suite.Failed, "Broken:", "Code: ")
 	}
 }
+
+func TestRequestsAreLateOnlyOnAnUnreliableNetwork(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "")
+	files["src/labrpc/labrpc.go"] += "\nfunc (n *Network) Reliable(bool) {}\n"
+	files["src/raft/course_test.go"] += `
+func TestLate(t *testing.T) {
+	c := begin(t, "late requests")
+	for _, reliable := range []bool{false, true} {
+		c.net.Reliable(reliable)
+		rf, slowest := c.leader(), time.Duration(0)
+		for range 300 {
+			began := time.Now()
+			rf.peers[rf.me].Call("Raft.RequestVote", &RequestVoteArgs{}, &RequestVoteReply{})
+			slowest = max(slowest, time.Since(began))
+		}
+		if reliable != (slowest < 50*time.Millisecond) {
+			t.Error(reliable, slowest)
+		}
+	}
+}
+`
+	p, err := open(t, files, "raft")
+	must.Succeed(t, err)
+	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
+	_, err = p.Build(t.Context(), "", program.Path)
+	must.Succeed(t, err)
+	r, err := program.Run(t.Context(), "Late", suite.FirstLate)
+	must.Succeed(t, err)
+	want(t, r, suite.Passed)
+}
