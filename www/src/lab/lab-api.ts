@@ -4,18 +4,6 @@ import type { RuleState } from "./results/figure";
 import type { Outcome } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
 
-/**
- * A run's outcome, with the same verdicts as `tabraft lab run -json`. `verdict` is the result of the course's test.
- * `beyond` is true if the run passes that test but the lab has a finding, which the other fields then describe.
- */
-export type RunResult = Omit<Outcome, "verdict"> & { verdict: Outcome["verdict"] | "untested"; beyond?: boolean };
-
-export function toResult(outcome: Outcome): RunResult {
-  if (outcome.untested) return { ...outcome, verdict: "untested" };
-  const beyond = outcome.verdict === "failed" && outcome.course === "passed";
-  return beyond ? { ...outcome, verdict: "passed", beyond } : outcome;
-}
-
 export interface LabApi {
   files(): SourceFile[];
   /** Replaces or adds a file. The change can be undone in the editor. */
@@ -24,12 +12,12 @@ export interface LabApi {
   build(): Promise<Problem[]>;
   /** Runs a test, such as "InitialElection2A". Resolves to undefined if the files do not
    * compile. */
-  run(test: string, seed: number): Promise<RunResult | undefined>;
+  run(test: string, seed: number): Promise<Outcome | undefined>;
   /** Runs all tests, each with this many seeds. */
-  runAll(count?: number): Promise<RunResult[]>;
+  runAll(count?: number): Promise<Outcome[]>;
   /** Returns the displayed run of each test with a failure or a finding. Runs from before the page was loaded have
    * no timeline. */
-  failures(): RunResult[];
+  failures(): Outcome[];
   /** Returns the rules of the paper's Figure 2, and whether the runs so far obey them. */
   figure2(): { text: string; state: RuleState }[];
   /** Returns all files as one text, the format of myraft.txtar. */

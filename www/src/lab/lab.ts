@@ -15,20 +15,21 @@ import { applyTheme } from "../ui/theme";
 import { count } from "../ui/labels";
 import { readVariant } from "./run/variant";
 import type { Builds } from "./compile/builds";
-import { Compiler, type Lab, type SizedAsset } from "./compile/compiler";
+import { Compiler, type SizedAsset } from "./compile/compiler";
 import { Language, type LanguageProgram } from "./editor/language";
 import { type Workspace, showsFolder } from "./workspace/workspace";
 import { storeExam, newExam, readQuestions } from "./exam/paper";
 import type { Figure2Checklist } from "./results/figure";
 import { openRoom, sendProgram } from "./room/handover";
 import { sharded } from "./gaps/services";
-import { toResult, type LabApi } from "./lab-api";
+import type { LabApi } from "./lab-api";
 import { Model } from "./model";
 import { cores, drawPage } from "./page";
 import { Reader } from "./workspace/reader";
 import { Sandbox } from "./run/sandbox";
 import { joinPrograms } from "./compile/whole-program";
 import { writeArchive } from "./workspace/work";
+import type { Lab } from "./protocol";
 
 /** An exam about the student's own Raft needs at least this many questions, generated within the timeout. */
 const minOwnQuestions = 6;
@@ -187,11 +188,10 @@ function labApi({ files, builds, runs }: Model, figure: Figure2Checklist): LabAp
     run: async (name, seed) => {
       const test = runs.find(name);
       if (!test) throw new Error(`there is no test ${name}`);
-      const outcome = await runs.run(test, seed);
-      return outcome && toResult(outcome);
+      return await runs.run(test, seed);
     },
-    runAll: async (count = 1) => (await runs.runAll(count)).map(toResult),
-    failures: () => runs.all.flatMap(({ failed, shown }) => (failed && shown ? [toResult(shown)] : [])),
+    runAll: (count = 1) => runs.runAll(count),
+    failures: () => runs.all.flatMap(({ failed, shown }) => (failed && shown ? [shown] : [])),
     figure2: () => figure.states(),
     save: () => files.text,
   };

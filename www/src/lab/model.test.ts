@@ -3,14 +3,12 @@ import { mock, test } from "node:test";
 
 import { servePlan } from "../ui/disclosure";
 import type { Precompiled } from "./compile/builds";
-import type { Help } from "./compile/compiler";
-import { toResult } from "./lab-api";
 import { Model } from "./model";
 import { relevantTests } from "./results/relevant-tests";
-import type { RunRequest } from "./run/program";
 import type { Problem, SourceFile } from "./editor/source";
 import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
+import type { Help, RunRequest } from "./protocol";
 
 const gap = (number: number, title: string, run: string, text: string) =>
   `func gap${number}() {\n\t// GAP ${number}: ${title}. Then run ${run}.\n\t${text}\n}\n`;
@@ -710,7 +708,7 @@ test("a finding in a run that passes the course's test is not called a failure",
     return seed === "2" ? run : { verdict: "passed", beyond: run.failure };
   });
   const first = model.runs.find("First")!;
-  const { verdict, beyond } = toResult((await model.runs.run(first, 1))!);
+  const { verdict, beyond } = (await model.runs.run(first, 1))!;
   assert.deepEqual([first.stateText, verdict, beyond], ["passed, with a finding", "passed", true]);
   Object.assign(model.runs, { repeats: 3, seed: 1 });
   await model.runs.many([first]);

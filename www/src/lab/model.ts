@@ -2,12 +2,12 @@
 // call its methods. It never touches the DOM, so it is tested in Node.
 
 import { Builds, type CompilerApi, type Precompiled } from "./compile/builds";
-import type { Lab } from "./compile/compiler";
 import { Files } from "./editor/files";
 import { Gaps } from "./gaps/gaps";
 import { DebugMode } from "./results/debug-mode";
 import { Runs } from "./run/runs";
 import type { Sandbox } from "./run/sandbox";
+import type { Lab } from "./protocol";
 
 /** The model's dependencies, which tests replace. */
 export interface Dependencies {

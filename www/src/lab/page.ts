@@ -6,7 +6,6 @@ import { SafariNote } from "../room/elements/safari-note";
 import { at } from "../ui/site";
 import { TestRunner } from "./results/test-runner";
 import { CodeEditor } from "./editor/code-editor";
-import type { Lab } from "./compile/compiler";
 import { compilerLine } from "./editor/compiler-line";
 import type { Language } from "./editor/language";
 import { foldSolvedGaps } from "./editor/solved-gaps";
@@ -20,6 +19,7 @@ import type { Reader } from "./workspace/reader";
 import { TestPanel } from "./results/test-panel";
 
 export { cores } from "./results/test-runner";
+import type { Lab } from "./protocol";
 
 customElements.define("tabraft-header", PageHeader);
 customElements.define("safari-note", SafariNote);

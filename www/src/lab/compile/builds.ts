@@ -4,9 +4,10 @@ import { Emitter } from "../../ui/emitter";
 import { count } from "../../ui/labels";
 import type { Result } from "./compiler";
 import type { Files } from "../editor/files";
-import { type Change, notRecorded, type Outcome, Program } from "../run/program";
+import { notRecorded, type Outcome, Program } from "../run/program";
 import type { Sandbox } from "../run/sandbox";
 import type { Problem, SourceFile } from "../editor/source";
+import type { Change } from "../protocol";
 
 /** The methods of Compiler that Builds uses. */
 export interface CompilerApi {

@@ -2,93 +2,9 @@
 
 import { Requests } from "../../client/requests";
 import { loadScript } from "../../client/program";
-import { isUsed } from "./constraint";
 import { joinImports, packagesByName } from "../editor/imports";
 import type { Problem, SourceFile } from "../editor/source";
-
-/** The contents of lab.json, which raft/lab/tool/compiler generates. */
-export interface Lab {
-  go: string;
-  standard: string[];
-  lab: string[];
-  /** The file main.go that runs the tests of a Raft without a service. */
-  program: string;
-  tests: Test[];
-  /** The key/value services that students can build on their Raft, by folder. */
-  services: Record<string, Service>;
-  /** The sets of starter files. The first is the default. */
-  starts: { title: string; files: SourceFile[] }[];
-  figure: Statement[];
-  /** The rules that a mistake in each gap can break, in the order of the gaps. */
-  gaps: string[][];
-  /** Help for every gap, including those of the services. */
-  help: Help[];
-  /** The student's functions that the gap cases call, by package folder; see packages.ts. */
-  offered: Record<string, string[]>;
-  meanings: ErrorExplanation[];
-}
-
-/**
- * The JSON of gaps.Help in raft/lab/tool/gaps. `rule` is the gap's task, and `question` is the heading of its test
- * cases. `needs` lists other gaps whose bugs can also fail these cases.
- */
-export interface Help {
-  gap: number;
-  rule: string;
-  question: string;
-  needs?: number[];
-  rows: Row[];
-  hint: string;
-  answer: string;
-}
-
-/** A test case of a gap. `paper` is the result that the Raft paper requires. */
-export interface Row {
-  case: string;
-  paper: string;
-}
-
-/** A service built on the student's Raft, with its starter files. */
-export interface Service {
-  title: string;
-  files: SourceFile[];
-  /** The file main.go that runs the tests of the Raft and of the service. */
-  program: string;
-  tests: Test[];
-  /**
-   * The service's gaps, numbered after those of the Raft. `kinds` lists the kinds of failure that a bug in the gap can
-   * cause.
-   */
-  gaps: { rule: string; kinds: string[] }[];
-  /** The packages from shards.wasm that the service needs. */
-  packages?: string[];
-}
-
-/**
- * A statement of the paper's Figure 2. `rules` names the lab's rules that detect violations of the statement. `trials`
- * lists the situations that exercise the statement, each with a test that produces that situation.
- */
-export interface Statement {
-  part: string;
-  text: string;
-  rules: string[];
-  trials: { trial: string; test: string }[];
-}
-
-/** An explanation of a compiler error: see raft/lab/tool/submission. */
-export interface ErrorExplanation {
-  pattern: string;
-  text: string;
-}
-
-/** One test of the suite. */
-export interface Test {
-  id: string;
-  name: string;
-  part: string;
-  title: string;
-  servers: number;
-}
+import type { ErrorHint, Lab } from "../protocol";
 
 /** A file to load, with its size in bytes before compression. */
 export interface SizedAsset {
@@ -138,7 +54,7 @@ export type CompilerMessage =
 
 /** Parses messages such as "clock/clock.go:12:3: message". A line that begins with a tab belongs to
  * the previous message. */
-export function readProblems(output: string, meanings: readonly ErrorExplanation[]): Problem[] {
+export function readProblems(output: string, meanings: readonly ErrorHint[]): Problem[] {
   const problems: Problem[] = [];
   for (const line of output.split("\n")) {
     if (line.trim() === "") continue;
@@ -165,7 +81,7 @@ export function readProblems(output: string, meanings: readonly ErrorExplanation
 // Lab.meanings, which is shared with them, has no explanation for it.
 const unavailableImport = /^could not import (\S+)/;
 
-function explain(message: string, meanings: readonly ErrorExplanation[]): string {
+function explain(message: string, meanings: readonly ErrorHint[]): string {
   for (const { pattern, text } of meanings) {
     const found = new RegExp(pattern).exec(message);
     if (found) return text.replace(/\$(\d)/g, (_, group: string) => found[Number(group)] ?? "");
@@ -228,7 +144,7 @@ export class Compiler {
       link,
       textbook,
       record,
-      files: files.filter(isUsed),
+      files: [...files],
     });
     return { ...result, problems: joinImports(result.problems, files, this.#packages) };
   }

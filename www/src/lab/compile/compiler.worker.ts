@@ -2,7 +2,7 @@
 // does. wasm_exec.js is prepended to this script.
 
 import { MemoryFiles, taskFile } from "./memory-files";
-import { type CompilerMessage, type Lab, type Load, readProblems, type Task } from "./compiler";
+import { type CompilerMessage, type Load, readProblems, type Task } from "./compiler";
 import {
   importPackages,
   packagesInOrder,
@@ -12,9 +12,10 @@ import {
   serviceIn,
   student,
 } from "./packages";
-import type { Problem } from "../editor/source";
+import type { Problem, SourceFile } from "../editor/source";
 import { Tool } from "./tool";
 import { loadProgram } from "../../client/program";
+import type { Lab } from "../protocol";
 
 const folder = "/work";
 /** The folder of the student's compiled packages. `built` maps each archive to the sources that it was built from. */
@@ -140,10 +141,11 @@ async function build(task: Task): Promise<void> {
     post({ kind: "done", number: task.number, problems, took: performance.now() - begun });
   files.clear(`${folder}/`);
   for (const file of task.files) files.put(`${folder}/${file.name}`, file.text);
-  const service = serviceIn(task.files, Object.keys(lab.services)),
+  const sources = await select(task.files);
+  const service = serviceIn(sources, Object.keys(lab.services)),
     map = task.textbook ? `importmap ${student}=${textbook}\n` : "";
   await addPackages(lab.services[service]?.packages ?? []);
-  const packages = packagesInOrder(task.files, service).filter(({ path }) => !task.textbook || path !== student);
+  const packages = packagesInOrder(sources, service).filter(({ path }) => !task.textbook || path !== student);
   let before = map,
     own = "";
   for (const each of packages) {
@@ -168,6 +170,19 @@ async function build(task: Task): Promise<void> {
   const bytes = files.get(program)?.slice().buffer;
   if (!bytes?.byteLength) return end(readProblems(output, lab.meanings));
   post({ kind: "done", number: task.number, problems: [], program: bytes, took: performance.now() - begun }, [bytes]);
+}
+
+/** The last answer of select, and the names and build constraints that it depends on. */
+let selection = { key: "", names: new Set<string>() };
+
+/** Returns the files that belong to the program, as raft/lab/tool/gofiles decides. */
+async function select(all: readonly SourceFile[]): Promise<SourceFile[]> {
+  const key = JSON.stringify(all.map(({ name, text }) => [name, text.slice(0, text.lastIndexOf("package"))]));
+  if (key !== selection.key) {
+    files.put(taskFile, ["select", ...all.map(({ name }) => name)].join("\0"));
+    selection = { key, names: new Set((await run(compiler)).split("\n")) };
+  }
+  return all.filter(({ name }) => selection.names.has(name));
 }
 
 /**

@@ -2,7 +2,6 @@
 // raft/lab/tool/language, whose request.go defines the requests and the answers.
 
 import { Requests } from "../../client/requests";
-import { isUsed } from "../compile/constraint";
 import type { Files, Position } from "./files";
 
 export interface Completion {
@@ -79,9 +78,7 @@ export class Language {
    * and rejects if the service cannot be loaded or has crashed.
    */
   async ask<K extends keyof Answers>(kind: K, file: string, offset = 0): Promise<Answers[K] | null> {
-    const texts = new Map(
-      this.files.list.filter((each) => isUsed(each) || each.name === file).map(({ name, text }) => [name, text]),
-    );
+    const texts = new Map(this.files.list.map(({ name, text }) => [name, text]));
     const program = await (this.#loading ??= this.load().catch((error: unknown) => {
       this.#loading = undefined;
       throw error;

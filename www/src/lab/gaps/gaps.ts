@@ -1,16 +1,16 @@
 // The student's progress through the gaps: which gap is current, which ones are solved, and their hints.
 
 import { Emitter } from "../../ui/emitter";
-import type { Help, Lab, Row } from "../compile/compiler";
 import type { Files } from "../editor/files";
 import type { SourceFile } from "../editor/source";
 import type { Code } from "../../pictures/recording";
-import type { Answers, Program } from "../run/program";
+import type { Program } from "../run/program";
 import type { BrokenRule, Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { findGaps, type Gap, GapList } from "./gap-list";
 
 export type { Gap } from "./gap-list";
+import type { Answers, Help, Lab, Row } from "../protocol";
 
 /** A gap with the student's progress on it. `rule` is the gap's task in one sentence. */
 export interface Step extends Gap {

@@ -6,7 +6,7 @@ import type { Timeline } from "../../pictures/timeline";
 import { Trace } from "../../pictures/trace";
 import { count } from "../../ui/labels";
 import { analyze } from "../results/evidence";
-import type { Finding } from "../run/program";
+import type { Finding } from "../protocol";
 
 /** The JSON of grade.Report in raft/lab/tool/grade. */
 interface Report {

@@ -5,6 +5,7 @@ import type { Files } from "../editor/files";
 import type { Gaps } from "../gaps/gaps";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
+import { isClean } from "../run/program";
 
 export class DebugMode {
   /** True if the editor is shown beside the debugger. */
@@ -63,8 +64,7 @@ export class DebugMode {
     const { shown } = test;
     this.runs.select(test);
     if (!shown || shown.story) this.open();
-    else if (shown.verdict === "passed" && !test.filesChanged)
-      await this.#openDuring(() => this.runs.findTimeline(test));
+    else if (isClean(shown) && !test.filesChanged) await this.#openDuring(() => this.runs.findTimeline(test));
     else await this.#openDuring(() => this.runs.repeat(test, shown.seed));
   }
 

@@ -13,7 +13,7 @@ import { legend, Trace } from "../../pictures/trace";
 import { sameStep } from "../../pictures/trace-rows";
 import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
-import type { Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../run/program";
 import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
 import { analyze, appliedIndex, compare, remarksOf, withoutOccasion, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";
@@ -139,7 +139,7 @@ export class Debugger {
     this.#closeWhatIf.hidden = !other;
     this.#never.hidden = !late;
     this.#longer.hidden = !late || !delays.some((delay) => delay > late);
-    this.#allStepsLabel.hidden = outcome?.verdict !== "failed" || other !== undefined;
+    this.#allStepsLabel.hidden = !hasProblem(outcome) || other !== undefined;
     this.#runSwitch.hidden = !shorter || other !== undefined;
     if (shorter) {
       say(this.#original, `This run: ${duration(test.shown!)}`);

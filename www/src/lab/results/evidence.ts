@@ -6,7 +6,8 @@ import { stepsOf } from "../../pictures/step-grouping";
 import { isClient, stepAt, type Lane, type Message, type Step } from "../../pictures/steps";
 import type { Timeline, TimelineEvent } from "../../pictures/timeline";
 import { plainTrack, sameStep, type Tag, type Track } from "../../pictures/trace-rows";
-import type { Change, Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../run/program";
+import type { Change } from "../protocol";
 
 /** The debugger adds context steps to a failure only while the evidence takes fewer rows than this. */
 const targetRows = 9;
@@ -34,10 +35,10 @@ export interface Analysis extends Track {
  * it. */
 export function analyze({
   story: timeline,
-  verdict,
   finding,
-}: Pick<Outcome, "story" | "verdict" | "finding">): Analysis {
-  if (verdict !== "failed") return plainTrack(timeline!);
+  ...run
+}: Pick<Outcome, "story" | "verdict" | "beyond" | "finding">): Analysis {
+  if (!hasProblem(run)) return plainTrack(timeline!);
   const steps = stepsOf(timeline!);
   const last = timeline!.events.at(-1);
   const broken = last?.kind === "broken" ? last : undefined;

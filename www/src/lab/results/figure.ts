@@ -3,8 +3,8 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import type { Statement } from "../compile/compiler";
 import type { BrokenRule, Runs } from "../run/runs";
+import type { Statement } from "../protocol";
 
 /**
  * The state of one statement of Figure 2. It is "kept" once passing runs have covered every situation in which the

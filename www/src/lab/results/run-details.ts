@@ -2,8 +2,9 @@
 
 import { drawOnce, h, say } from "../../ui/dom";
 import { seconds } from "../../pictures/timeline";
-import type { Finding, Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../run/program";
 import { sentences } from "./verdict";
+import type { Finding } from "../protocol";
 
 export class RunDetails {
   #line = h("pre", { class: "line" });
@@ -20,7 +21,7 @@ export class RunDetails {
     this.#report.append(this.#line);
   }
 
-  draw({ verdict, line, report, output, also = [] }: Outcome): void {
+  draw({ line, report, output, also = [], ...run }: Outcome): void {
     drawOnce(this.findings, also, () => [
       findingList(
         "Also connected to this failure",
@@ -33,7 +34,7 @@ export class RunDetails {
     ]);
     say(this.#line, line);
     this.#line.hidden = report.includes(line);
-    fill(this.#report, verdict === "failed" ? report : "");
+    fill(this.#report, hasProblem(run) ? report : "");
     const omitted = output.dropped > 0 ? `(${output.dropped} earlier lines are omitted)\n` : "";
     fill(this.#output, output.text && omitted + output.text);
   }

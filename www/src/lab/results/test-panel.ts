@@ -7,7 +7,7 @@ import { functionName } from "../../pictures/recording";
 import type { Gap } from "../gaps/gaps";
 import type { Model } from "../model";
 import type { Investigation } from "../run/investigation";
-import type { Outcome } from "../run/program";
+import { hasProblem, isClean, type Outcome } from "../run/program";
 import type { TestRuns } from "../run/test-runs";
 import { writeVariant } from "../run/variant";
 import { Debugger, keyButton } from "./debugger";
@@ -150,7 +150,7 @@ export class TestPanel extends HTMLElement {
     const free = runs.selected === test && runs.idle && !runs.compiling && !test.filesChanged;
     const investigation = this.#investigation;
     // A stored result has an empty report and no timeline. Its run is repeated only when the student opens it.
-    const needsLine = test.shown?.verdict === "failed" && test.shown.report !== "" && !this.#gap;
+    const needsLine = hasProblem(test.shown) && test.shown?.report !== "" && !this.#gap;
     if (!free) investigation.stopRecording();
     else if (isOpen("everything") && (debugging ? test.shown?.story : needsLine)) void investigation.record();
     if (!free || !debugging) investigation.stopSearch();
@@ -187,9 +187,9 @@ export class TestPanel extends HTMLElement {
       ? whatIfVerdict(outcome!, answer, change!, analysis && changedMessage(analysis, change!))
       : this.#verdict(outcome, debugging);
     say(this.#headline, headline);
-    set(this.#headline, "data-answer", answer?.verdict ?? false);
+    set(this.#headline, "data-answer", hasProblem(answer) ? "failed" : (answer?.verdict ?? false));
     say(this.#reason, reason);
-    this.#drawExplanation(outcome?.verdict === "failed" && !answer ? outcome : undefined);
+    this.#drawExplanation(hasProblem(outcome) && !answer ? outcome : undefined);
   }
 
   /** Draws what follows a failure's message: its stack, its cause, and the rule. */
@@ -213,21 +213,20 @@ export class TestPanel extends HTMLElement {
     const { test, service, runs, outdated } = this.#test;
     if (!outcome)
       return debugging ? ["Reproducing the run…", this.#model.builds.status] : [`This test checks: ${test.title}.`, ""];
-    if (outcome.verdict === "skipped") return ["Skipped.", outcome.line];
-    if (outcome.verdict === "passed") {
+    if (isClean(outcome)) {
       const seed = runs > 1 ? ` with seed ${outcome.seed}` : "";
       return outdated
         ? ["This test passed before your last change.", ""]
         : [`Your ${service ? "service" : "Raft"} passes this test${seed}.`, outcome.line];
     }
-    return failureVerdict(outcome);
+    return hasProblem(outcome) ? failureVerdict(outcome) : ["Skipped.", outcome.line];
   }
 
   #drawActions(debugging: boolean): void {
     const { shown, hints, searching, filesChanged } = this.#test;
     const gap = this.#gap;
-    const passed = shown?.verdict === "passed";
-    this.#actions.hidden = !shown || shown.verdict === "skipped";
+    const passed = isClean(shown);
+    this.#actions.hidden = !passed && !hasProblem(shown);
     this.#goToCode.hidden = passed || (!gap && !shown?.code);
     this.#goToCode.className = debugging ? "primary" : "";
     if (gap) say(this.#goToCode, `Go to gap ${gap.number}: ${gap.title}`);
@@ -242,8 +241,7 @@ export class TestPanel extends HTMLElement {
     this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
     while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
     this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
-    const undecided =
-      this.#test.service && shown?.verdict === "failed" && !shown.finding?.certain && shown.blame === undefined;
+    const undecided = this.#test.service && hasProblem(shown) && !shown?.finding?.certain && shown?.blame === undefined;
     const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
     this.#blame.hidden = !undecided || unfilled || searching || filesChanged || !isOpen("everything");
     say(this.#note, searching ? (passed ? "Repeating the run…" : "Testing on the textbook Raft…") : "");

@@ -2,7 +2,8 @@
 
 import { describeMessage } from "../../pictures/step-text";
 import type { MessageSent } from "../../pictures/timeline";
-import type { Change, Outcome } from "../run/program";
+import { hasProblem, type Outcome } from "../run/program";
+import type { Change } from "../protocol";
 
 /** A headline, and the explanation below it. */
 export type Verdict = [headline: string, explanation: string];
@@ -32,7 +33,9 @@ export function sentences(text: string): string {
 
 /** Returns the failure's own message, which is shown above anything that the lab's checks add. */
 export function failureVerdict({ line, story: timeline }: Outcome): Verdict {
-  const crash = /^the program ended: (.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(line);
+  const crash = /^(?:the program ended: )?(.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(
+    line,
+  );
   if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
   const [headline, rest] = splitSentence(line);
   // The message about a blocked call ends with a guess at the cause. Omit the guess if the recording shows the cause.
@@ -87,8 +90,8 @@ export function whatIfVerdict(
   const subject = message ? describeMessage(original.story!, message) : "the message";
   const scope = original.course === "passed" ? "the lab's check " : ""; // the course's test has passed anyway
   const condition = `${scope}if ${subject} ${change.lost ? "is lost" : `arrives ${(change.late ?? 0) / 1e9} s later`}.`;
-  const failed = original.verdict === "failed";
-  if (whatIf.verdict !== "failed")
+  const failed = hasProblem(original);
+  if (!hasProblem(whatIf))
     return failed
       ? [`Now passes ${condition}`, "The bug is still in the code, but it depends on the timing of this message."]
       : [`Still passes ${condition}`, ""];

@@ -3,10 +3,11 @@
 
 import { Requests } from "../../client/requests";
 import { inflate } from "../../ui/bytes";
-import { type ProgramOutput, Program, type Seats } from "../run/program";
+import { type ProgramOutput, Program } from "../run/program";
 import { Sandbox } from "../run/sandbox";
 import type { ToProgram } from "./api";
 import { crashedByUser } from "./labels";
+import type { Seat } from "../protocol";
 
 /** The size limit of an unpacked program, in bytes. */
 const maxProgram = 64 << 20;
@@ -46,7 +47,7 @@ export class RoomServer {
   constructor(
     readonly shared: SharedProgram,
     readonly send: (message: ToProgram, transfer?: Transferable[]) => void,
-    readonly seats: () => Seats,
+    readonly seats: () => Seat,
   ) {}
 
   get runs(): boolean {

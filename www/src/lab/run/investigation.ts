@@ -4,8 +4,9 @@
 
 import { Emitter } from "../../ui/emitter";
 import type { Builds } from "../compile/builds";
-import { notRecorded, type Change, type Outcome, type Program, type Variant } from "./program";
+import { hasProblem, isClean, notRecorded, type Outcome, type Program, type Variant } from "./program";
 import type { TestRuns } from "./test-runs";
+import type { Change } from "../protocol";
 
 /** The delays that a "what if" run offers, in nanoseconds. The first exceeds a typical election timeout. */
 export const delays = [400e6, 2e9, 8e9] as const;
@@ -104,7 +105,7 @@ export class Investigation {
     const { outcome, variant } = this.current ?? {};
     // A shorter run with delayed or lost messages is already known to depend on timing.
     if (this.showsShorter && variant!.changes.length > 0) return true;
-    return outcome?.verdict === "passed" || this.timingMatters === true;
+    return isClean(outcome) || this.timingMatters === true;
   }
 
   /**
@@ -117,8 +118,8 @@ export class Investigation {
     const { signal } = (this.#search = new AbortController());
     const program = await this.builds.program();
     const passes = async (change: Change) =>
-      (await program?.run(shown.test, shown.seed, signal, [change]).catch(() => undefined))?.verdict === "passed";
-    const target = shown.verdict === "failed" && shown.seed > 0 && message !== undefined && rpcOf(message);
+      isClean(await program?.run(shown.test, shown.seed, signal, [change]).catch(() => undefined));
+    const target = hasProblem(shown) && shown.seed > 0 && message !== undefined && rpcOf(message);
     const matters =
       target && ((await passes({ ...target, late: delays[0] })) || (await passes({ ...target, lost: true })));
     if (signal.aborted) return;
@@ -129,7 +130,7 @@ export class Investigation {
   /** Searches once for a shorter failure. If the search is stopped, the next call restarts it. */
   async findShorter(): Promise<void> {
     const { shown, filesChanged } = this.test;
-    if (this.searched || this.#search || filesChanged || shown?.verdict !== "failed") return;
+    if (this.searched || this.#search || filesChanged || !shown || !hasProblem(shown)) return;
     if (!shown.story || shown.story.end < shortEnough) return;
     const { signal } = (this.#search = new AbortController());
     const program = await this.builds.program();
@@ -152,7 +153,7 @@ export class Investigation {
     const attempt = async (variant: Variant) => {
       const outcome = await program.run(variant.test, variant.seed, signal, variant.changes);
       const limit = best?.outcome.story?.end ?? failure.story!.end * shorterFraction;
-      const isSame = outcome.verdict === "failed" && cause(outcome) === cause(failure);
+      const isSame = hasProblem(outcome) && cause(outcome) === cause(failure);
       if (isSame && outcome.story && outcome.story.end < limit) best = { variant, outcome };
     };
     if (failure.finding && !this.test.service)

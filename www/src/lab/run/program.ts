@@ -2,7 +2,8 @@
 
 import type { Code } from "../../pictures/recording";
 import type { Timeline } from "../../pictures/timeline";
-import { isOpen, openStep, type Step } from "../../ui/disclosure";
+import { isOpen, openStep } from "../../ui/disclosure";
+import type { Answers, Blame, Change, CrashReport, Finding, RunRequest, Seat, ShortRun, TestResult } from "../protocol";
 import type { Sandbox } from "./sandbox";
 
 /** The work for one Worker. If `base` is set, `module` is linked against `base`. */
@@ -12,48 +13,11 @@ export interface Job {
   order: RunRequest;
 }
 
-/** The JSON of runner.Request in raft/lab/harness/runner. */
-export interface RunRequest {
-  test?: string;
-  seed?: string;
-  /** The suite.Mode of the run. By default, a run stops at the first violation that the lab's checks find. */
-  mode?: "complete" | "course";
-  /** The result of an earlier run, whose verdict this run must confirm or complete. */
-  judge?: object;
-  replay?: string;
-  record?: boolean;
-  story?: boolean;
-  /** The teacher's disclosure level. The program withholds anything beyond it. */
-  tells?: Step;
-  changes?: readonly Change[];
-  shorten?: string;
-  explain?: string;
-  blame?: object;
-  rows?: readonly number[];
-  exam?: boolean;
-  room?: Seats;
-}
-
-/** A forced delay or loss of one message: the JSON of labrpc.Change. */
-export interface Change {
-  call: number;
-  reply?: boolean;
-  /** In nanoseconds. */
-  late?: number;
-  lost?: boolean;
-}
-
 /** A reproducible run: a test, a seed, and changes to individual messages. */
 export interface Variant {
   test: string;
   seed: number;
   changes: readonly Change[];
-}
-
-/** The number of servers in a room, and the index of this one. */
-export interface Seats {
-  seats: number;
-  me: number;
 }
 
 export interface ProgramOutput {
@@ -73,8 +37,11 @@ export type WorkerMessage =
 export interface Outcome {
   test: string;
   seed: number;
-  verdict: "passed" | "failed" | "skipped";
-  /** True if the verdict is "skipped" because the lab could not run the test. */
+  /** The verdict of package suite, as in `tabraft lab run -json`. */
+  verdict: TestResult["verdict"];
+  /** True if the run passes, but the lab has a finding, which the other fields then describe. */
+  beyond?: boolean;
+  /** True if the verdict is "untested", for scripts. */
   untested?: boolean;
   /** A one-line summary: the statistics of a passed run, or the failure. */
   line: string;
@@ -101,7 +68,7 @@ export interface Outcome {
    * the other fields describe their finding. The field is absent for a run with changed messages, because such a run
    * stops at the first finding.
    */
-  course?: "passed" | "failed";
+  course?: TestResult["verdict"];
   /** The safety violation that was observed. If there is none, the finding is only a suspicion. */
   harm?: string;
   /** For a service's test, the kind of failure. It is unset if the Raft itself certainly broke a rule. */
@@ -120,22 +87,14 @@ export interface Outcome {
   replay?: string;
 }
 
-/** The broken rule that explains a failure: the JSON of rules.Finding. */
-export interface Finding {
-  rule: string;
-  certain: boolean;
-  /** True if the rule applies to a service rather than to Raft. */
-  service?: boolean;
-  /** True if the run shows no connection between the finding and the failure. */
-  unrelated?: boolean;
-  /** The rule in one sentence, and its place in the paper. */
-  sentence: string;
-  where: string;
-  /** Which server broke the rule, and how. */
-  text: string;
-  hints: string[];
-  /** The time in nanoseconds since the test began. */
-  at: number;
+/** Reports whether a run has a failure or a finding to show. */
+export function hasProblem(run: Pick<Outcome, "verdict" | "beyond"> | undefined): boolean {
+  return run?.verdict === "failed" || run?.beyond === true;
+}
+
+/** Reports whether a run has passed without a finding. */
+export function isClean(run: Outcome | undefined): boolean {
+  return run?.verdict === "passed" && !run.beyond;
 }
 
 /** A run is stopped after this many milliseconds without a heartbeat, which indicates a busy loop. */
@@ -149,39 +108,6 @@ const maxReport = 200_000;
 
 const watchdogInterval = 500;
 
-/** The JSON of a test's result, as raft/lab/harness/runner reports it. */
-interface TestResult {
-  /** "untested" means that the lab itself has failed. The page shows it as a skipped test, with the reason. */
-  verdict: "passed" | "failed" | "skipped" | "untested";
-  /** True for a test of a service. */
-  service?: boolean;
-  line: string;
-  text: string;
-  digest: string;
-  story?: Timeline;
-  trials?: string[];
-  course?: "passed" | "failed";
-  needsJudge?: boolean;
-  failure?: Failure;
-  /** A finding in a run that passes the course's test. */
-  beyond?: Failure;
-}
-interface Failure {
-  kind: string;
-  message: string;
-  harm?: string;
-  finding?: Finding;
-  also?: Finding[];
-  story?: Timeline;
-  code?: Code;
-  stacks?: string;
-}
-interface Explained {
-  found: boolean;
-  text: string;
-  code?: Code;
-}
-
 /** The port and the callbacks that connect a room's server to the page. */
 export interface RoomHooks {
   /** The port for the messages that raft/lab/harness/runner/protocol.go describes. */
@@ -190,15 +116,6 @@ export interface RoomHooks {
   printed(output: ProgramOutput): void;
   /** Called as soon as the program exits, before the cause is known. */
   ended(): void;
-}
-
-/**
- * The results of the student's code in the cases of one gap. If the student's code panicked or blocked, `code` is the
- * line where that happened.
- */
-export interface Answers {
-  gap: number;
-  rows: { you: string; why?: string; code?: Code }[];
 }
 
 /** A compiled program. */
@@ -217,11 +134,18 @@ export class Program {
     const begun = performance.now(),
       replay = isOpen("seed") ? `press “Run again with seed ${seed}”` : "";
     const request: RunRequest = { test, seed: String(seed), replay };
-    const end = await this.#start(
-      { ...request, ...(changes ? { changes, story: true } : { mode: "complete" }) },
-      signal,
-    );
+    const first: RunRequest = {
+      ...request,
+      ...(changes ? { changes: [...changes], story: true } : { mode: "complete" }),
+    };
+    const end = await this.#start(first, signal);
+    const refused = read<string>(end, "refused"),
+      finding = read<TestResult>(end, "finding")?.failure;
     let result = read<TestResult>(end, "result");
+    if (!result && !refused && !end.stopped) {
+      const crashed = { ...first, explain: lastWords(end), ...(finding && { finding }) };
+      result = read<TestResult>(await this.#start(crashed, signal), "result");
+    }
     if (result?.needsJudge)
       // Run again, because the course's verdict is not known yet, or because a second run may confirm a suspected
       // violation.
@@ -238,33 +162,21 @@ export class Program {
       took: (performance.now() - begun) / 1000,
     };
     if (result) return { ...outcome, ...describe(result, changes === undefined) };
-    const refused = read<string>(end, "refused");
-    if (refused) return { ...outcome, verdict: "skipped", untested: true, line: `could not be tested: ${refused}` };
-    outcome.course = "failed";
-    // An earlier finding is not known to have caused the exit, so the report lists it separately.
-    const finding = read<TestResult>(end, "finding")?.failure?.message;
-    const apart = finding
-      ? `  Other findings, for which the run shows no connection to the above:\n    ${finding}\n`
+    if (refused) return { ...outcome, verdict: "untested", untested: true, line: `could not be tested: ${refused}` };
+    // The program cannot give a verdict: it was terminated, or the student's code crashes before the lab's begins.
+    const stopped = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // drop the advice after ":"
+    const line = stopped || `the program ended: ${firstLine(lastWords(end))}`;
+    const terminated = stopped ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n` : "";
+    const again = isOpen("seed") ? `${terminated}  Again:    ${replay}\n` : "";
+    const apart = finding?.message
+      ? `  Other findings, for which the run shows no connection to the above:\n    ${finding.message}\n`
       : "";
-    if (end.stopped) {
-      const line = isOpen("everything") ? end.stopped : end.stopped.split(":")[0]!; // drop the advice after ":"
-      const again = isOpen("seed")
-        ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n  Again:    ${replay}\n`
-        : "";
-      return { ...outcome, line, report: `  ... FAILED: ${line}\n${again}${apart}` };
-    }
-    if (!finding && !changes) {
-      // The program may have crashed in a step that the lab adds to the course's test.
-      const courseOnly = read<TestResult>(await this.#start({ ...request, mode: "course" }, signal), "result");
-      if (courseOnly?.verdict === "passed") outcome.course = "passed";
-    }
-    const crashed = await this.#explain(outcome, end, replay, signal);
-    return { ...crashed, report: crashed.report + apart };
+    return { ...outcome, course: "failed", line, report: `  ... FAILED: ${line}\n${again}${apart}` };
   }
 
   /** Runs the cases of some gaps. A gap is omitted if the student's code lacks a function that its cases call. */
   async rows(gaps: readonly number[], signal: AbortSignal): Promise<Answers[]> {
-    return read<Answers[]>(await this.#start({ rows: gaps }, signal), "rows") ?? [];
+    return read<Answers[]>(await this.#start({ rows: [...gaps] }, signal), "rows") ?? [];
   }
 
   /** Returns questions about short runs, chosen by a seed: exam.Question of raft/lab/harness/exam. */
@@ -275,7 +187,7 @@ export class Program {
   /** Searches for short scenarios that break a rule. Those with the fewest changed messages come first. */
   async shorten(rule: string, signal: AbortSignal): Promise<Variant[]> {
     const end = await this.#start({ shorten: rule }, signal);
-    const short = read<(Omit<Variant, "seed"> & { seed: string })[]>(end, "short") ?? [];
+    const short = read<ShortRun[]>(end, "short") ?? [];
     return short.map(({ test, seed, changes }) => ({ test, seed: Number(seed), changes: changes ?? [] }));
   }
 
@@ -287,17 +199,15 @@ export class Program {
     own: Outcome[],
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const failureOf = ({ verdict, course, kind, line, harm, finding, stacks }: Outcome) =>
-      verdict === "failed" && (course === "failed" || course === failed.course)
-        ? { kind, message: line, harm, finding, stacks }
-        : null;
+    const failureOf = ({ verdict, beyond, kind, line, harm, finding, stacks }: Outcome) =>
+      verdict === "failed" || (beyond && failed.beyond) ? { kind, message: line, harm, finding, stacks } : null;
     const blame = {
       failure: failureOf(failed),
       onTextbook: onTextbook.map(failureOf),
       failed: own.filter(failureOf).length,
       of: own.length,
     };
-    return read<{ text: string }>(await this.#start({ blame }, signal), "blame")?.text;
+    return read<Blame>(await this.#start({ blame }, signal), "blame")?.text;
   }
 
   /** Repeats a passed run to get its timeline. */
@@ -310,14 +220,19 @@ export class Program {
    * are the delayed or lost messages of that run.
    */
   async record(run: Outcome, changes: readonly Change[] | undefined, signal: AbortSignal): Promise<Partial<Outcome>> {
-    const how: RunRequest = changes ? { changes } : run.verdict === "failed" ? { mode: "complete" } : {};
+    const how: RunRequest = changes ? { changes: [...changes] } : hasProblem(run) ? { mode: "complete" } : {};
     const end = await this.#start(
       { test: run.test, seed: String(run.seed), story: true, record: true, ...how },
       signal,
     );
     const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
-    const { story: timeline, verdict, finding, line } = result ? describe(result, !changes) : ({} as Partial<Outcome>);
-    if (!timeline?.recording || verdict !== run.verdict || (run.story && finding?.rule !== run.finding?.rule))
+    const again = result && describe(result, !changes);
+    const { story: timeline, finding, line } = again ?? {};
+    if (
+      !timeline?.recording ||
+      hasProblem(again) !== hasProblem(run) ||
+      (run.story && finding?.rule !== run.finding?.rule)
+    )
       return notRecorded("the replay of this seed went differently");
     const { code, rule } = timeline.recording;
     const recorded: Partial<Outcome> = { story: timeline };
@@ -336,7 +251,7 @@ export class Program {
    * Runs the program as a room's server until it exits, and returns the cause as one line and in full. The promise
    * rejects if `signal` is aborted.
    */
-  async serve(room: Seats, around: RoomHooks, signal: AbortSignal): Promise<{ line: string; text: string }> {
+  async serve(room: Seat, around: RoomHooks, signal: AbortSignal): Promise<{ line: string; text: string }> {
     const end = await this.#start({ room }, signal, around);
     around.ended();
     const line = read<string>(end, "refused") ?? end.stopped;
@@ -346,23 +261,10 @@ export class Program {
   }
 
   /** Returns the error output of a crashed program, with an explanation if the lab recognizes it. */
-  async #crashReport(end: Exit, signal: AbortSignal): Promise<Explained> {
-    const words = end.errors.text.trim() || `it exited with status ${end.code} and no output`;
-    const explained = read<Explained>(await this.#start({ explain: words }, signal), "crash");
+  async #crashReport(end: Exit, signal: AbortSignal): Promise<CrashReport> {
+    const words = lastWords(end);
+    const explained = read<CrashReport>(await this.#start({ explain: words }, signal), "crash");
     return explained?.found ? explained : { found: false, text: words };
-  }
-
-  async #explain(outcome: Outcome, end: Exit, replay: string, signal: AbortSignal): Promise<Outcome> {
-    const last = await this.#crashReport(end, signal),
-      { text, code } = last;
-    return {
-      ...outcome,
-      line: `the program ended: ${headline(last)}`,
-      report: truncate(
-        `  ... FAILED: the program ended\n  ${text}\n${isOpen("seed") ? `  Again:    ${replay}\n` : ""}`,
-      ),
-      ...(code && { code, stacks: truncate(text.slice(text.indexOf("\n") + 1)) }),
-    };
   }
 
   #start(order: RunRequest, signal: AbortSignal, room?: RoomHooks): Promise<Exit> {
@@ -442,12 +344,13 @@ export function notRecorded(why: string): Partial<Outcome> {
 }
 
 /** Returns the fields of an Outcome that a result determines. `complete` is false if the run stopped at a finding. */
-function describe(result: TestResult, complete: boolean): Partial<Outcome> {
+function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pick<Outcome, "verdict"> {
   const failure = result.failure ?? result.beyond,
     timeline = failure?.story ?? result.story,
-    course = result.beyond ? "passed" : complete && failure ? "failed" : result.course;
+    course = result.beyond || (complete && failure) ? result.verdict : result.course;
   return {
-    verdict: failure ? "failed" : result.verdict === "untested" ? "skipped" : result.verdict,
+    verdict: result.verdict,
+    ...(result.beyond && { beyond: true }),
     ...(result.verdict === "untested" && { untested: true }),
     digest: result.digest,
     loops: failure?.kind === "endless loop",
@@ -493,6 +396,10 @@ function read<T>(end: Exit, what: string): T | undefined {
   }
 }
 
+function lastWords({ errors, code }: Exit): string {
+  return errors.text.trim() || `it exited with status ${code} and no output`;
+}
+
 function join(a: ProgramOutput, b: ProgramOutput): ProgramOutput {
   return { text: a.text + b.text, dropped: a.dropped + b.dropped };
 }
@@ -504,7 +411,7 @@ function breaksRaft(finding: Finding | undefined): boolean {
 
 /** Returns the line that says why a program exited: the first line of a panic, or else the last line, as after
  * log.Fatal. */
-function headline({ found, text }: Explained): string {
+function headline({ found, text }: CrashReport): string {
   return found ? firstLine(text) : text.slice(text.lastIndexOf("\n") + 1);
 }
 

@@ -4,11 +4,11 @@ import { Emitter } from "../../ui/emitter";
 import { remember, remembered } from "../../client/web-storage";
 import { Investigation } from "./investigation";
 import type { Builds } from "../compile/builds";
-import type { Lab } from "../compile/compiler";
 import type { Files } from "../editor/files";
-import type { Outcome, Program } from "./program";
+import { hasProblem, isClean, type Outcome, type Program } from "./program";
 import { Queue } from "./queue";
 import { type StoredResult, TestRuns } from "./test-runs";
+import type { Lab } from "../protocol";
 
 /** A failed test, and the rule that it found broken. */
 export interface BrokenRule {
@@ -19,10 +19,10 @@ export interface BrokenRule {
 /**
  * Random seeds are small enough to read aloud, and come from two ranges. Seeds up to seedRange keep Go's own goroutine
  * scheduling order. Seeds from firstDelayed on randomize that order and add delays. Seeds between the two ranges occur
- * only in old links, and may not replay exactly (see orderSeed in raft/lab/suite).
+ * only in old links, and some may not replay exactly (see orderSeed in raft/lab/suite).
  */
 const seedRange = 1_000_000,
-  firstDelayed = 2_000_001;
+  firstDelayed = 3_000_001;
 /** After this many consecutive runs end in a busy loop, the rest are canceled. Each such run is slow, and the next
  * would probably end the same way. */
 const maxBusyLoops = 2;
@@ -264,7 +264,7 @@ export class Runs {
    */
   async reproduce(runs: TestRuns, seed: number): Promise<void> {
     let outcomes = [await this.run(runs, seed)];
-    const passed = (count: number) => outcomes.filter((outcome) => outcome?.verdict === "passed").length === count;
+    const passed = (count: number) => outcomes.filter(isClean).length === count;
     if (!isUnrepeatable(seed) || !passed(1)) return;
     for (let first = seed + 1; first <= seed + maxSubstitutes; first += substituteBatch) {
       outcomes = await this.#run([runs], substituteBatch, first);
@@ -349,7 +349,7 @@ export class Runs {
     if (failed) this.select(failed);
     else if (!this.selected || !tests.includes(this.selected)) this.select(tests[0]);
     const complete = times === 1 && outcomes.length === tests.length;
-    if (complete && failed?.shown?.verdict === "failed") this.failed.emit(failed);
+    if (complete && failed && hasProblem(failed.shown)) this.failed.emit(failed);
     return outcomes;
   }
 

@@ -1,9 +1,9 @@
 // The runs of one test, and the run that the page shows.
 
 import { Emitter } from "../../ui/emitter";
-import type { Test } from "../compile/compiler";
 import type { Files } from "../editor/files";
-import type { Outcome, Program } from "./program";
+import { hasProblem, isClean, type Outcome, type Program } from "./program";
+import type { Test } from "../protocol";
 
 /** A test's stored results, without timelines, reports and output. Earlier versions did not store the seeds of passed
  * runs. */
@@ -79,7 +79,7 @@ export class TestRuns {
     if (this.#running > 0) return "running";
     if (this.#waiting > 0) return "waiting";
     if (!this.shown) return "idle";
-    return this.passed < this.runs ? "failed" : this.shown.verdict;
+    return this.passed < this.runs || hasProblem(this.shown) ? "failed" : isClean(this.shown) ? "passed" : "skipped";
   }
 
   get runs(): number {
@@ -96,7 +96,7 @@ export class TestRuns {
     return this.runs > 0 && this.passed === this.runs;
   }
   get failed(): boolean {
-    return this.runs > this.passed && this.shown?.verdict !== "skipped";
+    return this.runs > this.passed && this.shown?.verdict !== "skipped" && this.shown?.verdict !== "untested";
   }
   /** True if every run passed the course's test, but the lab's checks found a problem in some. */
   get onlyFindings(): boolean {
@@ -144,7 +144,10 @@ export class TestRuns {
     this.trials = new Set(trials);
     const passes = Array.from({ length: passed }, () => ({ seed: 0, passed: true })); // their seeds are not known
     this.ended = ended ?? [...failing.map((seed) => ({ seed, passed: false })), ...passes];
-    this.#show(shown);
+    // Earlier versions stored a pass with a finding as "failed".
+    this.#show(
+      shown.verdict === "failed" && shown.course === "passed" ? { ...shown, verdict: "passed", beyond: true } : shown,
+    );
     this.#text = earlier ? "" : this.files.buildOf(this.folder).text;
     this.changed.emit();
   }
@@ -182,9 +185,8 @@ export class TestRuns {
     this.#text = this.#textOf(program);
     if (outcome) {
       if (count) {
-        const { seed, verdict, course } = outcome;
-        const finding = verdict === "failed" && course === "passed";
-        this.ended.push({ seed, passed: verdict !== "failed", ...(finding && { course }) });
+        const { seed, beyond } = outcome;
+        this.ended.push({ seed, passed: !hasProblem(outcome), ...(beyond && { course: "passed" }) });
         this.trials = new Set([...this.trials, ...(outcome.trials ?? [])]);
       }
       if (!this.shown || isMoreInformative(outcome, this.shown)) this.#show(outcome);
@@ -234,11 +236,11 @@ export class TestRuns {
  * checks, and otherwise the shorter failure wins, because it is easier to read.
  */
 function isMoreInformative(a: Outcome, b: Outcome): boolean {
-  const failsCourse = ({ verdict, course }: Outcome) => verdict === "failed" && course !== "passed";
+  const failsCourse = ({ verdict }: Outcome) => verdict === "failed";
   return failsCourse(a) === failsCourse(b) ? length(a) < length(b) : failsCourse(a);
 }
 
 /** Returns the virtual time at which a run failed, in milliseconds, or Infinity if the run did not fail. */
 function length(outcome: Outcome): number {
-  return outcome.verdict === "failed" ? (outcome.story?.end ?? Number.MAX_VALUE) : Infinity;
+  return hasProblem(outcome) ? (outcome.story?.end ?? Number.MAX_VALUE) : Infinity;
 }

@@ -2,7 +2,8 @@
 // changed message. A part has the RPC's number, q for the request or r for the reply, and either the delay in
 // milliseconds or "never" for a lost message.
 
-import type { Change, Variant } from "./program";
+import type { Variant } from "./program";
+import type { Change } from "../protocol";
 
 export function writeVariant({ test, seed, changes }: Variant): string {
   const parts = changes.map(

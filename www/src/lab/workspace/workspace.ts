@@ -6,7 +6,6 @@ import { copy } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import type { CodeEditor } from "../editor/code-editor";
-import type { Lab } from "../compile/compiler";
 import { serviceIn } from "../compile/packages";
 import { NewerData } from "./indexed-db";
 import { follow } from "./follow";
@@ -18,6 +17,7 @@ import type { SourceFile } from "../editor/source";
 import { isWholeRaft } from "./whole-raft";
 import { pack, writeArchive } from "./work";
 import { displacedService, type Version, withPlaceOf, type Work, WorkStore } from "./work-store";
+import type { Lab } from "../protocol";
 
 /** Changes are stored after this many milliseconds. */
 const saveAfter = 500;
