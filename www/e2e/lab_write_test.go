@@ -1,9 +1,6 @@
 package e2e
 
 import (
-	"archive/zip"
-	"bytes"
-	"encoding/base64"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
 )
@@ -201,28 +199,19 @@ func fullDisk(t *testing.T, tb *tab) {
 // restores the previous files.
 func bringCheckout(t *testing.T, tb *tab) {
 	t.Helper()
-	var packed bytes.Buffer
-	z := zip.NewWriter(&packed)
 	const raft = "package raft\n\nimport \"6.5840/labrpc\"\n\nfunc Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan int) int { return 0 }\n"
-	for name, text := range map[string]string{"6.5840/go.mod": "\ufeffmodule 6.5840\n", "6.5840/src/raft/raft.go": "\ufeff" + raft, "6.5840/src/raft/old.go": "// +build ignore\n\n" + raft} {
-		w, err := z.Create(name)
-		if err == nil {
-			_, err = w.Write([]byte(text))
-		}
-		must.Succeed(t, err)
-	}
-	must.Succeed(t, z.Close())
-	tb.eval(fmt.Sprintf(`(() => {
-		window.before = lab.save();
-		const data = new DataTransfer();
-		data.items.add(new File([Uint8Array.from(atob(%q), (c) => c.charCodeAt(0))], "homework.zip"));
-		document.dispatchEvent(new DragEvent("drop", { dataTransfer: data }));
-	})()`, base64.StdEncoding.EncodeToString(packed.Bytes())), nil)
+	const color = "package raft\n\nconst color = true\n"
+	tb.eval("window.before = lab.save(); 0", nil)
+	tb.dropFile("homework.zip", sample.Files{
+		"6.5840/go.mod": "\ufeffmodule 6.5840\n", "6.5840/src/raft/raft.go": "\ufeff" + raft + "\nvar _ = color\n",
+		"6.5840/src/raft/old.go":         "// +build ignore\n\n" + raft,
+		"6.5840/src/raft/color_linux.go": color, "6.5840/src/raft/color_darwin.go": color,
+	}.Zip(t))
 	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File, Earlier versions.",
 		loadTimeout)
 	var found string
 	tb.eval(`lab.build().then((problems) => lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found)
-	if found != "old.go persister.go raft.go: " {
+	if found != "color_darwin.go color_linux.go old.go persister.go raft.go: " {
 		t.Errorf("the page has %s", found)
 	}
 	tb.eval(`(() => {

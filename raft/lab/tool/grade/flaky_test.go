@@ -1,0 +1,78 @@
+package grade
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// flakyRaft returns a checkout whose Raft crashes in the given percentage of its runs, on any clock. The test's name in
+// os.Args makes the tests of a course fail independently.
+func flakyRaft(t *testing.T, percent int) sample.Files {
+	files := sample.Checkout(t, "../../../..", "").Replace(t, "rf := &Raft{", "rollDie()\n\trf := &Raft{")
+	files["src/raft/die.go"] = fmt.Sprintf(`package raft
+
+import ("crypto/sha256"; "fmt"; "math/rand"; "os"; "sync"; "time")
+
+var once sync.Once
+
+func rollDie() {
+	once.Do(func() {
+		if sum := sha256.Sum256(fmt.Append(nil, os.Args, rand.Int(), time.Now())); int(sum[0]) < %d {
+			panic("bad luck")
+		}
+	})
+}
+`, (256*percent+50)/100)
+	return files
+}
+
+// Each test of a flaky Raft is one trial of the policy that runs_test.go simulates.
+func TestFlakyRaftsLosePointsInEveryGrading(t *testing.T) {
+	tier.Nightly(t)
+	dir, percents := t.TempDir(), []int{0, 5, 20, 50}
+	for _, percent := range percents {
+		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, fmt.Sprintf("fails%02d", percent)), flakyRaft(t, percent)))
+	}
+	clean, builtIn := starterCourse(t), ""
+	for i := range 20 {
+		clean["src/raft/course_test.go"] += fmt.Sprintf("\nfunc TestNumber%d(t *testing.T) { TestPersistAll1C(t) }\n", i)
+	}
+	own, err := OpenCourse(t.Context(), clean.Write(t))
+	must.Succeed(t, err)
+	for _, name := range []string{
+		"ReElection", "FollowerFailure", "LeaderFailure", "FailAgree", "FailNoAgree", "Rejoin", "Persist1", "Persist2",
+		"Persist3", "UnreliableAgree", "SnapshotAllCrash", "SnapshotInit",
+	} {
+		builtIn += name + " 1\n"
+	}
+	for name, p := range map[string]*Points{
+		"built-in": parsePoints(t, nil, builtIn), "course": parsePoints(t, own, own.Example()),
+	} {
+		first := map[string]int{} // the passed runs in the first grading, by student and test
+		for parallel := 1; parallel <= 3; parallel++ {
+			o := Options{Points: p, Folder: t.TempDir(), Host: os.Args[:1], Parallel: parallel}
+			all, err := Grade(t.Context(), found(t, dir), o)
+			must.Succeed(t, err)
+			for i, m := range all {
+				t.Logf("%s tests, %s: %v of %v", name, m.Name, m.Points, m.MaxPoints)
+				if m.Problem != "" || i == 0 && m.Points != m.MaxPoints || percents[i] >= 20 && m.Points > m.MaxPoints/5 {
+					t.Errorf("%s tests, %s: %v points; %s", name, m.Name, m.Points, m.Problem)
+				}
+				for _, test := range m.Tests {
+					if key := m.Name + " " + test.ID; parallel == 1 {
+						first[key] = test.Passed
+					} else if first[key] != test.Passed {
+						t.Errorf("%s tests, %s: %d runs passed, and then %d", name, key, first[key], test.Passed)
+					}
+				}
+			}
+		}
+	}
+}
