@@ -33,7 +33,7 @@ func HasDelays(seed uint64) bool {
 // FirstLate is the start of the range of seeds that model a busy computer. The page's earlier links have lower seeds.
 const FirstLate = 3_000_001
 
-// isBusy reports whether runs with a seed have late requests and late wakeups. Every third seed models an idle computer.
+// isBusy reports whether runs with a seed have late requests and late wakeups. Every third seed has no delays.
 func isBusy(seed uint64) bool { return seed >= FirstLate && seed%3 != 0 }
 
 // One request in lateOdds is late, by less than maxLate, which is a little more than the usual heartbeat interval.

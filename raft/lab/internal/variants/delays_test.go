@@ -50,8 +50,8 @@ func (rf *Raft) replicateNow(peer int) {
 	}
 }
 
-// Both mutants truncate the log on a stale AppendEntries. One sends entries only with its heartbeats, so it needs a late
-// request. The other repairs the follower's log, so it fails only if the applier wakes up late and finds entries missing.
+// Both mutants truncate the log on a stale AppendEntries. One sends entries only with its heartbeats, so it needs a
+// late request. The other repairs the follower's log, so it fails only if the applier wakes up late.
 func TestBusyComputerExposesATruncatingFollower(t *testing.T) {
 	tier.Lab(t)
 	periodic := []mutants.Patch{

@@ -84,7 +84,7 @@ func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
 	return e.String()
 }
 
-// hasRaft reports whether the tests use a Raft. The tests of a single server measure memory, which caches would distort.
+// hasRaft reports whether the tests use a Raft. The tests of a single server measure memory, which caches distort.
 func (p *Package) hasRaft() bool {
 	for _, files := range p.folders {
 		if constructor(files) != nil {

@@ -53,7 +53,8 @@ var renamed = map[string]string{"runner.Request": "RunRequest", "runner.Result":
 func TestPageTypesAreCurrent(t *testing.T) {
 	var all structs
 	for _, root := range []any{
-		Lab{}, protocol.Request{}, protocol.Result{}, protocol.CrashReport{}, protocol.Blame{}, suite.ShortRun{}, gapcases.Answers{},
+		Lab{}, protocol.Request{}, protocol.Result{}, protocol.CrashReport{}, protocol.Blame{},
+		suite.ShortRun{}, gapcases.Answers{},
 	} {
 		all.typeScript(reflect.TypeOf(root))
 	}

@@ -36,14 +36,14 @@ func (p *Points) Schedule() (groups []Group, cpu time.Duration) {
 // buildTime is the typical CPU time for compiling a submission to WebAssembly, and from there to native code.
 const buildTime = 10 * time.Second
 
-// typicalRun returns the typical CPU time of one run of a test, as measured with the textbook's solutions.
+// typicalRun returns the typical CPU time of one run of a test.
 func (p *Points) typicalRun(t *Test) time.Duration {
 	_, unknown := suite.Find(t.ID)
 	switch {
 	case p.Service != "":
 		return 2 * time.Second
 	case strings.Contains(t.ID, "Churn"), strings.Contains(t.ID, "Figure8Unreliable"):
-		return 1500 * time.Millisecond
+		return 2500 * time.Millisecond
 	case unknown != nil, t.part >= 'C':
 		return 300 * time.Millisecond
 	}
