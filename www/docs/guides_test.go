@@ -3,13 +3,18 @@
 package docs
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/checkout/sample"
+	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/util/doctest"
 	"tabraft/raft/util/must"
 	"tabraft/raft/util/tier"
@@ -59,37 +64,77 @@ func TestLabGuide(t *testing.T) {
 	}
 }
 
+// followGuide runs the commands of the running test's guide, and compares their output with the text block after them.
+// Only a command whose output is shown may fail. edit is called before each block, for the reader's own edits.
+func followGuide(t *testing.T, home string, edit func(doctest.Block)) {
+	blocks := slices.DeleteFunc(doctest.All(t), func(b doctest.Block) bool { return b.Test != t.Name() })
+	for i, b := range blocks {
+		if edit(b); b.Language != "sh" {
+			continue
+		}
+		out, err := inShell(t, home, b.Code)
+		if t.Log(b.Code, out); i+1 < len(blocks) && blocks[i+1].Language == "text" {
+			err = matchOutput(out, blocks[i+1].Code)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", b.Code, err)
+		}
+	}
+}
+
+// matchOutput checks that the output has the parts of an excerpt in order. A line "..." separates the parts. Line breaks
+// and fractional times may differ.
+func matchOutput(out, excerpt string) error {
+	plain := func(text string) string {
+		return regexp.MustCompile(`\d+\.\d+`).ReplaceAllString(strings.Join(strings.Fields(text), " "), "0.0")
+	}
+	rest, found := plain(out), false
+	for part := range strings.SplitSeq("\n"+excerpt, "\n...\n") {
+		if _, rest, found = strings.Cut(rest, plain(part)); !found {
+			return fmt.Errorf("the output lacks:\n%s", part)
+		}
+	}
+	return nil
+}
+
 func TestCheckoutGuide(t *testing.T) {
 	tier.Nightly(t)
-	home := newHome(t)
-	must.Succeed(t, os.CopyFS(filepath.Join(home, "6.5840"), os.DirFS(sample.Checkout(t, "../..", "").Write(t))))
-	out, err := inShell(t, home, strings.Join(doctest.Blocks(t), ""))
-	if err != nil || !strings.Contains(out, "the checkout's own tests") {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	home, files := newHome(t), sample.Checkout(t, "../..", "log-not-saved")
+	followGuide(t, home, func(b doctest.Block) {
+		if strings.Contains(b.Code, "-count 100") {
+			files.Replace(t, "rf.log[:1]", "rf.log")
+		}
+		must.Succeed(t, toolchain.WriteFiles(filepath.Join(home, "6.5840"), files))
+	})
 	wantFiles(t, home, "imported/raft.go", "imported/go.mod")
 }
 
 func TestGradingGuide(t *testing.T) {
 	tier.Nightly(t)
 	home := newHome(t)
-	write := func(file, text string) { must.Succeed(t, os.WriteFile(filepath.Join(home, file), []byte(text), 0o644)) }
-	submission := filepath.Join(home, "submissions", "Jane Doe_7_assignsubmission_file")
-	must.Succeed(t, os.CopyFS(submission, os.DirFS("../../raft/lab/textbook")))
-	write("worksheet.csv", "Identifier,Full name,Grade,Maximum Grade\nParticipant 7,Jane Doe,,50.00\n")
-	for i, line := range doctest.Lines(t) {
-		if out, err := inShell(t, home, line); err != nil {
-			t.Fatalf("%s: %v\n%s", line, err, out)
-		}
-		if i == 0 { // the teacher edits the points
-			wantFiles(t, home, "submissions/points.txt")
-			write("submissions/points.txt", "3A 25\nruns 1\n")
-		}
+	write := func(file, text string) { must.Succeed(t, toolchain.WriteFiles(home, map[string]string{file: text})) }
+	const folder = "submissions/Student %s_assignsubmission_file/%s"
+	textbook, err := mutants.TextbookFiles("../..")
+	must.Succeed(t, err)
+	for name, text := range textbook {
+		write(fmt.Sprintf(folder, "A_7", "src/raft/"+name), text)
+		write(fmt.Sprintf(folder, "C_9", "raft/"+name), text)
+		write(fmt.Sprintf(folder, "C_9", "raft_old/"+name), text+"// old\n")
 	}
+	flaky := sample.Checkout(t, "../..", "delayed-append-truncates").Replace(t, "max(next, rf.matchIndex[peer]+1)", "next")
+	write(fmt.Sprintf(folder, "B_8", "lab3.zip"), string(flaky.Zip(t)))
+	write("worksheet.csv", "Identifier,Full name,Grade,Maximum Grade\n"+
+		"Participant 7,Student A,,50.00\nParticipant 8,Student B,,50.00\nParticipant 9,Student C,,50.00\n")
+	followGuide(t, home, func(b doctest.Block) {
+		if b.Language == "conf" {
+			wantFiles(t, home, "submissions/points.txt")
+			write("submissions/points.txt", b.Code)
+		}
+	})
 	wantFiles(t, filepath.Join(home, "submissions"), "marks.csv", "marks/index.html", "marks/feedback.zip",
 		"marks/marks.json", "marks/junit.xml", "marks/exam.html")
 	wantFiles(t, home, "compare/base/*", "compare/hand-ins/*", "autograder/run_autograder")
-	if table, _ := inShell(t, home, "cat submissions/marks/worksheet.csv"); !strings.Contains(table, "Jane Doe,50") {
+	if table, _ := inShell(t, home, "cat submissions/marks/worksheet.csv"); !strings.Contains(table, "Student A,50") {
 		t.Errorf("a correct Raft should get full points:\n%s", table)
 	}
 }
