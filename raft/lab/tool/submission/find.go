@@ -32,10 +32,18 @@ func Rafts(files fs.FS) (found []string, program bool) {
 		return []string{"."}, true
 	}
 	all := folders(files, func(folder string) bool { return len(RaftFiles(files, folder)) > 0 })
-	return Choose(all, func(folder string) Version {
+	// Of exact copies the first remains. That should be the course's folder, which services import.
+	if i := slices.IndexFunc(all, courseFolder.MatchString); i > 0 {
+		all[0], all[i] = all[i], all[0]
+	}
+	found = Choose(all, func(folder string) Version {
 		return Version{Files: files, Folder: folder, IsSkeleton: IsSkeleton(files, folder)}
-	}), len(top) > 0
+	})
+	slices.Sort(found)
+	return found, len(top) > 0
 }
+
+var courseFolder = regexp.MustCompile(`(^|/)src/raft1?$|^raft1?$`)
 
 // makeLine matches the declaration of Make, also after a syntax error.
 var makeLine = regexp.MustCompile(`(?m)^func Make\(`)
