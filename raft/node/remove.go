@@ -36,8 +36,6 @@ type removals struct {
 	calls []*removal
 	// requesters has, on the leader, the other members that have requested each member's removal.
 	requesters map[raft.ID][]raft.ID
-	// dismissedIn is the term in which a leader said that it is removing this server on request, or 0.
-	dismissedIn uint64
 }
 
 // removal is one call of Remove.
@@ -114,7 +112,7 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	switch v, conf := n.view(); {
 	case v.Role != raft.Leader:
 		if from == v.Leader && id == self {
-			m.dismissedIn = v.Term
+			n.dismiss(self)
 		}
 		if from == self && v.Leader != raft.None {
 			n.cfg.Transport.Send(v.Leader, wire.AppendRemove(nil, n.header(), id))
@@ -132,10 +130,11 @@ func (n *Node) requestRemoval(from, id raft.ID) {
 	}
 }
 
-// dismiss tells a member that this leader is removing it on request.
+// dismiss tells a member that it is being removed on request or, if that is this server, stores the fact.
 func (n *Node) dismiss(id raft.ID) {
 	if id == n.cfg.ID {
-		n.membership.dismissedIn = n.core.View().Term
+		n.recovery.history.DismissedIn = n.core.View().Term
+		n.recovery.saveHistory()
 	} else {
 		n.cfg.Transport.Send(id, wire.AppendRemove(nil, n.header(), id))
 	}
@@ -145,9 +144,9 @@ func (n *Node) dismiss(id raft.ID) {
 // Otherwise it was removed for its absence or during it, and the result is ErrRemovedAway.
 func (n *Node) removalError() error {
 	v, conf := n.view()
-	m := &n.membership
+	term := n.recovery.history.DismissedIn
 	// A removal that a change of leader has interrupted counts only if it has reached this server's log.
-	if m.requested(n.cfg.ID) || m.dismissedIn > 0 && (m.dismissedIn == v.Term || v.LeftOut || conf.Joint()) {
+	if n.membership.requested(n.cfg.ID) || term > 0 && (term == v.Term || v.LeftOut || conf.Joint()) {
 		return ErrRemoved
 	}
 	return ErrRemovedAway

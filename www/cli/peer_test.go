@@ -274,9 +274,6 @@ func TestPeerJoinsLeavesAndRejoins(t *testing.T) {
 		return s.Role != "leader" // only a leader knows matchIndex
 	})
 
-	// A server that is removed within 5 s of its restart assumes that it was removed for being absent, and would rejoin
-	// as a new server. Wait until that time has passed.
-	time.Sleep(6 * time.Second)
 	removeMember(t, first, id)
 	for incarnation := range 2 { // the second run is a restart
 		if incarnation > 0 {

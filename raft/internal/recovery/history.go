@@ -70,6 +70,8 @@ type History struct {
 	// Successor is set if another history has replaced this one. Outlived lists the successors that have not.
 	Successor *Successor `json:"successor,omitempty"`
 	Outlived  []uint64   `json:"outlived,omitempty"`
+	// DismissedIn is the term in which a leader said that it is removing this server on request, or 0.
+	DismissedIn uint64 `json:"dismissedIn,omitempty"`
 	// Joining is set from the time that an empty server enters a cluster until it is admitted. Meanwhile a removal of
 	// its id in the log is that of an earlier directory.
 	Joining bool `json:"joining,omitempty"`
