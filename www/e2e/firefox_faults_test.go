@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"syscall"
 	"testing"
@@ -28,39 +27,6 @@ func (tb *firefoxTab) signal(s syscall.Signal) {
 	}
 }
 
-// databaseIsFree is JavaScript that reports whether a transaction completes within a few seconds.
-const databaseIsFree = `new Promise((resolve) => {
-	setTimeout(resolve, 3000, false);
-	indexedDB.open("tabraft").onsuccess = ({ target: { result: database } }) => {
-		const transaction = database.transaction("records", "readwrite");
-		transaction.objectStore("records").get("nothing");
-		transaction.oncomplete = () => resolve(true);
-		database.close();
-	};
-})`
-
-// stopBetweenTransactions sends SIGSTOP to the process of the leader if leads is set, and otherwise to that of a
-// follower. All tabs of a Firefox share one database, so a process that stops within a transaction blocks the other
-// tabs' saves. If that happens, the function resumes the process and tries again.
-func (r *firefoxRoom) stopBetweenTransactions(tabs []*firefoxTab, leads bool) (stopped *firefoxTab, pid int) {
-	r.t.Helper()
-	waitFor(r.t, "a tab to stop between two transactions", loadTimeout, func() error {
-		if stopped = r.waitCluster(len(tabs), tabs...); !leads {
-			stopped = except(tabs, stopped)[0]
-		}
-		pid = stopped.process()
-		stopped.signal(syscall.SIGSTOP)
-		var free bool
-		if except(tabs, stopped)[0].eval(databaseIsFree, &free); free {
-			return nil
-		}
-		r.t.Logf("%v was stopped within a transaction", stopped)
-		must.Succeed(r.t, syscall.Kill(pid, syscall.SIGCONT))
-		return errors.New("the database is blocked")
-	})
-	return stopped, pid
-}
-
 // A tab's process is stopped and continued, first as a follower, then as the leader. The other tabs
 // commit commands meanwhile, and the woken server does not depose their leader.
 func TestFirefoxSuspended(t *testing.T) {
@@ -73,7 +39,12 @@ func TestFirefoxSuspended(t *testing.T) {
 		l.use(tb, 1)
 	}
 	for _, leads := range []bool{false, true} {
-		asleep, pid := r.stopBetweenTransactions(tabs, leads)
+		asleep := r.waitCluster(len(tabs), tabs...)
+		if !leads {
+			asleep = except(tabs, asleep)[0]
+		}
+		pid := asleep.process()
+		asleep.signal(syscall.SIGSTOP)
 		awake := except(tabs, asleep)
 		began := time.Now()
 		if leads {

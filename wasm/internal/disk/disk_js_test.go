@@ -15,6 +15,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/util/must"
+	"tabraft/wasm/internal/browser"
 )
 
 var (
@@ -207,11 +208,33 @@ func TestMissingRecordIsDamage(t *testing.T) {
 	for n := range uint64(3) {
 		ok(t, save(l, entry(n+1, "x")))
 	}
-	ok(t, d.run(storeRecords, func(x *tx) {
+	ok(t, (&records{disk: d, id: id}).run(func(x *tx) {
 		x.store(storeRecords).Call("delete", []any{id.String(), 3})
 	}))
 	_, err := wal.Open(&records{disk: d, id: id})
 	want(t, err, ErrDamaged)
+}
+
+func TestRecordsMoveOutOfTheSharedDatabase(t *testing.T) {
+	d := opened(t, name(t))
+	if d.Kind() == "file" {
+		t.Skip("files have never been shared")
+	}
+	addShared := func(n int) error {
+		return d.run(storeRecords, func(x *tx) {
+			x.store(storeRecords).Call("add", browser.Array([]byte{byte(n)}), key(id, n))
+		})
+	}
+	ok(t, errors.Join(addShared(4), addShared(5)))
+	for range 2 {
+		var got []byte
+		ok(t, take(t, d, id).Load(func(record []byte) error { got = append(got, record...); return nil }))
+		if !slices.Equal(got, []byte{4, 5}) {
+			t.Errorf("the records are %v", got)
+		}
+	}
+	want(t, addShared(6), ErrTaken) // an older page that resumes cannot save
+	ok(t, addShared(4))             // the old records are gone
 }
 
 func TestServersOfARoom(t *testing.T) {

@@ -26,6 +26,10 @@
 //	servers  id       Server
 //	records  [id, n]  Uint8Array, unless the records are in files
 //
+// Each server has its records in a database of its own, NAME/ID, with the same schema. A process that is stopped within
+// a transaction blocks its whole database, which would otherwise stall the other tabs. Older versions kept all records
+// in the shared database: see records.migrate.
+//
 // Any change to these stores or their values needs a new schema version, and a migration that preserves the data of
 // every released version: see upgrade. A page that is older than the data leaves it untouched.
 //

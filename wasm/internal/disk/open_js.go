@@ -51,8 +51,8 @@ func Open(name string) (*Disk, error) {
 // chooseBackend decides between OPFS and IndexedDB. The choice must not change while this browser has servers,
 // because their records would appear to be deleted.
 func (d *Disk) chooseBackend(name string) error {
-	var servers []Server
-	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {
+	servers, err := d.allServers()
+	if err != nil {
 		return err
 	}
 	inFiles := slices.ContainsFunc(servers, func(s Server) bool { return s.Files })
@@ -128,6 +128,20 @@ func open(name string, version int) (*Disk, error) {
 		off()
 	}
 	return newDisk(request.Get("result")), nil
+}
+
+// deleteDatabase deletes a database. If a suspended tab has it open, the browser deletes it later.
+func deleteDatabase(name string) error {
+	request, answer := js.Global().Get("indexedDB").Call("deleteDatabase", name), make(chan error, 2)
+	defer browser.On(request, "onsuccess", func(js.Value) { answer <- nil })()
+	defer browser.On(request, "onblocked", func(js.Value) { answer <- nil })()
+	defer browser.On(request, "onerror", func(js.Value) { answer <- domError(request.Get("error")) })()
+	select {
+	case err := <-answer:
+		return err
+	case <-time.After(busyTimeout):
+		return ErrBusy
+	}
 }
 
 // firstReleased is the oldest released version of the database schema after version 2. Versions 3 to 6 were never

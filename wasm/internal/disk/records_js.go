@@ -15,6 +15,7 @@ import (
 // records is a wal.Store in IndexedDB: see the package comment. An empty record marks a takeover by another tab.
 type records struct {
 	disk *Disk
+	own  *Disk // the server's database; nil until it is first used
 	id   raft.ID
 	next int // number of the next record
 }
@@ -26,11 +27,71 @@ func keysBelow(id raft.ID, n int) js.Value {
 	return js.Global().Get("IDBKeyRange").Call("bound", key(id, 0), key(id, n), false, true)
 }
 
+// databaseOf returns the name of a server's own database.
+func (d *Disk) databaseOf(id raft.ID) string { return d.name + "/" + id.String() }
+
+// run runs a transaction in the server's database, which it opens if necessary.
+func (r *records) run(body func(t *tx)) (err error) {
+	if r.disk.broken != nil {
+		return r.disk.broken
+	}
+	if r.own == nil {
+		if r.own, err = open(r.disk.databaseOf(r.id), schemaVersion); err != nil {
+			return err
+		}
+		r.own.timeout = r.disk.timeout
+		r.own.OnLost(func(err error) {
+			if r.disk.claims.id == r.id {
+				r.disk.closeWith(err)
+			}
+		})
+	}
+	return r.own.run(storeRecords, body)
+}
+
+// migrate moves the records that an older version has left in the shared database. It can be repeated after a crash at
+// any step. An empty record stays behind, which fences off an older page that is suspended.
+func (r *records) migrate() error {
+	all, count := keysBelow(r.id, math.MaxInt), 0
+	err := r.run(func(t *tx) { t.then(t.store(storeRecords).Call("count"), func(n js.Value) { count = n.Int() }) })
+	if err != nil || count > 0 {
+		return err
+	}
+	var keys, values js.Value
+	fence := 0
+	err = r.disk.run(storeRecords, func(t *tx) {
+		store := t.store(storeRecords)
+		t.then(store.Call("getAll", all), func(v js.Value) { values = v })
+		t.then(store.Call("getAllKeys", all), func(k js.Value) {
+			if keys = k; keys.Length() > 0 {
+				fence = keys.Index(keys.Length()-1).Index(1).Int() + 1
+				store.Call("add", browser.Array(nil), key(r.id, fence))
+			}
+		})
+	})
+	if err != nil || fence == 0 {
+		return err
+	}
+	err = r.run(func(t *tx) {
+		t.limit.Stop() // the copy takes as long as the data needs
+		for i := range keys.Length() {
+			t.store(storeRecords).Call("add", values.Index(i), keys.Index(i))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("delete", keysBelow(r.id, fence)) })
+}
+
 // Load implements wal.Store. It also takes the server over, so a tab that loaded it earlier can no longer write.
 func (r *records) Load(f func(record []byte) error) error {
+	if err := r.migrate(); err != nil {
+		return err
+	}
 	var values js.Value
 	first := 1
-	err := r.disk.run(storeRecords, func(t *tx) {
+	err := r.run(func(t *tx) {
 		store, all := t.store(storeRecords), keysBelow(r.id, math.MaxInt)
 		t.then(store.Call("getAll", all), func(v js.Value) { values = v })
 		t.then(store.Call("getAllKeys", all), func(keys js.Value) {
@@ -75,9 +136,9 @@ func (r *records) Replace(record []byte) error {
 }
 
 // write adds a record. It issues all requests at once and commits explicitly, so the transaction completes even if
-// this tab is suspended. There is no timeout.
+// this tab is frozen, though not if its process is stopped. There is no timeout.
 func (r *records) write(record []byte, then func(store js.Value)) error {
-	err := r.disk.run(storeRecords, func(t *tx) {
+	err := r.run(func(t *tx) {
 		t.limit.Stop()
 		store := t.store(storeRecords)
 		// Copy into a new array, because the browser would store the whole buffer behind a view.
@@ -94,15 +155,19 @@ func (r *records) HasSpace() error {
 	data := make([]byte, wal.SpaceNeeded)
 	rand.Read(data) // random data, because browsers compress zeros
 	space := js.ValueOf([]any{"space", r.id.String()})
-	err := r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("put", browser.Array(data), space) })
+	err := r.run(func(t *tx) { t.store(storeRecords).Call("put", browser.Array(data), space) })
 	if err != nil {
 		return err
 	}
-	return r.disk.run(storeRecords, func(t *tx) { t.store(storeRecords).Call("delete", space) })
+	return r.run(func(t *tx) { t.store(storeRecords).Call("delete", space) })
 }
 
 // Close implements wal.Store.
 func (r *records) Close() error {
 	r.disk.claims.release(r.id)
+	if r.own != nil {
+		r.own.Close()
+		r.own = nil
+	}
 	return nil
 }

@@ -142,8 +142,8 @@ func (d *Disk) DeleteRoom(room string) error {
 // retireRoom atomically deletes a room's record, marks the room's servers as archived with an empty log, and returns
 // those servers. No tab starts them afterwards. If the caller fails to delete them, Disk.Servers does so later.
 func (d *Disk) retireRoom(room string) ([]Server, error) {
-	var servers []Server
-	if err := d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &servers, func() {}) }); err != nil {
+	servers, err := d.allServers()
+	if err != nil {
 		return nil, err
 	}
 	servers = slices.DeleteFunc(servers, func(s Server) bool { return s.Room != room })
@@ -157,7 +157,7 @@ func (d *Disk) retireRoom(room string) ([]Server, error) {
 		}
 		defer store.Close()
 	}
-	err := d.run([]any{storeRooms, storeServers}, func(t *tx) {
+	err = d.run([]any{storeRooms, storeServers}, func(t *tx) {
 		t.store(storeRooms).Call("delete", room)
 		for _, s := range servers {
 			s.ChangedAt, s.ArchiveReason, s.LastIndex = max(Now(), s.ChangedAt+1), "deleted", 0

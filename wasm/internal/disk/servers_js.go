@@ -2,9 +2,11 @@ package disk
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft"
@@ -39,6 +41,26 @@ type Server struct {
 	Extra bool `json:"extra"`
 }
 
+// ownDatabaseMark follows the stored Room of a server that has its own database. It hides the server from older
+// versions, which would find no records and delete it.
+const ownDatabaseMark = "/own"
+
+func (d *Disk) putServer(t *tx, s Server) {
+	if s.Files = d.claims == nil; !s.Files {
+		s.Room += ownDatabaseMark
+	}
+	t.put(storeServers, s)
+}
+
+// allServers returns the servers of all rooms.
+func (d *Disk) allServers() (all []Server, err error) {
+	err = d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &all, func() {}) })
+	for i := range all {
+		all[i].Room = strings.TrimSuffix(all[i].Room, ownDatabaseMark)
+	}
+	return all, err
+}
+
 // Kind names the storage backend, for display.
 func (d *Disk) Kind() string {
 	if d.claims != nil {
@@ -50,8 +72,7 @@ func (d *Disk) Kind() string {
 // Servers returns this browser's active and archived servers in a room, most recently used first, omitting empty
 // archives. It also deletes expired archives.
 func (d *Disk) Servers(room string) (own, archived []Server, err error) {
-	var all []Server
-	err = d.run(storeServers, func(t *tx) { t.read(storeServers, nil, &all, func() {}) })
+	all, err := d.allServers()
 	if err != nil {
 		return nil, nil, fmt.Errorf("servers of room %.80s: %w", room, err)
 	}
@@ -151,8 +172,7 @@ func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 				t.fail(ErrTaken)
 				return
 			}
-			t.put(storeServers, Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1),
-				Files: d.claims == nil, Extra: s.Extra})
+			d.putServer(t, Server{ID: s.ID, Room: room, ChangedAt: max(Now(), s.ChangedAt+1), Extra: s.Extra})
 		})
 	})
 	if err != nil {
@@ -169,8 +189,8 @@ func (d *Disk) Take(room string, s Server) (wal.Store, error) {
 func (d *Disk) Put(servers ...Server) error {
 	err := d.run(storeServers, func(t *tx) {
 		for _, s := range servers {
-			s.ChangedAt, s.Files = Now(), d.claims == nil
-			t.put(storeServers, s)
+			s.ChangedAt = Now()
+			d.putServer(t, s)
 		}
 	})
 	if err != nil {
@@ -199,6 +219,16 @@ func (d *Disk) Records(id raft.ID) (wal.Store, error) {
 	return d.openFiles(id)
 }
 
+// Archive is like Records for an archived server. It waits for a tab that is reading or closing the archive.
+func (d *Disk) Archive(id raft.ID) (wal.Store, error) {
+	store, err := d.Records(id)
+	for end := time.Now().Add(busyTimeout); errors.Is(err, ErrTaken) && time.Now().Before(end); {
+		time.Sleep(reloadPoll)
+		store, err = d.Records(id)
+	}
+	return store, err
+}
+
 // Delete deletes a server and its records. No tab may be running the server.
 func (d *Disk) Delete(id raft.ID) error {
 	err := d.run([]any{storeServers, storeRecords}, func(t *tx) {
@@ -207,6 +237,8 @@ func (d *Disk) Delete(id raft.ID) error {
 	})
 	if err == nil && d.claims == nil {
 		err = d.deleteFiles(id)
+	} else if err == nil {
+		err = deleteDatabase(d.databaseOf(id))
 	}
 	if err != nil {
 		return fmt.Errorf("delete server %v: %w", id, err)
