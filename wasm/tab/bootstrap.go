@@ -6,51 +6,61 @@ import (
 	"math/rand/v2"
 
 	"tabraft/raft"
+	"tabraft/raft/kv"
 	"tabraft/raft/node/wal"
+	"tabraft/raft/util/lineage"
 )
 
 // This file writes the storage of a new cluster's first server: see force_cluster.go.
 
+// A cluster's ID starts with a generation of 16 bits. Older versions count forced clusters in it, and give up their own
+// cluster for any greater ID whose generation is not 0. So it stays 0, unless an older version has raised it.
 const (
 	generationShift = 48
-	// maxGeneration is the largest generation of a cluster (see force_cluster.go). If two clusters have both reached
-	// it, the random part of their IDs decides which one wins.
-	maxGeneration = 1<<16 - 1
+	maxGeneration   = 1<<16 - 1
 )
 
-// A ForceRequest holds the parameters for forcing a new cluster after a permanent loss of quorum: see force_cluster.go.
+// A ForceRequest holds the parameters for forcing a new cluster: see force_cluster.go.
 type ForceRequest struct {
 	// From is the server whose log the new cluster inherits.
 	From raft.ID
-	// After is the greatest known cluster ID. The new cluster gets a greater one.
+	// After is the greatest known cluster ID.
 	After uint64
+	// Discard has the histories that a person has given up in favor of the new one.
+	Discard []lineage.Record
 }
 
-// newCluster returns a cluster ID made of a generation and the upper bits of a unique random ID.
-func newCluster(generation uint64, unique raft.ID) uint64 {
-	return min(generation, maxGeneration)<<generationShift | uint64(unique)>>(64-generationShift)
+// newCluster returns a cluster ID that ends with the upper bits of a unique random ID. Servers of older versions do not
+// leave it for the cluster after.
+func newCluster(after uint64, unique raft.ID) uint64 {
+	generation := after >> generationShift
+	if generation > 0 {
+		generation = min(generation+1, maxGeneration)
+	}
+	return generation<<generationShift | uint64(unique)>>(64-generationShift)
 }
 
-// replacesCluster reports whether one cluster supersedes another, whose servers must then join it. That is the case if
-// the first cluster has the greater ID and was forced.
-func replacesCluster(other, old uint64) bool { return other > old && other>>generationShift > 0 }
+// readLog reads and applies the log of a server that is not running.
+func readLog(from wal.Store) (meta wal.Meta, stored raft.Stored, state logState, err error) {
+	log, err := wal.Open(from)
+	if err != nil {
+		return meta, stored, state, err
+	}
+	defer log.Close()
+	if stored, err = log.Load(); err == nil {
+		state, err = replay(stored.Snapshot, stored.Entries)
+	}
+	return log.Meta(), stored, state, err
+}
 
-// writeForcedCluster copies a log from one store to another, for a new server with the given id. It appends a
-// configuration in which that server is the only voter. The parameter after is ForceRequest.After.
-func writeForcedCluster(to, from wal.Store, id raft.ID, after uint64) error {
-	old, err := wal.Open(from)
+// writeForcedCluster copies a log from one store to another, for a new server with the given id. It appends the new
+// cluster's ancestry, and a configuration in which that server is the only voter.
+func writeForcedCluster(to, from wal.Store, id raft.ID, f ForceRequest) error {
+	meta, stored, state, err := readLog(from)
 	if err != nil {
 		return err
 	}
-	defer old.Close()
-	stored, err := old.Load()
-	if err != nil {
-		return err
-	}
-	last := uint64(len(stored.Entries))
-	if stored.Snapshot != nil {
-		last += stored.Snapshot.Index
-	}
+	last := state.last.Index
 	if last == 0 {
 		return errors.New("the log is empty")
 	}
@@ -59,16 +69,23 @@ func writeForcedCluster(to, from wal.Store, id raft.ID, after uint64) error {
 		return err
 	}
 	defer log.Close()
-	meta := old.Meta()
-	meta.ID, meta.Cluster = id, newCluster(max(after, meta.Cluster)>>generationShift+1, id)
+	history := state.history(meta.Cluster)
+	meta.ID, meta.Cluster = id, newCluster(max(f.After, meta.Cluster), id)
+	history.Record = history.Continue(meta.Cluster)
+	history.discard(f.Discard)
 	crand.Read(meta.Secret[:]) // never fails
 	if err := log.SetMeta(meta); err != nil {
 		return err
 	}
-	alone := raft.Configuration{Voters: []raft.ID{id}}
-	save := &raft.Save{HardState: stored.HardState, Snapshot: stored.Snapshot,
-		Entries: append(stored.Entries, raft.Entry{Index: last + 1, Term: stored.HardState.Term,
-			Kind: raft.EntryConfiguration, Data: alone.Encode()})}
+	record := kv.Command{Op: kv.Put, Session: last + 1, Seq: 1, Done: 1, Key: historyKey, Value: history.encode()}
+	if err := record.Check(); err != nil {
+		return err
+	}
+	alone, term := raft.Configuration{Voters: []raft.ID{id}}, stored.HardState.Term
+	save := &raft.Save{HardState: stored.HardState, Snapshot: stored.Snapshot, Entries: append(stored.Entries,
+		raft.Entry{Index: last + 1, Term: term, Kind: raft.EntryCommand, Data: encode(&kv.Command{Op: kv.OpenSession})},
+		raft.Entry{Index: last + 2, Term: term, Kind: raft.EntryCommand, Data: encode(&record)},
+		raft.Entry{Index: last + 3, Term: term, Kind: raft.EntryConfiguration, Data: alone.Encode()})}
 	save.HardState.Vote = raft.None
 	return saveAndWait(log, save)
 }

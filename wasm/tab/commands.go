@@ -64,6 +64,10 @@ func (inc *incarnation) execute(c kv.Command, done func(Result, *node.Failure)) 
 		inc.s.presence.track(&c, false)
 	}
 	inc.commands.do(c, func(a Result, err *node.Failure) {
+		if err == nil && inc.histories.yielding.Load() {
+			a, err = Result{}, newFailure(CodeUncertain,
+				"this server is joining another history of the room; the command may have been executed or not")
+		}
 		if err == nil && c.Op == kv.Update {
 			inc.s.presence.track(&c, true)
 		}

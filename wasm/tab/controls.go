@@ -23,6 +23,18 @@ func (s *Server) CaughtUp() bool {
 	return st.Configuration.IsMember(s.id) && st.ConfigurationIndex <= st.LastApplied
 }
 
+// HasState reports whether this server's key-value store is worth showing: the server has caught up, or has applied all
+// that it can without a leader.
+func (s *Server) HasState() bool {
+	inc, _ := s.current()
+	if inc == nil {
+		return false
+	}
+	st := inc.node.Status()
+	return s.CaughtUp() || st.Configuration.IsMember(s.id) && st.Leader == raft.None &&
+		0 < st.CommitIndex && st.CommitIndex <= st.LastApplied
+}
+
 // Map returns this server's copy of the key-value store, which is empty while the server is stopped.
 func (s *Server) Map() *kv.Map {
 	if inc, _ := s.current(); inc != nil {

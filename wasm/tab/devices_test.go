@@ -20,16 +20,16 @@ import (
 	"tabraft/wasm/tab/view"
 )
 
-// This file is the fixture of quorum_test.go: a room of several devices in virtual time. Each device has tabs and
-// stored servers, and does what a browser's pages do: it reopens stored servers, and runs extras.
+// This file is the fixture of quorum_test.go and visits_test.go: a room of several devices in virtual time. Each device
+// has tabs and stored servers, and does what a browser's pages do: it reopens and replaces servers, and runs extras.
 
 type deviceRoom struct {
 	*world
 	quorum  view.QuorumKind
 	devices []*device // the first one has created the room
 
-	mu      sync.Mutex        // guards the fields below, and those of the devices
-	acked   map[uint64]string // the key of each acknowledged write, by log index
+	mu      sync.Mutex           // guards the fields below, and those of the devices
+	acked   map[[2]uint64]string // the key of each acknowledged write, by cluster and log index
 	written int
 	over    bool
 }
@@ -41,7 +41,7 @@ type device struct {
 	browser *meshtest.Browser
 	created bool // its storage marks it as the room's creator
 	isOld   bool // the device runs an older version, without dynamic quorums
-	stored  []*memoryHome
+	storage *crashStorage
 	running []*Server // the servers of its tabs, and their extras
 	side    int       // only devices on the same side can communicate
 }
@@ -49,14 +49,15 @@ type device struct {
 // withDeviceRoom runs a test with n devices, none of which has opened the room yet.
 func withDeviceRoom(t *testing.T, quorum view.QuorumKind, n int, test func(t *testing.T, p *deviceRoom)) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &deviceRoom{world: newVirtualWorld(t), quorum: quorum, acked: map[uint64]string{}}
+		p := &deviceRoom{world: newVirtualWorld(t), quorum: quorum, acked: map[[2]uint64]string{}}
 		p.settings.RemoveAfterMs = 5000
 		for i := range n {
 			latency := time.Duration(1+p.intN(50)) * time.Millisecond
 			p.devices = append(p.devices, &device{p: p, id: raft.ID(0xd0 + i), latency: latency,
-				browser: meshtest.NewBrowser()})
+				browser: meshtest.NewBrowser(), storage: &crashStorage{w: p.world}})
 		}
-		p.devices[0].created, p.devices[0].stored = true, []*memoryHome{p.creatorHome()}
+		p.devices[0].created = true
+		p.devices[0].storage.take(raft.None, true).Close()
 		defer func() {
 			p.mu.Lock()
 			p.over = true
@@ -76,11 +77,38 @@ func (p *deviceRoom) intN(n int) int { return int(p.nextRandom() >> 1 % uint64(n
 func (d *device) open() *Server {
 	d.p.mu.Lock()
 	defer d.p.mu.Unlock()
-	i := slices.IndexFunc(d.stored, func(h *memoryHome) bool { return !d.runs(h.id) })
-	if i < 0 {
-		i, d.stored = len(d.stored), append(d.stored, d.p.newHome())
+	return d.start(cmp.Or(d.storage.free()...), raft.None)
+}
+
+func (p *deviceRoom) isOver() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.over
+}
+
+// replace starts a tab's next server, after its previous one has ended.
+func (d *device) replace(id, page raft.ID, why error) {
+	d.p.mu.Lock()
+	defer d.p.mu.Unlock()
+	if !d.runs(id) || !Rejoins(why) {
+		return
 	}
-	return d.start(d.stored[i], raft.None)
+	d.running = slices.DeleteFunc(d.running, func(s *Server) bool { return s.id == id })
+	if !d.p.over && (page == raft.None || why == ErrForcedNewCluster) {
+		d.start(cmp.Or(d.storage.free()...), page)
+	}
+}
+
+// freeze suspends a tab for a while. It stays listed by the signaling server, and its messages wait.
+func (d *device) freeze(s *Server, duration time.Duration) {
+	s.Faults().Isolate(true)
+	for _, tab := range []*meshtest.Tab{s.cfg.Broadcaster.(*meshtest.Tab), s.cfg.network.(*meshtest.Host).Tab} {
+		tab.Freeze()
+		time.AfterFunc(duration, func() {
+			s.Faults().Isolate(false)
+			tab.Thaw()
+		})
+	}
 }
 
 func (d *device) runs(id raft.ID) bool {
@@ -88,14 +116,19 @@ func (d *device) runs(id raft.ID) bool {
 }
 
 // start starts a tab's own server or, if page is not None, an extra of that tab. The caller holds mu.
-func (d *device) start(home *memoryHome, page raft.ID) *Server {
+func (d *device) start(id, page raft.ID) *Server {
+	home := d.storage.take(id, false)
 	p, network := d.p, d.p.network.Host()
 	network.Delay(d.latency)
 	cfg := Config{Room: p.room, Guest: !d.created, Device: d.id, Kind: signaling.KindTab, Store: home,
 		Clock: p.clock, Broadcaster: d.browser.Tab(), network: network, Signal: "ws://" + p.addr + signaling.Path,
 		Logger: slog.New(slog.DiscardHandler), Seed: p.nextRandom(), Settings: p.settings, isOld: d.isOld}
+	cfg.Ended = func(why error) {
+		home.Close()
+		go d.replace(home.ID(), page, why)
+	}
 	if page == raft.None {
-		cfg.Extras = &Extras{Stored: d.storedIDs, Run: func(ids []raft.ID) { go d.runExtras(ids, home.id) }}
+		cfg.Extras = &Extras{Stored: d.storedIDs, Run: func(ids []raft.ID) { go d.runExtras(ids, home.ID()) }}
 		if !d.isOld {
 			cfg.Quorum = p.quorum
 		}
@@ -108,23 +141,14 @@ func (d *device) start(home *memoryHome, page raft.ID) *Server {
 	return s
 }
 
-func (d *device) storedIDs() (ids []raft.ID, err error) {
-	d.p.mu.Lock()
-	defer d.p.mu.Unlock()
-	for _, h := range d.stored {
-		if !d.runs(h.id) {
-			ids = append(ids, h.id)
-		}
-	}
-	return ids, nil
-}
+func (d *device) storedIDs() ([]raft.ID, error) { return d.storage.free(), nil }
 
 func (d *device) runExtras(ids []raft.ID, page raft.ID) {
 	d.p.mu.Lock()
 	defer d.p.mu.Unlock()
-	for _, h := range d.stored {
-		if slices.Contains(ids, h.id) && !d.runs(h.id) && d.runs(page) && !d.p.over {
-			d.start(h, page)
+	for _, id := range d.storage.free() {
+		if slices.Contains(ids, id) && d.runs(page) && !d.p.over {
+			d.start(id, page)
 		}
 	}
 }
@@ -177,8 +201,8 @@ func (p *deviceRoom) connect() {
 	for _, from := range p.devices {
 		for _, s := range from.running {
 			for _, to := range p.devices {
-				for _, h := range to.stored {
-					s.Faults().Set(h.id, node.Fault{Block: from.side != to.side})
+				for _, id := range to.storage.all() {
+					s.Faults().Set(id, node.Fault{Block: from.side != to.side})
 				}
 			}
 		}
@@ -208,10 +232,11 @@ func (d *device) write() bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if other, taken := p.acked[r.Index]; taken {
+	entry := [2]uint64{servers[0].cfg.Store.Cluster(), r.Index}
+	if other, taken := p.acked[entry]; taken {
 		p.t.Errorf("two histories: both %q and %q were acknowledged as entry %d", other, key, r.Index)
 	}
-	p.acked[r.Index] = key
+	p.acked[entry] = key
 	return true
 }
 
@@ -258,8 +283,8 @@ func (d *device) voters() (ids []raft.ID) {
 	d.p.mu.Lock()
 	defer d.p.mu.Unlock()
 	for _, owner := range d.p.devices {
-		for _, h := range owner.stored {
-			if slices.Contains(conf.Voters, h.id) {
+		for _, id := range owner.storage.all() {
+			if slices.Contains(conf.Voters, id) {
 				ids = append(ids, owner.id)
 			}
 		}
@@ -270,15 +295,20 @@ func (d *device) voters() (ids []raft.ID) {
 // eventually waits until a condition holds, and describes all servers if it does not.
 func (p *deviceRoom) eventually(what string, holds func() bool) {
 	p.t.Helper()
-	for end := time.Now().Add(30 * time.Second); !holds(); time.Sleep(100 * time.Millisecond) {
+	p.within(30*time.Second, what, holds)
+}
+
+func (p *deviceRoom) within(limit time.Duration, what string, holds func() bool) {
+	p.t.Helper()
+	for end := time.Now().Add(limit); !holds(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().Before(end) {
 			continue
 		}
 		for _, d := range p.devices {
 			for _, s := range d.servers() {
 				st := s.State()
-				p.t.Logf("device %v, server %v: %s %+v %+v %s",
-					d.id, s.id, st.Role, st.Voting, st.Configuration, st.Reason)
+				p.t.Logf("device %v, server %v of %s: %s %+v %+v %+v %s",
+					d.id, s.id, st.Cluster, st.Role, st.Conflicts, st.Waiting, st.Configuration.Text, st.Reason)
 			}
 		}
 		p.t.Fatalf("timed out waiting until %s", what)

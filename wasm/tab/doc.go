@@ -22,6 +22,8 @@
 //	store.go, store_js.go, store_native.go     persistent state; migrate_v2.go reads old directories
 //	open_js.go, extras.go, memory_js.go        starting servers in a page
 //	controls.go, room.go, force_cluster.go     administration: membership, key rotation, disaster recovery
+//	history.go, conflict.go, choose.go,
+//	read_history.go                            a room with several histories
 //	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
 //	state.go, telemetry.go, hubs.go,
 //	diagnostics.go, elections.go               state for display

@@ -487,6 +487,7 @@ func (h *memoryHome) storedRoom() client.Room {
 
 func (h *memoryHome) ForceNewCluster(ForceRequest, uint64) error { return errors.New("see drawer") }
 func (h *memoryHome) Archived() []view.Kept                      { return nil }
+func (h *memoryHome) ReadArchive(raft.ID) (*kv.Map, error)       { return nil, errors.ErrUnsupported }
 func (h *memoryHome) ArchiveCopy(uint64)                         {}
 
 func (h *memoryHome) Archive(view.Problem, uint64) error {

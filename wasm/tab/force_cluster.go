@@ -1,11 +1,11 @@
 package tab
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
+	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/util/lineage"
 	"tabraft/wasm/tab/view"
 )
 
@@ -13,93 +13,100 @@ import (
 // the quorum is permanently lost, or to recover the state of a server that was removed or replaced.
 //
 // A new server inherits the old server's whole log, including uncommitted entries, because the lost majority may have
-// acknowledged some of them. The new server is the only voter of the new cluster. The old server and all others are
-// archived, and their tabs join as new servers. So no server, ID or message belongs to two clusters, and packages raft
-// and node need no special code.
-//
-// # Which cluster wins
-//
-// A cluster's ID starts with its generation, which counts the forced clusters. When two clusters meet and the one with
-// the greater ID was forced, that cluster wins, and the other's servers join it. So the room converges even if two
-// users force a cluster at the same time. Two clusters of generation 0 result from copied or deleted storage, and both
-// keep running until a user forces a new one.
+// acknowledged some of them. The new server is the only voter of the new cluster, and records where it branched off.
+// The old server is archived, and conflict.go decides about the others. So no server, ID or message belongs to two
+// clusters, and packages raft and node need no special code.
 
-// ForceNewCluster forces a new cluster from an archived server in State.Kept or, if from is raft.None, from the
-// connected member with the most up-to-date log. It does not wait for completion.
+// ForceNewCluster forces a new cluster from the connected member with the most up-to-date log. If from is set,
+// it restores that archived server of State.Kept in place of the current history. It may block.
 func (s *Server) ForceNewCluster(from raft.ID) error {
 	inc, err := s.running()
 	if err != nil {
 		return err
 	}
-	state := s.State()
+	// The node reports a divergence a moment before the other side's record arrives.
+	for waited := time.Duration(0); waited < view.StaleAfter && len(inc.conflicts()) == 0 &&
+		len(view.OtherHistory(inc.node.Status())) > 0; waited += choosePoll {
+		time.Sleep(choosePoll)
+	}
+	state, conflicts := s.State(), inc.conflicts()
 	switch {
 	case from != raft.None:
-		if !slices.ContainsFunc(state.Kept, func(k view.Kept) bool { return k.ID == from }) {
-			return newFailure(CodeInvalid, "this browser has no archived server "+from.String())
-		}
-	case len(state.Gone) == 0 && len(inc.node.Status().Foreign) == 0:
+		return inc.restoreArchive(from)
+	case len(conflicts) > 0 && !slices.ContainsFunc(conflicts, inc.wasForced):
+		return s.Choose(raft.None) // copied or restored storage, for which this call has always been the remedy
+	case !state.OffersFound() && len(conflicts) > 0:
+		return newFailure(CodeInvalid, "this room has a conflict between two histories. Resolve it with choose()")
+	case !state.OffersFound():
 		return newFailure(CodeInvalid, "this room's cluster has a quorum, or may soon regain one")
-	default:
-		if from = inc.bestLogSource(); from != s.id {
-			if !inc.mesh.Send(from, []byte{frameForceCluster}) &&
-				!inc.mesh.Send(inc.telemetry.reportOf(from).via, []byte(string(frameForceCluster)+from.String())) {
-				return fmt.Errorf("%s, which has the longest log, is not connected to this server. Try again",
-					view.Name(from))
-			}
-			return nil
-		}
+	case state.Role == view.RoleJoining && state.Predecessor() != raft.None:
+		go inc.forceNewCluster(state.Predecessor(), nil)
+		return nil
 	}
-	go inc.forceNewCluster(from)
+	if from = inc.bestLogSource(); from == s.id || !inc.mesh.Send(from, []byte{frameForceCluster}) {
+		go inc.forceNewCluster(s.id, nil)
+	}
+	return nil
+}
+
+// wasForced reports whether a forced cluster has led to a conflict.
+func (inc *incarnation) wasForced(r rival) bool {
+	cluster := inc.node.Status().Cluster
+	text, _ := inc.machine.Get(historyKey)
+	return r.ID != cluster && (r.isOld() || max(r.ID, cluster)>>generationShift > 0 ||
+		len(r.Ancestry)+len(decodeHistory(text, cluster).Ancestry) > 0)
+}
+
+// isStuck reports whether this server's cluster needs a person to continue.
+func (s *Server) isStuck() bool {
+	state := s.State()
+	return state.OffersFound()
+}
+
+func (s *Server) hasArchive(id raft.ID) bool {
+	return slices.ContainsFunc(s.cfg.Store.Archived(), func(k view.Kept) bool { return k.ID == id })
+}
+
+// restoreArchive forces a new cluster from an archived server, and discards the current history.
+func (inc *incarnation) restoreArchive(id raft.ID) error {
+	if !inc.s.hasArchive(id) {
+		return newFailure(CodeInvalid, "this browser has no archived server "+id.String())
+	}
+	var discard []lineage.Record
+	if state, err := inc.logState(); err == nil && state.last.Index > 0 {
+		discard = append(discard, state.history(inc.node.Status().Cluster).Record)
+	}
+	go inc.forceNewCluster(id, discard)
 	return nil
 }
 
 // forceNewCluster stops this server, and starts a new cluster from the given server's log.
-func (inc *incarnation) forceNewCluster(from raft.ID) {
-	st := inc.node.Status()
-	after := st.Cluster
-	for _, cluster := range st.Foreign {
-		after = max(after, cluster)
+func (inc *incarnation) forceNewCluster(from raft.ID, discard []lineage.Record) {
+	after := inc.node.Status().Cluster
+	for _, r := range discard {
+		after = max(after, r.ID)
 	}
-	inc.s.endAndForce(inc.number, ForceRequest{From: from, After: after})
+	inc.s.endAndForce(inc.number, ForceRequest{From: from, After: after, Discard: discard})
 }
 
-// handleForeignClusters stops this server if a forced cluster has replaced this server's cluster. It also sends a
-// digest to members whose committed entries diverge from this server's, since they may not have noticed the divergence
-// yet.
-func (inc *incarnation) handleForeignClusters() {
-	st := inc.node.Status()
-	for id, cluster := range st.Foreign {
-		if replacesCluster(cluster, st.Cluster) {
-			inc.s.end(inc.number, ErrReplaced)
-			return
-		}
-		if cluster == st.Cluster {
-			inc.mesh.Send(id, inc.greeting(id))
-		}
+// greetDiverged sends a digest to members whose committed entries diverge from this server's, since they may not have
+// noticed the divergence yet.
+func (inc *incarnation) greetDiverged() {
+	for _, id := range view.OtherHistory(inc.node.Status()) {
+		inc.mesh.Send(id, inc.greeting(id))
 	}
 }
 
-// bestLogSource returns the server whose log should start a forced cluster: the leader or, without one, the connected
-// member with the most up-to-date log (section 5.4.1). If committed histories have diverged, the user picks a history
-// by forcing the cluster from a tab that has it. So in that case the result is this server's leader or, without one,
-// this server.
+// bestLogSource returns the connected server of this history with the most up-to-date log (section 5.4.1). Among equal
+// logs, all servers choose the same one, and prefer a version that records the branch.
 func (inc *incarnation) bestLogSource() raft.ID {
 	st := inc.node.Status()
-	switch {
-	case st.Leader != raft.None && st.Foreign[st.Leader] == 0:
-		return st.Leader
-	case len(view.OtherHistory(st)) > 0:
-		return inc.s.id
-	}
-	best, own := inc.s.id, inc.digest()
-	for _, m := range inc.s.State().Members {
-		kn := inc.telemetry.reportOf(m.ID)
-		d := kn.digest
-		order := cmp.Or(cmp.Compare(d.LastTerm, own.LastTerm), cmp.Compare(d.LastIndex, own.LastIndex),
-			cmp.Compare(m.ID, best))
-		if m.Transport != "" && kn.at > 0 && order > 0 {
-			best, own = m.ID, d
+	best := neighbor{digest: inc.digest(), id: st.ID}
+	for _, n := range inc.neighbors(st) {
+		order := lineage.Compare(n.last(), best.last())
+		if !n.foreign && (order > 0 || order == 0 && !n.isOld() && (best.isOld() || n.id > best.id)) {
+			best = n
 		}
 	}
-	return best
+	return best.id
 }

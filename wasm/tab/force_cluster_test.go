@@ -3,6 +3,7 @@
 package tab
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,6 +53,7 @@ type crashStore struct {
 	taken        bool
 	draft        bool
 	archived     view.Problem
+	lastIndex    uint64
 }
 
 var errCrash = errors.New("the browser crashed")
@@ -108,40 +110,44 @@ func (s *crashStorage) draft(id raft.ID) *crashStore {
 }
 
 // replace archives a server. If successor is not nil, it is a draft that becomes the replacement.
-func (s *crashStorage) replace(d, successor *crashStore, why view.Problem) error {
+func (s *crashStorage) replace(d, successor *crashStore, why view.Problem, lastIndex uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d.archived = why
+	d.archived, d.lastIndex = why, lastIndex
 	if successor != nil {
 		successor.draft = false
 	}
 	return nil
 }
 
-func (h *crashHome) Archive(problem view.Problem, _ uint64) error {
-	return h.crashStore.crashStorage.replace(h.crashStore, nil, problem)
+func (h *crashHome) Archive(problem view.Problem, lastIndex uint64) error {
+	return h.crashStore.crashStorage.replace(h.crashStore, nil, problem, lastIndex)
 }
 
-func (h *crashHome) ForceNewCluster(f ForceRequest, _ uint64) error {
+func (h *crashHome) ForceNewCluster(f ForceRequest, lastIndex uint64) error {
 	h.log.Close()
 	s := h.crashStore.crashStorage
 	to := s.draft(raft.ID(s.w.nextRandom()))
-	i := slices.IndexFunc(s.stores, func(d *crashStore) bool { return d.id == f.From })
-	if err := writeForcedCluster(to, s.stores[i], to.id, f.After); err != nil {
+	if err := writeForcedCluster(to, s.find(f.From), to.id, f); err != nil {
 		return err
 	}
-	return s.replace(h.crashStore, to, "founded")
+	return s.replace(h.crashStore, to, "founded", lastIndex)
 }
 
 func (h *crashHome) Archived() (kept []view.Kept) {
 	h.crashStore.crashStorage.mu.Lock()
 	defer h.crashStore.crashStorage.mu.Unlock()
-	for _, d := range h.crashStore.crashStorage.stores {
+	for _, d := range slices.Backward(h.crashStore.crashStorage.stores) {
 		if d.archived != "" {
-			kept = append(kept, view.Kept{ID: d.id, Why: d.archived})
+			kept = append(kept, view.Kept{ID: d.id, Why: d.archived, LastIndex: d.lastIndex})
 		}
 	}
 	return kept
+}
+
+func (h *crashHome) ReadArchive(id raft.ID) (*kv.Map, error) {
+	_, _, state, err := readLog(h.crashStore.crashStorage.find(id))
+	return state.values, err
 }
 
 func (h *crashHome) Kind() string   { return "memory" }
@@ -149,28 +155,55 @@ func (h *crashHome) Outdated() bool { return false }
 
 func (h *crashHome) Close() {
 	h.logStore.Close()
+	h.crashStore.crashStorage.mu.Lock()
+	defer h.crashStore.crashStorage.mu.Unlock()
 	h.crashStore.taken = false
+}
+
+// ids returns the matching servers, the newest first.
+func (s *crashStorage) ids(such func(*crashStore) bool) (ids []raft.ID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range slices.Backward(s.stores) {
+		if such(d) {
+			ids = append(ids, d.id)
+		}
+	}
+	return ids
+}
+
+func (s *crashStorage) all() []raft.ID { return s.ids(func(*crashStore) bool { return true }) }
+
+func (s *crashStorage) free() []raft.ID {
+	return s.ids(func(d *crashStore) bool { return !d.taken && !d.draft && d.archived == "" })
+}
+
+func (s *crashStorage) find(id raft.ID) *crashStore {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.stores[slices.IndexFunc(s.stores, func(d *crashStore) bool { return d.id == id })]
 }
 
 // open opens a tab, which claims the most recent free server or creates a new one.
 func (s *crashStorage) open() *testServer {
 	s.w.t.Helper()
-	d := (*crashStore)(nil)
-	for _, free := range s.stores {
-		if !free.taken && !free.draft && free.archived == "" {
-			d = free
-		}
-	}
-	fresh := d == nil
+	return s.w.start(signaling.KindTab, s.take(cmp.Or(s.free()...), len(s.w.all()) == 0))
+}
+
+// take opens a stored server, or a new one for raft.None.
+func (s *crashStorage) take(id raft.ID, bootstraps bool) *crashHome {
+	fresh := id == raft.None
 	if fresh {
-		d = s.draft(raft.ID(s.w.nextRandom()))
-		d.draft = false
+		id = s.draft(raft.ID(s.w.nextRandom())).id
 	}
-	d.taken = true
+	d := s.find(id)
+	s.mu.Lock()
+	d.taken, d.draft = true, false
+	s.mu.Unlock()
 	log, err := openLog(d)
 	if err == nil && fresh {
 		err = log.create(wal.Meta{Room: s.w.room.Token(), ID: d.id})
-		if err == nil && len(s.w.all()) == 0 {
+		if err == nil && bootstraps {
 			err = log.bootstrap()
 		}
 	}
@@ -179,9 +212,9 @@ func (s *crashStorage) open() *testServer {
 	}
 	log.records.newArchive = func(uint64) (wal.Store, func() error, error) {
 		copied := s.draft(raft.ID(s.w.nextRandom()))
-		return copied, func() error { return s.replace(copied, nil, "snapshot") }, nil
+		return copied, func() error { return s.replace(copied, nil, "snapshot", 1) }, nil
 	}
-	return s.w.start(signaling.KindTab, &crashHome{log, d})
+	return &crashHome{log, d}
 }
 
 // roomOf opens a room with n tabs, each with its own storage. They are connected without signaling or WebRTC.
@@ -351,7 +384,6 @@ func TestNewClusterForcedTwice(t *testing.T) {
 					w.settle(storages[1:], left[1:])
 					w.browser = here
 					w.settle(storages, left[:1])
-					left[0].must(put("here", "1"))
 					left[1].must(put("there", "1"))
 					w.move(storages[1], &left[1], here)
 				}
@@ -364,9 +396,8 @@ func TestNewClusterForcedTwice(t *testing.T) {
 	}
 }
 
-// Two servers that seemed lost were only partitioned, and continued as a majority. When they return, they join the
-// forced cluster. Their logs, with the writes since the partition, are archived, and another new cluster can be forced
-// from such a log.
+// Two servers that seemed lost were only partitioned, and continued as a majority. When they return, a person chooses
+// the forced cluster. Their logs, with the writes since the partition, are archived, and can be restored.
 func TestMajorityWasNotGone(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		storages, tabs := roomOf(t, w, 3)
@@ -388,12 +419,14 @@ func TestMajorityWasNotGone(t *testing.T) {
 
 		w.move(storages[1], &tabs[1], here)
 		w.move(storages[2], &tabs[2], here)
+		w.await("the conflict", func() bool { return tabs[2].State().Problem == view.TwoClusters })
+		must.Succeed(t, tabs[2].Choose(tabs[2].State().Conflicts[0].ID))
 		w.settle(storages, tabs)
 		if s := tabs[1]; !s.has("a", 5) || !s.has("here", 5) || !s.has("there", 0) {
 			t.Errorf("%v", s.Map().Entries())
 		}
 		kept := tabs[1].State().Kept
-		if len(kept) != 1 || kept[0].Why != "replaced" {
+		if len(kept) != 1 || kept[0].Why != "discarded" {
 			t.Fatalf("kept: %+v", kept)
 		}
 		if err := tabs[1].ForceNewCluster(kept[0].ID); err != nil {

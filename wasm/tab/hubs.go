@@ -29,7 +29,8 @@ func (inc *incarnation) roomChanged() {
 	}
 }
 
-// watchRoom updates the hubs and the quorum rule periodically and after each change, until the node stops.
+// watchRoom updates the hubs, the quorum rule and the conflicts periodically and after each change, until the node
+// stops.
 func (inc *incarnation) watchRoom() {
 	tick := time.NewTicker(hubPollInterval)
 	defer tick.Stop()
@@ -42,6 +43,8 @@ func (inc *incarnation) watchRoom() {
 		}
 		inc.updateHubs()
 		inc.updateQuorumRule()
+		inc.compareHistories()
+		inc.reads.expire(inc.s.cfg.Clock.Now())
 	}
 }
 

@@ -2,6 +2,7 @@ package tab
 
 import (
 	"cmp"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -38,6 +39,8 @@ type incarnation struct {
 	search      extrasSearch
 	diagnostics diagnostics
 	elections   electionRecorder
+	histories   histories
+	reads       historyReads
 	changed     chan struct{} // wakes watchRoom
 	polledHub   raft.ID       // the hub that updateHubs polled last
 	polledAt    time.Duration
@@ -69,6 +72,7 @@ func (s *Server) newIncarnation(number int) (*incarnation, error) {
 	})
 	inc.machine.OnWrite(func(key string) { inc.written = append(inc.written, key) })
 	inc.search.inc = inc
+	inc.reads.parts = make(chan receivedPart, 1)
 	inc.queue.inc, inc.queue.inFlight = inc, map[string]keyUse{}
 	inc.ephemeral.init(inc)
 	inc.telemetry = newTelemetry(s.cfg.Clock, inc.digest, inc.sendDigest)
@@ -160,7 +164,8 @@ func (inc *incarnation) observe(e node.Event) {
 	case node.EventApplied:
 		first, last := e.Entries[0], e.Entries[len(e.Entries)-1]
 		inc.followLink()
-		if inc.s.quorum.pending.Load() || slices.Contains(inc.written, quorumKey) {
+		if inc.s.quorum.pending.Load() || slices.Contains(inc.written, quorumKey) ||
+			slices.Contains(inc.written, historyKey) {
 			inc.roomChanged()
 		}
 		inc.ephemeral.onApplied()
@@ -182,6 +187,7 @@ func (inc *incarnation) observe(e node.Event) {
 		inc.s.emit("peer", view.PeerEvent{Reason: "members"})
 	case node.EventSnapshot, node.EventRestored:
 		inc.diagnostics.setSnapshot(nil)
+		inc.roomChanged()
 		inc.followLink()
 		inc.ephemeral.onApplied()
 		inc.s.emit("snapshot", view.SnapshotEvent{Index: e.Index, Bytes: e.Size,
@@ -199,7 +205,8 @@ func (inc *incarnation) observe(e node.Event) {
 			inc.reportRefusal(e.Peer, e.Err)
 		}
 	case node.EventForeign:
-		go inc.handleForeignClusters()
+		go inc.greetDiverged()
+		inc.roomChanged()
 		inc.s.emit("peer", view.PeerEvent{Reason: "clusters"})
 	case node.EventStorage:
 		inc.reportStorage(e.Err)
@@ -255,13 +262,13 @@ func (inc *incarnation) digest() digest {
 	inc.s.mu.Lock()
 	page, lesson := inc.s.page, inc.s.lesson
 	inc.s.mu.Unlock()
-	lastTerm := st.SnapshotTerm
-	if last := inc.node.Entries(st.LastIndex, st.LastIndex); len(last) > 0 {
-		lastTerm = last[0].Term
-	}
-	d := digest{summary: summary{view.StandingOf(st, page), lastTerm, kv.Version}, Lesson: lesson,
+	d := digest{summary: summary{view.StandingOf(st, page), inc.lastPosition(st).Term, kv.Version}, Lesson: lesson,
 		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id),
-		Connected: max(1, inc.mesh.Connected()), Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load()}
+		Connected: max(1, inc.mesh.Connected()), Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load(),
+		Cluster: st.Cluster, History: inc.histories.own.Load()}
+	if st.Leader == raft.None {
+		d.Configuration = hex.EncodeToString(st.Configuration.Encode())
+	}
 	if e := inc.elections.latest(); e != nil && e.Leader == inc.s.id {
 		d.Election = e
 	}
@@ -270,4 +277,12 @@ func (inc *incarnation) digest() digest {
 	}
 	d.Version = cmp.Or(inc.s.cfg.version, d.Version)
 	return d
+}
+
+// lastPosition returns the end of the log that st describes.
+func (inc *incarnation) lastPosition(st node.Status) raft.Position {
+	if last := inc.node.Entries(st.LastIndex, st.LastIndex); len(last) > 0 {
+		return raft.Position{Term: last[0].Term, Index: st.LastIndex}
+	}
+	return raft.Position{Term: st.SnapshotTerm, Index: st.LastIndex}
 }

@@ -248,25 +248,14 @@ func TestRemovedServerStopsOnReadOnlyDisk(t *testing.T) {
 	})
 }
 
-// A server from a different cluster is not admitted to the room, and reports why.
+// A server from a different cluster is not admitted to the room. It has no data, so it starts over.
 func TestServerOfAnotherCluster(t *testing.T) {
 	virtualWorld(t, func(t *testing.T, w *world) {
 		servers := w.tabs(2, "broadcast")
 		home := w.newHome()
 		home.cluster = servers[0].home.cluster + 1
 		s := w.start(signaling.KindTab, home)
-		w.await("it is refused", func() bool { return s.State().Problem == "other-cluster" })
-		state := s.State()
-		if state.Role != "joining" || !strings.Contains(state.Reason, "open the link in another browser") ||
-			!strings.Contains(state.Reason, fmt.Sprintf("this is cluster %016x, you belong to %016x", servers[0].home.cluster, home.cluster)) {
-			t.Errorf("%s: %s", state.Role, state.Reason)
-		}
-		w.await("there is an event for it", func() bool {
-			return s.hasEvent(func(e view.Event) bool {
-				m, ok := e.Data.(view.ErrorEvent)
-				return ok && m.Peer != raft.None && strings.Contains(m.Message, node.ErrOtherCluster.Error())
-			})
-		})
+		w.await("it asks for a new server", func() bool { return s.rejoins.Load() == 1 })
 		servers[1].must(put("k", "v"))
 		w.awaitVoters(servers...)
 		if home.Cluster() == servers[0].home.cluster {
@@ -292,9 +281,7 @@ func TestTwoClustersInOneRoom(t *testing.T) {
 		for _, s := range []*testServer{a, b, c} {
 			w.await("all servers report two clusters", func() bool {
 				state := s.State()
-				return state.Problem == "two-clusters" && strings.Contains(state.Reason, a.State().Cluster) &&
-					strings.Contains(state.Reason, b.State().Cluster) &&
-					strings.Contains(state.Reason, "press the button in one of its tabs")
+				return state.Problem == "two-clusters" && len(state.Conflicts) == 1
 			})
 			checkDisplayable(t, s.State().Problem, s.State().Reason)
 		}

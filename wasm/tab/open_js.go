@@ -1,7 +1,10 @@
 package tab
 
 import (
+	"context"
 	"errors"
+	"net/url"
+	"strings"
 	"syscall/js"
 	"time"
 
@@ -100,6 +103,27 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 // isOffline reports whether the browser knows that there is no network.
 func isOffline() bool { return js.Global().Get("navigator").Get("onLine").Equal(js.ValueOf(false)) }
 
+// watchLocalNetwork returns Config.LocalNetworkDenied. A page needs no permission to reach the server that served it.
+func (p *Page) watchLocalNetwork() (denied func() bool) {
+	signal, err := url.Parse(p.Signal)
+	navigator, name := js.Global().Get("navigator"), "local-network"
+	if err != nil || p.Signal == "" || strings.Contains(p.Base, "://"+signal.Host+"/") ||
+		!navigator.Get("permissions").Truthy() {
+		return nil
+	}
+	if isLoopback(p.Signal) {
+		name = "loopback-network"
+	}
+	var status js.Value // stays undefined if the browser has no such permission
+	go func() {
+		query := navigator.Get("permissions").Call("query", map[string]any{"name": name})
+		if answer, err := browser.Await(context.Background(), query); err == nil {
+			status = answer
+		}
+	}()
+	return func() bool { return status.Truthy() && status.Get("state").String() == "denied" }
+}
+
 // openOwn starts the page's own server.
 func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Server, error) {
 	store, err := p.openStore(d, c.Room)
@@ -108,7 +132,7 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 		return nil, err
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
-	c.Quorum = p.Quorum
+	c.Quorum, c.LocalNetworkDenied = p.Quorum, p.watchLocalNetwork()
 	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.otherServers,
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}

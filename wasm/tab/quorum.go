@@ -73,6 +73,7 @@ type placement struct {
 	device  raft.ID
 	page    raft.ID // the ID of the page's own server, which is another server only for an extra
 	leaving bool
+	visible bool // the server is a member, and its page is in the foreground
 }
 
 // placements returns the placements of this server and of the connected ones. A server of an older version names no
@@ -80,12 +81,13 @@ type placement struct {
 func (inc *incarnation) placements() map[raft.ID]placement {
 	s := inc.s
 	s.mu.Lock()
-	all := map[raft.ID]placement{s.id: {s.device(), cmp.Or(s.page.Host, s.id), s.quorum.leaving.Load()}}
+	all := map[raft.ID]placement{s.id: {s.device(), cmp.Or(s.page.Host, s.id), s.quorum.leaving.Load(), !s.page.Hidden}}
 	s.mu.Unlock()
 	for _, k := range inc.mesh.Status().Links {
 		id := k.Peer.ID
 		if r := inc.telemetry.reportOf(id); k.Transport != "" && r.at > 0 && id != s.id {
-			all[id] = placement{cmp.Or(r.digest.Device, id), cmp.Or(r.digest.Host, id), r.digest.Leaving}
+			all[id] = placement{cmp.Or(r.digest.Device, id), cmp.Or(r.digest.Host, id), r.digest.Leaving,
+				!r.digest.Hidden && r.digest.Role != view.RoleJoining}
 		}
 	}
 	return all
@@ -93,7 +95,7 @@ func (inc *incarnation) placements() map[raft.ID]placement {
 
 // candidates returns the servers that may vote, grouped by device, beginning with the host's device. If all such
 // servers are leaving, the vote goes to the host, which is the most likely device to return, or else stays with the
-// leader.
+// leader. A device votes through a visible tab if it has one, because browsers freeze hidden tabs.
 func candidates(r view.Voting, servers map[raft.ID]placement, leader raft.ID) [][]raft.ID {
 	staying, onHost := map[raft.ID][]raft.ID{}, []raft.ID(nil)
 	for id, p := range servers {
@@ -102,6 +104,12 @@ func candidates(r view.Voting, servers map[raft.ID]placement, leader raft.ID) []
 		}
 		if !p.leaving && (r.Quorum == view.QuorumDynamic || p.device == r.Host) {
 			staying[p.device] = append(staying[p.device], id)
+		}
+	}
+	for device, ids := range staying {
+		visible := slices.DeleteFunc(slices.Clone(ids), func(id raft.ID) bool { return !servers[id].visible })
+		if len(visible) > 0 {
+			staying[device] = visible
 		}
 	}
 	switch {

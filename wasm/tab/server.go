@@ -44,6 +44,9 @@ type Config struct {
 	Loopback    bool
 	// Offline, if set, reports whether the device has no network. It must not block.
 	Offline func() bool
+	// LocalNetworkDenied, if set, reports whether the browser forbids connections to private addresses. It must not
+	// block.
+	LocalNetworkDenied func() bool
 	// Settings are the initial settings. SetSettings changes them.
 	Settings view.Settings
 	// Extras, if set, lets the server start other stored servers of this browser: see extras.go.

@@ -1,12 +1,15 @@
 package tab
 
 import (
+	"encoding/hex"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/node"
+	"tabraft/raft/util/lineage"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab/view"
 )
@@ -34,7 +37,24 @@ func (s *Server) facts() view.Facts {
 	}
 	f.Node = inc.node.Status()
 	f.Run = inc.facts(f.Node.Configuration.Members())
+	if f.Node.Leader == raft.None {
+		f.Run.Newer = inc.newerConfiguration(f.Node)
+	}
 	return f
+}
+
+// newerConfiguration returns the configuration of the most up-to-date connected server, or nil if that is this one.
+func (inc *incarnation) newerConfiguration(st node.Status) *raft.Configuration {
+	for _, n := range inc.neighbors(st) {
+		if !n.foreign && lineage.Compare(n.last(), inc.lastPosition(st)) > 0 {
+			encoded, _ := hex.DecodeString(n.Configuration)
+			if conf, err := raft.DecodeConfiguration(encoded); err == nil {
+				return &conf
+			}
+			break
+		}
+	}
+	return nil
 }
 
 // facts collects the running incarnation's state, from which package view derives the displayed state. members are the
@@ -45,6 +65,12 @@ func (inc *incarnation) facts(members []raft.ID) *view.Run {
 		Reports:  inc.telemetry.reports(), LocalSignaling: isLoopback(inc.s.cfg.Signal)}
 	if inc.s.cfg.Offline != nil {
 		f.Offline = inc.s.cfg.Offline()
+	}
+	if inc.s.cfg.LocalNetworkDenied != nil {
+		f.LocalNetworkDenied = inc.s.cfg.LocalNetworkDenied()
+	}
+	for _, r := range inc.conflicts() {
+		f.Conflicts = append(f.Conflicts, r.describe())
 	}
 	f.RoundTrips = map[raft.ID]time.Duration{}
 	for _, k := range f.Mesh.Links {

@@ -16,8 +16,9 @@ var (
 	ErrDuplicate = errors.New("this server is already running in another browser or process")
 	// ErrForcedNewCluster: the server has stopped so that a new cluster can start from its log. See force_cluster.go.
 	ErrForcedNewCluster = errors.New("this server is forcing a new cluster")
-	// ErrReplaced: other servers have forced a new cluster, without this one.
-	ErrReplaced = errors.New("other servers have forced a new cluster")
+	// ErrReplaced: another cluster of the room has all of this server's writes. See conflict.go.
+	ErrReplaced  = errors.New("other servers have forced a new cluster")
+	errDiscarded = errors.New("somebody has chosen another history of this room")
 )
 
 // A stopReason is an error that stops a server, and its consequences.
@@ -39,6 +40,7 @@ var stopReasons = []stopReason{
 	{why: node.ErrRolledBack, problem: view.Restored, event: finish, archive: true, rejoins: true},
 	{why: ErrForcedNewCluster, problem: view.Founded, event: finish, archive: true, rejoins: true},
 	{why: ErrReplaced, problem: view.Replaced, event: finish, archive: true, rejoins: true},
+	{why: errDiscarded, problem: view.Discarded, event: finish, archive: true, rejoins: true},
 	{why: node.ErrRemovedAway, problem: view.Removed, event: finish, archive: true, rejoins: true},
 	{why: node.ErrRemoved, problem: view.Removed, event: finish, archive: true},
 	{why: client.ErrNoRoom, problem: view.BadLink},

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"tabraft/raft"
+	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/signaling/client"
@@ -40,6 +41,8 @@ type Store interface {
 	ArchiveCopy(lastIndex uint64)
 	// Archived returns the room's archived servers, the most recent first.
 	Archived() []view.Kept
+	// ReadArchive returns the key-value store of one of those servers.
+	ReadArchive(id raft.ID) (*kv.Map, error)
 	// Prove answers a challenge using a secret in the storage. It fails if another tab has taken the storage over.
 	Prove(challenge string) ([]byte, error)
 	// Kind names the storage backend, for display.
@@ -105,6 +108,9 @@ func (k *archivingStore) copy(last uint64) error {
 }
 
 func (h *logStore) ArchiveCopy(lastIndex uint64) { h.records.last.Store(lastIndex) }
+
+// ReadArchive implements Store for the stores that list no archives.
+func (h *logStore) ReadArchive(raft.ID) (*kv.Map, error) { return nil, errors.ErrUnsupported }
 
 // create initializes the log of a new server.
 func (h *logStore) create(meta wal.Meta) error {

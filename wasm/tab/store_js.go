@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"tabraft/raft"
+	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/util/input"
@@ -200,7 +201,7 @@ func (h *browserStore) ForceNewCluster(f ForceRequest, lastIndex uint64) error {
 	successor, from := newID(), wal.Store(h.records)
 	h.log.Close() // the previous incarnation may still be writing
 	if f.From != h.ID() {
-		kept, err := h.disk.Records(f.From)
+		kept, err := h.disk.Archive(f.From)
 		if err != nil {
 			return err
 		}
@@ -211,7 +212,7 @@ func (h *browserStore) ForceNewCluster(f ForceRequest, lastIndex uint64) error {
 	if err != nil {
 		return err
 	}
-	err = writeForcedCluster(to, from, successor, f.After)
+	err = writeForcedCluster(to, from, successor, f)
 	to.Close()
 	if err == nil {
 		room := h.meta().Room
@@ -225,6 +226,16 @@ func (h *browserStore) ForceNewCluster(f ForceRequest, lastIndex uint64) error {
 }
 
 func (h *browserStore) Archived() []view.Kept { return *h.archived.Load() }
+
+func (h *browserStore) ReadArchive(id raft.ID) (*kv.Map, error) {
+	records, err := h.disk.Archive(id)
+	if err != nil {
+		return nil, err
+	}
+	defer records.Close()
+	_, _, state, err := readLog(records)
+	return state.values, err
+}
 
 // loadArchived refreshes the list that Archived returns.
 func (h *browserStore) loadArchived() error {

@@ -43,6 +43,10 @@ func OpenDir(path string, room client.Room, logger *slog.Logger) (*DirStore, err
 		return to, func() error { return nil }, err
 	}
 	if h.meta().ID == raft.None {
+		if r := h.log.LoadRecovery(); r.Lost != "" { // the log was emptied, but a new ID has nothing to recover
+			r.Lost = ""
+			h.log.SaveRecovery(r)
+		}
 		err = h.create(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: newID()})
 	} else {
 		err = h.checkRoom(path)
@@ -70,6 +74,10 @@ func MakeRoom(path string, logger *slog.Logger) (client.Room, error) {
 		return client.Room{}, err
 	}
 	defer h.Close()
+	if lost := h.log.LoadRecovery().Lost; h.meta().ID == raft.None && lost != "" {
+		return client.Room{}, fmt.Errorf("%s has lost its log (%s). To get the data back from the room's other "+
+			"servers, give its link with -room. For a new room, give another directory with -data", path, lost)
+	}
 	if h.meta().ID == raft.None {
 		room := client.RandomRoom()
 		err = h.log.SetMeta(wal.Meta{Room: room.ID(), Link: room.Fragment(), ID: newID()})
@@ -133,7 +141,7 @@ func (f *ForceRequest) WriteDir(path, from string, logger *slog.Logger) error {
 		return err
 	}
 	defer successor.Close()
-	return writeForcedCluster(successor, old, newID(), f.After)
+	return writeForcedCluster(successor, old, newID(), *f)
 }
 
 // Outdated implements Store. A directory is never shared.

@@ -171,23 +171,35 @@ func TestForceNewClusterFromADirectory(t *testing.T) {
 	h := mustOpenDir(t, dir+"/old", room)
 	must.Succeed(t, h.bootstrap())
 	h.Close()
-	f := &ForceRequest{From: h.ID(), After: newCluster(4, 1)}
+	f := &ForceRequest{From: h.ID(), After: 4 << generationShift}
 	for range 2 { // the second call finds existing files, as after a crash
 		must.Succeed(t, f.WriteDir(dir+"/new", dir+"/old", quiet))
 	}
 	heir, old := mustOpenDir(t, dir+"/new", room), mustOpenDir(t, dir+"/old", room)
 	defer heir.Close()
 	defer old.Close()
-	if heir.ID() == h.ID() || old.ID() != h.ID() || !replacesCluster(heir.Cluster(), f.After) ||
+	if heir.ID() == h.ID() || old.ID() != h.ID() || heir.Cluster()>>generationShift != 5 ||
 		heir.meta().Secret == old.meta().Secret {
 		t.Errorf("%v of cluster %x after %v of %x", heir.ID(), heir.Cluster(), old.ID(), old.Cluster())
 	}
 	stored, err := heir.log.Load()
-	if err != nil || len(stored.Entries) != 2 {
+	if err != nil || len(stored.Entries) != 4 {
 		t.Fatalf("%+v, %v", stored, err)
 	}
-	conf, err := raft.DecodeConfiguration(stored.Entries[1].Data)
+	conf, err := raft.DecodeConfiguration(stored.Entries[3].Data)
 	if err != nil || !slices.Equal(conf.Voters, []raft.ID{heir.ID()}) {
 		t.Errorf("%+v, %v", conf, err)
+	}
+}
+
+func TestEmptiedDirectoryMakesNoNewRoom(t *testing.T) {
+	dir := t.TempDir()
+	_, err := MakeRoom(dir, quiet)
+	must.Succeed(t, err)
+	must.Succeed(t, os.Truncate(dir+"/log-a", 0))
+	for range 2 {
+		if _, err := MakeRoom(dir, quiet); err == nil {
+			t.Fatal("an empty room has taken the place of the lost one")
+		}
 	}
 }

@@ -10,11 +10,13 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
+	"tabraft/raft/util/lineage"
 	"tabraft/wasm/tab/view"
 )
 
-// Servers send each other digests of their state, for display and for quorum.go. Digests never reach the Raft core. A
-// server broadcasts a digest soon after a change, and every digestIdle otherwise. Lost digests are not retransmitted.
+// Servers send each other digests of their state, for display, quorum.go and conflict.go. Digests never reach the Raft
+// core. A server broadcasts a digest soon after a change, and every digestIdle otherwise. Lost digests are not
+// retransmitted.
 //
 // In a large room digests would dominate the traffic, so only voters exchange them at this rate, and the other
 // servers get them less often.
@@ -48,6 +50,10 @@ const (
 	frameUpgrade      = 'u' // asks the leader to upgrade the cluster: see upgrade.go
 	frameHubPoll      = 'a' // asks a hub for frameHubReport: see hubs.go
 	frameHubReport    = 'o' // the digests that a hub has received
+	frameChoose       = 'k' // asks the receiver to keep its history, and to discard those that follow: see choose.go
+	frameDiscard      = 'x' // stops the receiver in favor of the history that follows
+	frameRead         = 'r' // asks for a framePart of the receiver's store: see read_history.go
+	framePart         = 'p'
 )
 
 // A digest is the status report that a server sends to the other servers. It is encoded as the byte frameDigest
@@ -66,6 +72,11 @@ type digest struct {
 	// Device is the server's Config.Device, and Leaving is set after Resign. Older versions omit both.
 	Device  raft.ID `json:"device,omitempty"`
 	Leaving bool    `json:"leaving,omitempty"`
+	// Cluster is the ID of the server's cluster. History is set while a server of another cluster is connected, and
+	// Configuration, in hex, while no leader is known. Older versions omit all three.
+	Cluster       uint64          `json:"cluster,omitempty"`
+	History       *lineage.Record `json:"history,omitempty"`
+	Configuration string          `json:"configuration,omitempty"`
 }
 
 // summary is the part of a digest that a hub forwards, along with the name and the device.
@@ -74,6 +85,8 @@ type summary struct {
 	LastTerm uint64 `json:"lastTerm"` // term of the log's last entry
 	Version  uint8  `json:"version"`  // the newest command version that the server supports; 0 from older programs
 }
+
+func (s summary) last() raft.Position { return raft.Position{Term: s.LastTerm, Index: s.LastIndex} }
 
 func (d digest) frame() []byte { return jsonFrame(frameDigest, d) }
 

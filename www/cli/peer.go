@@ -23,7 +23,7 @@ import (
 )
 
 const peerAbout = `Run a Raft server without a browser. It joins a room's cluster and keeps its log in files.
-The same command restarts the same server. If it was removed, if others forced a new cluster, or if
+The same command restarts the same server. If it was removed, if its history was replaced, or if
 it is already running from a copy of its directory, it archives its data in a sibling directory
 and joins as a new server.`
 

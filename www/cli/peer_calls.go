@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/wasm/tab"
@@ -30,6 +31,7 @@ import (
 //	["entries", "item/"]                      {"values":{"item/1":"milk"}}
 //	["watch", "item/"]                        {}, followed by notifications: see peer_watch.go
 //	["state"]                                 what state() returns to a page
+//	["read", ID], ["choose", ID]              the values of a history in the state's conflicts; keeps that history
 
 // maxCallLine is the maximum length of an input line. An update can be 192 KiB, and JSON may escape each byte as six
 // characters.
@@ -123,6 +125,8 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 		return p.query(server, name, call[1:])
 	case "state":
 		return server.State(), nil
+	case "read", "choose":
+		return conflictCall(server, name, call[1:])
 	}
 	c, wrong := p.readCall(name, call[1:])
 	if wrong != nil {
@@ -136,6 +140,29 @@ func (p *peerCalls) execute(ctx context.Context, line []byte) (any, *node.Failur
 	server.Do(c, func(a tab.Result, err *node.Failure) { done <- result{a, err} })
 	r := <-done
 	return callAnswer{Value: r.Value, Index: r.Index, Term: r.Term}, r.err
+}
+
+// conflictCall reads or chooses one of the room's histories.
+func conflictCall(server *tab.Server, name string, args []json.RawMessage) (any, *node.Failure) {
+	var id raft.ID
+	if len(args) != 1 || json.Unmarshal(args[0], &id) != nil {
+		return nil, invalidCall(fmt.Sprintf(`write [%q, ID], with the cluster or a conflict's id from ["state"]`, name))
+	}
+	if name == "choose" {
+		if err := server.Choose(id); err != nil {
+			return nil, tab.FailureOf(err, tab.CodeFailed)
+		}
+		return callAnswer{}, nil
+	}
+	store, err := server.ReadHistory(id)
+	if err != nil {
+		return nil, tab.FailureOf(err, tab.CodeFailed)
+	}
+	values := map[string]string{}
+	for _, e := range store.Entries() {
+		values[e.Key] = e.Value
+	}
+	return map[string]any{"values": values}, nil
 }
 
 // await returns the current server once it is ready, or nil when ctx is done.

@@ -44,13 +44,15 @@ func TestRoomsGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	page := appWith(t, `document.body.innerHTML = '<p id="notice"></p>' +
-			'<button id="continueButton" hidden>Continue</button><button id="newGameButton">New game</button>'
+			'<button id="continueButton" hidden>Continue</button><button id="newGameButton">New game</button>' +
+			'<button id="mergeButton">Merge</button>'
 		`+strings.Join(doctest.Blocks(t), ""))
 	home, c := startBrowser(t, browserOptions{}), newCluster[*tab](t)
 	host := home.open(page)
 	waitQuorum(t, 1, host)
 	link := host.state().Room.Link
-	guest := startBrowser(t, browserOptions{}).open(link)
+	away := startBrowser(t, browserOptions{})
+	guest := away.open(link)
 	waitQuorum(t, 1, host, guest)
 	c.put(guest, "guest", "was here")
 	var device string
@@ -79,6 +81,18 @@ func TestRoomsGuide(t *testing.T) {
 	c.put(guest, "found", "anew")
 	c.waitAcked(guest)
 
+	// The host works alone too. The guest then merges the two histories.
+	guest.close()
+	host = home.open(link)
+	waitQuorum(t, 1, host)
+	c.put(host, "alone", "too")
+	guest = away.open(link)
+	waitTrue(t, guest, "the conflict", gatherTimeout, "window.tabraft?.state().conflicts[0]?.online === true")
+	guest.eval("mergeButton.onclick()", nil)
+	waitTrue(t, host, "the archive", gatherTimeout, `tabraft.state().kept[0]?.why === "discarded"`)
+	waitQuorum(t, 1, host, guest)
+	c.waitAcked(host, guest)
+
 	guest.eval("newGameButton.onclick().then(() => { window.tabraft = current() })", nil)
 	waitQuorum(t, 1, guest)
 	if guest.state().Room.Link == link || guest.get("guest").Value != nil {
@@ -92,50 +106,6 @@ func TestRoomsGuide(t *testing.T) {
 	if files != 2 {
 		t.Errorf("the browser has %d files, want only the two of the new room's server", files)
 	}
-}
-
-func TestRoomsGuideInReact(t *testing.T) {
-	tier.Nightly(t)
-	t.Parallel()
-	signaling, p := startServer(t), newProject(t, archive(t))
-	p.write("rooms.jsx", strings.Join(doctest.Blocks(t), "")+fmt.Sprintf(`
-		import { StrictMode } from "react"
-		import { createRoot } from "react-dom/client"
-		const signal = %q
-		function Notes() {
-			const [items, cluster, , { ready }] = useCluster("note")
-			window.tabraft = cluster
-			return <h1>{ready ? items.note ?? "empty" : "loading"}</h1>
-		}
-		createRoot(document.querySelector("main")).render(<StrictMode><Room><Notes /></Room></StrictMode>)`,
-		signaling.url))
-	p.page("./rooms.jsx")
-	page := p.develop("vite")
-	signaling.stop()
-	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/")}
-	signaling.start()
-
-	// The guest starts in a room of its own, and then opens the invitation in the same tab.
-	host, guest := startBrowser(t, browserOptions{}).open(page), startBrowser(t, browserOptions{}).open(page)
-	waitText(t, host, "h1", "empty", loadTimeout)
-	waitText(t, guest, "h1", "empty", loadTimeout)
-	host.eval(`tabraft.put("note", "hello")`, nil)
-	guest.eval(fmt.Sprintf("location.href = %q", host.state().Room.Link), nil)
-	waitText(t, guest, "h1", "hello", gatherTimeout)
-	waitQuorum(t, 1, host, guest)
-
-	// The only voter vanishes, and the guest reloads before it decides to continue.
-	host.close()
-	guest.reload()
-	waitText(t, guest, "[role=status]", "Continue", gatherTimeout)
-	guest.click("[role=status] button")
-	waitQuorum(t, 1, guest)
-	waitText(t, guest, "h1", "hello", gatherTimeout)
-
-	guest.click("main > button")
-	waitText(t, guest, "h1", "empty", gatherTimeout)
-	guest.eval("history.back()", nil)
-	waitText(t, guest, "h1", "hello", gatherTimeout)
 }
 
 // wantRejection checks that a promise rejects with an error code.

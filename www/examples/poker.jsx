@@ -1,6 +1,5 @@
 // Planning poker in React: render <App />, and send the invitation to the other players. poker.test.jsx tests it.
 
-import { useSyncExternalStore } from "react";
 import { RoomProvider, useMachine } from "tabraft/react";
 
 const cards = [1, 2, 3, 5, 8, 13];
@@ -18,18 +17,9 @@ const rules = {
   },
 };
 
-// Opening another invitation in this tab changes only the URL's fragment, and does not reload the page.
-function onHashChange(changed) {
-  addEventListener("hashchange", changed);
-  return () => removeEventListener("hashchange", changed);
-}
-
 export function App() {
-  const hash = useSyncExternalStore(onHashChange, () => location.hash);
-  const { room, key } = Object.fromEntries(new URLSearchParams(hash.slice(1)));
-  const options = { signal: "https://raft.example.org/", quorum: "dynamic", room, key };
   return (
-    <RoomProvider options={options}>
+    <RoomProvider invitation options={{ signal: "https://raft.example.org/", quorum: "dynamic" }}>
       <Table />
     </RoomProvider>
   );

@@ -25,6 +25,8 @@ const MaxAncestry = 16
 type Branch struct {
 	Parent uint64        `json:"parent"`
 	At     raft.Position `json:"at"`
+	// Data is the Record.Data of the inherited log.
+	Data uint64 `json:"data,omitempty"`
 }
 
 // Record describes a history.
@@ -33,15 +35,19 @@ type Record struct {
 	ID uint64 `json:"id"`
 	// Ancestry has the branches that lead to this history, the oldest first.
 	Ancestry []Branch `json:"ancestry,omitempty"`
-	// Last is the end of the history, and LastWrite its latest application write, or zero if it has none. Only rooms
-	// record them.
-	Last      raft.Position `json:"last,omitzero"`
-	LastWrite raft.Position `json:"lastWrite,omitzero"`
+
+	// Only rooms record the fields below: see room.go.
+
+	// Last is the end of the history, and Data a checksum of the application's data there, or 0 if that is unknown.
+	Last raft.Position `json:"last,omitzero"`
+	Data uint64        `json:"data,omitempty"`
+	// Discarded has the histories that people have given up in favor of this one, the latest last.
+	Discarded []Discard `json:"discarded,omitempty"`
 }
 
 // Successor returns the record of a new history that inherits r's log up to the given position.
 func (r Record) Successor(id uint64, at raft.Position) Record {
-	ancestry := append(slices.Clip(r.Ancestry), Branch{r.ID, at})
+	ancestry := append(slices.Clip(r.Ancestry), Branch{Parent: r.ID, At: at})
 	r.ID, r.Ancestry = id, ancestry[max(0, len(ancestry)-MaxAncestry):]
 	return r
 }
@@ -50,22 +56,3 @@ func (r Record) Successor(id uint64, at raft.Position) Record {
 func (r Record) Succeeds(other Record) bool {
 	return slices.ContainsFunc(r.Ancestry, func(b Branch) bool { return b.Parent == other.ID })
 }
-
-// segments returns the parts of r's log: for each history that has written one, the position at which the part ends.
-func (r Record) segments() []Branch { return append(slices.Clip(r.Ancestry), Branch{r.ID, r.Last}) }
-
-// sharedEnd returns where the part ends that r and other have both inherited from their latest common history, once in
-// r's log and once in the other's. related is false if no common history is known.
-func (r Record) sharedEnd(other Record) (own, theirs raft.Position, related bool) {
-	for _, a := range slices.Backward(r.segments()) {
-		for _, b := range other.segments() {
-			if a.Parent == b.Parent && a.Parent != 0 {
-				return a.At, b.At, true
-			}
-		}
-	}
-	return own, theirs, false
-}
-
-// includes reports whether a log that ends at the position end has the committed entry of the same history at p.
-func includes(end, p raft.Position) bool { return p.Index <= end.Index && p.Term <= end.Term }

@@ -3,8 +3,9 @@ package lineage
 // Meeting has the facts from which a server decides about another history.
 type Meeting struct {
 	Own, Other Record
-	// InRoom is set for two clusters of one room. They compare their writes, and the fields below do not apply.
-	InRoom bool
+	// InRoom is set for two clusters of one room, which compare their writes. OwnServes and OtherServes say which of
+	// them have a leader. The remaining fields do not apply to rooms.
+	InRoom, OwnServes, OtherServes bool
 
 	// HoldsPlace is set if a server of the other history has the id of one of this history's members, and answers at
 	// the address where this history dials that member. HoldsQuorum is set if such servers are a quorum of the voters.
@@ -38,27 +39,11 @@ const (
 func Meet(m Meeting) Verdict {
 	switch {
 	case m.InRoom:
-		return compareWrites(m.Own, m.Other)
+		return compareWrites(m)
 	case m.Own.Succeeds(m.Other):
 		return Prevail
 	case m.Other.Succeeds(m.Own) && m.HoldsPlace && !m.Outlived, m.HoldsQuorum, m.Usurps:
 		return Stop
 	}
 	return Ignore
-}
-
-// compareWrites decides between two clusters of a room. If they have the same writes, the greater id stays.
-func compareWrites(own, other Record) Verdict {
-	a, b, related := own.sharedEnd(other)
-	if !related || own.ID == other.ID {
-		return Ignore
-	}
-	losesNothing := func(r Record) bool { return includes(a, r.LastWrite) && includes(b, r.LastWrite) }
-	switch {
-	case losesNothing(own) && (!losesNothing(other) || own.ID < other.ID):
-		return Join
-	case losesNothing(other):
-		return Prevail
-	}
-	return Conflict
 }

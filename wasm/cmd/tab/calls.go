@@ -84,12 +84,13 @@ var queries = map[string]call{
 	"entries": {do: func(s *tab.Server, _ arguments) (any, error) {
 		return s.Map().Entries(), nil
 	}},
-	// watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void
+	// watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void
 	//
-	// Calls `fn` with all entries whose keys start with `prefix`: once this server has caught up, and after each
-	// change. An updateAll() appears atomically. Returns a function that unsubscribes.
+	// Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and after each change. An
+	// updateAll() appears atomically. When another history replaces the page's, `replaced` is the previous one's
+	// archive. Returns a function that unsubscribes.
 
-	// watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void
+	// watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void
 	//
 	// After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
 	// independent of the number of keys.
@@ -269,14 +270,35 @@ var controls = map[string]call{
 	}},
 	// found(from?: string): Promise<void>
 	//
-	// Forces a new cluster (disaster recovery, like etcd's force-new-cluster), when the quorum is permanently lost or
-	// the room has two clusters. It inherits the log of the archived server `from` in state().kept, or else the most
-	// up-to-date log among the connected servers.
+	// Continues without the missing voters, by forcing a new cluster from the most up-to-date log among the connected
+	// servers. It is accepted when `waiting.helps` is false and voters are missing. With `from`, it restores that
+	// archive of state().kept in place of the current history.
 	//
-	// The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise resolves
-	// when this has started.
+	// When the histories meet, the one that loses no write joins the other. Otherwise they report a conflict. The
+	// promise resolves when the new cluster is starting.
 	"found": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return nil, s.ForceNewCluster(a.ID)
+	}},
+	// choose(id?: string): Promise<void>
+	//
+	// Resolves a conflict for the whole room: keeps the history `id` of state().conflicts, or by default this page's.
+	// The devices that had another one archive it for a week.
+	"choose": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
+		return nil, s.Choose(a.ID)
+	}},
+	// read(id: string): Promise<Record<string, string>>
+	//
+	// Resolves to the keys of another history, as for an export. `id` is from state().conflicts or state().kept.
+
+	// read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>
+	//
+	// Resolves to the state that a machine has in that history.
+	"read": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
+		values, err := s.ReadHistory(a.ID)
+		if err != nil {
+			return nil, err
+		}
+		return values.Prefixed(a.Prefix), nil
 	}},
 	// settings(change?: Partial<Settings>): Promise<Settings>
 	//

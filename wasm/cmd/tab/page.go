@@ -123,6 +123,7 @@ func (p *page) run() {
 		}
 		if update {
 			state := p.state()
+			p.followWait(state.Waiting)
 			out.State, out.Log, out.Events = &state, p.log(state), append(out.Events, roles...)
 		}
 		p.send(out)
@@ -137,7 +138,7 @@ func (p *page) changes(anyway bool) *changes {
 	}
 	var values *kv.Map
 	// Wait until the server has caught up, because until then the room's keys would seem absent.
-	if p.server != nil && p.watches.needMap() && p.server.CaughtUp() {
+	if p.server != nil && p.watches.needMap() && p.server.HasState() {
 		values = p.server.Map()
 	}
 	part := p.watches.next(values)
@@ -174,6 +175,17 @@ func (p *page) send(out batch) {
 	}
 	p.encoded = out.appendTo(p.encoded[:0])
 	p.post(string(p.encoded))
+}
+
+// followWait schedules another update for a hidden page that waits, because time alone changes whether that helps.
+func (p *page) followWait(w *view.Waiting) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.hidden && w != nil && (w.Helps || len(w.Missing) == 0) {
+		p.due = time.Now().Add(hiddenGap)
+		p.armedAt = p.due
+		p.timer.Reset(hiddenGap)
+	}
 }
 
 // requestUpdate includes a state update in the next message.

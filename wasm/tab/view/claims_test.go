@@ -109,11 +109,18 @@ var claims = []claim{
 		}},
 	{"If the others are gone for good, continue without them.", func(f *Facts) bool {
 		return !f.commits() && f.Now-f.Run.LeaderlessSince >= 10*time.Second &&
-			!f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }) && !f.signals(mesh.SignalingOffline)
+			!f.signals(mesh.SignalingOffline) && (f.Now-f.Run.LeaderlessSince >= 30*time.Second ||
+			!f.any(func(k mesh.LinkStatus) bool { return k.Listed && k.Transport == "" }))
 	}},
 	{`This server knows no leader at the moment` + slowNetworkSuffix + `. Commands wait a few seconds for an election.`,
 		func(f *Facts) bool { return f.Node.Leader == raft.None }},
-	{"This room has two clusters: this server's, 0{15}5, and 0{15}6, with Calm Badger. .*? for a week.", func(f *Facts) bool { return f.Node.Cluster == 5 && f.Node.Foreign[2] == 6 }},
+	{"The connected servers have not been able to elect a leader" + slowNetworkSuffix + ". Open .*? had it.",
+		func(f *Facts) bool {
+			return f.Node.Leader == raft.None && f.Now-f.Run.LeaderlessSince >= 30*time.Second
+		}},
+	{"This room has two versions, .*? chooses one.", func(f *Facts) bool { return len(f.Run.Conflicts) > 0 }},
+	{"The signaling server cannot be reached, and the browser blocks .*? Local Network Access .*? by itself.",
+		func(f *Facts) bool { return f.Run.LocalNetworkDenied && f.signals(mesh.SignalingOffline) }},
 
 	{"This browser has no WebRTC, so only its own tabs can take part. For others to join, .*? another browser.", func(f *Facts) bool { return f.Run.NoWebRTC }},
 	{"The cluster works, but the signaling server rejects this server, which keeps retrying: .*?room-full.",
@@ -191,7 +198,7 @@ func randomFacts(r *rand.Rand) *Facts {
 	f.Run.Mesh.Links = slices.DeleteFunc(f.Run.Mesh.Links,
 		func(k mesh.LinkStatus) bool { return k.Peer.ID == raft.None || !k.Listed && k.Transport == "" })
 	if one(3) {
-		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-time.Duration(r.IntN(20))*time.Second
+		f.Node.Leader, f.Run.LeaderlessSince = raft.None, f.Now-time.Duration(r.IntN(40))*time.Second
 	}
 	if one(4) {
 		f.makeJoining()
@@ -209,12 +216,13 @@ func randomFacts(r *rand.Rand) *Facts {
 	if one(4) {
 		f.slowNetwork()
 	}
-	f.Run.Offline, f.Run.LocalSignaling = one(5), one(4)
+	f.Run.Offline, f.Run.LocalSignaling, f.Run.LocalNetworkDenied = one(5), one(4), one(6)
 	if one(6) {
 		f.Run.Mesh.Refusal = []error{errOld, errRefused}[r.IntN(2)]
 	}
 	if one(8) && !f.isNew() {
 		f.Node.Foreign = map[raft.ID]uint64{2: 5 + uint64(r.IntN(2))}
+		f.Run.Conflicts = []Conflict{{ID: 6}}
 	}
 	if one(8) && !f.isNew() {
 		f.Teaching.Groups = [][]raft.ID{{1}, {2, 3}}

@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -72,6 +71,11 @@ type Run struct {
 	// Election is the last change of leader as this server saw it, or nil.
 	Election *Election
 	Voting   Voting
+	// Newer is the configuration of a connected server with a more up-to-date log, while no leader is known.
+	Newer     *raft.Configuration
+	Conflicts []Conflict
+	// LocalNetworkDenied is set if the browser forbids this page to connect to private addresses.
+	LocalNetworkDenied bool
 }
 
 // Report is the status that another server last sent about itself.
@@ -101,6 +105,7 @@ func (f *Facts) State() State {
 		Storage:       StorageState{Kind: f.Storage},
 		Timer:         TimerState{Kind: "none"},
 		Gone:          []raft.ID{},
+		Conflicts:     []Conflict{},
 		Kept:          f.Kept,
 		LastOpened:    f.LastOpened,
 	}
@@ -117,15 +122,21 @@ func (f *Facts) State() State {
 	s.Signaling = f.Run.Mesh.Signaling
 	s.Voting = f.Run.Voting
 	s.Transfer, s.Votes = st.Transferring, votes(st)
+	s.Conflicts = append(s.Conflicts, f.Run.Conflicts...)
+	f = f.withNewestVoters()
 	s.Members = f.members(s.Standing)
 	s.Election = f.election(s.Members)
 	s.Refused = f.Run.Refused
-	s.Quorum = quorum(st, s.Members)
+	s.Quorum = quorum(f.Node, s.Members)
 	if s.Role != RoleJoining {
 		s.Timer = f.timer()
 	}
 	s.Gone = f.goneMembers(&s)
 	s.Problem, s.Reason = f.problem(&s)
+	if f.Run.LocalNetworkDenied && s.Signaling == mesh.SignalingOffline &&
+		(s.Problem == Signaling || s.Problem == NoQuorum) && !f.Run.Offline {
+		s.Reason = localNetworkText
+	}
 	s.Waiting = f.waiting(&s)
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+
@@ -137,7 +148,7 @@ func (f *Facts) State() State {
 // FailedState is the state of a tab that could not become a server.
 func FailedState(room client.Room, why Stopped) State {
 	s := State{Standing: Standing{Role: RoleStopped}, Members: []Member{}, Gone: []raft.ID{}, Kept: []Kept{},
-		Timer:     TimerState{Kind: "none"},
+		Timer: TimerState{Kind: "none"}, Conflicts: []Conflict{},
 		Signaling: mesh.SignalingOffline, Room: RoomState{Name: room.Name}, Voting: Voting{Quorum: QuorumFixed},
 		Configuration: configurationState(node.Status{}), Settings: DefaultSettings,
 		Teaching: DefaultTeaching}
@@ -204,34 +215,4 @@ func votes(st node.Status) *Votes {
 		}
 	}
 	return v
-}
-
-// GoneAfter is how long a server must be without a leader before it offers to force a new cluster without the
-// unreachable members.
-const GoneAfter = 10 * time.Second
-
-// goneMembers returns the members that are probably lost permanently, once there has been no quorum for GoneAfter. It
-// returns no members if a link was cut on purpose, if the signaling server still lists an unreachable member, or if
-// this server has lost signaling and so may itself be disconnected.
-func (f *Facts) goneMembers(s *State) []raft.ID {
-	r := f.Run
-	if s.Quorum.Alive >= s.Quorum.Needed || s.Role == RoleJoining || r.LeaderlessSince < 0 ||
-		f.Now-r.LeaderlessSince < GoneAfter ||
-		r.Isolated || s.Signaling != mesh.SignalingConnected && s.Signaling != mesh.SignalingNone {
-		return []raft.ID{}
-	}
-	gone := []raft.ID{}
-	for _, m := range s.Members {
-		switch {
-		case f.Node.Recovery.Phase == node.PhaseMajorityLost && slices.Contains(f.Node.Silent, m.ID):
-			gone = append(gone, m.ID) // the member has lost its data, so waiting does not help
-		case m.Reachable:
-		case m.Blocked || slices.ContainsFunc(r.Mesh.Links,
-			func(k mesh.LinkStatus) bool { return k.Peer.ID == m.ID && k.Listed }):
-			return []raft.ID{}
-		default:
-			gone = append(gone, m.ID)
-		}
-	}
-	return gone
 }

@@ -14,6 +14,11 @@ import (
 // offlineText is the explanation for a device that has lost its network.
 const offlineText = "This device seems to be offline. It will reconnect automatically."
 
+// localNetworkText is the explanation for a page that may not reach a signaling server at a private address.
+const localNetworkText = "The signaling server cannot be reached, and the browser blocks this site's Local Network " +
+	"Access permission. If that server is on this device or on your network, allow the permission in the site's " +
+	"settings, beside the address. The page then connects by itself."
+
 // isOffline reports whether this device has probably lost its network. Browsers do not always notice, so the device
 // also counts as offline if neither the signaling server nor any server outside this browser is reachable.
 func (f *Facts) isOffline() bool {

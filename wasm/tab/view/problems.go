@@ -17,8 +17,8 @@ const (
 	// This server belongs to a different cluster than the room's. To join as a new server, open the link in another
 	// browser or delete the site's data.
 	OtherCluster Problem = "other-cluster"
-	// The room has two clusters, or two histories of one, after a profile was copied or a backup
-	// restored. Decide which one to keep, and call found() there.
+	// The room has two histories, each with writes of its own: after found(), a copied profile or a restored backup.
+	// state().conflicts lists the others. Compare them with read(), and call choose().
 	TwoClusters Problem = "two-clusters"
 	// This server has not joined yet. It keeps asking, or is receiving the cluster's data.
 	Joining Problem = "joining"
@@ -57,8 +57,10 @@ const (
 	Copied Problem = "copied"
 	// This server's storage was rolled back, as by restoring a backup. Reload the tab to join as a new server.
 	Restored Problem = "restored"
-	// Another server forced a new cluster in this room. Reload the tab to join it as a new server.
+	// Another cluster of this room has all of this server's writes. The page joins it as a new server.
 	Replaced Problem = "replaced"
+	// Somebody chose another history of this room. The page joins it, and state().kept has the previous one.
+	Discarded Problem = "discarded"
 	// This server is forcing a new cluster. If no new server starts, reload the tab.
 	Founded Problem = "founded"
 	// The page's link names no room. Ask for the link again, and copy all of it.

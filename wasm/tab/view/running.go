@@ -3,7 +3,6 @@ package view
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -57,33 +56,16 @@ func (f *Facts) problem(s *State) (Problem, string) {
 		return NoLeader, f.explainRecovery(s)
 	case s.Quorum.Alive < s.Quorum.Needed:
 		return f.noQuorum(s)
+	case f.isStuck():
+		return NoLeader, "The connected servers have not been able to elect a leader" + f.SlowNetwork() +
+			". Open the room on the other devices that had it."
 	case s.Leader == raft.None:
 		return NoLeader, "This server knows no leader at the moment" + f.SlowNetwork() +
 			". Commands wait a few seconds for an election."
-	case len(st.Foreign) > 0:
-		return TwoClusters, explainTwoClusters(s.Cluster, st.Foreign)
+	case len(r.Conflicts) > 0:
+		return TwoClusters, conflictText
 	}
 	return f.reachProblem()
-}
-
-// waiting returns why the running server cannot commit, or nil if it can.
-func (f *Facts) waiting(s *State) *Waiting {
-	// A follower needs only its leader. A leader without a quorum steps down soon, unless a lesson prevents that.
-	if s.Role != RoleJoining && s.Leader != raft.None && (s.Leader != f.ID || s.Quorum.Alive >= s.Quorum.Needed) {
-		return nil
-	}
-	return &Waiting{Missing: missingVoters(s.Members),
-		Helps: len(s.Gone) == 0 && !slices.Contains([]Problem{Alone, OtherCluster, TwoClusters, Outdated}, s.Problem)}
-}
-
-func missingVoters(members []Member) []raft.ID {
-	missing := []raft.ID{}
-	for _, m := range members {
-		if m.Voter && !m.Reachable {
-			missing = append(missing, m.ID)
-		}
-	}
-	return missing
 }
 
 // blockedAfter is how long a joining server tries to connect before the page suggests that a firewall is blocking it.
@@ -306,16 +288,9 @@ func (f *Facts) explainRecovery(s *State) string {
 	return text
 }
 
-// explainTwoClusters explains why a room has two clusters, and what the user can do.
-func explainTwoClusters(own string, foreign map[raft.ID]uint64) string {
-	other := slices.Min(slices.Collect(maps.Keys(foreign)))
-	return fmt.Sprintf("This room has two clusters: this server's, %s, and %016x, with %s. Neither sees what the "+
-		"other one stores. "+
-		"This happens when a browser's profile or storage was copied, restored or deleted. "+
-		"Decide which cluster to keep, and press the button in one of its tabs. The other cluster's servers then "+
-		"join as new members, and their old data is archived for a week.",
-		own, foreign[other], Name(other))
-}
+// conflictText explains a conflict to people who know nothing of clusters.
+const conflictText = "This room has two versions, because people worked in it while they were not connected. " +
+	"Both are kept until somebody chooses one."
 
 // OtherHistory returns the connected servers of this cluster whose committed log diverges from this server's.
 func OtherHistory(st node.Status) (ids []raft.ID) {

@@ -82,7 +82,8 @@ func TestProblems(t *testing.T) {
 		"no WebRTC, offline":     {func(f *Facts) { oneBrowser(f); offline(f); f.Run.NoWebRTC = true }, Broadcast, "no WebRTC", ""},
 		"no WebRTC, no server":   {change: func(f *Facts) { oneBrowser(f); f.Run.NoWebRTC, f.Run.Mesh.Signaling = true, mesh.SignalingNone }},
 		"no WebRTC any more":     {func(f *Facts) { beyond(f); f.Run.NoWebRTC = true }, NoQuorum, "cannot reach servers in other browsers", ""},
-		"two clusters":           {func(f *Facts) { f.Node.Foreign = map[raft.ID]uint64{9: 6} }, TwoClusters, "This room has two clusters", ""},
+		"two clusters": {func(f *Facts) { f.Run.Conflicts = []Conflict{{ID: 6}} }, TwoClusters,
+			"This room has two versions", ""},
 		"two histories": {func(f *Facts) { f.Node.Foreign = map[raft.ID]uint64{3: 5} }, TwoClusters,
 			"This server's committed log differs from that of " + Name(3), ""},
 		"a learner": {change: func(f *Facts) {

@@ -67,11 +67,13 @@ type State struct {
 	Configuration ConfigurationState `json:"configuration"`
 	Members       []Member           `json:"members"`
 	// null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
-	// without delay, also during an election.
+	// without delay, also during an election. While it is set, the page shows its stored data, which may be stale.
 	Waiting *Waiting `json:"waiting"`
 	// Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
 	// probably gone for good.
 	Gone []raft.ID `json:"gone"`
+	// The other histories of this room that have writes which this one lacks. They stay until choose().
+	Conflicts []Conflict `json:"conflicts"`
 	// The servers archived in this browser, newest first.
 	Kept []Kept `json:"kept"`
 	// When this server was last started before the current start, in milliseconds since 1970; 0 for a new server.
@@ -126,9 +128,17 @@ const (
 type Waiting struct {
 	// Ids of the voters that this server cannot reach.
 	Missing []raft.ID `json:"missing"`
-	// True if the wait is expected to end by itself, as during an election or while this device is offline. False if a
-	// person has to act, usually because the missing voters have gone: they must return, or somebody calls found().
+	// True if the wait may still end by itself, as during an election. It turns false after 10 s if the missing voters
+	// have gone, and after 30 s in any case. If voters are missing, they must then return, or somebody calls found().
 	Helps bool `json:"helps"`
+}
+
+// Conflict is another history of the room.
+type Conflict struct {
+	// The argument for read() and choose().
+	ID raft.ID `json:"id"`
+	// True if a device that has it is connected. Only then can this page read or choose it.
+	Online bool `json:"online"`
 }
 
 // Member is a server of the cluster, as this server knows it. Before its first report ageMs is null, and
@@ -231,13 +241,14 @@ type LogEntry struct {
 	Text  string `json:"text"`
 }
 
-// Kept is a server of this room whose data is archived in this browser. found(id) forces a new cluster from it.
+// Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it.
 type Kept struct {
 	ID   raft.ID `json:"id"`
 	Name string  `json:"name"`
-	// "removed": the cluster removed it. "replaced": another server forced a new cluster. "founded": this browser did
-	// so. "copied": it also ran in another browser. "restored": its storage was rolled back. "snapshot": this is a copy
-	// of a log, made before a snapshot from an unknown server replaced it.
+	// "removed": the cluster removed it. "replaced": another history had all of its writes. "discarded": somebody chose
+	// another history. "founded": this browser forced a new cluster. "copied": it also ran in another browser.
+	// "restored": its storage was rolled back. "snapshot": this is a copy of a log, made before a snapshot from an
+	// unknown server replaced it.
 	Why Problem `json:"why"`
 	// When it was archived, in milliseconds since 1970.
 	At float64 `json:"at"`

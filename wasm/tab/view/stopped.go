@@ -27,6 +27,7 @@ func (s *State) stop(why Stopped, kind signaling.Kind) {
 	if why.Problem == Storage {
 		text := why.Err.Error()
 		s.Storage.Error, s.Storage.Cause = &text, CauseOf(why.Err)
+		s.Waiting.Helps = s.Storage.Cause == CauseTaken // a server retries busy or full storage, but without a bound
 	}
 }
 
@@ -58,7 +59,9 @@ func explainStop(why Stopped, kind signaling.Kind) string {
 	case Founded:
 		return "This server ended: " + why.Err.Error() + ". If no new server starts, nothing has changed. " + again
 	case Replaced:
-		return "Another server has forced a new cluster in this room. " + removed
+		return "Another cluster of this room has all of this server's writes. " + removed
+	case Discarded:
+		return "Somebody has chosen another history of this room. " + removed
 	case BadLink:
 		return why.Err.Error()
 	case Removed:

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
@@ -56,18 +57,29 @@ func runPackage(o options) error {
 		return err
 	}
 	pieces := []*siteFile{a.pieces[moduleSource], a.pieces[moduleTypes], a.pieces[moduleProgram]}
-	for _, name := range []string{"react.js", "react.d.ts"} { // the package also ships the React example
-		text, err := os.ReadFile(filepath.Join(o.docs, "../examples", name))
-		if err != nil {
-			return err
-		}
-		pieces = append(pieces, &siteFile{source: name, target: name, raw: text})
+	react, err := a.reactModule(o.src)
+	if err != nil {
+		return err
 	}
 	testing, err := a.testingModule(o.src)
 	if err != nil {
 		return err
 	}
-	return write(o.out, append(pieces, testing...), true)
+	return write(o.out, slices.Concat(pieces, react, testing), true)
+}
+
+// reactModule returns the files of tabraft/react.
+func (a *assets) reactModule(src string) ([]*siteFile, error) {
+	const source = "client/react/hooks.ts"
+	options := api.BuildOptions{Format: api.FormatESModule, External: []string{"react", "tabraft"}}
+	if err := a.bundle(src, []string{source}, options); err != nil {
+		return nil, err
+	}
+	types, err := os.ReadFile(filepath.Join(src, "client/react/generated.d.ts"))
+	return []*siteFile{
+		{source: source, target: "react.js", raw: a.pieces[source].raw},
+		{source: "react.d.ts", target: "react.d.ts", raw: types},
+	}, err
 }
 
 // testingModule returns the files of tabraft/testing, which runs the program in Node.

@@ -92,8 +92,8 @@ func TestServiceWorkersStayInTheirFolder(t *testing.T) {
 // Bundlers copy the WebAssembly file only if its URL is a string literal in the module.
 func TestModuleHasLiteralProgramURL(t *testing.T) {
 	o := sources(t)
-	for _, name := range []string{"react.js", "react.d.ts"} {
-		writeFile(t, filepath.Dir(o.src), "examples/"+name, "export {}")
+	for _, name := range []string{"hooks.ts", "generated.d.ts"} {
+		writeFile(t, o.src, "client/react/"+name, "export {}")
 	}
 	files := pack(t, o)
 	address := regexp.MustCompile(`new URL\("\./(assets/tab-[0-9a-f]{12}\.wasm)",import\.meta\.url\)`).FindStringSubmatch(files["tabraft.js"])

@@ -38,6 +38,14 @@ export interface Standing {
   snapshotIndex: number;
 }
 
+/** Conflict is another history of the room. */
+export interface Conflict {
+  /** The argument for read() and choose(). */
+  id: string;
+  /** True if a device that has it is connected. Only then can this page read or choose it. */
+  online: boolean;
+}
+
 /** Member is a server of the cluster, as this server knows it. Before its first report ageMs is null, and
  * role is the only field of Standing that is known. */
 export interface Member extends Standing {
@@ -91,13 +99,14 @@ export interface Progress {
   snapshotSize: number;
 }
 
-/** Kept is a server of this room whose data is archived in this browser. found(id) forces a new cluster from it. */
+/** Kept is a server of this room whose data is archived in this browser. read(id) exports it; found(id) restores it. */
 export interface Kept {
   id: string;
   name: string;
-  /** "removed": the cluster removed it. "replaced": another server forced a new cluster. "founded": this browser did
-   * so. "copied": it also ran in another browser. "restored": its storage was rolled back. "snapshot": this is a copy
-   * of a log, made before a snapshot from an unknown server replaced it. */
+  /** "removed": the cluster removed it. "replaced": another history had all of its writes. "discarded": somebody chose
+   * another history. "founded": this browser forced a new cluster. "copied": it also ran in another browser.
+   * "restored": its storage was rolled back. "snapshot": this is a copy of a log, made before a snapshot from an
+   * unknown server replaced it. */
   why: string;
   /** When it was archived, in milliseconds since 1970. */
   at: number;
@@ -165,8 +174,8 @@ export interface Voting {
 export interface Waiting {
   /** Ids of the voters that this server cannot reach. */
   missing: string[];
-  /** True if the wait is expected to end by itself, as during an election or while this device is offline. False if a
-   * person has to act, usually because the missing voters have gone: they must return, or somebody calls found(). */
+  /** True if the wait may still end by itself, as during an election. It turns false after 10 s if the missing voters
+   * have gone, and after 30 s in any case. If voters are missing, they must then return, or somebody calls found(). */
   helps: boolean;
 }
 
@@ -195,11 +204,13 @@ export interface State extends Standing {
   configuration: { index: number; committed: boolean; voters: string[]; outgoing: string[]; learners: string[]; text: string };
   members: Member[];
   /** null while this server is a member and knows a leader, so that commands can commit. Unlike problem, it is set
-   * without delay, also during an election. */
+   * without delay, also during an election. While it is set, the page shows its stored data, which may be stale. */
   waiting: Waiting | null;
   /** Ids of the members that found() would drop. Empty unless there has been no quorum for a while and they are
    * probably gone for good. */
   gone: string[];
+  /** The other histories of this room that have writes which this one lacks. They stay until choose(). */
+  conflicts: Conflict[];
   /** The servers archived in this browser, newest first. */
   kept: Kept[];
   /** When this server was last started before the current start, in milliseconds since 1970; 0 for a new server. */
@@ -317,17 +328,25 @@ export interface ActionContext {
   seq: number;
   /** Like Math.random, but deterministic: it returns the same numbers in every page. */
   random: () => number;
+  /** Returns a shuffled copy, the same in every page. sort(() => random() - 0.5) differs between browsers. */
+  shuffle: <T>(items: Iterable<T>) => T[];
   /** The version of the page that dispatched it. */
   version: number;
 }
 
 /** What a page knows about a machine besides its state. The object never changes. */
 export interface MachineStatus {
-  /** True once this page has loaded the room's state. */
+  /** True once this page has a state to show: the room's, or the one that it stored at its last visit. */
   ready: boolean;
-  /** null while actions can be committed. Otherwise see state().waiting; the state may then be out of date. */
+  /** True while the page cannot learn of new actions, so that its state may be out of date. */
+  stale: boolean;
+  /** null while actions can be committed. Otherwise see state().waiting. */
   waiting: State["waiting"];
-  /** Explains the wait to a person. It is empty during a short one. */
+  /** See state().conflicts. */
+  conflicts: State["conflicts"];
+  /** null until another history replaces the one that this page showed. Then it is the previous one's archive. */
+  replaced: Kept | null;
+  /** Explains a wait, a conflict or a discarded history to a person. It is empty during a short wait. */
   reason: string;
   /** This page's state().device. */
   device: string;
@@ -470,12 +489,13 @@ export interface Tabraft {
   /** Resolves to this server's copy of the key-value store. It includes this page's acknowledged writes, but unlike
    * get() it may be stale. */
   entries(): Promise<Record<string, string>>;
-  /** Calls `fn` with all entries whose keys start with `prefix`: once this server has caught up, and after each
-   * change. An updateAll() appears atomically. Returns a function that unsubscribes. */
-  watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void;
+  /** Calls `fn` with all entries whose keys start with `prefix`: once this server has them, and after each change. An
+   * updateAll() appears atomically. When another history replaces the page's, `replaced` is the previous one's
+   * archive. Returns a function that unsubscribes. */
+  watch(prefix: string, fn: (entries: Record<string, string>, replaced?: Kept) => void): () => void;
   /** After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
    * independent of the number of keys. */
-  watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void;
+  watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void;
   /** Calls `fn` for each event of this kind. Returns a function that unsubscribes. */
   on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void;
   /** Sets a key.
@@ -546,13 +566,20 @@ export interface Tabraft {
   snapshot(): Promise<{ index: number }>;
   /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;
-  /** Forces a new cluster (disaster recovery, like etcd's force-new-cluster), when the quorum is permanently lost or
-   * the room has two clusters. It inherits the log of the archived server `from` in state().kept, or else the most
-   * up-to-date log among the connected servers.
+  /** Continues without the missing voters, by forcing a new cluster from the most up-to-date log among the connected
+   * servers. It is accepted when `waiting.helps` is false and voters are missing. With `from`, it restores that
+   * archive of state().kept in place of the current history.
    *
-   * The tabs of the old servers join as new servers, and the old storage is archived for a week. The promise resolves
-   * when this has started. */
+   * When the histories meet, the one that loses no write joins the other. Otherwise they report a conflict. The
+   * promise resolves when the new cluster is starting. */
   found(from?: string): Promise<void>;
+  /** Resolves a conflict for the whole room: keeps the history `id` of state().conflicts, or by default this page's.
+   * The devices that had another one archive it for a week. */
+  choose(id?: string): Promise<void>;
+  /** Resolves to the keys of another history, as for an export. `id` is from state().conflicts or state().kept. */
+  read(id: string): Promise<Record<string, string>>;
+  /** Resolves to the state that a machine has in that history. */
+  read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>;
   /** Changes the given settings, and resolves to all of them. On tabraft's own page they apply to all tabs of the
    * browser; with join(), to this page until it reloads. */
   settings(change?: Partial<Settings>): Promise<Settings>;

@@ -4,10 +4,13 @@
 // Each message has a high fixed cost, so all calls made in one event loop task go into one message, and so do all
 // results of one iteration of the server's loop.
 
-import type { Definition, Events, Failure, Held, LogEntry, Machine, Result, State, Tabraft } from "./api";
+import type { Definition, Events, Failure, Held, Kept, LogEntry, Machine, Result, State, Tabraft } from "./api";
+import { EphemeralKeys } from "./ephemeral";
 import { Requests } from "./requests";
 import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
+import { readMachine } from "./machine/read";
+import { Replacements } from "./status";
 import { failure, callGuarded, lead, lock, retry, toText, update, updateAll, type Server, type Update } from "./store";
 import { toSortedObject, Watches, type Changes } from "./watch";
 
@@ -51,12 +54,6 @@ async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
   await Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 
-/** An ephemeral key of this page. isSet is false until the write is committed. */
-interface EphemeralKey {
-  value: string;
-  isSet: boolean;
-}
-
 /** The public Events, plus those used only between server and page. */
 interface InternalEvents extends Events {
   remember: { key: string; value: string };
@@ -80,6 +77,7 @@ export class Client implements Tabraft {
   #state: State | undefined;
   #logTail: LogEntry[] = [];
   #requests = new Requests<Answer>();
+  #replacements = new Replacements();
   #hasStored = false;
   /**
    * The next batch, with five strings per call: its ID, its name, and a command's key, value and expected value.
@@ -91,8 +89,7 @@ export class Client implements Tabraft {
   /** The parts received so far of multi-part answers. */
   #parts = new Map<number, object>();
   #watches = new Watches((name, args) => this.#callAndForget(name, args));
-  /** This page's ephemeral keys, which are restored when a new server replaces the current one. */
-  #ephemeral = new Map<string, EphemeralKey>();
+  #ephemeral = new EphemeralKeys((writes) => this.#update(writes));
   #server: Server = {
     get: (key) => this.get(key),
     call: (name, args) => this.#call(name, args),
@@ -144,27 +141,7 @@ export class Client implements Tabraft {
     for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#callAndForget("listen", { kind, on: true });
     this.#watches.reopen();
     this.#emit("replaced", null);
-    for (const [key, kept] of this.#ephemeral) if (kept.isSet) void this.#restoreKey(key, kept);
-  }
-
-  /** Restores an ephemeral key through a new server, unless another page has set it. */
-  async #restoreKey(key: string, kept: EphemeralKey): Promise<void> {
-    const post = this.#post,
-      { value } = kept;
-    const isWanted = () => this.#ephemeral.get(key) === kept && this.#post === post;
-    for (const old of [null, value]) {
-      // The key may be absent, or may still have the value that the previous server set.
-      try {
-        await retry(
-          () => this.#update({ checks: { [key]: old }, writes: { [key]: value }, whileOpen: true }),
-          isWanted,
-        );
-        return;
-      } catch {
-        if (!isWanted()) return;
-      }
-    }
-    this.#ephemeral.delete(key);
+    this.#ephemeral.restore();
   }
 
   /** Handles a message from the server. The state is applied first, since answers and events refer to it. */
@@ -174,6 +151,7 @@ export class Client implements Tabraft {
     if (batch.state) {
       this.#state = batch.state;
       this.#emit("state", batch.state);
+      if (this.#replacements.update(batch.state)) this.#watches.replace(this.#replacements.last!);
     }
     if (batch.map) this.#watches.receive(batch.map);
     for (const { kind, data } of batch.events ?? []) this.#emit(kind, data);
@@ -238,12 +216,7 @@ export class Client implements Tabraft {
   }
   async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
-    const name = toText(key),
-      kept: EphemeralKey = { value: toText(value), isSet: true };
-    const checks = { [name]: old == null ? null : toText(old) };
-    const result = await this.#server.write({ checks, writes: { [name]: kept.value }, whileOpen });
-    this.#ephemeral.set(name, kept);
-    return { ...result, value: kept.value };
+    return this.#ephemeral.cas(toText(key), old == null ? null : toText(old), toText(value));
   }
   delete(key: unknown) {
     return this.#command("delete", key);
@@ -260,20 +233,8 @@ export class Client implements Tabraft {
   lead(name: unknown, fn: (held: Held) => unknown) {
     return lead(this.#server, toText(name), fn);
   }
-  async putWhileOpen(given: unknown, is: unknown): Promise<Result> {
-    const key = toText(given),
-      value = toText(is),
-      kept: EphemeralKey = { value, isSet: false };
-    this.#ephemeral.set(key, kept);
-    const isWanted = () => this.#ephemeral.get(key) === kept && this.#stopReason === undefined;
-    try {
-      const result = await retry(() => this.#server.write({ writes: { [key]: value }, whileOpen: true }), isWanted);
-      kept.isSet = true;
-      return { ...result, value };
-    } catch (error) {
-      if (isWanted()) this.#ephemeral.delete(key); // a permanent failure, such as an invalid key
-      throw error;
-    }
+  async putWhileOpen(key: unknown, value: unknown): Promise<Result> {
+    return this.#ephemeral.put(toText(key), toText(value), () => this.#stopReason === undefined);
   }
 
   async crash() {
@@ -306,6 +267,15 @@ export class Client implements Tabraft {
   async found(id?: string) {
     await this.#call("found", { id });
   }
+  async choose(id?: string) {
+    await this.#call("choose", { id });
+  }
+  read(id: string): Promise<Record<string, string>>;
+  read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>;
+  read<S, A>(id: string, name?: string, definition?: Definition<S, A>) {
+    const keys = (prefix: string) => this.#call("read", { id, prefix }) as Promise<Record<string, string>>;
+    return name === undefined ? keys("") : readMachine(keys, name, definition!);
+  }
   async transfer(id: string) {
     await this.#call("transfer", { id });
   }
@@ -328,11 +298,12 @@ export class Client implements Tabraft {
     };
   }
 
-  watch(prefix: unknown, fn: (entries: never) => void, { changes = false } = {}): () => void {
+  watch(prefix: unknown, fn: (entries: never, replaced?: Kept) => void, { changes = false } = {}): () => void {
     if (typeof fn !== "function") throw failure("invalid", "write watch(prefix, fn), with a function");
-    return this.#watches.add(toText(prefix), (values, changed) =>
-      fn(toSortedObject(changes ? changed : values) as never),
-    );
+    return this.#watches.add(toText(prefix), (values, changed, replaced) => {
+      const entries = toSortedObject(changes ? changed : values) as never;
+      return replaced ? fn(entries, replaced) : fn(entries);
+    });
   }
 
   machine<S, A>(name: string, definition: Definition<S, A>): Machine<S, A> {
@@ -375,14 +346,14 @@ export class Client implements Tabraft {
 
   /** Sends a key-value command. The answer contains the value that the command found under the key. */
   async #command(name: string, key: unknown, value = "", old: unknown = ""): Promise<Result> {
-    if (name !== "get") this.#ephemeral.delete(toText(key));
+    if (name !== "get") this.#ephemeral.forget(toText(key));
     const { value: found = null, index = 0, term = 0 } = await this.#send(name, toText(key), value, toText(old));
     return { value: found, index, term };
   }
 
   /** Sends a multi-key transaction. */
   async #update(all: Update): Promise<{ index: number; term: number }> {
-    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#ephemeral.delete(key);
+    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#ephemeral.forget(key);
     const { index = 0, term = 0 } = await this.#send("update", JSON.stringify(all), "", "");
     return { index, term };
   }

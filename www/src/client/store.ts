@@ -68,21 +68,23 @@ export const sleep = (ms: number): Promise<void> =>
 
 /**
  * Retries a call until it succeeds. Rejects with the last failure if that failure is permanent, or if isWanted returns
- * false.
+ * false. After an uncertain attempt it rejects with that failure instead, because the call may have been executed.
  */
 export async function retry<T>(call: () => Promise<T>, isWanted: () => boolean): Promise<T> {
+  let uncertain: unknown;
   for (let reported = ""; ;) {
     try {
       return await call();
     } catch (error) {
       const { code = "invalid", message } = error as Partial<Failure>;
+      if (code === "uncertain") uncertain = error;
       if (code !== "invalid" && code !== "mismatch" && isWanted()) {
         if (needsUser.includes(code) && message !== reported) console.error(error);
         reported = message ?? "";
         await sleep(retryDelay);
         if (isWanted()) continue;
       }
-      throw error;
+      throw uncertain ?? error;
     }
   }
 }

@@ -31,21 +31,22 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     [document, "visibilitychange", () => notify("hidden", { on: document.hidden })],
     [window, "online", () => notify("retry")],
     [document, "resume", () => notify("retry")], // the page was frozen
-    [
-      window,
-      "pagehide",
-      () => {
-        server.prepareToClose();
-        extras.prepareToClose();
-        notify("leave");
-        const until = performance.now() + (hostsLeader(client.state()) ? leaderCloseGrace : closeGrace);
-        while (performance.now() < until); // the servers keep running in their Workers
-        stop();
-        extras.stop();
-        window.addEventListener("pageshow", begin, { once: true }); // when restored from the back/forward cache
-      },
-    ],
+    [window, "pagehide", () => closeUntil(window, "pageshow")], // the back/forward cache may restore the page
+    // A frozen page would keep its device's only vote locked, so that no other tab could take it over.
+    [document, "freeze", () => hasDevicesVote(client.state()) && closeUntil(document, "resume")],
   ];
+
+  /** Closes the page's servers before it stops running, and starts again at the given event. */
+  function closeUntil(target: EventTarget, event: string): void {
+    server.prepareToClose();
+    extras.prepareToClose();
+    notify("leave");
+    const until = performance.now() + (hostsLeader(client.state()) ? leaderCloseGrace : closeGrace);
+    while (performance.now() < until); // the servers keep running in their Workers
+    stop();
+    extras.stop();
+    target.addEventListener(event, begin, { once: true });
+  }
 
   /** Returns the configuration for the next server. */
   function now(): Page {
@@ -88,6 +89,11 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   });
   begin();
   return client;
+}
+
+/** Reports whether one of this page's servers votes in a room whose quorum is not fixed. */
+function hasDevicesVote(state?: State): boolean {
+  return !!state?.voting.host && state.members.some(({ voter, self, host }) => voter && (self || host === state.id));
 }
 
 /** Reports whether one of this page's servers is the leader. */

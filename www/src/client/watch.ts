@@ -1,6 +1,7 @@
 // The page's copies of the keys that it watches. The server's end is wasm/cmd/tab/watch.go, which sends changes in
 // rounds. A round holds the changes of one or more complete commands, and may span several messages.
 
+import type { Kept } from "./api";
 import { callGuarded } from "./store";
 
 /**
@@ -14,9 +15,14 @@ export interface Changes {
 
 /**
  * A callback that receives all keys with a prefix, and the changed keys, with null for a deleted key. In the first call
- * all keys count as changed. The maps are valid only during the call.
+ * all keys count as changed. The maps are valid only during the call. `replaced` is set in the first call after another
+ * history has replaced the page's.
  */
-export type Listener = (values: ReadonlyMap<string, string>, changed: ReadonlyMap<string, string | null>) => void;
+export type Listener = (
+  values: ReadonlyMap<string, string>,
+  changed: ReadonlyMap<string, string | null>,
+  replaced?: Kept,
+) => void;
 
 /** The keys that start with one prefix. All listeners of that prefix share one Feed. */
 interface Feed {
@@ -25,6 +31,7 @@ interface Feed {
   values: Map<string, string>;
   /** True once the current server has sent all keys. */
   loaded: boolean;
+  replaced?: Kept | undefined;
   listeners: Set<{ listener: Listener; called: boolean }>;
 }
 
@@ -74,6 +81,14 @@ export class Watches {
     }
   }
 
+  /** Tells the listeners that their history was replaced, along with the new one's keys. */
+  replace(previous: Kept): void {
+    for (const feed of [...this.#byID.values()]) {
+      feed.replaced = previous;
+      notify(feed, new Map());
+    }
+  }
+
   receive({ of, more }: Changes): void {
     for (const { id, all = false, values } of of) {
       const feed = this.#byID.get(id);
@@ -103,11 +118,13 @@ function applyRound(feed: Feed, all: boolean, changed: Map<string, string | null
 }
 
 function notify(feed: Feed, changed: ReadonlyMap<string, string | null>): void {
+  const { replaced } = feed;
+  if (feed.loaded) feed.replaced = undefined;
   for (const entry of [...feed.listeners]) {
     const { listener, called } = entry;
-    if (!feed.loaded || !feed.listeners.has(entry) || (called && changed.size === 0)) continue;
+    if (!feed.loaded || !feed.listeners.has(entry) || (called && changed.size === 0 && !replaced)) continue;
     entry.called = true;
-    callGuarded(() => listener(feed.values, called ? changed : feed.values));
+    callGuarded(() => listener(feed.values, called ? changed : feed.values, replaced));
   }
 }
 

@@ -9,6 +9,7 @@ import { BootProgress } from "./elements/boot-progress";
 import { CommandConsole } from "./elements/command-console";
 import { ElectionNote } from "./elements/election-note";
 import { FactsLine } from "./elements/facts-line";
+import { ConflictDialog } from "./elements/conflict-dialog";
 import { ForceCluster } from "./elements/force-cluster";
 import { InviteDialog } from "./elements/invite-dialog";
 import { KeysHelp } from "./elements/keys-help";
@@ -82,6 +83,7 @@ customElements.define("tabraft-facts", FactsLine);
 customElements.define("tabraft-keys", KeysHelp);
 customElements.define("tabraft-invite", InviteDialog);
 customElements.define("tabraft-anew", ForceCluster);
+customElements.define("tabraft-conflict", ConflictDialog);
 
 // Put the invitation into the URL, so that a reload stays in the room.
 let invitation = "";

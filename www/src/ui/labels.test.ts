@@ -100,6 +100,7 @@ function state(more: Partial<State> = {}): State {
     quorum: { alive: 3, needed: 2, voters: 3 },
     storage: { kind: "IndexedDB", error: null, cause: "" },
     gone: [],
+    conflicts: [],
     kept: [],
     lastOpened: 0,
     refused: "",

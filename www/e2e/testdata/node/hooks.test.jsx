@@ -1,13 +1,12 @@
 // tabraft/react in strict mode, on members of tabraft/testing. TestComponentsInVitest runs this. Tests wait only
 // for stable states.
 
-import { cleanup, render, renderHook, waitFor } from "@testing-library/react";
+import { cleanup, render, waitFor } from "@testing-library/react";
 import { StrictMode, useEffect } from "react";
 import { renderToString } from "react-dom/server";
 import { RoomProvider, useCluster, useMachine } from "tabraft/react";
 import { createRoom } from "tabraft/testing";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { App } from "./poker.jsx";
 
 const room = await createRoom({ members: 1 }),
   [member] = room.members;
@@ -118,10 +117,14 @@ test("useCluster tells an empty result from one that is loading", async () => {
   await until(() => expect(container.textContent).toBe("1 items"));
 });
 
-test("the poker example follows an invitation that is opened in the same tab", async () => {
-  location.hash = "#room=first&key=a";
-  const { result } = renderHook(App); // the provider that App returns is not mounted, so nothing connects
-  expect(result.current.props.options).toMatchObject({ room: "first", key: "a" });
-  location.hash = "#room=second&key=b";
-  await until(() => expect(result.current.props.options).toMatchObject({ room: "second", key: "b" }));
+test("mounted hooks resume when a deleted machine is created again", async () => {
+  const results = [];
+  render(<Probe name="again" results={results} />, { wrapper });
+  const [, dispatch] = results.at(-1);
+  await dispatch("deleted");
+  await member.deleteMachine("again");
+  await until(() => expect(results.at(-1)[2]).toMatchObject({ code: "stopped" }));
+  await member.machine("again", list).dispatch("new");
+  await until(() => expect(results.at(-1)).toMatchObject([["new"], dispatch, undefined, { waiting: null }]));
+  expect(await dispatch("next")).toEqual(["new", "next"]);
 });

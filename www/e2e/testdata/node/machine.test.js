@@ -288,3 +288,15 @@ test("createRoom refuses a number in place of its options", async () => {
     );
   }
 });
+
+test("shuffle() reaches every order, and all members and read() agree on it", async (t) => {
+  const room = await roomOf(t, 2),
+    [member] = room.members;
+  const rules = { initial: [], reduce: (all, cards, { shuffle }) => [...all, shuffle(cards).join("")] };
+  const [a, b] = room.members.map((member) => member.machine("m", rules));
+  await Promise.all(Array.from({ length: 300 }, () => a.dispatch([1, 2, 3])));
+  await room.settled();
+  assert.deepEqual([...new Set(a.state)].sort(), ["123", "132", "213", "231", "312", "321"]);
+  assert.deepEqual(b.state, a.state);
+  assert.deepEqual(await member.read(member.state().cluster, "m", rules), a.state);
+});

@@ -42,7 +42,16 @@ test("a device arrives before its first action, and departs with its last replic
   await room.settled();
   assert.deepEqual(host.state, [`arrive ${m}`, `arrive ${o}`, `vote ${o}`, `again ${o}`, `depart ${o}`]);
   assert.deepEqual(reloaded.state, host.state);
-  assert.deepEqual(host.status, { ready: true, waiting: null, reason: "", device: m, present: [m] });
+  assert.deepEqual(host.status, {
+    ready: true,
+    waiting: null,
+    stale: false,
+    conflicts: [],
+    replaced: null,
+    reason: "",
+    device: m,
+    present: [m],
+  });
 
   // If no page is open when a device departs, the next page that opens reports the departure.
   for (const machine of [host, reloaded]) machine.close();

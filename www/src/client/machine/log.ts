@@ -61,6 +61,11 @@ export interface Snapshot extends Omit<Position, "state"> {
   parts: number;
   referenceParts?: number;
   /**
+   * The number and the server of the last entry with an action, or "". Servers compare it to tell whether a history has
+   * writes of its own: see lastAction in wasm/tab/history.go. Older builds omit it.
+   */
+  lastAction?: string;
+  /**
    * True for a tombstone, which marks a deleted machine. Its only other fields are `at` and a version so high that
    * pages of older builds stop.
    */
@@ -150,7 +155,8 @@ export class Log {
       slot = previous?.slot === 0 ? 1 : 0,
       parts = splitIntoValues(JSON.stringify(state)),
       references = splitIntoValues(findReferences(state).join());
-    const snapshot = { ...position, version, seed, slot, parts: parts.length, referenceParts: references.length };
+    const sizes = { parts: parts.length, referenceParts: references.length },
+      snapshot = { ...position, version, seed, slot, ...sizes, lastAction: this.#lastAction(position.at) };
     const token = newToken();
     const all = groupWrites([
       ...this.#deleteEntries(previous?.at ?? 0),
@@ -168,6 +174,7 @@ export class Log {
   /** Returns the command that withdraws an upgrade: it advances the snapshot past the newer version's entries. */
   withdrawal(): Update {
     const snapshot = this.snapshot!;
+    snapshot.lastAction = this.#lastAction(snapshot.at);
     while (this.versionOf(snapshot.at + 1) > snapshot.version) snapshot.at++;
     return { checks: this.#unchanged, writes: { [this.head]: JSON.stringify(snapshot), [this.#writer]: null } };
   }
@@ -187,6 +194,15 @@ export class Log {
   cleanup(): Update[] {
     const writes = [...this.#deleteEntries(this.snapshot!.at), ...this.#deleteParts(0), ...this.#deleteParts(1)];
     return groupWrites(writes).map((writes) => ({ checks: { ...this.#unchanged, [this.#writer]: null }, writes }));
+  }
+
+  /** Returns Snapshot.lastAction for a new snapshot at the given entry. */
+  #lastAction(at: number): string {
+    const previous = this.snapshot,
+      idOf = (n: number) => `${n} ${this.entry(n)?.by ?? ""}`;
+    if (!previous || previous.deleted) return "";
+    for (let n = at; n > previous.at; n--) if (!this.#entryText(n)?.endsWith("\n")) return idOf(n);
+    return previous.lastAction ?? (previous.seq > 0 ? idOf(previous.at) : "");
   }
 
   get #unchanged(): Update["writes"] {

@@ -3,6 +3,7 @@
 //   dispatch -> outbox.ts -> Append -> Raft -> the watch of log.ts -> replica.ts -> rules.ts -> subscribers
 
 import type { Definition, Failure, Machine, MachineStatus, State } from "../api";
+import { Replacements, roomStatus, stoppedStatus } from "../status";
 import { failure, callGuarded, type Update } from "../store";
 import type { Listener } from "../watch";
 import { encodeEntry, Log, type Entry, type Notes } from "./log";
@@ -66,6 +67,7 @@ class Instance<S, A> {
   #isClosed = false;
   #subscribers = new Set<Subscriber<S>>();
   #statusListeners = new Set<() => void>();
+  #replacements = new Replacements();
   #log: Log;
   #presence: Presence;
   #outbox: Outbox<S>;
@@ -211,14 +213,16 @@ class Instance<S, A> {
 
   /** Recomputes the status. Also creates this replica's presence key as soon as the device ID is known. */
   #updateStatus(): void {
-    const { device = "", waiting = { missing: [], helps: true }, reason = "" } = this.host.state() ?? {};
+    const state = this.host.state();
+    if (state) this.#replacements.update(state);
+    const room = roomStatus(state, this.#replacements.last),
+      { device } = room;
     if (device && this.#replica) this.#deletePresenceKey ??= this.host.hold(this.#presence.newKey(device));
     const stopped = this.error ?? (this.#isClosed ? this.#closedError() : undefined);
     const status = {
       ready: this.#isLoaded,
-      waiting: stopped ? { missing: [], helps: false } : waiting,
-      reason: stopped?.message ?? (waiting ? reason : ""),
-      device,
+      ...room,
+      ...(stopped && stoppedStatus(stopped)),
       present: this.#presence.devices,
     };
     if (JSON.stringify(status) === JSON.stringify(this.status)) return;

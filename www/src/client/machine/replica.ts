@@ -235,7 +235,9 @@ export class Replica<S, A> {
       ? `has rejected an action in this page that another page has applied. Its reduce last threw "${cause}". ` +
         "Does this browser lack a feature that it uses?"
       : `has another state in this page than in another one, after action ${seq}. ` +
-        "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change.";
+        "Its reduce is not deterministic: it must not use Math.random(), Date.now() or variables that change. " +
+        "Browsers also differ in sort() with a random or inconsistent comparison (use shuffle() from the third " +
+        "argument), and in locale functions such as localeCompare(), toLocaleString() and Intl.";
     const advice =
       "If the pages have different rules, raise the version. Reload this page to go on with the room's state.";
     return Object.assign(machineFailure(this.rules, "diverged", `${why} ${advice}`), { cause });

@@ -58,7 +58,8 @@ export function applyEntry<S, A>(
   const outcomes: Outcome<S>[] = [];
   const step = (name: string, device: string, call: (context: ActionContext) => S) => {
     try {
-      const context = { by, device, seq: seq + 1, version, random: randomOf(seed, seq + 1) },
+      const random = randomOf(seed, seq + 1),
+        context = { by, device, seq: seq + 1, version, random, shuffle: shuffleWith(random) },
         next = checkState(name, call(context), state);
       state = notes ? checkLimits(next, state) : next; // older builds send no notes and had no limits
       seq++;
@@ -152,6 +153,18 @@ function toRejection(thrown: unknown): Error {
 function randomOf(seed: number, seq: number): () => number {
   let counter = mix(seed ^ mix(seq));
   return () => mix((counter = (counter + 0x9e3779b9) | 0)) / 2 ** 32;
+}
+
+/** Returns a Fisher-Yates shuffle. Like randomOf, it must not change. */
+function shuffleWith(random: () => number): ActionContext["shuffle"] {
+  return (items) => {
+    const all = [...items];
+    for (let i = all.length - 1; i > 0; i--) {
+      const j = Math.floor(random() * (i + 1));
+      [all[i], all[j]] = [all[j]!, all[i]!];
+    }
+    return all;
+  };
 }
 
 /** The finalizer of MurmurHash3. */

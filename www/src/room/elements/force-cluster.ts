@@ -1,4 +1,4 @@
-// <tabraft-anew> forces a new cluster in the room, after a confirmation dialog that explains what will be lost. It also
+// <tabraft-anew> forces a new cluster in the room, after a confirmation dialog that explains the consequences. It also
 // shows a notice when this browser has archived a server's data.
 
 import type { Kept, State } from "../../client/api";
@@ -6,22 +6,24 @@ import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
 import { count, formatList, nameOf } from "../../ui/labels";
+import { downloadVersion } from "./conflict-dialog";
 
 /** The localStorage key for the id of the newest archived server whose notice was dismissed. */
 const key = "tabraft.kept";
 
 /** Reasons for archiving that need no notice, because the cluster still has all of the server's data. */
-const reasonsWithoutNotice = new Set(["removed", "copied", "restored"]);
+const reasonsWithoutNotice = new Set(["removed", "copied", "restored", "replaced"]);
 
 /**
  * While the cluster has one of these problems, an archived server may hold the best remaining data, so the notice is
  * always shown.
  */
-const problemsNeedingArchive = new Set(["no-quorum", "alone", "two-clusters"]);
+const problemsNeedingArchive = new Set(["no-quorum", "alone"]);
 
 const reasons: Readonly<Record<string, string>> = {
   removed: "The cluster removed a server of this browser",
-  replaced: "Another server forced a new cluster",
+  replaced: "This browser joined another cluster of the room",
+  discarded: "Another version of this room was chosen",
   snapshot: "An unknown server may have replaced the data stored here",
   founded: "A new cluster was forced from this browser",
   copied: "A copy of a server that runs elsewhere was archived",
@@ -50,13 +52,15 @@ export class ForceCluster extends HTMLElement {
   );
   #noticeTitle = h("h3", { id: "kept-title" });
   #noticeText = h("p");
+  #downloadError = h("p", { class: "trouble" });
   #note = h(
     "div",
     { class: "note", role: "region", "aria-labelledby": "kept-title" },
-    h("div", { role: "status" }, this.#noticeTitle, this.#noticeText),
+    h("div", { role: "status" }, this.#noticeTitle, this.#noticeText, this.#downloadError),
     h(
       "div",
       { class: "actions" },
+      button("Download", () => void this.#download()),
       button("Restore…", () => this.askRestore()),
       button("Dismiss", () => this.#dismiss()),
     ),
@@ -94,6 +98,16 @@ export class ForceCluster extends HTMLElement {
     );
   }
 
+  async #download(): Promise<void> {
+    const id = this.#archiveId;
+    try {
+      downloadVersion(id, await live.api!.read(id));
+      say(this.#downloadError, "");
+    } catch (error) {
+      say(this.#downloadError, (error as Error).message);
+    }
+  }
+
   #dismiss(): void {
     remember(key, this.#archiveId);
     live.redraw();
@@ -103,21 +117,12 @@ export class ForceCluster extends HTMLElement {
   ask(): void {
     const state = live.state!;
     const gone = formatList(state.gone.map((id) => nameOf(state, id)));
-    if (gone === "") {
-      this.#show(undefined, "Keep this cluster?", "Keep this one", [
-        "A new cluster is started from this side's data.",
-        "The servers of the other side join as new ones. Their data is not merged, but archived in their " +
-          "browsers for a week.",
-      ]);
-      return;
-    }
     this.#show(undefined, `Continue without ${gone}?`, "Force a new cluster", [
-      "Do this only if they are gone for good. Otherwise open their tabs again or, if the room got a new link, " +
-        "open that link. Then nothing is lost.",
-      "The connected servers form a new cluster, with new names and the longest of their logs. Recent writes " +
-        "are lost if only the others had stored them.",
-      "If the others come back, they join as new servers. Their writes are not merged, even if they are the " +
-        "majority, but archived in their browsers for a week.",
+      "If you can, open their tabs again instead or, if the room got a new link, open that link.",
+      "The connected servers form a new cluster, with new names and the longest of their logs. It lacks the " +
+        "writes that only the others have stored.",
+      "If the others come back, the side that loses nothing joins the other. If each side has writes of its own, " +
+        "both versions are kept, and you choose one.",
     ]);
   }
 

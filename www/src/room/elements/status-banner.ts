@@ -8,6 +8,7 @@ import { TextDebouncer } from "../debounce";
 import { openNewRoom, classPage, goBack, isClassRoom, leftRoom } from "../left-room";
 import { live } from "../live";
 import { at } from "../../ui/site";
+import type { ConflictDialog } from "./conflict-dialog";
 import type { ForceCluster } from "./force-cluster";
 import {
   allCommitted,
@@ -40,13 +41,11 @@ const remedies: Readonly<Record<string, readonly [label: string, act: () => void
 /** The banner's button that takes a teacher back to the class page. */
 const backToClassRemedy = ["Back to the class", () => void window.open(at("class/"), classPage)] as const;
 
-const forceCluster = (label: string) =>
-  [label, () => document.querySelector<ForceCluster>("tabraft-anew")?.ask()] as const;
-
-/** Returns the button for a problem that forcing a new cluster solves. */
-function forceClusterRemedy({ problem, gone }: State): readonly [label: string, act: () => void] | undefined {
-  if (problem === "two-clusters") return forceCluster("Keep this cluster…");
-  return gone.length > 0 ? forceCluster("Continue without them…") : undefined;
+/** Returns the button for a conflict or a lost quorum. */
+function forceClusterRemedy({ conflicts, gone }: State): readonly [label: string, act: () => void] | undefined {
+  const ask = (element: string) => () => document.querySelector<ForceCluster | ConflictDialog>(element)?.ask();
+  if (gone.length > 0) return ["Continue without them…", ask("tabraft-anew")];
+  return conflicts.length > 0 ? ["Choose a version…", ask("tabraft-conflict")] : undefined;
 }
 
 /** Reports whether the students have left the class's room, and only the teacher remains. */

@@ -1,0 +1,138 @@
+package lineage
+
+import (
+	"cmp"
+	"slices"
+
+	"tabraft/raft"
+)
+
+// room.go: two clusters of a room compare their application writes.
+//
+// A record has a checksum of the application's data at its end and at each branch. A counter of writes would not do,
+// because pages of older versions take part in a room and would not advance it. So writes that cancel each other out
+// count as none, which is true to the application: they might as well have happened just before the branch.
+
+const (
+	// MaxRoomAncestry replaces MaxAncestry in a room, where people may continue alone at every visit.
+	MaxRoomAncestry = 256
+	// maxDiscarded limits Record.Discarded. A history that was discarded earlier causes a conflict again.
+	maxDiscarded = 8
+)
+
+// Discard records that a person has chosen against a history, as far as it had come by then.
+type Discard struct {
+	Record
+	// Choice orders the choices: it is greater than that of every earlier choice that either side knew of.
+	Choice uint64 `json:"choice"`
+}
+
+// Continue returns the record of a room's new history that inherits r's whole log.
+func (r Record) Continue(id uint64) Record {
+	ancestry := r.segments()
+	r.ID, r.Ancestry = id, ancestry[max(0, len(ancestry)-MaxRoomAncestry):]
+	return r
+}
+
+// Brief returns a record of limited size, for storing in another history.
+func (r Record) Brief() Record {
+	r.Ancestry, r.Discarded = r.Ancestry[max(0, len(r.Ancestry)-MaxAncestry):], nil
+	return r
+}
+
+// Discarding returns r after a person has chosen it over the other history.
+func (r Record) Discarding(other Record) Record {
+	all := append(slices.Clip(r.Discarded), Discard{other.Brief(), max(r.LastChoice(), other.LastChoice()) + 1})
+	r.Discarded = all[max(0, len(all)-maxDiscarded):]
+	return r
+}
+
+// LastChoice returns the number of the latest choice in favor of r, or 0.
+func (r Record) LastChoice() uint64 {
+	if len(r.Discarded) == 0 {
+		return 0
+	}
+	return r.Discarded[len(r.Discarded)-1].Choice
+}
+
+// HasWritesOf reports whether r is known to have every application write of the other history.
+//
+// If r's log was the more up-to-date one where the two parted, it lacks only entries that were overwritten before a
+// majority had stored them. Those were never acknowledged.
+func (r Record) HasWritesOf(other Record) bool {
+	own, theirs, related := r.sharedEnd(other)
+	same := func(a, b uint64) bool { return a == b && a != 0 }
+	wroteSince := theirs.Parent != other.ID && !same(theirs.Data, other.Data)
+	return related && (same(r.Data, other.Data) ||
+		!wroteSince && (Compare(own.At, theirs.At) >= 0 || same(own.Data, theirs.Data)))
+}
+
+// Compare orders the ends of two logs of one history by how up-to-date they are (section 5.4.1).
+func Compare(a, b raft.Position) int {
+	return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index))
+}
+
+// segments returns the parts of r's log: for each history that has written one, where the part ends.
+func (r Record) segments() []Branch {
+	return append(slices.Clip(r.Ancestry), Branch{r.ID, r.Last, r.Data})
+}
+
+// sharedEnd returns where the part ends that r and other have both inherited from their latest common history, once in
+// r's log and once in the other's. related is false if no common history is known.
+func (r Record) sharedEnd(other Record) (own, theirs Branch, related bool) {
+	others := other.segments()
+	for _, a := range slices.Backward(r.segments()) {
+		for _, b := range others {
+			if a.Parent == b.Parent && a.Parent != 0 {
+				return a, b, true
+			}
+		}
+	}
+	return own, theirs, false
+}
+
+// choiceAgainst returns the latest of r's choices that gave up all writes of the other history, or 0. outgrown is set
+// if the other history was discarded, but has been written to since.
+func (r Record) choiceAgainst(other Record) (choice uint64, outgrown bool) {
+	for _, d := range r.Discarded {
+		if d.ID != other.ID && !other.Succeeds(d.Record) && !d.Succeeds(other) {
+			continue
+		}
+		if d.HasWritesOf(other) {
+			choice = d.Choice
+		} else if d.ID == other.ID {
+			outgrown = true
+		}
+	}
+	return choice, outgrown
+}
+
+// compareWrites decides between two clusters of a room. If they have the same writes, one that serves stays, and
+// otherwise the one that has branched less often, because it probably has more members.
+func compareWrites(m Meeting) Verdict {
+	own, other := m.Own, m.Other
+	ownChoice, otherOutgrew := own.choiceAgainst(other)
+	otherChoice, ownOutgrew := other.choiceAgainst(own)
+	mayStay, mayJoin := own.HasWritesOf(other) && !ownOutgrew, other.HasWritesOf(own) && !otherOutgrew
+	joinsIf := func(joins bool) Verdict {
+		if joins {
+			return Join
+		}
+		return Prevail
+	}
+	switch _, _, related := own.sharedEnd(other); {
+	case own.ID == other.ID:
+		return Ignore
+	case ownChoice != otherChoice:
+		return joinsIf(ownChoice < otherChoice)
+	case !related:
+		return Ignore
+	case mayStay != mayJoin:
+		return joinsIf(mayJoin)
+	case !mayJoin:
+		return Conflict
+	case m.OwnServes != m.OtherServes:
+		return joinsIf(m.OtherServes)
+	}
+	return joinsIf(cmp.Or(cmp.Compare(len(own.Ancestry), len(other.Ancestry)), cmp.Compare(own.ID, other.ID)) > 0)
+}

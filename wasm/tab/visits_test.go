@@ -1,0 +1,382 @@
+//go:build !js
+
+package tab
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/kv"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+	"tabraft/wasm/tab/view"
+)
+
+// This file tests rooms that people return to: some devices come, continue without the others, and meet them later.
+
+var quorums = []view.QuorumKind{view.QuorumDynamic, view.QuorumHost, view.QuorumFixed}
+
+// state returns the state of the device's first tab.
+func (d *device) state() (s view.State) {
+	if servers := d.servers(); len(servers) > 0 {
+		return servers[0].State()
+	}
+	return view.State{Waiting: &view.Waiting{Helps: true}}
+}
+
+// continueIfOffered calls found() if the manual's condition for its button holds, and checks that it is accepted.
+func (d *device) continueIfOffered() bool {
+	synctest.Wait()
+	if w := d.state().Waiting; w == nil || w.Helps || len(w.Missing) == 0 {
+		return false
+	}
+	must.Succeed(d.p.t, d.servers()[0].ForceNewCluster(raft.None))
+	return true
+}
+
+// continueAlone opens the room, and continues without the others if it has to.
+func (d *device) continueAlone() {
+	d.open()
+	d.p.eventually("the device can commit", func() bool { return !d.continueIfOffered() && d.state().Waiting == nil })
+}
+
+// watchStatus checks, until the test ends, that no server claims for too long that waiting helps.
+func (p *deviceRoom) watchStatus() {
+	hopeful := map[*Server]time.Duration{}
+	for ; !p.isOver(); time.Sleep(time.Second) {
+		for _, d := range p.devices {
+			for _, s := range d.servers() {
+				if st := s.State(); st.Waiting == nil || !st.Waiting.Helps {
+					delete(hopeful, s)
+				} else if hopeful[s] += time.Second; hopeful[s] == view.StuckAfter+5*time.Second {
+					p.t.Errorf("server %v still says that waiting helps: %s", s.id, st.Reason)
+				}
+			}
+		}
+	}
+}
+
+// visit lets some devices come, work and leave. In a quiet visit nobody writes.
+func (p *deviceRoom) visit() {
+	var present []*device
+	for _, d := range p.devices {
+		if p.intN(2) == 0 {
+			present = append(present, d)
+			d.rejoin()
+		}
+	}
+	var writes sync.WaitGroup
+	isQuiet := p.intN(3) == 0
+	for range 4 * len(present) {
+		d := present[p.intN(len(present))]
+		switch servers := d.servers(); p.intN(8) {
+		case 0:
+			if len(servers) == 1 {
+				servers[0].SetHidden(true)
+				d.open()
+			}
+		case 1:
+			if len(servers) > 0 {
+				d.freeze(servers[0], time.Duration(p.intN(40))*time.Second)
+			}
+		case 2:
+			d.moveTo(p.intN(2))
+		case 3, 4, 5:
+			for waited := 0; waited < 40 && d.state().Waiting != nil && !d.continueIfOffered(); waited++ {
+				time.Sleep(time.Second)
+			}
+		}
+		if time.Sleep(time.Duration(p.intN(1<<p.intN(13))) * time.Millisecond); !isQuiet {
+			writes.Go(func() { d.write() })
+		}
+	}
+	for len(present) > 0 {
+		i := p.intN(len(present))
+		time.Sleep(time.Duration(p.intN(3000)) * time.Millisecond)
+		departures[p.intN(2)].do(present[i])
+		present = slices.Delete(present, i, i+1)
+	}
+	writes.Wait()
+}
+
+// reunite runs every stored server until all can commit, and each reports exactly the other histories as conflicts. It
+// returns the number of histories.
+func (p *deviceRoom) reunite() int {
+	p.t.Helper()
+	for _, d := range p.devices {
+		d.rejoin()
+		for ids, _ := d.storedIDs(); len(ids) > 0; ids = ids[1:] {
+			d.open()
+		}
+	}
+	clusters := map[string]bool{}
+	p.within(3*view.StuckAfter, "all servers commit and report the same conflicts", func() bool {
+		clear(clusters)
+		var states []view.State
+		synctest.Wait()
+		for _, d := range p.devices {
+			for _, s := range d.servers() {
+				st := s.State()
+				if states, clusters[st.Cluster] = append(states, st), true; st.OffersFound() {
+					must.Succeed(p.t, s.ForceNewCluster(raft.None))
+					time.Sleep(3 * time.Second)
+					return false
+				}
+			}
+		}
+		return !slices.ContainsFunc(states, func(st view.State) bool {
+			return st.Waiting != nil || len(st.Conflicts) != len(clusters)-1 ||
+				slices.ContainsFunc(st.Conflicts, func(c view.Conflict) bool { return !c.Online })
+		})
+	})
+	return len(clusters)
+}
+
+// checkAcknowledged checks that each acknowledged write is in one of the stores.
+func (p *deviceRoom) checkAcknowledged(stores []*kv.Map) {
+	p.t.Helper()
+	for _, key := range p.acked {
+		if !slices.ContainsFunc(stores, func(m *kv.Map) bool { _, found := m.Get(key); return found }) {
+			p.t.Fatalf("the acknowledged write %q is in none of %d histories", key, len(stores))
+		}
+	}
+}
+
+func (p *deviceRoom) read(s *Server, id raft.ID) *kv.Map {
+	p.t.Helper()
+	values, err := s.ReadHistory(id)
+	must.Succeed(p.t, err)
+	return values
+}
+
+// resolve reunites the room, and checks that a page can read every acknowledged write. In a conflict, that page
+// chooses a history, and the others must remain readable in archives. It returns the number of histories that it found.
+func (p *deviceRoom) resolve() int {
+	p.t.Helper()
+	histories := p.reunite()
+	time.Sleep(time.Second)
+	s := p.devices[p.intN(len(p.devices))].servers()[0]
+	own, _ := raft.ParseID(s.State().Cluster)
+	ids, stores := []raft.ID{own}, []*kv.Map{p.read(s, own)}
+	for _, c := range s.State().Conflicts {
+		ids, stores = append(ids, c.ID), append(stores, p.read(s, c.ID))
+	}
+	if p.checkAcknowledged(stores); histories == 1 {
+		return histories
+	}
+	for _, other := range stores[1:] {
+		isNew := func(e kv.Entry) bool { _, found := stores[0].Get(e.Key); return !found }
+		if !slices.ContainsFunc(other.Entries(), isNew) {
+			p.t.Errorf("a needless conflict: %v has all of %v", stores[0].Entries(), other.Entries())
+		}
+	}
+	i := p.intN(len(ids))
+	must.Succeed(p.t, s.Choose(ids[i]))
+	if time.Sleep(time.Second); p.reunite() != 1 {
+		p.t.Fatal("the conflict has outlasted the choice")
+	}
+	time.Sleep(time.Second)
+	kept := []*kv.Map{stores[i]}
+	for _, d := range p.devices {
+		s := d.servers()[0]
+		if got := s.Map().Entries(); !slices.Equal(got, stores[i].Entries()) {
+			p.t.Errorf("device %v has %v, but the chosen history had %v", d.id, got, stores[i].Entries())
+		}
+		for _, k := range s.State().Kept {
+			if k.Why == view.Discarded {
+				kept = append(kept, p.read(s, k.ID))
+			}
+		}
+	}
+	p.checkAcknowledged(kept)
+	return histories
+}
+
+func randomVisits(t *testing.T, rooms int) {
+	var writes, conflicts int
+	for i := range rooms {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			withDeviceRoom(t, quorums[i%3], 2+i%4, func(t *testing.T, p *deviceRoom) {
+				go p.watchStatus()
+				p.meetOnce()
+				for range 5 {
+					p.visit()
+				}
+				conflicts += min(1, p.resolve()-1)
+				writes += len(p.acked)
+			})
+		})
+	}
+	t.Logf("%d rooms, %d acknowledged writes, %d rooms with a conflict", rooms, writes, conflicts)
+}
+
+// meetOnce opens the room on all devices, writes, and closes it.
+func (p *deviceRoom) meetOnce() {
+	p.reunite()
+	time.Sleep(departureGap)
+	p.checkHistory(p.devices...)
+	time.Sleep(time.Second)
+	for _, d := range p.devices {
+		d.close()
+	}
+}
+
+func TestRandomVisitsLoseNoWrite(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	randomVisits(t, 6)
+}
+
+func TestManyRandomVisitsLoseNoWrite(t *testing.T) {
+	tier.Nightly(t)
+	randomVisits(t, 48)
+}
+
+func TestOnlyWritesOnBothSidesConflict(t *testing.T) {
+	t.Parallel()
+	for writers := range 4 {
+		withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+			p.meetOnce()
+			for i, d := range p.devices {
+				d.continueAlone()
+				if _, err := d.servers()[0].doSync(putEphemeral(kv.Hidden+"here", "yes")); err != nil {
+					t.Fatal(err)
+				}
+				if writers>>i&1 == 1 && !d.write() {
+					t.Fatal("the write failed")
+				}
+				d.close()
+			}
+			if got, want := p.resolve(), 1+writers/3; got != want {
+				t.Errorf("writers %02b: %d histories, want %d", writers, got, want)
+			}
+		})
+	}
+}
+
+// withConflict runs a test in a room whose host and guest are connected, and each have a write of their own.
+func withConflict(t *testing.T, test func(t *testing.T, p *deviceRoom, host, guest *device)) {
+	withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+		p.meetOnce()
+		for _, d := range p.devices {
+			d.continueAlone()
+			d.write()
+			d.close()
+		}
+		p.reunite()
+		time.Sleep(time.Second)
+		test(t, p, p.devices[0], p.devices[1])
+	})
+}
+
+func TestChoiceCoversOnlyWhatWasKnown(t *testing.T) {
+	t.Parallel()
+	for later := range 2 {
+		withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+			guest.close()
+			host.close()
+			s := host.open()
+			p.eventually("the conflict is reported after a reload", func() bool { return len(s.State().Conflicts) == 1 })
+			if c := s.State().Conflicts[0]; c.Online || s.Choose(c.ID) == nil || s.ForceNewCluster(raft.None) == nil {
+				t.Fatal("an absent history can be chosen, or found() discards it")
+			}
+			must.Succeed(t, s.Choose(raft.None))
+			host.close()
+			if guest.open(); later == 1 {
+				guest.write()
+			}
+			if got := p.reunite(); got != 1+later {
+				t.Errorf("%d histories after %d later writes", got, later)
+			}
+		})
+	}
+}
+
+func TestChoiceStopsABusyHistory(t *testing.T) {
+	t.Parallel()
+	withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+		guest.keepWriting(20 * time.Millisecond)
+		must.Succeed(t, host.servers()[0].Choose(raft.None))
+		if p.reunite() != 1 {
+			t.Error("the conflict stays")
+		}
+	})
+}
+
+func TestOppositeChoicesKeepBothHistories(t *testing.T) {
+	t.Parallel()
+	withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+		go host.servers()[0].Choose(raft.None)
+		guest.servers()[0].Choose(raft.None)
+		if p.resolve() != 2 {
+			t.Error("one choice has overruled the other")
+		}
+	})
+}
+
+// The guest's history has no write of its own until the moment at which it meets the host's.
+func TestWriteDuringAMeetingIsNotLost(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	for delay := time.Duration(0); delay < time.Second; delay += 50 * time.Millisecond {
+		withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+			p.meetOnce()
+			p.devices[1].continueAlone()
+			p.devices[0].open()
+			p.devices[0].write()
+			time.Sleep(delay)
+			p.devices[1].write()
+			p.resolve()
+		})
+	}
+}
+
+func TestDeviceVotesThroughItsVisibleTab(t *testing.T) {
+	t.Parallel()
+	for _, quorum := range quorums[:2] {
+		withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
+			p.openAll(1)
+			host := p.devices[0]
+			hidden := host.servers()[0]
+			hidden.SetHidden(true)
+			host.open()
+			time.Sleep(departureGap)
+			if host.freeze(hidden, 20*time.Second); !p.devices[1].write() {
+				t.Errorf("%s: a frozen hidden tab pauses the room", quorum)
+			}
+		})
+	}
+}
+
+// The host's configuration still has three voters, two of which are back, but the vote has moved to the third.
+func TestReturningHostShowsItsStateAndNamesTheLastVoter(t *testing.T) {
+	t.Parallel()
+	withDeviceRoom(t, view.QuorumDynamic, 3, func(t *testing.T, p *deviceRoom) {
+		p.openAll(1)
+		host, guest, last := p.devices[0], p.devices[1], p.devices[2]
+		host.write()
+		host.close()
+		if time.Sleep(departureGap); guest.state().Role == "leader" {
+			guest, last = last, guest
+		}
+		voter := last.state().ID
+		last.close()
+		guest.close()
+		s := host.open()
+		if synctest.Wait(); !s.HasState() {
+			t.Error("the host shows nothing")
+		}
+		p.checkAcknowledged([]*kv.Map{s.Map()})
+		guest.open()
+		time.Sleep(view.GoneAfter + time.Second)
+		if w := s.State().Waiting; w.Helps || !slices.Equal(w.Missing, []raft.ID{voter}) || !host.continueIfOffered() {
+			t.Fatalf("waiting is %+v, but only %v can help", w, voter)
+		}
+		p.checkHistory(host, guest)
+	})
+}

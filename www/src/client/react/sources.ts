@@ -1,0 +1,179 @@
+// The three kinds of resources behind the hooks, and the dispatch function of useMachine().
+
+import { join, type Definition, type Machine, type MachineStatus, type Options, type Tabraft } from "tabraft";
+import { Log, type Snapshot } from "../machine/log";
+import { Replacements, roomStatus, stoppedStatus, type RoomStatus } from "../status";
+import { failure } from "../store";
+import { hold, isOpen, type Handle, type Source } from "./resources";
+
+const clusterIDs = new WeakMap<Tabraft, number>();
+let lastClusterID = 0;
+
+export function idOf(cluster: Tabraft): number {
+  if (!clusterIDs.has(cluster)) clusterIDs.set(cluster, ++lastClusterID);
+  return clusterIDs.get(cluster)!;
+}
+
+type RoomView = { cluster: Tabraft; status: RoomStatus; link: string; error: Error };
+export type RoomSource = Source<RoomView, Handle & { joined: Promise<Tabraft> }>;
+
+export const roomSource = (key: string, options: Options, given: Tabraft | undefined): RoomSource => ({
+  key,
+  // Leave within this task, so that a join() in the same task can pass other options for the room.
+  defer: (close) => queueMicrotask(close),
+  open(show) {
+    let ends: (() => void)[] = [],
+      shown = { status: roomStatus(undefined), link: "" };
+    const stopped = (why: { message: string }) => ({ ...shown.status, ...stoppedStatus(why) });
+    const follow = (cluster: Tabraft) => {
+      const replacements = new Replacements();
+      const update = () => {
+        const state = cluster.state();
+        replacements.update(state);
+        const next = { status: roomStatus(state, replacements.last), link: state.room.link || shown.link };
+        if (JSON.stringify(next) !== JSON.stringify(shown)) show({ cluster, ...(shown = next) });
+      };
+      ends = [cluster.on("state", update), cluster.on("end", (why) => show({ status: stopped(why) }))];
+      update();
+    };
+    const leave = async (cluster: Tabraft) => {
+      for (const end of ends) end();
+      if (!given) await cluster.leave();
+    };
+    const joined = given ? Promise.resolve(given) : join(options);
+    joined.then(follow, (error: Error) => show({ error, status: stopped(error) }));
+    return { joined, close: () => void joined.then(leave).catch(() => {}) };
+  },
+});
+
+export const watchSource = (cluster: Tabraft, prefix: string): Source<{ items: Record<string, string> }> => ({
+  key: JSON.stringify(["watch", idOf(cluster), prefix]),
+  defer: (close) => queueMicrotask(close),
+  open: (show) => ({ close: cluster.watch(prefix, (items) => show({ items })) }),
+});
+
+type MachineView<S> = { state: S; status: Partial<MachineStatus>; error: Error | undefined };
+type MachineSource<S, A> = Source<MachineView<S>, SharedMachine<S, A>> & { definition: Definition<S, A> };
+
+export const machineSource = <S, A>(
+  cluster: Tabraft,
+  name: string,
+  definition: Definition<S, A>,
+): MachineSource<S, A> => ({
+  key: JSON.stringify(["machine", idOf(cluster), name, definition.version ?? 1]),
+  definition,
+  // A timer leaves time for an action that the last component dispatched in its effect cleanup.
+  defer: (close) => setTimeout(close),
+  open: (show) => new SharedMachine(cluster, name, definition, show),
+});
+
+/** The replica that components share. After the machine was deleted, it starts over once the machine exists again. */
+class SharedMachine<S, A> implements Handle {
+  dispatch!: (action: A) => Promise<S>;
+  #machine: Machine<S, A> | undefined;
+  /** Set while the machine is deleted. */
+  #stopWaiting: (() => void) | undefined;
+
+  constructor(
+    private cluster: Tabraft,
+    private name: string,
+    private definition: Definition<S, A>,
+    private show: (news: Partial<MachineView<S>>) => void,
+  ) {
+    this.#start();
+  }
+
+  adopt({ definition }: MachineSource<S, A>): void {
+    this.definition = definition;
+    if (this.#stopWaiting) this.#start();
+  }
+
+  close(): void {
+    this.#machine?.close();
+    this.#stopWaiting?.();
+    this.#stopWaiting = undefined;
+  }
+
+  #start(): void {
+    this.close();
+    try {
+      const machine = (this.#machine = this.cluster.machine(this.name, this.#liveDefinition()));
+      this.dispatch = machine.dispatch;
+      // The status may report `ready` before the subscriber gets the first state, so the state is passed along with it.
+      machine.onStatus((status) =>
+        this.show({ status, error: machine.error, ...(status.ready && { state: machine.state }) }),
+      );
+      machine.subscribe(
+        (state) => this.show({ state }),
+        (error) => this.#failed(error),
+      );
+    } catch (thrown) {
+      const error = thrown as Error;
+      this.dispatch = () => Promise.reject(error);
+      this.show({ error, status: stoppedStatus(error) });
+    }
+  }
+
+  /** The machine calls the functions of the component that mounted last, so that a hot reload takes effect. */
+  #liveDefinition(): Definition<S, A> {
+    const { initial, version, migrate } = this.definition;
+    const calls = (["reduce", "onArrive", "onDepart"] as const).map((call) => {
+      const first = this.definition[call];
+      const latest = (...args: unknown[]): unknown => Reflect.apply(this.definition[call] ?? first!, undefined, args);
+      return [call, typeof first === "function" ? latest : first];
+    });
+    return { initial, version, migrate, ...Object.fromEntries(calls) } as Definition<S, A>;
+  }
+
+  #failed(error: Error & { code?: string }): void {
+    this.show({ error });
+    if (error.code !== "stopped") return;
+    const { head } = new Log(this.name);
+    this.#stopWaiting = this.cluster.watch(head, ({ [head]: text }) => {
+      if (text && !(JSON.parse(text) as Snapshot).deleted) this.#start();
+    });
+  }
+}
+
+/**
+ * For each machine's name: resolves when all actions so far have reached their machines. Hooks whose options differ may
+ * join one room at different times, and their actions must still keep their order.
+ */
+const queues = new Map<string, Promise<unknown>>();
+
+interface Sender<S, A> {
+  definition: Definition<S, A>;
+  isUnmounted: boolean;
+  dispatch: (action: A) => Promise<S>;
+}
+
+export function dispatcher<S, A>(room: RoomSource, name: string, definition: Definition<S, A>): Sender<S, A> {
+  const dispatch = async (action: A) => {
+    const releases: (() => void)[] = [];
+    const take = <V, H extends Handle>(source: Source<V, H>) => {
+      const { handle, release } = hold(source);
+      releases.push(release);
+      return handle;
+    };
+    // An action dispatched after unmounting must not rejoin a room that the page has left. A missing room alone does
+    // not show that, because the effects of child components run before this hook has joined.
+    const isLate = () => sender.isUnmounted && !isOpen(room);
+    const joined = isLate() ? undefined : take(room).joined;
+    const sent = Promise.resolve(queues.get(name)).then(async () => {
+      if (!joined && isLate()) throw failure("stopped", "this page has left the room");
+      return { done: take(machineSource(await (joined ?? take(room).joined), name, definition)).dispatch(action) };
+    });
+    queues.set(
+      name,
+      sent.catch(() => {}),
+    );
+    try {
+      const { done } = await sent;
+      return await done;
+    } finally {
+      for (const release of releases) release(); // the page leaves the room only after its actions
+    }
+  };
+  const sender: Sender<S, A> = { definition, isUnmounted: false, dispatch };
+  return sender;
+}
