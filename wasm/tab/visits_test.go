@@ -47,14 +47,14 @@ func (d *device) continueAlone() {
 
 // watchStatus checks, until the test ends, that no server claims for too long that waiting helps.
 func (p *deviceRoom) watchStatus() {
-	hopeful := map[*Server]time.Duration{}
+	hopeful, committed := map[*Server]time.Duration{}, map[*Server]uint64{}
 	for ; !p.isOver(); time.Sleep(time.Second) {
 		for _, d := range p.devices {
 			for _, s := range d.servers() {
-				if st := s.State(); st.Waiting == nil || !st.Waiting.Helps {
-					delete(hopeful, s)
+				if st := s.State(); st.Waiting == nil || !st.Waiting.Helps || st.CommitIndex > committed[s] {
+					hopeful[s], committed[s] = 0, st.CommitIndex
 				} else if hopeful[s] += time.Second; hopeful[s] == view.StuckAfter+5*time.Second {
-					p.t.Errorf("server %v still says that waiting helps: %s", s.id, st.Reason)
+					p.t.Errorf("server %v still says that waiting helps: %s, %s", s.id, st.Role, st.Reason)
 				}
 			}
 		}

@@ -94,6 +94,14 @@ var queries = map[string]call{
 	//
 	// After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
 	// independent of the number of keys.
+
+	// watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void
+	//
+	// The same as the first form, without `replaced`.
+
+	// watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void
+	//
+	// The same as the second form, without `replaced`.
 	"watch":   {local: func(p *page, a arguments) { p.watches.add(a.Watch, a.Prefix) }},
 	"unwatch": {local: func(p *page, a arguments) { p.watches.remove(a.Watch) }},
 	// on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void

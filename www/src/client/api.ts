@@ -496,6 +496,10 @@ export interface Tabraft {
   /** After the first call, passes only the changed keys, with `null` for deleted ones. The cost of a change is
    * independent of the number of keys. */
   watch(prefix: string, fn: (changes: Record<string, string | null>, replaced?: Kept) => void, options: { changes: true }): () => void;
+  /** The same as the first form, without `replaced`. */
+  watch(prefix: string, fn: (entries: Record<string, string>) => void): () => void;
+  /** The same as the second form, without `replaced`. */
+  watch(prefix: string, fn: (changes: Record<string, string | null>) => void, options: { changes: true }): () => void;
   /** Calls `fn` for each event of this kind. Returns a function that unsubscribes. */
   on<K extends keyof Events>(kind: K, fn: (event: Events[K]) => void): () => void;
   /** Sets a key.
