@@ -52,25 +52,28 @@ func TestFlakyRaftsLosePointsInEveryGrading(t *testing.T) {
 	} {
 		builtIn += name + " 1\n"
 	}
-	for name, p := range map[string]*Points{
-		"built-in": parsePoints(t, nil, builtIn), "course": parsePoints(t, own, own.Example()),
-	} {
-		first := map[string]int{} // the passed runs in the first grading, by student and test
-		for parallel := 1; parallel <= 3; parallel++ {
-			o := Options{Points: p, Folder: t.TempDir(), Host: os.Args[:1], Parallel: parallel}
-			all, err := Grade(t.Context(), found(t, dir), o)
-			must.Succeed(t, err)
-			for i, m := range all {
-				t.Logf("%s tests, %s: %v of %v", name, m.Name, m.Points, m.MaxPoints)
-				if m.Problem != "" || i == 0 && m.Points != m.MaxPoints || percents[i] >= 20 && m.Points > m.MaxPoints/5 {
-					t.Errorf("%s tests, %s: %v points; %s", name, m.Name, m.Points, m.Problem)
-				}
-				for _, test := range m.Tests {
-					if key := m.Name + " " + test.ID; parallel == 1 {
-						first[key] = test.Passed
-					} else if first[key] != test.Passed {
-						t.Errorf("%s tests, %s: %d runs passed, and then %d", name, key, first[key], test.Passed)
-					}
+	t.Run("built-in", func(t *testing.T) { gradeThreeTimes(t, dir, percents, parsePoints(t, nil, builtIn)) })
+	t.Run("course", func(t *testing.T) { gradeThreeTimes(t, dir, percents, parsePoints(t, own, own.Example())) })
+}
+
+// gradeThreeTimes grades a folder of Rafts that fail the given percentages of their runs.
+func gradeThreeTimes(t *testing.T, dir string, percents []int, p *Points) {
+	first := map[string]int{} // the passed runs in the first grading, by student and test
+	for round, parallel := range []int{4, 3, 2} {
+		o := Options{Points: p, Folder: t.TempDir(), Host: os.Args[:1], Parallel: parallel}
+		all, err := Grade(t.Context(), found(t, dir), o)
+		must.Succeed(t, err)
+		for i, m := range all {
+			t.Logf("%s: %v of %v", m.Name, m.Points, m.MaxPoints)
+			if m.Problem != "" || percents[i] == 0 && m.Points != m.MaxPoints ||
+				percents[i] >= 20 && m.Points > m.MaxPoints/5 {
+				t.Errorf("%s: %v points; %s", m.Name, m.Points, m.Problem)
+			}
+			for _, test := range m.Tests {
+				if key := m.Name + " " + test.ID; round == 0 {
+					first[key] = test.Passed
+				} else if first[key] != test.Passed {
+					t.Errorf("%s: %d runs passed, and then %d", key, first[key], test.Passed)
 				}
 			}
 		}
