@@ -163,6 +163,8 @@ func (c *cluster) reap() {
 			if s.disk.blown.Load() {
 				c.note("%d loses power during a write", s.id)
 				c.crash(s, true)
+			} else if c.weakened == linearizable && c.find(s.id) == s {
+				c.unlistRemoved(s)
 			}
 			continue
 		}

@@ -22,6 +22,7 @@ const (
 	adviceAcceptLoss = "call AcceptLoss"
 	adviceRestore    = "restore a backup"
 	adviceAccident   = "lost their data by accident"
+	adviceUnlist     = "take removed ones off the list"
 	adviceChoose     = "ignoring a server"
 	adviceSharedID   = "one's id"
 )
@@ -96,6 +97,25 @@ func (c *cluster) rejoin(s *host) {
 	slices.SortFunc(c.servers, func(a, b *host) int { return int(a.id) - int(b.id) })
 	s.join, s.list = true, listOf(c.servers...)
 	c.start(s)
+}
+
+// unlistRemoved follows the advice of a server that waits for removed ones. That may be necessary only if they are at
+// least half of its list, because then it cannot exclude that they have joined again and form the cluster now.
+func (c *cluster) unlistRemoved(s *host) {
+	list, listed, removed := slices.Clone(s.list), 0, 0
+	for i, at := range list {
+		if id := raft.ID(i + 1); at != "" {
+			if listed++; c.find(id) == nil && !slices.Contains(idsOf(c.others), id) {
+				list[i], removed = "", removed+1
+			}
+		}
+	}
+	if 2*removed >= listed && s.says(adviceUnlist) && len(s.Status().Recovery.Waiting) > 0 {
+		c.note("the operator takes the removed servers off the list of %d", s.id)
+		c.crash(s, false)
+		s.list = list
+		c.start(s)
+	}
 }
 
 // repair follows the advice in the logs until the cluster works again.

@@ -64,6 +64,13 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 	runSeeds(t, *firstFlag, seeds)
 }
 
+// Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
+func TestAdviceHelpsInRareSchedules(t *testing.T) {
+	for _, seed := range []uint64{60, 1861, 2022, 2403, 4643, 5550} {
+		runSeeds(t, seed, 1)
+	}
+}
+
 func TestServersSurviveManyRandomFaults(t *testing.T) {
 	tier.Nightly(t)
 	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds)
