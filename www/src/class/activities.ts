@@ -17,7 +17,7 @@ import {
   type ProjectorState,
 } from "./board";
 import type { Classroom } from "./classroom";
-import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
+import { inLessonOrder, readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
 
@@ -121,7 +121,9 @@ export class Activities {
       given = countVotes(this.room.people, lesson, choices.length);
     const counted = choices.map((text, i) => ({ text, people: given[i]! })),
       unsure = this.room.people.filter(({ guesses }) => guesses[lesson] === unknownGuess).length;
-    return { ...words, choices: unsure > 0 ? [...counted, { text: unknownText, people: unsure }] : counted };
+    const shown = inLessonOrder(question, counted);
+    if (words.right !== undefined) words.right = shown.indexOf(counted[words.right]!);
+    return { ...words, choices: unsure > 0 ? [...shown, { text: unknownText, people: unsure }] : shown };
   }
 
   /** The rules that students' Rafts currently violate. */

@@ -7,7 +7,7 @@ import { qrCode } from "../ui/qr";
 import { shareableLinks } from "../ui/site";
 import type { Member } from "./member";
 import { generatedName } from "./names";
-import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
+import { inLessonOrder, readQuestion, unknownGuess, unknownText, type Question } from "./question";
 
 /** The state of the connection to the teacher's page. */
 export type Connection = "here" | "away" | "offline" | "out";
@@ -177,17 +177,20 @@ export class ClassStatus extends HTMLElement {
     };
     this.#question.prepend(h("p", {}, about));
     this.#question.append(
-      ...choices.map((choice, i) => button(choice, () => answer(i))),
+      ...inLessonOrder(
+        { about, choices },
+        choices.map((choice, i) => button(choice, () => answer(i))),
+      ),
       button(unknownText, () => answer(unknownGuess), { class: "quiet" }),
     );
   }
 
-  #showAnswer({ choices, right, why = "" }: Question, guess: number | undefined): void {
+  #showAnswer({ about, choices, right, why = "" }: Question, guess: number | undefined): void {
     const verdict = guess === undefined ? "" : guess === right ? "Correct. " : "Not quite. ";
     const words = choices.map((choice, i) => (i === guess ? `${choice} (your answer)` : choice));
     const items = words.map((choice, i) => h("li", { "data-right": i === right }, choice));
     const close = button("Close", () => this.#question.close());
-    this.#question.append(h("ul", {}, ...items), h("p", {}, verdict + why), close);
+    this.#question.append(h("ul", {}, ...inLessonOrder({ about, choices }, items)), h("p", {}, verdict + why), close);
   }
 
   #toggle(open: boolean): void {
