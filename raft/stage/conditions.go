@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"slices"
 	"strings"
 
 	"tabraft/raft"
@@ -173,14 +174,69 @@ var conditions = map[string]func(what string) condition{
 	"command on": func(id string) condition {
 		return func(w *World) bool { return w.host(number(id)).lastIsCommand() }
 	},
+	// joint: both majorities have stored a joint configuration.
+	"joint": func(string) condition {
+		return func(w *World) bool {
+			before, after := w.jointTallies()
+			return before.isQuorum() && after.isQuorum()
+		}
+	},
+	// changing: the leader is in a joint configuration.
+	"changing": func(string) condition {
+		return func(w *World) bool { h := w.currentLeader(); return h != nil && h.seen.conf.Joint() }
+	},
+	// pending: the leader has entries that are not committed yet.
+	"pending": func(string) condition {
+		return func(w *World) bool { h := w.currentLeader(); return h != nil && h.seen.LastIndex > h.seen.CommitIndex }
+	},
+	// retried: the leader's log has a command twice.
+	"retried": func(string) condition {
+		return func(w *World) bool {
+			h := w.currentLeader()
+			return h != nil && slices.ContainsFunc(h.seen.log.entries, func(e raft.Entry) bool {
+				return e.Kind == raft.EntryCommand && slices.ContainsFunc(h.seen.log.entries, func(f raft.Entry) bool {
+					return f.Index < e.Index && slices.Equal(f.Data, e.Data)
+				})
+			})
+		}
+	},
+	// up 3, cut 3, candidate 3: server 3 is running, is cut off, is a candidate.
+	"up": func(id string) condition { return func(w *World) bool { return w.host(number(id)).core != nil } },
+	"cut": func(id string) condition {
+		return func(w *World) bool { return w.displayState(w.host(number(id))).cut }
+	},
+	"candidate": func(id string) condition {
+		return func(w *World) bool { return w.host(number(id)).seen.Role == raft.Candidate }
+	},
+	// stopped 1: at least one server is down.
+	"stopped": func(n string) condition {
+		return func(w *World) bool {
+			return w.countHosts(func(h *host) bool { return h.core == nil }) >= int(number(n))
+		}
+	},
+	// bug run-twice: this bug is injected.
+	"bug": func(name string) condition {
+		return func(w *World) bool {
+			for i, b := range bugs {
+				if b.name == name {
+					return w.bugs[i]
+				}
+			}
+			return false
+		}
+	},
 	// broken Election Safety: this property has been violated. Without a name, any property counts.
 	"broken": func(rule string) condition {
 		return func(w *World) bool { return w.broken != nil && (rule == "" || w.broken.Rule == rule) }
 	},
 }
 
-// parseCondition reads the name of a condition and the text after it.
+// parseCondition reads the name of a condition and the text after it. A leading "not" negates it.
 func parseCondition(text string) (condition, error) {
+	if rest, negated := strings.CutPrefix(text, "not "); negated {
+		holds, err := parseCondition(rest)
+		return func(w *World) bool { return !holds(w) }, err
+	}
 	for name, of := range conditions {
 		if what, ok := strings.CutPrefix(text, name); ok && (what == "" || what[0] == ' ') {
 			return of(strings.TrimSpace(what)), nil

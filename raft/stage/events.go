@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -270,6 +271,9 @@ func (w *World) show(h *host) {
 	}
 	if was.first != is.first {
 		o.number("firstIndex", int(is.first))
+		if last := is.first - 1; last > 0 && last <= w.committed() {
+			o.text("snapshot", fmt.Sprintf("%s, term %d", w.valueAt(last), w.commits[last-1].Term))
+		}
 	}
 	// Commands such as deliver advance the scenario's clock but not the servers' clocks. The resulting small drift is
 	// not a change of the timer.

@@ -19,7 +19,7 @@ import (
 //
 //	title:     of the lesson
 //	text:      a paragraph; the first is one short sentence, set large
-//	picture:   "logs" if the logs are the main picture, instead of the ring
+//	picture:   "logs" to show the logs instead of the ring; below a goal, from that goal on
 //	question:  a question to answer before trying
 //	wrong:     a wrong answer
 //	right:     the right answer
@@ -28,10 +28,11 @@ import (
 //	still:     [condition] and a text: time is paused until the condition holds
 //	goal:      [condition, condition] and a text; see conditions.go
 //	again:     a goal for which the student starts over
+//	next:      for the goal above it: [condition] and the label of the primary button, and below it its commands
 //	pause:     for the goal above it: the page pauses when it is reached, and shows this caption (captions.go)
 //	hint:      for the goal above it; each hint says more than the one before
 //	stuck:     [condition] and a text, for the goal above it: why it is unreachable while the condition holds
-//	do:        the label of a button, and below it the commands that it runs
+//	do:        the label of a button for experiments after the last goal, and below it the commands that it runs
 //	real:      what to try with real tabs
 //	steps:     commands that reach all goals, for the test
 //
@@ -69,12 +70,14 @@ type question struct {
 
 // goal is one task of a lesson, with the conditions under which the student has completed it.
 type goal struct {
-	text  string
-	when  []condition
-	again bool // the student must restart the scenario for this goal
-	hints []string
-	pause string // the caption for the moment when the goal is reached, or ""
-	stuck []goal // conditions under which the goal cannot be reached
+	text    string
+	when    []condition
+	again   bool // the student must restart the scenario for this goal
+	hints   []string
+	pause   string // the caption for the moment when the goal is reached, or ""
+	moves   []move // the first whose conditions hold is offered
+	picture string
+	stuck   []goal // conditions under which the goal cannot be reached
 }
 
 // action is a button that runs commands.
@@ -114,7 +117,7 @@ func readLessons() []lesson {
 // keys are the keys of a lesson's items.
 var keys = []string{
 	"title", "text", "question", "wrong", "right", "why", "start", "still", "goal", "again", "hint", "stuck",
-	"pause", "picture", "do", "real", "steps",
+	"pause", "picture", "next", "do", "real", "steps",
 }
 
 func parseLesson(text string) (lesson, error) {
@@ -150,7 +153,16 @@ func (l *lesson) add(key string, lines []string) error {
 	case "text":
 		l.text = append(l.text, text)
 	case "picture":
-		l.picture = text
+		if len(l.goals) == 0 {
+			l.picture = text
+		} else {
+			l.goals[len(l.goals)-1].picture = text
+		}
+	case "next":
+		g, err := parseGoal(lines[0])
+		its := &l.goals[len(l.goals)-1]
+		its.moves = append(its.moves, move{g, strings.Join(lines[1:], "\n")})
+		return err
 	case "question":
 		q.text = text
 	case "right", "wrong":
@@ -217,6 +229,7 @@ func (g *goal) holds(w *World) bool {
 type attempt struct {
 	lesson  *lesson       // nil if there is none
 	begin   time.Duration // the time at the end of the start commands
+	servers int           // the number of servers at that time
 	done    []bool        // whether each goal is reached
 	started bool          // the lesson's "still" condition has held, so time may pass
 	caption string        // the caption of the last goal reached during the current request
@@ -236,7 +249,7 @@ func (s *Story) Begin(number int) error {
 	l := &lessons[i]
 	s.attempt = attempt{lesson: l, done: make([]bool, len(l.goals))}
 	err := s.Open(l.start)
-	s.attempt.begin = s.at
+	s.attempt.begin, s.attempt.servers = s.at, len(s.hosts)
 	return err
 }
 

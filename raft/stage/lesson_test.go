@@ -183,7 +183,8 @@ func TestLessonsPause(t *testing.T) {
 		105: {"The read returned the old value while the write was still in progress. This is still linearizable."},
 		107: {"The log has x=1 twice, but it took effect only once. The servers have x=2."},
 		11:  {"S3 refuses to vote for S2: it has already voted for S1 in term 2."},
-		12:  {"The new configuration is committed: the cluster has five voters."},
+		12: {"Joint consensus: a majority of the old voters and a majority of the new ones have the joint entry.",
+			"The new configuration is committed: the cluster has five voters."},
 		130: {"S1 has replaced its applied entries with a snapshot. " +
 			"The other servers decide for themselves when to do so.",
 			"S1 no longer has the entries that S3 lacks, so it sent InstallSnapshot. S3 now has x=3.",

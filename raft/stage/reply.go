@@ -61,6 +61,9 @@ func (s *Story) reply(from int, out string, err error, verb string) string {
 	o.raw("done", list(done))
 	o.text("stands", s.attempt.waitReason())
 	o.text("stuck", s.attempt.stuck(s.World))
+	if s.attempt.lesson != nil && len(s.hosts) >= s.attempt.servers { // a link may combine a lesson with any scenario
+		o.raw("step", s.attempt.stepJSON(s.World))
+	}
 	if verb == "play" || verb == "run" || verb == "next" {
 		o.text("caption", s.attempt.caption)
 	}
@@ -98,6 +101,7 @@ func (a *attempt) json() string {
 	for _, g := range l.goals {
 		its := object{'{'}
 		its.text("text", g.text)
+		its.bool("again", g.again)
 		its.raw("hints", texts(g.hints))
 		goals = append(goals, its.end())
 	}

@@ -39,6 +39,7 @@ const stageLeads = `s.servers.some((x) => x.up && x.role === "leader" && s.serve
 func stopFirstLeader(t *testing.T, tb interactiveTab) {
 	t.Helper()
 	stageHas(t, tb, "a first leader", stageLeads)
+	waitTrue(t, tb, "the next frame", spreadTimeout, `!!document.querySelector("cluster-ring [data-role=leader]")`)
 	tb.click(`cluster-ring [data-role=leader]`)
 	waitText(t, tb, "stage-scene .menu", "Stop", spreadTimeout)
 	tb.click(`stage-scene .menu button`)
@@ -119,6 +120,7 @@ func TestLearnPage(t *testing.T) {
 		waitText(t, tb, "stage-scene .said", "S0 leads", spreadTimeout)
 	})
 	t.Run("the trace has the lesson's own steps, and a click on one rewinds", func(t *testing.T) {
+		tb.labPress(".tools", "Details")
 		waitTrue(t, tb, "a trace without the last lesson", spreadTimeout, `(({ textContent: steps }) =>
 			steps.includes("S0 receives") && !steps.includes("disconnected"))(document.querySelector(".trace"))`)
 		tb.eval(`[...document.querySelectorAll(".trace [role=option]")]
@@ -136,11 +138,13 @@ func TestLearnPage(t *testing.T) {
 		waitTrue(t, tb, "the playhead to reach the violation", spreadTimeout,
 			`!document.querySelector("stage-scene .broken").hidden`)
 		waitText(t, tb, "cluster-logs [data-cut][data-role=leader] button", "leader", spreadTimeout)
-		waitText(t, tb, ".tasks .actions button:nth-child(2):disabled", "two steps", spreadTimeout)
-		tb.click("stage-scene .broken button")
+		tb.labPress(".tasks", "Start over")
 		stageHas(t, tb, "the lesson to start over", `stage.playing`)
-		waitText(t, tb, ".tasks .actions button:nth-child(2):enabled", "two steps", spreadTimeout)
-		tb.click(".tasks .actions button:nth-child(2)")
+		tb.labPress(".tasks", "Change in two steps")
+		waitText(t, tb, "stage-scene [data-caption]", "Joint consensus", stageTimeout)
+		waitText(t, tb, ".quorums", "/3 ✓", spreadTimeout)
+		waitText(t, tb, ".quorums", "/5 ✓", spreadTimeout)
+		tb.labPress(".tasks", "Continue")
 		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
 		tb.click("stage-scene [data-caption] button")
 		for _, label := range []string{"old", "joint", "new"} {
@@ -151,8 +155,8 @@ func TestLearnPage(t *testing.T) {
 	t.Run("a server's menu opens from the logs", func(t *testing.T) {
 		tb.eval(`void (location.hash = "15")`, nil)
 		waitText(t, tb, ".which", "Lesson 15", spreadTimeout)
-		tb.click(".tasks .actions button")
-		waitText(t, tb, "stage-scene cluster-logs", "snapshot up to 5", spreadTimeout)
+		tb.click(".tasks .primary")
+		waitText(t, tb, "stage-scene cluster-logs", "snapshot up to 5: x=3, term 2", spreadTimeout)
 		tb.click("cluster-logs [data-role=down] button")
 		tb.click("stage-scene .menu button")
 		waitText(t, tb, ".trace", "installs it", stageTimeout)
@@ -202,4 +206,42 @@ func TestLearnPage(t *testing.T) {
 			stageHas(t, tb, "a leader", stageLeads)
 		}
 	})
+}
+
+// Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
+// each step it shows one picture and one primary button, which leads to its end.
+func TestEveryLessonOpensAndPlays(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
+	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
+	var ids []int
+	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
+	for i, id := range ids {
+		title := fmt.Sprintf("Lesson %d of", i+1)
+		waitText(t, tb, ".which", title, spreadTimeout)
+		var shared string
+		tb.eval(`stage.link()`, &shared)
+		for _, route := range []string{
+			fmt.Sprintf("location.hash = %q", shared), fmt.Sprintf(`location.hash = "lesson=%d"`, id),
+			fmt.Sprintf(`location.hash = "lesson=%d&gap=1"`, id),
+			fmt.Sprintf(`document.querySelectorAll(".lessons a")[%d].click()`, i),
+		} {
+			tb.eval(`void (location.hash = "s=")`, nil)
+			waitText(t, tb, ".which", "A scenario", spreadTimeout)
+			tb.eval("void ("+route+")", nil)
+			waitText(t, tb, ".which", title, spreadTimeout)
+		}
+		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
+			const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
+			const buttons = shown("main .primary, .end:not([data-again]) .next");
+			if (buttons.length !== 1 || shown("cluster-ring, cluster-logs, .trace").length !== 1) return "not one";
+			if (buttons[0].matches(".next")) return true;
+			buttons[0].click();
+			return buttons[0].textContent;
+		})()`)
+		if i+1 < len(ids) {
+			tb.eval(`document.querySelector(".end .next").click()`, nil)
+		}
+	}
 }

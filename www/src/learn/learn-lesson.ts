@@ -3,6 +3,7 @@
 // Students guess first and then experiment. The answer is revealed after the goal that demonstrates it.
 
 import { button, adaptToTouch, h, say, set } from "../ui/dom";
+import { inDisplayOrder } from "../ui/choices";
 import { gapOfLesson } from "../ui/progress";
 import { at } from "../ui/site";
 import { stepTime } from "./player";
@@ -21,6 +22,7 @@ export interface LessonContext {
   realTabs: string;
   guessed(choice: number): void;
   run(commands: string): void;
+  takeStep(): Promise<void>;
   /** Returns to the beginning of the lesson. */
   back(): void;
 }
@@ -36,6 +38,8 @@ export class LearnLesson extends HTMLElement {
   #hintsShown = 0;
   #stuck = h("p", { class: "hint", role: "status" });
   #actions: HTMLButtonElement[] = [];
+  #primary = h("button");
+  #startOver = h("button");
   #lesson: Lesson | null = null;
   #guess: number | undefined;
   #done = false;
@@ -88,7 +92,11 @@ export class LearnLesson extends HTMLElement {
         context.run(this.#actions[i]!.getAttribute("aria-pressed") === "true" ? `${commands} off` : commands),
       ),
     );
-    choices.append(...this.#choices);
+    choices.append(...inDisplayOrder(this.#choices, lesson.question.choices));
+    let running: Promise<unknown> | undefined; // a second click must not repeat the step
+    const press = () => (running ??= context.takeStep().finally(() => (running = undefined)));
+    this.#primary = button("Continue", () => void press(), { class: "primary step" });
+    this.#startOver = button("Start over", context.back, { class: "quiet", title: "To the beginning of this lesson" });
     const gap = gapOfLesson(lesson.number, context.gap);
     this.#nextLinks.replaceChildren(
       context.nth < context.last
@@ -106,13 +114,8 @@ export class LearnLesson extends HTMLElement {
       this.#stuck,
       this.#hintText,
       h("ul", { class: "goals", "aria-label": "Goals" }, ...this.#goals),
-      h(
-        "div",
-        { class: "actions" },
-        ...this.#actions,
-        button("Start over", context.back, { title: "To the beginning of this lesson" }),
-        this.#hintButton,
-      ),
+      this.#primary,
+      h("div", { class: "actions" }, ...this.#actions, this.#startOver, this.#hintButton),
       this.#nextLinks,
     );
     this.goals(lesson.goals, "");
@@ -121,7 +124,7 @@ export class LearnLesson extends HTMLElement {
 
   /**
    * Checks off the goals that are reached, and returns whether all of them are. Later goals stay hidden because they
-   * could give away the answer. Buttons that disable a rule stay hidden until the first goal is reached. If the next
+   * could give away the answer. The buttons for further experiments appear after the last goal. If the next
    * goal has become unreachable, `stuck` explains why.
    */
   goals(goals: readonly Goal[], stuck: string): boolean {
@@ -136,10 +139,10 @@ export class LearnLesson extends HTMLElement {
     });
     const all = next < 0 && goals.length > 0,
       reached = all ? goals.length : Math.max(0, next);
-    this.#lesson?.actions.forEach(({ commands }, i) => {
-      this.#actions[i]!.hidden = commands.startsWith("bug ") && !goals[0]?.done;
-    });
+    for (const action of this.#actions) action.hidden = !all;
     this.#nextLinks.hidden = !all && !this.#done;
+    if (all && document.activeElement === this.#primary) this.#nextLinks.querySelector("a")!.focus();
+    this.#primary.hidden = all;
     set(this.#nextLinks, "data-again", !all);
     this.#hintButton.hidden = this.#hintText.hidden = all;
     say(this.#stuck, stuck);
@@ -153,11 +156,18 @@ export class LearnLesson extends HTMLElement {
     if (reached > this.#reached) {
       // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
       // the goals can grow.
-      const ahead = all ? this.#nextLinks : this.#goals[next]!;
+      const ahead = all ? this.#nextLinks : this.#primary;
       setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
     }
     this.#reached = reached;
     return all;
+  }
+
+  /** Names the next action on the primary button. `label` is empty if only time has to pass. */
+  offer(label: string, playing: boolean): void {
+    say(this.#primary, label || (playing ? "Watch…" : "Continue"));
+    set(this.#primary, "aria-disabled", !label && playing && "true"); // unlike disabled, it keeps the focus
+    this.#startOver.hidden = label === "Start over";
   }
 
   /** Adopts a guess that was made in the teacher's poll. */

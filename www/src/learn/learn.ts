@@ -35,6 +35,19 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   const links = stage.lessons.map((title, i) => h("a", { href: `#${i + 1}` }, h("span", {}, String(i + 1)), title));
   const segments = links.map(() => h("i"));
   const which = h("span", { class: "which" });
+  const details = button("Details", () => showDetails(!detailed), {
+    class: "quiet details",
+    title: "The diagram of all messages, and the other picture",
+  });
+  let detailed = false;
+  /** A lesson shows one picture, unless the student asks for more. Other scenarios always show all. */
+  const showDetails = (wanted: boolean) => {
+    detailed = wanted;
+    details.hidden = number === 0;
+    set(details, "aria-expanded", String(detailed));
+    set(document.querySelector("main")!, "data-folded", number > 0 && !detailed);
+  };
+  const offer = () => panel.offer(stage.lessonStep?.label ?? "", stage.playing);
   const note = (change: LessonProgress) => {
     noteLesson(number, change);
     progress = lessonProgress(); // reread, because another tab may also have made progress
@@ -74,15 +87,21 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       realTabs: at(`?lesson=${number}`),
       guessed: (guess) => note({ guess }),
       run: (commands) => void player.run(commands),
+      takeStep: () => player.takeStep(),
       back: () => void player.back(),
     });
     mark();
+    offer();
+    showDetails(detailed);
     player.redraw(); // disables the new buttons if safety is violated
   };
   document
     .querySelector(".lessons")!
     .append(popover(which, ...links), h("div", { class: "segments", "aria-hidden": "true" }, ...segments));
-  document.querySelector(".tools")!.append(button("Share", () => void stage.link().then(share), { class: "quiet" }));
+  document.querySelector(".tools")!.append(
+    details,
+    button("Share", () => void stage.link().then(share), { class: "quiet" }),
+  );
   document.querySelector("tabraft-header")!.addEventListener("help", (event) => {
     event.preventDefault();
     help();
@@ -92,6 +111,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   stage.listen(() => {
     panel.markBugs(stage.flaws);
     if (number === 0) return;
+    offer();
     const all = panel.goals(stage.goals(), stage.stuck),
       before = reached;
     reached = goalsReached();
@@ -100,6 +120,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   });
   /** Saves the session, so that its goals are still reached when the lesson is reopened. */
   const keep = async (lesson: number) => {
+    if (stage.goals().some(({ again, done }) => again && done)) return; // this session lacks the earlier goals
     const scenario = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
     if (lesson === number) note({ story: scenario });
   };

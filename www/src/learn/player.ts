@@ -79,7 +79,7 @@ export class Player {
       this.trouble = error.message;
       return this.stage.open("");
     });
-    this.begin = this.stage.now().at;
+    this.begin = opened.lesson ? this.stage.lessonBegin : this.stage.now().at;
     const earlier = left?.link ?? (!linkFields(hash).has("s") && opened.lesson && kept?.(opened.lesson.number));
     if (earlier) await this.stage.resume(earlier);
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
@@ -125,6 +125,18 @@ export class Player {
     }
     if (resume && this.stage.caption === "") this.stage.play();
     this.redraw();
+  }
+
+  /** Does what the lesson's primary button says. */
+  async takeStep(): Promise<void> {
+    const { stage } = this,
+      commands = stage.lessonStep?.commands;
+    if (commands === "back") return this.back();
+    if (commands) {
+      stage.seek(stage.timeline.end);
+      await this.run(commands);
+    }
+    if (!commands || stage.caption === "") stage.play();
   }
 
   /** Draws the scene again, even if the playhead has not moved. */

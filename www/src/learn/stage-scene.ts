@@ -1,7 +1,7 @@
 // <stage-scene> shows the main picture, which is the ring or the logs, and puts the other one beside the trace. A click
 // on a server or a message opens a menu of actions.
 
-import { button, adaptToTouch, h, onKey, say, set } from "../ui/dom";
+import { button, adaptToTouch, drawOnce, h, onKey, say, set } from "../ui/dom";
 import type { Pick } from "../pictures/ring";
 import { momentOf, type Moment, type ServerNow, type TimelineEvent } from "../pictures/timeline";
 import { isHeartbeat, kindOf, lastSentence, sentences } from "../pictures/words";
@@ -20,6 +20,7 @@ export class StageScene extends HTMLElement {
   #message = h("p", { class: "said", role: "status" });
   #continue = button("Continue", () => this.#player.go(), { hidden: true });
   #narration = h("div", { class: "narration" }, this.#message, this.#continue);
+  #quorums = h("div", { class: "quorums" });
   #violationText = h("p");
   #violation = h(
     "div",
@@ -55,7 +56,7 @@ export class StageScene extends HTMLElement {
   start(player: Player, side: HTMLElement): void {
     this.#player = player;
     this.#side = side;
-    this.append(this.#menu, this.#violation, this.#narration);
+    this.append(this.#menu, this.#quorums, this.#violation, this.#narration);
     for (const picture of [this.#ring, this.#logs])
       picture.addEventListener("pick", (event) => this.pick((event as CustomEvent<Pick>).detail, picture));
     onKey(this.#menu, (event) => this.#onKey(event));
@@ -83,7 +84,22 @@ export class StageScene extends HTMLElement {
     this.#ring.draw(servers, scene.moment, scene.moving, this.#picked);
     if (!this.#logs.hidden && (scene.moment.place !== this.#lastPlace || scene.from < Infinity))
       this.#logs.draw(scene.timeline.servers, scene.moment);
+    this.#drawQuorums(scene);
     this.#narrate(scene);
+  }
+
+  #drawQuorums({ moment, timeline }: Scene): void {
+    const quorums = moment.place === timeline.events.length ? (this.#player.stage.lessonStep?.quorums ?? []) : [];
+    drawOnce(this.#quorums, quorums, () =>
+      quorums.map(({ stored, voters }, i) =>
+        h(
+          "label",
+          {},
+          `${i === 0 ? "old" : "new"} voters ${stored}/${voters}${2 * stored > voters ? " ✓" : ""}`,
+          h("meter", { value: stored, max: voters, low: voters / 2 + 0.1, high: voters / 2 + 0.1, optimum: voters }),
+        ),
+      ),
+    );
   }
 
   /** Describes the latest events: all of them while paused, and only the important ones while playing. */
@@ -113,11 +129,6 @@ export class StageScene extends HTMLElement {
     if (caption !== "") this.#caption = { text: caption, place };
     set(this.#narration, "data-caption", caption !== "");
     set(this.#continue, "hidden", caption === "");
-    // Once all goals are reached, "Next lesson" is the primary button instead.
-    this.#continue.classList.toggle(
-      "primary",
-      stage.goals().some(({ done }) => !done),
-    );
     if (same || this.#errorTimer > 0) return;
     if (caption !== "") return say(this.#message, caption);
     const lines =

@@ -60,6 +60,18 @@ export interface Goal {
   text: string;
   done: boolean;
   hints: string[];
+  /** True if the student starts over for this goal. */
+  again: boolean;
+}
+
+/** The current step of a lesson: see raft/stage/next.go. */
+export interface LessonStep {
+  /** The primary button. Both are empty if only time has to pass. The command "back" starts over. */
+  label: string;
+  commands: string;
+  picture: string;
+  /** During joint consensus: how many of the old voters, and of the new ones, have stored the joint entry. */
+  quorums: { stored: number; voters: number }[];
 }
 
 export interface Lesson {
@@ -134,6 +146,7 @@ interface Reply {
   done: boolean[];
   stands: string;
   stuck: string;
+  step?: LessonStep;
   /** Set if the request has reached a goal at which the lesson pauses. */
   caption?: string;
   /** Only in the answer that begins a lesson. */
@@ -199,6 +212,9 @@ export class Stage {
   stuck = "";
   /** Describes the decisive moment at which the lesson has paused. Empty at all other times. */
   caption = "";
+  /** The lesson's step at the end of the timeline, and the virtual time at which the lesson begins. */
+  lessonStep: LessonStep | undefined;
+  lessonBegin = 0;
   /** Called whenever the playhead moves. */
   onmove = (): void => undefined;
 
@@ -386,7 +402,7 @@ export class Stage {
 
   /** The main picture of the open lesson or scenario. */
   get picture(): string {
-    return this.#lesson?.picture ?? "ring";
+    return this.lessonStep?.picture || "ring";
   }
 
   goals(): readonly Goal[] {
@@ -493,7 +509,9 @@ export class Stage {
     this.#text = reply.text;
     this.lessons = reply.lessons ?? this.lessons;
     this.numbers = reply.numbers ?? this.numbers;
+    this.lessonStep = reply.step;
     if (reply.lesson) {
+      this.lessonBegin = reply.end;
       this.#lesson = { ...reply.lesson, goals: reply.lesson.goals.map((goal) => ({ ...goal, done: false })) };
     }
     if (reply.done.length === 0) this.#lesson = undefined;

@@ -1,5 +1,5 @@
 // <cluster-logs> shows the logs as in Figure 7 of the paper, with a row for each server and a column for each index. An
-// entry has the color of its term. It is outlined when stored, tinted when committed, and filled when applied. A click
+// entry has the color of its term. It is pale and dashed until it is committed, and solid when it is applied. A click
 // on a server dispatches a "pick" event, as on the ring.
 
 import { button, drawOnce, h, say, set } from "../ui/dom";
@@ -99,16 +99,16 @@ class LogRow {
       return entry ? [{ entry, state, text: label(entry) }] : [];
     });
     drawOnce(this.#cells, [compacted, firstIndex, cells], () => [
-      ...(compacted > 0 ? [snapshotCell(compacted, firstIndex - 1)] : []),
+      ...(compacted > 0 ? [snapshotCell(compacted, firstIndex - 1, server.snapshot)] : []),
       ...cells.map(({ entry, state, text }) => entryCell(entry, state, text)),
     ]);
   }
 }
 
-function snapshotCell(columns: number, lastIndex: number): HTMLElement {
+function snapshotCell(columns: number, lastIndex: number, content = ""): HTMLElement {
   const text = `snapshot up to ${lastIndex}`;
   const cell = h("span", { role: "cell", "aria-colspan": columns, "data-state": "snapshot", title: text });
-  cell.append(h("b", {}, text));
+  cell.append(h("b", {}, content ? `${text}: ${content}` : text));
   cell.style.gridColumn = `span ${columns}`;
   return cell;
 }

@@ -54,6 +54,8 @@ export interface ServerChange {
   appliedCommands?: Record<number, string>;
   /** Index of the oldest entry in the log. Earlier entries are in the snapshot. */
   firstIndex?: number;
+  /** The state in the snapshot and the term of its last entry, in words. */
+  snapshot?: string;
   timer?: Timer | null;
 }
 
@@ -163,6 +165,7 @@ export interface ServerNow {
   lastApplied: number;
   appliedCommands?: Record<number, string>;
   firstIndex: number;
+  snapshot?: string;
   timer: Timer | null;
   /** The entries from firstIndex on. */
   log: Entry[];

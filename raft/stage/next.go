@@ -1,0 +1,94 @@
+package stage
+
+import (
+	"slices"
+
+	"tabraft/raft"
+)
+
+// next.go: what the page shows for a lesson's current step. It depends only on the world and on the goals that are
+// reached, so it is also right after the student has acted in the picture instead.
+
+// startOver is the command with which a lesson's button or steps return to its start.
+const startOver = "back"
+
+// move is an action that leads toward a goal while its conditions hold.
+type move struct {
+	goal
+	commands string
+}
+
+// nextAction returns the lesson's primary button, or the zero action if only time has to pass.
+func (a *attempt) nextAction(w *World) action {
+	next := slices.Index(a.done, false)
+	if next < 0 {
+		return action{}
+	}
+	goals := a.lesson.goals
+	if w.broken != nil || a.stuck(w) != "" || goals[next].again && goals[next-1].holds(w) {
+		return action{"Start over", startOver}
+	}
+	for _, m := range goals[next].moves {
+		if m.holds(w) {
+			return action{w.expand(m.text), m.commands}
+		}
+	}
+	return action{}
+}
+
+// picture returns the name of the picture for the current step. A caption belongs to the step that it ends.
+func (a *attempt) picture() string {
+	picture := a.lesson.picture
+	for i, g := range a.lesson.goals {
+		if g.picture != "" && (a.done[i] || i > 0 && a.done[i-1] && a.caption == "") {
+			picture = g.picture
+		}
+	}
+	return picture
+}
+
+// tally says how many of a configuration's voters have stored an entry.
+type tally struct{ stored, voters int }
+
+func (t tally) isQuorum() bool { return 2*t.stored > t.voters }
+
+// jointTallies counts the old and the new voters that have stored the leader's joint configuration, if it has one.
+func (w *World) jointTallies() (before, after tally) {
+	leader := w.currentLeader()
+	if leader == nil {
+		return before, after
+	}
+	for _, e := range leader.seen.log.entries {
+		if e.Kind != raft.EntryConfiguration {
+			continue
+		}
+		count := func(voters []raft.ID) tally {
+			has := func(h *host) bool { return slices.Contains(voters, h.id) && w.diskHasEntry(&h.disk, e) }
+			return tally{w.countHosts(has), len(voters)}
+		}
+		if conf, err := raft.DecodeConfiguration(e.Data); err == nil && conf.Joint() {
+			before, after = count(conf.Outgoing), count(conf.Voters)
+		}
+	}
+	return before, after
+}
+
+// stepJSON describes the current step for the page.
+func (a *attempt) stepJSON(w *World) string {
+	o, next := object{'{'}, a.nextAction(w)
+	o.text("label", next.label)
+	o.text("commands", next.commands)
+	o.text("picture", a.picture())
+	var quorums []string
+	if leader := w.currentLeader(); leader != nil && leader.seen.conf.Joint() {
+		before, after := w.jointTallies()
+		for _, t := range []tally{before, after} {
+			q := object{'{'}
+			q.number("stored", t.stored)
+			q.number("voters", t.voters)
+			quorums = append(quorums, q.end())
+		}
+	}
+	o.raw("quorums", list(quorums))
+	return o.end()
+}

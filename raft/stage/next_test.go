@@ -1,0 +1,61 @@
+package stage
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A student presses only the primary button, at once or after any wait. That reaches every goal without a detour, and
+// shows every caption.
+func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
+	for _, l := range readLessons() {
+		for seed := range uint64(25) {
+			s, random := try(t, l.number, nil), rand.New(rand.NewPCG(seed, 0))
+			var pressed, captions []string
+			call := func(verb string, at time.Duration, text string) {
+				reply := s.Call(verb, float64(at)/1e6, text)
+				if strings.Contains(reply, `"error":`) && s.broken == nil {
+					t.Fatalf("lesson %d, seed %d: %q fails after %q", l.number, seed, text, pressed)
+				}
+				if caption := s.attempt.caption; caption != "" {
+					captions = append(captions, caption)
+					if strings.Contains(caption, "Joint") && !strings.Contains(reply, `"quorums":[{`) {
+						t.Errorf("seed %d: the pause at joint consensus shows no quorums", seed)
+					}
+				}
+			}
+			for rounds := 0; slices.Contains(s.attempt.done, false); rounds++ {
+				if rounds > 1000 {
+					t.Fatalf("lesson %d, seed %d: %q reach only %v", l.number, seed, pressed[:min(9, len(pressed))],
+						s.attempt.done)
+				}
+				next := s.attempt.nextAction(s.World)
+				if s.broken == nil && s.attempt.waitReason() == "" && (next.label == "" || random.IntN(2) == 0) {
+					wait := 1 + random.IntN([]int{5, 50, 1000}[seed%3])
+					call("play", s.at, (time.Duration(wait) * time.Millisecond).String())
+				} else if pressed = append(pressed, next.label); next.commands == startOver {
+					call("run", s.attempt.begin, "play 0s")
+				} else {
+					for command := range strings.SplitSeq(next.commands, "\n") {
+						call("run", s.at, command)
+					}
+				}
+			}
+			presses, pauses := 0, 0
+			for _, g := range l.goals {
+				if presses += len(g.moves); g.again {
+					presses++
+				}
+				if g.pause != "" {
+					pauses++
+				}
+			}
+			if len(pressed) > presses || len(captions) != pauses {
+				t.Errorf("lesson %d, seed %d: buttons %q, captions %q", l.number, seed, pressed, captions)
+			}
+		}
+	}
+}
