@@ -1,5 +1,6 @@
 // Package language answers an editor's questions about a student's Go files: completions, descriptions of names,
-// signatures of calls, corrections of misspelled names, and formatting. It runs in the lab's page (wasm/cmd/labfiles).
+// signatures of calls, corrections of misspelled names, references, renaming and formatting. It runs in the lab's
+// page (wasm/cmd/labfiles).
 //
 // Code that is being typed rarely parses, and an answer must arrive between two keystrokes. So every top-level
 // declaration is parsed as a file of its own, preceded by a copy of the imports (split.go). A syntax error then damages

@@ -364,8 +364,8 @@ func checkDamagedFiles(t *testing.T, rounds int) {
 			at = min(len(text), at+random.IntN(30))
 			text = text[:at] + pieces[random.IntN(len(pieces))] + " " + text[min(len(text), at+random.IntN(40)):]
 		}
-		for _, kind := range []string{"complete", "describe", "signature", "correct", "format"} {
-			w.Answer(Request{kind, map[string]string{name: text}, name, at + random.IntN(40) - 20})
+		for _, kind := range strings.Fields("complete describe signature correct format references rename") {
+			w.Answer(Request{kind, map[string]string{name: text}, name, at + random.IntN(40) - 20, "renamed"})
 		}
 		w.SetFile(name, original)
 	}

@@ -13,12 +13,20 @@ const maxFileSize = 1 << 20
 // A Request is a query from www/src/lab/editor/language.ts. As in JavaScript, its offset and the columns of its answer
 // count UTF-16 code units.
 type Request struct {
-	// Kind is complete, describe, signature, correct or format.
+	// Kind is complete, describe, signature, correct, format, references or rename.
 	Kind string `json:"kind"`
 	// Changed has the text of each file that has changed since the last request, or "" if it was removed.
 	Changed map[string]string `json:"changed"`
 	File    string            `json:"file"`
 	Offset  int               `json:"offset"`
+	// Name is the new name in a rename.
+	Name string `json:"name"`
+}
+
+// renamed is the answer to a request of kind rename.
+type renamed struct {
+	Files map[string]string `json:"files,omitempty"`
+	Error string            `json:"error,omitempty"`
 }
 
 // described is the answer to a request of kind describe.
@@ -52,6 +60,18 @@ func (w *Workspace) Answer(r Request) any {
 		return w.Correct(r.File, offset)
 	case "format":
 		return w.format(r.File)
+	case "references":
+		var all []*position
+		for _, p := range w.References(r.File, offset) {
+			all = append(all, w.position(p.File, p.Offset))
+		}
+		return all
+	case "rename":
+		files, err := w.Rename(r.File, offset, r.Name)
+		if err != nil {
+			return renamed{Error: err.Error()}
+		}
+		return renamed{Files: files}
 	case "describe":
 		if d := w.Describe(r.File, offset); d != nil {
 			return described{d.Declaration, d.Doc, w.position(d.File, d.Offset)}
