@@ -63,13 +63,9 @@ func TestLabInTwoTabs(t *testing.T) {
 	b := startBrowser(t, browserOptions{})
 	one := b.openLab(s.url)
 	one.writeWord("first")
-	var page float64
-	one.eval(`(async () => (await `+storedWork+`).page)()`, &page)
 
 	two := b.openLab(s.url)
 	two.waitWord("first")
-	waitTrue(t, two, "the second tab to save, too", loadTimeout,
-		fmt.Sprintf(`%s.then(({ page }) => page !== %v)`, storedWork, page))
 	const look = `window.dispatchEvent(new Event("focus"))`
 	var verdict string
 	if err := one.evalWithin(labBuildTimeout, `(async () => {
@@ -89,17 +85,26 @@ func TestLabInTwoTabs(t *testing.T) {
 	one.waitWord("second")
 	waitText(t, one, ".files [aria-selected=true]", "apply.go", loadTimeout) // each tab keeps its own open file
 
-	two.writeWord("third")
-	one.writeWord("fourth")
-	waitText(t, one, ".notice-line", "Its text is under File, Earlier versions", loadTimeout)
-	waitText(t, one, "select[aria-label=File]", "from another tab", loadTimeout)
+	// Both tabs edit before either has seen the other's edit, because a transaction holds up their saves.
+	one.eval(`new Promise((resolve) => {
+		indexedDB.open("tabraft-work").onsuccess = ({ target: { result } }) => {
+			const store = result.transaction("work", "readwrite").objectStore("work");
+			const hold = () => window.released ? result.close() : store.count().onsuccess = () => resolve(void hold());
+			hold();
+		};
+	})`, nil)
+	two.writeFiles("", map[string]string{"word.go": "package raft // third\n", "two.go": "package raft // two\n"})
+	one.writeFiles("", map[string]string{"word.go": "package raft // fourth\n", "one.go": "package raft // one\n"})
+	one.eval(`window.released = true`, nil)
+	for _, tb := range []*tab{one, two} {
+		waitText(t, tb, ".notice-line", "Two tabs changed word.go at once", loadTimeout)
+		tb.waitWord("one")
+		tb.waitWord("two")
+		tb.waitVersion("from another tab")
+	}
 
 	// A tab whose files were replaced by another tab says so, and keeps the previous version.
-	two.eval(`(() => {
-		const menu = document.querySelector("select[aria-label=File]");
-		menu.value = "start 1";
-		menu.dispatchEvent(new Event("change"));
-	})()`, nil)
+	two.fileMenu("the course's empty skeleton")
 	waitTrue(t, one, "the first tab to tell of the new files", loadTimeout, `(() => {
 		`+look+`;
 		return document.querySelector(".notice-line").textContent.includes("Another tab has replaced your files");
@@ -195,7 +200,7 @@ func TestServiceThatAnOlderPageSetAsideIsRestored(t *testing.T) {
 	tb.labPress(".chapters", "Database")
 	tb.waitWord("solved")
 	tb.waitWord("current")
-	waitText(t, tb, "select[aria-label=File]", "before shards, with 5 gaps", loadTimeout)
+	tb.waitVersion("before shards, with 5 gaps")
 }
 
 func TestEditorAtAnEmptyGapOfTheDatabase(t *testing.T) {

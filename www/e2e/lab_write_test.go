@@ -214,11 +214,8 @@ func bringCheckout(t *testing.T, tb *tab) {
 	if found != "color_darwin.go color_linux.go old.go persister.go raft.go: " {
 		t.Errorf("the page has %s", found)
 	}
-	tb.eval(`(() => {
-		const menu = document.querySelector("select[aria-label=File]");
-		menu.value = "version 0";
-		menu.dispatchEvent(new Event("change"));
-	})()`, nil)
+	tb.fileMenu("Earlier versions")
+	tb.labPress("dialog.versions", "Restore")
 	waitTrue(t, tb, "the earlier version", loadTimeout, "lab.save() === before")
 }
 

@@ -66,9 +66,12 @@ async function main(): Promise<void> {
   const language = new Language(model.files, () => loadLanguage(reader));
   const { workspace, editor, figure } = drawPage(model, lab, reader, language, () => void runInTabs(model, workspace));
   // If the student starts typing, load the language service as soon as the compiler has been downloaded.
-  editor.typed.on(() => {
-    if (model.builds.loaded && !language.started) void language.warmUp();
-  });
+  let typed = false;
+  editor.typed.on(() => (typed = true));
+  for (const emitter of [editor.typed, model.builds.changed])
+    emitter.on(() => {
+      if (typed && model.builds.loaded && !language.started) void language.warmUp();
+    });
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(model, figure);

@@ -9,6 +9,11 @@ import { CodeEditor } from "./editor/code-editor";
 import { compilerLine } from "./editor/compiler-line";
 import type { Language } from "./editor/language";
 import { foldSolvedGaps } from "./editor/solved-gaps";
+import { divider } from "./divider";
+import { task } from "./task";
+import { fileMenu } from "./workspace/file-menu";
+import { Importer } from "./workspace/importer";
+import { sincePassed } from "./workspace/passed";
 import { Workspace } from "./workspace/workspace";
 import { Figure2Checklist } from "./results/figure";
 import { gapPath } from "./gaps/gap-path";
@@ -50,7 +55,6 @@ export function drawPage(
   foldSolvedGaps(model, editor);
   bench.init(model);
   figure.init(lab.figure);
-  model.runs.changed.on(() => figure.draw());
   const main = h(
     "main",
     {},
@@ -60,10 +64,13 @@ export function drawPage(
       gapPath(model, (folder) => void workspace.openService(folder)),
       editor,
       compilerLine(model, editor),
+      sincePassed(workspace),
       figure.element,
     ),
     bench,
   );
+  main.querySelector(".write")!.append(divider(main));
+  bench.querySelector(".tests")!.append(task(model, figure, runInTabs));
   document.body.append(
     h(
       "tabraft-header" as "div",
@@ -74,7 +81,7 @@ export function drawPage(
         h(
           "nav",
           { class: "actions" },
-          workspace.menu,
+          fileMenu(workspace, new Importer(workspace)),
           popover(
             "More",
             button("Run it in tabs", runInTabs, { title: "One server in each tab" }),

@@ -9,10 +9,12 @@ import { completion } from "./completion";
 import { offsetOf } from "./corrections";
 import type { EditedFile, Files, Position } from "./files";
 import { withImport } from "./imports";
+import { indentation } from "./indentation";
 import { type Commands, keys } from "./keys";
 import type { Language } from "./language";
 import { SearchPanel } from "./search";
 import type { Problem } from "./source";
+import { listReferences, renameSymbol } from "./symbols";
 import { theme } from "./theme";
 import { hover, showHover, signatureHelp } from "./tooltips";
 
@@ -23,7 +25,7 @@ const label = "Go code. Tab indents; press Escape and then Tab to leave.";
 const onPhone = matchMedia("(pointer: coarse) and (max-width: 760px)");
 
 /**
- * The time limit, in milliseconds, for diffing gofmt's output. Beyond this limit the diff is coarser, which can move
+ * The time limit, in milliseconds, for diffing two texts. Beyond this limit the diff is coarser, which can move
  * the cursor.
  */
 const maxDiffTime = 500;
@@ -116,9 +118,7 @@ export class CodeEditor extends HTMLElement implements Commands {
       this.failed.emit(`${file} cannot be formatted because of a syntax error in ${result.error}.`);
     if (!result || result.error || this.#files.read(file) !== text) return;
     const formatted = (result.missing ?? []).reduce(withImport, result.text);
-    const changes = cm
-      .diff(text, formatted, { timeout: maxDiffTime })
-      .map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: formatted.slice(fromB, toB) }));
+    const changes = changesBetween(text, formatted);
     if (file === this.#open) this.#view.dispatch({ changes, annotations: cm.isolateHistory.of("full") });
     else this.#files.write(file, formatted);
   }
@@ -132,6 +132,17 @@ export class CodeEditor extends HTMLElement implements Commands {
     if (!found.position) return showHover(this.#view, this.language, this.#open);
     this.#backStack.push(this.#cursor);
     this.#files.reveal(found.position);
+  }
+
+  listReferences(): Promise<void> {
+    return listReferences(this.language, this.#open, this.#view.state, this.#search).catch((error: unknown) =>
+      this.failed.emit(`There are no references to list: ${(error as Error).message}.`),
+    );
+  }
+
+  async rename(): Promise<void> {
+    if (!this.readOnly) await renameSymbol(this.language, this.#open, this.#view.state);
+    this.focus();
   }
 
   /** Returns to where the student was before going to a definition. */
@@ -177,14 +188,17 @@ export class CodeEditor extends HTMLElement implements Commands {
   /** Updates the editor after the files were changed from outside it. */
   #draw(): void {
     this.#saveViewState();
-    for (const { name, text } of this.#files.list) {
-      const old = this.#states.get(name);
-      if (old?.text === text) continue;
-      if (!old) {
-        this.#states.set(name, { state: this.#state({ name, text }), text });
-        continue;
-      }
-      const changes = minimalChange(old.text, text);
+    const { list } = this.#files,
+      before = this.#states;
+    const added = ({ name, text }: EditedFile) => {
+      const renamed = [...before].find(([old, file]) => file.text === text && this.#files.read(old) === undefined);
+      return { state: this.#state({ name, text, editor: renamed?.[1].state.toJSON(fields) }), text };
+    };
+    this.#states = new Map(list.map((file) => [file.name, before.get(file.name) ?? added(file)]));
+    for (const { name, text } of list) {
+      const old = this.#states.get(name)!;
+      if (old.text === text) continue;
+      const changes = changesBetween(old.text, text);
       old.text = text;
       this.#update(name, () => ({ changes }));
     }
@@ -325,10 +339,11 @@ export class CodeEditor extends HTMLElement implements Commands {
       // This listener comes first, because later ones ask the language service about the new text.
       cm.EditorView.updateListener.of((update) => {
         if (update.docChanged) this.#typed(this.#view.state.doc.toString());
+        set(this, "data-completing", cm.selectedCompletion(update.state) !== null);
       }),
       cm.lineNumbers(),
       cm.EditorView.lineWrapping,
-      cm.EditorView.inputHandler.of(indentBelowComment),
+      indentation,
       cm.highlightActiveLine(),
       cm.highlightActiveLineGutter(),
       cm.highlightSpecialChars(),
@@ -338,14 +353,11 @@ export class CodeEditor extends HTMLElement implements Commands {
       cm.EditorState.allowMultipleSelections.of(true),
       cm.highlightSelectionMatches(),
       cm.history(),
-      cm.indentOnInput(),
       brackets,
       cm.search({ top: true }),
       cm.lintGutter(),
       cm.goLanguage,
       cm.codeFolding(),
-      cm.indentUnit.of("\t"),
-      cm.EditorState.tabSize.of(4),
       theme,
       this.readOnly ? [] : [completion(this.language, file.name), signatureHelp(this.language, file.name)],
       hover(this.language, file.name),
@@ -370,23 +382,9 @@ export class CodeEditor extends HTMLElement implements Commands {
   }
 }
 
-/** Gives text that is typed into an empty line, such as an unfilled gap, the indentation of the comment above. */
-function indentBelowComment(view: cm.EditorView, from: number, to: number, text: string): boolean {
-  const { doc } = view.state;
-  if (from === 0 || from !== to || doc.lineAt(from).text !== "" || !/^[^\s}]/.test(text)) return false;
-  const indent = /^\s+(?=\/\/)/.exec(doc.lineAt(from - 1).text)?.[0];
-  if (!indent) return false;
-  const insert = indent + text;
-  view.dispatch({ changes: { from, insert }, selection: { anchor: from + insert.length }, scrollIntoView: true });
-  return true;
-}
-
-/** Returns the smallest single replacement that turns one text into another, which keeps the cursor in place. */
-function minimalChange(old: string, now: string): { from: number; to: number; insert: string } {
-  const most = Math.min(old.length, now.length);
-  let from = 0,
-    end = 0;
-  while (from < most && old[from] === now[from]) from++;
-  while (end < most - from && old[old.length - 1 - end] === now[now.length - 1 - end]) end++;
-  return { from, to: old.length - end, insert: now.slice(from, now.length - end) };
+/** Returns small changes that turn one text into another, which keep the cursor in place. */
+function changesBetween(old: string, now: string): cm.ChangeSpec {
+  return cm
+    .diff(old, now, { timeout: maxDiffTime })
+    .map(({ fromA, toA, fromB, toB }) => ({ from: fromA, to: toA, insert: now.slice(fromB, toB) }));
 }

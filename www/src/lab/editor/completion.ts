@@ -9,11 +9,24 @@ import { documentation } from "./tooltips";
 const nameBefore = /[\p{L}\p{N}_]*$/u;
 
 export function completion(language: Language, file: string): cm.Extension {
-  const source: cm.CompletionSource = async ({ state, pos, explicit }) => {
+  /** The latest request that came before the language service was loaded. */
+  let postponed: cm.CompletionContext | undefined;
+  const resume = () => {
+    const { view, state, pos } = postponed!;
+    if (view?.hasFocus && view.state.doc === state.doc && view.state.selection.main.head === pos)
+      cm.startCompletion(view);
+  };
+  const source: cm.CompletionSource = async (context) => {
+    const { state, pos, explicit } = context;
     const typed = typedAt(state, pos),
       from = pos - typed.length;
     const afterDot = state.doc.sliceString(from - 1, from) === ".";
-    if (!explicit && (!language.started || (typed === "" && !afterDot))) return null;
+    if (!explicit && typed === "" && !afterDot) return null;
+    if (!explicit && !language.started) {
+      if (!postponed) language.ready.on(resume);
+      postponed = context;
+      return null;
+    }
     const found = await language.ask("complete", file, pos).catch(() => null);
     return found && { from, options: found.map(option), validFor: /^(?:[\p{L}_][\p{L}\p{N}_]*)?$/u };
   };

@@ -125,6 +125,22 @@ export class Files {
     this.#change();
   }
 
+  /** Sets all files. Unlike after replace, those that stay keep their cursors and undo histories. */
+  update(files: readonly SourceFile[]): void {
+    const at = [...this.#texts.keys()].indexOf(this.open);
+    this.#texts = new Map(files.map(({ name, text }) => [name, text]));
+    if (!this.#texts.has(this.open)) this.open = (files[at] ?? files.at(-1))?.name ?? "";
+    this.#change();
+  }
+
+  rename(from: string, to: string): void {
+    this.update(this.list.map(({ name, text }) => ({ name: name === from ? to : name, text })));
+  }
+
+  remove(name: string): void {
+    this.update(this.list.filter((file) => file.name !== name));
+  }
+
   /** Shows a file. */
   choose(name: string): void {
     if (name === this.open || !this.#texts.has(name)) return;

@@ -2,14 +2,16 @@
 // outside the editor.
 
 import * as cm from "../../../vendor/codemirror.mjs";
-import { button, dialog, h, showOnce } from "../../ui/dom";
+import { h } from "../../ui/dom";
+import { showDialog } from "../dialogs";
 
 export interface Commands {
   format(): unknown;
   goToDefinition(): unknown;
   goBack(): void;
   quickFix(): void;
-  search(): void;
+  listReferences(): unknown;
+  rename(): unknown;
 }
 
 const isMac = /Mac|iPad/.test(navigator.platform);
@@ -26,11 +28,13 @@ const listed: readonly [keys: string, action: string][] = [
   ["Ctrl-Shift-Space", "Show the signature of a call"],
   ["F12, Ctrl-click", "Go to the definition"],
   [isMac ? "Ctrl-Minus" : "Alt-Left", "Go back"],
+  ["Shift-F12", "List the references to a name"],
+  ["F2", "Rename a name in all files"],
   ["Ctrl-G", "Go to a line"],
   ["F8", "Go to the next error"],
   ["Ctrl-.", "Correct the error in this line"],
   ["Ctrl-F", "Find and replace in this file"],
-  ["Ctrl-Shift-F, Shift-F12", "Search in all files"],
+  ["Ctrl-Shift-F", "Search in all files"],
   ["Ctrl-S, Shift-Alt-F", "Run gofmt and organize imports"],
   ["Ctrl-/", "Comment lines in or out"],
   ["Alt-Up, Alt-Down", "Move lines"],
@@ -39,21 +43,15 @@ const listed: readonly [keys: string, action: string][] = [
 ];
 
 export function showKeys(): void {
-  const shown = dialog(
-    { class: "brief editor-keys", "aria-labelledby": "editor-keys" },
-    h(
-      "header",
-      { role: "none" },
-      h("h2", { id: "editor-keys" }, "The editor's keys"),
-      button("✕", () => shown.close(), { class: "quiet", "aria-label": "Close" }),
-    ),
+  showDialog(
+    "The editor's keys",
+    "editor-keys",
     h(
       "table",
       { role: "presentation" },
       ...listed.map(([keys, action]) => h("tr", {}, h("td", {}, h("b", {}, withMacKeys(keys))), h("td", {}, action))),
     ),
   );
-  showOnce(shown);
 }
 
 /** Returns the focus to the editor when "Go to line" closes. CodeMirror does that only outside a shadow root. */
@@ -93,7 +91,8 @@ export function keys(commands: Commands): cm.Extension {
     }),
     cm.keymap.of([
       { key: "F1", run: handled(showKeys) },
-      { key: "F12", run: handled(() => commands.goToDefinition()), shift: handled(() => commands.search()) },
+      { key: "F12", run: handled(() => commands.goToDefinition()), shift: handled(() => commands.listReferences()) },
+      { key: "F2", run: handled(() => commands.rename()) },
       { key: "Alt-ArrowLeft", mac: "Ctrl--", run: handled(() => commands.goBack()) },
       { key: "Mod-.", run: handled(() => commands.quickFix()) },
       { key: "Ctrl-g", run: cm.gotoLine },

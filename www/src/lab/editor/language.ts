@@ -2,6 +2,7 @@
 // raft/lab/tool/language, whose request.go defines the requests and the answers.
 
 import { Requests } from "../../client/requests";
+import { Emitter } from "../../ui/emitter";
 import type { Files, Position } from "./files";
 
 export interface Completion {
@@ -28,6 +29,8 @@ interface Answers {
   describe: { declaration: string; doc: string; position?: Position };
   signature: Signature;
   correct: { replacement: string; result: string };
+  references: Required<Pick<Position, "file" | "line" | "column">>[];
+  rename: { files?: Record<string, string>; error?: string };
   format: { text: string; missing?: string[]; error?: string };
 }
 
@@ -51,6 +54,8 @@ export interface Reply {
 }
 
 export class Language {
+  /** Emitted when warmUp has finished. */
+  readonly ready = new Emitter();
   #requests = new Requests<string>();
   #loading: Promise<LanguageProgram> | undefined;
   #worker: Worker | undefined;
@@ -71,13 +76,14 @@ export class Language {
   /** Loads the service and lets it read the imported packages, so that the first completion is quick. */
   async warmUp(): Promise<void> {
     await this.ask("complete", this.files.open, Number.MAX_SAFE_INTEGER).catch(() => {}); // the next request retries
+    this.ready.emit();
   }
 
   /**
    * Queries the language service about an offset in the current text of a file. Resolves to null if there is no result,
    * and rejects if the service cannot be loaded or has crashed.
    */
-  async ask<K extends keyof Answers>(kind: K, file: string, offset = 0): Promise<Answers[K] | null> {
+  async ask<K extends keyof Answers>(kind: K, file: string, offset = 0, name = ""): Promise<Answers[K] | null> {
     const texts = new Map(this.files.list.map(({ name, text }) => [name, text]));
     const program = await (this.#loading ??= this.load().catch((error: unknown) => {
       this.#loading = undefined;
@@ -89,7 +95,7 @@ export class Language {
       ...[...texts].filter(([name, text]) => this.#sent.get(name) !== text),
     ]);
     this.#sent = texts;
-    const request = JSON.stringify({ kind, file, offset, changed });
+    const request = JSON.stringify({ kind, file, offset, name, changed });
     const answer = await this.#requests.ask((number) => worker.postMessage({ number, request } satisfies Question));
     return JSON.parse(answer) as Answers[K] | null;
   }

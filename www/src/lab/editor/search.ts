@@ -1,4 +1,4 @@
-// Searches all of the student's files.
+// Searches all of the student's files, or lists the references to a name.
 
 import { button, h, onKey, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
@@ -8,11 +8,10 @@ import type { SourceFile } from "./source";
 /** The maximum number of matches listed. */
 const maxMatches = 200;
 
+type Match = Required<Omit<Position, "quiet">> & { text: string };
+
 /** Returns the first match in each line, ignoring case, with the text of its line. */
-export function findInFiles(
-  files: readonly SourceFile[],
-  query: string,
-): (Required<Omit<Position, "quiet">> & { text: string })[] {
+export function findInFiles(files: readonly SourceFile[], query: string): Match[] {
   if (query === "") return [];
   const pattern = new RegExp(query.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"), "i");
   return files.flatMap(({ name, text: all }) =>
@@ -27,6 +26,8 @@ export class SearchPanel {
   #query = h("input", { type: "search", placeholder: "Search in all files", "aria-label": "Search in all files" });
   #status = h("span", { role: "status" });
   #matches = h("ol", { translate: "no" });
+  /** The references that are listed instead of the matches of the query, with the text of their lines. */
+  #references: Match[] | undefined;
   readonly element: HTMLElement;
 
   /** `closed` is called after the student has closed the panel. */
@@ -41,7 +42,10 @@ export class SearchPanel {
     const bar = h("div", {}, this.#query, this.#status, button("Close", close, { class: "quiet" }));
     this.element = h("div", { class: "file-search", role: "search", hidden: true }, bar, this.#matches);
     this.#query.spellcheck = false;
-    this.#query.addEventListener("input", () => this.#draw());
+    this.#query.addEventListener("input", () => {
+      this.#references = undefined;
+      this.#draw();
+    });
     files.settled.on(() => this.#draw());
     onKey(this.element, (event) => {
       const stops = [this.#query, ...this.#matches.querySelectorAll("button")],
@@ -57,7 +61,12 @@ export class SearchPanel {
   }
 
   /** Opens the panel with a query, or with the previous query if `query` is empty. */
-  open(query: string): void {
+  open(query: string, references?: readonly Omit<Match, "length" | "text">[]): void {
+    this.#references = references?.map((at) => ({
+      ...at,
+      length: query.length,
+      text: this.#lines(at.file)[at.line - 1] ?? "",
+    }));
     this.element.hidden = false;
     this.#query.value = query || this.#query.value;
     this.#draw();
@@ -65,11 +74,24 @@ export class SearchPanel {
     this.#query.select();
   }
 
+  #lines(file: string): string[] {
+    return this.files.read(file)?.split("\n") ?? [];
+  }
+
+  /** Follows a reference to the nearest line with its text, because edits move lines. An edited line is dropped. */
+  #follow(match: Match): Match[] {
+    const lines = this.#lines(match.file).flatMap((text, i) => (text === match.text ? [i + 1] : []));
+    const [line] = lines.sort((a, b) => Math.abs(a - match.line) - Math.abs(b - match.line));
+    return line ? [{ ...match, line }] : [];
+  }
+
   #draw(): void {
     if (this.element.hidden) return;
-    const found = findInFiles(this.files.list, this.#query.value),
+    this.#references &&= this.#references.flatMap((match) => this.#follow(match));
+    const found = this.#references ?? findInFiles(this.files.list, this.#query.value),
       inFiles = count(new Set(found.map(({ file }) => file)).size, "file");
-    const summary = found.length > 0 ? `${count(found.length, "line")} in ${inFiles}` : "No matches";
+    const summary =
+      found.length > 0 ? `${count(found.length, this.#references ? "reference" : "line")} in ${inFiles}` : "No matches";
     const cut = found.length > maxMatches ? `; the first ${maxMatches} are listed` : "";
     say(this.#status, this.#query.value && summary + cut);
     const focused = [...this.#matches.children].findIndex((item) => item.contains(document.activeElement));

@@ -1,5 +1,4 @@
-// Fills the results pane until a test has run. It shows a simulation of the correct behavior for the current gap or, if
-// there is no gap, a link to the manual's instructions for the chosen part.
+// Fills the results pane until a test has run. It shows a simulation of the correct behavior for the current gap.
 
 import { drawOnce, h } from "../../ui/dom";
 import { pack } from "../../learn/link";
@@ -96,31 +95,14 @@ const scenes: readonly { caption: string; commands: string }[] = [
   },
 ];
 
-/** The topic of each part of the Raft, as in the manual's headings. */
-const topics: Readonly<Record<string, string>> = {
-  A: "leader election",
-  B: "log replication",
-  C: "persistence",
-  D: "snapshots",
-};
-
-/** Returns a link to the manual's instructions for a part, for a student whose code has no gaps. */
-function partGuide(part: string): HTMLElement[] {
-  const heading = `${part}: ${topics[part]}`,
-    href = at(`docs/labs/start/#${heading.toLowerCase().replace(/\W+/g, "-")}`);
-  const link = h("a", { href, target: "_blank", rel: "noopener" }, "the steps of this part");
-  return [h("h2", {}, `Part ${heading}`), h("p", {}, "Follow ", link, " in the manual, then run its tests.")];
-}
-
 export function expected({ gaps, runs, files }: Model): HTMLElement {
   const element = h("section", { class: "expected", "aria-label": "What should happen" });
   const draw = () => {
     const gap = gaps.current(),
       scene = gap && scenes[gap.number - 1];
-    element.hidden = runs.selected !== undefined || (!gap && !topics[runs.part]);
-    if (element.hidden) return;
-    drawOnce(element, gap?.number ?? runs.part, () => {
-      if (!gap) return partGuide(runs.part);
+    element.hidden = runs.selected !== undefined || !gap;
+    if (element.hidden || !gap) return;
+    drawOnce(element, gap.number, () => {
       if (!scene) return [introduction(sharded)]; // the simulator has no shards
       const frame = h("iframe", { title: "Simulation" });
       // The simulation opens paused at its end, so that it does not compete with the compiler for the CPU.

@@ -49,17 +49,21 @@ export class Figure2Checklist {
     }));
   }
 
-  draw(): void {
+  /** If `only` names a part, the list has only the rules that its tests exercise or that a run has broken. */
+  draw(only = ""): void {
     const { part, raft } = this.runs,
       testsRaft = part === "" || raft.some(({ test }) => test.part === part);
     this.element.hidden = !isOpen("rule") || !testsRaft;
     const lines = this.states(),
       seen = this.runs.trials;
-    const kept = lines.filter(({ state }) => state === "kept").length;
-    say(this.#title, `Figure 2 checklist${kept > 0 ? `: ${kept} of ${lines.length} rules confirmed` : ""}`);
+    const applies = ({ trials }: Statement) => trials.some(({ test }) => this.runs.find(test)?.test.part === only);
+    const listed = lines.filter(({ state }, i) => !only || state === "broken" || applies(this.#statements[i]!));
+    const kept = listed.filter(({ state }) => state === "kept").length;
+    say(this.#title, `Figure 2 checklist${kept > 0 ? `: ${kept} of ${listed.length} rules confirmed` : ""}`);
     lines.forEach(({ text, state }, i) => {
       const line = this.#lines[i]!,
         left = untried(this.#statements[i]!, seen);
+      line.hidden = !listed.includes(lines[i]!);
       set(line, "data-state", state);
       say(line.firstElementChild as HTMLElement, `${signs[state]} ${text}`);
       const situations = left.map(({ trial, test }) => `${trial} (${test})`).join("\n");

@@ -106,6 +106,10 @@ export class TestRuns {
   get broken(): string | undefined {
     return this.shown?.kind ?? this.shown?.finding?.rule;
   }
+  /** The text of the files that the latest run has tested. */
+  get testedText(): string {
+    return this.#text;
+  }
   /** True if the files have changed since the test ran. */
   get filesChanged(): boolean {
     return this.#text !== this.files.buildOf(this.folder).text;

@@ -1,21 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { displacedService, whichChanged } from "./work-store";
+import { displacedService, surplus } from "./work-store";
 
-const files = (text: string) => [{ name: "raft.go", text: `${text}\n` }];
 const archive = (text: string) => `-- raft.go --\n${text}\n`;
 
-test("whichChanged tells whose text has changed since the page last saved", () => {
-  const stored = (text: string, page: number) => ({ files: files(text), open: "", results: [], page });
-  const known = { page: 1, text: archive("old") };
-  assert.equal(whichChanged(archive("new"), known, stored("old", 1)), "mine");
-  assert.equal(whichChanged(archive("new"), known, stored("old", 2)), "mine");
-  assert.equal(whichChanged(archive("old"), known, stored("other", 2)), "theirs");
-  assert.equal(whichChanged(archive("new"), known, stored("other", 2)), "both");
-  assert.equal(whichChanged(archive("same"), known, stored("same", 2)), "mine");
-  // This page saved the text, but was unloaded before the save was confirmed.
-  assert.equal(whichChanged(archive("new"), known, stored("between", 1)), "mine");
+test("earlier passes are deleted first, and the latest pass of a part never", () => {
+  const all = Array.from({ length: 102 }, (_, at) => ({
+    at,
+    why: "",
+    archive: "",
+    part: ["A", "", "B", "B"][at] ?? "",
+  }));
+  assert.deepEqual(surplus(all), [all[2], all[1]]);
 });
 
 test("a service that an older page set aside is recovered, unless the student chose to replace it", () => {

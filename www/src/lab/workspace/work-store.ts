@@ -5,14 +5,13 @@
 //
 // A page that is unloading has no time for a transaction, so it stashes its work in sessionStorage.
 //
-// Several tabs can edit at once. Each page remembers the text that it last loaded or saved, so it can detect changes by
-// other tabs. If both have changed the text, the other tab's text is kept as a version.
+// Several tabs can edit at once: see sync.ts.
 
 import { Database } from "./indexed-db";
 import type { EditedFile } from "../editor/files";
 import type { KeptGaps } from "../gaps/gaps";
 import type { StoredResult } from "../run/test-runs";
-import { writeArchive } from "./work";
+import type { Known, SharedStore } from "./sync";
 
 export interface Work {
   files: EditedFile[];
@@ -29,22 +28,15 @@ export interface Work {
   replaced?: { at: number; words: string };
 }
 
-/** Returns another tab's work combined with this tab's view state: the open file, the cursors, the gap and the test. */
-export function withPlaceOf(mine: Work, theirs: Work): Work {
-  const unchanged = (file: EditedFile) => mine.files.find(({ name, text }) => name === file.name && text === file.text);
-  return {
-    ...mine,
-    files: theirs.files.map((file) => unchanged(file) ?? file),
-    results: theirs.results,
-    ...(theirs.gaps && { gaps: { ...(mine.gaps ?? theirs.gaps), right: theirs.gaps.right } }),
-  };
-}
-
 /** An earlier state of the work, as text. */
 export interface Version {
   at: number;
   why: string;
   archive: string;
+  /** The part whose tests this version has passed. */
+  part?: string;
+  /** The id of the conflict in which this version was the other tab's. */
+  conflict?: number;
 }
 
 /** Returns the newest version in which a service was set aside. Older versions of the page kept one service at a time:
@@ -57,29 +49,15 @@ export function displacedService(versions: readonly Version[], folder: string): 
 }
 
 /** The stored work, and the id of the page that stored it. */
-interface Stored extends Work {
+export interface Stored extends Work {
   page: number;
+  /** The ids of the latest saves, by which a page finds out whether a save before its reload has completed. */
+  saves?: number[];
+  /** The latest conflict between two tabs. */
+  conflict?: { id: number; files: string[] };
 }
 
-/** What a page last knew about the stored work. The page compares against it to detect changes by other tabs. */
-export interface KnownWork {
-  /**
-   * The page's random id. An unloading page cannot know whether its last save completed, so the next page in the tab
-   * uses this id to recognize that save.
-   */
-  page: number;
-  /** The text that this page last loaded or saved. */
-  text: string;
-}
-
-/** Reports which text has changed since the page last loaded or saved: the page's, the stored one, or both. */
-export function whichChanged(mine: string, known: KnownWork, stored: Stored): "mine" | "theirs" | "both" {
-  const theirs = writeArchive(stored.files);
-  if (stored.page === known.page || theirs === known.text || theirs === mine) return "mine";
-  return mine === known.text ? "theirs" : "both";
-}
-
-/** The number of versions that are kept. The oldest are deleted first. */
+/** The number of versions that are kept. */
 const maxVersions = 100;
 
 /** The sessionStorage key for the work of a page that is unloading. */
@@ -87,73 +65,39 @@ const stashKey = "tabraft-work";
 
 const versions = () => IDBKeyRange.bound(["version"], ["version", []]);
 
-export class WorkStore {
+/** The work of a page that has unloaded. */
+export interface Stash {
+  work: Work;
+  known: Known;
+}
+
+/** Returns the work that the previous page in this tab has left. */
+export function stashed(): Stash | null {
+  return JSON.parse(sessionStorage.getItem(stashKey) ?? "null") as Stash | null;
+}
+
+/** Saves the work synchronously, for the next page in this tab. With null, it deletes that copy. */
+export function stash(left: Stash | null): void {
+  try {
+    sessionStorage.removeItem(stashKey);
+    if (left) sessionStorage.setItem(stashKey, JSON.stringify(left));
+  } catch {
+    // The work is too large, or storage is forbidden. The last save is still there.
+  }
+}
+
+export class WorkStore implements SharedStore {
   #database = new Database("tabraft-work", "work");
-  #known: KnownWork = { page: Math.random(), text: "" };
 
-  /** Returns the work to show when the page loads or returns from the back/forward cache. That is the work stashed by
-   * this tab's previous page, unless only another tab has made changes since. */
-  async open(): Promise<Work | undefined> {
-    const left = sessionStorage.getItem(stashKey);
-    const stored = await this.#read().catch((error: unknown) => {
-      if (!left) throw error;
-      return undefined; // the stashed work is still usable
-    });
-    this.#known = { page: Math.random(), text: stored ? writeArchive(stored.files) : "" };
-    if (!left) return stored;
-    const { work, known } = JSON.parse(left) as { work: Work; known: KnownWork };
-    const choice = stored ? whichChanged(writeArchive(work.files), known, stored) : "mine";
-    if (choice === "theirs") return stored;
-    // Restore the previous page's known text, so that the next save detects the other tab's change and keeps it as a
-    // version.
-    if (choice === "both" || !stored) this.#known.text = known.text;
-    return work;
-  }
-
-  /** Marks the starter files as unchanged, so that they do not overwrite stored work until the student edits them. */
-  setBaseline(files: readonly EditedFile[]): void {
-    this.#known.text = writeArchive(files);
-  }
-
-  /** Returns the stored work if another tab has changed it, and this page has changed nothing. */
-  async changedElsewhere(text: () => string): Promise<Work | undefined> {
-    const stored = await this.#read();
-    if (!stored || whichChanged(text(), this.#known, stored) !== "theirs") return undefined;
-    this.#known.text = writeArchive(stored.files);
-    return stored;
-  }
-
-  /**
-   * Saves the work, unless only another tab has changed the text. If `changed` is false, only the cursor or selection
-   * is new, and another tab's work is never overwritten. Returns true if another tab's text was kept as a version.
-   */
-  async save(work: Work, changed = true): Promise<boolean> {
-    const text = writeArchive(work.files);
-    let choice = "mine";
-    await this.#database.run("readwrite", (store) => {
+  update(change: Parameters<SharedStore["update"]>[0]): Promise<void> {
+    return this.#database.run("readwrite", (store) => {
       const request = store.get("now");
       request.onsuccess = () => {
-        const stored = request.result as Stored | undefined;
-        if (stored) choice = whichChanged(text, this.#known, stored);
-        if (!changed && stored?.page !== this.#known.page) choice = "theirs";
-        if (choice === "theirs") return;
-        if (choice === "both")
-          putVersion(store, { at: Date.now(), why: "from another tab", archive: writeArchive(stored!.files) });
-        store.put({ ...work, page: this.#known.page } satisfies Stored, "now");
+        const { work, version } = change(request.result as Stored | undefined) ?? {};
+        if (version) putVersion(store, version);
+        if (work) store.put(work, "now");
       };
     });
-    this.#known.text = text;
-    sessionStorage.removeItem(stashKey); // the stash is obsolete now
-    return choice === "both";
-  }
-
-  /** Saves the work synchronously, for the next page in this tab. */
-  stash(work: Work): void {
-    try {
-      sessionStorage.setItem(stashKey, JSON.stringify({ work, known: this.#known }));
-    } catch {
-      // The work is too large, or storage is forbidden. The last save is still there.
-    }
   }
 
   /** Stores a version of the work, unless it equals the newest stored version. */
@@ -173,7 +117,7 @@ export class WorkStore {
     return found.reverse();
   }
 
-  async #read(): Promise<Stored | undefined> {
+  async read(): Promise<Stored | undefined> {
     let found: Stored | undefined;
     await this.#database.run("readonly", (store) => {
       const request = store.get("now");
@@ -189,8 +133,16 @@ function putVersion(store: IDBObjectStore, version: Version): void {
   const request = store.getAll(versions());
   request.onsuccess = () => {
     const kept = request.result as Version[];
-    if (kept.at(-1)?.archive === version.archive) return;
-    store.put(version, ["version", version.at]);
-    for (const old of kept.slice(0, Math.max(0, kept.length + 1 - maxVersions))) store.delete(["version", old.at]);
+    const last = kept.at(-1);
+    if (last?.archive === version.archive && last.part === version.part && !version.conflict) return;
+    const added = { ...version, at: Math.max(version.at, (last?.at ?? 0) + 1) }; // the time is the key
+    store.put(added, ["version", added.at]);
+    for (const old of surplus([...kept, added])) store.delete(["version", old.at]);
   };
+}
+
+/** Returns the versions to delete from a list that begins with the oldest. The latest pass of each part stays. */
+export function surplus(all: readonly Version[]): Version[] {
+  const earlierPasses = all.filter(({ part }, i) => part && all.slice(i + 1).some((later) => later.part === part));
+  return [...earlierPasses, ...all.filter(({ part }) => !part)].slice(0, Math.max(0, all.length - maxVersions));
 }

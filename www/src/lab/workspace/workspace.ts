@@ -1,22 +1,22 @@
-// The workspace stores the student's work in the browser, and implements the File menu: opening and saving files,
-// links, and earlier versions.
+// The workspace stores the student's work in the browser, and keeps its earlier versions.
 
 import { button, download, h, set } from "../../ui/dom";
 import { copy } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
+import { Emitter } from "../../ui/emitter";
+import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
-import { serviceIn } from "../compile/packages";
 import { NewerData } from "./indexed-db";
 import { follow } from "./follow";
 import { showIntroduction } from "../gaps/introduction";
 import type { Model } from "../model";
 import { folderOfGap, guidedServices, partOf } from "../gaps/services";
-import { maxFileSize, type InputFile, type Reader } from "./reader";
+import type { Reader } from "./reader";
 import type { SourceFile } from "../editor/source";
-import { isWholeRaft } from "./whole-raft";
 import { pack, writeArchive } from "./work";
-import { displacedService, type Version, withPlaceOf, type Work, WorkStore } from "./work-store";
+import { Sync } from "./sync";
+import { displacedService, stash, stashed, type Stored, type Version, type Work, WorkStore } from "./work-store";
 import type { Lab } from "../protocol";
 
 /** Changes are stored after this many milliseconds. */
@@ -25,7 +25,7 @@ const saveAfter = 500;
 const retryAfter = 5000;
 /** A notice that only confirms an action disappears after this many milliseconds. */
 const noticeDuration = 8000;
-const fileName = "myraft.txtar";
+export const fileName = "myraft.txtar";
 
 /** The status that `tabraft lab serve` reports for its folder. */
 interface Folder {
@@ -44,7 +44,17 @@ export class Workspace {
   /** The folder that `tabraft lab serve` serves, whose files are edited in an external editor. Otherwise "". */
   folder = "";
   #store = new WorkStore();
-  #versions: Version[] = [];
+  /** The earlier versions, the newest first. */
+  versions: Version[] = [];
+  readonly versionsChanged = new Emitter();
+  #sync = new Sync(this.#store, { work: () => this.#work, show: (files, stored) => this.#takeOver(files, stored) });
+  /** Tells the other tabs of stored changes. It is closed while the page is in the back/forward cache. */
+  #channel: BroadcastChannel | undefined;
+  /** The value of #state when it was last stored, or taken over from another tab. */
+  #storedState = "";
+  /** The id of the latest conflict that this page knows. */
+  #conflict: number | undefined;
+  #askedToPersist = false;
   #saveTimer = 0;
   #noticeTimer = 0;
   /** When all files were last replaced, and the notice that was shown then. */
@@ -52,15 +62,6 @@ export class Workspace {
   #storageFailed = false;
   #explainedSaving = false;
   #introduced = new Set<string>();
-  /** True if the open file is a complete Raft that duplicates declarations in the other files. */
-  #isWholeRaft = false;
-  #filePicker = h("input", {
-    type: "file",
-    multiple: true,
-    accept: ".txtar,.go,.txt,.zip,.gz,.tgz,.tar,.bz2",
-    hidden: true,
-  });
-  readonly menu = h("select", { "aria-label": "File" });
   #noticeText = h("span");
   readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
 
@@ -70,25 +71,17 @@ export class Workspace {
     readonly editor: CodeEditor,
     readonly reader: Reader,
   ) {
-    this.menu.addEventListener("change", () => void this.#runMenuItem());
-    this.#filePicker.addEventListener("change", () => void this.#openFiles(this.#filePicker.files));
-    document.addEventListener("dragover", (event) => event.preventDefault());
-    document.addEventListener("drop", (event) => {
-      event.preventDefault();
-      void this.#openFiles(event.dataTransfer?.files);
-    });
-    document.addEventListener("visibilitychange", () => void (document.hidden ? this.#persist(true) : this.#sync()));
-    window.addEventListener("focus", () => void this.#sync());
+    // Browsers discard hidden tabs, so the cursor is stored, too.
+    document.addEventListener("visibilitychange", () => void this.#persist(document.hidden));
+    for (const type of ["focus", "blur"]) window.addEventListener(type, () => void this.#persist());
     window.addEventListener("pagehide", () => {
-      if (!this.folder && !model.files.empty) this.#store.stash(this.#work);
-      void this.#persist();
+      this.#channel?.close();
+      this.#channel = undefined;
+      if (!showsFolder() && !model.files.empty) stash({ work: this.#work, known: this.#sync.known });
+      if (this.#saveTimer) void this.#persist();
     });
-    window.addEventListener("pageshow", ({ persisted }) => {
-      if (persisted && !this.folder) this.#load().catch((error: unknown) => this.#reportStorageError(error));
-    });
+    window.addEventListener("pageshow", ({ persisted }) => persisted && this.#listen());
     model.files.changed.on(() => this.#changed());
-    model.files.replaced.on(() => this.#fillMenu());
-    model.files.settled.on(() => this.#offerWhole());
     model.runs.ended.on(() => this.#changed());
     model.gaps.changed.on(() => this.#changed());
   }
@@ -116,8 +109,19 @@ export class Workspace {
       return false;
     }
     try {
-      await this.#load();
-      this.#versions = await this.#store.versions();
+      const left = stashed();
+      if (left) {
+        this.#show(left.work);
+        this.#sync.known = left.known;
+      }
+      const stored = await this.#store.read();
+      this.#conflict = stored?.conflict?.id;
+      if (stored && !left) {
+        this.#show(stored);
+        this.#sync.setBase(stored.files);
+      }
+      if (left) await this.#persist();
+      await this.#loadVersions();
     } catch (error) {
       this.#reportStorageError(error);
     }
@@ -125,19 +129,10 @@ export class Workspace {
       first = files.empty;
     if (first) {
       files.replace(this.lab.starts[0]!.files);
-      this.#store.setBaseline(files.list);
+      this.#sync.setBase(files.list);
     }
-    this.#fillMenu();
+    this.#listen();
     return first;
-  }
-
-  async #load(): Promise<void> {
-    const { files } = this.model,
-      { list: before, text } = files;
-    const work = await this.#store.open();
-    if (files.text !== text)
-      this.#store.setBaseline(before); // the student has already edited the files
-    else if (work && writeArchive(work.files) !== text) this.#show(work);
   }
 
   #show(work: Work): void {
@@ -156,9 +151,12 @@ export class Workspace {
   /** Replaces all files. The student's previous work, if any, is kept as an earlier version. */
   async replace(files: readonly SourceFile[], why: string, words: string): Promise<void> {
     if (files.length === 0) throw new Error("it contains no files");
-    const written = await this.#makeVersion(why);
+    let text: string, written: boolean;
+    do {
+      ({ text } = this.model.files);
+      written = await this.keepVersion(why);
+    } while (text !== this.model.files.text); // an edit has arrived meanwhile
     this.model.files.replace(files);
-    this.#isWholeRaft = false;
     this.model.runs.clear();
     this.model.gaps.begin();
     this.#sayReplaced(words, written);
@@ -192,7 +190,7 @@ export class Workspace {
 
   /** Returns the files of a service that an older version of this page set aside when it opened another service. */
   async #recoverService(folder: string): Promise<SourceFile[] | undefined> {
-    const version = displacedService(this.#versions, folder);
+    const version = displacedService(this.versions, folder);
     const files = version && (await this.reader.readText(version.archive).catch(() => undefined));
     return files?.filter(({ name }) => name.startsWith(`${folder}/`));
   }
@@ -207,10 +205,10 @@ export class Workspace {
   }
 
   /** Resets a service to its starter files, or adds those files if the student does not have the service yet. */
-  async #startService(folder: string): Promise<void> {
+  async startService(folder: string): Promise<void> {
     if (this.model.files.present.includes(folder)) {
       const part = partOf(this.lab.services, folder),
-        written = await this.#makeVersion(`before part ${part} was reset`);
+        written = await this.keepVersion(`before part ${part} was reset`);
       this.#putService(folder, this.lab.services[folder]!.files);
       for (const test of this.model.runs.ofService(folder)) test.clear();
       this.#sayReplaced(`Part ${part} was reset.`, written);
@@ -222,18 +220,49 @@ export class Workspace {
    * Stores the current files as an earlier version. Stores nothing and returns false if they are unmodified starter
    * files.
    */
-  async #makeVersion(why: string): Promise<boolean> {
+  async keepVersion(why: string): Promise<boolean> {
     const version = { at: Date.now(), why, archive: this.model.files.text };
     if (this.lab.starts.some((start) => writeArchive(start.files) === version.archive)) return false;
-    if (this.#versions[0]?.archive !== version.archive) this.#versions.unshift(version);
-    await this.#store.addVersion(version).catch((error: unknown) => this.#reportStorageError(error));
+    await this.addVersion(version);
     return true;
+  }
+
+  async addVersion(version: Version): Promise<void> {
+    this.versions.unshift(version); // available even if storage fails
+    await this.#store
+      .addVersion(version)
+      .then(() => this.#loadVersions())
+      .catch((error: unknown) => this.#reportStorageError(error));
+    this.#channel?.postMessage("version");
+  }
+
+  async #loadVersions(): Promise<void> {
+    this.versions = await this.#store.versions();
+    this.versionsChanged.emit();
+  }
+
+  async restore(version: Version): Promise<void> {
+    const files = await this.#filesOf(version);
+    if (files) await this.replace(files, "before an earlier version", "This is the earlier version.");
+  }
+
+  /** Shows the changes since a version. */
+  async compare(version: Version): Promise<void> {
+    const files = await this.#filesOf(version),
+      reverting = () => void this.keepVersion("before changes were reverted");
+    const since = version.part ? `part ${version.part} passed` : `the version ${version.why}`;
+    if (files) showChanges(`Changes since ${since}`, files, this.model.files, reverting);
+  }
+
+  #filesOf({ archive }: Version): Promise<SourceFile[] | void> {
+    return this.reader
+      .readText(archive)
+      .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
   }
 
   #sayReplaced(words: string, written: boolean): void {
     this.#replaced = { at: Date.now(), words };
     this.say(written ? `${words} Your previous work is under File, Earlier versions.` : words, true);
-    this.#fillMenu();
   }
 
   /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
@@ -249,27 +278,82 @@ export class Workspace {
     set(this.notice, "data-state", this.#storageFailed ? "failed" : "good");
   }
 
-  /** Saves the work if it has changed. When the tab is being hidden, it also saves the cursor and the selected test,
-   * because browsers discard hidden tabs. */
-  async #persist(left = false): Promise<void> {
-    const changed = this.#saveTimer > 0;
-    if (!changed && (!left || this.folder || this.model.files.empty)) return;
+  #listen(): void {
+    this.#channel = new BroadcastChannel("tabraft-work");
+    this.#channel.onmessage = ({ data }) =>
+      void (data === "version" ? this.#loadVersions().catch(() => {}) : this.#persist());
+  }
+
+  /** The work apart from its files, for noticing whether it has changed. */
+  get #state(): string {
+    const { files, runs, gaps } = this.model;
+    return JSON.stringify([files.open, files.service, runs.results, runs.selected?.test.id, gaps.kept]);
+  }
+
+  /** Takes over other tabs' changes, and saves the work if it has changed or `always` is true. */
+  async #persist(always = false): Promise<void> {
     clearTimeout(this.#saveTimer);
     this.#saveTimer = 0;
+    const { files } = this.model,
+      state = this.#state;
+    if (showsFolder() || files.empty) return;
+    if (!this.#askedToPersist && files.text !== this.#sync.known.text) {
+      this.#askedToPersist = true; // not before the first edit, because Firefox asks the student
+      navigator.storage?.persist?.().catch(() => {}); // persist() is unavailable over plain HTTP
+    }
     try {
-      if (await this.#store.save(this.#work, changed)) {
-        this.#versions = await this.#store.versions();
-        this.#fillMenu();
-        this.say("Another tab also changed your Raft. Its text is under File, Earlier versions.", true);
-      }
+      const saved = await this.#sync.run(always || state !== this.#storedState);
+      if (this.#channel) stash(null); // unless the page is unloading, the stash is obsolete now
+      if (!saved) return;
+      this.#storedState = state;
+      this.#channel?.postMessage("work");
       if (this.#storageFailed) {
         this.#storageFailed = false;
         this.say("");
       }
+      this.#sayConflict(saved);
     } catch (error) {
       this.#reportStorageError(error);
-      this.#saveTimer ||= window.setTimeout(() => void this.#persist(), retryAfter);
+      this.#saveTimer ||= window.setTimeout(() => void this.#persist(true), retryAfter);
     }
+  }
+
+  /** Shows the files after a merge with another tab's work. This tab keeps its open file, its gap and its test. */
+  #takeOver(merged: SourceFile[], stored: Stored): void {
+    const { files, runs, gaps, debug } = this.model,
+      { replaced } = stored;
+    if (replaced && replaced.at > (this.#replaced?.at ?? 0)) {
+      this.#show({ ...stored, files: merged });
+      this.say(
+        `Another tab has replaced your files. It reported: “${replaced.words}” ` +
+          "Your previous work is under File, Earlier versions.",
+      );
+    } else {
+      files.update(merged);
+      if (runs.idle && !debug.active && files.text === writeArchive(stored.files))
+        runs.restore(stored.results, runs.selected?.test.id ?? "");
+      gaps.restore({ ...gaps.kept, right: { ...gaps.kept.right, ...stored.gaps?.right } });
+    }
+    this.#storedState = this.#state;
+    this.#sayConflict(stored);
+  }
+
+  #sayConflict({ conflict }: Stored): void {
+    if (!conflict || conflict.id === this.#conflict) return;
+    this.#conflict = conflict.id;
+    const loading = this.#loadVersions().catch(() => {});
+    const compare = async () => {
+      await loading;
+      const version = this.versions.find((each) => each.conflict === conflict.id);
+      if (version) await this.compare(version);
+    };
+    this.say(
+      `Two tabs changed ${conflict.files.join(", ")} at once. The other text is under File, Earlier versions. `,
+      false,
+      button("Compare", () => void compare()),
+      " ",
+      button("Dismiss", () => this.say("")),
+    );
   }
 
   #reportStorageError(error: unknown): void {
@@ -290,28 +374,7 @@ export class Workspace {
     this.say(`This browser cannot store your work: ${why}. Choose “Save as a file” in the menu before you leave.`);
   }
 
-  /** Reloads the work if another tab has changed it, with a notice if that tab replaced all files. */
-  async #sync(): Promise<void> {
-    if (this.folder) return;
-    const work = await this.#store.changedElsewhere(() => this.model.files.text).catch(() => undefined);
-    if (!work) return;
-    const { replaced } = work,
-      known = this.#replaced?.at;
-    if (!replaced || replaced.at === known) {
-      this.#show(withPlaceOf(this.#work, work));
-      return;
-    }
-    this.#show(work);
-    this.#versions = await this.#store.versions().catch(() => this.#versions);
-    this.#fillMenu();
-    this.say(
-      `Another tab has replaced your files. It reported: “${replaced.words}” ` +
-        "Your previous work is under File, Earlier versions.",
-    );
-  }
-
   async #follow(reloaded: () => void): Promise<void> {
-    this.#fillMenu();
     await new Promise<void>(
       (resolve) =>
         void follow<Folder>(at("lab/files"), (now) => {
@@ -329,151 +392,6 @@ export class Workspace {
     );
   }
 
-  /** Fills the menu. The value of an option is a kind and an index. */
-  #fillMenu(): void {
-    const group = (label: string, options: [string, string][]) =>
-      h("optgroup", { label }, ...options.map(([value, text]) => h("option", { value }, text)));
-    const imported: [string, string][] = [
-      ["file", `Open ${fileName}, a .zip or .go files`],
-      ["save", "Save as a file"],
-    ];
-    const mine = group("Your Raft", [...(showsFolder() ? [] : imported), ["link", "Copy a link to your code"]]);
-    this.menu.replaceChildren(
-      h("option", { value: "" }, "File"),
-      mine,
-      ...(showsFolder()
-        ? []
-        : [
-            group(
-              "Start over with",
-              this.lab.starts.map((start, i) => [`start ${i}`, start.title]),
-            ),
-            group(
-              "On your Raft",
-              Object.entries(this.lab.services).map(([folder, { title }]) => [
-                `service ${folder}`,
-                (this.model.files.present.includes(folder) ? "Reset" : "Add") +
-                  ` part ${partOf(this.lab.services, folder)}: ${title}`,
-              ]),
-            ),
-          ]),
-      ...(this.#versions.length > 0
-        ? [
-            group(
-              "Earlier versions",
-              this.#versions.map(({ at, why }, i) => [`version ${i}`, `${new Date(at).toLocaleString()}, ${why}`]),
-            ),
-          ]
-        : []),
-    );
-  }
-
-  async #runMenuItem(): Promise<void> {
-    const [kind, index] = this.menu.value.split(" ");
-    this.menu.value = "";
-    if (kind === "file") this.#filePicker.click();
-    if (kind === "save") this.#download();
-    if (kind === "link") await this.copyLink();
-    const start = kind === "start" ? this.lab.starts[Number(index)] : undefined;
-    if (start) await this.replace(start.files, `before ${start.title}`, "You have started over.");
-    if (kind === "service") await this.#startService(index!);
-    const version = kind === "version" ? this.#versions[Number(index)] : undefined;
-    if (version) {
-      await this.reader
-        .readText(version.archive)
-        .then((files) => this.replace(files, "before an earlier version", "This is the earlier version."))
-        .catch((error: unknown) => this.say(`This version cannot be opened now: ${(error as Error).message}.`));
-    }
-  }
-
-  /** Imports files that the student has picked or dropped. */
-  async #openFiles(list: FileList | null | undefined): Promise<void> {
-    const files = [...(list ?? [])],
-      tooLarge = files.reduce((size, file) => size + file.size, 0) > maxFileSize;
-    this.#filePicker.value = "";
-    if (files.length === 0) return;
-    const read = async (file: File) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) });
-    if (tooLarge) this.#refuse(files[0]!.name, "it is too large to be a Raft");
-    else await this.#import(await Promise.all(files.map(read)));
-  }
-
-  /**
-   * Imports files. If they are a complete Raft, or if `alone` is true, they replace the current files. Otherwise they
-   * are added to the current files.
-   */
-  async #import(given: readonly InputFile[], alone = false): Promise<void> {
-    const { files } = this.model,
-      { name } = given[0]!;
-    try {
-      const { files: found, whole, notes } = await this.reader.read(given);
-      const add = () => {
-        for (const file of found) files.write(file.name, file.text);
-        files.choose(found[0]!.name);
-        this.say(notes.join(" "));
-        this.#isWholeRaft = true; // do not offer the replacement again
-      };
-      if (whole || alone) {
-        await this.#replaceRaft(found, name, notes);
-      } else if (isWholeRaft(found, files.withoutService)) {
-        this.#askWhole(name, () => given, button("Add it anyway", add));
-      } else add();
-    } catch (error) {
-      this.#refuse(name, (error as Error).message);
-    }
-  }
-
-  /**
-   * Replaces the Raft with imported files, along with any services that those files include. The student's other
-   * services are kept.
-   */
-  async #replaceRaft(found: readonly SourceFile[], name: string, notes: readonly string[]): Promise<void> {
-    const { files } = this.model;
-    const isIn = (folder: string) => (file: SourceFile) => file.name.startsWith(`${folder}/`);
-    const folders = files.services.filter((folder) => files.list.some(isIn(folder)) && !found.some(isIn(folder)));
-    const isKept = (file: SourceFile) => folders.some((folder) => isIn(folder)(file));
-    await this.replace([...found, ...this.editor.edited.filter(isKept)], `before ${name}`, `This is ${name}.`);
-    files.activate(serviceIn(found, files.services));
-    const words = [this.notice.textContent, ...notes].join(" ").trim();
-    if (folders.length === 0) {
-      if (notes.length > 0) this.say(words);
-      return;
-    }
-    // A service that is incompatible with the new Raft would break the build.
-    const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
-    const remove = () =>
-      void this.replace(
-        this.editor.edited.filter((file) => !isKept(file)),
-        `with ${list}`,
-        `The files in ${list} were removed.`,
-      );
-    const keep = button("Keep them", () => this.say(""));
-    this.say(`${words} Your files in ${list} were kept. `, false, keep, " ", button("Remove them", remove));
-  }
-
-  #refuse(name: string, why: string): void {
-    this.say(`${name} cannot be opened: ${why}. Choose a file saved from this page, Go files, or a .zip.`);
-  }
-
-  /** Offers to replace all files if the student has pasted a complete Raft into one of them. */
-  #offerWhole(): void {
-    const { files } = this.model,
-      { open: name } = files,
-      text = () => files.read(name) ?? "";
-    const whole = !this.folder && isWholeRaft([{ name, text: text() }], files.withoutService);
-    if (whole && !this.#isWholeRaft) this.#askWhole(name, () => [{ name, content: new TextEncoder().encode(text()) }]);
-    if (!whole && this.#isWholeRaft) this.say(""); // the question no longer applies
-    this.#isWholeRaft = whole;
-  }
-
-  #askWhole(name: string, given: () => readonly InputFile[], ...more: Node[]): void {
-    this.say(
-      `${name} is a complete Raft, which duplicates declarations in your other files. `,
-      false,
-      button("Replace the other files", () => void this.#import(given(), true)),
-      ...more,
-    );
-  }
-
   /** Handles Ctrl-S. Students press it all the time, so the notice about automatic saving appears only once. */
   async save(): Promise<void> {
     await this.#persist();
@@ -487,7 +405,7 @@ export class Workspace {
     );
   }
 
-  #download(): void {
+  download(): void {
     download(fileName, this.model.files.text, "text/plain");
     this.say(`Saved. Drop ${fileName} on this page to continue elsewhere, or run: tabraft lab run ${fileName}`, true);
   }

@@ -1,0 +1,117 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+
+	"github.com/chromedp/cdproto/input"
+)
+
+// fileMenu runs an item of the lab's File menu.
+func (tb *tab) fileMenu(item string) {
+	tb.t.Helper()
+	tb.labPress(".file-menu", "File")
+	tb.labPress("[role=menu]", item)
+}
+
+// waitVersion waits until the list of earlier versions has the given words.
+func (tb *tab) waitVersion(words string) {
+	tb.t.Helper()
+	waitFor(tb.t, "the version "+words, loadTimeout, func() error {
+		tb.fileMenu("Earlier versions")
+		return tb.tryEval(fmt.Sprintf(`((dialog) => {
+			dialog.close();
+			if (!dialog.textContent.includes(%q)) throw new Error(dialog.textContent);
+		})(document.querySelector("dialog.versions[open]"))`, words), nil)
+	})
+}
+
+func (tb *tab) waitFiles(names string) {
+	tb.t.Helper()
+	waitTrue(tb.t, tb, "the files "+names, loadTimeout,
+		fmt.Sprintf(`((all) => all === %q || all)(lab.files().map(({ name }) => name).join(" "))`, names))
+}
+
+// A student starts from the skeleton, manages files and names, passes part A, breaks it, and reverts that change.
+func TestLabFromTheSkeleton(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
+	tb.eval(`void (navigator.storage.persist = async () => (window.asked = true))`, nil)
+	tb.fileMenu("the course's empty skeleton")
+	const skeleton = "raft.go util.go persister.go"
+	tb.waitFiles(skeleton)
+	waitTrue(t, tb, "the request for persistent storage", loadTimeout, `window.asked === true`)
+	waitText(t, tb, ".task ol", "grant at most one vote per term", loadTimeout)
+	waitTrue(t, tb, "only the rules of part A", loadTimeout, `(({ innerText }) =>
+		innerText.includes("Send heartbeats") && !innerText.includes("snapshot"))(document.querySelector(".task"))`)
+	wantReadable(t, tb, "lab, skeleton")
+
+	const width = `document.querySelector(".write").offsetWidth`
+	tb.eval(`window.before = `+width+`, document.querySelector(".divider").focus()`, nil)
+	tb.shortcut(0, "ArrowLeft", "ArrowLeft", 37)
+	waitTrue(t, tb, "the divider to move", loadTimeout, width+` < before`)
+
+	// Only Enter runs an item of the menu, here its first.
+	tb.eval(`document.querySelector(".file-menu > button").focus()`, nil)
+	for _, key := range []string{"a", "End", "ArrowDown", "t", "End", "Home"} {
+		tb.shortcut(0, key, key, 0)
+	}
+	tb.press("\rUtil\r")
+	waitText(t, tb, ".ask-name", "util.go exists already", loadTimeout)
+	tb.press("2\r")
+	tb.waitFiles(skeleton + " Util2.go")
+	tb.fileMenu("Rename Util2.go")
+	tb.press("edited\r")
+	tb.waitFiles(skeleton + " edited.go")
+
+	tb.edit("func (rf *Raft) id(me int) int {\n\t// A comment.\n\tsum := me‸\n}")
+	tb.press("\rreturn sum + rf.me")
+	tb.waitEdited("sum := me\n\treturn sum + rf.me\n}")
+	tb.shortcut(0, "F2", "F2", 113)
+	tb.press("self\r")
+	tb.waitEdited("sum := me\n\treturn sum + rf.self\n}")
+	tb.edit("func (rf *Raft) id(self int) int { return self + rf.self + se‸lf }")
+	tb.shortcut(shift, "F12", "F12", 123)
+	waitText(t, tb, ".file-search", "3 references in 1 file", loadTimeout)
+	tb.fileMenu("Delete edited.go")
+	tb.waitFiles(skeleton)
+	tb.waitVersion("before edited.go was deleted")
+
+	dropped := filepath.Join(t.TempDir(), "extra.go")
+	must.Succeed(t, os.WriteFile(dropped, []byte("package raft\n\nfunc dropped() {}\n"), 0o600))
+	for _, kind := range []input.DispatchDragEventType{"dragEnter", "dragOver", "drop"} {
+		mustCall(tb, input.DispatchDragEvent, input.DispatchDragEventParams{Type: kind, X: 300, Y: 450,
+			Data: &input.DragData{Items: []*input.DragDataItem{}, Files: []string{dropped}, DragOperationsMask: 1}})
+	}
+	tb.waitFiles(skeleton + " extra.go")
+	waitTrue(t, tb, "one copy of the dropped text", loadTimeout, `lab.save().split("dropped()").length === 2`)
+	revertBreakingChange(t, tb)
+}
+
+func revertBreakingChange(t *testing.T, tb *tab) {
+	textbook := goFiles(t, "../../raft/lab/textbook")
+	delete(textbook, "persister.go")
+	tb.writeFiles("", map[string]string{"util.go": editedHeader})
+	tb.writeFiles("", textbook, "package textbook", "package raft")
+	tb.labPress(".controls", "Run part A")
+	waitText(t, tb, ".summary", "3 of 3 tests passed.", labBuildTimeout)
+	tb.waitVersion("when part A passed")
+
+	tb.eval(`void (window.passed = lab.save())`, nil)
+	tb.writeFiles("", textbook, "package textbook", "package raft", `"Raft.RequestVote"`, `"Raft.Vote"`)
+	tb.eval(`lab.write("later.go", "package raft\n")`, nil)
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.run("InitialElection2A", 1).then(() => 0)`, nil))
+	waitText(t, tb, ".since-passed:not([hidden])", "Part A passed on", loadTimeout)
+	tb.labPress(".since-passed", "Show the changes")
+	waitText(t, tb, "dialog.changes", "later.go (new)", loadTimeout)
+	waitTrue(t, tb, "the first change to be reverted", loadTimeout, `(() => {
+		document.querySelector("dialog.changes > div").shadowRoot.querySelector("button")?.click();
+		return lab.save() === passed + "-- later.go --\npackage raft\n";
+	})()`)
+}

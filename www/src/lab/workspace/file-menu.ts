@@ -1,0 +1,104 @@
+// The File menu, and its commands for single files and earlier versions.
+
+import { button, h } from "../../ui/dom";
+import { askForName, showDialog } from "../dialogs";
+import { partOf } from "../gaps/services";
+import { menu, type MenuGroup } from "../menu";
+import { fileNameFor, folderOf } from "./file-names";
+import type { Importer } from "./importer";
+import { fileName, showsFolder, type Workspace } from "./workspace";
+
+export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement {
+  const { lab, editor } = workspace,
+    { files } = workspace.model;
+  return menu("File", (): MenuGroup[] => {
+    const link = { "Copy a link to your code": () => workspace.copyLink() };
+    if (showsFolder()) return [{ label: "Your Raft", items: link }];
+    const single = {
+      "New file…": () => newFile(workspace),
+      [`Rename ${files.open}…`]: () => renameFile(workspace),
+      ...(files.list.length > 1 && { [`Delete ${files.open}`]: () => deleteFile(workspace) }),
+    };
+    const whole = {
+      [`Open ${fileName}, a .zip or .go files…`]: () => importer.pickFiles(),
+      "Save as a file": () => workspace.download(),
+      ...link,
+      "Earlier versions…": () => showVersions(workspace),
+    };
+    const starts = lab.starts.map(
+      ({ title, files }) =>
+        [title, () => workspace.replace(files, `before ${title}`, "You have started over.")] as const,
+    );
+    const services = Object.entries(lab.services).map(([folder, { title }]) => {
+      const verb = files.present.includes(folder) ? "Reset" : "Add";
+      return [`${verb} part ${partOf(lab.services, folder)}: ${title}`, () => workspace.startService(folder)] as const;
+    });
+    return [
+      ...(editor.readOnly ? [] : [{ label: "Files", items: single }]),
+      { label: "Your Raft", items: whole },
+      { label: "Start over with", items: Object.fromEntries(starts) },
+      { label: "On your Raft", items: Object.fromEntries(services) },
+    ];
+  });
+}
+
+async function newFile({ model: { files }, editor }: Workspace): Promise<void> {
+  await askForName("New file", "Create", "", (typed) => {
+    const name = fileNameFor(typed, folderOf(files.open), files.list);
+    const siblings = files.list.filter((file) => folderOf(file.name) === folderOf(name));
+    const clause = /^package \w+/m.exec(siblings.map(({ text }) => text).join("\n"))?.[0];
+    files.write(name, `${clause ?? `package ${/(\w+)\/$/.exec(folderOf(name))?.[1] ?? "raft"}`}\n\n`);
+    files.reveal({ file: name, line: 3 });
+  });
+  editor.focus();
+}
+
+async function renameFile({ model: { files }, editor }: Workspace): Promise<void> {
+  const { open } = files;
+  await askForName(`Rename ${open}`, "Rename", open.slice(folderOf(open).length), (typed) => {
+    const others = files.list.filter(({ name }) => name !== open);
+    files.rename(open, fileNameFor(typed, folderOf(open), others));
+  });
+  editor.focus();
+}
+
+async function deleteFile(workspace: Workspace): Promise<void> {
+  const { files } = workspace.model,
+    { open } = files,
+    text = files.read(open)!;
+  const kept = workspace.keepVersion(`before ${open} was deleted`);
+  files.remove(open);
+  const undo = () => {
+    files.write(open, files.read(open) ?? text);
+    files.reveal({ file: open, line: 1 });
+    workspace.say("");
+  };
+  workspace.say(`${open} was deleted. `, true, button("Undo", undo));
+  await kept;
+}
+
+function showVersions(workspace: Workspace): void {
+  const rows = workspace.versions.map((version) => {
+    const label = `${new Date(version.at).toLocaleString()}, ${version.why}`;
+    const action = (name: string, act: () => Promise<void>) => {
+      const run = () => {
+        shown.close();
+        void act();
+      };
+      return button(name, run, { "aria-label": `${name}: ${label}` });
+    };
+    return h(
+      "li",
+      {},
+      h("span", {}, label),
+      action("Compare", () => workspace.compare(version)),
+      action("Restore", () => workspace.restore(version)),
+    );
+  });
+  const shown = showDialog(
+    "Earlier versions",
+    "versions",
+    h("p", {}, "A version is kept whenever a part passes, and before files are replaced or deleted."),
+    rows.length > 0 ? h("ol", {}, ...rows) : h("p", {}, "There is none yet."),
+  );
+}

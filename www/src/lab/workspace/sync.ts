@@ -1,0 +1,109 @@
+// Keeps the work of several tabs in step, file by file.
+//
+// Each page remembers its base: the files as they were stored when it last looked. A file that only one side has
+// changed since then takes that side's text. If both have changed it, this page's text stays in the file, and the other
+// tab's work is kept as a version.
+
+import type { SourceFile } from "../editor/source";
+import { writeArchive } from "./work";
+import type { Stored, Version, Work } from "./work-store";
+
+/** The stored work lists the ids of this many saves. */
+const maxSaves = 32;
+
+export interface Merged {
+  files: SourceFile[];
+  /** The files that both sides have changed in different ways. */
+  conflicts: string[];
+}
+
+export function merge(base: readonly SourceFile[], mine: readonly SourceFile[], theirs: readonly SourceFile[]): Merged {
+  const names = (files: readonly SourceFile[]) => files.map(({ name }) => name);
+  const ordered = names(mine).join() === names(base).join() ? [...theirs, ...mine] : [...mine, ...theirs];
+  const merged: Merged = { files: [], conflicts: [] };
+  for (const name of new Set(names(ordered))) {
+    const [was, own, other] = [base, mine, theirs].map((files) => files.find((file) => file.name === name)?.text);
+    if (own !== was && other !== was && own !== other) merged.conflicts.push(name);
+    const text = own === was ? other : other === was ? own : (own ?? other); // an edit outweighs a deletion
+    if (text !== undefined) merged.files.push({ name, text });
+  }
+  return merged;
+}
+
+/** What a page knows about the stored work. It passes this on to the next page in its tab. */
+export interface Known {
+  /** The page's random id, and its base as one text. Older versions kept only these. */
+  page: number;
+  text: string;
+  base?: readonly SourceFile[];
+  /** A save whose outcome is not known yet. */
+  pending?: { id: number; files: readonly SourceFile[] };
+}
+
+export interface Page {
+  /** Returns the page's current work. */
+  work(): Work;
+  /** Shows the merged files. `stored` is the other tab's work. */
+  show(files: SourceFile[], stored: Stored): void;
+}
+
+export interface SharedStore {
+  /** Reads the work and writes the result of `change`, in one transaction. Resolves when that is durable. */
+  update(change: (stored: Stored | undefined) => { work: Stored; version?: Version } | undefined): Promise<void>;
+}
+
+export class Sync {
+  known: Known = { page: Math.random(), text: "", base: [] };
+
+  constructor(
+    readonly store: SharedStore,
+    readonly page: Page,
+  ) {}
+
+  /** Declares files as unchanged, so that they never overwrite another tab's work. */
+  setBase(files: readonly SourceFile[]): void {
+    const base = files.map(({ name, text }) => ({ name, text }));
+    this.known = { page: this.known.page, text: writeArchive(base), base };
+  }
+
+  /**
+   * Takes over the changes of other tabs, and stores this page's. With `always`, it stores the work even if no file has
+   * changed. Resolves to the work that it has stored, if any.
+   */
+  async run(always: boolean): Promise<Stored | undefined> {
+    const id = Math.random();
+    let saved: Stored | undefined;
+    await this.store.update((stored) => {
+      const mine = this.page.work().files;
+      const { files, conflicts } = stored ? merge(this.#base(stored, mine), mine, stored.files) : merge([], mine, []);
+      const text = writeArchive(files);
+      if (stored) {
+        this.setBase(stored.files);
+        if (text !== writeArchive(mine)) this.page.show(files, stored);
+        if (text === this.known.text && !always && conflicts.length === 0) return undefined;
+      } else if (files.length === 0) return undefined;
+      const conflict = conflicts.length > 0 ? { id, files: conflicts } : stored?.conflict;
+      const saves = [...(stored?.saves ?? []).slice(1 - maxSaves), id];
+      saved = { ...this.page.work(), page: this.known.page, saves, ...(conflict && { conflict }) };
+      if (conflicts.length === 0) {
+        this.known.pending = { id, files };
+        return { work: saved };
+      }
+      const version = { at: Date.now(), why: "from another tab", archive: this.known.text, conflict: id };
+      // If this transaction fails, the next one must find the conflict again.
+      this.setBase(stored!.files.filter(({ name }) => !conflicts.includes(name)));
+      this.known.pending = { id, files };
+      return { work: saved, version };
+    });
+    if (this.known.pending?.id === id) this.setBase(this.known.pending.files);
+    return saved;
+  }
+
+  #base(stored: Stored, mine: readonly SourceFile[]): readonly SourceFile[] {
+    const { page, text, base, pending } = this.known;
+    if (pending && stored.saves?.includes(pending.id)) return pending.files;
+    if (base) return base;
+    if (stored.page === page || text === writeArchive(stored.files)) return stored.files;
+    return text === writeArchive(mine) ? mine : [];
+  }
+}
