@@ -33,8 +33,10 @@ type histories struct {
 	// yielding is set while this server acknowledges nothing, to clients or to other servers.
 	yielding atomic.Bool
 	writing  atomic.Bool // a write of historyKey is in flight
-	// recordAt is when own may be computed again. Only watchRoom uses it.
-	recordAt time.Duration
+	// recordAt is when own may be computed again. lastChoice is the cluster's latest choice, first seen at chosenAt.
+	// Only watchRoom uses them.
+	recordAt, chosenAt time.Duration
+	lastChoice         uint64
 
 	mu        sync.Mutex
 	conflicts []rival
@@ -237,6 +239,13 @@ func withRecorded(connected []rival, recorded []lineage.Record) []rival {
 // recordConflicts stores the conflicts in the log, so that all pages report them, also when the other side has left.
 // text and stored are the current value of historyKey.
 func (inc *incarnation) recordConflicts(text string, stored storedHistory, conflicts []rival) {
+	h, now := &inc.histories, inc.s.cfg.Clock.Now()
+	if h.lastChoice != stored.LastChoice() {
+		h.lastChoice, h.chosenAt = stored.LastChoice(), now
+	}
+	if h.lastChoice > 0 && now-h.chosenAt < view.StaleAfter {
+		return // a discarded history may report further writes until its servers have stopped
+	}
 	var records []lineage.Record
 	for _, r := range conflicts {
 		if !r.isOld() && r.ID != stored.ID && len(records) < maxRivals {
@@ -244,12 +253,12 @@ func (inc *incarnation) recordConflicts(text string, stored storedHistory, confl
 		}
 	}
 	same := func(a, b lineage.Record) bool { return a.ID == b.ID && a.Data == b.Data }
-	if slices.EqualFunc(records, stored.Rivals, same) || !inc.histories.writing.CompareAndSwap(false, true) {
+	if slices.EqualFunc(records, stored.Rivals, same) || !h.writing.CompareAndSwap(false, true) {
 		return
 	}
 	stored.Rivals = records
 	inc.s.Do(replaceHistory(text, stored), func(Result, *node.Failure) {
-		time.AfterFunc(time.Second, func() { inc.histories.writing.Store(false) }) // a busy rival changes constantly
+		time.AfterFunc(time.Second, func() { h.writing.Store(false) }) // a busy rival changes constantly
 	})
 }
 

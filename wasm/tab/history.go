@@ -46,7 +46,9 @@ func (h storedHistory) encode() string {
 func (h *storedHistory) discard(others []lineage.Record) {
 	for _, other := range others {
 		h.Record = h.Discarding(other)
-		h.Rivals = slices.DeleteFunc(slices.Clone(h.Rivals), other.HasWritesOf)
+		h.Rivals = slices.DeleteFunc(slices.Clone(h.Rivals), func(r lineage.Record) bool {
+			return r.ID == other.ID || other.HasWritesOf(r)
+		})
 	}
 }
 

@@ -1,0 +1,133 @@
+//go:build !js
+
+package tab
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tabraft/raft"
+	"tabraft/raft/kv"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+	"tabraft/wasm/tab/view"
+)
+
+func TestOnlyWritesOnBothSidesConflict(t *testing.T) {
+	t.Parallel()
+	for writers := range 4 {
+		withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+			p.meetOnce()
+			for i, d := range p.devices {
+				d.continueAlone()
+				if _, err := d.servers()[0].doSync(putEphemeral(kv.Hidden+"here", "yes")); err != nil {
+					t.Fatal(err)
+				}
+				if writers>>i&1 == 1 && !d.write() {
+					t.Fatal("the write failed")
+				}
+				d.close()
+			}
+			if got, want := p.resolve(), 1+writers/3; got != want {
+				t.Errorf("writers %02b: %d histories, want %d", writers, got, want)
+			}
+		})
+	}
+}
+
+// withConflict runs a test in a room whose host and guest are connected, and each have a write of their own.
+func withConflict(t *testing.T, test func(t *testing.T, p *deviceRoom, host, guest *device)) {
+	withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+		p.meetOnce()
+		for _, d := range p.devices {
+			d.continueAlone()
+			d.write()
+			d.close()
+		}
+		p.reunite()
+		time.Sleep(time.Second)
+		test(t, p, p.devices[0], p.devices[1])
+	})
+}
+
+func TestChoiceCoversOnlyWhatWasKnown(t *testing.T) {
+	t.Parallel()
+	for later := range 2 {
+		withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+			guest.close()
+			host.close()
+			s := host.open()
+			p.eventually("the conflict is reported after a reload", func() bool { return len(s.State().Conflicts) == 1 })
+			if c := s.State().Conflicts[0]; c.Online || s.Choose(c.ID) == nil || s.ForceNewCluster(raft.None) == nil {
+				t.Fatal("an absent history can be chosen, or found() discards it")
+			}
+			must.Succeed(t, s.Choose(raft.None))
+			host.close()
+			if guest.open(); later == 1 {
+				guest.write()
+			}
+			if got := p.reunite(); got != 1+later {
+				t.Errorf("%d histories after %d later writes", got, later)
+			}
+		})
+	}
+}
+
+func TestChoiceStopsABusyHistory(t *testing.T) {
+	t.Parallel()
+	for delay := time.Duration(0); delay < digestGap; delay += digestGap / 8 {
+		withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+			time.Sleep(time.Second)
+			guest.keepWriting(20 * time.Millisecond)
+			time.Sleep(delay)
+			must.Succeed(t, host.servers()[0].Choose(raft.None))
+			if p.reunite() != 1 {
+				t.Error("the conflict stays")
+			}
+		})
+	}
+}
+
+func TestLargeHistoryIsReadInParts(t *testing.T) {
+	t.Parallel()
+	withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+		from, to := guest.servers()[0], host.servers()[0]
+		for i := range 3 * readPart / kv.MaxValue {
+			from.doSync(put(fmt.Sprint(i), strings.Repeat("v", kv.MaxValue)))
+		}
+		if got := p.read(to, to.State().Conflicts[0].ID); !slices.Equal(got.Entries(), from.Map().Entries()) {
+			t.Errorf("read %d of %d keys", got.Len(), from.Map().Len())
+		}
+	})
+}
+
+func TestOppositeChoicesKeepBothHistories(t *testing.T) {
+	t.Parallel()
+	withConflict(t, func(t *testing.T, p *deviceRoom, host, guest *device) {
+		go host.servers()[0].Choose(raft.None)
+		guest.servers()[0].Choose(raft.None)
+		if p.resolve() != 2 {
+			t.Error("one choice has overruled the other")
+		}
+	})
+}
+
+// The guest's history has no write of its own until the moment at which it meets the host's.
+func TestWriteDuringAMeetingIsNotLost(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	for delay := time.Duration(0); delay < time.Second; delay += 50 * time.Millisecond {
+		withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {
+			p.meetOnce()
+			p.devices[1].continueAlone()
+			p.devices[0].open()
+			p.devices[0].write()
+			time.Sleep(delay)
+			p.devices[1].write()
+			p.resolve()
+		})
+	}
+}
