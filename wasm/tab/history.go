@@ -103,16 +103,22 @@ func (s logState) history(cluster uint64) storedHistory {
 	return h
 }
 
+// DurableEntries is like values.Prefixed, without the ephemeral keys.
+func DurableEntries(values *kv.Map, prefix string) []kv.Entry {
+	ephemeral := map[string]bool{}
+	for _, o := range values.Owned(prefix) {
+		ephemeral[o.Key] = true
+	}
+	return slices.DeleteFunc(values.Prefixed(prefix), func(e kv.Entry) bool { return ephemeral[e.Key] })
+}
+
 // dataSum returns a checksum of what applications have written, which is not 0. It leaves out what changes when a page
 // merely opens the room: ephemeral keys, locks, the room's own keys, and a machine's snapshots, arrivals and
 // departures. It must not change, because stored records contain it.
 func dataSum(values *kv.Map) uint64 {
 	ignored := map[string]bool{historyKey: true, quorumKey: true, linkKey: true}
-	for _, o := range values.Owned("") {
-		ignored[o.Key] = true
-	}
 	sum := fnv.New64a()
-	for _, e := range slices.Concat(values.Prefixed(kv.Hidden), values.Entries()) {
+	for _, e := range slices.Concat(DurableEntries(values, kv.Hidden), DurableEntries(values, "")) {
 		if strings.HasPrefix(e.Key, machineKeys) {
 			if e.Value = lastAction(values, e); e.Value == "" {
 				continue

@@ -159,7 +159,7 @@ func conflictCall(server *tab.Server, name string, args []json.RawMessage) (any,
 		return nil, tab.FailureOf(err, tab.CodeFailed)
 	}
 	values := map[string]string{}
-	for _, e := range store.Entries() {
+	for _, e := range tab.DurableEntries(store, "") {
 		values[e.Key] = e.Value
 	}
 	return map[string]any{"values": values}, nil

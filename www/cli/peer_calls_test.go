@@ -58,6 +58,8 @@ func TestPeerCalls(t *testing.T) {
 			{`["entries"]`, `code invalid`},
 			{`["watch", 1]`, `code invalid`},
 			{`["state"]`, `role leader`},
+			{fmt.Sprintf(`["read", %q]`, calls.server.Load().State().Cluster), `values map[job:1 second:1]`},
+			{`["choose", "0000000000000001"]`, `code invalid`},
 		}
 		var in, out strings.Builder
 		for _, s := range script {

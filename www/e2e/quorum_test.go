@@ -86,8 +86,11 @@ func TestRoomsGuide(t *testing.T) {
 	host = home.open(link)
 	waitQuorum(t, 1, host)
 	c.put(host, "alone", "too")
+	host.eval(`tabraft.putWhileOpen("online", "host")`, nil)
 	guest = away.open(link)
 	waitTrue(t, guest, "the conflict", gatherTimeout, "window.tabraft?.state().conflicts[0]?.online === true")
+	waitTrue(t, guest, "no ephemeral key in the other history", gatherTimeout,
+		`tabraft.read(tabraft.state().conflicts[0].id).then((all) => !("online" in all))`)
 	guest.eval("mergeButton.onclick()", nil)
 	waitTrue(t, host, "the archive", gatherTimeout, `tabraft.state().kept[0]?.why === "discarded"`)
 	waitQuorum(t, 1, host, guest)

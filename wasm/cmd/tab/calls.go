@@ -296,7 +296,8 @@ var controls = map[string]call{
 	}},
 	// read(id: string): Promise<Record<string, string>>
 	//
-	// Resolves to the keys of another history, as for an export. `id` is from state().conflicts or state().kept.
+	// Resolves to the keys of another history, without ephemeral ones. `id` is from state().conflicts or state().kept,
+	// or is state().cluster.
 
 	// read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>
 	//
@@ -306,7 +307,7 @@ var controls = map[string]call{
 		if err != nil {
 			return nil, err
 		}
-		return values.Prefixed(a.Prefix), nil
+		return tab.DurableEntries(values, a.Prefix), nil
 	}},
 	// settings(change?: Partial<Settings>): Promise<Settings>
 	//

@@ -580,7 +580,8 @@ export interface Tabraft {
   /** Resolves a conflict for the whole room: keeps the history `id` of state().conflicts, or by default this page's.
    * The devices that had another one archive it for a week. */
   choose(id?: string): Promise<void>;
-  /** Resolves to the keys of another history, as for an export. `id` is from state().conflicts or state().kept. */
+  /** Resolves to the keys of another history, without ephemeral ones. `id` is from state().conflicts or state().kept,
+   * or is state().cluster. */
   read(id: string): Promise<Record<string, string>>;
   /** Resolves to the state that a machine has in that history. */
   read<S, A>(id: string, name: string, definition: Definition<S, A>): Promise<S>;

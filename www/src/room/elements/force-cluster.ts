@@ -6,7 +6,7 @@ import { button, h, say, set } from "../../ui/dom";
 import { live } from "../live";
 import { remember, remembered } from "../../client/web-storage";
 import { count, formatList, nameOf } from "../../ui/labels";
-import { downloadVersion } from "./conflict-dialog";
+import { downloadVersion, readVersion } from "./conflict-dialog";
 
 /** The localStorage key for the id of the newest archived server whose notice was dismissed. */
 const key = "tabraft.kept";
@@ -101,7 +101,7 @@ export class ForceCluster extends HTMLElement {
   async #download(): Promise<void> {
     const id = this.#archiveId;
     try {
-      downloadVersion(id, await live.api!.read(id));
+      downloadVersion(id, await readVersion(id));
       say(this.#downloadError, "");
     } catch (error) {
       say(this.#downloadError, (error as Error).message);

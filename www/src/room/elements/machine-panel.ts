@@ -28,6 +28,9 @@ function reduce({ value, steps }: Calculator, operation: Operation, { seq }: Act
   return { value, seq, steps: [...steps.slice(-3), `${operation} → ${value}`] };
 }
 
+/** Reads the calculator of another history. */
+export const readCalculator = (id: string): Promise<Calculator> => live.api!.read(id, name, { initial, reduce });
+
 export class MachinePanel extends HTMLElement {
   #machine: Machine<Calculator, Operation> | undefined;
   #value = h("output", { "aria-label": "Value" }, String(initial.value));
