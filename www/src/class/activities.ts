@@ -1,6 +1,7 @@
 // The model of the activities for the whole class: lessons, polls, pauses and quizzes. It also derives the projector's
 // state.
 
+import { inDisplayOrder } from "../ui/choices";
 import { Emitter } from "../ui/emitter";
 import { readTest, type ClassTest } from "../lab/exam/paper";
 import type { Stage } from "../learn/stage";
@@ -17,7 +18,7 @@ import {
   type ProjectorState,
 } from "./board";
 import type { Classroom } from "./classroom";
-import { inLessonOrder, readQuestion, unknownGuess, unknownText, type Question } from "./question";
+import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 import { quizzesOf } from "./results";
 import { formatCode } from "./crypto";
 
@@ -121,7 +122,7 @@ export class Activities {
       given = countVotes(this.room.people, lesson, choices.length);
     const counted = choices.map((text, i) => ({ text, people: given[i]! })),
       unsure = this.room.people.filter(({ guesses }) => guesses[lesson] === unknownGuess).length;
-    const shown = inLessonOrder(question, counted);
+    const shown = inDisplayOrder(counted, choices);
     if (words.right !== undefined) words.right = shown.indexOf(counted[words.right]!);
     return { ...words, choices: unsure > 0 ? [...shown, { text: unknownText, people: unsure }] : shown };
   }

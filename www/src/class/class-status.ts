@@ -1,13 +1,14 @@
 // <class-status> is a student's item in the header: the name, the number of completed steps, and the connection to the
 // teacher. Clicking it opens a card with details. It also shows the dialogs for pauses and polls.
 
+import { inDisplayOrder } from "../ui/choices";
 import { button, drawOnce, h, say, set } from "../ui/dom";
 import { progress } from "../ui/progress";
 import { qrCode } from "../ui/qr";
 import { shareableLinks } from "../ui/site";
 import type { Member } from "./member";
 import { generatedName } from "./names";
-import { inLessonOrder, readQuestion, unknownGuess, unknownText, type Question } from "./question";
+import { readQuestion, unknownGuess, unknownText, type Question } from "./question";
 
 /** The state of the connection to the teacher's page. */
 export type Connection = "here" | "away" | "offline" | "out";
@@ -177,20 +178,20 @@ export class ClassStatus extends HTMLElement {
     };
     this.#question.prepend(h("p", {}, about));
     this.#question.append(
-      ...inLessonOrder(
-        { about, choices },
+      ...inDisplayOrder(
         choices.map((choice, i) => button(choice, () => answer(i))),
+        choices,
       ),
       button(unknownText, () => answer(unknownGuess), { class: "quiet" }),
     );
   }
 
-  #showAnswer({ about, choices, right, why = "" }: Question, guess: number | undefined): void {
+  #showAnswer({ choices, right, why = "" }: Question, guess: number | undefined): void {
     const verdict = guess === undefined ? "" : guess === right ? "Correct. " : "Not quite. ";
     const words = choices.map((choice, i) => (i === guess ? `${choice} (your answer)` : choice));
     const items = words.map((choice, i) => h("li", { "data-right": i === right }, choice));
     const close = button("Close", () => this.#question.close());
-    this.#question.append(h("ul", {}, ...inLessonOrder({ about, choices }, items)), h("p", {}, verdict + why), close);
+    this.#question.append(h("ul", {}, ...inDisplayOrder(items, choices)), h("p", {}, verdict + why), close);
   }
 
   #toggle(open: boolean): void {

@@ -369,14 +369,14 @@ test("a poll advances from the question to the answer, and then closes", async (
     about: "S2 asks.",
     text: "Who leads?",
     choices: [
+      { text: "S2", people: 1 }, // in the order of the lesson's page
       { text: "S1", people: 0 },
-      { text: "S2", people: 1 },
     ],
   };
   await activities.advancePoll(3);
   assert.deepEqual(activities.question, asked);
   await activities.advancePoll(9); // the class has moved to another lesson, but the poll still belongs to lesson 3
-  assert.deepEqual(activities.question, { ...asked, about: "", right: 1, why: "It has the votes." });
+  assert.deepEqual(activities.question, { ...asked, about: "", right: 0, why: "It has the votes." });
   await activities.advancePoll(3);
   assert.equal(activities.question, undefined);
 });

@@ -1,7 +1,5 @@
 // The question of a poll.
 
-import { inDisplayOrder } from "../ui/choices";
-
 /**
  * A poll question. `about` is its introduction. Once the answer is revealed, `right` is the index of the correct
  * choice, and `why` is the explanation.
@@ -29,9 +27,4 @@ export function readQuestion(text: string): Question | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Orders one item per choice as the lesson does. A question with an introduction is a quiz's, and keeps its order. */
-export function inLessonOrder<T>({ about, choices }: Pick<Question, "about" | "choices">, items: readonly T[]): T[] {
-  return about ? [...items] : inDisplayOrder(items, choices);
 }
