@@ -61,22 +61,52 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 	if _, inMemory := memoryDir(t); testing.Short() || !inMemory {
 		seeds = min(seeds, 3)
 	}
-	runSeeds(t, *firstFlag, seeds)
+	runSeeds(t, *firstFlag, seeds, (*cluster).runEpisodes)
 }
 
 // Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
 func TestAdviceHelpsInRareSchedules(t *testing.T) {
 	for _, seed := range []uint64{60, 1861, 2022, 2403, 4643, 5550} {
-		runSeeds(t, seed, 1)
+		runSeeds(t, seed, 1, (*cluster).runEpisodes)
 	}
 }
 
 func TestServersSurviveManyRandomFaults(t *testing.T) {
 	tier.Nightly(t)
-	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds)
+	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds, (*cluster).runEpisodes)
 }
 
-func runSeeds(t *testing.T, first, count uint64) {
+// The survivor follows a leader of whose term it has no entry, because it has no space for the leader's snapshot.
+func TestAcceptLossOnASurvivorThatWasCatchingUp(t *testing.T) {
+	runSeeds(t, 1, 1, func(c *cluster) {
+		c.profile = profile{voters: 3, snapshotBytes: -1, latency: time.Millisecond, diskLatency: time.Millisecond}
+		gone, emptied, survivor := c.add(false), c.add(false), c.add(false)
+		c.restartAll()
+		c.settle()
+		c.crash(survivor, false)
+		c.run(2 * time.Second)
+		c.cutPower(c.running())
+		c.start(gone)
+		c.start(emptied)
+		c.run(5 * time.Second)
+		c.snapshot()
+		c.run(time.Second)
+		c.start(survivor)
+		survivor.disk.nearlyFull.Store(true)
+		c.run(4 * time.Second)
+		c.cutPower(c.running())
+		c.start(survivor)
+		emptied.damaged = true
+		c.wipe(emptied)
+		if c.run(noticeLimit); !c.acceptLoss() {
+			c.fail("no advice: server %d waits", emptied.id)
+		}
+		c.mustServe("AcceptLoss")
+		c.settle()
+	})
+}
+
+func runSeeds(t *testing.T, first, count uint64, schedule func(*cluster)) {
 	var used [len(guaranteeNames)]int
 	defer func() {
 		for g := undetectedMinority; g <= undetectedMajority; g++ {
@@ -93,7 +123,7 @@ func runSeeds(t *testing.T, first, count uint64) {
 				}
 				c.chooseProfile()
 				defer c.close()
-				c.runEpisodes()
+				schedule(c)
 				for g, was := range c.used {
 					if was {
 						used[g]++
