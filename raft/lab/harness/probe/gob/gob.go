@@ -56,7 +56,7 @@ func (d *Decoder) stream() *gob.Decoder {
 	default:
 		source := &struct{ *bytes.Buffer }{bytes.NewBuffer(d.first)}
 		d.gob = gob.NewDecoder(source)
-		d.gob.Decode(nil) // the first call of Decode has reported any error
+		d.gob.DecodeValue(reflect.Value{}) // skips the value; the first call of Decode has reported any error
 		source.Buffer = d.r.(*bytes.Buffer)
 	}
 	return d.gob
