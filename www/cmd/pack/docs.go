@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -284,4 +285,17 @@ func (c *chapter) addressOf(id string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("%s has no heading #%s", c.file, id)
+}
+
+// manualSection returns the HTML below a second-level heading of the manual. Its links are not adapted.
+func (s templateContext) manualSection(file, heading string) (template.HTML, error) {
+	source, err := os.ReadFile(filepath.Join(s.src, "../docs", file))
+	_, section, found := strings.Cut(string(source), "\n## "+heading+"\n")
+	if !found {
+		return "", errors.Join(err, fmt.Errorf("%s has no section %q", file, heading))
+	}
+	section, _, _ = strings.Cut(section, "\n## ")
+	var html strings.Builder
+	err = markdown.Convert([]byte(section), &html)
+	return template.HTML(html.String()), err // safe, because goldmark omits raw HTML
 }

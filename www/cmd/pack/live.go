@@ -22,3 +22,6 @@ func findManual(folder string) ([]page, error) {
 	}
 	return pages, err
 }
+
+// manualSection returns nothing, because only the lab's page uses it, which the full build packs.
+func (templateContext) manualSection(_, _ string) string { return "" }

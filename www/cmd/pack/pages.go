@@ -2,12 +2,10 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
 	"net/url"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -80,19 +78,6 @@ func webSocketURL(signal string) string {
 	}
 	u.User, u.Fragment, u.RawQuery = nil, "", ""
 	return u.String()
-}
-
-// manualSection returns the HTML below a second-level heading of the manual. Its links are not adapted.
-func (s templateContext) manualSection(file, heading string) (template.HTML, error) {
-	source, err := os.ReadFile(filepath.Join(s.src, "../docs", file))
-	_, section, found := strings.Cut(string(source), "\n## "+heading+"\n")
-	if !found {
-		return "", errors.Join(err, fmt.Errorf("%s has no section %q", file, heading))
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	var html strings.Builder
-	err = markdown.Convert([]byte(section), &html)
-	return template.HTML(html.String()), err // safe, because goldmark omits raw HTML
 }
 
 // fill executes the named template for the page at an address.
