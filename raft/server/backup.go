@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -54,7 +55,8 @@ func (s *Server) Backup(w io.Writer) error {
 //
 // Unlike Backup, the result is not linearizable. It lacks the acknowledged commands that had not reached this server,
 // and may have commands that were never committed. If the log was emptied, the backup has the latest snapshot.
-// BackupDir changes nothing in the directory, which may be read-only.
+// BackupDir changes nothing in the directory, which may be read-only. If the directory has lost data, it warns through
+// slog.Default().
 func BackupDir(w io.Writer, dir string, machine node.StateMachine) (last node.ReadResult, err error) {
 	last, source, err := replayDir(dir, machine)
 	if err != nil {
@@ -74,6 +76,10 @@ func replayDir(path string, machine node.StateMachine) (last node.ReadResult, so
 		return last, source, err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
+	if lost := log.LoadRecovery().Lost; lost != "" {
+		slog.Warn("this directory has lost data, so its backup may lack acknowledged commands: compare other "+
+			"directories and backups", "directory", path, "reason", lost)
+	}
 	history := recovery.DecodeHistory(log.LoadRecovery().History)
 	last, err = node.Replay(log, snapshots, machine)
 	return last, history.Lineage(log.Meta().Cluster), err

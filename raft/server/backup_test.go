@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log"
 	"os"
 	"path/filepath"
 	"strings"
@@ -135,5 +136,17 @@ func TestBackupDirOnlyReads(t *testing.T) {
 	before, state := listing(), registryMachine{}
 	if _, err := BackupDir(io.Discard, dir, state); err != nil || state["blue"] != "Zoë" || listing() != before {
 		t.Errorf("%v, %v. The files were\n%sand are\n%s", state, err, before, listing())
+	}
+}
+
+func TestBackupDirWarnsOfATruncatedLog(t *testing.T) {
+	dir, out := t.TempDir(), &logBuffer{}
+	must.Succeed(t, os.CopyFS(dir, os.DirFS("testdata/c78f291/server-1")))
+	must.Succeed(t, os.Truncate(filepath.Join(dir, "log-a"), 3000))
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(out)
+	_, err := BackupDir(io.Discard, dir, registryMachine{})
+	if err != nil || !strings.Contains(out.String(), "shorter") {
+		t.Errorf("%v, %q", err, out)
 	}
 }

@@ -30,6 +30,21 @@ type length struct {
 	fingerprint uint64
 }
 
+// The reasons for node.Recovery.Lost.
+const (
+	truncated = "the log is shorter than it was"
+	emptied   = "the log is empty, but the directory has a snapshot"
+)
+
+// exceeds reports whether a log that was just loaded has been longer.
+func (l length) exceeds(s *Files) bool {
+	return l.generation > s.header.generation || l.generation == s.header.generation && l.size > s.intact
+}
+
+func (s *Files) hasOnlySnapshot(dir string) bool {
+	return s.intact == headerSize && latestSnapshot(dir) != nil
+}
+
 // readLength decodes the file "length". It returns false if the file is new or damaged.
 func readLength(f *os.File) (length, bool, error) {
 	var b [lengthSize]byte
@@ -82,12 +97,12 @@ func (d *Dir) Load(f func(record []byte) error) error {
 		return err
 	}
 	switch {
-	case !known && d.intact == headerSize && latestSnapshot(d.identity.path) != nil:
-		err = d.noteDamage(fieldLost, "the log is empty, but the directory has a snapshot", f)
+	case !known && d.hasOnlySnapshot(d.identity.path):
+		err = d.noteDamage(fieldLost, emptied, f)
 	case !known && !hadLength:
-	case was.generation > d.header.generation || was.generation == d.header.generation && was.size > d.intact:
-		d.logger.Warn("the log is shorter than it was", "file", d.log().Name(), "bytes", d.intact, "before", was.size)
-		err = d.noteDamage(fieldLost, "the log is shorter than it was", f)
+	case was.exceeds(d.Files):
+		d.logger.Warn(truncated, "file", d.log().Name(), "bytes", d.intact, "before", was.size)
+		err = d.noteDamage(fieldLost, truncated, f)
 	case !known || d.identity.isCopy(was.fingerprint):
 		const reason = "the directory was copied or restored"
 		d.logger.Warn(reason, "file", d.log().Name())

@@ -37,7 +37,8 @@ func OpenReadOnly(path string) (Store, node.SnapshotStore, error) {
 		}
 		files[i] = readOnlyFile{diskFile{f}}
 	}
-	return readOnlyDir{NewFiles(files[0], files[1], node.NoLog{}), lock}, readOnlySnapshots{&Snapshots{path}}, nil
+	dir := readOnlyDir{path, NewFiles(files[0], files[1], node.NoLog{}), lock}
+	return dir, readOnlySnapshots{&Snapshots{path}}, nil
 }
 
 // readOnlyFile skips the repairs that Load makes after a crash.
@@ -48,16 +49,34 @@ func (readOnlyFile) Truncate(int64) error                   { return nil }
 func (readOnlyFile) Sync() error                            { return nil }
 
 type readOnlyDir struct {
+	path  string
 	files *Files
 	lock  io.Closer
 }
 
-func (d readOnlyDir) Load(f func([]byte) error) error { return d.files.Load(f) }
-func (d readOnlyDir) reread() func() ([]byte, error)  { return (&Dir{Files: d.files}).reread() }
-func (d readOnlyDir) Close() error                    { return errors.Join(d.files.Close(), d.lock.Close()) }
-func (readOnlyDir) Append([]byte) error               { return errReadOnly }
-func (readOnlyDir) Replace([]byte) error              { return errReadOnly }
-func (readOnlyDir) HasSpace() error                   { return errReadOnly }
+// Load also reports a truncation, as that of Dir does.
+func (d readOnlyDir) Load(f func([]byte) error) error {
+	var was length
+	if file, err := os.Open(filepath.Join(d.path, lengthName)); err == nil {
+		was, _, _ = readLength(file) // an unreadable file must not prevent a backup
+		file.Close()
+	}
+	switch err := d.files.Load(f); {
+	case err != nil:
+		return err
+	case d.files.hasOnlySnapshot(d.path):
+		return d.files.noteDamage(fieldLost, emptied, f)
+	case was.exceeds(d.files):
+		return d.files.noteDamage(fieldLost, truncated, f)
+	}
+	return nil
+}
+
+func (d readOnlyDir) reread() func() ([]byte, error) { return (&Dir{Files: d.files}).reread() }
+func (d readOnlyDir) Close() error                   { return errors.Join(d.files.Close(), d.lock.Close()) }
+func (readOnlyDir) Append([]byte) error              { return errReadOnly }
+func (readOnlyDir) Replace([]byte) error             { return errReadOnly }
+func (readOnlyDir) HasSpace() error                  { return errReadOnly }
 
 type readOnlySnapshots struct{ *Snapshots }
 
