@@ -138,7 +138,8 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 			"reason", r.Reason)
 	case len(r.Waiting) > 0:
 		s.log.Warn("this server may have lost data, and waits for servers that may have it: start the missing "+
-			"servers, and take removed ones off the list. If they are gone for good, call AcceptLoss or, "+
+			"servers, see whether they refuse this one, and take removed ones off the list. "+
+			"If they are gone for good, call AcceptLoss or, "+
 			"if no majority is left, restore a backup",
 			"reason", r.Reason, "waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseCatchUp:

@@ -107,9 +107,18 @@ func (c commit) contradicts(d commit) bool {
 		c, d = d, c
 	}
 	if c.Term == d.Term {
-		return c.Nonce != 0 && d.Nonce != 0 && c.Nonce != d.Nonce
+		return c.Nonce != 0 && d.Nonce != 0 && c.Nonce != d.Nonce ||
+			c.Before != 0 && d.Before != 0 && c.Index != d.Index // a term begins at one index
 	}
 	return c.Index >= d.Index || d.Before != 0 && c.Term > d.Before
+}
+
+// givesUp reports whether the forced recovery that begins with c has given up commands of a log that ends at last.
+// They may have been acknowledged, even if their server has not stored that they were committed.
+func (c commit) givesUp(core *raft.Core, last raft.Position) bool {
+	return last.Term < c.Term && slices.ContainsFunc(core.Entries(c.Index, last.Index), func(e raft.Entry) bool {
+		return e.Term >= c.Before && (e.Kind == raft.EntryCommand || e.Kind == raft.EntrySession)
+	})
 }
 
 // DecodeHistory reads the output of Encode. Any other text is an empty History.
@@ -186,6 +195,9 @@ func insert(all []commit, c commit) []commit {
 func (h *History) Contradicts(core *raft.Core, r *Report) bool {
 	own, theirs := core.Report(), r.committed()
 	if r.Apart || slices.Contains(r.Diverged, own.From) {
+		return true
+	}
+	if slices.ContainsFunc(r.Branches, func(b commit) bool { return b.givesUp(core, own.Last) }) {
 		return true
 	}
 	if theirs.Index == 0 || own.Commit.Index == 0 {

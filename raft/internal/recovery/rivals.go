@@ -101,7 +101,7 @@ func (r *Rivals) NoteAlone(now time.Duration, bootstrapped bool) {
 // Superseded reports whether this server must not serve.
 func (r *Rivals) Superseded() bool { return r.outvoted || r.History.Successor != nil }
 
-// Meet decides about a rival, and reports whether the rival or the verdict is new.
+// Meet decides about a rival, and reports whether the rival, its service or the verdict is new.
 func (r *Rivals) Meet(self Self, rival Rival) (changed bool) {
 	i := slices.IndexFunc(r.All, func(known Rival) bool {
 		return known.ID == rival.ID && known.Report.Incarnation == rival.Report.Incarnation
@@ -133,7 +133,7 @@ func (r *Rivals) Meet(self Self, rival Rival) (changed bool) {
 		r.outlive(other.ID)
 	}
 	r.All[i].Verdict, r.All[i].Descends = verdict, replaces
-	return changed || verdict != was.Verdict
+	return changed || verdict != was.Verdict || rival.Report.HasLeader() != was.Report.HasLeader()
 }
 
 func (r *Rivals) outlived(now time.Duration, successor uint64, age time.Duration) bool {

@@ -68,6 +68,17 @@ func TestMemberThatWasCutOffReturnsToAQuorumThatKeptServing(t *testing.T) {
 	}
 }
 
+func TestCommandBeyondAForcedRecoveryIsNotOverwritten(t *testing.T) {
+	first := raft.BootstrapCluster(three.Voters...)
+	for kind, kept := range map[raft.EntryKind]bool{raft.EntryCommand: true, raft.EntryNoop: false} {
+		entries := append(slices.Clip(first.Entries), raft.Entry{Index: 2, Term: 2, Kind: kind})
+		core := newCore(t, raft.Stored{HardState: raft.HardState{Term: 2, Commit: 1}, Entries: entries})
+		if new(History).Contradicts(core, successors(t)["accepted loss"]) != kept {
+			t.Errorf("an entry of kind %v is kept: %t", kind, !kept)
+		}
+	}
+}
+
 func TestHistoryHasNoCommitBeyondTheLog(t *testing.T) {
 	var h History
 	h.Adopt(&Report{Commits: []commit{{Term: 2, Index: 2}, {Term: 3, Index: 5}, {Term: 4, Index: 9}}}, 8)

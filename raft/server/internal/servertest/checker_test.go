@@ -30,7 +30,7 @@ func newLedger(base history) *ledger { return &ledger{longest: slices.Clone(base
 // see all writes and reads that had finished when it began. For an append-only list, that is linearizability.
 type checker struct {
 	mu        sync.Mutex         // also guards the ledgers
-	appliedAs map[uint32]history // the latest history that has ended with each command
+	appliedAs map[[2]int]history // a history that has ended with a command, by its number and position
 	commands  uint32             // the number of the last command
 	violation string             // the first violation that was found
 }
@@ -56,7 +56,7 @@ func (k *checker) observe(inc *incarnation, h history) {
 		k.violate("repeated write: server %d has applied command %d twice", inc.id, h[last])
 	}
 	if len(h) > 0 {
-		k.appliedAs[h[len(h)-1]] = h
+		k.appliedAs[[2]int{int(h[len(h)-1]), len(h)}] = h
 	}
 	if l := inc.ledger; h.extends(l.longest) {
 		l.longest = h
@@ -87,7 +87,7 @@ func (k *checker) begin(inc *incarnation) (end func(history)) {
 func (k *checker) write(inc *incarnation, size int) {
 	k.mu.Lock()
 	k.commands++
-	number, end := k.commands, k.begin(inc)
+	number, epoch, end := k.commands, inc.ledger.epoch, k.begin(inc)
 	k.mu.Unlock()
 	command := append(binary.BigEndian.AppendUint32(nil, number), make([]byte, size)...)
 	inc.ProposeFunc(command, 0, func(r node.Result, err error) {
@@ -97,8 +97,9 @@ func (k *checker) write(inc *incarnation, size int) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		h, position := inc.machine.history(), int(binary.BigEndian.Uint32(r.Value))
-		if position > len(h) { // a server that lags passes on the leader's result
-			h = k.appliedAs[number]
+		// A server that lags passes on the leader's result, even if a loss has discarded the write since.
+		if position > len(h) || h[position-1] != number && (inc.ledger.mayFork || inc.ledger.epoch != epoch) {
+			h = k.appliedAs[[2]int{int(number), position}]
 		}
 		if position > len(h) || h[position-1] != number {
 			k.violate("lost write: server %d acknowledged a write that is not at position %d", inc.id, position)

@@ -220,6 +220,7 @@ func (c *cluster) leaveAndRejoin() {
 		s.leaving = true
 	}
 	c.settle()
+	c.run(time.Second) // a call of Remove that is still repeating its request would remove the id again
 	if c.copyAll(); c.chance(2) && !c.assumeRollback {
 		c.restartTogether()
 		c.settle()

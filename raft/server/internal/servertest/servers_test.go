@@ -5,6 +5,7 @@ package servertest
 import (
 	"flag"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -23,6 +24,8 @@ var (
 	firstFlag = flag.Uint64("first", 1, "the first seed")
 	logsFlag  = flag.Bool("logs", false, "print the servers' logs among the events")
 )
+
+func init() { slog.SetDefault(slog.New(slog.DiscardHandler)) } // BackupDir warns of the damaged directories
 
 const nightlySeeds = 1000
 
@@ -66,7 +69,7 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 
 // Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
 func TestAdviceHelpsInRareSchedules(t *testing.T) {
-	for _, seed := range []uint64{60, 1861, 2022, 2403, 4643, 5550} {
+	for _, seed := range []uint64{60, 170, 1861, 2022, 2403, 4643, 5550} {
 		runSeeds(t, seed, 1, (*cluster).runEpisodes)
 	}
 }
@@ -119,7 +122,7 @@ func runSeeds(t *testing.T, first, count uint64, schedule func(*cluster)) {
 			synctest.Test(t, func(t *testing.T) {
 				c := &cluster{
 					t: t, root: root, random: rand.New(rand.NewPCG(first+i, 0)), clock: node.NewSystemClock(),
-					network: newNetwork(), main: newLedger(nil), checker: &checker{appliedAs: map[uint32]history{}},
+					network: newNetwork(), main: newLedger(nil), checker: &checker{appliedAs: map[[2]int]history{}},
 				}
 				c.chooseProfile()
 				defer c.close()
