@@ -94,6 +94,7 @@ var Skeleton embed.FS
 // CompilerTools has the packages that are copied into the compiler of the lab's page, in the folder tool.
 //
 //go:embed tool/instrument/instrument.go tool/instrument/site.go tool/gofiles/gofiles.go
+//go:embed tool/instrument/statements.go tool/instrument/operands.go
 var CompilerTools embed.FS
 
 // Text returns a file of Textbook or Skeleton, with imports of this module rewritten to begin with "tabraft/". A

@@ -195,6 +195,7 @@ func (l *Base) observe(e labrpc.Event) {
 			pprof.SetGoroutineLabels(l.serverLabels[to])
 		}
 	}
+	record.RPC(e)
 	if l.onRPC != nil {
 		l.onRPC(e)
 	}

@@ -224,6 +224,7 @@ func (f *Failure) BeyondText(replay string) string {
 
 // explain writes the stacks, the violated rule, the source line and the diagram of a failure to b.
 func (f *Failure) explain(b *strings.Builder) {
+	f = f.confirmed()
 	if f.Stacks != "" {
 		fmt.Fprintf(b, "  Stacks:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
 	}
@@ -239,13 +240,13 @@ func (f *Failure) explain(b *strings.Builder) {
 	}
 	for _, a := range f.Also {
 		if !a.Unrelated {
-			fmt.Fprintf(b, "  Also:     %s\n", indent(a.Line()))
+			fmt.Fprintf(b, "  Also:     %s\n", f.lineOf(a))
 		}
 	}
-	heading := "  Other findings, for which the run shows no connection to the above:\n"
+	heading := "  Other findings, which may or may not have led to the above:\n"
 	for _, a := range f.Also {
 		if a.Unrelated {
-			fmt.Fprintf(b, "%s            %s\n", heading, indent(a.Line()))
+			fmt.Fprintf(b, "%s            %s\n", heading, f.lineOf(a))
 			heading = ""
 		}
 	}

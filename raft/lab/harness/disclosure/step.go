@@ -126,6 +126,9 @@ func (s Step) timeline(timeline *rules.Timeline) *rules.Timeline {
 	cut := *timeline
 	cut.Events, cut.Calls, cut.Recording = nil, nil, nil
 	for _, e := range timeline.Events {
+		if e["kind"] == "ran" {
+			continue
+		}
 		isMistake := e["kind"] == "broken"
 		if !s.Has(Rule) && (isMistake || e["proof"] == true) {
 			continue

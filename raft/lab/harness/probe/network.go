@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft/lab/harness/record"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/suite"
 )
@@ -180,6 +181,7 @@ func (c *Call) Return(ok *bool) {
 
 func (c *Call) step(e labrpc.Event) {
 	e.Call, e.Method, e.End, e.From, e.To = c.event.Call, c.event.Method, c.event.End, c.event.From, c.event.To
+	record.RPC(e)
 	if c.link.from == nil {
 		c.byClient.step(e)
 		return

@@ -22,6 +22,11 @@ type goroutine struct {
 	owner  *root // the server of the function that started this goroutine
 	frames []frame
 	last   *Stack // the last statement that the goroutine began
+	// returned is the last line of the function that returned last, and returnedTo the call that took its results.
+	returned   ID
+	returnedTo *Operand
+	// request is the request that the goroutine handles, and message the last request or reply that it sent.
+	request, message Ref
 
 	step      *Step
 	stepEnded bool // the current step is over, so the next line begins a new one
@@ -30,13 +35,14 @@ type goroutine struct {
 	waitsFor   *lock
 	cond       any
 	waitsSince time.Duration
-	holds      []*lock
+	reads      bool // it waits for a read lock
 }
 
 // A frame is a call that has not returned.
 type frame struct {
 	*Stack
-	owner *root // the server that the function works on, or nil
+	owner          *root // the server that the function works on, or nil
+	line, calledBy ID
 }
 
 // An inheritance is goroutine-local state. The runtime copies it from a goroutine to each goroutine that it starts.
@@ -53,25 +59,33 @@ func hook(f func(*Recording, *goroutine)) {
 
 func hookAs(f func(*Recording, *goroutine, caller)) {
 	inspect(active.Load(), func(r *Recording, c caller) {
-		if !c.inBubble || r.stopped {
-			return
+		if g := r.goroutineOf(c); g != nil {
+			r.findWrites(g)
+			f(r, g, c)
 		}
-		from := *c.local
-		if from == nil {
-			from = &inheritance{}
-		}
-		g := from.g
-		if g == nil || g.id != c.id {
-			g = &goroutine{id: c.id, origin: from.origin, owner: from.owner}
-			*c.local = &inheritance{g: g}
-		}
-		if r.dirty != g {
-			r.flush()
-		}
-		r.findWrites(g)
-		f(r, g, c)
-		r.dirty = g
 	})
+}
+
+// goroutineOf returns the calling goroutine, or nil if it is not being recorded. It first records the writes of the
+// goroutine that ran before.
+func (r *Recording) goroutineOf(c caller) *goroutine {
+	if !c.inBubble || r.stopped {
+		return nil
+	}
+	from := *c.local
+	if from == nil {
+		from = &inheritance{}
+	}
+	g := from.g
+	if g == nil || g.id != c.id {
+		g = &goroutine{id: c.id, origin: from.origin, owner: from.owner}
+		*c.local = &inheritance{g: g}
+	}
+	if r.dirty != g {
+		r.flush()
+	}
+	r.dirty = g
+	return g
 }
 
 // flush records the writes of the goroutine that ran last.
@@ -90,14 +104,14 @@ func (g *goroutine) top() frame {
 	return g.frames[len(g.frames)-1]
 }
 
-// labeled returns the server that the calling goroutine is labeled with, or nil for the tester and its clients.
-func (r *Recording) labeled() *Server {
+// labeled returns the server or the client that the calling goroutine is labeled with, or nil if it is not of that kind.
+func (r *Recording) labeled(client bool) *Server {
 	name := hooks.label("server")
-	if name == "" || name[0] < '0' || name[0] > '9' {
+	if client && !strings.HasPrefix(name, "client ") || !client && (name == "" || name[0] < '0' || name[0] > '9') {
 		return nil
 	}
 	if r.Servers[name] == nil {
-		r.Servers[name] = &Server{Name: name, Ran: map[*Site]Line{}}
+		r.Servers[name] = &Server{Name: name}
 	}
 	return r.Servers[name]
 }
@@ -118,28 +132,41 @@ func (r *Recording) stepOf(g *goroutine) *Step {
 	return s
 }
 
-// ran records that the goroutine has reached the line of its innermost frame.
-func (r *Recording) ran(g *goroutine) {
-	line, step := g.top().Stack, r.stepOf(g)
-	if g.last = line; line.ranIn == step {
-		return
-	}
-	line.ranIn, step.Lines = step, append(step.Lines, line)
-	if step.Server != nil {
-		step.Server.Ran[line.Site] = Line{line, step}
-	}
+// line returns the goroutine's current line as a part of the given step.
+func (g *goroutine) line(step *Step) Line { return Line{g.top().Stack, step, g.top().line} }
+
+// reach records that the goroutine's innermost function has reached a site.
+func (r *Recording) reach(g *goroutine, site *Site) *Execution {
+	top := &g.frames[len(g.frames)-1]
+	top.Stack = stackOf(top.Caller, site)
+	return r.ran(g)
 }
 
-// Enter is called at the beginning of a function. server is the receiver if that is a Raft or a service, or nil.
-func (f *File) Enter(site int, server any) {
+// ran records an execution of the line of the goroutine's innermost frame.
+func (r *Recording) ran(g *goroutine) *Execution {
+	top, step := &g.frames[len(g.frames)-1], r.stepOf(g)
+	e, id := executions.add()
+	*e = Execution{Line: Line{top.Stack, step, ID(id)}, At: r.now, Seq: r.seq, CalledBy: top.calledBy,
+		inCall: top.line, inStep: step.Last.ID, branch: -1}
+	g.last, top.line, step.Last = top.Stack, e.ID, e.Line
+	top.Count++
+	return e
+}
+
+// Enter is called at the beginning of a function. server is the receiver if that is a Raft, a service or a Clerk, or
+// nil. params points to the named parameters.
+func (f *File) Enter(site int, server any, params ...any) {
 	hook(func(r *Recording, g *goroutine) {
 		outer := g.top()
 		if outer.Stack == nil {
-			g.stepEnded = true
+			if g.stepEnded, outer.line = true, g.request.ID; g.origin != nil {
+				outer.line = g.origin.ID
+			}
 		}
-		g.frames = append(g.frames, frame{stackOf(outer.Stack, &f.sites[site]), outer.owner})
+		g.frames = append(g.frames,
+			frame{Stack: stackOf(outer.Stack, &f.sites[site]), owner: outer.owner, calledBy: outer.line})
 		r.workOn(g, server)
-		r.ran(g)
+		r.bind(g, r.ran(g), params)
 	})
 }
 
@@ -152,26 +179,24 @@ func (f *File) Made(server any) {
 	})
 }
 
-// At is called before a statement.
-func (f *File) At(site int) {
+// At is called before a statement or a condition. The result is true, so that the call can be part of the condition.
+func (f *File) At(site int) bool {
 	hookAs(func(r *Recording, g *goroutine, c caller) {
 		if len(g.frames) == 0 { // the function began before the recording
 			return
 		}
-		top := &g.frames[len(g.frames)-1]
-		top.Stack = stackOf(top.Caller, &f.sites[site])
-		r.ran(g)
-		g.setInherited(c)
-		if top.Sends {
+		e := r.reach(g, &f.sites[site])
+		if g.setInherited(c); e.Sends {
 			g.step.addToServer()
 		}
 	})
+	return true
 }
 
 // setInherited sets the state that a new goroutine inherits if g's current statement starts one.
 func (g *goroutine) setInherited(c caller) {
 	if top := g.top(); top.Stack != nil && top.starts {
-		*c.local = &inheritance{g, &Line{top.Stack, g.step}, top.owner}
+		*c.local = &inheritance{g, new(g.line(g.step)), top.owner}
 		g.step.addToServer()
 	} else if (*c.local).origin != nil {
 		*c.local = &inheritance{g: g}
@@ -189,9 +214,8 @@ func (f *File) Exit() {
 		if catches = false; len(g.frames) == 0 {
 			return
 		}
-		for _, l := range g.holds {
-			l.leftAt = g.top().Stack
-		}
+		g.returned, g.returnedTo = g.top().line, nil
+		r.returnWithLocks(g)
 		if o := g.top().owner; len(g.frames) == 1 && o != nil && !o.isRaft {
 			g.step.addToServer() // the return from a service's outermost function is a reply to a client
 		}

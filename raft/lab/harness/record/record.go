@@ -12,7 +12,11 @@
 //	record.go     starting and inspecting a recording
 //	sites.go      the statements of the source, and call stacks
 //	hooks.go      the calls in instrumented code
-//	variables.go  finding changed variables; text.go formats their values
+//	operands.go   the expressions in a statement
+//	executions.go the recent executions of statements, with their values and the conditions that guarded them
+//	flow.go       links each value to its source, through calls, channels and RPCs
+//	memory.go     the last write to each address
+//	variables.go  finding changed variables; text.go formats their values, and logs.go summarizes logs
 //	locks.go      the holders of locks, and the goroutines that wait for them
 package record
 
@@ -51,10 +55,12 @@ var (
 
 // A Recording holds everything that was recorded. It may be read only within Inspect.
 type Recording struct {
-	// Servers has the servers by the label of their goroutines, such as "2" or "1 of group 3".
+	// Servers has the servers by the label of their goroutines, such as "2", "1 of group 3" or "client 0".
 	Servers map[string]*Server
 	// Panic is the last line of the first goroutine that panicked, or nil.
 	Panic *Line
+	// HasPanicked is also set for a panic outside the student's code.
+	HasPanicked bool
 
 	mu      sync.Mutex
 	stopped bool
@@ -65,6 +71,11 @@ type Recording struct {
 	locks   []*lock
 	dirty   *goroutine // the goroutine whose current statement may have written a variable
 	values  printer
+
+	lastWrites map[cell]int32 // the number of the Value that was last written to each cell
+	variables  map[cell]*Variable
+	offers     map[unsafe.Pointer][]Ref // the sends on each channel that have not been received
+	calls      map[uint64]rpc
 }
 
 // A Server is one server of a test, across its restarts.
@@ -75,8 +86,6 @@ type Server struct {
 	Steps []*Step
 	// Variables has the last write of each variable, in the order of declaration.
 	Variables []*Variable
-	// Ran has the most recent execution of each statement.
-	Ran map[*Site]Line
 
 	roots []*root // the Raft and the service of the current incarnation
 }
@@ -88,8 +97,8 @@ type Step struct {
 	// At is the time of the step's last line, and End is the sequence number of that line.
 	At  time.Duration
 	End int
-	// Lines has the lines that ran, each once, in order.
-	Lines   []*Stack
+	// Last is the last line that began. Its Stack is nil if there is none.
+	Last    Line
 	Writes  []*Write
 	Printed []string
 	// Origin is the go statement that started the goroutine, or nil.
@@ -104,6 +113,7 @@ type Step struct {
 type Line struct {
 	*Stack
 	Step *Step
+	ID
 }
 
 var active atomic.Pointer[Recording]
@@ -119,6 +129,8 @@ func Start() {
 	debug.SetMemoryLimit(maxMemory)
 	inspect(&Recording{}, func(r *Recording, _ caller) {
 		r.Servers, r.roots = map[string]*Server{}, map[any]*root{}
+		r.lastWrites, r.variables = map[cell]int32{}, map[cell]*Variable{}
+		r.offers, r.calls = map[unsafe.Pointer][]Ref{}, map[uint64]rpc{}
 		active.Store(r)
 	})
 	onWrite = printed
@@ -184,6 +196,8 @@ func inspect(r *Recording, f func(*Recording, caller)) {
 type Mark struct {
 	Seq  int
 	Step *Step // nil if there is none
+	// Message is the request or the reply that the step sent.
+	Message Ref
 }
 
 // Now marks an event that the calling goroutine did not cause.
@@ -198,7 +212,7 @@ func Now() (m Mark) {
 // EndStep marks an event that ends the calling goroutine's step, such as a request or the return from a handler.
 func EndStep() (m Mark) {
 	hook(func(r *Recording, g *goroutine) {
-		m, g.stepEnded = Mark{r.seq, g.step}, true
+		m, g.stepEnded = Mark{r.seq, g.step, g.message}, true
 		g.step.addToServer()
 	})
 	return m
@@ -208,7 +222,7 @@ func EndStep() (m Mark) {
 func BeginStep() (m Mark) {
 	hook(func(r *Recording, g *goroutine) {
 		g.stepEnded = true
-		m = Mark{r.seq, r.stepOf(g)}
+		m = Mark{Seq: r.seq, Step: r.stepOf(g)}
 		m.Step.addToServer()
 	})
 	return m
@@ -217,8 +231,13 @@ func BeginStep() (m Mark) {
 // Panicked notes that the calling goroutine is panicking.
 func Panicked() {
 	hook(func(r *Recording, g *goroutine) {
-		if r.Panic == nil && g.last != nil {
-			r.Panic = &Line{cmp.Or(panicking(), g.last), g.step}
+		if r.HasPanicked = true; r.Panic == nil && g.last != nil {
+			r.Panic = &Line{Stack: cmp.Or(panicking(), g.last), Step: g.step}
+			for _, e := range g.step.Executions() {
+				if e.File == r.Panic.File && e.Site.Line == r.Panic.Line {
+					r.Panic.ID = e.ID
+				}
+			}
 			g.step.addToServer()
 		}
 	})

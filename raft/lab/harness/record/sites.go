@@ -4,52 +4,110 @@ import (
 	"path"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 )
 
-// A Site is a statement or the head of a function in the student's source.
+// A Site is a statement, a condition or the head of a function in the student's source.
 type Site struct {
 	File string
 	// Line and End are the site's first and last line, excluding any nested blocks.
 	Line, End int
 	// Func is the enclosing declaration, such as "(*Raft).RequestVote".
 	Func string
-	// Names has the fields and methods that the site mentions.
-	Names []string
+	// Text is the beginning of the site's source, and Position orders the sites of a package.
+	Text     string
+	Position int
+	Operands []*Operand
+	// Count is how often the site has run.
+	Count int
 	// Sends is set if the site sends on a channel. InGetter is set if the enclosing function only returns a value.
 	Sends, InGetter bool
 
-	writes, starts bool
+	writes, starts, isCondition bool
+	roots                       []*Operand // the operands without a parent
+	branches                    []branch
+	function                    []Site // all sites of Func
 	// signals is set if the site locks a mutex that is used as a semaphore: the goroutine that held the mutex locked it
 	// again, and another goroutine then unlocked it.
 	signals bool
 	stack   *Stack // the Stack of this site when it has no caller
 }
 
+// A branch has the positions of the code that one outcome of a condition selects. If it ends in a jump, it also skips
+// the code from the end of the last branch to skipsTo.
+type branch struct{ from, to, skipsTo int }
+
+// A Decision is a condition or a switch, with the branch that it took or -1.
+type Decision struct {
+	*Site
+	taken int
+}
+
+// Skips reports whether the decision keeps a site of the same function from running.
+func (d Decision) Skips(s *Site) bool {
+	for i, b := range d.branches {
+		if b.from <= s.Position && s.Position < b.to {
+			return i != d.taken && s != d.Site
+		}
+	}
+	return d.taken >= 0 && d.branches[len(d.branches)-1].to <= s.Position && s.Position < d.branches[d.taken].skipsTo
+}
+
+// InFunction returns the matching sites of the enclosing declaration.
+func (s *Site) InFunction(matches func(*Site) bool) (found []*Site) {
+	for i := range s.function {
+		if matches(&s.function[i]) {
+			found = append(found, &s.function[i])
+		}
+	}
+	return found
+}
+
+// Has reports whether one of the site's operands matches.
+func (s *Site) Has(matches func(*Operand) bool) bool { return slices.ContainsFunc(s.Operands, matches) }
+
+// Name returns Func without its receiver.
+func (s *Site) Name() string { return s.Func[strings.LastIndexByte(s.Func, '.')+1:] }
+
 // Package returns the folder of the site's file.
 func (s *Site) Package() string { return path.Dir(s.File) }
 
 // A File is an instrumented source file. Its methods are the hooks, which take the index of a site.
-type File struct{ sites []Site }
+type File struct {
+	sites    []Site
+	operands []*Operand
+}
 
 var files []*File
 
-// NewFile registers a file during initialization. The table has one line for each site:
+// NewFile registers a file during initialization. It uses no maps, which would draw random numbers. The table of sites
+// has one line for each, in which | stands for a tab:
 //
-//	LINE END FUNCTION FLAGS NAME...
+//	LINE END POSITION BRANCH...|FUNCTION|FLAGS|TEXT
 //
-// FLAGS is a hyphen followed by any of w (may write), g (may start a goroutine), s (sends) and a (in a getter).
-func NewFile(name, table string) *File {
+// FLAGS has any of w (may write), g (may start a goroutine), s (sends), a (in a getter) and c (a condition).
+func NewFile(name, sites, operands string) *File {
 	f := &File{}
-	for row := range strings.Lines(table) {
-		cells := strings.Fields(row)
-		line, _ := strconv.Atoi(cells[0])
-		end, _ := strconv.Atoi(cells[1])
-		has := func(flag string) bool { return strings.Contains(cells[3], flag) }
-		f.sites = append(f.sites, Site{File: name, Line: line, End: end, Func: cells[2], Names: cells[4:],
-			writes: has("w"), starts: has("g"), Sends: has("s"), InGetter: has("a")})
+	for row := range strings.Lines(sites) {
+		cells := strings.Split(strings.TrimSuffix(row, "\n"), "\t")
+		n := numbers(cells[0])
+		has := func(flag string) bool { return strings.Contains(cells[2], flag) }
+		s := Site{File: name, Line: n[0], End: n[1], Position: n[2], Func: cells[1], Text: cells[3],
+			writes: has("w"), starts: has("g"), Sends: has("s"), InGetter: has("a"), isCondition: has("c")}
+		for b := range slices.Chunk(n[3:], 3) {
+			s.branches = append(s.branches, branch{b[0], b[1], b[2]})
+		}
+		f.sites = append(f.sites, s)
 	}
+	for first, end := 0, 0; first < len(f.sites); first = end {
+		for end < len(f.sites) && f.sites[end].Func == f.sites[first].Func {
+			end++
+		}
+		for i := first; i < end; i++ {
+			f.sites[i].function = f.sites[first:end]
+		}
+	}
+	f.readOperands(operands)
 	files = append(files, f)
 	return f
 }
@@ -72,7 +130,6 @@ type Stack struct {
 	Caller *Stack // nil in a goroutine's outermost function
 
 	callees []*Stack
-	ranIn   *Step // the last step whose Lines include this stack
 }
 
 // panicking returns the statements that were running when the calling goroutine panicked, or nil. It reads Go's call
@@ -111,12 +168,4 @@ func stackOf(caller *Stack, site *Site) *Stack {
 		i, caller.callees = len(caller.callees), append(caller.callees, &Stack{Site: site, Caller: caller})
 	}
 	return caller.callees[i]
-}
-
-// Outermost returns the stack's frame in the goroutine's outermost function.
-func (s *Stack) Outermost() *Stack {
-	for s.Caller != nil {
-		s = s.Caller
-	}
-	return s
 }

@@ -42,14 +42,31 @@ func Text(v reflect.Value) (string, bool) {
 	return string(text), ok
 }
 
+// TextOf formats a recorded value. It returns "" if the value is not data.
+func (r *Recording) TextOf(v *Value) string {
+	if v.Data == nil {
+		return "nil"
+	}
+	r.values.shallow = true
+	text, _ := r.values.format(reflect.ValueOf(v.Data))
+	r.values.shallow = false
+	return string(text)
+}
+
 // A printer formats values. It runs after most statements, so it reuses its buffer.
 type printer struct {
 	epoch time.Time // times are shown relative to epoch, or omitted if epoch is zero
 	types map[reflect.Type]typeInfo
 	buf   []byte
+	runs  [][2]int
+	// shallow leaves out what a value refers to, which may have changed since the value was copied.
+	shallow bool
 }
 
-type typeInfo struct{ isData, isStudents, isRaft, isAtomic bool }
+type typeInfo struct {
+	isData, isStudents, isRaft, isAtomic bool
+	entry                                entryFields
+}
 
 // isHidden reports whether a struct belongs to Go or to the course, and so is not part of a server's state.
 func isHidden(t reflect.Type) bool {
@@ -63,6 +80,7 @@ func (p *printer) typeOf(t reflect.Type) typeInfo {
 	if ok {
 		return info
 	}
+	info.entry = entryFieldsOf(t)
 	inner := t
 	for range maxDepth {
 		switch inner.Kind() {
@@ -115,7 +133,10 @@ func (p *printer) value(v reflect.Value, depth int) bool {
 		p.buf = strconv.AppendQuote(p.buf, v.String()[max(0, v.Len()-maxString):])
 	case !p.typeOf(v.Type()).isData || p.typeOf(v.Type()).isRaft:
 		return false
-	case depth == 0:
+	case p.shallow && kind == reflect.Slice:
+		p.add("len ")
+		p.count(v.Len(), "")
+	case depth == 0 || p.shallow && (kind == reflect.Map || kind == reflect.Pointer && !v.IsNil()):
 		p.add("…")
 	case kind == reflect.Pointer || kind == reflect.Interface:
 		if !v.IsNil() {
@@ -223,6 +244,8 @@ func (p *printer) time(v reflect.Value) {
 	switch {
 	case v.IsZero():
 		p.add("never")
+	case v.CanInterface() && !v.CanAddr():
+		p.time(reflect.ValueOf(new(v.Interface().(time.Time))).Elem())
 	case v.CanAddr(): // use a pointer, because Value.Interface panics on an unexported field
 		since := (*time.Time)(v.Addr().UnsafePointer()).Sub(p.epoch)
 		p.buf = append(strconv.AppendFloat(p.buf, since.Seconds(), 'f', 3, 64), " s"...)

@@ -19,6 +19,8 @@ type Variable struct {
 	Type   string
 	OfRaft bool
 	Last   *Write
+	// GoType is the type of the variable itself, or nil if it is split into further variables.
+	GoType reflect.Type
 }
 
 // A Write is a change of a variable's value.
@@ -29,15 +31,20 @@ type Write struct {
 	Value string
 	// Size is the new value of an integer, or the new length of a slice.
 	Size int64
-	At   time.Duration
-	Seq  int
+	// Log is set if the variable is a slice of log entries.
+	Log *Log
+	At  time.Duration
+	Seq int
 	// Initial is set for the value that the variable had when its server was allocated.
 	Initial  bool
 	Previous *Write // the previous write of the same variable, or nil
 }
 
-// Before returns the variable's last write up to a sequence number, or nil.
+// Before returns the variable's last write up to a sequence number, or nil. v may be nil.
 func (v *Variable) Before(seq int) *Write {
+	if v == nil {
+		return nil
+	}
 	w := v.Last
 	for w != nil && w.Seq > seq {
 		w = w.Previous
@@ -81,6 +88,10 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	if outer := g.top().owner; o == nil && outer != nil && !outer.isRaft && !isLayer(v.Type()) {
 		return // the value is a part of the calling service, such as the store of one shard
 	}
+	isClerk := v.Type().Elem().Name() == "Clerk"
+	if o == nil && isClerk && r.labeled(true) == nil {
+		return // the Clerk belongs to a server or to the tester
+	}
 	if o == nil {
 		o = &root{value: v, isRaft: isRaft(v.Type())}
 		r.roots[pointer] = o
@@ -89,7 +100,7 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	if o.server != nil {
 		return
 	}
-	if o.server = r.labeled(); o.server == nil {
+	if o.server = r.labeled(isClerk); o.server == nil {
 		return
 	}
 	for _, old := range o.server.roots {
@@ -138,6 +149,7 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 		c.split(n, nil)
 		if text, ok := c.values.format(v); ok {
 			c.set(n, text, sizeOf(inner))
+			c.describe(n, v, inner)
 		}
 		return
 	}
@@ -148,6 +160,16 @@ func (c *comparison) visit(n *node, v reflect.Value, depth int) {
 	c.split(n, inner.Type())
 	for i := range n.children {
 		c.visit(&n.children[i], inner.Field(i), depth+1)
+	}
+}
+
+// describe completes a write that set has just recorded. inner is the field's value behind any pointers.
+func (c *comparison) describe(n *node, field, inner reflect.Value) {
+	if v := n.variable; v != nil && v.Last.Seq == c.seq {
+		v.GoType, v.Last.Log = inner.Type(), c.values.logOf(inner)
+		if field.CanAddr() {
+			c.variables[cellOf(field)] = v
+		}
 	}
 }
 
@@ -193,7 +215,7 @@ func (c *comparison) set(n *node, text []byte, size int64) {
 		return
 	}
 	step := c.stepOf(c.g)
-	v.Last = &Write{Line{c.g.top().Stack, step}, v, string(text), size, c.now, c.seq, c.initial, v.Last}
+	v.Last = &Write{c.g.line(step), v, string(text), size, nil, c.now, c.seq, c.initial, v.Last}
 	step.Writes = append(step.Writes, v.Last)
 	step.addToServer()
 }

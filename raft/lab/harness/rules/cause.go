@@ -85,9 +85,9 @@ func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
 }
 
 // lastLed returns the last time at which a majority had heard from a leader, or 0.
-func (o *Observer) lastLed() time.Duration {
+func (c *cluster) lastLed() time.Duration {
 	var contacts []time.Duration
-	for _, s := range o.servers {
+	for _, s := range c.servers {
 		contacts = append(contacts, s.lastContact)
 	}
 	slices.Sort(contacts)

@@ -32,6 +32,7 @@ type cluster struct {
 	servers      []*server
 	leaders      map[int]int // by term: the server that sent AppendEntries or InstallSnapshot
 	hasSnapshots bool
+	failure      Kind // set once a failure is being explained
 	covered      map[CoveragePoint]bool
 
 	termBegan     map[int]time.Duration // when a term was first seen

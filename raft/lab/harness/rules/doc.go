@@ -57,8 +57,13 @@
 //	timeline.go              a run as data for the page
 //	clients.go               client operations in a timeline
 //	recorded.go              the student's own variables and lines in a timeline, from package record
-//	recorded_chain.go        the chain of writes that led to a failure, and the holders of locks
-//	recorded_queries.go      which writes and lines matter for each rule
+//	recorded_roles.go        which of the student's variables are those of Figure 2
+//	recorded_conditions.go   the conditions that guarded a line, or kept it from running
+//	recorded_chain.go        the chain of writes and conditions that led to a failure
+//	recorded_queries.go      where the chain starts for each rule; recorded_saves.go for those about persistence
+//	recorded_stall.go        where progress stopped, and whether the recording confirms a guess
+//	recorded_locks.go        the holders of locks
+//	recorded_lines.go        the executed lines and their values, for the page
 //	recorded_service.go      the chain for a service's bug
 //	recorded_text.go         a recording as text
 //

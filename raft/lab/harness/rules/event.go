@@ -52,6 +52,8 @@ func (e *event) is(kind eventKind, rpc rpcKind) bool { return e.kind == kind && 
 
 func (e *event) isApply() bool { return e.kind == applied || e.kind == snapshotApplied }
 
+func (e *event) isDelivery() bool { return e.kind == handled || e.kind == replied }
+
 // isHeartbeat reports whether the event is a step of an empty AppendEntries that was not rejected.
 func (e *event) isHeartbeat() bool {
 	return e.args.kind == appendEntries && e.args.count == 0 && !e.reply.no

@@ -42,6 +42,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
+	o.failure = kind
 	main := o.cause(kind)
 	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown)}
 	if main != nil {

@@ -44,7 +44,7 @@ type Finding struct {
 	Certain bool `json:"certain"`
 	// Label is set if a recording confirms the finding. Reports then show it instead of "Perhaps": see Recording.Label.
 	Label string `json:"label,omitempty"`
-	// Unrelated is set if the run shows no connection between the finding and the test's failure.
+	// Unrelated is set if the lab cannot tell whether the finding led to the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
 	// Service is set if the rule is for a service, not for the Raft underneath it.
 	Service  bool   `json:"service,omitempty"`

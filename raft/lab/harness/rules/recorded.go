@@ -17,10 +17,18 @@ import (
 type Recording struct {
 	// Rule is the violated rule that Chain explains, if any.
 	Rule Rule `json:"rule,omitempty"`
-	// Chain has the writes and decisions that led to the failure, in chronological order. It names at most maxPlaces
-	// functions. Code is the line to look at first.
-	Chain []Remark `json:"chain,omitempty"`
-	Code  *Code    `json:"code,omitempty"`
+	// Chain has the writes and decisions that led to the failure, in chronological order. Code is the line
+	// to look at first, and Start its execution. Sources says where the values in the first lines came from.
+	Chain   []Remark  `json:"chain,omitempty"`
+	Code    *Code     `json:"code,omitempty"`
+	Start   record.ID `json:"start,omitempty"`
+	Sources []Remark  `json:"sources,omitempty"`
+	// Stall says where progress stopped, if the test waited in vain.
+	Stall string `json:"stall,omitempty"`
+	// Unconfirmed lists the findings that the recording does not support, which reports leave out. Places has the line to
+	// look at for the certain findings other than Rule.
+	Unconfirmed []Rule         `json:"unconfirmed,omitempty"`
+	Places      map[Rule]*Code `json:"places,omitempty"`
 	// Summary describes a deadlock in one sentence. It replaces the guess that was made from the goroutines' stacks.
 	// Label is "Deadlock" if the lock can never be released, and "Blocked" if its holder waits for something else.
 	// Waiters says where goroutines wait for that lock.
@@ -38,6 +46,9 @@ type Recording struct {
 	// Sites and Variables are the tables that writes and "ran" events refer to by index.
 	Sites     []RecordedSite     `json:"sites"`
 	Variables []RecordedVariable `json:"variables"`
+	// Lines has executions of statements in order, and Operands the table that their values refer to.
+	Lines    []RecordedLine    `json:"lines"`
+	Operands []RecordedOperand `json:"operands"`
 	// Writes has the writes that belong to no event: the last writes before the timeline begins, and those of the
 	// services in other groups.
 	Writes []RecordedWrite `json:"writes"`
@@ -47,19 +58,20 @@ type Recording struct {
 
 // A Remark is a statement about one server, in a Recording.
 type Remark struct {
-	At     float64 `json:"at"`
-	Server string  `json:"server"`
-	Text   string  `json:"text"`
-	Code   *Code   `json:"code,omitempty"`
+	At     float64   `json:"at"`
+	Server string    `json:"server"`
+	Text   string    `json:"text"`
+	Code   *Code     `json:"code,omitempty"`
+	Line   record.ID `json:"line,omitempty"`
 
-	step *record.Step
-	seq  int // orders the remarks
+	line record.Line
 }
 
-// A RecordedSite is a statement. End is its last line.
+// A RecordedSite is a statement. End is its last line, and Count is how often it ran.
 type RecordedSite struct {
 	Code
-	End int `json:"end"`
+	End   int `json:"end"`
+	Count int `json:"count"`
 }
 
 // A RecordedVariable is a variable of the struct Type on the server with the given name, such as "S1".
@@ -68,19 +80,27 @@ type RecordedVariable struct {
 	Type   string `json:"type"`
 	Name   string `json:"name"`
 	OfRaft bool   `json:"ofRaft,omitempty"`
+	// Role is "log" for the Raft's log, "commit" for its commitIndex, and "constant" if only Make has set the variable.
+	Role string `json:"role,omitempty"`
 }
 
-// A RecordedWrite is a change of a variable. Stack has the site that made the change, followed by its callers.
+// A RecordedWrite is a change of a variable. Line is the execution of Site that made the change.
 type RecordedWrite struct {
-	At       float64 `json:"at"`
-	Variable int     `json:"variable"`
-	Value    string  `json:"value"`
-	Stack    []int   `json:"stack"`
+	At       float64   `json:"at"`
+	Variable int       `json:"variable"`
+	Value    string    `json:"value"`
+	Site     int       `json:"site"`
+	Line     record.ID `json:"line"`
+	// Runs is set for a log, as in record.Log. First is the index of its first element, if that is known.
+	Runs  [][2]int `json:"runs,omitempty"`
+	First *int     `json:"first,omitempty"`
 	// Cut is set if the variable has earlier writes, and the recording omits them.
 	Cut bool `json:"cut,omitempty"`
 }
 
 const (
+	// endOfRun is a sequence number after all others.
+	endOfRun = math.MaxInt
 	// maxPrinted is the number of printed lines in Recording.Printed.
 	maxPrinted = 12
 	// maxRan is the maximum number of "ran" events in a timeline. The latest ones are kept.
@@ -106,32 +126,45 @@ type recordingBuilder struct {
 	*cluster
 	*Recording
 	recorded *record.Recording
-	history  []event // all kept events up to the end of the timeline
+	history  []event // all kept events
 	until    int     // the sequence number at which the timeline ends
+
+	roles  [roleCount]string // the names of the variables
+	states map[string]string // the meaning of each value of the stateVar, such as "leader"
+	// logOffset is the index of the log's first element, apart from the snapshot.
+	logOffset   int
+	knowsOffset bool
 
 	sites     map[*record.Site]int
 	variables map[*record.Variable]int
 }
 
-// addRecording adds the recording, if there is one, to a timeline of events[start:]. ends[i] is the length of t.Events
-// after events[start+i] was converted. proof holds indexes into t.Events, and is updated in place when new events are
-// inserted.
-func (c *cluster) addRecording(t *Timeline, f *Finding, events []event, start int, ends, proof []int) {
+// recordedTimeline is like inferTimeline, but uses the recording. It returns nil if there is none.
+func (c *cluster) recordedTimeline(events []event, f *Finding, limit int) (t *Timeline) {
 	record.Inspect(func(r *record.Recording) {
 		if len(r.Servers) == 0 {
 			return
 		}
 		b := &recordingBuilder{cluster: c, Recording: &Recording{Group: c.cfg.Name}, recorded: r, history: events,
-			until: math.MaxInt, sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
-		if last := len(events) - 1; last >= 0 && (len(events) < len(c.events.ring) || f != nil && f.Certain) {
-			b.until = endOf(events[last].mark)
-		}
-		b.explain(f)
-		steps := b.stepsSince(start)
-		b.addWrites(steps)
-		b.insert(t, steps, events[start:], ends, proof)
-		t.Recording = b.Recording
+			until: endOfRun, sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
+		b.findRoles()
+		b.findLogOffset()
+		t = c.inferTimeline(events, b.explain(f), limit, b)
 	})
+	return t
+}
+
+// addTo adds the recording to a timeline of events[start:]. ends[i] is the length of t.Events after events[start+i] was
+// converted. proof holds indexes into t.Events, and is updated in place when new events are inserted.
+func (b *recordingBuilder) addTo(t *Timeline, f *Finding, events []event, start int, ends, proof []int) {
+	if last := len(events) - 1; last >= 0 && (len(events) < len(b.events.ring) || f != nil && f.Certain) {
+		b.until = endOf(events[last].mark)
+	}
+	steps := b.stepsSince(start)
+	b.addWrites(steps)
+	b.addLines(steps)
+	b.insert(t, steps, events[start:], ends, proof)
+	t.Recording = b.Recording
 }
 
 // endOf returns the sequence number at which an event and its step are over.
@@ -161,6 +194,18 @@ func (b *recordingBuilder) idOf(s *record.Server) int {
 	return -1
 }
 
+// firstClientLane is the column of client 0 in the page's trace.
+const firstClientLane = 1000
+
+// laneOf is like idOf, but also numbers the clients.
+func (b *recordingBuilder) laneOf(s *record.Server) int {
+	if name, ok := strings.CutPrefix(s.Name, "client "); ok {
+		id, _ := strconv.Atoi(name)
+		return firstClientLane + id
+	}
+	return b.idOf(s)
+}
+
 // nameOf returns a server's name in the timeline. The name of another group's server includes that group.
 func (b *recordingBuilder) nameOf(s *record.Server) string {
 	if id := b.idOf(s); id >= 0 {
@@ -168,6 +213,9 @@ func (b *recordingBuilder) nameOf(s *record.Server) string {
 	}
 	if s == nil {
 		return ""
+	}
+	if id, ok := strings.CutPrefix(s.Name, "client "); ok {
+		return "C" + id
 	}
 	if !strings.Contains(s.Name, " of ") {
 		return "S" + s.Name + " of the configuration store"
@@ -178,12 +226,12 @@ func (b *recordingBuilder) nameOf(s *record.Server) string {
 // stepsSince returns the group's steps from an event to the end of the timeline, in the order in which they ended.
 func (b *recordingBuilder) stepsSince(start int) (steps []*record.Step) {
 	from := 0
-	if start > 0 || b.events.first() > 0 {
+	if start < len(b.history) && (start > 0 || b.events.first() > 0) {
 		from = b.history[start].mark.Seq
 	}
-	for id := range b.servers {
-		for _, s := range b.server(id).Steps {
-			if s.End > from && s.End <= b.until && len(s.Lines) > 0 && s.Server != nil {
+	for _, server := range b.recorded.SortedServers() {
+		for _, s := range server.Steps {
+			if b.laneOf(server) >= 0 && s.End > from && s.End <= b.until && s.Last.Stack != nil && s.Server != nil {
 				steps = append(steps, s)
 			}
 		}
@@ -203,7 +251,7 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 	}
 	b.Printed = b.Printed[max(0, len(b.Printed)-maxPrinted):]
 	for _, s := range b.recorded.SortedServers() {
-		inGroup := b.idOf(s) >= 0
+		inGroup := b.laneOf(s) >= 0
 		for _, v := range s.Variables {
 			w, limit := v.Before(b.until), 1
 			if w == nil || v.OfRaft && !inGroup {
@@ -268,20 +316,14 @@ func (b *recordingBuilder) insert(t *Timeline, steps []*record.Step, events []ev
 }
 
 func (b *recordingBuilder) ranEvent(s *record.Step, at time.Duration, message uint64) TimelineEvent {
-	var lines []int
-	for _, line := range s.Lines {
-		if site := b.siteIndex(line.Site); !slices.Contains(lines, site) {
-			lines = append(lines, site)
-		}
-	}
-	e := TimelineEvent{"kind": "ran", "at": milliseconds(at), "server": b.idOf(s.Server), "lines": lines}
+	e := TimelineEvent{"kind": "ran", "at": milliseconds(at), "server": b.laneOf(s.Server), "step": s.Last.ID}
 	var writes []RecordedWrite
 	for _, w := range s.Writes {
 		writes = append(writes, b.write(s.Server, w))
 	}
 	var remarks []int // indexes into Chain
 	for i, r := range b.Chain {
-		if r.step == s {
+		if r.line.Step == s {
 			remarks = append(remarks, i)
 		}
 	}
@@ -305,15 +347,18 @@ func (b *recordingBuilder) ranEvent(s *record.Step, at time.Duration, message ui
 
 func (b *recordingBuilder) write(s *record.Server, w *record.Write) RecordedWrite {
 	out := RecordedWrite{At: milliseconds(w.At), Variable: b.variableIndex(s, w.Variable), Value: w.Value}
-	for call := w.Stack; call != nil; call = call.Caller {
-		out.Stack = append(out.Stack, b.siteIndex(call.Site))
+	if out.Site, out.Line = b.siteIndex(w.Site), w.ID; w.Log != nil && b.isWriteOf(logVar)(w) {
+		out.Runs = w.Log.Runs
+		if first, ok := b.firstIndex(int8(b.idOf(s)), max(w.Seq, w.Step.End)); ok {
+			out.First = &first
+		}
 	}
 	return out
 }
 
 func (b *recordingBuilder) siteIndex(s *record.Site) int {
 	if _, known := b.sites[s]; !known {
-		b.sites[s], b.Sites = len(b.Sites), append(b.Sites, RecordedSite{*codeAt(s), s.End})
+		b.sites[s], b.Sites = len(b.Sites), append(b.Sites, RecordedSite{*codeAt(s), s.End, s.Count})
 	}
 	return b.sites[s]
 }
@@ -321,7 +366,17 @@ func (b *recordingBuilder) siteIndex(s *record.Site) int {
 func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) int {
 	if _, known := b.variables[v]; !known {
 		b.variables[v] = len(b.Variables)
-		b.Variables = append(b.Variables, RecordedVariable{b.nameOf(s), v.Type, v.Name, v.OfRaft})
+		role := ""
+		switch {
+		case !v.OfRaft:
+		case v.Name == b.roles[logVar]:
+			role = "log"
+		case v.Name == b.roles[commitVar]:
+			role = "commit"
+		case !hasChanged(v) && !slices.Contains(b.roles[:], v.Name):
+			role = "constant"
+		}
+		b.Variables = append(b.Variables, RecordedVariable{b.nameOf(s), v.Type, v.Name, v.OfRaft, role})
 	}
 	return b.variables[v]
 }
@@ -329,5 +384,5 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 
 func (b *recordingBuilder) remark(line record.Line, at time.Duration, text string) Remark {
-	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.Step, line.Step.End}
+	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line}
 }

@@ -3,137 +3,316 @@ package rules
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/record"
 )
 
 const (
-	// maxPlaces limits the functions that a chain names, and maxRemarks limits the chain's remarks.
-	maxPlaces, maxRemarks = 3, 5
+	// maxRemarks limits the remarks of a chain, and maxSources those of Recording.Sources.
+	maxRemarks, maxSources = 5, 4
 	// longWait is how long a goroutine must have waited for a lock to appear in a report.
 	longWait = 100 * time.Millisecond
 	// maxValue is the maximum number of characters of a value in a remark.
 	maxValue = 48
 )
 
-// A chainBuilder builds the chain for one finding. Each rule has a list of queries (see recorded_queries.go), which add
-// remarks in the order of their relevance until the chain is full.
+// A chainBuilder builds the chain for one finding, stall or panic. Each rule has a list of queries (see
+// recorded_queries.go), which add remarks in the order of their relevance.
 type chainBuilder struct {
 	*recordingBuilder
-	offender *record.Server // the offending server
-	evidence []event        // the offending server's events in the evidence; the trigger is last
-	before   int            // the sequence number at which the violation was complete
-	places   []*record.Site // one site in each function that the chain names
+	offender *record.Server
+	// everyone has the events in the evidence, and evidence those of the offender. The trigger is last.
+	everyone, evidence []event
+	// The violation was complete at this sequence number and time.
+	before int
+	at     time.Duration
+
+	chain []Remark
+	stall string
 }
 
-// explain fills in Chain, Code, Rule and Locks.
-func (b *recordingBuilder) explain(f *Finding) {
-	q := &chainBuilder{recordingBuilder: b, before: b.until}
-	switch blocked := b.recorded.Blockages(longWait); {
-	case b.recorded.Panic != nil && b.recorded.Panic.Step.End <= b.until:
+// newChain returns an empty chain for a finding, or for the end of the run if f is nil.
+func (b *recordingBuilder) newChain(f *Finding) *chainBuilder {
+	q := &chainBuilder{recordingBuilder: b, offender: &record.Server{}, before: endOfRun, at: b.recorded.Time()}
+	if f == nil || f.Server < 0 {
+		return q
+	}
+	q.offender, q.at = b.server(f.Server), f.At
+	for _, position := range f.evidence {
+		if i := position - b.events.first(); i >= 0 && i < len(b.history) {
+			e := b.history[i]
+			if q.everyone, q.before = append(q.everyone, e), endOf(e.mark); int(e.server) == f.Server {
+				q.evidence = append(q.evidence, e)
+			}
+		}
+	}
+	return q
+}
+
+// explain fills in the explanation of a failure whose suspected cause is f, which may be nil. It returns f, or nil if f
+// is a guess that the recording does not confirm.
+func (b *recordingBuilder) explain(f *Finding) *Finding {
+	if b.failure == "" && f == nil {
+		return nil
+	}
+	b.checkFindings(f)
+	if f != nil && slices.Contains(b.Unconfirmed, f.Rule) {
+		f = nil
+	}
+	q, blocked := b.newChain(f), b.recorded.Blockages(longWait)
+	switch {
+	case b.recorded.Panic != nil && (f == nil || !f.Certain || b.failure == Panicked):
+		q = b.newChain(nil)
 		q.explainPanic(*b.recorded.Panic)
-	case len(blocked) > 0 && (f == nil || !f.Certain && len(queriesOf(f.Rule)) == 0):
-		b.Chain = b.holderOf(blocked[0])
-		b.Code = b.Chain[1].Code
-		b.Summary, b.Label, b.Waiters = summaryOf(blocked[0], b.Code), "Blocked", b.waitersOf(blocked[0])
+	case b.recorded.HasPanicked && f == nil: // the tester has panicked, so a blocked lock is a separate matter
+	case len(blocked) > 0 && (f == nil || !f.Certain && (len(queriesOf(f.Rule)) == 0 || blocked[0].Returned)):
+		q.chain = b.holderOf(blocked[0])
+		q.chain[0], q.chain[1] = q.chain[1], q.chain[0]
+		b.Summary, b.Label, b.Waiters = summaryOf(blocked[0], q.chain[0].Code), "Blocked", b.waitersOf(blocked[0])
 		if blocked[0].Twice || blocked[0].Returned {
 			b.Label = "Deadlock"
 		}
-		b.addLocks(blocked[1:])
-	case f != nil && f.Server >= 0:
-		q.explainFinding(f)
-		b.addLocks(blocked)
+		blocked = blocked[1:]
+	default:
+		if f != nil {
+			b.Rule = f.Rule
+			q.explainFinding(f)
+		}
+		if slices.Contains(stalls, b.failure) {
+			stall := b.newChain(nil)
+			stall.explainStall()
+			if b.Stall = stall.stall; len(q.chain) == 0 {
+				q = stall
+			}
+		}
 	}
-	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return a.seq - b.seq })
+	if b.addLocks(blocked); len(q.chain) > 0 {
+		b.Code, b.Start = q.chain[0].Code, q.chain[0].Line
+		if b.Summary == "" {
+			b.addSources(q.chain)
+		}
+	}
+	b.Chain = slices.SortedStableFunc(slices.Values(q.chain), func(a, b Remark) int { return int(a.Line - b.Line) })
+	return f
+}
+
+// checkFindings fills in Unconfirmed and Places. If the cause is certain, it stands in any case.
+func (b *recordingBuilder) checkFindings(cause *Finding) {
+	b.Places = map[Rule]*Code{}
+	for i := range b.findings {
+		f := &b.findings[i]
+		if cause != nil && f.Rule == cause.Rule {
+			f = cause
+		}
+		if q := b.newChain(f); !(f == cause && f.Certain) && !q.confirms(f) {
+			b.Unconfirmed = append(b.Unconfirmed, f.Rule)
+		} else if f.Certain && f != cause {
+			if q.explainFinding(f); len(q.chain) > 0 {
+				b.Places[f.Rule] = q.chain[0].Code
+			}
+		}
+	}
 }
 
 func (q *chainBuilder) explainFinding(f *Finding) {
-	q.Rule, q.offender = f.Rule, q.server(f.Server)
-	if f.Rule == StateMachineSafety {
-		return // the logs may have diverged long before, so the lines that ran last are no evidence
-	}
-	for _, position := range f.evidence {
-		if i := position - q.events.first(); i >= 0 && i < len(q.history) && int(q.history[i].server) == f.Server {
-			q.evidence = append(q.evidence, q.history[i])
-		}
-	}
-	if last := len(q.evidence) - 1; last >= 0 && f.Certain {
-		q.before = endOf(q.evidence[last].mark)
-	}
 	for _, query := range queriesOf(f.Rule) {
 		query(q)
 	}
-	ranInStep(q)
+	if len(q.chain) > 0 || !f.Certain {
+		return
+	}
+	if e := lastEvent(q.evidence, func(*event) bool { return true }); e != nil {
+		q.add(lastOuterLine(e.mark.Step), "ended the step that revealed the violation")
+	} else {
+		applier(q)
+	}
 }
 
-// explainPanic names the line that panicked, and the last writes of the variables that the line mentions.
+// explainPanic names the line that panicked, and where the indexes in that line came from.
 func (q *chainBuilder) explainPanic(line record.Line) {
-	if q.offender = line.Step.Server; q.offender == nil {
-		q.offender = &record.Server{}
+	q.offender = cmp.Or(line.Step.Server, q.offender)
+	e := line.Execution()
+	var flow []*record.Value
+	for _, v := range e.Values() {
+		if v.Parent != nil && e.ValueOf(v.Parent) == nil && v.Parent.Name != "" && v.Parent.Kind != record.Call {
+			flow = append(flow, flowInto(v)...) // an index of an operand that was never evaluated
+		}
 	}
-	q.add(line, line.Step.At, "panicked")
-	if line.InGetter {
-		q.addCallers(line, line.Step.At, 1)
+	for _, v := range flow { // a wrong nextIndex or matchIndex is harmless until it is used
+		if v.Variable != nil && (v.Variable.Name == q.roles[nextVar] || v.Variable.Name == q.roles[matchVar]) {
+			q.addStatement(v.Origin().Execution())
+			break
+		}
 	}
-	for _, v := range q.offender.Variables {
-		if w := v.Before(q.before); w != nil && slices.Contains(line.Names, shortName(v.Name)) {
-			q.addWrite(w)
+	for _, v := range slices.Backward(flow) { // a helper is not to blame for its argument
+		if call := v.Source().Execution(); v.Kind == record.Param && e.LocalGuard() == nil && call != nil &&
+			call.Step == e.Step && call.ID == e.CalledBy {
+			q.addStatement(call)
+		}
+	}
+	q.add(line, "panicked")
+	for _, v := range flow {
+		if v.Variable != nil && v.Name != "me" {
+			q.addWrite(v.Variable.Before(q.before))
 		}
 	}
 }
 
-// add adds a remark about a line, unless the chain is full or would then name more than maxPlaces functions.
-func (q *chainBuilder) add(line record.Line, at time.Duration, text string) bool {
-	isNew := !q.names(line.Site)
-	// Reserve one remark for each function that the chain may still name.
-	if isNew && len(q.places) == maxPlaces || !isNew && len(q.Chain)+maxPlaces-len(q.places) >= maxRemarks {
-		return false
-	}
-	r := q.remark(line, at, text)
-	if slices.ContainsFunc(q.Chain, func(old Remark) bool { return old.step == r.step && *old.Code == *r.Code }) {
-		return true
-	}
-	if q.Chain, q.Code = append(q.Chain, r), cmp.Or(q.Code, r.Code); isNew {
-		q.places = append(q.places, line.Site)
-	}
-	return true
-}
-
-// addPlace is like add, but only for a function that the chain does not name yet.
-func (q *chainBuilder) addPlace(line record.Line, at time.Duration, text string) {
-	if !q.names(line.Site) {
-		q.add(line, at, text)
+// addSources fills in Sources: the lines that produced the values in a chain.
+func (b *recordingBuilder) addSources(chain []Remark) {
+	for _, r := range chain[:min(2, len(chain))] {
+		for _, v := range r.Line.Execution().Values() {
+			from, text := v.Origin().Execution(), b.recorded.TextOf(v)
+			isKnown := func(other Remark) bool { return other.Line == from.ID }
+			if from == nil || !isShown(v, text) || len(b.Sources) == maxSources || slices.ContainsFunc(chain, isKnown) ||
+				slices.ContainsFunc(b.Sources, isKnown) || v.Name == "me" || v.Name == "peers" || v.IsWrite() {
+				continue
+			}
+			source := b.remark(from.Line, from.At, fmt.Sprintf("`%s` = %s came from here", v.Text, brief(text)))
+			if s := v.Origin().Value(); s != nil && s.Line > 0 {
+				source.Code.Line = s.Line
+			}
+			b.Sources = append(b.Sources, source)
+		}
 	}
 }
 
-// names reports whether the chain names the function of a site.
-func (q *chainBuilder) names(s *record.Site) bool {
-	return slices.ContainsFunc(q.places, func(p *record.Site) bool { return p.File == s.File && p.Func == s.Func })
+// add adds a remark about a line, unless the chain is full or has one already.
+func (q *chainBuilder) add(line record.Line, text string) {
+	r := q.remark(line, line.Step.At, text)
+	if len(q.chain) < maxRemarks &&
+		!slices.ContainsFunc(q.chain, func(old Remark) bool { return old.line.Step == line.Step && *old.Code == *r.Code }) {
+		q.chain = append(q.chain, r)
+	}
 }
 
-func (q *chainBuilder) addWrite(w *record.Write) bool {
+// addStatement adds what a line did, and its guard. e may be nil.
+func (q *chainBuilder) addStatement(e *record.Execution) {
+	if e == nil {
+		return
+	}
+	text := "executed `" + e.Text + "`"
+	for _, v := range e.Values() {
+		if value := q.recorded.TextOf(v); v.IsWrite() && v.Kind != record.Param && isShown(v, value) {
+			text = fmt.Sprintf("set `%s` to %s", v.Text, shorten(value, maxValue))
+		}
+	}
+	q.add(e.Line, text+q.whileHandling(e.Step))
+	q.addLocalGuard(e)
+}
+
+func (q *chainBuilder) addLocalGuard(e *record.Execution) {
+	if guard := e.LocalGuard(); guard != nil {
+		q.add(guard.Line, q.conditionText(guard.Result(0)))
+	}
+}
+
+// addWrite adds a write, which may be nil. If the write begins the chain, so does the call of a setter that made it, and
+// its guard is added too.
+func (q *chainBuilder) addWrite(w *record.Write) {
 	if w == nil {
-		return false
+		return
 	}
-	n := len(q.Chain)
-	named := q.add(w.Line, w.At, writeText(w)+q.whileHandling(w.Step))
-	if len(q.Chain) > n {
-		q.Chain[n].seq = w.Seq
+	e, isFirst := w.Execution(), len(q.chain) == 0
+	if e != nil && isFirst && decider(e) != e && w.Variable.Name != q.roles[timerVar] {
+		q.addStatement(decider(e))
 	}
-	return named
+	q.add(w.Line, writeText(w)+q.whileHandling(w.Step))
+	if guard := e.Guard(); guard != nil && isFirst && !w.Initial {
+		q.add(guard.Line, q.conditionText(guard.Result(0)))
+	}
+}
+
+// decider returns e or, if e is in a function that unconditionally assigns one field, the call of that function.
+func decider(e *record.Execution) *record.Execution {
+	setsField := func(s *record.Site) bool {
+		return s.Has(func(o *record.Operand) bool { return o.IsWrite() && !o.IsLocal() })
+	}
+	if call := e.CalledBy.Execution(); e.Caller != nil && call != nil && e.LocalGuard() == nil &&
+		len(e.InFunction(setsField)) <= 1 {
+		return call
+	}
+	return e
+}
+
+// writes returns the offending server's writes of a variable before the violation, the latest first.
+func (q *chainBuilder) writes(r role) (all []*record.Write) {
+	const maxWrites = 500
+	for w := named(q.offender, q.roles[r]).Before(q.before); w != nil && len(all) < maxWrites; w = w.Previous {
+		if w.Value != "" {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// lastRan returns the offending server's last matching execution before the violation, or nil.
+func (q *chainBuilder) lastRan(matches func(*record.Execution) bool) *record.Execution {
+	for e := range record.Executions(q.before) {
+		if e.Step.Server == q.offender && matches(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// last returns the offending server's last event of a kind in the evidence, or nil.
+func (q *chainBuilder) last(kind eventKind) *event {
+	return lastEvent(q.evidence, func(e *event) bool { return e.kind == kind })
+}
+
+// lastEvent returns the last of the events that have a step and match, or nil.
+func lastEvent(events []event, matches func(*event) bool) *event {
+	for i := len(events) - 1; i >= 0; i-- {
+		if e := &events[i]; e.mark.Step != nil && e.mark.Step.Last.Stack != nil && matches(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// lastOuterLine returns a step's last line in its outermost function, other than an Unlock. That function need not be
+// the step's first, because after a reply the step may begin inside a wrapper around Call.
+func lastOuterLine(step *record.Step) record.Line {
+	last := step.Last
+	for _, e := range step.Executions() {
+		if depthOf(e.Stack) <= depthOf(last.Stack) && !e.Unlocks() {
+			last = e.Line
+		}
+	}
+	return last
+}
+
+func depthOf(s *record.Stack) (n int) {
+	for ; s != nil; s = s.Caller {
+		n++
+	}
+	return n
+}
+
+// valueText formats the value of a write. A log is given by the terms of its entries, as in "[t0, 3×t1, t2]".
+func valueText(w *record.Write) string {
+	if w.Log == nil {
+		return brief(w.Value)
+	}
+	var runs []string
+	for _, run := range w.Log.Runs {
+		runs = append(runs, strings.TrimPrefix(fmt.Sprintf("%d×t%d", run[1], run[0]), "1×"))
+	}
+	return brief("[" + strings.Join(runs, ", ") + "]")
 }
 
 func writeText(w *record.Write) string {
 	switch {
 	case w.Initial:
-		return fmt.Sprintf("started with %s = %s", w.Variable.Name, brief(w.Value))
+		return fmt.Sprintf("started with %s = %s", w.Variable.Name, valueText(w))
 	case w.Previous == nil || w.Previous.Value == "":
-		return fmt.Sprintf("set %s to %s", w.Variable.Name, brief(w.Value))
+		return fmt.Sprintf("set %s to %s", w.Variable.Name, valueText(w))
 	}
-	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, brief(w.Previous.Value), brief(w.Value))
+	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, valueText(w.Previous), valueText(w))
 }
 
 // brief cuts off the start of a long value, because the end of a log matters most.
@@ -155,125 +334,4 @@ func (q *chainBuilder) whileHandling(s *record.Step) string {
 		}
 	}
 	return ""
-}
-
-// addCallers adds up to n of the calls that led to a line.
-func (q *chainBuilder) addCallers(line record.Line, at time.Duration, n int) {
-	for call := line.Stack; call.Caller != nil && n > 0; call, n = call.Caller, n-1 {
-		q.addPlace(record.Line{Stack: call.Caller, Step: line.Step}, at, "called "+shortName(call.Func))
-	}
-}
-
-// addOrigin adds the go statement that started a step's goroutine.
-func (q *chainBuilder) addOrigin(s *record.Step, goroutine string) {
-	if from := s.Origin; from != nil {
-		q.addPlace(*from, from.Step.At, "started "+goroutine)
-	}
-}
-
-// variablesOf returns a server's Raft variables whose names match.
-func variablesOf(s *record.Server, name pattern) (found []*record.Variable) {
-	for _, v := range s.Variables {
-		if v.OfRaft && name.matches(shortName(v.Name)) {
-			found = append(found, v)
-		}
-	}
-	return found
-}
-
-// writes returns the offending server's writes of the matching variables before the violation, the latest first.
-func (q *chainBuilder) writes(name pattern) (all []*record.Write) {
-	const maxWrites = 500
-	for _, v := range variablesOf(q.offender, name) {
-		for w, n := v.Before(q.before), 0; w != nil && n < maxWrites; w, n = w.Previous, n+1 {
-			if w.Value != "" {
-				all = append(all, w)
-			}
-		}
-	}
-	slices.SortStableFunc(all, func(a, b *record.Write) int { return b.Seq - a.Seq })
-	return all
-}
-
-// mention returns the first name in a statement that matches, or "".
-func mention(s *record.Site, name pattern) string {
-	if i := slices.IndexFunc(s.Names, name.matches); i >= 0 {
-		return s.Names[i]
-	}
-	return ""
-}
-
-// outsideGetters returns the given line or, if that line is in a getter, the line that called the getter.
-func outsideGetters(line record.Line) record.Line {
-	for line.InGetter && line.Caller != nil {
-		line.Stack = line.Caller
-	}
-	return line
-}
-
-func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
-	for _, lock := range blocked {
-		b.Locks = slices.Concat(b.Locks, b.holderOf(lock), b.waitersOf(lock))
-	}
-}
-
-// holderOf says where a lock was taken, and what its holder has done since. The second remark has the line that the
-// student should look at first.
-func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
-	taken, now := lock.Taken, lock.Holder
-	if isWrapper := lockMethod.matches(shortName(taken.Func)); isWrapper && taken.Caller != nil {
-		taken.Stack = taken.Caller
-	}
-	took := b.remark(taken, lock.Since, "took the lock")
-	if lock.Returned {
-		return []Remark{took, b.remark(now, now.Step.At, "returned without unlocking it")}
-	}
-	text := "is blocked here while it holds the lock"
-	if lock.Twice {
-		text = "waits for the lock that it already holds"
-	} else if lock.Locking {
-		text = "waits for another lock while it holds this one"
-	}
-	blocked := b.remark(now, now.Step.At, text)
-	for call := now.Stack; call.Caller != nil && now.Func != taken.Func; call = call.Caller {
-		if call.Caller.Func == taken.Func {
-			line := record.Line{Stack: call.Caller, Step: now.Step}
-			calls := b.remark(line, now.Step.At, "holds the lock and calls "+shortName(call.Func))
-			return []Remark{took, calls, blocked}
-		}
-	}
-	return []Remark{took, blocked}
-}
-
-// summaryOf describes a blocked lock. code is the line to look at.
-func summaryOf(lock record.Blockage, code *Code) string {
-	function, line := shortName(code.Func), fmt.Sprintf("%s:%d", path.Base(code.File), code.Line)
-	text := fmt.Sprintf("%s holds the lock while it is blocked at %s", function, line)
-	switch again := shortName(lock.Holder.Func); {
-	case lock.Returned:
-		text = fmt.Sprintf("%s returned at %s without unlocking", function, line)
-	case lock.Twice && again != function:
-		text = fmt.Sprintf("%s holds the lock and calls %s at %s, which locks it again", function, again, line)
-	case lock.Twice:
-		text = fmt.Sprintf("%s takes a lock at %s that it already holds", function, line)
-	}
-	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
-}
-
-// lockMethod matches the names that students give their own wrappers around Lock.
-const lockMethod pattern = `(?i)^(r?lock|acquire)`
-
-// waitersOf returns one remark for each line at which other goroutines wait for a lock.
-func (b *recordingBuilder) waitersOf(lock record.Blockage) (all []Remark) {
-	for i, line := range lock.Waiters {
-		same := func(other *record.Stack) bool { return other.Site == line.Site }
-		if slices.IndexFunc(lock.Waiters, same) < i {
-			continue
-		}
-		n := len(slices.DeleteFunc(slices.Clone(lock.Waiters), func(other *record.Stack) bool { return !same(other) }))
-		text := fmt.Sprintf("has %s waiting for the lock", plural(n, "goroutine"))
-		all = append(all, Remark{At: milliseconds(b.recorded.Time()), Server: b.nameOf(lock.Server), Text: text,
-			Code: codeAt(line.Site)})
-	}
-	return all
 }

@@ -20,24 +20,24 @@ func (b *recordingBuilder) lastActions(s *record.Step) (remarks []Remark) {
 			break
 		}
 	}
-	return append(remarks, b.remark(record.Line{Stack: lastOuterLine(s), Step: s}, s.At, "got as far as this line"))
+	return append(remarks, b.remark(lastOuterLine(s), s.At, "got as far as this line"))
 }
 
 // explainService replaces the chain with the service's actions at the time of the violation. This is a separate step
 // because package causes finds the violation only after the timeline has been built.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
-	const tolerance = 0.02                         // milliseconds
-	if r == nil || r.Rule == "" && r.Code != nil { // keep a chain that explains a deadlock or a panic
+	const tolerance = 0.02                                          // milliseconds
+	if r == nil || r.Rule == "" && r.Code != nil && r.Stall == "" { // keep a chain that explains a deadlock or a panic
 		return
 	}
 	for _, e := range events {
 		delete(e, "remarks")
 	}
-	r.Rule, r.Chain, r.Code = cause.Rule, nil, nil
+	r.Rule, r.Chain, r.Code, r.Start, r.Sources, r.Stall = cause.Rule, nil, nil, 0, nil, ""
 	for _, step := range slices.Backward(r.serviceSteps) {
 		if early := milliseconds(cause.At) - step.event.at(); step.event["server"] == cause.Server &&
 			-tolerance < early && early < tolerance {
-			r.Chain, r.Code = step.remarks, step.remarks[0].Code
+			r.Chain, r.Code, r.Start = step.remarks, step.remarks[0].Code, step.remarks[0].Line
 			step.event["remarks"] = []int{0, 1}[:len(r.Chain)]
 			return
 		}

@@ -21,12 +21,16 @@ func (r *Recording) Text(rule Rule) string {
 				when = fmt.Sprintf("%.3f s  %s", remark.At/1000, remark.Server)
 			}
 			fmt.Fprintf(&b, "  %-9s %12s  %-*s%s\n", title, when, width, remark.place(),
-				shorten(remark.Text, diagramWidth))
+				shorten(remark.Text, 2*diagramWidth))
 			title = ""
 		}
 	}
+	if r.Stall != "" {
+		fmt.Fprintf(&b, "  Stalled:  %s.\n", r.Stall)
+	}
 	if r.Explains(rule) {
 		section("Recorded:", r.Chain)
+		section("Why:", r.Sources)
 	}
 	section("Locks:", slices.Concat(r.Waiters, r.Locks))
 	if rule == "" || rule.IsForService() {

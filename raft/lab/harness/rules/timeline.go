@@ -15,6 +15,8 @@ type Timeline struct {
 	Servers []TimelineServer `json:"servers"`
 	Events  []TimelineEvent  `json:"events"`
 	End     float64          `json:"end"`
+	// Digest is a hash of all events and their times. It tells whether a replay was the same run.
+	Digest string `json:"digest,omitempty"`
 	// Calls maps each message to the student's calls that sent it, innermost first. Only Observer.FullTimeline sets it.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
 	// Commands maps the short names of commands in the events (a, b, c, and so on) to their values.
@@ -60,6 +62,14 @@ func (c *cluster) timeline(f *Finding, limit int) *Timeline {
 
 // timelineOf is like timeline, for a prefix of the kept events.
 func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
+	if t := c.recordedTimeline(events, f, limit); t != nil {
+		return t
+	}
+	return c.inferTimeline(events, f, limit, nil)
+}
+
+// inferTimeline converts events to a timeline. recorded may be nil.
+func (c *cluster) inferTimeline(events []event, f *Finding, limit int, recorded *recordingBuilder) *Timeline {
 	first := c.events.first()
 	if f != nil && f.position > first && !c.cfg.KeepAfterViolation {
 		events = events[:f.position-first]
@@ -80,6 +90,7 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
 	}
 
 	b := newTimelineBuilder(len(c.servers), limit == maxEvents)
+	b.recorded, b.Digest = recorded, fmt.Sprintf("%016x", c.events.digest)
 	proof, end := []int{}, time.Duration(0)
 	var ends []int // the length of the timeline after each event from start on
 	for i := range events {
@@ -96,7 +107,9 @@ func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
 		}
 	}
 	b.End = milliseconds(end)
-	c.addRecording(b.Timeline, f, events, max(0, start), ends, proof)
+	if recorded != nil {
+		recorded.addTo(b.Timeline, f, events, max(0, start), ends, proof)
+	}
 	if f != nil {
 		e := TimelineEvent{"rule": string(f.Rule), "text": f.Text, "proof": proof, "server": serverOrNil(f.Server)}
 		involved := []int{f.Server}
@@ -162,6 +175,7 @@ func serverOrNil(id int) any {
 type timelineBuilder struct {
 	*Timeline
 	recording bool
+	recorded  *recordingBuilder // nil unless the servers' variables are known
 	states    []TimelineEvent
 	logs      [][]TimelineEntry
 	commands  map[entryID]string
@@ -325,7 +339,12 @@ func stepsDown(reply *event, later []event) bool {
 // convert adds the timeline's events for e. later has the events that follow it.
 func (b *timelineBuilder) convert(e *event, later []event) {
 	id, a := int(e.server), e.args
-	update := func(values TimelineEvent) { b.update(e.at, id, values) }
+	update := func(values TimelineEvent) {
+		if b.recorded != nil && (e.mark.Step != nil || e.kind == stateSeen) {
+			b.recorded.correctState(e, values)
+		}
+		b.update(e.at, id, values)
+	}
 	switch e.kind {
 	case sent:
 		isStale := e.at < b.staleUntil[id] && a.term < b.states[id]["term"].(int)
@@ -351,6 +370,8 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 			b.setEntries(e.at, id, a.index+1, e.entries...)
 		} else if e.reply.term > b.states[id]["term"].(int) { // any other reply also reveals a new term
 			update(TimelineEvent{"role": "follower", "term": e.reply.term})
+		} else {
+			update(TimelineEvent{})
 		}
 		b.addMessage(e, TimelineEvent{"term": max(a.term, e.reply.term), "reply": true, "yes": e.reply.yes})
 	case replied:
@@ -358,6 +379,8 @@ func (b *timelineBuilder) convert(e *event, later []event) {
 		if e.reply.term > b.states[id]["term"].(int) && stepsDown(e, later) {
 			update(TimelineEvent{"role": "follower", "term": e.reply.term})
 			b.staleUntil[id] = e.at + staleSends
+		} else {
+			update(TimelineEvent{})
 		}
 	case lost:
 		b.add(e.at, "lost", TimelineEvent{"message": messageID(e.call, e.flag), "why": e.why.String()})

@@ -50,7 +50,8 @@ func (o *overlay) checkModuleData() error {
 
 // addTools copies packages instrument and gofiles into the program: see patches/_src/cmd/compile.
 func (o *overlay) addTools() error {
-	for _, name := range []string{"instrument/instrument.go", "instrument/site.go", "gofiles/gofiles.go"} {
+	for _, name := range []string{"instrument/instrument.go", "instrument/site.go", "instrument/statements.go",
+		"instrument/operands.go", "gofiles/gofiles.go"} {
 		text, err := lab.CompilerTools.ReadFile("tool/" + name)
 		if err == nil {
 			err = o.Write("cmd/internal/"+name, string(text))

@@ -8,13 +8,13 @@
 //
 // becomes
 //
-//	func (rf *Raft) vote(id int) {_sites0.Enter(0, rf); defer _sites0.Exit();
+//	func (rf *Raft) vote(id int) {_sites0.Enter(0, rf, &id); defer _sites0.Exit();
 //		_sites0.At(1); _sites0.Lock(&rf.mu); rf.mu.Lock(); _sites0.Locked()
-//		_sites0.At(2); rf.votedFor = id
+//		_sites0.At(2); rf.votedFor = _record.V(_sites0, 3, &id, id); _sites0.Wrote(4, &rf)
 //	}
 //
-// No insertion contains a newline, so line numbers do not change. The numbers in the calls index a table of sites at
-// the end of the file.
+// No insertion contains a newline, so line numbers do not change. The numbers in the calls index the tables of sites
+// and operands at the end of the file. The result needs Go 1.18, because record.V is generic.
 //
 // The package needs no type information and imports only the standard library, because it is also part of the compiler
 // that the lab's page runs.
@@ -39,7 +39,7 @@ func Package(sources map[string]string) map[string]string {
 	set, out := token.NewFileSet(), maps.Clone(sources)
 	var files []*file
 	for i, name := range slices.Sorted(maps.Keys(sources)) {
-		if tree, err := parser.ParseFile(set, name, sources[name], parser.SkipObjectResolution); err == nil {
+		if tree, err := parser.ParseFile(set, name, sources[name], 0); err == nil {
 			files = append(files, &file{File: set.File(tree.Pos()), tree: tree, sites: fmt.Sprint("_sites", i)})
 		}
 	}
@@ -53,17 +53,29 @@ func Package(sources map[string]string) map[string]string {
 
 // declarations has the package-level names that are needed to instrument a file.
 type declarations struct {
-	// servers has the types whose fields are recorded: the Raft if the package has one, and otherwise the services.
+	// servers has the types whose fields are recorded: the Raft, or else the services and their Clerk.
 	servers   map[string]bool
 	methods   map[string]bool // the names of the methods of all types
 	functions map[string]bool
+	variables map[string]bool
+	tuples    map[string]bool // the functions and methods with several results
 }
 
 func declarationsOf(files []*file) declarations {
 	rafts, services, methods, functions := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
+	variables, tuples := map[string]bool{}, map[string]bool{}
+	services["Clerk"] = true
 	for _, f := range files {
 		for _, d := range f.tree.Decls {
+			for _, spec := range variableSpecs(d) {
+				for _, name := range spec.Names {
+					variables[name.Name] = true
+				}
+			}
 			fn, ok := d.(*ast.FuncDecl)
+			if ok && fn.Type.Results.NumFields() > 1 {
+				tuples[fn.Name.Name] = true
+			}
 			if ok && fn.Recv == nil {
 				functions[fn.Name.Name] = true
 			}
@@ -82,9 +94,18 @@ func declarationsOf(files []*file) declarations {
 		}
 	}
 	if len(rafts) > 0 {
-		return declarations{rafts, methods, functions}
+		return declarations{rafts, methods, functions, variables, tuples}
 	}
-	return declarations{services, methods, functions}
+	return declarations{services, methods, functions, variables, tuples}
+}
+
+func variableSpecs(d ast.Decl) (specs []*ast.ValueSpec) {
+	if group, ok := d.(*ast.GenDecl); ok && group.Tok == token.VAR {
+		for _, spec := range group.Specs {
+			specs = append(specs, spec.(*ast.ValueSpec))
+		}
+	}
+	return specs
 }
 
 // receiverType returns the name of a method's type, without a star.
@@ -109,13 +130,19 @@ type file struct {
 	declarations
 	tree       *ast.File
 	sites      string // the name of the variable that holds the file's record.File
+	source     string
 	table      []string
+	operands   []*operand
 	insertions []insertion
 
 	// The declaration that is being instrumented: its name, the name of its receiver if that is a server (otherwise
 	// "nil"), and whether it is a getter.
 	function, server string
 	getter           bool
+	scope
+	// The site that is being instrumented, and its summary.lent.
+	current int
+	lent    map[string]token.Pos
 }
 
 type insertion struct {
@@ -125,10 +152,11 @@ type insertion struct {
 
 // insert adds text at a position. A $ stands for the file's record.File.
 func (f *file) insert(at token.Pos, format string, args ...any) {
-	f.insertions = append(f.insertions, insertion{at, fmt.Sprintf(strings.ReplaceAll(format, "$", f.sites), args...)})
+	f.insertions = append(f.insertions, insertion{at, fmt.Sprintf(format, args...)})
 }
 
 func (f *file) instrument(text string) string {
+	f.source = text
 	f.insert(f.tree.Name.End(), "; import _record %q", recordPackage)
 	for _, d := range f.tree.Decls {
 		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
@@ -139,11 +167,15 @@ func (f *file) instrument(text string) string {
 	var b strings.Builder
 	done := 0
 	for _, in := range f.insertions {
-		b.WriteString(text[done:f.Offset(in.at)] + in.text)
+		b.WriteString(text[done:f.Offset(in.at)] + strings.ReplaceAll(in.text, "$", f.sites))
 		done = f.Offset(in.at)
 	}
 	b.WriteString(text[done:])
-	fmt.Fprintf(&b, "\nvar %s = _record.NewFile(%q, %q)\n", f.sites, f.Name(), strings.Join(f.table, "\n"))
+	var operands strings.Builder
+	for _, o := range f.operands {
+		fmt.Fprintln(&operands, o)
+	}
+	fmt.Fprintf(&b, "\nvar %s = _record.NewFile(%q, %q, %q)\n", f.sites, f.Name(), strings.Join(f.table, "\n"), &operands)
 	for _, name := range typedConstants(f.tree) {
 		fmt.Fprintf(&b, "func init() { _record.Constant(%q, %[1]s) }\n", name)
 	}
@@ -183,70 +215,7 @@ func (f *file) declaration(fn *ast.FuncDecl) {
 			f.server = receiver.Names[0].Name
 		}
 	}
-	// Insertions at one position keep their order, so a node must be instrumented before its children.
-	ast.Inspect(fn, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.FuncDecl:
-			f.enter(n.Type, n.Body)
-		case *ast.FuncLit:
-			f.enter(n.Type, n.Body)
-		case *ast.BlockStmt:
-			f.statements(n.List)
-		case *ast.CaseClause:
-			f.statements(n.Body)
-		case *ast.CommClause:
-			if n.Comm != nil {
-				f.insert(n.Colon+1, "$.At(%d);", f.site(n.Comm))
-			}
-			f.statements(n.Body)
-		case *ast.IfStmt:
-			if next, ok := n.Else.(*ast.IfStmt); ok {
-				f.insert(next.Pos(), "{ $.At(%d); ", f.site(next))
-				f.insert(next.End(), "}")
-			}
-		case *ast.ForStmt:
-			if n.Post != nil && f.summarize(n.Post).writes {
-				f.insert(n.Post.Pos(), "func() { $.At(%d); ", f.site(n.Post))
-				f.insert(n.Post.End(), " }()")
-			}
-		}
-		return true
-	})
-}
-
-func (f *file) enter(signature *ast.FuncType, body *ast.BlockStmt) {
-	f.insert(body.Lbrace+1, "$.Enter(%d, %s); defer $.Exit();", f.site(signature), f.server)
-}
-
-func (f *file) statements(list []ast.Stmt) {
-	for _, s := range list {
-		switch s := s.(type) {
-		case *ast.CaseClause, *ast.CommClause, *ast.EmptyStmt:
-			continue
-		case *ast.LabeledStmt:
-			f.insert(s.Pos(), "$.At(%d); ", f.site(s.Stmt))
-			continue
-		}
-		f.insert(s.Pos(), "$.At(%d); ", f.site(s))
-		switch s := s.(type) {
-		case *ast.ExprStmt:
-			switch method, lock := f.lockCall(s.X); method {
-			case "Lock", "RLock", "Wait":
-				f.insert(s.Pos(), "$.%s(&%s); ", strings.TrimPrefix(method, "R"), lock)
-				f.insert(s.End(), "; $.Locked()")
-			case "Unlock", "RUnlock":
-				f.insert(s.Pos(), "$.Unlock(&%s); ", lock)
-			}
-		case *ast.DeferStmt:
-			if method, lock := f.lockCall(s.Call); strings.HasSuffix(method, "Unlock") {
-				f.insert(s.End(), "; defer $.Unlock(&%s)", lock)
-			}
-		case *ast.AssignStmt:
-			if name, ok := s.Lhs[0].(*ast.Ident); ok && name.Name != "_" && f.servers[allocatedType(s.Rhs[0])] {
-				f.insert(s.End(), "; $.Made(%s)", name.Name)
-			}
-		}
-	}
+	f.body(fn.Type, fn.Body)
 }
 
 // lockCall returns the method and the receiver of a call without arguments, such as rf.mu.Lock(), if the receiver is

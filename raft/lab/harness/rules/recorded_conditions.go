@@ -1,0 +1,203 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+const (
+	// maxCalls is how many levels of calls the analysis follows.
+	maxCalls = 4
+	// maxGuards is how many of a line's guards are examined.
+	maxGuards = 12
+)
+
+// A siteFilter selects statements of the student's source.
+type siteFilter = func(*record.Site) bool
+
+// assigns selects the statements that assign a field.
+func assigns(name string) siteFilter {
+	name = shortName(name)
+	return func(s *record.Site) bool {
+		return s.Has(func(o *record.Operand) bool { return o.IsWrite() && !o.IsLocal() && o.Name == name })
+	}
+}
+
+// calls selects the statements that call a function with one of the names.
+func calls(names ...string) siteFilter {
+	return func(s *record.Site) bool {
+		return s.Has(func(o *record.Operand) bool { return o.Kind == record.Call && slices.Contains(names, o.Name) })
+	}
+}
+
+// leadingTo returns the selected statements with distance 0, and the calls that can lead to them with the number of
+// calls in between.
+func leadingTo(target siteFilter) map[*record.Site]int {
+	distances := map[*record.Site]int{}
+	for distance := range maxCalls {
+		var functions []string
+		for _, s := range record.Sites(target) {
+			if _, known := distances[s]; !known {
+				distances[s], functions = distance, append(functions, s.Name())
+			}
+		}
+		target = calls(functions...)
+	}
+	return distances
+}
+
+// skippedBy returns the nearest of the statements that a decision skips, or nil.
+func skippedBy(d record.Decision, distances map[*record.Site]int) (nearest *record.Site) {
+	for _, s := range d.InFunction(d.Skips) {
+		if distance, ok := distances[s]; ok && (nearest == nil || distance < distances[nearest]) {
+			nearest = s
+		}
+	}
+	return nearest
+}
+
+// blocker returns the condition that came closest to running a target and skipped it, or nil. Of several executions of
+// that condition, it returns the last.
+func blocker(ran []*record.Execution, target siteFilter) (best *record.Execution) {
+	distances, bestDistance := leadingTo(target), 0
+	for _, e := range ran {
+		if !e.IsDecision() {
+			continue
+		}
+		s := skippedBy(e.Decision(), distances)
+		if s != nil && (best == nil || distances[s] < bestDistance ||
+			distances[s] == bestDistance && (e.Func != best.Func || e.Position >= best.Position)) {
+			best, bestDistance = e, distances[s]
+		}
+	}
+	return best
+}
+
+// guardsOf returns the conditions that allowed a line to run, the nearest first. e may be nil.
+func guardsOf(e *record.Execution) (all []*record.Execution) {
+	for e = e.Guard(); e != nil && len(all) < maxGuards; e = e.Guard() {
+		all = append(all, e)
+	}
+	return all
+}
+
+// decisive returns the parts of a condition that determined its value.
+func decisive(v *record.Value) (all []*record.Value) {
+	parts := v.Parts()
+	if len(parts) == 0 || v.Kind != "!" && v.Kind != "&&" && v.Kind != "||" {
+		return []*record.Value{v}
+	}
+	if v.Data == (v.Kind == "||") { // the last part ended the evaluation
+		parts = parts[len(parts)-1:]
+	}
+	for _, part := range parts {
+		all = append(all, decisive(part)...)
+	}
+	return all
+}
+
+// behind returns the condition that gave a helper's result or a local flag its value, or nil.
+func behind(v *record.Value) *record.Value {
+	if _, isFlag := v.Data.(bool); !isFlag || v.Variable != nil || serverOf(v.Origin()) != serverOf(v.Ref) {
+		return nil
+	}
+	origin := v.Origin()
+	if s := origin.Value(); s != nil && s.IsWrite() && s.Source().ID != 0 {
+		origin = s.Source()
+	}
+	e := origin.Execution()
+	if s := origin.Value(); e == nil || s != nil && !s.IsWrite() {
+		return s
+	}
+	guard := e.LocalGuard()
+	if v.Kind == record.Var { // the flag may have kept its first value
+		between := slices.DeleteFunc(e.Step.Executions(), func(c *record.Execution) bool {
+			return c.ID < e.ID || c.ID >= v.Ref.ID
+		})
+		guard = cmp.Or(blocker(between, assignsLike(v.Operand)), guard)
+	}
+	if guard == nil {
+		return nil
+	}
+	return guard.Result(0)
+}
+
+// assignsLike selects the statements that assign the field or the local variable that an operand names.
+func assignsLike(read *record.Operand) siteFilter {
+	if !read.IsLocal() {
+		return assigns(read.Name)
+	}
+	return func(s *record.Site) bool {
+		return s.Func == read.Site.Func && !strings.Contains(s.Text, ":=") &&
+			s.Has(func(o *record.Operand) bool { return o.IsWrite() && o.IsLocal() && o.Name == read.Name })
+	}
+}
+
+// dependsOn reports whether a condition read a variable, also in a helper.
+func (b *recordingBuilder) dependsOn(condition *record.Value, r role) bool {
+	for _, v := range flowInto(condition) {
+		if v.Variable != nil && v.Variable.Name == b.roles[r] {
+			return true
+		}
+	}
+	return slices.ContainsFunc(decisive(condition), func(v *record.Value) bool {
+		inner := behind(v)
+		return inner != nil && b.dependsOn(inner, r)
+	})
+}
+
+// conditionText describes how a condition was decided, as in "`a > b` was false (3 > 3)".
+func (b *recordingBuilder) conditionText(condition *record.Value) string {
+	var clauses []string
+	for _, v := range decisive(condition) {
+		text := fmt.Sprintf("`%s` was %s", v.Text, b.recorded.TextOf(v))
+		if slices.Contains([]string{"==", "!=", "<", "<=", ">", ">="}, v.Kind) {
+			side := func(i int) string {
+				if value := v.Ref.Execution().ValueOf(v.Children[i]); value != nil {
+					return cmp.Or(b.recorded.TextOf(value), "…")
+				}
+				return v.Children[i].Text
+			}
+			text += fmt.Sprintf(" (%s %s %s)", side(0), v.Kind, side(1))
+		}
+		clauses = append(clauses, text)
+	}
+	return strings.Join(clauses, " and ")
+}
+
+// addCondition adds a condition. If a helper or an earlier line made the comparison, that line comes first.
+func (q *chainBuilder) addCondition(condition *record.Value) {
+	e := condition.Ref.Execution()
+	if e == nil {
+		return
+	}
+	parts := decisive(condition)
+	if inner := behind(parts[len(parts)-1]); inner != nil && len(inner.Parts()) > 0 {
+		q.addCondition(inner)
+	}
+	q.add(e.Line, q.conditionText(condition))
+}
+
+// addGuard adds the nearest guard of a line that depends on a variable, and reports whether there is one.
+func (q *chainBuilder) addGuard(e *record.Execution, r role) bool {
+	for _, guard := range guardsOf(e) {
+		if q.dependsOn(guard.Result(0), r) {
+			q.addCondition(guard.Result(0))
+			return true
+		}
+	}
+	return false
+}
+
+// addBlocker adds the condition that kept a target from running, and reports whether there is one.
+func (q *chainBuilder) addBlocker(ran []*record.Execution, target siteFilter) bool {
+	e := blocker(ran, target)
+	if e != nil {
+		q.addCondition(e.Result(0))
+	}
+	return e != nil
+}

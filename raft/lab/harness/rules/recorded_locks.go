@@ -1,0 +1,82 @@
+package rules
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/record"
+)
+
+func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
+	for _, lock := range blocked {
+		b.Locks = slices.Concat(b.Locks, b.holderOf(lock), b.waitersOf(lock))
+	}
+}
+
+// holderOf says where a lock was taken, and what its holder has done since. The second remark has the line that the
+// student should look at first.
+func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
+	taken, now := lock.Taken, lock.Holder
+	if name := strings.ToLower(taken.Name()); taken.Caller != nil && (strings.HasPrefix(name, "lock") ||
+		strings.HasPrefix(name, "rlock") || strings.HasPrefix(name, "acquire")) { // the student's wrapper around Lock
+		taken = callerOf(taken)
+	}
+	took := b.remark(taken, lock.Since, "took the lock")
+	if lock.Returned {
+		return []Remark{took, b.remark(now, now.Step.At, "returned without unlocking it")}
+	}
+	text := "is blocked here while it holds the lock"
+	if lock.Twice {
+		text = "waits for the lock that it already holds"
+	} else if lock.Locking {
+		text = "waits for another lock while it holds this one"
+	}
+	blocked := b.remark(now, now.Step.At, text)
+	for call := now; call.Caller != nil && now.Func != taken.Func; call = callerOf(call) {
+		if call.Caller.Func == taken.Func {
+			calls := b.remark(callerOf(call), now.Step.At, "holds the lock and calls "+shortName(call.Func))
+			return []Remark{took, calls, blocked}
+		}
+	}
+	return []Remark{took, blocked}
+}
+
+// summaryOf describes a blocked lock. code is the line to look at.
+func summaryOf(lock record.Blockage, code *Code) string {
+	function, line := shortName(code.Func), fmt.Sprintf("%s:%d", path.Base(code.File), code.Line)
+	text := fmt.Sprintf("%s holds the lock while it is blocked at %s", function, line)
+	switch again := shortName(lock.Holder.Func); {
+	case lock.Returned:
+		text = fmt.Sprintf("%s returned at %s without unlocking", function, line)
+	case lock.Twice && again != function:
+		text = fmt.Sprintf("%s holds the lock and calls %s at %s, which locks it again", function, again, line)
+	case lock.Twice:
+		text = fmt.Sprintf("%s takes a lock at %s that it already holds", function, line)
+	}
+	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
+}
+
+func callerOf(line record.Line) record.Line {
+	caller := record.Line{Stack: line.Caller, Step: line.Step}
+	if e := line.Execution(); e != nil {
+		caller.ID = e.CalledBy
+	}
+	return caller
+}
+
+// waitersOf returns one remark for each line at which other goroutines wait for a lock.
+func (b *recordingBuilder) waitersOf(lock record.Blockage) (all []Remark) {
+	for i, line := range lock.Waiters {
+		same := func(other *record.Stack) bool { return other.Site == line.Site }
+		if slices.IndexFunc(lock.Waiters, same) < i {
+			continue
+		}
+		n := len(slices.DeleteFunc(slices.Clone(lock.Waiters), func(other *record.Stack) bool { return !same(other) }))
+		text := fmt.Sprintf("has %s waiting for the lock", plural(n, "goroutine"))
+		all = append(all, Remark{At: milliseconds(b.recorded.Time()), Server: b.nameOf(lock.Server), Text: text,
+			Code: codeAt(line.Site)})
+	}
+	return all
+}
