@@ -109,6 +109,9 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		return false, err
 	}
 	report.Race = o.race
+	if o.recorder != nil && len(o.recorder.done) > 0 && !input.FindLink(dir, "work").Has("work") {
+		fmt.Fprintf(stdout, debugInPage, shellWord(dir))
+	}
 	switch {
 	case o.asJSON:
 		report.UseCommonNames()

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"tabraft/raft/lab/harness/toolchain"
@@ -15,6 +16,11 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 )
+
+// debugInPage follows the reports of recorded failures.
+const debugInPage = `To step through a failure and ask why a value is what it is: tabraft lab serve %s
+Run the test of the same name there. The page has the lab's own tests and other runs, so it may take "Many seeds".
+`
 
 // A recorder replays failed runs in an instrumented program, so that their reports show the student's own variables.
 type recorder struct {
@@ -51,6 +57,10 @@ func (rec *recorder) record(ctx context.Context, r suite.Result) {
 		rec.done[cause] = true
 		fmt.Fprintf(rec.progress, "replaying %s with seed %d to record your variables\n", r.Test, r.Seed)
 		rec.replay.Record(ctx, r)
+		if t := f.Timeline; f.Finding != nil && t != nil && t.Recording != nil {
+			// Without a recording, the next report would present the same guess as the cause.
+			rec.done[cause] = !slices.Contains(t.Recording.Unconfirmed, f.Finding.Rule)
+		}
 	}
 }
 

@@ -172,9 +172,6 @@ func debugFailure(t *testing.T, tb *tab) {
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
 	tb.click(panel + " .toolbar input")
-	tb.press("c")
-	tb.press("c") // the key closes the code pane, and is not typed into it
-	waitTrue(t, tb, "the code to close", spreadTimeout, `!document.querySelector("main[data-code]")`)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
 		`/^(Still fails|Now passes) /.test(document.querySelector("`+panel+` h3").textContent)`)

@@ -4,7 +4,6 @@ import { mock, test } from "node:test";
 import { servePlan } from "../ui/disclosure";
 import type { Precompiled } from "./compile/builds";
 import { Model } from "./model";
-import { relevantTests } from "./results/relevant-tests";
 import type { Problem, SourceFile } from "./editor/source";
 import type { StoredResult } from "./run/test-runs";
 import { writeArchive } from "./workspace/work";
@@ -210,20 +209,6 @@ test("types are checked after a pause in typing", async () => {
   mock.timers.tick(300);
   await settle();
   assert.deepEqual([model.builds.problems.length, model.builds.status, compiled.length], [1, "1 compile error", 0]);
-});
-
-test("beside a gap, only its test, the selected test and failed tests are listed", async () => {
-  const { model } = setUp(({ test }) => (test === "Third2B" ? failed("not-committed") : { verdict: "passed" }));
-  const listed = () => relevantTests(model).map(({ test }) => test.name);
-  model.gaps.go(1);
-  assert.deepEqual(listed(), ["First"]);
-  await model.runs.runAll(1);
-  model.runs.select(undefined);
-  assert.deepEqual(listed(), ["First", "Third"]);
-  model.runs.select(model.runs.find("Second"));
-  assert.deepEqual(listed(), ["Second", "First", "Third"]);
-  model.runs.choose("B");
-  assert.deepEqual(listed(), ["Third"]);
 });
 
 test("a gap is solved if it was edited, its test passes, and no failure implicates it", async () => {

@@ -21,6 +21,8 @@ import type { Model } from "./model";
 import { guidedServices, nextService } from "./gaps/services";
 import { recordProgress } from "./gaps/progress";
 import type { Reader } from "./workspace/reader";
+import { editorMarks } from "./results/editor-marks";
+import { chainPane, linePane } from "./results/line-panes";
 import { TestPanel } from "./results/test-panel";
 
 export { cores } from "./results/test-runner";
@@ -31,9 +33,6 @@ customElements.define("safari-note", SafariNote);
 customElements.define("lab-test", TestPanel);
 customElements.define("lab-tests", TestRunner);
 customElements.define("code-editor", CodeEditor);
-
-/** On a screen this wide, the debugger opens with the editor beside it. */
-const wideScreen = "(min-width: 1800px)";
 
 export function drawPage(
   model: Model,
@@ -46,6 +45,7 @@ export function drawPage(
     bench = document.createElement("lab-tests") as TestRunner;
   const figure = new Figure2Checklist(model.runs),
     workspace = new Workspace(model, lab, editor, reader);
+  editor.extensionFor = editorMarks(model.debug.stepper, model.files);
   editor.init(
     model.files,
     guidedServices(lab.services).map(({ folder }) => folder),
@@ -62,7 +62,9 @@ export function drawPage(
       "section",
       { class: "write", "aria-label": "Your Raft" },
       gapPath(model, (folder) => void workspace.openService(folder)),
+      chainPane(model.debug.stepper),
       editor,
+      linePane(model.debug.stepper),
       compilerLine(model, editor),
       sincePassed(workspace),
       figure.element,
@@ -123,11 +125,9 @@ export function drawPage(
 
 /** Switches the layout between the normal view (editor and tests) and the debugger. */
 function followDebugMode(main: HTMLElement, editor: CodeEditor, { debug, runs }: Model): void {
-  debug.showsCode = matchMedia(wideScreen).matches;
   const draw = () => {
     const closed = main.hasAttribute("data-debug") && !debug.active;
     set(main, "data-debug", debug.active);
-    set(main, "data-code", debug.showsCode);
     if (closed) editor.focus();
   };
   for (const emitter of [debug.changed, runs.changed]) emitter.on(draw);

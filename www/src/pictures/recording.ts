@@ -15,6 +15,39 @@ export interface Remark {
   server: string;
   text: string;
   code?: Code;
+  /** The ID of the execution. */
+  line?: number;
+}
+
+/** A statement. `end` is its last line, and `count` is how often it ran. */
+export interface Site extends Code {
+  end: number;
+  count: number;
+}
+
+/** One execution of a statement. It refers to others by their IDs, which may be missing from the recording. */
+export interface Line {
+  id: number;
+  site: number;
+  at: number;
+  server: string;
+  /** Identifies the lines that one goroutine ran without blocking. */
+  step: number;
+  /** The call, go statement or RPC that led here, and the last condition that could have prevented it. */
+  caller?: number;
+  guard?: number;
+  values?: Value[];
+}
+
+/** The value of an operand in one execution. */
+export interface Value {
+  operand: number;
+  text: string;
+  /** The execution that produced the value, and the line within its statement. */
+  from?: number;
+  fromLine?: number;
+  /** The conditions that have skipped an assignment of the variable since then. */
+  skipped?: number[];
 }
 
 /** A variable of the struct `type` on the server with the given name. */
@@ -23,18 +56,20 @@ export interface Variable {
   type: string;
   name: string;
   ofRaft?: boolean;
+  role?: "log" | "constant";
 }
 
-/**
- * A change of a variable. `stack` holds indexes into Recording.sites: the statement that made the change, followed by
- * its callers.
- */
+/** A change of a variable. `line` is the execution of `site` that made the change. */
 export interface Write {
   at: number;
   variable: number;
   /** Empty if the variable no longer exists. */
   value: string;
-  stack: number[];
+  site: number;
+  line: number;
+  /** For a log: the term and the length of each run of entries, and the first element's index if it is known. */
+  runs?: [number, number][];
+  first?: number;
   /** True if the variable has earlier writes, and the recording omits them. */
   cut?: boolean;
 }
@@ -45,6 +80,13 @@ export interface Recording {
   /** The writes and decisions that led to the failure. `code` is the line to look at first. */
   chain?: Remark[];
   code?: Code;
+  /** The execution of `code`. */
+  start?: number;
+  /** Where progress stopped, if the test waited in vain. */
+  stall?: string;
+  /** The rules of the guesses that the recording does not support, and the lines for the other findings. */
+  unconfirmed?: string[];
+  places?: Record<string, Code>;
   /** A deadlock in one sentence, and the goroutines that wait. `label` is "Deadlock" or "Blocked". */
   summary?: string;
   label?: string;
@@ -53,11 +95,10 @@ export interface Recording {
   locks?: Remark[];
   /** The group whose servers the timeline shows, if the test has several groups. */
   group?: string;
-  /**
-   * The statements (`sites`) and the variables, to which events and writes refer by index. `end` is a statement's last
-   * line.
-   */
-  sites: (Code & { end: number })[] | null;
+  lines?: Line[] | null;
+  /** The tables to which events, lines and writes refer by index. */
+  sites: Site[] | null;
+  operands?: { text: string; line: number; kind?: "write" | "condition" }[] | null;
   variables: Variable[] | null;
   /** The writes that belong to no event: those before the timeline begins, and those of other groups. */
   writes: Write[] | null;
@@ -66,8 +107,9 @@ export interface Recording {
 /** The code that one goroutine ran without blocking. */
 export interface Ran {
   server: number;
-  /** The statements that ran, in order, as indexes into Recording.sites. */
-  lines: number[];
+  /** The Line.step of these lines, and the last statement in their outermost function. */
+  step: number;
+  site: number;
   writes?: Write[];
   printed?: string[];
   /** The number of the message that this code handled or sent. */

@@ -1,6 +1,5 @@
 // A table of the servers at one moment: role, term, vote, and the log as in Figure 7 of the paper. In a lab, this state
-// is inferred from messages. If the timeline has a recording, the table shows only the logs, because the student's own
-// variables are shown separately.
+// is inferred from messages. Once a run is recorded, log-runs.ts takes its place.
 
 import { h } from "../ui/dom";
 import { ownValue } from "../ui/own";
@@ -31,12 +30,12 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
       "tr",
       { "aria-current": i === server && "true" },
       h("th", { scope: "row" }, timeline.servers[i]!.name),
-      ...(timeline.recording ? [] : stateCells(timeline, now)),
+      ...stateCells(timeline, now),
       ...indexes.map((index) => h("td", { class: "log" }, entryCell(timeline, now, index))),
     ),
   );
   const headings = [
-    ...(timeline.recording ? [] : [heading("role"), heading("term"), heading("vote")]),
+    heading("role"), heading("term"), heading("vote"),
     ...indexes.map((i) => heading(`${i}`, "log")),
   ];
   // The timeline of a long run omits its beginning, and with it the start of each log.
@@ -57,7 +56,7 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
     { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the servers" },
     h(
       "table",
-      { translate: "no", hidden: headings.length === 0 },
+      { translate: "no" },
       h("thead", {}, h("tr", {}, h("td"), ...headings)),
       h("tbody", {}, ...rows),
     ),

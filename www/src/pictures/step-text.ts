@@ -61,7 +61,7 @@ function running({ recording }: Timeline, { ran }: Step): string {
   const names = new Set(
     ran.flatMap(({ writes = [] }) => writes.map(({ variable }) => recording?.variables?.[variable]?.name)),
   );
-  const site = recording?.sites?.[ran[0]?.lines[0] ?? -1];
+  const site = recording?.sites?.[ran[0]?.site ?? -1];
   if (!site || (names.size === 0 && !ran.some(({ printed, remarks }) => printed ?? remarks))) return "";
   const changes = names.size > maxNames ? `${names.size} variables` : [...names].join(", ");
   return `runs ${functionName(site.func)}${changes && ` and changes ${changes}`}`;

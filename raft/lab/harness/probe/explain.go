@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"tabraft/raft/lab/harness/kvsuite/causes"
@@ -82,6 +83,12 @@ func (r *Run) explain(f *suite.Failure) {
 		g = r.cluster.all[len(r.cluster.all)-1] // a test may start several clusters in turn
 	}
 	r.mu.Unlock()
+	// After a restart, only the tester knows which snapshot had been saved.
+	if m := regexp.MustCompile(`expected index (\d+), got (\d+)`).FindStringSubmatch(f.Message); m != nil &&
+		m[2] == strconv.Itoa(last.index) {
+		expected, _ := strconv.Atoi(m[1])
+		last.before = expected - 1
+	}
 	if last.by != nil && (f.Kind == rules.ApplyDiffers || f.Kind == rules.ApplyOrder) {
 		last.by.group.observer.BadApply(last.by.id, f.Kind, last.index, last.before)
 	}

@@ -123,6 +123,9 @@ func Make(args ...any) (made func(raft any)) {
 	if crashes {
 		s.current.crashed = true
 	}
+	if len(snapshot) == 0 { // the server has not saved its snapshot
+		s.snapshot = 0
+	}
 	s.current, l.applied = l, s.snapshot
 	for to, end := range ends {
 		c.links[end] = link{l, to}

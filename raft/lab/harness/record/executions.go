@@ -9,7 +9,7 @@ import (
 
 const (
 	// maxKept is the number of executions that a recording keeps, and also the number of values. Each takes 64 bytes.
-	maxKept = 1 << 19
+	maxKept = 1 << 18
 	// maxLookBack limits a search through the earlier statements of a call.
 	maxLookBack = 2000
 	chunkSize   = 1 << 12

@@ -39,6 +39,8 @@ const (
 	// maxMemory is the heap size at which the garbage collector starts. Garbage collection reorders goroutines, so it
 	// must not start earlier in the replay than in the original run.
 	maxMemory = 512 << 20
+	// maxPageMemory replaces maxMemory in a page, which also holds the compiler.
+	maxPageMemory = 256 << 20
 )
 
 // hooks and onWrite are defined in toolchain's patches/virtualtime/7-record.patch.
@@ -57,8 +59,10 @@ var (
 type Recording struct {
 	// Servers has the servers by the label of their goroutines, such as "2", "1 of group 3" or "client 0".
 	Servers map[string]*Server
-	// Panic is the last line of the first goroutine that panicked, or nil.
-	Panic *Line
+	// Panic is the last line of the first goroutine that panicked, or nil. A statement can span several lines, so
+	// PanicLine has the exact one.
+	Panic     *Line
+	PanicLine int
 	// HasPanicked is also set for a panic outside the student's code.
 	HasPanicked bool
 
@@ -126,7 +130,9 @@ func Start() {
 	}
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(-1)
-	debug.SetMemoryLimit(maxMemory)
+	if debug.SetMemoryLimit(maxMemory); runtime.GOARCH == "wasm" {
+		debug.SetMemoryLimit(maxPageMemory)
+	}
 	inspect(&Recording{}, func(r *Recording, _ caller) {
 		r.Servers, r.roots = map[string]*Server{}, map[any]*root{}
 		r.lastWrites, r.variables = map[cell]int32{}, map[cell]*Variable{}
@@ -232,7 +238,11 @@ func BeginStep() (m Mark) {
 func Panicked() {
 	hook(func(r *Recording, g *goroutine) {
 		if r.HasPanicked = true; r.Panic == nil && g.last != nil {
-			r.Panic = &Line{Stack: cmp.Or(panicking(), g.last), Step: g.step}
+			stack, line := panicking()
+			if stack == nil {
+				stack, line = g.last, g.last.Line
+			}
+			r.Panic, r.PanicLine = &Line{Stack: stack, Step: g.step}, line
 			for _, e := range g.step.Executions() {
 				if e.File == r.Panic.File && e.Site.Line == r.Panic.Line {
 					r.Panic.ID = e.ID

@@ -132,9 +132,10 @@ type Stack struct {
 	callees []*Stack
 }
 
-// panicking returns the statements that were running when the calling goroutine panicked, or nil. It reads Go's call
-// stack, because the last recorded statement may be in a function that has since returned, or in a deferred call.
-func panicking() (stack *Stack) {
+// panicking returns the statements that were running when the calling goroutine panicked, or nil, and the exact line.
+// It reads Go's call stack, because the last recorded statement may be in a function that has since returned, or in a
+// deferred call.
+func panicking() (stack *Stack, line int) {
 	var calls [128]uintptr
 	var sites []*Site
 	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls[:])])
@@ -147,12 +148,15 @@ func panicking() (stack *Stack) {
 			return s.Line <= frame.Line && frame.Line <= s.End && path.Base(s.File) == path.Base(frame.File) &&
 				strings.Contains(frame.Function, "."+s.Func)
 		})
+		if sites == nil {
+			line = frame.Line
+		}
 		sites = append(sites, found[max(0, len(found)-1):]...)
 	}
 	for _, site := range slices.Backward(sites) {
 		stack = stackOf(stack, site)
 	}
-	return stack
+	return stack, line
 }
 
 // stackOf returns the stack of a site in a function that was called from caller, which may be nil.

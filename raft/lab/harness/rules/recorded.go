@@ -80,7 +80,7 @@ type RecordedVariable struct {
 	Type   string `json:"type"`
 	Name   string `json:"name"`
 	OfRaft bool   `json:"ofRaft,omitempty"`
-	// Role is "log" for the Raft's log, "commit" for its commitIndex, and "constant" if only Make has set the variable.
+	// Role is "log" for the Raft's log, and "constant" if only Make has set the variable.
 	Role string `json:"role,omitempty"`
 }
 
@@ -134,6 +134,8 @@ type recordingBuilder struct {
 	// logOffset is the index of the log's first element, apart from the snapshot.
 	logOffset   int
 	knowsOffset bool
+
+	stalled *chainBuilder // where progress stopped; empty unless the failure is a stall
 
 	sites     map[*record.Site]int
 	variables map[*record.Variable]int
@@ -316,7 +318,8 @@ func (b *recordingBuilder) insert(t *Timeline, steps []*record.Step, events []ev
 }
 
 func (b *recordingBuilder) ranEvent(s *record.Step, at time.Duration, message uint64) TimelineEvent {
-	e := TimelineEvent{"kind": "ran", "at": milliseconds(at), "server": b.laneOf(s.Server), "step": s.Last.ID}
+	e := TimelineEvent{"kind": "ran", "at": milliseconds(at), "server": b.laneOf(s.Server), "step": s.Last.ID,
+		"site": b.siteIndex(lastOuterLine(s).Site)}
 	var writes []RecordedWrite
 	for _, w := range s.Writes {
 		writes = append(writes, b.write(s.Server, w))
@@ -371,8 +374,6 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 		case !v.OfRaft:
 		case v.Name == b.roles[logVar]:
 			role = "log"
-		case v.Name == b.roles[commitVar]:
-			role = "commit"
 		case !hasChanged(v) && !slices.Contains(b.roles[:], v.Name):
 			role = "constant"
 		}

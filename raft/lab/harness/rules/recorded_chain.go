@@ -32,6 +32,8 @@ type chainBuilder struct {
 
 	chain []Remark
 	stall string
+	// replicates is set if a stall began only after a majority had accepted the entries.
+	replicates bool
 }
 
 // newChain returns an empty chain for a finding, or for the end of the run if f is nil.
@@ -58,6 +60,9 @@ func (b *recordingBuilder) explain(f *Finding) *Finding {
 	if b.failure == "" && f == nil {
 		return nil
 	}
+	if b.stalled = b.newChain(nil); slices.Contains(stalls, b.failure) {
+		b.stalled.explainStall()
+	}
 	b.checkFindings(f)
 	if f != nil && slices.Contains(b.Unconfirmed, f.Rule) {
 		f = nil
@@ -81,12 +86,8 @@ func (b *recordingBuilder) explain(f *Finding) *Finding {
 			b.Rule = f.Rule
 			q.explainFinding(f)
 		}
-		if slices.Contains(stalls, b.failure) {
-			stall := b.newChain(nil)
-			stall.explainStall()
-			if b.Stall = stall.stall; len(q.chain) == 0 {
-				q = stall
-			}
+		if b.Stall = b.stalled.stall; len(q.chain) == 0 {
+			q = b.stalled
 		}
 	}
 	if b.addLocks(blocked); len(q.chain) > 0 {
@@ -153,7 +154,14 @@ func (q *chainBuilder) explainPanic(line record.Line) {
 			q.addStatement(call)
 		}
 	}
-	q.add(line, "panicked")
+	for _, v := range flow { // a restart has restored the snapshot's index, but not lastApplied
+		if w, applied := v.Variable.Before(q.before), q.writes(appliedVar); w != nil && q.isWriteOf(snapshotVar)(w) &&
+			isInMake(w) && len(applied) > 0 && applied[0].Size < w.Size {
+			q.addWrite(w)
+		}
+	}
+	q.chain = append(q.chain, q.remark(line, line.Step.At, "panicked"))
+	q.chain[len(q.chain)-1].Code.Line = q.recorded.PanicLine
 	for _, v := range flow {
 		if v.Variable != nil && v.Name != "me" {
 			q.addWrite(v.Variable.Before(q.before))
@@ -205,13 +213,18 @@ func (q *chainBuilder) addStatement(e *record.Execution) {
 }
 
 func (q *chainBuilder) addLocalGuard(e *record.Execution) {
-	if guard := e.LocalGuard(); guard != nil {
+	if guard := e.LocalGuard(); guard != nil && !excludesSelf(guard) {
 		q.add(guard.Line, q.conditionText(guard.Result(0)))
 	}
 }
 
-// addWrite adds a write, which may be nil. If the write begins the chain, so does the call of a setter that made it, and
-// its guard is added too.
+// excludesSelf reports whether a line is the test with which a loop over the peers leaves out the server itself.
+func excludesSelf(e *record.Execution) bool {
+	return e.IsDecision() && slices.ContainsFunc(e.Result(0).Parts(), func(v *record.Value) bool { return v.Name == "me" })
+}
+
+// addWrite adds a write, which may be nil. If the write begins the chain, so does the call of a setter that made it,
+// and its guard is added too.
 func (q *chainBuilder) addWrite(w *record.Write) {
 	if w == nil {
 		return
@@ -232,7 +245,7 @@ func decider(e *record.Execution) *record.Execution {
 		return s.Has(func(o *record.Operand) bool { return o.IsWrite() && !o.IsLocal() })
 	}
 	if call := e.CalledBy.Execution(); e.Caller != nil && call != nil && e.LocalGuard() == nil &&
-		len(e.InFunction(setsField)) <= 1 {
+		len(e.InFunction(setsField)) <= 1 && e.InFunction(func(s *record.Site) bool { return s.Sends }) == nil {
 		return call
 	}
 	return e

@@ -180,8 +180,9 @@ func (x *lineExporter) addStub(line record.Line) {
 
 func (x *lineExporter) export(e *record.Execution) RecordedLine {
 	line := x.stub(e.Line)
-	if line.Caller = e.CalledBy; e.Guard() != nil {
-		line.Guard = e.Guard().ID
+	line.Caller = e.CalledBy
+	if guard := e.Guard(); guard != nil {
+		line.Guard = guard.ID
 	}
 	for _, v := range e.Values() {
 		text, isOutcome := x.recorded.TextOf(v), e.IsDecision() && v == e.Result(0)

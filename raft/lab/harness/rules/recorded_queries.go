@@ -56,7 +56,7 @@ func queriesOf(rule Rule) []query {
 	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
 		return []query{misreportedLog, decrease(logVar), lastWrite(logVar)}
 	case ConflictKept, StateMachineSafety, EntryWithoutStart:
-		return []query{appliedEntries, applier}
+		return []query{appliedEntries, lastWrite(snapshotVar), applier}
 	case StartIndex:
 		return []query{misplacedEntry, method("Start"), applier}
 	case StartWaits, StartUnwritten:

@@ -31,7 +31,8 @@ func notPersisted(r role) query {
 			return s.InFunction(calls("Encode")) != nil &&
 				s.Has(func(o *record.Operand) bool { return o.Name == shortName(q.roles[r]) })
 		}
-		if record.Sites(encodes) != nil {
+		if record.Sites(encodes) != nil &&
+			slices.ContainsFunc(writes, func(w *record.Write) bool { return w.Initial && w.Previous != nil }) {
 			restoring(q)
 		}
 		saving(q)

@@ -134,7 +134,7 @@ func (q *chainBuilder) explainNoAgreement() {
 			return
 		}
 	}
-	if wanted > 0 && q.isMajority(copies) {
+	if q.replicates = wanted > 0 && q.isMajority(copies); q.replicates {
 		q.explainNotApplied(leader, wanted)
 	}
 }
@@ -234,12 +234,7 @@ func notSent(rpc rpcKind) query {
 		if e != nil {
 			from = max(from, e.at+MaxDelay)
 		}
-		// Leave out the loop's test for the server itself, which always skips one request.
-		ran := slices.DeleteFunc(q.ranBetween(from, q.at), func(e *record.Execution) bool {
-			return e.IsDecision() && slices.ContainsFunc(e.Result(0).Parts(), func(v *record.Value) bool {
-				return v.Variable != nil && v.Name == "me"
-			})
-		})
+		ran := slices.DeleteFunc(q.ranBetween(from, q.at), excludesSelf)
 		if !q.addBlocker(ran, q.sends(rpc)) && e != nil {
 			q.addLoop(e)
 		}
@@ -297,10 +292,16 @@ func notApplied(q *chainBuilder) {
 	applies := func(s *record.Site) bool {
 		return assigns(q.roles[appliedVar])(s) || strings.Contains(s.Text, "ApplyMsg{")
 	}
+	ran := slices.DeleteFunc(q.ranBetween(commit.At, commit.At+reactionTime), func(e *record.Execution) bool {
+		return e.ID < commit.ID
+	})
+	if i := slices.IndexFunc(ran, func(e *record.Execution) bool { return applyMessage(e) != nil }); i >= 0 {
+		q.addStatement(ran[i])
+	}
 	if w := q.valueAt(e.server, appliedVar, endOfRun); w != nil && w.Size >= commit.Size {
 		q.addWrite(w)
 	}
-	q.addBlocker(q.ranBetween(commit.At, commit.At+reactionTime), applies)
+	q.addBlocker(ran, applies)
 	q.addWrite(commit)
 }
 
@@ -330,19 +331,18 @@ func (q *chainBuilder) confirms(f *Finding) bool {
 		return e != nil && e.mark.Step.Last.Execution() != nil && q.resetIn(e.mark.Step) == nil
 	case TimeoutTooShort, SameTimeouts:
 		// Timeouts are not to blame if a voter refuses even the best candidate because of its log.
-		stall := q.newChain(nil)
-		if slices.Contains(stalls, q.failure) {
-			stall.explainStall()
-		}
-		return !slices.ContainsFunc(stall.chain, func(r Remark) bool {
+		return !slices.ContainsFunc(q.stalled.chain, func(r Remark) bool {
 			e := r.Line.Execution()
 			return e != nil && e.IsDecision() && slices.ContainsFunc(decisive(e.Result(0)),
 				func(v *record.Value) bool { return q.dependsOn(v, logVar) })
 		})
+	case ResendsMatched:
+		return !q.stalled.replicates
 	case SlowBackup:
-		return slices.ContainsFunc(q.writes(nextVar), func(w *record.Write) bool { return w.At > f.At-reactionTime })
+		return !q.stalled.replicates &&
+			slices.ContainsFunc(q.writes(nextVar), func(w *record.Write) bool { return w.At > f.At-reactionTime })
 	case NoBackup:
-		return q.roles[nextVar] != ""
+		return !q.stalled.replicates && q.roles[nextVar] != ""
 	}
 	return !slices.Contains(losesEntries, f.Rule) || !q.misreportsLog(q.last(sent))
 }

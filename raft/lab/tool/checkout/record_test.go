@@ -46,6 +46,15 @@ func (rf *Raft) misbehave() {
 
 func in(test string) bool { return strings.Contains(strings.Join(os.Args, ""), test) }
 
+// peek leaves a read lock held, and then another reader comes and goes.
+func (rf *Raft) peek() {
+	rf.mu.RLock()
+	if in("Leaks") {
+		return
+	}
+	rf.mu.RUnlock()
+}
+
 // pause uses a mutex as a semaphore.
 func (rf *Raft) pause() {
 	for !rf.killed() {
@@ -61,6 +70,9 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	tier.Lab(t)
 	const appends = "rf.log = append(rf.log, entries[i:]...)"
 	files := course(t, "").Replace(t,
+		"mu        sync.Mutex", "mu sync.RWMutex",
+		"time.Sleep(tick)", "time.Sleep(tick); rf.peek(); rf.mu.RLock(); rf.mu.RUnlock()",
+		"votes := 1", "if in(\"Refuses\") { args.LastLogIndex-- }; votes := 1",
 		"func Make(", "func MakeRaft(", "= Make(", "= MakeRaft(",
 		"\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo rf.pause()\n",
 		"rf.advanceCommit() // alone", "rf.misbehave(); rf.advanceCommit() // alone",
@@ -78,6 +90,8 @@ func TestCredits(t *testing.T) {
 	c.leader().Start(2)
 	time.Sleep(time.Second)
 }
+func TestLeaks(t *testing.T) { begin(t, ""); time.Sleep(time.Second); t.Fatal("stuck") }
+func TestRefuses(t *testing.T) { begin(t, ""); time.Sleep(5 * time.Second); t.Fatal("expected one leader") }
 func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason") }`
 	run := recorded(t, files)
 	want(t, run("Panics"), suite.Failed, "Code: habits.go:10, in (*Raft).misbehave")
@@ -86,6 +100,9 @@ func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason")
 	if want(t, r, suite.Failed, "What happened"); strings.Contains(r.Text(""), "already holds") {
 		t.Errorf("a semaphore is taken for a deadlock:\n%s", r.Text(""))
 	}
+	want(t, run("Leaks"), suite.Failed, "in (*Raft).peek", "returned without unlocking")
+	want(t, run("Refuses"), suite.Failed, "Stalled:", "`lastIndex >= rf.lastIndex()` was false (-1 >= 0)",
+		"`lastIndex` = -1 came from here")
 	text := run(restart).Text("")
 	if _, after, _ := strings.Cut(text, "saves the state"); !strings.Contains(after, "did not save it in that step") {
 		t.Errorf("the save does not precede the write that it lacks:\n%s", text)

@@ -47,6 +47,36 @@ var hook = func() {}
 
 func Make() *Raft { rf := new(Raft); return rf }
 
+type point struct{ x, y int }
+
+func pair() (a, _ int) { return }
+func sum(a, b int) int { return(a + b) }
+
+func expressions(n uint, m map[string]point, c chan point, rest ...int) (int, int) {
+	var wide int64 = 1<<n + min(1, 2)
+	var array [limit]point
+	var x, y = pair()
+	const size = len(array)
+	p, ok := m["a"]
+	q, open := (<-c)
+	for i, j := 0, size; i < j && ok == open; i, j = i+1, j-1 {
+		array[i].x, rest = m["b"].y, append(rest[:1], rest...)
+	}
+	for _, array[0] = range []point{{x, y}, {x: p.x}} {
+		copy(array[1:], array[:])
+	}
+	if <-c; q == (point{}) {
+		(&array[x]).y += int(wide)
+	}else{ delete(m, "$") }
+	switch z := sum(pair()); {
+	case z > 0, z < -1:
+	}
+	switch z := Role(x); z {
+	case Leader:
+	}
+	return pair()
+}
+
 func (rf *Raft) run(c chan int) int {
 	rf.mu.Lock() // a comment
 	defer rf.mu.Unlock()
@@ -91,12 +121,18 @@ end:
 // recordAPI declares the parts of package record that instrumented code uses.
 const recordAPI = `package record
 type File struct{}
-func NewFile(name, table string) *File
+func NewFile(name, sites, operands string) *File
 func Constant(name string, value any)
-func (*File) Enter(int, any)
+func (*File) Enter(int, any, ...any)
 func (*File) Exit()
 func (*File) Made(any)
-func (*File) At(int)
+func (*File) At(int) bool
+func V[T any](f *File, operand int, root any, value T) T { return value }
+func (*File) Read(int, any, any)
+func (*File) Wrote(int, any) bool
+func (*File) Received(int) bool
+func (*File) Next(int)
+func (*File) Case(int)
 func (*File) Lock(any)
 func (*File) Wait(any)
 func (*File) Locked()
@@ -150,7 +186,7 @@ func TestFileWithSyntaxErrorStaysAsItIs(t *testing.T) {
 // original line numbers, and the recorded positions must follow it.
 func TestSitesFollowLineDirectives(t *testing.T) {
 	const source = "//go:build go1.21\n//line a.go:1:1\npackage raft\nfunc f() {\nprintln()\n}\n"
-	if text := Package(map[string]string{"a.go": source})["a.go"]; !strings.Contains(text, "3 3 f ") {
+	if text := Package(map[string]string{"a.go": source})["a.go"]; !strings.Contains(text, `\n3 3 `) {
 		t.Errorf("println is not in line 3:\n%s", text)
 	}
 }

@@ -6,14 +6,107 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
 )
 
-// replays is the number of a mutant's failed runs that are replayed for table.md.
-const replays = 3
+// styles are harmless changes, which must not affect where a report leads.
+var styles = map[string][]Patch{
+	"names": {{"", "currentTerm", "era"}, {"", "votedFor", "choice"}, {"", "commitIndex", "safe"},
+		{"", "lastApplied", "delivered"}, {"", "nextIndex", "cursor"}, {"", "matchIndex", "stored"},
+		{"", "snapshotIndex", "floor"}, {"", "electionDeadline", "alarm"}, {"", "applyCh", "out"}, {"", "role", "job"},
+		{"", "rf.log", "rf.book"}, {"raft.go", "\tlog   ", "\tbook   "}, {"raft.go", "\tlog: ", "\tbook: "}},
+	"channel": {{"raft.go", "type Raft struct {", "type Raft struct { inbox chan func()"},
+		{"raft.go", "go rf.ticker()", "rf.inbox = make(chan func(), 999); go rf.loop(); go rf.ticker()"},
+		{"", "sendEntries(", "callEntries("},
+		{"leader.go", `ok := rf.peers[peer].Call("Raft.AppendEntries", args, reply)`,
+			`ok := rf.peers[peer].Call("Raft.AppendEntries", args, reply)
+	rf.inbox <- func() { rf.sendEntries(peer, args, reply, ok) }
+}
+func (rf *Raft) loop() { for { select { case f := <-rf.inbox: f(); case <-rf.stop: return } } }
+func (rf *Raft) sendEntries(peer int, args *AppendEntriesArgs, reply *AppendEntriesReply, ok bool) {`}},
+	"readers": {{"raft.go", "sync.Mutex", "sync.RWMutex"},
+		{"raft.go", "(int, bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()",
+			"(int, bool) {\n\trf.mu.RLock()\n\tdefer rf.mu.RUnlock()"}},
+	"term-first": {{"election.go", "changed := rf.observeTerm(args.Term)",
+		"reply.Term = rf.currentTerm; changed := rf.observeTerm(args.Term)"},
+		{"election.go", "\treply.Term = rf.currentTerm\n}", "}"}},
+}
+
+// allStyles lists the styles in an order in which their patches apply.
+var allStyles = []string{"channel", "readers", "term-first", "names"}
+
+// in returns the mutant in those of the styles that do not change the same lines as its bug.
+func (m Mutant) in(t *testing.T, names ...string) Mutant {
+	for _, name := range names {
+		styled := Mutant{Patches: slices.Concat(m.Patches, styles[name])}
+		if _, err := styled.Patch(sources(t)); err == nil {
+			m.Patches = styled.Patches
+		}
+		m.Name += "-" + name
+	}
+	return m
+}
+
+func TestStylesApplyToTheTextbook(t *testing.T) {
+	for _, patches := range styles {
+		_, err := Mutant{Patches: patches}.Patch(sources(t))
+		must.Succeed(t, err)
+	}
+}
+
+func TestSampleLeadsToItsBugsInEachStyle(t *testing.T) {
+	tier.Lab(t)
+	some := slices.DeleteFunc(All(), func(m Mutant) bool {
+		return !slices.Contains([]string{"only-longer-logs-win", "committed-by-all", "applied-by-several-goroutines",
+			"lock-taken-twice"}, m.Name)
+	})
+	if leads, same := countLeads(t, some, slices.Collect(slices.Chunk(allStyles, 1))); min(leads, same) < len(some) {
+		t.Errorf("of %d bugs, %d lead to their function, and %d to the same one in each style", len(some), leads, same)
+	}
+}
+
+// A style changes the run of a seed, and some bugs show in several ways, so a few mutants lead elsewhere.
+func TestMutantsLeadToTheirBugsInAnyStyle(t *testing.T) {
+	tier.Nightly(t)
+	const wantedLeads, wantedSame = 80, 100
+	leads, same := countLeads(t, All(), [][]string{allStyles})
+	if t.Logf("%d lead to their function, and %d to the same one", leads, same); leads < wantedLeads || same < wantedSame {
+		t.Fail()
+	}
+}
+
+// countLeads counts the mutants whose report names the function with the bug first, and those whose report names the
+// same function in each combination of styles.
+func countLeads(t *testing.T, mutants []Mutant, combinations [][]string) (leads, same int) {
+	all := slices.Clone(mutants)
+	for _, m := range mutants {
+		for _, names := range combinations {
+			all = append(all, m.in(t, names...))
+		}
+	}
+	programs := buildRecorded(t, all)
+	for _, m := range mutants {
+		first, report := m.firstPlace(t, programs)
+		if faulty := m.faultyFunctions(t); slices.Contains(faulty, first) {
+			leads++
+		} else {
+			t.Logf("%s leads to %q instead of %v:\n%s", m.Name, first, faulty, report)
+		}
+		if !slices.ContainsFunc(combinations, func(names []string) bool {
+			other, report := m.in(t, names...).firstPlace(t, programs)
+			if other != first {
+				t.Logf("%s leads to %q, but with %v to %q:\n%s", m.Name, first, names, other, report)
+			}
+			return other != first
+		}) {
+			same++
+		}
+	}
+	return leads, same
+}
 
 // buildRecorded compiles mutants that are instrumented with calls to package record.
 func buildRecorded(t *testing.T, mutants []Mutant) map[string]string {
@@ -23,54 +116,24 @@ func buildRecorded(t *testing.T, mutants []Mutant) map[string]string {
 	return programs
 }
 
-// judgeAndReplay is like judge. It also records the first n failed runs, as tabraft lab run does, and counts those
-// whose report names the function with the bug.
-func (m Mutant) judgeAndReplay(t *testing.T, results []builder.Result, recorded map[string]string, n int) outcome {
-	t.Helper()
-	o, faulty := m.judge(results), m.faultyFunctions(t)
+// firstPlace records runs of a mutant until one fails, and returns the function that its report names first.
+func (m Mutant) firstPlace(t *testing.T, recorded map[string]string) (function, report string) {
+	const maxSeeds = 5
 	replay := builder.ReplayIn(func() (string, error) { return recorded[m.Name], nil }, suite.StopAtFinding)
-	for _, r := range results {
-		if r.Failure == nil || o.replayed == n {
+	for seed := range uint64(maxSeeds) {
+		r, err := replay(t.Context(), m.Test, seed+1)
+		if must.Succeed(t, err); r.Failure == nil {
 			continue
 		}
-		replay.Record(t.Context(), r.Result)
-		named := namedFunctions(r.Failure)
-		if len(named) > 3 {
-			t.Errorf("%s: the report names %v", m.Name, named)
+		if code := r.Failure.FirstPlace(); code != nil {
+			function, _, _ = strings.Cut(strings.TrimPrefix(code.Func, "(*Raft)."), ".") // without the names of closures
+		} else if f := r.Failure.Finding; f != nil && f.Certain {
+			t.Errorf("%s: a certain finding has no line", m.Name)
 		}
-		if f := r.Failure.Finding; f != nil && f.Rule == rules.StateMachineSafety && len(named) > 0 {
-			t.Errorf("%s: the report knows only a symptom, but names %v", m.Name, named)
-		}
-		if o.replayed++; slices.ContainsFunc(named, func(name string) bool { return slices.Contains(faulty, name) }) {
-			o.leads++
-		}
-		if r.Failure.Replay == "" {
-			o.exact++
-		}
-		if o.recorded == "" {
-			r.Failure.Trace = ""
-			o.recorded = r.Text("")
-		}
+		r.Failure.Trace = ""
+		return function, r.Text("")
 	}
-	return o
-}
-
-// namedFunctions returns the functions that a report points to.
-func namedFunctions(f *suite.Failure) (names []string) {
-	places := []*rules.Code{f.FirstPlace()}
-	if f.Timeline != nil && f.Timeline.Recording != nil && f.Timeline.Recording.Code == f.FirstPlace() {
-		for _, remark := range f.Timeline.Recording.Chain {
-			places = append(places, remark.Code)
-		}
-	}
-	for _, code := range places {
-		if code != nil {
-			name, _, _ := strings.Cut(strings.TrimPrefix(code.Func, "(*Raft)."), ".") // without the names of closures
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return "", "no run failed"
 }
 
 var (

@@ -30,9 +30,6 @@ const (
 	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
 	// the rule.
 	wantedOpen = 97
-	// wantedLeads is the minimum number of bugs for which the report must name the faulty function. sampleLeads is the
-	// same minimum for TestSample.
-	wantedLeads, sampleLeads = 100, 9
 	// sampleSeeds is the number of seeds in TestSample.
 	sampleSeeds = 3
 	// slow names a test that takes too long to run with many seeds. No mutant depends on it to be detected.
@@ -134,9 +131,6 @@ func TestSample(t *testing.T) {
 	programs, textbook := buildMutants(t, mutants), sources(t)
 	checkPuzzles(t, programs, textbook)
 	checkCoverage(t, programs[Textbook])
-	leads, recorded := 0, buildRecorded(t, slices.DeleteFunc(All(), func(m Mutant) bool {
-		return !slices.Contains(sample, m.Name)
-	}))
 	for _, m := range All() {
 		if !slices.Contains(sample, m.Name) {
 			continue
@@ -145,21 +139,15 @@ func TestSample(t *testing.T) {
 		if m.Seeds > 0 {
 			seeds = 1
 		}
-		o := m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, 1)
+		o := m.judge(run(t, programs[m.Name], only(m.Test), seeds))
 		if o.caught == 0 || o.named == 0 || o.opens < o.named {
 			t.Errorf("%s: caught %d times of %d, named %d times, and opened %d times where it was broken: %s\n%s",
 				m.Name, o.caught, o.runs, o.named, o.opens, o.whyNotOpened, o.report)
-		}
-		if o.leads > 0 {
-			leads++
 		}
 		if m.Seeds == 0 {
 			m.withEmptyKill().checkCause(t, run(t, programs[m.withEmptyKill().Name], only(m.Test), 1))
 		}
 		pass(t, Textbook, run(t, programs[Textbook], only(m.Test), seeds))
-	}
-	if leads < sampleLeads {
-		t.Errorf("the reports of %d bugs of the sample lead to them", leads)
 	}
 }
 
@@ -188,7 +176,7 @@ func pass(t *testing.T, name string, results []builder.Result) {
 // Every mutant is detected about as often as table.md says.
 func TestAll(t *testing.T) {
 	tier.Nightly(t)
-	programs, recorded := buildMutants(t, All()), buildRecorded(t, All())
+	programs := buildMutants(t, All())
 	rows := make([]row, len(All()))
 	judge := func(t *testing.T, i int, m Mutant) {
 		seeds := DefaultSeeds
@@ -198,7 +186,7 @@ func TestAll(t *testing.T) {
 		if *seedsFlag > 0 {
 			seeds = min(seeds, *seedsFlag)
 		}
-		r := m.row(m.judgeAndReplay(t, run(t, programs[m.Name], only(m.Test), seeds), recorded, replays))
+		r := m.row(m.judge(run(t, programs[m.Name], only(m.Test), seeds)))
 		t.Log(r.line(), r.whyNotOpened)
 		if r.caught == 0 {
 			t.Errorf("%s is not caught by %s with %d seeds", m.Name, m.Test, seeds)
@@ -208,23 +196,19 @@ func TestAll(t *testing.T) {
 	t.Run("mutants", func(t *testing.T) {
 		for i, m := range All() {
 			t.Run(m.Name, func(t *testing.T) {
-				t.Parallel() // replays run one at a time, and some mutants wait in real time
+				t.Parallel() // some mutants wait in real time
 				judge(t, i, m)
 			})
 		}
 	})
 	got := table(rows)
 	named, open := got.count(row.isNamed), got.count(row.opensAtViolation)
-	t.Logf("%d mutants: the rule of %d is named, the page of %d opens where it was broken, and that of %d leads to "+
-		"the bug", len(got), named, open, got.count(row.namesFaultyFunc))
+	t.Logf("%d mutants: the rule of %d is named, and the page of %d opens where it was broken", len(got), named, open)
 	if named < wantedNamed {
 		t.Errorf("the reports name the rule of %d bugs only", named)
 	}
 	if open < wantedOpen {
 		t.Errorf("the page opens at the right event for %d bugs only", open)
-	}
-	if leads := got.count(row.namesFaultyFunc); leads < wantedLeads {
-		t.Errorf("the report leads to the bug for %d bugs only", leads)
 	}
 	if *seedsFlag > 0 && !*updateFlag {
 		return // too few runs to compare with table.md
@@ -262,10 +246,11 @@ func TestSome(t *testing.T) {
 			byTest[r.Test] = append(byTest[r.Test], r)
 		}
 		for test, results := range byTest {
-			o := m.judgeAndReplay(t, results, recorded, replays)
-			t.Logf("%s in %s: caught %d of %d, named %d, leads %d of %d, %d exact: %s\n%s",
-				m.Name, test, o.caught, o.runs,
-				o.named, o.leads, o.replayed, o.exact, o.report, o.recorded)
+			o := m.judge(results)
+			t.Logf("%s in %s: caught %d of %d, named %d: %s", m.Name, test, o.caught, o.runs, o.named, o.report)
+		}
+		if m.Test != "" {
+			t.Log(m.firstPlace(t, recorded))
 		}
 	}
 }

@@ -15,13 +15,9 @@ import (
 type outcome struct {
 	runs, caught, named int
 	// opens is the number of runs in which the page opens at the event that broke the rule.
-	opens int
-	// replayed is the number of runs that were replayed and recorded. leads counts the replays whose report names the
-	// faulty function. exact counts the replays that reproduced the original run.
-	replayed, leads, exact int
-	recorded               string // the report of the first replayed run
-	whyNotOpened           string // why the page did not open at the violating event
-	report                 string // from the first run that named the rule, or else the first that detected the bug
+	opens        int
+	whyNotOpened string // why the page did not open at the violating event
+	report       string // from the first run that named the rule, or else the first that detected the bug
 }
 
 // judge counts the runs of a mutant in which the bug was caught, and those in which the report
@@ -94,8 +90,8 @@ func (r row) line() string {
 		report = string(text[:maxReport]) + "..."
 	}
 	cell := strings.NewReplacer("|", "\\|", "\n", " ").Replace
-	return fmt.Sprintf("| %s | %s | %s | %d of %d | %s | %d | %d | %d of %d | %s |", r.name, cell(r.belief), r.test,
-		r.caught, r.runs, rule, r.named, r.opens, r.leads, r.replayed, cell(report))
+	return fmt.Sprintf("| %s | %s | %s | %d of %d | %s | %d | %d | %s |", r.name, cell(r.belief), r.test,
+		r.caught, r.runs, rule, r.named, r.opens, cell(report))
 }
 
 // table has the rows of table.md.
@@ -112,8 +108,6 @@ func (t table) count(is func(row) bool) int {
 	return n
 }
 
-func (r row) namesFaultyFunc() bool { return 2*r.leads > r.replayed }
-
 func (t table) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `# Mutants, and what the suite reports
@@ -124,13 +118,10 @@ There are %d mutants. For %d of them, most runs that detect the mutant report th
 The rule "none" marks a bug that violates no rule of Raft; its report describes the symptom.
 
 For %d mutants, the lab's page opens at the event that violated the rule, on the offending server (column "opens").
-For %d, the function with the bug is among the at most three that the report names, in most of the first few failed
-runs, which are replayed and recorded (column "leads"). A caller does not count. If the bug is a constant, the functions
-that use it count.
 
-| bug | what the student thought | test | caught | rule | named | opens | leads | what the report said |
-|---|---|---|---|---|---|---|---|---|
-`, len(t), t.count(row.isNamed), t.count(row.opensAtViolation), t.count(row.namesFaultyFunc))
+| bug | what the student thought | test | caught | rule | named | opens | what the report said |
+|---|---|---|---|---|---|---|---|
+`, len(t), t.count(row.isNamed), t.count(row.opensAtViolation))
 	for _, r := range t {
 		b.WriteString(r.line() + "\n")
 	}
@@ -142,7 +133,7 @@ func readTable(text string) (table, error) {
 	var t table
 	for line := range strings.SplitSeq(text, "\n") {
 		cells := strings.Split(strings.ReplaceAll(line, `\|`, ""), "|")
-		if len(cells) != 11 || strings.HasPrefix(cells[1], "-") || strings.TrimSpace(cells[1]) == "bug" {
+		if len(cells) != 10 || strings.HasPrefix(cells[1], "-") || strings.TrimSpace(cells[1]) == "bug" {
 			continue
 		}
 		for i := range cells {
@@ -160,7 +151,6 @@ func readTable(text string) (table, error) {
 		}
 		r.named = named
 		r.opens, _ = strconv.Atoi(cells[7])
-		fmt.Sscanf(cells[8], "%d of %d", &r.leads, &r.replayed)
 		t = append(t, r)
 	}
 	return t, nil

@@ -46,6 +46,8 @@ export class CodeEditor extends HTMLElement implements Commands {
   /** Emitted for each edit of the open file. */
   readonly typed = new Emitter();
   language!: Language;
+  /** Returns a further extension for the file with the given name. */
+  extensionFor: (name: string) => cm.Extension = () => [];
   #files!: Files;
   #search!: SearchPanel;
   #parts: readonly string[] = [];
@@ -362,6 +364,7 @@ export class CodeEditor extends HTMLElement implements Commands {
       this.readOnly ? [] : [completion(this.language, file.name), signatureHelp(this.language, file.name)],
       hover(this.language, file.name),
       keys(this),
+      this.extensionFor(file.name),
       cm.EditorView.contentAttributes.of({
         "aria-label": label,
         tabindex: "0",

@@ -1,4 +1,4 @@
-// Decides when the debugger takes the whole window, and whether the editor stays beside it.
+// Decides when the debugger takes the place of the tests beside the editor.
 
 import { Emitter } from "../../ui/emitter";
 import type { Files } from "../editor/files";
@@ -6,10 +6,10 @@ import type { Gaps } from "../gaps/gaps";
 import type { Runs } from "../run/runs";
 import type { TestRuns } from "../run/test-runs";
 import { isClean } from "../run/program";
+import { Stepper } from "./stepper";
 
 export class DebugMode {
-  /** True if the editor is shown beside the debugger. */
-  showsCode = false;
+  readonly stepper = new Stepper();
   readonly changed = new Emitter();
   #requested = false;
   /** True while a run is being reproduced for the debugger. */
@@ -30,10 +30,12 @@ export class DebugMode {
       if (!test.filesChanged && !gaps.wrong && !(gap && gaps.isOpen(gap))) this.open();
     });
     runs.changed.on(() => {
-      if (!this.active) this.#requested = false;
+      if (this.active) return;
+      this.#requested = false;
+      this.stepper.load();
     });
-    files.revealed.on(() => {
-      if (this.active) this.showCode(true);
+    files.changed.on(() => {
+      if (runs.selected?.filesChanged) this.stepper.load(); // the recorded line numbers no longer hold
     });
   }
 
@@ -48,11 +50,6 @@ export class DebugMode {
 
   close(): void {
     this.#requested = this.#reproducing = false;
-    this.#emit();
-  }
-
-  showCode(show: boolean): void {
-    this.showsCode = show;
     this.#emit();
   }
 

@@ -3,29 +3,27 @@
 
 import { button, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import { placeText, type Code, type Remark } from "../../pictures/recording";
+import { logTable } from "../../pictures/log-runs";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";
 import { isNotable, stepAt, type Message, type Step } from "../../pictures/steps";
-import { seconds, type Timeline } from "../../pictures/timeline";
+import { placeAt, seconds, type Timeline } from "../../pictures/timeline";
 import { legend, Trace } from "../../pictures/trace";
 import { sameStep } from "../../pictures/trace-rows";
 import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
 import { hasProblem, type Outcome } from "../run/program";
-import { CodePane, executionOf, ranIn, type Execution } from "./code-pane";
-import { analyze, appliedIndex, compare, remarksOf, withoutOccasion, type Analysis } from "./evidence";
+import { keyButton, withArrowKeys } from "./controls";
+import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";
-import type { LastWrite } from "./writes";
+import type { Position, Stepper } from "./stepper";
+import { histories, type LastWrite } from "./writes";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;
 /** The "All steps" checkbox unfolds at most this many steps at the end of the run. */
 const allStepsLimit = 1000;
-
-const ranTitle = "The lines that ran in this step (▸)";
-const nothingRan: Execution = { lines: [], writes: [] };
 
 export class Debugger {
   #trace = new Trace((step) => this.#inspect(step));
@@ -76,16 +74,12 @@ export class Debugger {
   #stateTitle = h("h4");
   #replayNote = h("p", { class: "note", role: "status" });
   #variables = new VariablesPane((last, name) => this.#goToWrite(last, name));
-  #state = h("div");
+  #state = h("div", { class: "logs" });
   #shards = new ShardBand();
   #shardsNote = h("p", { class: "note" }, "The group that serves each shard, inferred from replies.");
-  #chain = h("section", { class: "chain" });
-  #code: CodePane;
   readonly inspector = h(
     "div",
     { class: "step" },
-    this.#chain,
-    this.#messageSection,
     h(
       "section",
       {},
@@ -93,11 +87,14 @@ export class Debugger {
       this.#replayNote,
       this.#shards.element,
       this.#shardsNote,
-      this.#variables.element,
-      this.#state,
+      h("div", { class: "recorded" }, this.#state, this.#variables.element),
     ),
+    this.#messageSection,
   );
 
+  #stepper: Stepper;
+  /** True while the trace follows the stepper, or the stepper the trace. */
+  #syncing = false;
   /** The outcomes on display: the current run, and its "what if" run if there is one. */
   #drawn: (Outcome | undefined)[] = [];
   /** The timeline on display. An outcome gets a new timeline when the replay that records variables finishes. */
@@ -113,8 +110,8 @@ export class Debugger {
     readonly investigation: Investigation,
     readonly model: Pick<Model, "files" | "debug">,
   ) {
-    this.#code = new CodePane(model.files);
-    this.timeline.append(this.#code.element);
+    this.#stepper = model.debug.stepper;
+    this.#stepper.moved.on((position) => this.#follow(position));
     this.#allSteps.addEventListener("change", () => this.#showRun());
   }
 
@@ -156,9 +153,11 @@ export class Debugger {
     );
     say(this.#replayNote, this.investigation.recording ? "Recording your variables…" : (outcome?.replay ?? ""));
     // The recorded line numbers are valid only for the files as they were in the run.
-    this.#code.element.hidden = test.filesChanged || other !== undefined;
+    const recording = test.filesChanged ? undefined : outcome?.story?.recording;
+    const isLoaded = recording === this.#stepper.recording;
+    this.#stepper.load(recording, recording && remarksOf(outcome!.story!, outcome!.finding?.rule));
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
-    if (!outcome || (isSameRun && outcome.story === this.#timeline)) return;
+    if (!outcome || (isSameRun && outcome.story === this.#timeline && (isLoaded || !recording))) return;
     const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;
     [this.#drawn, this.#timeline] = [[outcome, other], outcome.story];
     this.#showRun();
@@ -172,14 +171,23 @@ export class Debugger {
     const analysis = (this.#analysis = analyze(outcome!));
     if (this.#allSteps.checked)
       for (const step of analysis.steps.filter(isNotable).slice(-allStepsLimit)) analysis.visible.add(step);
-    this.#drawChain(analysis.timeline, outcome!);
     const change = this.investigation.whatIf?.variant.changes.at(-1);
     this.#tracks = other && change ? compare(outcome!, other, change) : [analysis];
     this.#toFault.hidden = !this.#tracks.some(({ fault }) => fault);
     this.#trace.show(this.#tracks);
     const ending = [...(this.#tracks[1]?.tags ?? [])].find(([, { kind }]) => kind === "fault" || kind === "passed");
     if (ending) this.#trace.select(ending[0]); // scrolls far enough to show how the "what if" run ends
+    this.#syncing = this.#stepper.chain.length > 0;
     this.goToFault();
+    this.#syncing = false;
+    if (!other && !this.#stepper.position) this.goToStart();
+  }
+
+  /** Shows the line to look at first, and reports whether the recording has one. */
+  goToStart(): boolean {
+    const { recording, chain } = this.#stepper;
+    if (chain.length > 0) this.#stepper.go(recording!.start, recording!.code);
+    return chain.length > 0;
   }
 
   goToFault(): void {
@@ -219,87 +227,66 @@ export class Debugger {
       say(this.#messageFields, messageFields(message));
     }
     const request = message?.reply ? message.sentIn.received : message;
-    const named = request?.type === "AppendEntries" ? request.index : undefined;
-    const index = appliedIndex(timeline.events, step) ?? named;
-    const { finding, kind, code } = this.#drawn[0]!;
+    const index = appliedIndex(timeline.events, step) ?? request?.index;
+    const { kind } = this.#drawn[0]!;
     say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}`);
     this.#shards.draw(timeline.shards, step.at);
     this.#shardsNote.hidden = this.#shards.element.hidden;
     this.#variables.draw(timeline, step, kind === undefined);
-    const inferred = stateTable(timeline, step.end, { columns: logColumns, index, server: step.lane });
-    this.#state.replaceChildren(inferred.querySelector("table")!.hidden ? "" : inferred);
-    if (!timeline.recording) return this.#showCode(code ? "The line that revealed the failure" : "", nothingRan, code);
+    this.#state.replaceChildren(this.#logs(timeline, step, index));
+    if (this.#syncing || !this.#stepper.recording) return;
+    this.#syncing = true;
+    this.#enter(step);
+    this.#syncing = false;
+  }
 
-    const ran = ranIn(timeline, step);
-    const execution = executionOf(ran);
-    const remarks = ran.flatMap(({ remarks = [] }) =>
-      remarks.flatMap((i) => remarksOf(timeline, finding?.rule)[i]?.code ?? []),
+  /** Draws the recorded logs or, if there are none, the state that the messages imply. */
+  #logs(timeline: Timeline, { at, end, lane: server }: Step, index: number | undefined): HTMLElement | string {
+    const logs = new Map(
+      [...histories(timeline, end, at)].flatMap(([i, history]) => {
+        const { role, server } = timeline.recording!.variables![i]!;
+        return role === "log" ? [[server, history.map(({ write }) => write)] as const] : [];
+      }),
     );
-    const focus =
-      remarks.find(({ file, line }) => file === code?.file && line === code.line) ??
-      remarks[0] ??
-      timeline.recording.sites?.[execution.writes[0]?.stack[0] ?? execution.lines[0] ?? -1];
-    this.#showCode(ran.length > 0 ? ranTitle : "None of your code was recorded in this step", execution, focus);
+    if (!timeline.recording) return stateTable(timeline, end, { columns: logColumns, index, server });
+    if (logs.size === 0) return "";
+    const onSelect = (write: LastWrite["write"], entry?: number) =>
+      this.#goToWrite({ write, orEarlier: entry !== undefined && write.cut === true }, `entry ${entry}`);
+    return withArrowKeys(logTable(timeline, end, { logs, index, server, onSelect }));
   }
 
-  #showCode(title: string, execution: Execution, focus: Code | undefined, callers: Code[] = []): void {
-    const { files, debug } = this.model;
-    this.#code.draw(title, this.#timeline?.recording, execution, focus, callers);
-    const isEditing = this.investigation.test.filesChanged || document.activeElement?.closest("code-editor");
-    if (focus && debug.showsCode && !isEditing) files.show({ ...focus, quiet: true });
+  /** Moves the stepper to a step's line in the chain, to its first write, or else to its first line. */
+  #enter({ ran }: Step): void {
+    const stepper = this.#stepper;
+    const lines = ran.flatMap(({ step }) => stepper.linesOf(step)).map(({ id }) => id);
+    const writes = ran.flatMap(({ writes = [] }) => writes);
+    const notable = [stepper.recording!.start, ...[...stepper.chain, ...writes].map(({ line }) => line), lines[0]];
+    const id = notable.find((id) => lines.includes(id!));
+    if (id) stepper.go(id);
+    else stepper.tell("The recording has no lines for this step.", true);
   }
 
-  /** Selects the step that contains the event with index `place`, and shows the line `code` in the code pane. */
-  #goTo(place: number, code: Code | undefined, title = ranTitle, callers: Code[] = []): void {
-    const step = stepAt(this.#analysis!.steps, place)!;
-    this.#trace.select(step);
-    this.#showCode(title, executionOf(step.ran), code, callers);
+  /** Shows the stepper's position in the editor, and selects its step in the trace. */
+  #follow({ line, code }: Position): void {
+    if (!this.#timeline || this.#timeline.recording !== this.#stepper.recording) return; // another test is shown
+    this.model.files.show({ ...code, quiet: true });
+    if (this.#syncing || !line || this.#tracks.length > 1) return;
+    const { events, end } = this.#timeline;
+    const place = events.findIndex((event) => event.kind === "ran" && event.step === line.step);
+    const step = stepAt(this.#analysis!.steps, place >= 0 ? place : placeAt(this.#timeline, line.at) - 1);
+    if (!step || (place < 0 && line.at > end)) return this.#stepper.tell("This line ran outside the trace's time.");
+    this.#syncing = true;
+    if (step !== this.#selected) this.#trace.select(step);
+    this.#syncing = false;
+  }
+
+  #goToWrite({ write, orEarlier }: LastWrite, name: string): void {
+    if (orEarlier) this.#stepper.tell(`The last change of ${name} was at ${seconds(write.at)} or earlier.`);
+    else this.#stepper.go(write.line, this.#stepper.recording?.sites?.[write.site]);
     this.focus();
+    // On a phone, the code is far below the variables.
+    document.querySelector(".current-line")?.scrollIntoView({ block: "nearest" });
   }
-
-  #goToWrite({ write, place, orEarlier }: LastWrite, name: string): void {
-    const [code, ...callers] = write.stack.flatMap((site) => this.#timeline!.recording!.sites?.[site] ?? []);
-    const when = seconds(write.at);
-    if (place !== undefined) this.#goTo(place, code, `The last change of ${name}`, callers);
-    else if (orEarlier) this.#showCode(`The last change of ${name} was at ${when} or earlier`, nothingRan, undefined);
-    else {
-      const title = `The last change of ${name}, at ${when}, outside this trace`;
-      this.#showCode(title, { lines: write.stack, writes: [write] }, code, callers);
-    }
-    // On a phone, the code pane is far above the variables.
-    this.#code.element.scrollIntoView({ block: "nearest" });
-  }
-
-  /** Lists the recorded chain of writes, and the goroutines that wait for a lock. */
-  #drawChain(timeline: Timeline, { finding }: Outcome): void {
-    const chain = remarksOf(timeline, finding?.rule);
-    const { summary, waiters, locks } = timeline.recording ?? {};
-    const when = (remark?: Remark) => remark?.server && `${seconds(remark.at)}, ${remark.server}`;
-    const item = (remark: Remark, i: number, all: readonly Remark[]) => {
-      const { server, text, code } = remark;
-      const place = timeline.events.findIndex((e) => e.kind === "ran" && e.remarks?.includes(chain.indexOf(remark)));
-      const go = () => (place >= 0 ? this.#goTo(place, code) : this.#showCode(`${server} ${text}`, nothingRan, code));
-      const time = h("span", { class: "note" }, when(remark) === when(all[i - 1]) ? "" : (when(remark) ?? ""));
-      // The label includes the function's name only for a deadlock. Otherwise the name in the code pane is enough.
-      const label = code && (summary ? placeText(code) : `${code.file}:${code.line}`);
-      const link = label ? button(label, go, { title: placeText(code!) }) : "";
-      return h("li", {}, time, h("span", {}, link, ` ${withoutOccasion(text)}`));
-    };
-    const list = (title: string, remarks: readonly Remark[] = []) =>
-      remarks.length > 0 ? [h("h4", {}, title), h("ol", {}, ...remarks.map(item))] : [];
-    this.#chain.replaceChildren(
-      ...list(summary ? "Who holds the lock" : "What led to the failure", chain),
-      ...list("Who waits", waiters),
-      ...list(summary ? "Other locks" : "Locks", locks),
-    );
-  }
-}
-
-/** Returns a button that shows its keyboard shortcut. test-panel.ts handles the keys. */
-export function keyButton(label: string, key: string, action: () => void): HTMLButtonElement {
-  const element = button(label, action, { "aria-keyshortcuts": key === "Esc" ? "Escape" : key });
-  element.append(h("kbd", { "aria-hidden": "true" }, key));
-  return element;
 }
 
 function duration({ story: timeline }: Outcome): string {

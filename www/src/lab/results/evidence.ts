@@ -46,24 +46,23 @@ export function analyze({
   // In a service's test, the fault is not the last step of the proof: the wrong reply that reveals it comes later.
   const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
-  const chain = chainOf(timeline!, steps, finding?.rule);
-  const fault = cause ?? proof.at(-1) ?? [...chain.keys()].at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
+  const chain = remarksOf(timeline!, finding?.rule).length > 0 ? steps.filter(({ ran }) => ran.some(({ remarks }) => remarks)) : [];
+  const fault = cause ?? proof.at(-1) ?? chain.at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
   const decisive = deliveryOf(steps, broken?.decisive)?.received ?? fault.received;
   const causes = [...evidence, ...(decisive ? [decisive.receivedIn!] : [])].flatMap(causalChain);
-  const recorded = [...chain.keys()].flatMap(causalChain);
+  const recorded = chain.flatMap(causalChain);
   const lanes = causes.flatMap(({ lane }) => lane ?? []);
   if (new Set(lanes).size < 2) lanes.push(...(broken?.involved ?? []));
   const isInvolved = involvedIn(new Set(proof.length > 0 ? lanes : []));
   const notable = before.filter((step) => !step.routine && isInvolved(step));
   const relevant = cause ? notable.filter(({ major }) => major) : notable;
   const context = proof.length > 0 ? contextOf(relevant, [...causes, ...recorded], fault) : notable.slice(-lastSteps);
-  const tags = new Map<Step, Tag>(evidence.map((step) => [step, { kind: "evidence", text: "Evidence" }]));
-  for (const step of chain.keys()) tags.set(step, { kind: "evidence", text: "Evidence", detail: chain.get(step)! });
+  const tags = new Map<Step, Tag>([...evidence, ...chain].map((step) => [step, { kind: "evidence", text: "Evidence" }]));
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
-  tags.set(fault, { kind: "fault", text, detail: chain.get(fault) ?? (request ? messageFields(request) : "") });
+  tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
   const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(timeline!, before, fault), fault]);
   return { timeline: timeline!, steps, visible, tags, fault, ...(decisive && { decisive }) };
 }
@@ -71,21 +70,6 @@ export function analyze({
 /** Returns the recorded chain of writes, if it explains the given rule. */
 export function remarksOf({ recording }: Timeline, rule: string | undefined): Remark[] {
   return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
-}
-
-/** Removes the clause "while handling ..." from a remark. */
-export function withoutOccasion(text: string): string {
-  return text.replace(/ while handling [^,]*/, "");
-}
-
-/** Returns the steps in the recorded chain, each with its remarks as lines of text. */
-function chainOf(timeline: Timeline, steps: readonly Step[], rule: string | undefined): Map<Step, string> {
-  const all = remarksOf(timeline, rule);
-  const text = ({ code, text }: Remark) => `${code?.file}:${code?.line} ${withoutOccasion(text)}`;
-  const remarks = ({ ran }: Step) => ran.flatMap(({ remarks = [] }) => remarks.flatMap((i) => all[i] ?? []));
-  return new Map(
-    steps.flatMap((step) => (remarks(step).length > 0 ? [[step, remarks(step).map(text).join("\n")]] : [])),
-  );
 }
 
 /**

@@ -1,6 +1,7 @@
 // The inspector's sections about a whole run: its other findings, its report and its output.
 
 import { drawOnce, h, say } from "../../ui/dom";
+import { placeText, type Code } from "../../pictures/recording";
 import { seconds } from "../../pictures/timeline";
 import { hasProblem, type Outcome } from "../run/program";
 import { sentences } from "./verdict";
@@ -22,14 +23,15 @@ export class RunDetails {
   }
 
   draw({ line, report, output, also = [], ...run }: Outcome): void {
-    drawOnce(this.findings, also, () => [
+    const places = run.story?.recording?.places ?? {};
+    drawOnce(this.findings, [also, places], () => [
       findingList(
         "Also connected to this failure",
-        also.filter(({ unrelated }) => !unrelated),
+        also.filter(({ unrelated }) => !unrelated), places,
       ),
       findingList(
-        "Other findings, with no visible connection",
-        also.filter(({ unrelated }) => unrelated),
+        "Other findings, which may or may not have led to this failure",
+        also.filter(({ unrelated }) => unrelated), places,
       ),
     ]);
     say(this.#line, line);
@@ -40,10 +42,10 @@ export class RunDetails {
   }
 }
 
-function findingList(title: string, findings: readonly Finding[]): HTMLElement | string {
+function findingList(title: string, findings: readonly Finding[], places: Record<string, Code>): HTMLElement | string {
   if (findings.length === 0) return "";
-  const item = ({ at, text, sentence }: Finding) =>
-    h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), h("p", { class: "note" }, sentence));
+  const item = ({ at, text, sentence, rule }: Finding) =>
+    h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), places[rule] ? ` See ${placeText(places[rule])}.` : "", h("p", { class: "note" }, sentence));
   return h("details", {}, h("summary", {}, `${title} (${findings.length})`), h("ul", {}, ...findings.map(item)));
 }
 

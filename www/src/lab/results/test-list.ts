@@ -1,21 +1,14 @@
-// Shows the lab's parts with their scores, and lists the relevant tests of the chosen part.
+// Shows the lab's parts with their scores, and lists the tests of the chosen part.
 
 import { button, h, say, set } from "../../ui/dom";
 import type { Model } from "../model";
 import type { TestRuns } from "../run/test-runs";
-import { relevantTests } from "./relevant-tests";
 
 export function testList(model: Model): HTMLElement {
   const { runs, files, gaps } = model;
   const partTabs = h("div", { class: "segments", role: "group", "aria-label": "Parts" }),
     tests = h("div", { class: "test-names", role: "group", "aria-label": "Tests" }),
     element = h("div", { class: "parts" }, partTabs, tests);
-  let expanded = false;
-  const toggle = () => {
-    expanded = !expanded;
-    draw();
-  };
-  const more = button("", toggle, { class: "quiet" });
   let all: readonly TestRuns[] = [],
     tabs: { part: string; tab: HTMLElement; score: HTMLElement }[] = [],
     rows: { test: TestRuns; row: HTMLElement; sign: HTMLElement }[] = [];
@@ -33,7 +26,7 @@ export function testList(model: Model): HTMLElement {
       return { test, row, sign };
     });
     partTabs.replaceChildren(...tabs.map(({ tab }) => tab));
-    tests.replaceChildren(...rows.map(({ row }) => row), more);
+    tests.replaceChildren(...rows.map(({ row }) => row));
   };
   const drawParts = () => {
     // If the tabs above the editor offer a choice between the Raft and a service, show only the parts that belong to
@@ -49,14 +42,13 @@ export function testList(model: Model): HTMLElement {
       set(tab, "aria-current", runs.part === part && "true");
       tab.hidden = hasTabs && runs.part !== "" && ofRaft(part) !== ofRaft(runs.part);
     }
+    partTabs.hidden = tabs.filter(({ tab }) => !tab.hidden).length < 2;
   };
   const draw = () => {
     if (runs.all !== all) build();
     drawParts();
-    const { chosen } = runs,
-      relevant = relevantTests(model);
     for (const { test, row, sign } of rows) {
-      row.hidden = !(expanded ? chosen : relevant).includes(test);
+      row.hidden = !runs.chosen.includes(test);
       say(sign, test.sign);
       set(sign, "data-finding", test.onlyFindings);
       set(sign, "data-state", test.state);
@@ -65,10 +57,6 @@ export function testList(model: Model): HTMLElement {
       set(row, "title", test.stateText);
       set(row, "aria-label", `${test.test.name}: ${test.stateText}`);
     }
-    more.hidden = relevant.length === chosen.length;
-    say(more, expanded ? "Fewer" : `${chosen.length - relevant.length} more`);
-    set(more, "aria-expanded", String(expanded));
-    set(element, "data-expanded", expanded && !more.hidden);
   };
   for (const emitter of [runs.changed, runs.ended, files.replaced, gaps.changed]) emitter.on(draw);
   draw();

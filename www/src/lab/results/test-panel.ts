@@ -1,5 +1,5 @@
-// <lab-test> shows the result of one test. Beside the editor it is a summary. In debug mode (debug-mode.ts) it takes
-// the whole window and adds the trace and the inspector (debugger.ts).
+// <lab-test> shows the result of one test. It is a summary, except in debug mode (debug-mode.ts), where it takes
+// the whole column and adds the trace and the inspector (debugger.ts).
 
 import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
@@ -10,11 +10,12 @@ import type { Investigation } from "../run/investigation";
 import { hasProblem, isClean, type Outcome } from "../run/program";
 import type { TestRuns } from "../run/test-runs";
 import { writeVariant } from "../run/variant";
-import { Debugger, keyButton } from "./debugger";
+import { keyButton, withCode } from "./controls";
+import { Debugger } from "./debugger";
 import { changedMessage } from "./evidence";
 import { RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
-import { failureVerdict, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
+import { failureVerdict, recordedResults, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
 
 /** A stack with at most this many lines starts unfolded. */
 const shortStack = 5;
@@ -39,7 +40,6 @@ export class TestPanel extends HTMLElement {
     class: "link",
     title: "A link that opens your code at this run",
   });
-  #toggleCode = keyButton("Code", "C", () => this.#toggleEditor());
   #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
   #reason = h("p");
   #rule = h("p", { class: "rule" });
@@ -48,7 +48,7 @@ export class TestPanel extends HTMLElement {
   #blameText = h("p", { role: "status" });
   #explanation = h("div", { class: "rest" }, this.#reason, this.#stacks, this.#results, this.#blameText, this.#rule);
   #debug = button("", () => void this.#model.debug.inspect(this.#test));
-  #goToCode = button("", () => this.#goToFault());
+  #goToCode = button("", () => this.#goToFault(), { translate: "no" });
   #hint = button("Hint", () => this.#test.hint());
   #blame = button("Service or Raft?", () => void this.#model.runs.blame(this.#test), {
     title: "Runs the test on the textbook Raft, which is correct",
@@ -78,7 +78,7 @@ export class TestPanel extends HTMLElement {
         this.#state,
         this.#time,
         this.#nextFailure,
-        h("div", { class: "actions" }, run, this.#rerun, this.#link, this.#toggleCode),
+        h("div", { class: "actions" }, run, this.#rerun, this.#link),
       ),
       this.#seeds.element,
       h("div", { class: "verdict" }, this.#headline, this.#explanation),
@@ -98,7 +98,9 @@ export class TestPanel extends HTMLElement {
   shortcut(key: string): boolean {
     if (key === "Escape" && this.#investigation.whatIf) this.#investigation.closeWhatIf();
     else if (key === "Escape") this.#model.debug.close();
-    else if (key === "c") this.#toggleEditor();
+    else if (key === "n" || key === "i") this.#model.debug.stepper.next(key === "i");
+    else if (key === "p") this.#model.debug.stepper.previous();
+    else if (key === "b") this.#model.debug.stepper.back();
     else if (key === "w") this.#debugger?.askWhatIf(false);
     else if (key === "f") this.#debugger?.goToFault();
     else return false;
@@ -131,7 +133,7 @@ export class TestPanel extends HTMLElement {
     if (debugging && !this.#debugger) {
       this.#debugger = new Debugger(this.#investigation, this.#model);
       this.#inspector.before(this.#debugger.timeline);
-      this.#details.findings.after(this.#debugger.inspector);
+      this.#details.findings.before(this.#debugger.inspector);
     }
     // The text comes first, because its height decides how far the trace must scroll.
     this.#drawVerdict(outcome, debugging);
@@ -171,8 +173,7 @@ export class TestPanel extends HTMLElement {
     say(this.#nextFailure, `${failures.indexOf(this.#test) + 1} of ${failures.length}: next →`);
     set(this.#nextFailure, "title", "The next test with a failure or a finding");
     this.#nextFailure.hidden = !debugging || failures.length < 2 || !this.#test.failed;
-    this.#back.hidden = this.#toggleCode.hidden = !debugging;
-    set(this.#toggleCode, "aria-pressed", String(this.#model.debug.showsCode));
+    this.#back.hidden = !debugging;
     say(this.#rerun, `Run again with seed ${seed}`);
     this.#rerun.hidden = seed === 0;
     this.#link.hidden = seed === 0 || filesChanged; // the changed files would give another run
@@ -198,7 +199,7 @@ export class TestPanel extends HTMLElement {
     // A recorded deadlock lists the same goroutines in the inspector.
     const stacks = failure?.story?.recording?.summary ? "" : (failure?.stacks?.trim() ?? "");
     drawOnce(this.#stacks, stacks, () => (stacks ? [stackSection(stacks)] : []));
-    const results = failure ? resultsOf(failure, this.#test.shown) : [];
+    const results = failure ? [...resultsOf(failure, this.#test.shown), ...recordedResults(failure)] : [];
     drawOnce(this.#results, results, () => results.map(resultLine));
     const isRaft = this.#test.service && finding?.certain && !finding.service;
     say(this.#blameText, isRaft ? "The fault is in your Raft, not in the service." : blame);
@@ -258,21 +259,16 @@ export class TestPanel extends HTMLElement {
     void this.#model.debug.inspect(failures[(failures.indexOf(this.#test) + 1) % failures.length]!);
   }
 
-  #toggleEditor(): void {
-    this.#model.debug.showCode(!this.#model.debug.showsCode);
-    this.revealCode();
-    this.focus(); // otherwise the next shortcut key would be typed into the editor
-  }
-
-  /** Moves the cursor to the line that caused the failure, if the editor is beside the debugger. */
+  /** Moves the cursor to the line that caused the failure, unless the debugger shows a recorded line. */
   revealCode(): void {
     const { debug, files } = this.#model;
     const place = this.#gap ?? this.#test.shown?.code;
-    if (debug.showsCode && place && !this.#test.filesChanged) files.show(place);
+    if (!debug.stepper.position && place && !this.#test.filesChanged) files.show({ ...place, quiet: true });
   }
 
   #goToFault(): void {
     const { gaps, files, debug } = this.#model;
+    if (!this.#gap && this.#debugging && this.#debugger?.goToStart()) return;
     if (!this.#gap) return files.show(this.#test.shown!.code!);
     const { number } = this.#gap;
     debug.close(); // the gap's cases take the debugger's place
@@ -299,6 +295,6 @@ function stackSection(stacks: string): HTMLElement {
 }
 
 function resultLine({ source, label, headline, detail }: Result): HTMLElement {
-  const text = [headline && h("strong", {}, headline, " "), detail];
+  const text = [headline && h("strong", {}, headline, " "), ...withCode(detail)];
   return h("p", {}, source ? h("strong", {}, source, " ") : "", h("b", { "data-result": label }, label), " ", ...text);
 }

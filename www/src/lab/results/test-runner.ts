@@ -110,8 +110,9 @@ export class TestRunner extends HTMLElement {
       current?.draw();
       const run = debug.active ? (runs.selected?.shown?.story ?? runs.selected) : undefined;
       const isNew = run !== undefined && run !== debugged;
+      const wasDebugging = debugged !== undefined;
       debugged = run; // set before calling revealCode, which triggers another draw
-      if (isNew && !(debug.showsCode && isTyping())) {
+      if (isNew && !(wasDebugging && isTyping())) {
         current?.revealCode();
         current?.focus();
       }

@@ -3,8 +3,9 @@
 
 import { button, h } from "../../ui/dom";
 import { placeText, type Variable } from "../../pictures/recording";
-import type { Step } from "../../pictures/steps";
+import { laneName, type Step } from "../../pictures/steps";
 import { seconds, type Timeline } from "../../pictures/timeline";
+import { withArrowKeys } from "./controls";
 import { histories, lastChange, parse, type LastWrite } from "./writes";
 
 /**
@@ -15,9 +16,7 @@ const mouseWidths = { row: 42, button: 3.3 },
   touchWidths = { row: 33, button: 7 };
 const touch = matchMedia("(max-width: 760px), (pointer: coarse)");
 
-const helpText =
-  "Select a value to see the line that last changed it. Only the fields of your servers are recorded. " +
-  "To see a local or package variable in the trace, print it.";
+const helpText = "Select a value to see the line that last changed it.";
 
 /** A variable on one server or, if `key` is set, one entry of a map. */
 interface Value {
@@ -44,10 +43,11 @@ export class VariablesPane {
   draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
     this.#redraw = () => this.draw(timeline, step, raftAtFault);
     const written = histories(timeline, step.end, step.at);
+    const varying = new Set(timeline.recording?.variables?.flatMap(({ role, name }) => (role === "constant" ? [] : name)));
     const values = (timeline.recording?.variables ?? []).flatMap((variable, i): Value[] => {
       const history = written.get(i) ?? [];
       const text = history.at(-1)?.write.value;
-      if (!text) return [];
+      if (!text || variable.role === "log" || !varying.has(variable.name)) return [];
       const { isList, elements = [] } = parse(text) ?? {};
       const entries = isList ? [] : [...elements].filter(([key]) => !isField(key));
       if (entries.length === 0) return [{ variable, name: variable.name, text, history }];
@@ -60,7 +60,7 @@ export class VariablesPane {
     this.element.replaceChildren(
       ...types.map((entry) => {
         const [type, all] = entry;
-        const table = this.#table(timeline, step, all);
+        const table = withArrowKeys(this.#table(timeline, step, all));
         if (types.length === 1) return table;
         const open = this.#open.get(type) ?? (!isRaft(entry) || raftAtFault);
         const summary = h("summary", {}, type);
@@ -76,7 +76,7 @@ export class VariablesPane {
     const own = timeline.servers.filter(({ notRaft }) => !notRaft).map(({ name }) => name);
     const servers = [...new Set(values.map(({ variable }) => variable.server))];
     const columns = servers.every((name) => own.includes(name)) ? own : [];
-    const acting = step.lane === null ? undefined : own[step.lane];
+    const acting = step.lane === null ? undefined : laneName(timeline, step.lane);
     const widths = touch.matches ? touchWidths : mouseWidths;
     // The entries of a map stay together and in order, whichever servers have them.
     const ordered = [...groupBy(values, ({ variable }) => variable.name).values()].flatMap((all) =>
@@ -129,7 +129,7 @@ export class VariablesPane {
         .map(({ history, variable }) => ({ last: find(history), server: variable.server }))
         .reduce((a, b) => (b.last.write.at >= a.last.write.at ? b : a));
       const changed = last.place !== undefined && last.place >= start;
-      const site = recording?.sites?.[last.write.stack[0]!];
+      const site = recording?.sites?.[last.write.site];
       const where = last.orEarlier ? " or earlier" : site ? `, ${placeText(site)}` : "";
       const title = `${name}: changed at ${seconds(last.write.at)}${where}`;
       const element = button(label, () => this.onSelect(last, `${name} on ${server}`), {

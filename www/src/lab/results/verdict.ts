@@ -80,6 +80,14 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   ];
 }
 
+/** Returns the line that says where progress stopped, or that the lab does not know the cause. */
+export function recordedResults({ finding, code, story: timeline }: Outcome): Result[] {
+  const { recording } = timeline ?? {};
+  if (recording?.stall) return [{ label: "Stalled", headline: "", detail: `${recording.stall}.` }];
+  const detail = "Neither the messages nor the recording point to a line. Select a step or a value to ask why.";
+  return recording && !finding && !code ? [{ label: "Cause unknown", headline: "", detail }] : [];
+}
+
 /** Answers "What if it had come later?". `message` is the delayed or lost message, taken from the original timeline. */
 export function whatIfVerdict(
   original: Outcome,

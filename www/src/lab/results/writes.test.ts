@@ -18,7 +18,7 @@ test("a value splits into its elements, whatever they contain", () => {
 /** Returns the time of an element's last change, if the values are written at the times 0, 1, and so on. The first
  * write precedes the timeline. */
 function changedAt(values: string[], key: string, cut = false): string {
-  const [first, ...rest] = values.map((value, at) => ({ at, variable: 0, value, stack: [] }));
+  const [first, ...rest] = values.map((value, at) => ({ at, variable: 0, value, site: 0, line: 0 }));
   const timeline = {
     events: rest.map((write) => ({ kind: "ran", at: write.at, writes: [write] })),
     recording: { writes: [{ ...first, cut }] },

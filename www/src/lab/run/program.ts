@@ -169,7 +169,7 @@ export class Program {
     const terminated = stopped ? `  Test ${test}, seed ${seed}. Its Worker was terminated.\n` : "";
     const again = isOpen("seed") ? `${terminated}  Again:    ${replay}\n` : "";
     const apart = finding?.message
-      ? `  Other findings, for which the run shows no connection to the above:\n    ${finding.message}\n`
+      ? `  Other findings, which may or may not have led to the above:\n    ${finding.message}\n`
       : "";
     return { ...outcome, course: "failed", line, report: `  ... FAILED: ${line}\n${again}${apart}` };
   }
@@ -234,16 +234,18 @@ export class Program {
       (run.story && finding?.rule !== run.finding?.rule)
     )
       return notRecorded("the replay of this seed went differently");
-    const { code, rule } = timeline.recording;
+    const { code, rule, unconfirmed = [] } = timeline.recording;
     const recorded: Partial<Outcome> = { story: timeline };
     if (code && (!rule || rule === finding?.rule)) recorded.code = code;
-    const lastMessage = ({ events }: Timeline) => JSON.stringify(events.filter(({ kind }) => kind === "sent").at(-1));
-    if (run.story && lastMessage(run.story) !== lastMessage(timeline))
+    if (run.story && run.story.digest !== timeline.digest)
       Object.assign(
         recorded,
         { line, replay: "This is another run of the seed, which ends in the same way." },
         finding && { finding },
       );
+    if (run.also) recorded.also = run.also.filter(({ rule }) => !unconfirmed.includes(rule));
+    if (finding && unconfirmed.includes(finding.rule))
+      Object.assign(recorded, { finding: undefined, code, report: again!.report });
     return recorded;
   }
 

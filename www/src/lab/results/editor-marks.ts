@@ -1,0 +1,110 @@
+// The CodeMirror extension that shows a recording in the editor: it marks the lines that ran in the current step, and
+// shows their values at the ends of the lines.
+
+import * as cm from "../../../vendor/codemirror.mjs";
+import { h } from "../../ui/dom";
+import type { Line, Value } from "../../pictures/recording";
+import type { Files } from "../editor/files";
+import { valueElements } from "./line-panes";
+import type { Stepper } from "./stepper";
+
+const theme = cm.EditorView.theme({
+  ".cm-line.ran": { boxShadow: "inset 3px 0 var(--accent)" },
+  ".cm-line.current": { background: "var(--warning-ground)" },
+  "&:has(.ran) .cm-lineNumbers": { cursor: "pointer" },
+  ".inline-values": { marginLeft: "1ch" },
+  ".value": {
+    display: "inline-block",
+    margin: "0 0 0 0.5ch",
+    padding: "0 0.3rem",
+    border: "0",
+    borderRadius: "0.25rem",
+    background: "var(--sunken)",
+    color: "var(--soft)",
+    font: "12px/1.5 var(--mono)",
+  },
+  "button.value": { color: "var(--accent)", cursor: "pointer" },
+  "button.value:hover": { textDecoration: "underline" },
+  ".value:not([data-kind=read])": { fontWeight: "700" },
+});
+
+class InlineValues extends cm.WidgetType {
+  constructor(
+    readonly stepper: Stepper,
+    readonly values: readonly Value[],
+  ) {
+    super();
+  }
+
+  toDOM(): HTMLElement {
+    const values = valueElements(this.stepper, this.values);
+    for (const value of values) value.tabIndex = -1;
+    const element = h("span", { class: "inline-values", "aria-hidden": "true" }, ...values);
+    // The editor must not take the focus, or the debugger's keys would be typed into it.
+    element.addEventListener("mousedown", (event) => event.preventDefault());
+    return element;
+  }
+}
+
+/** Returns each statement's last execution in a step up to the current line, or else its first execution after it. */
+function nearest(stepper: Stepper, now: Line): Line[] {
+  const bySite = new Map<number, Line>();
+  const isOtherCall = (line: Line) => stepper.site(line).func === stepper.site(now).func && line.caller !== now.caller;
+  for (const line of stepper.linesOf(now.step))
+    if (!isOtherCall(line) && (line.id <= now.id || !bySite.has(line.site))) bySite.set(line.site, line);
+  return [...bySite.values()];
+}
+
+function marksOf(stepper: Stepper, inFile: (file: string) => boolean, doc: cm.Text): cm.DecorationSet {
+  const { line: now, code } = stepper.position ?? {};
+  const ran = new Map<number, Value[]>();
+  for (const line of now ? nearest(stepper, now) : []) {
+    const site = stepper.site(line);
+    if (!inFile(site.file)) continue;
+    for (let n = site.line; n <= Math.min(site.end, doc.lines); n++) ran.set(n, ran.get(n) ?? []);
+    for (const value of line.values ?? []) ran.get(stepper.recording!.operands![value.operand]!.line)?.push(value);
+  }
+  const marks = [...ran].flatMap(([number, values]) => [
+    cm.Decoration.line({ class: "ran" }).range(doc.line(number).from),
+    cm.Decoration.widget({ widget: new InlineValues(stepper, values), side: 1 }).range(doc.line(number).to),
+  ]);
+  if (code && inFile(code.file) && code.line <= doc.lines)
+    marks.push(cm.Decoration.line({ class: "current" }).range(doc.line(code.line).from));
+  return cm.Decoration.set(marks, true);
+}
+
+/** Returns a function that makes the extension for the file with a given name. */
+export function editorMarks(stepper: Stepper, files: Pick<Files, "resolve">): (name: string) => cm.Extension {
+  const redraw = cm.StateEffect.define<null>();
+  let editor: cm.EditorView | undefined;
+  // An edit can change the stepper, and CodeMirror does not allow an update within an update.
+  stepper.changed.on(() => queueMicrotask(() => editor?.dispatch({ effects: redraw.of(null) })));
+  const key = (action: () => void) => () => {
+    action();
+    return stepper.recording !== undefined;
+  };
+  return (name) => {
+    const inFile = (file: string) => files.resolve(file) === name;
+    const plugin = (view: cm.EditorView) => {
+      editor = view;
+      return {
+        marks: marksOf(stepper, inFile, view.state.doc),
+        update({ docChanged, transactions, state }: cm.ViewUpdate) {
+          if (docChanged) this.marks = cm.Decoration.none;
+          else if (transactions.some(({ effects }) => effects.some((effect) => effect.is(redraw))))
+            this.marks = marksOf(stepper, inFile, state.doc);
+        },
+      };
+    };
+    const mousedown = ({ state }: cm.EditorView, { from }: cm.BlockInfo) => {
+      if (stepper.recording) stepper.listTimes(inFile, state.doc.lineAt(from).number);
+      return stepper.recording !== undefined;
+    };
+    return [
+      theme,
+      cm.ViewPlugin.define(plugin, { decorations: ({ marks }) => marks }),
+      cm.lineNumbers({ domEventHandlers: { mousedown } }),
+      cm.keymap.of([{ key: "F10", run: key(() => stepper.next()), shift: key(() => stepper.previous()) }]),
+    ];
+  };
+}
