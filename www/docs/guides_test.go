@@ -109,6 +109,13 @@ func TestCheckoutGuide(t *testing.T) {
 	wantFiles(t, home, "imported/raft.go", "imported/go.mod")
 }
 
+func TestFailureGuide(t *testing.T) {
+	tier.Nightly(t)
+	home, files := newHome(t), sample.Checkout(t, "../..", "only-longer-logs-win")
+	must.Succeed(t, toolchain.WriteFiles(filepath.Join(home, "6.5840"), files))
+	followGuide(t, home, func(doctest.Block) {})
+}
+
 func TestGradingGuide(t *testing.T) {
 	tier.Nightly(t)
 	home := newHome(t)

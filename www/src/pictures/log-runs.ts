@@ -53,11 +53,15 @@ export function logTable(timeline: Timeline, place: number, { logs, index, serve
     const cell = ({ from, to, term }: Run) => {
       const matters = isNumbered && index !== undefined && from <= index && index <= to;
       const [entry, range] = [matters ? index : to, from === to ? `${from}` : `${from}–${to}`];
-      return button(`${range} ${term === undefined ? "…" : `T${term}`}`, () => onSelect(writeOf(history, entry), entry), {
-        "data-tint": term !== undefined && tintOf(term),
-        "data-matters": matters,
-        title: `Go to the line that added entry ${entry}`,
-      });
+      return button(
+        `${range} ${term === undefined ? "…" : `T${term}`}`,
+        () => onSelect(writeOf(history, entry), entry),
+        {
+          "data-tint": term !== undefined && tintOf(term),
+          "data-matters": matters,
+          title: `Go to the line that added entry ${entry}`,
+        },
+      );
     };
     const runs = runsAround(last.runs ?? [], last.first ?? 0, index).filter(({ to }) => to > 0 || !isNumbered);
     const end = button(runs.length > 0 ? "end" : "empty", () => onSelect(last), { title: "Go to the last change" });

@@ -34,10 +34,7 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
       ...indexes.map((index) => h("td", { class: "log" }, entryCell(timeline, now, index))),
     ),
   );
-  const headings = [
-    heading("role"), heading("term"), heading("vote"),
-    ...indexes.map((i) => heading(`${i}`, "log")),
-  ];
+  const headings = [heading("role"), heading("term"), heading("vote"), ...indexes.map((i) => heading(`${i}`, "log"))];
   // The timeline of a long run omits its beginning, and with it the start of each log.
   const hasEntries = timeline.events.slice(0, place).some((event) => event.kind === "sent" && (event.index ?? 0) > 0);
   const logs =
@@ -54,12 +51,7 @@ export function stateTable(timeline: Timeline, place: number, { columns, index, 
   return h(
     "div",
     { class: "state-table", tabindex: 0, role: "group", "aria-label": "State of the servers" },
-    h(
-      "table",
-      { translate: "no" },
-      h("thead", {}, h("tr", {}, h("td"), ...headings)),
-      h("tbody", {}, ...rows),
-    ),
+    h("table", { translate: "no" }, h("thead", {}, h("tr", {}, h("td"), ...headings)), h("tbody", {}, ...rows)),
     h("p", {}, ["Inferred from messages.", logs, ...conflicts].join(" ")),
   );
 }

@@ -89,6 +89,9 @@ func (b *recordingBuilder) explain(f *Finding) *Finding {
 		if b.Stall = b.stalled.stall; len(q.chain) == 0 {
 			q = b.stalled
 		}
+		if len(q.chain) == 0 && f == nil {
+			q.explainSymptom()
+		}
 	}
 	if b.addLocks(blocked); len(q.chain) > 0 {
 		b.Code, b.Start = q.chain[0].Code, q.chain[0].Line
@@ -129,6 +132,27 @@ func (q *chainBuilder) explainFinding(f *Finding) {
 		q.add(lastOuterLine(e.mark.Step), "ended the step that revealed the violation")
 	} else {
 		applier(q)
+	}
+}
+
+// explainSymptom starts at the result that the test has complained about, if the messages show no violation.
+func (q *chainBuilder) explainSymptom() {
+	for _, e := range slices.Backward(q.history) {
+		q.offender, q.before = q.server(int(e.server)), endOf(e.mark)
+		switch {
+		case e.kind == applied && q.failure == UnexpectedCommit:
+			lastWrite(commitVar)(q)
+			return
+		case e.kind == stateSeen && e.flag && (q.failure == UnexpectedLeader || q.failure == TwoLeaders):
+			tookOffice(q)
+			return
+		case e.kind == started:
+			if term := q.valueAt(e.server, termVar, e.mark.Seq); term != nil && term.Size > int64(e.term) &&
+				term.At < e.at-2*MaxDelay {
+				method("Start")(q)
+				return
+			}
+		}
 	}
 }
 
@@ -237,6 +261,20 @@ func (q *chainBuilder) addWrite(w *record.Write) {
 	if guard := e.Guard(); guard != nil && isFirst && !w.Initial {
 		q.add(guard.Line, q.conditionText(guard.Result(0)))
 	}
+}
+
+// addLoss is like addWrite, for a write that made a variable smaller. If a short helper only did as its argument said,
+// the call comes first.
+func (q *chainBuilder) addLoss(w *record.Write) {
+	const shortHelper = 10 // statements
+	e := w.Execution()
+	if e != nil && e.Caller != nil && len(e.InFunction(func(*record.Site) bool { return true })) <= shortHelper &&
+		slices.ContainsFunc(e.Values(), func(v *record.Value) bool {
+			return v.IsLocal() && v.Source().Value() != nil && v.Source().Value().Kind == record.Param
+		}) {
+		q.addStatement(e.CalledBy.Execution())
+	}
+	q.addWrite(w)
 }
 
 // decider returns e or, if e is in a function that unconditionally assigns one field, the call of that function.

@@ -120,7 +120,7 @@ func decrease(r role) query {
 		for _, w := range q.writes(r) {
 			if !w.Initial && w.Previous != nil && w.Size < w.Previous.Size &&
 				(r != logVar || !slices.ContainsFunc(w.Step.Writes, q.isWriteOf(snapshotVar))) {
-				q.addWrite(w)
+				q.addLoss(w)
 				return
 			}
 		}
@@ -148,7 +148,8 @@ func unchanged(r role) query {
 				return
 			}
 		}
-		if !q.addBlocker(ran, target) && q.roles[r] != "" {
+		if !q.addBlocker(ran, target) && q.roles[r] != "" && !slices.ContainsFunc(e.mark.Step.Writes, q.isWriteOf(r)) &&
+			len(ran) > 0 {
 			q.add(lastOuterLine(e.mark.Step), "did not assign "+q.roles[r]+q.whileHandling(e.mark.Step))
 		}
 	}
@@ -179,7 +180,8 @@ func forgottenVote(q *chainBuilder) {
 			return
 		}
 	}
-	if w := q.valueAt(first.server, voteVar, first.mark.Seq); w != nil && first.kind == sent && w.Size != int64(first.server) {
+	w := q.valueAt(first.server, voteVar, first.mark.Seq)
+	if w != nil && first.kind == sent && w.Size != int64(first.server) {
 		q.addWrite(q.valueAt(first.server, termVar, first.mark.Seq))
 	}
 }
@@ -240,7 +242,8 @@ func misreportedLog(q *chainBuilder) {
 // wrongMatchIndex adds the writes with which the leader credited followers with entries that they had not acknowledged.
 func wrongMatchIndex(q *chainBuilder) {
 	for _, w := range q.writes(matchVar) {
-		if e := lastEvent(q.history, func(e *event) bool { return e.mark.Step == w.Step }); e != nil && e.is(replied, appendEntries) {
+		e := lastEvent(q.history, func(e *event) bool { return e.mark.Step == w.Step })
+		if e != nil && e.is(replied, appendEntries) {
 			q.addWrongMatch(e)
 		}
 		if slices.ContainsFunc(w.Step.Writes, q.isWriteOf(stateVar)) {

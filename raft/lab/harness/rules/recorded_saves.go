@@ -15,7 +15,7 @@ func notPersisted(r role) query {
 		writes := q.writes(r)
 		if i := slices.IndexFunc(writes, isInMake); i >= 0 && !writes[i].Initial && writes[i].Previous != nil &&
 			writes[i].Size < writes[i].Previous.Size && !writes[i].Previous.Initial {
-			q.addWrite(writes[i])
+			q.addLoss(writes[i])
 			q.addWrite(writes[i].Previous)
 			return
 		}

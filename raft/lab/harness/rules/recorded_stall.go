@@ -65,7 +65,7 @@ func (q *chainBuilder) explainStall() {
 // keptOldTerm reports whether a server's term was still below that of a request that it had handled.
 func (b *recordingBuilder) keptOldTerm(e *event) bool {
 	w := b.valueAt(e.server, termVar, endOfRun)
-	return e.args.kind.inPaper() && w != nil && isInt(w.Variable.GoType) && !isInMake(w) == (w.Size > 0) &&
+	return e.args.kind.inPaper() && w != nil && isInt(w.Variable.GoType) && w.Seq < e.mark.Seq &&
 		w.Size < int64(e.args.term)
 }
 
@@ -93,20 +93,22 @@ func (q *chainBuilder) explainNoLeader() {
 		q.stopped(winning.server, winning, fmt.Sprintf("got a majority of votes in term %d, but no majority heard from "+
 			"it as leader", winning.args.term), notElected)
 	case refusal != nil:
-		q.stopped(refusal.server, refusal, fmt.Sprintf("refused S%d its vote in term %d, and no server won an election",
+		q.stopped(refusal.server, refusal, fmt.Sprintf("refused S%d its vote in term %d, and no leader took over",
 			refusal.peer, refusal.args.term), misreportedLog, refused)
 	default:
 		for _, s := range q.servers {
 			asks := func(e *event) bool { return int(e.server) == s.id && e.is(sent, requestVote) }
 			if q.stall == "" && s.up && s.connected && q.refuted == 0 && lastEvent(q.recent(), asks) == nil {
-				q.stopped(int8(s.id), nil, "did not start an election", notSent(requestVote))
+				q.stopped(int8(s.id), nil, "has not asked for votes in the last "+seconds(settleTime), notSent(requestVote))
 			}
 		}
 	}
 }
 
 func (q *chainBuilder) explainNoAgreement() {
-	last := lastEvent(q.recent(), func(e *event) bool { return e.is(handled, appendEntries) && e.reply.term <= e.args.term })
+	last := lastEvent(q.recent(), func(e *event) bool {
+		return e.is(handled, appendEntries) && e.reply.term <= e.args.term
+	})
 	if last == nil {
 		return
 	}
@@ -192,6 +194,9 @@ func refused(q *chainBuilder) {
 	}
 	accepts := func(s *record.Site) bool { return assigns(name)(s) && !strings.HasSuffix(s.Text, "= false") }
 	if !q.addBlocker(e.mark.Step.Executions(), accepts) && !q.addBlocker(q.ranBetween(e.at, e.at+MaxDelay), accepts) {
+		if line := fieldOf(e, successField).Execution(); line != nil && line.LocalGuard() != nil {
+			q.addCondition(line.LocalGuard().Result(0))
+		}
 		q.addField(e, successField)
 	}
 }

@@ -23,8 +23,8 @@ import (
 // always repeat a run.
 const maxReplays = 3
 
-// ReplayLimit is the maximum duration of a replay in real time. Recording about doubles the duration of a run.
-const ReplayLimit = time.Minute
+// ReplayLimit is the maximum duration of a replay in real time. A replay is several times slower than its run.
+const ReplayLimit = 3 * time.Minute
 
 // A Replay runs a test with a seed in an instrumented program, which records the run.
 type Replay func(ctx context.Context, test string, seed uint64) (Result, error)

@@ -46,7 +46,8 @@ export function analyze({
   // In a service's test, the fault is not the last step of the proof: the wrong reply that reveals it comes later.
   const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
-  const chain = remarksOf(timeline!, finding?.rule).length > 0 ? steps.filter(({ ran }) => ran.some(({ remarks }) => remarks)) : [];
+  const chain =
+    remarksOf(timeline!, finding?.rule).length > 0 ? steps.filter(({ ran }) => ran.some(({ remarks }) => remarks)) : [];
   const fault = cause ?? proof.at(-1) ?? chain.at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
@@ -59,7 +60,9 @@ export function analyze({
   const notable = before.filter((step) => !step.routine && isInvolved(step));
   const relevant = cause ? notable.filter(({ major }) => major) : notable;
   const context = proof.length > 0 ? contextOf(relevant, [...causes, ...recorded], fault) : notable.slice(-lastSteps);
-  const tags = new Map<Step, Tag>([...evidence, ...chain].map((step) => [step, { kind: "evidence", text: "Evidence" }]));
+  const tags = new Map<Step, Tag>(
+    [...evidence, ...chain].map((step) => [step, { kind: "evidence", text: "Evidence" }]),
+  );
   const request = fault.received ? undefined : fault.sent[0]; // the inspector shows only delivered messages
   const text = finding?.certain === false && proof.length > 0 ? "Likely fault" : "Fault";
   tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });

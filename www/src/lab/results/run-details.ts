@@ -27,11 +27,13 @@ export class RunDetails {
     drawOnce(this.findings, [also, places], () => [
       findingList(
         "Also connected to this failure",
-        also.filter(({ unrelated }) => !unrelated), places,
+        also.filter(({ unrelated }) => !unrelated),
+        places,
       ),
       findingList(
         "Other findings, which may or may not have led to this failure",
-        also.filter(({ unrelated }) => unrelated), places,
+        also.filter(({ unrelated }) => unrelated),
+        places,
       ),
     ]);
     say(this.#line, line);
@@ -45,7 +47,14 @@ export class RunDetails {
 function findingList(title: string, findings: readonly Finding[], places: Record<string, Code>): HTMLElement | string {
   if (findings.length === 0) return "";
   const item = ({ at, text, sentence, rule }: Finding) =>
-    h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), places[rule] ? ` See ${placeText(places[rule])}.` : "", h("p", { class: "note" }, sentence));
+    h(
+      "li",
+      {},
+      at > 0 ? `${seconds(at / 1e6)}: ` : "",
+      sentences(text),
+      places[rule] ? ` See ${placeText(places[rule])}.` : "",
+      h("p", { class: "note" }, sentence),
+    );
   return h("details", {}, h("summary", {}, `${title} (${findings.length})`), h("ul", {}, ...findings.map(item)));
 }
 

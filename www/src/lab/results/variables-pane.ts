@@ -43,7 +43,9 @@ export class VariablesPane {
   draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
     this.#redraw = () => this.draw(timeline, step, raftAtFault);
     const written = histories(timeline, step.end, step.at);
-    const varying = new Set(timeline.recording?.variables?.flatMap(({ role, name }) => (role === "constant" ? [] : name)));
+    const varying = new Set(
+      timeline.recording?.variables?.flatMap(({ role, name }) => (role === "constant" ? [] : name)),
+    );
     const values = (timeline.recording?.variables ?? []).flatMap((variable, i): Value[] => {
       const history = written.get(i) ?? [];
       const text = history.at(-1)?.write.value;
