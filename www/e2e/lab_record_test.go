@@ -7,9 +7,6 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// editorRoot is the root of the editor's elements.
-const editorRoot = `document.querySelector("code-editor .code").shadowRoot`
-
 // waitCurrentLine waits until the editor marks a line that contains a text, including its inline values.
 func waitCurrentLine(t *testing.T, tb *tab, text string) {
 	t.Helper()

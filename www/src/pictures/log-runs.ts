@@ -72,7 +72,7 @@ export function logTable(timeline: Timeline, place: number, { logs, index, serve
       h("td", { class: "log" }, ...runs.map(cell), end),
     );
   });
-  const marked = index ? `; bold has index ${index}` : "";
-  const caption = isNumbered ? `Logs: indexes and term${marked}` : "Logs: positions in your slice, and term";
+  const marked = index ? ` (bold: ${index})` : "";
+  const caption = isNumbered ? `Logs by index${marked}` : "Logs by position in your slice";
   return h("table", { class: "log-runs", translate: "no" }, h("caption", {}, caption), h("tbody", {}, ...rows));
 }

@@ -260,6 +260,7 @@ func RPC(event labrpc.Event) {
 		switch event.Step {
 		case labrpc.Sent:
 			c.request = r.addMessage(g, e, event.Args, e.argument("Call", 1))
+			g.step.addToServer()
 		case labrpc.Delivered:
 			g.request, c.handler = c.request, g
 		case labrpc.Handled:

@@ -104,7 +104,7 @@ func (g *goroutine) top() frame {
 	return g.frames[len(g.frames)-1]
 }
 
-// labeled returns the server or the client that the calling goroutine is labeled with, or nil if it is not of that kind.
+// labeled returns the server or the client that the calling goroutine is labeled with, or nil for another kind.
 func (r *Recording) labeled(client bool) *Server {
 	name := hooks.label("server")
 	if client && !strings.HasPrefix(name, "client ") || !client && (name == "" || name[0] < '0' || name[0] > '9') {
@@ -157,6 +157,7 @@ func (r *Recording) ran(g *goroutine) *Execution {
 // nil. params points to the named parameters.
 func (f *File) Enter(site int, server any, params ...any) {
 	hook(func(r *Recording, g *goroutine) {
+		f.entered = true
 		outer := g.top()
 		if outer.Stack == nil {
 			if g.stepEnded, outer.line = true, g.request.ID; g.origin != nil {

@@ -76,6 +76,8 @@ func (s *Site) Package() string { return path.Dir(s.File) }
 type File struct {
 	sites    []Site
 	operands []*Operand
+	folder   string
+	entered  bool // one of its functions has been called
 }
 
 var files []*File
@@ -87,7 +89,7 @@ var files []*File
 //
 // FLAGS has any of w (may write), g (may start a goroutine), s (sends), a (in a getter) and c (a condition).
 func NewFile(name, sites, operands string) *File {
-	f := &File{}
+	f := &File{folder: path.Dir(name)}
 	for row := range strings.Lines(sites) {
 		cells := strings.Split(strings.TrimSuffix(row, "\n"), "\t")
 		n := numbers(cells[0])
@@ -112,9 +114,18 @@ func NewFile(name, sites, operands string) *File {
 	return f
 }
 
-// Sites returns the sites of all files for which matches returns true, whether they ran or not.
+// Sites returns the matching sites, whether they ran or not. It leaves out the packages in which nothing ran.
 func Sites(matches func(*Site) bool) (found []*Site) {
+	var used []string
 	for _, f := range files {
+		if f.entered {
+			used = append(used, f.folder)
+		}
+	}
+	for _, f := range files {
+		if !slices.Contains(used, f.folder) {
+			continue
+		}
 		for i := range f.sites {
 			if matches(&f.sites[i]) {
 				found = append(found, &f.sites[i])

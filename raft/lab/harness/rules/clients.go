@@ -53,6 +53,9 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 		at := cmp.Or(cause.At, time.Duration(t.End*float64(time.Millisecond)))
 		added = append(added, Note{At: at, Server: cause.Server, Text: cause.Text}.event("fault"))
 	}
+	if i := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 && !violated {
+		t.Recording.explainClerk(ops[i].Client)
+	}
 	proof := t.merge(added)
 	if !violated {
 		if cause != nil {

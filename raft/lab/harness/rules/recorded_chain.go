@@ -197,14 +197,19 @@ func (q *chainBuilder) explainPanic(line record.Line) {
 func (b *recordingBuilder) addSources(chain []Remark) {
 	for _, r := range chain[:min(2, len(chain))] {
 		for _, v := range r.Line.Execution().Values() {
-			from, text := v.Origin().Execution(), b.recorded.TextOf(v)
+			origin := v.Origin()
+			for origin.Value() != nil && origin.Value().Kind == record.Var && origin.Value().Parent != nil &&
+				origin.Value().Parent.Kind == record.Call { // a variable that was passed as an argument
+				origin = origin.Value().Origin()
+			}
+			from, text := origin.Execution(), b.recorded.TextOf(v)
 			isKnown := func(other Remark) bool { return other.Line == from.ID }
 			if from == nil || !isShown(v, text) || len(b.Sources) == maxSources || slices.ContainsFunc(chain, isKnown) ||
 				slices.ContainsFunc(b.Sources, isKnown) || v.Name == "me" || v.Name == "peers" || v.IsWrite() {
 				continue
 			}
 			source := b.remark(from.Line, from.At, fmt.Sprintf("`%s` = %s came from here", v.Text, brief(text)))
-			if s := v.Origin().Value(); s != nil && s.Line > 0 {
+			if s := origin.Value(); s != nil && s.Line > 0 {
 				source.Code.Line = s.Line
 			}
 			b.Sources = append(b.Sources, source)

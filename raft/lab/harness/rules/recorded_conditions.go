@@ -169,28 +169,32 @@ func (b *recordingBuilder) conditionText(condition *record.Value) string {
 	return strings.Join(clauses, " and ")
 }
 
-// addCondition adds a condition. If a helper or an earlier line made the comparison, that line comes first.
-func (q *chainBuilder) addCondition(condition *record.Value) {
+// addCondition adds a condition. If a helper or an earlier line made the comparison, that line comes first. Of several
+// comparisons it follows the last that depends on all the given variables.
+func (q *chainBuilder) addCondition(condition *record.Value, about ...role) {
 	e := condition.Ref.Execution()
 	if e == nil {
 		return
 	}
-	parts := decisive(condition)
-	if inner := behind(parts[len(parts)-1]); inner != nil && len(inner.Parts()) > 0 {
-		q.addCondition(inner)
+	for _, part := range slices.Backward(decisive(condition)) {
+		if !slices.ContainsFunc(about, func(r role) bool { return !q.dependsOn(part, r) }) {
+			if inner := behind(part); inner != nil && len(inner.Parts()) > 0 {
+				q.addCondition(inner, about...)
+			}
+			break
+		}
 	}
 	q.add(e.Line, q.conditionText(condition))
 }
 
-// addGuard adds the nearest guard of a line that depends on a variable, and reports whether there is one.
-func (q *chainBuilder) addGuard(e *record.Execution, r role) bool {
+// addGuard adds the nearest guard of a line that depends on a variable.
+func (q *chainBuilder) addGuard(e *record.Execution, r role) {
 	for _, guard := range guardsOf(e) {
 		if q.dependsOn(guard.Result(0), r) {
-			q.addCondition(guard.Result(0))
-			return true
+			q.addCondition(guard.Result(0), r)
+			return
 		}
 	}
-	return false
 }
 
 // addBlocker adds the condition that kept a target from running, and reports whether there is one.

@@ -161,7 +161,7 @@ func accepted(r role) query {
 		e := q.last(handled)
 		answer := fieldOf(e, successField)
 		if v := answer.Value(); v != nil && v.Kind == record.Set && v.Source().Value() != nil {
-			q.addCondition(v.Source().Value())
+			q.addCondition(v.Source().Value(), r)
 		}
 		q.addGuard(answer.Execution(), r)
 		q.addField(e, successField)

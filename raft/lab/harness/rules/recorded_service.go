@@ -37,9 +37,26 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 	for _, step := range slices.Backward(r.serviceSteps) {
 		if early := milliseconds(cause.At) - step.event.at(); step.event["server"] == cause.Server &&
 			-tolerance < early && early < tolerance {
-			r.Chain, r.Code, r.Start = step.remarks, step.remarks[0].Code, step.remarks[0].Line
-			step.event["remarks"] = []int{0, 1}[:len(r.Chain)]
+			r.startAt(step)
 			return
 		}
 	}
+}
+
+// explainClerk starts an empty chain at the last step of a client that is still waiting for its Clerk.
+func (r *Recording) explainClerk(client int) {
+	if r == nil || r.Code != nil {
+		return
+	}
+	for _, step := range slices.Backward(r.serviceSteps) {
+		if step.event["server"] == firstClientLane+client {
+			r.startAt(step)
+			return
+		}
+	}
+}
+
+func (r *Recording) startAt(step serviceStep) {
+	r.Chain, r.Code, r.Start = step.remarks, step.remarks[0].Code, step.remarks[0].Line
+	step.event["remarks"] = []int{0, 1}[:len(r.Chain)]
 }

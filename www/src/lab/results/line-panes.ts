@@ -1,5 +1,5 @@
-// The debugger's panes around the editor. The one above lists the lines that led to the failure. The one below describes
-// the current line, and offers everything that the editor's inline values do to the keyboard and to screen readers.
+// The debugger's panes around the editor. The one above lists the lines that led to the failure. The one below
+// describes the current line, and makes its values available to the keyboard and to screen readers.
 
 import { button, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
@@ -106,7 +106,9 @@ function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
     const to = stepper.line(id);
     if (!to) return [];
     const server = to.server && to.server !== line.server ? ` on ${to.server}` : "";
-    return [button(`${prefix}${placeText(stepper.site(to))}${server}`, () => stepper.go(id), { translate: "no" })];
+    const site = stepper.site(to);
+    const place = site.func === stepper.site(line).func ? `line ${site.line}` : placeText(site);
+    return [button(`${prefix}${place}${server}`, () => stepper.go(id), { translate: "no" })];
   };
   const { asked } = stepper.position!;
   const { file, line: number, count: runs } = stepper.site(line);
@@ -115,7 +117,7 @@ function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
     asked ? row("The origin of", h("code", {}, `${asked.name} = ${shorten(asked.value.text)}`)) : "",
     row("Later writes were skipped by", ...(asked?.value.skipped ?? []).flatMap((id) => link(id))),
     row("Select a value to ask why", ...valueElements(stepper, line.values ?? [])),
-    row("Ran", ...link(line.guard, "because of "), ...link(line.caller, "called by "), times),
+    row("Ran", times, ...link(line.guard, "now because of "), ...link(line.caller, "called by ")),
   ];
 }
 

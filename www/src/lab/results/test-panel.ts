@@ -268,7 +268,8 @@ export class TestPanel extends HTMLElement {
 
   #goToFault(): void {
     const { gaps, files, debug } = this.#model;
-    if (!this.#gap && this.#debugging && this.#debugger?.goToStart()) return;
+    if (!this.#gap && this.#debugging && this.#debugger?.goToStart())
+      return document.querySelector(".current-line")?.scrollIntoView({ block: "nearest" }); // on a phone
     if (!this.#gap) return files.show(this.#test.shown!.code!);
     const { number } = this.#gap;
     debug.close(); // the gap's cases take the debugger's place
