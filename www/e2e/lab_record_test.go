@@ -55,7 +55,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitCurrentLine(t, tb, "rf.currentTerm = term")
 
 	// The end of a log leads to its last change.
-	tb.labPress(panel+" .log-runs", "empty")
+	tb.labPress(panel+" .log-runs", "end")
 	waitText(t, tb, ".current-line h2", "Make, line", spreadTimeout)
 	tb.press(kb.Escape)
 }

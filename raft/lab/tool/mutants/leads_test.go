@@ -71,9 +71,11 @@ func TestSampleLeadsToItsBugsInEachStyle(t *testing.T) {
 // A style changes the run of a seed, and some bugs show in several ways, so a few mutants lead elsewhere.
 func TestMutantsLeadToTheirBugsInAnyStyle(t *testing.T) {
 	tier.Nightly(t)
-	const wantedLeads, wantedSame = 80, 100
-	leads, same := countLeads(t, All(), [][]string{allStyles})
-	if t.Logf("%d lead to their function, and %d to the same one", leads, same); leads < wantedLeads || same < wantedSame {
+	const wantedLeads, wantedSame = 55, 80 // percent
+	some := slices.DeleteFunc(All(), func(m Mutant) bool { return !regexp.MustCompile(*bugFlag).MatchString(m.Name) })
+	leads, same := countLeads(t, some, [][]string{allStyles})
+	t.Logf("of %d bugs, %d lead to their function, and %d to the same one in all styles", len(some), leads, same)
+	if 100*leads < wantedLeads*len(some) || 100*same < wantedSame*len(some) {
 		t.Fail()
 	}
 }
