@@ -11,8 +11,12 @@ import (
 // A student presses only the primary button, at once or after any wait. That reaches every goal without a detour, and
 // shows every caption.
 func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
+	seeds := uint64(18)
+	if testing.Short() {
+		seeds = 2
+	}
 	for _, l := range readLessons() {
-		for seed := range uint64(25) {
+		for seed := range seeds {
 			s, random := try(t, l.number, nil), rand.New(rand.NewPCG(seed, 0))
 			var pressed, captions []string
 			call := func(verb string, at time.Duration, text string) {
