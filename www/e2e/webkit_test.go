@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,11 @@ func TestWebKit(t *testing.T) {
 
 	tb.navigate(s.url + "lab/")
 	waitFor(t, "the lab's files", loadTimeout, func() error { return tb.tryEval(`window.lab.files().length`, nil) })
-	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody && rf.upToDate(args.LastLogTerm, args.LastLogIndex)")
+	const rule = "args.Term == rf.currentTerm && rf.votedFor == nobody && " +
+		"rf.upToDate(args.LastLogTerm, args.LastLogIndex)"
+	for word := range strings.SplitAfterSeq(rule, " ") { // all at once could exceed one call's time limit
+		tb.press(word)
+	}
 	waitTrue(t, tb, "the text in the first gap", spreadTimeout,
 		`lab.files().some(({ text }) => text.includes("grant := args.Term == rf.currentTerm && rf.votedFor == nobody"))`)
 	if longForm() {
