@@ -50,6 +50,7 @@ func TestScreenshot(t *testing.T) {
 			await lab.build()
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
 		})()`, nil))
+		waitText(t, tb, ".chain", "RequestVote", labBuildTimeout)
 		time.Sleep(10 * time.Second) // the page searches for a shorter failing run
 		tb.savePictures("failure", "lab")
 	})

@@ -40,7 +40,7 @@ const (
 	// must not start earlier in the replay than in the original run.
 	maxMemory = 512 << 20
 	// maxPageMemory replaces maxMemory in a page, which also holds the compiler.
-	maxPageMemory = 256 << 20
+	maxPageMemory = 160 << 20
 )
 
 // hooks and onWrite are defined in toolchain's patches/virtualtime/7-record.patch.

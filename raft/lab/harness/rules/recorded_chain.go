@@ -137,6 +137,17 @@ func (q *chainBuilder) explainFinding(f *Finding) {
 
 // explainSymptom starts at the result that the test has complained about, if the messages show no violation.
 func (q *chainBuilder) explainSymptom() {
+	for e := range record.Executions(endOfRun) { // the student's own assertion may have ended the program
+		if calls("Fatal", "Fatalf", "Fatalln", "Exit")(e.Site) {
+			if guard := e.Guard(); guard != nil {
+				q.addCondition(guard.Result(0))
+			}
+			q.add(e.Line, "ended the program")
+			return
+		} else if e.At < q.at-MaxDelay {
+			break
+		}
+	}
 	for _, e := range slices.Backward(q.history) {
 		q.offender, q.before = q.server(int(e.server)), endOf(e.mark)
 		switch {

@@ -25,7 +25,9 @@ func queriesOf(rule Rule) []query {
 		return []query{unchanged(stateVar), lastWrite(stateVar)}
 	case StaleLogVote, LogNotChecked:
 		return []query{misreportedLog, accepted(logVar)}
-	case VoteRefused, AppendRefused:
+	case VoteRefused:
+		return []query{voteKept, refused}
+	case AppendRefused:
 		return []query{refused}
 	case ElectionInOldTerm:
 		return []query{sentField(termField), lastWrite(termVar)}
@@ -378,10 +380,15 @@ func sendingLoop(q *chainBuilder) {
 // addLoop adds the nearest call that led to a request from a function that sleeps or waits.
 func (q *chainBuilder) addLoop(request *event) {
 	waits := func(s *record.Site) bool { return calls("Sleep", "Wait")(s) || s.Text == "select" }
-	for e := request.mark.Message.Execution(); e != nil && e.Step.Server == q.offender; e = e.CalledBy.Execution() {
-		if e.InFunction(waits) != nil {
-			q.addStatement(e)
+	for line := request.mark.Step.Last; line.Stack != nil; {
+		switch {
+		case line.InFunction(waits) != nil:
+			q.add(line, "sent "+request.args.kind.String()+" through `"+line.Text+"`")
 			return
+		case line.Caller == nil && line.Step.Origin != nil:
+			line = *line.Step.Origin
+		default:
+			line = callerOf(line)
 		}
 	}
 }

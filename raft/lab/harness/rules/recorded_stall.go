@@ -94,7 +94,7 @@ func (q *chainBuilder) explainNoLeader() {
 			"it as leader", winning.args.term), notElected)
 	case refusal != nil:
 		q.stopped(refusal.server, refusal, fmt.Sprintf("refused S%d its vote in term %d, and no leader took over",
-			refusal.peer, refusal.args.term), misreportedLog, refused)
+			refusal.peer, refusal.args.term), misreportedLog, voteKept, refused)
 	default:
 		for _, s := range q.servers {
 			asks := func(e *event) bool { return int(e.server) == s.id && e.is(sent, requestVote) }
@@ -128,7 +128,7 @@ func (q *chainBuilder) explainNoAgreement() {
 			copies++
 		case !e.reply.yes:
 			q.stopped(id, e, fmt.Sprintf("rejected S%d's AppendEntries with prevLogIndex %d", leader,
-				e.args.index-q.events.indexShift), refused)
+				e.args.index-q.events.indexShift), notBackedUp, refused)
 			return
 		case q.servers[leader].match[id] < wanted:
 			q.stopped(leader, q.requestOf(e), fmt.Sprintf("left index %d out of its last AppendEntries to S%d", wanted, id),
@@ -201,6 +201,32 @@ func refused(q *chainBuilder) {
 	}
 }
 
+// notBackedUp adds what the leader did with nextIndex, if the follower had rejected the same index well before.
+func notBackedUp(q *chainBuilder) {
+	e, follower, evidence := q.last(handled), q.offender, q.evidence
+	if reply := lastEvent(q.history, func(r *event) bool {
+		return r.is(replied, appendEntries) && r.server == e.peer && r.peer == e.server && !r.reply.yes &&
+			r.args.term == e.args.term && r.args.index == e.args.index && r.at < e.at-reactionTime
+	}); reply != nil {
+		q.offender, q.evidence = q.server(int(reply.server)), []event{*reply}
+		unchanged(nextVar)(q)
+		q.offender, q.evidence = follower, evidence
+	}
+}
+
+// voteKept adds the change of term during a refused RequestVote, if votedFor still named a server afterwards.
+func voteKept(q *chainBuilder) {
+	e := q.last(handled)
+	if e == nil {
+		return
+	}
+	term, vote := q.valueAt(e.server, termVar, e.mark.Seq), q.valueAt(e.server, voteVar, e.mark.Seq)
+	if term != nil && vote != nil && term.Step == e.mark.Step && vote.Step != term.Step && !isInMake(vote) &&
+		0 <= vote.Size && vote.Size < int64(len(q.servers)) && vote.Size != int64(e.peer) {
+		q.add(term.Line, fmt.Sprintf("%s, but %s stayed %s", writeText(term), vote.Variable.Name, vote.Value))
+	}
+}
+
 // notElected adds the condition that kept a candidate with enough votes from becoming leader, or from acting as one.
 func notElected(q *chainBuilder) {
 	e := q.last(replied)
@@ -240,9 +266,29 @@ func notSent(rpc rpcKind) query {
 			from = max(from, e.at+MaxDelay)
 		}
 		ran := slices.DeleteFunc(q.ranBetween(from, q.at), excludesSelf)
-		if !q.addBlocker(ran, q.sends(rpc)) && e != nil {
+		if q.addBlocker(ran, q.sends(rpc)) {
+			return
+		}
+		if q.addEndedLoop(q.sends(rpc)); e != nil {
 			q.addLoop(e)
 		}
+	}
+}
+
+// addEndedLoop adds the return statement of a goroutine that Make started and that could have reached a target.
+func (q *chainBuilder) addEndedLoop(target siteFilter) {
+	distances := leadingTo(target)
+	leads := func(s *record.Site) bool { _, ok := distances[s]; return ok }
+	for e := range record.Executions(endOfRun) {
+		if from := e.Step.Origin; e.Step.Server != q.offender || e.Caller != nil || from == nil ||
+			len(from.Step.Writes) == 0 || !isInMake(from.Step.Writes[0]) || e.InFunction(leads) == nil {
+			continue
+		}
+		if e.Text == "return" {
+			q.add(e.Line, "returned, which ended this goroutine")
+			q.addLocalGuard(e)
+		}
+		return
 	}
 }
 
@@ -306,6 +352,7 @@ func notApplied(q *chainBuilder) {
 	if w := q.valueAt(e.server, appliedVar, endOfRun); w != nil && w.Size >= commit.Size {
 		q.addWrite(w)
 	}
+	q.addEndedLoop(applies)
 	q.addBlocker(ran, applies)
 	q.addWrite(commit)
 }
