@@ -295,7 +295,8 @@ export class Program {
         const now = performance.now();
         ran += Math.min(now - checked, silenceLimit); // capped, in case the machine or the page slept
         checked = now;
-        const limit = room ? roomSilenceLimit : silenceLimit;
+        // A replay sends no heartbeats while it analyzes its recording.
+        const limit = order.record ? runLimit : room ? roomSilenceLimit : silenceLimit;
         strikes = now - alive > limit ? strikes + 1 : 0;
         if (strikes >= 2) {
           end.loops = true;
