@@ -214,7 +214,7 @@ func duration(s string) time.Duration {
 func (w *World) running(id raft.ID) *host {
 	h := w.host(id)
 	if h == nil || h.core == nil {
-		panic(usagef("server %d is not running", id))
+		panic(usagef("S%d is not running", id))
 	}
 	return h
 }
