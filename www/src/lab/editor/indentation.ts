@@ -18,6 +18,8 @@ export const indentation: cm.Extension = [
   cm.indentUnit.of("\t"),
   cm.EditorState.tabSize.of(4),
   cm.indentOnInput(),
+  // The Go language package reindents after "default", which until its colon can be the start of a name.
+  cm.EditorState.languageData.of(() => [{ indentOnInput: /^\s*default:$/ }]),
   cm.EditorView.inputHandler.of(indentBelowComment),
   cm.indentService.of((context, position) => {
     const { from } = context.lineAt(position),
