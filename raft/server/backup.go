@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -31,7 +32,8 @@ import (
 //	streamMagic, index 8, term 8, the state
 //
 // No save begins with streamMagic, so older versions refuse such a file. The extra field of the gzip header has the
-// subfield sourceField: the lineage.Record of the history that was backed up, as JSON. Older versions ignore it.
+// subfield sourceField: the lineage.Record of the history that was backed up, as JSON, and its CRC-32, because gzip's
+// checksum does not cover the header. Older versions ignore it.
 
 const (
 	streamMagic = "tabraft stream\n"
@@ -88,7 +90,7 @@ func replayDir(path string, machine node.StateMachine) (last node.ReadResult, so
 func compress(w io.Writer, source lineage.Record, write func(io.Writer) error) error {
 	packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	text, _ := json.Marshal(source)                     // a Record always marshals
-	packed.Extra = append(binary.LittleEndian.AppendUint16([]byte(sourceField), uint16(len(text))), text...)
+	packed.Extra = extraField(text)
 	if err := write(packed); err != nil {
 		return err
 	}
@@ -157,6 +159,10 @@ func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, []lineage.Br
 	if err != nil {
 		return nil, nil, damaged(err)
 	}
+	source, err := sourceOf(packed.Extra)
+	if err != nil {
+		return nil, nil, damaged(err)
+	}
 	at, state, err := openBackup(packed)
 	if err != nil {
 		return nil, nil, damaged(err)
@@ -178,16 +184,26 @@ func restoreBackup(name, dir string, voters []raft.ID) (*raft.Save, []lineage.Br
 	snapshot.Term, snapshot.ConfigurationIndex = at.Term, at.Index
 	snapshot.Configuration = raft.Configuration{Voters: voters}
 	first := &raft.Save{HardState: raft.HardState{Term: at.Term, Commit: at.Index}, Snapshot: snapshot}
-	return first, sourceOf(packed.Extra).Successor(0, raft.Position{Term: at.Term, Index: at.Index}).Ancestry, nil
+	return first, source.Successor(0, raft.Position{Term: at.Term, Index: at.Index}).Ancestry, nil
 }
 
 // sourceOf returns the history that the extra field of a backup names, or the zero Record if it names none.
-func sourceOf(extra []byte) (source lineage.Record) {
-	text, ok := bytes.CutPrefix(extra, []byte(sourceField))
-	if !ok || json.Unmarshal(text[min(2, len(text)):], &source) != nil {
-		return lineage.Record{}
+func sourceOf(extra []byte) (source lineage.Record, err error) {
+	if !bytes.HasPrefix(extra, []byte(sourceField)) {
+		return source, nil
 	}
-	return source
+	start, end := len(sourceField)+2, len(extra)-crc32.Size
+	if end < start || !bytes.Equal(extra, extraField(extra[start:end])) {
+		return source, gzip.ErrHeader
+	}
+	err = json.Unmarshal(extra[start:end], &source)
+	return source, err
+}
+
+// extraField returns the subfield sourceField with the given JSON.
+func extraField(text []byte) []byte {
+	head := binary.LittleEndian.AppendUint16([]byte(sourceField), uint16(len(text)+crc32.Size))
+	return binary.LittleEndian.AppendUint32(append(head, text...), crc32.ChecksumIEEE(text))
 }
 
 // openBackup returns the index and term of a backup's last entry, and a reader for its state.

@@ -52,7 +52,11 @@ func TestStartRefusesABackupThatItCannotRestore(t *testing.T) {
 	all, err := os.ReadFile(good)
 	must.Succeed(t, err)
 	damaged := filepath.Join(t.TempDir(), "damaged")
-	all[len(all)/2] ^= 1
+	header := filepath.Join(t.TempDir(), "header")
+	all[25] ^= 1 // in the lineage record
+	must.Succeed(t, os.WriteFile(header, all, 0o600))
+	all[25] ^= 1
+	all[len(all)-8] ^= 1 // in the content's checksum
 	must.Succeed(t, os.WriteFile(damaged, all, 0o600))
 	broken := t.TempDir()
 	must.Succeed(t, os.WriteFile(filepath.Join(broken, "log-a"), make([]byte, 100), 0o600))
@@ -60,6 +64,7 @@ func TestStartRefusesABackupThatItCannotRestore(t *testing.T) {
 		"has a server already":            func(c *Config) { c.Dir, c.Restore = used.cfg.Dir, good },
 		"belongs to server 1":             func(c *Config) { c.Dir, c.ID = used.cfg.Dir, 2 },
 		"is damaged":                      func(c *Config) { c.Restore = damaged },
+		"invalid header":                  func(c *Config) { c.Restore = header },
 		damaged + "x":                     func(c *Config) { c.Restore = damaged + "x" },
 		"leave out Restore":               func(c *Config) { c.Join, c.Restore = true, good },
 		"server 3: the list has 2":        func(c *Config) { c.ID = 3 },
