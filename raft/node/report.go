@@ -38,6 +38,9 @@ type reports struct {
 	// has changed.
 	carried, announce bool
 	askAt             time.Duration
+	// outdated is the report that has delayed a notice of removal since the time outdatedAt.
+	outdated   *recovery.Report
+	outdatedAt time.Duration
 }
 
 // StorageReport returns this server's storage report, with its watermarks, for another server's HandleStorageReport.
