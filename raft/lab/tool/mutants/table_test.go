@@ -223,7 +223,7 @@ func TestReadTableReadsItsOutput(t *testing.T) {
 	if d := want.differences(got); len(d) > 0 {
 		t.Error(d)
 	}
-	if _, err := readTable("| a | b | c | many | d | 1 | 1 | 1 | e |"); err == nil {
+	if _, err := readTable("| a | b | c | many | d | 1 | 1 | e |"); err == nil {
 		t.Error("a broken row was read")
 	}
 }
