@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 
 import { Files } from "../editor/files";
-import { type SharedStore, Sync } from "./sync";
+import { Sync } from "./sync";
 import { writeArchive } from "./work";
-import type { Stored, Version } from "./work-store";
+import type { SharedStore, Stored, Version } from "./work-store";
 
 mock.timers.enable({ apis: ["setTimeout"] });
 

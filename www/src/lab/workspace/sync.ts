@@ -6,7 +6,7 @@
 
 import type { SourceFile } from "../editor/source";
 import { writeArchive } from "./work";
-import type { Stored, Version, Work } from "./work-store";
+import type { Known, SharedStore, Stored, Work } from "./work-store";
 
 /** The stored work lists the ids of this many saves. */
 const maxSaves = 32;
@@ -30,26 +30,11 @@ export function merge(base: readonly SourceFile[], mine: readonly SourceFile[], 
   return merged;
 }
 
-/** What a page knows about the stored work. It passes this on to the next page in its tab. */
-export interface Known {
-  /** The page's random id, and its base as one text. Older versions kept only these. */
-  page: number;
-  text: string;
-  base?: readonly SourceFile[];
-  /** A save whose outcome is not known yet. */
-  pending?: { id: number; files: readonly SourceFile[] };
-}
-
 export interface Page {
   /** Returns the page's current work. */
   work(): Work;
   /** Shows the merged files. `stored` is the other tab's work. */
   show(files: SourceFile[], stored: Stored): void;
-}
-
-export interface SharedStore {
-  /** Reads the work and writes the result of `change`, in one transaction. Resolves when that is durable. */
-  update(change: (stored: Stored | undefined) => { work: Stored; version?: Version } | undefined): Promise<void>;
 }
 
 export class Sync {

@@ -9,9 +9,9 @@
 
 import { Database } from "./indexed-db";
 import type { EditedFile } from "../editor/files";
+import type { SourceFile } from "../editor/source";
 import type { KeptGaps } from "../gaps/gaps";
 import type { StoredResult } from "../run/test-runs";
-import type { Known, SharedStore } from "./sync";
 
 export interface Work {
   files: EditedFile[];
@@ -65,6 +65,16 @@ const stashKey = "tabraft-work";
 
 const versions = () => IDBKeyRange.bound(["version"], ["version", []]);
 
+/** What a page knows about the stored work. It passes this on to the next page in its tab. */
+export interface Known {
+  /** The page's random id, and its base as one text. Older versions kept only these. */
+  page: number;
+  text: string;
+  base?: readonly SourceFile[];
+  /** A save whose outcome is not known yet. */
+  pending?: { id: number; files: readonly SourceFile[] };
+}
+
 /** The work of a page that has unloaded. */
 export interface Stash {
   work: Work;
@@ -84,6 +94,11 @@ export function stash(left: Stash | null): void {
   } catch {
     // The work is too large, or storage is forbidden. The last save is still there.
   }
+}
+
+export interface SharedStore {
+  /** Reads the work and writes the result of `change`, in one transaction. Resolves when that is durable. */
+  update(change: (stored: Stored | undefined) => { work: Stored; version?: Version } | undefined): Promise<void>;
 }
 
 export class WorkStore implements SharedStore {
