@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 	"tabraft/raft/node/internal/membership"
 	"tabraft/raft/wire"
 )
@@ -93,7 +94,9 @@ func (n *Node) reviewMembers(now time.Duration, v raft.View) bool {
 // changeMembers carries out the policy's decision, and reports whether a membership change has started.
 func (n *Node) changeMembers(now time.Duration) bool {
 	m := &n.membership
-	known := membership.Cluster{Status: n.core.Status(), Now: now, Connected: n.peers, Abstaining: n.silentServers()}
+	known := membership.Cluster{Status: n.core.Status(), Now: now, Connected: n.peers}
+	known.Abstaining = n.serversIn(recovery.Phase.Silent)
+	known.Recovering = n.serversIn(func(p recovery.Phase) bool { return p != recovery.Normal })
 	if n.cfg.Devices != nil {
 		known.Devices = n.cfg.Devices()
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/internal/recovery"
 )
 
 // status.go: the state of a server as callers can inspect it.
@@ -48,7 +49,7 @@ func (n *Node) Status() Status {
 		RemoveAfter: n.membership.policy.RemoveAfter, Removals: n.membership.due, Foreign: n.foreignServers()}
 	st.LastApplied, st.Outdated = n.applied, n.outdatedMembers()
 	st.SnapshotBytes, st.SnapshotErr = n.snapshots.size, n.snapshots.err
-	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.silentServers()
+	st.Recovery, st.Silent = n.recovery.RecoveryStatus, n.serversIn(recovery.Phase.Silent)
 	if n.applyWatch.slow {
 		st.ApplySilent = st.Now - n.applyWatch.since
 	}

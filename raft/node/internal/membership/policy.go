@@ -48,6 +48,8 @@ type Cluster struct {
 	Connected map[raft.ID]bool
 	// Abstaining has the servers that do not count toward a quorum, because they are recovering lost storage.
 	Abstaining []raft.ID
+	// Recovering has those, and also the servers that would abstain again after a restart.
+	Recovering []raft.ID
 	// Devices selects a dynamic quorum unless it is nil. It has the servers that may vote, grouped by device. The first
 	// device is the host, which is preferred.
 	Devices [][]raft.ID
@@ -196,9 +198,11 @@ func (c *Cluster) counts(id raft.ID) bool {
 	return c.Connected[id] && !slices.Contains(c.Abstaining, id)
 }
 
-// caughtUp reports whether a learner has enough of the log to be promoted.
+// caughtUp reports whether a learner may be promoted. The new quorum may depend on it at once, so it must be able to
+// vote after a restart. It must also know of its latest admission, or an earlier removal could still stop it.
 func (c *Cluster) caughtUp(f raft.ProgressStatus) bool {
-	return f.State == raft.Replicate && f.Next+maxLag >= c.CommitIndex
+	return f.State == raft.Replicate && f.Next+maxLag >= c.CommitIndex && f.Match >= c.ConfigurationIndex &&
+		!slices.Contains(c.Recovering, f.ID)
 }
 
 func sameServers(a, b []raft.ID) bool { return len(a) == len(b) && len(without(a, b...)) == 0 }

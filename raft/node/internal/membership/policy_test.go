@@ -229,3 +229,19 @@ func TestDecisionsKeepTheInvariants(t *testing.T) {
 		check(6, voting == len(d.Voters) && voting%2 == 1 && c.majorityAnswered(d.Voters, c.Now-confirmWithin))
 	}
 }
+
+// With voter 3 down, the new quorum would need server 4.
+func TestLearnerThatMayStopVotingIsNotPromoted(t *testing.T) {
+	for name, change := range map[string]func(*Cluster){
+		"it is still recovering":          func(c *Cluster) { c.Recovering = []raft.ID{4} },
+		"it has not stored its admission": func(c *Cluster) { c.Progress[2].Match = c.ConfigurationIndex - 1 },
+	} {
+		c := newCluster([]raft.ID{1, 2, 3}, []raft.ID{4}, silence{2: here, 3: time.Second, 4: here})
+		if c.ConfigurationIndex = c.CommitIndex; !newPolicy().Decide(c).Changed {
+			t.Fatal("a learner that has caught up is not promoted")
+		}
+		if change(c); newPolicy().Decide(c).Changed {
+			t.Errorf("the learner is promoted, although %s", name)
+		}
+	}
+}
