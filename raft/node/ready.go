@@ -26,6 +26,9 @@ func (n *Node) processReady(now time.Duration) {
 		n.send(rd.Messages)
 		if rd.Save != nil {
 			if rd.Save.Snapshot != nil {
+				if rd.Snapshot != nil {
+					n.recovery.history.Commits = nil // they describe the log that the leader's snapshot replaces
+				}
 				n.recovery.saveHistory() // it summarizes the entries that compaction deletes
 			}
 			n.noteSave(rd.Save)

@@ -79,7 +79,7 @@ func (n *Node) report(to raft.ID) string {
 	case b != nil && r.stored.Lost == "":
 		report.Phase = recovery.Bootstrapping
 		report.Proposal, report.Digest, report.Majority = b.Proposal, b.Digest, b.Majority
-	case report.Log.Leads:
+	case report.Log.Leads || to != raft.None:
 		report.Commits = r.history.Commits
 	}
 	return report.Encode()
@@ -187,7 +187,11 @@ func (n *Node) informCore(now time.Duration, from raft.ID) {
 	if len(assumed.Voters) == 0 {
 		assumed.Voters = r.history.Awaited(r.listed)
 	}
-	n.core.TakeReport(now, report.ForCore(from, assumed))
+	forCore := report.ForCore(from, assumed)
+	if forCore.Forced && !r.mayForce(now) {
+		forCore.Forced, r.accepted = false, r.accepted || r.reason() != ""
+	}
+	n.core.TakeReport(now, forCore)
 }
 
 // checkForLoss handles a report that may show that this server's storage has lost data. If the sender has restarted

@@ -128,7 +128,7 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 			"has it. To start a new or restored cluster without them, set BootstrapWithMajority",
 			"waiting", decimalIDs(r.Waiting))
 	case r.Phase == node.PhaseSurvey && len(r.Waiting) == 0 && r.Reason == recovery.EmptyStorage:
-		s.log.Info("joining the cluster: this server does not vote until it has the log")
+		s.log.Info("joining the cluster: this server does not vote until a leader has sent it the log")
 	case r.Phase == node.PhaseSurvey && len(r.Waiting) == 0:
 		s.log.Info("this server may have lost data, and does not vote until a leader has committed without it",
 			"reason", r.Reason)

@@ -54,7 +54,8 @@ type Report struct {
 	Digest    uint64   `json:"digest,omitempty"`
 	Majority  bool     `json:"majority,omitempty"`
 	Proposals []uint64 `json:"proposals,omitempty"`
-	// Commits and Removed are those of the sender's History. Only a leader sends Commits.
+	// Commits and Removed are those of the sender's History. Commits is in the first report of each connection, and in
+	// all of a leader's.
 	Commits []commit  `json:"commits,omitempty"`
 	Removed []raft.ID `json:"removed,omitempty"`
 	// Yours is the state that the receiver last reported to the sender, or nil. Loaded is set instead of Yours if that

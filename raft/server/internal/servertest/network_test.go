@@ -63,6 +63,12 @@ func (w *network) isolate(a address, packets int) { w.change(func() { w.allowanc
 
 func (w *network) heal() { w.change(func() { clear(w.blocked); clear(w.allowance) }) }
 
+func (w *network) partitioned() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.blocked) > 0
+}
+
 // reset breaks the connections between two machines. Packets in flight are lost.
 func (w *network) reset(a, b address) {
 	w.change(func() {

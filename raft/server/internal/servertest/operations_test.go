@@ -203,7 +203,11 @@ func (c *cluster) bootRetired() {
 	if len(c.retired) > 0 {
 		s := pick(c, c.retired)
 		c.note("the retired machine %d boots", s.id)
-		c.retired, c.others = without(c.retired, s), append(c.others, s)
+		if c.retired = without(c.retired, s); s.settled {
+			c.others = append(c.others, s)
+		} else { // it was removed while it joined, so it may join again, and has to be removed again
+			c.servers = append(c.servers, s)
+		}
 		c.start(s)
 	}
 }

@@ -24,6 +24,7 @@ const (
 	adviceAccident   = "lost their data by accident"
 	adviceUnlist     = "take removed ones off the list"
 	adviceChoose     = "ignoring a server"
+	adviceLeader     = "until a leader"
 	adviceSharedID   = "one's id"
 )
 

@@ -154,23 +154,26 @@ func (c *cluster) settle() {
 	c.configs.reset(st.ConfigurationIndex, st.Configuration)
 }
 
-// checkWaiting checks that every server in a bootstrap or a survey reports which servers it waits for. A server that
-// cannot reach any server with a log is exempt.
+// checkWaiting checks that every server in a bootstrap or a survey says what it waits for, once it reaches a server
+// with a log.
 func (c *cluster) checkWaiting() {
 	nameless := func(s *host) bool {
-		if s.incarnation == nil {
-			return false
-		}
-		r := s.Status().Recovery
-		return (r.Phase == node.PhaseBootstrap || r.Phase == node.PhaseSurvey) && len(r.Waiting) == 0 &&
-			slices.ContainsFunc(c.running(), func(peer *host) bool {
-				return c.network.connected(s.endpoint, peer.endpoint) &&
-					len(peer.Status().Configuration.Voters) > 0
-			})
+		return s.incarnation != nil && !c.explainsItself(s) && slices.ContainsFunc(c.running(), func(peer *host) bool {
+			return c.network.connected(s.endpoint, peer.endpoint) && len(peer.Status().Configuration.Voters) > 0
+		})
 	}
 	for _, s := range c.running() {
 		if nameless(s) && !c.until(noticeLimit, func() bool { return !nameless(s) }) {
 			c.fail("nameless wait: server %d waits, but does not say for whom", s.id)
 		}
 	}
+}
+
+// explainsItself reports whether a server that waits names the missing servers, or those with another history. It
+// cannot see a partition between others, so during one it is enough to say that it needs a leader.
+func (c *cluster) explainsItself(s *host) bool {
+	st := s.Status()
+	r := st.Recovery
+	return r.Phase != node.PhaseBootstrap && r.Phase != node.PhaseSurvey || len(r.Waiting) > 0 ||
+		len(st.Foreign) > 0 && s.says(adviceChoose) || c.network.partitioned() && s.says(adviceLeader)
 }
