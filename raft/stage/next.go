@@ -2,6 +2,8 @@ package stage
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
 	"tabraft/raft"
 )
@@ -29,11 +31,31 @@ func (a *attempt) nextAction(w *World) action {
 		return action{"Start over", startOver}
 	}
 	for _, m := range goals[next].moves {
-		if m.holds(w) {
-			return action{w.expand(m.text), m.commands}
+		if !m.holds(w) {
+			continue
 		}
+		if id := w.stoppedTarget(m.commands); id != "" {
+			return action{"Restart S" + id, "restart " + id}
+		}
+		return action{w.expand(m.text), m.commands}
 	}
 	return action{}
+}
+
+// stoppedTarget returns a server that the commands need, and that the student has stopped, or "".
+func (w *World) stoppedTarget(commands string) string {
+	for line := range strings.Lines(commands) {
+		a, _ := parse(line) // the tests run every command of a lesson
+		if a.name == "ask" {
+			a.words = a.words[:1] // the second number is a client
+		}
+		for _, h := range w.hosts {
+			if id := strconv.Itoa(int(h.id)); h.core == nil && a.name != "restart" && a.has(id) {
+				return id
+			}
+		}
+	}
+	return ""
 }
 
 // picture returns the name of the picture for the current step. A caption belongs to the step that it ends.

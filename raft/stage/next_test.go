@@ -1,6 +1,8 @@
 package stage
 
 import (
+	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -60,6 +62,38 @@ func TestPrimaryButtonLeadsThroughEveryLesson(t *testing.T) {
 			if len(pressed) > presses || len(captions) != pauses {
 				t.Errorf("lesson %d, seed %d: buttons %q, captions %q", l.number, seed, pressed, captions)
 			}
+		}
+	}
+}
+
+// A student stops a server in the picture, and then follows the primary button.
+func TestPrimaryButtonNeverActsOnAStoppedServer(t *testing.T) {
+	for _, l := range readLessons() {
+		for _, h := range try(t, l.number, nil).hosts {
+			s := try(t, l.number, nil)
+			s.Call("run", float64(s.at)/1e6, fmt.Sprint("crash ", int(h.id)))
+			for range 8 {
+				next := s.attempt.nextAction(s.World)
+				for command := range strings.SplitSeq(cmp.Or(next.commands, "play 200ms"), "\n") {
+					if strings.Contains(s.Call("run", float64(s.at)/1e6, command), "is not running") {
+						t.Fatalf("lesson %d: %q fails after S%d was stopped", l.number, next.label, h.id)
+					}
+				}
+			}
+		}
+	}
+}
+
+// The lesson asks about two leaders in one term, so a split vote on one side must not move that side to the next term.
+func TestChangeAtOnceElectsTwoLeadersInOneTerm(t *testing.T) {
+	for wait := range 40 {
+		s := try(t, 12, nil)
+		s.Call("play", float64(s.at)/1e6, fmt.Sprint(1+wait*wait, "ms"))
+		for command := range strings.SplitSeq(s.attempt.nextAction(s.World).commands+"\nplay 2s", "\n") {
+			s.Call("run", float64(s.at)/1e6, command)
+		}
+		if s.broken == nil || s.broken.Rule != "Election Safety" {
+			t.Errorf("after %d ms: %v", 1+wait*wait, s.broken)
 		}
 	}
 }
