@@ -79,7 +79,7 @@ func (k *coverageChecker) onVoteHandled(c *call, s *server) {
 		v, voted := s.votes[s.term]
 		k.coverIf(s.campaigned[s.term] || voted && v.candidate != c.from, AdoptsHigherTerm)
 	}
-	if !c.hasLog || c.from == s.id {
+	if !c.hasLog && !c.bare || c.from == s.id {
 		return
 	}
 	v, voted := s.votes[c.term]
@@ -95,7 +95,7 @@ func (k *coverageChecker) onVoteHandled(c *call, s *server) {
 		k.cover(RemembersVote)
 	case refusesSecond && s.heardLeader.term == c.term && k.before(s.heardLeader.at, c.deliveredAt):
 		k.cover(RefusesSecondVote)
-	case c.reply.no && free:
+	case c.reply.no && free && c.hasLog:
 		k.coverIf(c.logTerm < own.term && c.index >= own.index, RefusesOldLongLog)
 		k.coverIf(c.logTerm == own.term && c.index < own.index, RefusesShortLog)
 	case c.reply.yes && free:
@@ -111,10 +111,10 @@ func (k *coverageChecker) onAppendHandled(c *call, s *server) {
 		k.coverUnlessApplied(s, s.lastApplied+1, 0, WaitsAfterRefusal)
 	}
 	switch {
-	case !c.hasLog:
+	case !c.hasLog && !c.bare:
 	case c.reply.no && k.isStale(c, s):
 		k.cover(RefusesOldAppend)
-	case c.reply.no && current && !s.mayHave(prev):
+	case c.hasLog && c.reply.no && current && !s.mayHave(prev):
 		k.coverIf(s.possible.hasConflict(prev), RefusesOtherTerm)
 		k.coverIf(!s.possible.hasConflict(prev), RefusesGap)
 	case c.reply.yes && current:

@@ -165,7 +165,7 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 	s.timer.refusedVotes, s.timer.ignoredAt = s.timer.refusedVotes+1, k.now
 	switch {
 	case s.hasVoted(c.term) || c.term < s.term || c.reply.term > c.term:
-	case k.refuted&assumeIndexes != 0 || !c.hasLog || c.logPosition().olderThan(s.possible.newest):
+	case k.refuted&assumeIndexes != 0 || !c.hasLog && !c.bare || c.logPosition().olderThan(s.possible.newest):
 	case !k.before(k.lastStartAt, c.deliveredAt-time.Millisecond) || !k.before(s.lastContact, c.deliveredAt-stickiness):
 	case c.reply.term > 0 && c.reply.term < c.term:
 		s.refusedTerm = c.term

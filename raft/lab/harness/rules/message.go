@@ -34,6 +34,7 @@ type request struct {
 	logTerm int  // the term of the entry at index
 	rawTerm int  // logTerm as it was sent, for display
 	hasLog  bool // index and logTerm were found
+	bare    bool // the request has no fields for them yet, as is usual in part A
 
 	// AppendEntries only:
 	count     int // the number of entries; if opaque is set, a positive count only means "at least one"
@@ -53,7 +54,7 @@ func readRequest(method string, args any) request {
 	if l == nil || l.term < 0 || l.namedSuccess || carriesReply(name) {
 		return request{}
 	}
-	r := request{term: intField(v, l.term)}
+	r := request{term: intField(v, l.term), bare: v.NumField() <= 2 && len(l.containers) == 0 && l.slice < 0}
 	hasLast := l.slice < 0 && l.prevIndex < 0 && l.lastIndex >= 0 && l.lastTerm >= 0
 	switch {
 	case strings.Contains(name, "prevote") || l.preVote >= 0 && v.Field(l.preVote).Bool():

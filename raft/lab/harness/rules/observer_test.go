@@ -444,3 +444,20 @@ func TestEveryRuleHasHints(t *testing.T) {
 		}
 	}
 }
+
+// In part A, RequestVote often has no fields for the log. If it has unknown ones, they may be the reason for a refusal.
+func TestNeedlessRefusalIsFoundWithoutLogFields(t *testing.T) {
+	for args, want := range map[any]bool{
+		struct{ Term, CandidateId int }{1, 0}:             true,
+		struct{ Term, CandidateId, A, B int }{1, 0, 0, 0}: false,
+	} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			time.Sleep(2 * time.Second)
+			p.save(0)
+			p.rpc(0, 1, "RequestVote", args, &voteReply{Term: 1})
+			if found := fmt.Sprint(p.Explain(NoLeader).Finding); strings.Contains(found, "had not voted") != want {
+				t.Errorf("%+v: %s", args, found)
+			}
+		})
+	}
+}
