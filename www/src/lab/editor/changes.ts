@@ -4,6 +4,7 @@ import * as cm from "../../../vendor/codemirror.mjs";
 import { button, h } from "../../ui/dom";
 import { showDialog } from "../dialogs";
 import type { Files } from "./files";
+import { findRenames } from "./renames";
 import type { SourceFile } from "./source";
 import { theme } from "./theme";
 
@@ -33,12 +34,16 @@ export function showChanges(title: string, earlier: readonly SourceFile[], files
   const status = h("p", { role: "status" }, "Red lines are the earlier text, and green lines the current one.");
   shown.append(status);
   let reverted = 0;
-  for (const name of new Set([...files.list, ...earlier].map((file) => file.name))) {
-    const original = earlier.find((file) => file.name === name)?.text;
+  const renames = findRenames(earlier, files.list),
+    names = new Set([...files.list, ...earlier].map((file) => file.name));
+  for (const former of renames.values()) names.delete(former);
+  for (const name of names) {
+    const former = renames.get(name);
+    const original = earlier.find((file) => file.name === (former ?? name))?.text;
     let current = files.read(name);
-    if (original === current) continue;
+    if (original === current && !former) continue;
     const note = original === undefined ? " (new)" : current === undefined ? " (deleted)" : "";
-    const heading = h("h3", { tabindex: -1 }, h("code", {}, name), note),
+    const heading = h("h3", { tabindex: -1 }, h("code", {}, name), former ? ` (was ${former})` : note),
       box = h("div");
     shown.append(heading, box);
     const view = mergeView(box, name, original ?? "", current ?? "", (text) => {
