@@ -96,6 +96,11 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	const method = "func (rf *Raft) edited() {\n\t"
 
+	// The language service is still loading, so the list has to open later, without another key.
+	tb.edit(method + "‸")
+	tb.press("rf.")
+	tb.waitInEditor(completionList, "currentTerm")
+
 	// Test completion in a function that lacks its closing brace.
 	tb.edit(method + "‸")
 	tb.shortcut(ctrl, " ", "Space", 32)
@@ -115,6 +120,10 @@ func TestEditorUnderstandsGo(t *testing.T) {
 	tb.press("go func() {\rprintln(\"(\")\r}()\rrf.mu.Lo")
 	tb.accept("Lock", "Tab", 9)
 	tb.waitEdited(method + "go func() {\n\t\tprintln(\"(\")\n\t}()\n\trf.mu.Lock()\n}\n")
+
+	tb.edit(method + "switch {\n\tcase true:\n\t\t‸\n\t}\n}")
+	tb.press("default:")
+	tb.waitEdited("\tcase true:\n\tdefault:\n")
 
 	// Test hover, and "go to definition" by mouse and by keyboard.
 	tb.edit(method + "rf.votedFor = rf.last‸Index()\n}")
