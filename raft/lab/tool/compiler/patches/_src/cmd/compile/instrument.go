@@ -8,13 +8,9 @@ import (
 // instrumentFiles prepares the files of one package for recording, in place, and returns an exit status. overlay.go
 // copies the lab's package instrument to cmd/internal/instrument.
 func instrumentFiles(names []string) int {
-	sources := map[string]string{}
-	for _, name := range names {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return 1
-		}
-		sources[name] = string(text)
+	sources, err := readSources(names)
+	if err != nil {
+		return 1
 	}
 	for name, text := range instrument.Package(sources) {
 		if os.WriteFile(name, []byte(text), 0o644) != nil {
