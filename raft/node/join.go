@@ -222,7 +222,8 @@ func (n *Node) handleJoinReply(f wire.Frame) {
 		n.noteForeign(f.From, f.Cluster) // the sender's greeting may have come before this server had a cluster
 	case reply.Code == wire.CodeRemoved:
 		if n.cluster != 0 && (member || v.LeftOut || n.isEmptyInitialVoter()) &&
-			(v.Leader == raft.None || v.Leader == f.From) && n.recovery.believesRemoval(n.now(), f.From, v.CommitIndex) {
+			(v.Leader == raft.None || v.Leader == f.From) &&
+			n.recovery.believesRemoval(n.now(), f.From, v.CommitIndex) {
 			n.end(n.removalError())
 		}
 	case member:

@@ -1,5 +1,6 @@
 // Package raft is your Raft. It compiles, but it does nothing yet. Fill in the
-// places marked "Your code here" for the part of the lab that they name:
+// places marked "Your code here" for the part of the lab that they name. The
+// lab's page has a button to test each part. In a terminal:
 //
 //	go test -run 3A          leader election
 //	go test -run 3B          the log
