@@ -60,7 +60,8 @@ func TestChoiceCoversOnlyWhatWasKnown(t *testing.T) {
 			guest.close()
 			host.close()
 			s := host.open()
-			p.eventually("the conflict is reported after a reload", func() bool { return len(s.State().Conflicts) == 1 })
+			p.eventually("the conflict is reported after a reload",
+				func() bool { return len(s.State().Conflicts) == 1 })
 			if c := s.State().Conflicts[0]; c.Online || s.Choose(c.ID) == nil || s.ForceNewCluster(raft.None) == nil {
 				t.Fatal("an absent history can be chosen, or found() discards it")
 			}

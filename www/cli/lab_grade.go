@@ -180,8 +180,9 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 		return err
 	}
 	_, cpu := points.Schedule()
-	fmt.Fprintf(stdout, "A typical submission takes roughly %s on Gradescope's half CPU, and gets %s. If time runs out, "+
-		"the score is marked as provisional: raise the CPUs or the timeout in Gradescope, and pass it here: -time 40m.\n",
+	fmt.Fprintf(stdout, "A typical submission takes roughly %s on Gradescope's half CPU, and gets %s. "+
+		"If time runs out, the score is marked as provisional: raise the CPUs or the timeout in Gradescope, "+
+		"and pass it here: -time 40m.\n",
 		roughly(2*cpu), roughly(f.time))
 	if autograder.Lab == "" {
 		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")

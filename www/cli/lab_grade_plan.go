@@ -161,7 +161,8 @@ func (c *gradedClass) printRuns() {
 		}
 		percent := func(failureRate float64) int { return int(min(99, 100*p.Detection(g.Runs, failureRate)+0.5)) }
 		fmt.Fprintf(c.out, "  %s of %s:\n      code that fails 5%%, 20%% or 50%% of its runs loses points "+
-			"in %d%%, %d%% or %d%% of cases\n", countWithNoun(g.Runs, "run"), which, percent(0.05), percent(0.2), percent(0.5))
+			"in %d%%, %d%% or %d%% of cases\n", countWithNoun(g.Runs, "run"), which, percent(0.05), percent(0.2),
+			percent(0.5))
 	}
 	if p.Adaptive {
 		fmt.Fprintf(c.out, "  After a failure, a test runs until its points are settled, at most %d times.\n", p.Runs)

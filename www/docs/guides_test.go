@@ -82,8 +82,8 @@ func followGuide(t *testing.T, home string, edit func(doctest.Block)) {
 	}
 }
 
-// matchOutput checks that the output has the parts of an excerpt in order. A line "..." separates the parts. Line breaks
-// and fractional times may differ.
+// matchOutput checks that the output has the parts of an excerpt in order. A line "..." separates the parts. Line
+// breaks and fractional times may differ.
 func matchOutput(out, excerpt string) error {
 	plain := func(text string) string {
 		return regexp.MustCompile(`\d+\.\d+`).ReplaceAllString(strings.Join(strings.Fields(text), " "), "0.0")
@@ -128,7 +128,8 @@ func TestGradingGuide(t *testing.T) {
 		write(fmt.Sprintf(folder, "C_9", "raft/"+name), text)
 		write(fmt.Sprintf(folder, "C_9", "raft_old/"+name), text+"// old\n")
 	}
-	flaky := sample.Checkout(t, "../..", "delayed-append-truncates").Replace(t, "max(next, rf.matchIndex[peer]+1)", "next")
+	flaky := sample.Checkout(t, "../..", "delayed-append-truncates").
+		Replace(t, "max(next, rf.matchIndex[peer]+1)", "next")
 	write(fmt.Sprintf(folder, "B_8", "lab3.zip"), string(flaky.Zip(t)))
 	write("worksheet.csv", "Identifier,Full name,Grade,Maximum Grade\n"+
 		"Participant 7,Student A,,50.00\nParticipant 8,Student B,,50.00\nParticipant 9,Student C,,50.00\n")

@@ -68,7 +68,8 @@ func (c Case) functions() []string {
 // Cases returns the 28 tests in the course's order.
 func Cases() []Case {
 	return []Case{
-		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", FaultFree: true, body: initialElection},
+		{Name: "InitialElection", Part: 'A', Servers: 3, Title: "initial election", FaultFree: true,
+			body: initialElection},
 		{Name: "ReElection", Part: 'A', Servers: 3, Title: "election after network failure", body: reElection,
 			extra: []func(*lab){lateRequests, lateVote, oldRequest, competingCandidates}},
 		{Name: "ManyElections", Part: 'A', Servers: 7, Title: "multiple elections",

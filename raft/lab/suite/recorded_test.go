@@ -24,7 +24,8 @@ func TestRecordedDeadlockIsNoLongerAGuess(t *testing.T) {
 func TestUnconfirmedGuessIsNoCause(t *testing.T) {
 	failure := func(digest string, r *rules.Recording) *Failure {
 		return &Failure{Kind: rules.NoLeader, Message: "no leader", Code: &rules.Code{File: "guess.go"},
-			Timeline: &rules.Timeline{Digest: digest, Recording: r}, Finding: rules.NewFinding(rules.TimerResetByOld, "1", "")}
+			Timeline: &rules.Timeline{Digest: digest, Recording: r},
+			Finding:  rules.NewFinding(rules.TimerResetByOld, "1", "")}
 	}
 	f := failure("a", nil)
 	f.TakeRecording(failure("b", &rules.Recording{Unconfirmed: []rules.Rule{rules.TimerResetByOld}}))

@@ -285,7 +285,8 @@ func TestPagesWaitForTheirPrograms(t *testing.T) {
 	if lab, learn := files["lab/index.html"], files["learn/index.html"]; !strings.HasSuffix(lab, "2 of 3") || strings.Contains(learn, "ahead") || !strings.Contains(learn, "Learn") {
 		t.Errorf("before the program is made:\n%s\n%s", lab, learn)
 	}
-	o.built, o.later = append(o.built, writeFile(t, filepath.Dir(o.built[0]), "lab.wasm", gorelease.Unknown+", go1.99")), nil
+	unknown := writeFile(t, filepath.Dir(o.built[0]), "lab.wasm", gorelease.Unknown+", go1.99")
+	o.built, o.later = append(o.built, unknown), nil
 	o.leaveOutUnmade()
 	files = pack(t, o)
 	if lab, learn := files["lab/index.html"], files["learn/index.html"]; !strings.HasSuffix(lab, "go1.99") ||

@@ -25,8 +25,8 @@ type Recording struct {
 	Sources []Remark  `json:"sources,omitempty"`
 	// Stall says where progress stopped, if the test waited in vain.
 	Stall string `json:"stall,omitempty"`
-	// Unconfirmed lists the findings that the recording does not support, which reports leave out. Places has the line to
-	// look at for the certain findings other than Rule.
+	// Unconfirmed lists the findings that the recording does not support, which reports leave out. Places has the line
+	// to look at for the certain findings other than Rule.
 	Unconfirmed []Rule         `json:"unconfirmed,omitempty"`
 	Places      map[Rule]*Code `json:"places,omitempty"`
 	// Summary describes a deadlock in one sentence. It replaces the guess that was made from the goroutines' stacks.

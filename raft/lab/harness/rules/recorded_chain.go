@@ -215,7 +215,8 @@ func (b *recordingBuilder) addSources(chain []Remark) {
 			}
 			from, text := origin.Execution(), b.recorded.TextOf(v)
 			isKnown := func(other Remark) bool { return other.Line == from.ID }
-			if from == nil || !isShown(v, text) || len(b.Sources) == maxSources || slices.ContainsFunc(chain, isKnown) ||
+			if from == nil || !isShown(v, text) || len(b.Sources) == maxSources ||
+				slices.ContainsFunc(chain, isKnown) ||
 				slices.ContainsFunc(b.Sources, isKnown) || v.Name == "me" || v.Name == "peers" || v.IsWrite() {
 				continue
 			}
@@ -232,7 +233,9 @@ func (b *recordingBuilder) addSources(chain []Remark) {
 func (q *chainBuilder) add(line record.Line, text string) {
 	r := q.remark(line, line.Step.At, text)
 	if len(q.chain) < maxRemarks &&
-		!slices.ContainsFunc(q.chain, func(old Remark) bool { return old.line.Step == line.Step && *old.Code == *r.Code }) {
+		!slices.ContainsFunc(q.chain, func(old Remark) bool {
+			return old.line.Step == line.Step && *old.Code == *r.Code
+		}) {
 		q.chain = append(q.chain, r)
 	}
 }
@@ -260,7 +263,8 @@ func (q *chainBuilder) addLocalGuard(e *record.Execution) {
 
 // excludesSelf reports whether a line is the test with which a loop over the peers leaves out the server itself.
 func excludesSelf(e *record.Execution) bool {
-	return e.IsDecision() && slices.ContainsFunc(e.Result(0).Parts(), func(v *record.Value) bool { return v.Name == "me" })
+	return e.IsDecision() &&
+		slices.ContainsFunc(e.Result(0).Parts(), func(v *record.Value) bool { return v.Name == "me" })
 }
 
 // addWrite adds a write, which may be nil. If the write begins the chain, so does the call of a setter that made it,

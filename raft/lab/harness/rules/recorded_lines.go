@@ -100,7 +100,8 @@ func (b *recordingBuilder) addLines(steps []*record.Step) {
 	}
 	for _, isQuiet := range []bool{false, true} { // steps without a write, such as most heartbeats, come last
 		for _, s := range slices.Backward(steps) {
-			if isQuiet != slices.ContainsFunc(s.Writes, func(w *record.Write) bool { return !b.isWriteOf(timerVar)(w) }) {
+			if isQuiet != slices.ContainsFunc(s.Writes,
+				func(w *record.Write) bool { return !b.isWriteOf(timerVar)(w) }) {
 				x.queue = append(x.queue, s.Last.ID)
 			}
 		}
@@ -223,7 +224,8 @@ func (x *lineExporter) operandIndex(o *record.Operand) int {
 
 // skipped returns the conditions that skipped an assignment of a variable between its last write and a read.
 func (x *lineExporter) skipped(read *record.Value, write record.Ref) (all []record.ID) {
-	if read.IsWrite() || read.Kind == record.Call || read.Name == "" || read.Variable == nil && write.Execution() == nil {
+	if read.IsWrite() || read.Kind == record.Call || read.Name == "" ||
+		read.Variable == nil && write.Execution() == nil {
 		return nil
 	}
 	server, end := serverOf(read.Ref), read.Ref.ID
@@ -233,7 +235,8 @@ func (x *lineExporter) skipped(read *record.Value, write record.Ref) (all []reco
 	for _, d := range x.decisionsSkipping(read) {
 		ids := x.decisions[server][d]
 		i, _ := slices.BinarySearchFunc(ids, end-1, func(a, b record.ID) int { return cmp.Compare(b, a) })
-		if i < len(ids) && ids[i] > write.ID && (read.Variable != nil || ids[i].Execution().Step == write.Execution().Step) {
+		if i < len(ids) && ids[i] > write.ID &&
+			(read.Variable != nil || ids[i].Execution().Step == write.Execution().Step) {
 			all = append(all, ids[i])
 		}
 	}
@@ -251,7 +254,8 @@ func (x *lineExporter) decisionsSkipping(read *record.Value) []record.Decision {
 	if !ok {
 		distances := leadingTo(assignsLike(read.Operand))
 		for d := range x.outcomes {
-			if s := skippedBy(d, distances); s != nil && (distances[s] == 0 || distances[s] == 1 && read.Variable != nil) {
+			if s := skippedBy(d, distances); s != nil &&
+				(distances[s] == 0 || distances[s] == 1 && read.Variable != nil) {
 				found = append(found, d)
 			}
 		}

@@ -190,7 +190,8 @@ func forgottenVote(q *chainBuilder) {
 
 // tookOffice adds the condition under which the server became leader.
 func tookOffice(q *chainBuilder) {
-	if writes := q.writes(stateVar); len(writes) > 0 && !isInMake(writes[0]) && q.states[writes[0].Value] != "follower" {
+	if writes := q.writes(stateVar); len(writes) > 0 && !isInMake(writes[0]) &&
+		q.states[writes[0].Value] != "follower" {
 		if guard := writes[0].Execution().Guard(); guard != nil {
 			q.addCondition(guard.Result(0))
 		}
@@ -284,7 +285,8 @@ func (b *recordingBuilder) sendOf(apply *event) *record.Value {
 			continue
 		}
 		for _, name := range []string{"CommandIndex", "Index", "SnapshotIndex"} {
-			if f := reflect.ValueOf(applyMessage(e).Data).FieldByName(name); f.CanInt() && f.Int() == int64(apply.index) {
+			if f := reflect.ValueOf(applyMessage(e).Data).FieldByName(name); f.CanInt() &&
+				f.Int() == int64(apply.index) {
 				return applyMessage(e)
 			}
 		}

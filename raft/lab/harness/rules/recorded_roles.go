@@ -115,7 +115,8 @@ func isInMake(w *record.Write) bool {
 // assign gives a role that is still unknown to the first fitting candidate without a role.
 func (b *recordingBuilder) assign(r role, fits func(*record.Variable) bool, candidates ...*record.Variable) {
 	for _, v := range candidates {
-		if b.roles[r] == "" && v != nil && v.OfRaft && v.GoType != nil && fits(v) && !slices.Contains(b.roles[:], v.Name) {
+		if b.roles[r] == "" && v != nil && v.OfRaft && v.GoType != nil && fits(v) &&
+			!slices.Contains(b.roles[:], v.Name) {
 			b.roles[r] = v.Name
 		}
 	}
@@ -314,7 +315,8 @@ func applyMessage(e *record.Execution) *record.Value {
 		return nil
 	}
 	for _, v := range e.Values() {
-		if v.Parent != nil && v.Parent.Kind == record.Send && v.Data != nil && reflect.TypeOf(v.Data).Name() == "ApplyMsg" {
+		if v.Parent != nil && v.Parent.Kind == record.Send && v.Data != nil &&
+			reflect.TypeOf(v.Data).Name() == "ApplyMsg" {
 			return v
 		}
 	}

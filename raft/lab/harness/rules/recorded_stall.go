@@ -52,8 +52,8 @@ func (q *chainBuilder) explainStall() {
 		q.add(handler, "has been waiting here since "+seconds(handler.Step.At))
 		q.stopped(int8(q.idOf(handler.Step.Server)), nil, "has not answered a request")
 	case behind != nil:
-		q.stopped(behind.server, behind, fmt.Sprintf("did not adopt term %d from S%d's %v", behind.args.term, behind.peer,
-			behind.args.kind), unchanged(termVar))
+		q.stopped(behind.server, behind, fmt.Sprintf("did not adopt term %d from S%d's %v", behind.args.term,
+			behind.peer, behind.args.kind), unchanged(termVar))
 	case q.failure == Unstable:
 	case led == 0 || q.recorded.Time()-led > settleTime:
 		q.explainNoLeader()
@@ -90,8 +90,8 @@ func (q *chainBuilder) explainNoLeader() {
 	}
 	switch {
 	case winning != nil:
-		q.stopped(winning.server, winning, fmt.Sprintf("got a majority of votes in term %d, but no majority heard from "+
-			"it as leader", winning.args.term), notElected)
+		q.stopped(winning.server, winning, fmt.Sprintf("got a majority of votes in term %d, but no majority "+
+			"heard from it as leader", winning.args.term), notElected)
 	case refusal != nil:
 		q.stopped(refusal.server, refusal, fmt.Sprintf("refused S%d its vote in term %d, and no leader took over",
 			refusal.peer, refusal.args.term), misreportedLog, voteKept, refused)
@@ -99,7 +99,8 @@ func (q *chainBuilder) explainNoLeader() {
 		for _, s := range q.servers {
 			asks := func(e *event) bool { return int(e.server) == s.id && e.is(sent, requestVote) }
 			if q.stall == "" && s.up && s.connected && q.refuted == 0 && lastEvent(q.recent(), asks) == nil {
-				q.stopped(int8(s.id), nil, "has not asked for votes in the last "+seconds(settleTime), notSent(requestVote))
+				q.stopped(int8(s.id), nil, "has not asked for votes in the last "+seconds(settleTime),
+					notSent(requestVote))
 			}
 		}
 	}
@@ -131,7 +132,8 @@ func (q *chainBuilder) explainNoAgreement() {
 				e.args.index-q.events.indexShift), notBackedUp, refused)
 			return
 		case q.servers[leader].match[id] < wanted:
-			q.stopped(leader, q.requestOf(e), fmt.Sprintf("left index %d out of its last AppendEntries to S%d", wanted, id),
+			q.stopped(leader, q.requestOf(e),
+				fmt.Sprintf("left index %d out of its last AppendEntries to S%d", wanted, id),
 				sentField(entriesField), lastWrite(nextVar))
 			return
 		}
@@ -237,7 +239,8 @@ func notElected(q *chainBuilder) {
 	setters, leads := leadingTo(assigns(q.roles[stateVar])), map[*record.Site]bool{}
 	for s := range setters {
 		leads[s] = s.Has(func(o *record.Operand) bool {
-			return o.Kind == record.Const && inGetState(func(other *record.Operand) bool { return other.Text == o.Text })
+			return o.Kind == record.Const &&
+				inGetState(func(other *record.Operand) bool { return other.Text == o.Text })
 		})
 	}
 	ran := q.ranAfter(e)

@@ -42,7 +42,8 @@ type Request struct {
 	// violation.
 	Shorten rules.Rule `json:"shorten,omitempty"`
 	// Explain is the standard error of a program that crashed. It asks the program to find the cause of that crash.
-	// If Test is set, the answer is the Result of the crashed run, and Finding is the failure of that run's FindingEvent.
+	// If Test is set, the answer is the Result of the crashed run, and Finding is the failure of that run's
+	// FindingEvent.
 	Explain string         `json:"explain,omitempty"`
 	Finding *suite.Failure `json:"finding,omitempty"`
 	// Blame asks whether a service or its Raft caused a failure.

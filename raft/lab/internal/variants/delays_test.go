@@ -59,7 +59,8 @@ func TestBusyComputerExposesATruncatingFollower(t *testing.T) {
 		{File: "leader.go", Old: "if rf.nextIndex[peer] <= rf.lastIndex() {", New: "if false {"},
 		{File: "leader.go", Old: "100 * time.Millisecond", New: "50 * time.Millisecond"},
 	}
-	truncates := mutants.Patch{File: "follower.go", Old: "if rf.termAt(index) == entry.Term {", New: "if entry.Term < 0 {"}
+	truncates := mutants.Patch{File: "follower.go", Old: "if rf.termAt(index) == entry.Term {",
+		New: "if entry.Term < 0 {"}
 	programs, err := mutants.Build(t.Context(), root, t.TempDir(), []mutants.Mutant{
 		{Name: "correct", Patches: periodic}, {Name: "periodic", Patches: append(periodic, truncates)},
 		{Name: "repairs", Patches: []mutants.Patch{truncates,

@@ -102,7 +102,8 @@ func (e *editor) useFastGob() {
 	}
 	offered := []string{"Encoder", "NewEncoder", "Decoder", "NewDecoder", "Register", "RegisterName"}
 	for n := range ast.Preorder(e.tree) {
-		if s, ok := n.(*ast.SelectorExpr); ok && types.ExprString(s.X) == "gob" && !slices.Contains(offered, s.Sel.Name) {
+		if s, ok := n.(*ast.SelectorExpr); ok && types.ExprString(s.X) == "gob" &&
+			!slices.Contains(offered, s.Sel.Name) {
 			return
 		}
 	}

@@ -38,11 +38,13 @@ func TestFlakyRaftsLosePointsInEveryGrading(t *testing.T) {
 	tier.Nightly(t)
 	dir, percents := t.TempDir(), []int{0, 5, 20, 50}
 	for _, percent := range percents {
-		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, fmt.Sprintf("fails%02d", percent)), flakyRaft(t, percent)))
+		must.Succeed(t, toolchain.WriteFiles(filepath.Join(dir, fmt.Sprintf("fails%02d", percent)),
+			flakyRaft(t, percent)))
 	}
 	clean, builtIn := starterCourse(t), ""
 	for i := range 20 {
-		clean["src/raft/course_test.go"] += fmt.Sprintf("\nfunc TestNumber%d(t *testing.T) { TestPersistAll1C(t) }\n", i)
+		clean["src/raft/course_test.go"] += fmt.Sprintf("\nfunc TestNumber%d(t *testing.T) { TestPersistAll1C(t) }\n",
+			i)
 	}
 	own, err := OpenCourse(t.Context(), clean.Write(t))
 	must.Succeed(t, err)

@@ -32,7 +32,8 @@ type Points struct {
 	UseTextbook bool
 	// Runs is how often each test runs, with the same seeds for everybody.
 	Runs int
-	// Adaptive makes Runs an upper bound: a test stops early if all its runs pass, or its points are settled. See runs.go.
+	// Adaptive makes Runs an upper bound: a test stops early if all its runs pass, or its points are settled. See
+	// runs.go.
 	Adaptive bool
 	// Reliable is the fraction of runs that must pass for a test to count. If it is 0, points are proportional to
 	// the passed runs.

@@ -70,7 +70,8 @@ func (t *table) findScale(maxRow []string) (most float64, source string, err err
 			err = fmt.Errorf("the column %q allows %q points: choose another one with -column, "+
 				"or give its maximum with -max", title, maxRow[t.target])
 		case most > 0 && most != inRow && !t.isExport():
-			err = fmt.Errorf("the column %q has the maximum %v in a row below: give the right one with -max", title, inRow)
+			err = fmt.Errorf("the column %q has the maximum %v in a row below: give the right one with -max", title,
+				inRow)
 		}
 		return inRow, "the row of maximum grades", err
 	}

@@ -175,7 +175,8 @@ func (f *file) instrument(text string) string {
 	for _, o := range f.operands {
 		fmt.Fprintln(&operands, o)
 	}
-	fmt.Fprintf(&b, "\nvar %s = _record.NewFile(%q, %q, %q)\n", f.sites, f.Name(), strings.Join(f.table, "\n"), &operands)
+	fmt.Fprintf(&b, "\nvar %s = _record.NewFile(%q, %q, %q)\n", f.sites, f.Name(), strings.Join(f.table, "\n"),
+		&operands)
 	for _, name := range typedConstants(f.tree) {
 		fmt.Fprintf(&b, "func init() { _record.Constant(%q, %[1]s) }\n", name)
 	}

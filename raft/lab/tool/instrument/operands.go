@@ -245,7 +245,8 @@ func (f *file) changedBy(call *ast.CallExpr) (changed ast.Expr) {
 	case len(call.Args) == 0 || f.methods[name] || f.functions[name]:
 	case name == "Decode" || strings.HasPrefix(full, "atomic.") && atomicWrite.MatchString(name):
 		changed = pointee(call.Args[0])
-	case full == "copy" || full == "delete" || strings.HasPrefix(full, "sort.") || strings.HasPrefix(full, "slices.Sort"):
+	case full == "copy" || full == "delete" || strings.HasPrefix(full, "sort.") ||
+		strings.HasPrefix(full, "slices.Sort"):
 		changed = call.Args[0]
 	case isMethod && atomicWrite.MatchString(name):
 		changed = method.X

@@ -128,7 +128,7 @@ func (m Mutant) firstPlace(t *testing.T, recorded map[string]string) (function, 
 			continue
 		}
 		if code := r.Failure.FirstPlace(); code != nil {
-			function, _, _ = strings.Cut(strings.TrimPrefix(code.Func, "(*Raft)."), ".") // without the names of closures
+			function, _, _ = strings.Cut(strings.TrimPrefix(code.Func, "(*Raft)."), ".") // without closures
 		} else if f := r.Failure.Finding; f != nil && f.Certain {
 			t.Errorf("%s: a certain finding has no line", m.Name)
 		}

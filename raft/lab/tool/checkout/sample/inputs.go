@@ -47,7 +47,8 @@ func Inputs(t *testing.T, root string) []Input {
 		return files
 	}
 	starts := func(statement string) Files { return with("", plain).Replace(t, "_ = marker", statement) }
-	const skeleton = "package raft\n\ntype Raft int\n\nfunc Make() {}\n\nfunc (*Raft) RequestVote(args, reply *int) {}\n"
+	const skeleton = "package raft\n\ntype Raft int\n\nfunc Make() {}\n\n" +
+		"func (*Raft) RequestVote(args, reply *int) {}\n"
 	return []Input{
 		{"platforms", with("", Files{
 			"/m_linux.go": marked, "/m_darwin.go": marked, "/m_windows.go": marked, "/_m.go": marked,
