@@ -65,6 +65,9 @@ func TestChoiceCoversOnlyWhatWasKnown(t *testing.T) {
 			if c := s.State().Conflicts[0]; c.Online || s.Choose(c.ID) == nil || s.ForceNewCluster(raft.None) == nil {
 				t.Fatal("an absent history can be chosen, or found() discards it")
 			}
+			if time.Sleep(time.Second); s.State().Problem != view.TwoClusters || s.State().Kept == nil {
+				t.Errorf("the problem is %q and the archives are %#v", s.State().Problem, s.State().Kept)
+			}
 			must.Succeed(t, s.Choose(raft.None))
 			host.close()
 			if guest.open(); later == 1 {

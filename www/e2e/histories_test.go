@@ -78,10 +78,15 @@ func TestReactGuide(t *testing.T) {
 	guest = away.open(link)
 	sees(guest, rows[4][1])
 	sees(host, "The other version: Monday, Tuesday")
+	add(host, "Saturday")
+	sees(guest, rows[4][1]+", Saturday")
 	press(t, guest, "Use the other")
 	sees(guest, rows[5][1])
+	guest.reload()
+	sees(guest, rows[5][1])
+	waitTrue(t, guest, "a quorum", gatherTimeout, `document.querySelector("form button:enabled") !== null`)
 	add(guest, "Sunday")
-	sees(host, "List: Monday, Friday, Sunday")
+	sees(host, "List: Monday, Friday, Saturday, Sunday")
 }
 
 // The guest's machine writes a departure, an arrival and a snapshot while it is alone. None of that is a conflict.

@@ -106,7 +106,7 @@ func (f *Facts) State() State {
 		Timer:         TimerState{Kind: "none"},
 		Gone:          []raft.ID{},
 		Conflicts:     []Conflict{},
-		Kept:          f.Kept,
+		Kept:          append([]Kept{}, f.Kept...),
 		LastOpened:    f.LastOpened,
 	}
 	if st.Cluster != 0 {

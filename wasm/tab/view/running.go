@@ -44,7 +44,7 @@ func (f *Facts) problem(s *State) (Problem, string) {
 	case s.Role == RoleJoining &&
 		(errors.Is(r.JoinError, node.ErrFull) || refusal(r.Mesh.Refusal, signaling.CodeRoomFull) != ""):
 		return f.joiningProblem() // report this even during StartupGrace, because waiting does not help
-	case f.Now-r.Began < StartupGrace:
+	case f.Now-r.Began < StartupGrace && (len(r.Conflicts) == 0 || s.Leader == raft.None):
 		return "", ""
 	case s.Role == RoleJoining:
 		return f.joiningProblem()
