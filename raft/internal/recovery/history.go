@@ -18,6 +18,8 @@ const (
 	// maxCommits is the number of recent terms for which a History keeps one committed entry each, and the number of
 	// forced recoveries that it keeps. The manual states this number.
 	maxCommits = 8
+	// maxUnlisted limits the removed servers that a History keeps although its server does not list them.
+	maxUnlisted = 8
 	// forcedTermGap is the number of terms that a forced recovery skips (raft/survey.go). The gap records that recovery
 	// in the replicated log, together with the position at which it has branched off.
 	forcedTermGap = 1000
@@ -62,8 +64,8 @@ type History struct {
 	Origin
 	// Commits has the earliest committed entry that this server knows in each of the latest terms, ordered by term.
 	Commits []commit `json:"commits,omitempty"`
-	// Removed has the servers that the cluster has removed, but only those that are still in this server's list of
-	// addresses.
+	// Removed has the servers that the cluster has removed, as far as a list of addresses may still have them: see
+	// NoteRemoved.
 	Removed []raft.ID `json:"removed,omitempty"`
 	// Proposals has the Bootstrap.Proposal of every server that took part in the bootstrap.
 	Proposals []uint64 `json:"proposals,omitempty"`
@@ -78,6 +80,18 @@ type History struct {
 	// Admitted identifies this directory, and Admissions the latest directory of each listed server: see identity.go.
 	Admitted   raft.Position             `json:"admitted,omitzero"`
 	Admissions map[raft.ID]raft.Position `json:"admissions,omitempty"`
+}
+
+// NoteRemoved records a committed removal. It keeps all servers in this server's own list, and the latest others,
+// which a server that has missed the commit may list.
+func (h *History) NoteRemoved(ids, listed []raft.ID) {
+	all := append(slices.DeleteFunc(h.Removed, func(id raft.ID) bool { return slices.Contains(ids, id) }), ids...)
+	h.Removed = nil
+	for i, id := range all {
+		if slices.Contains(listed, id) || i >= len(all)-maxUnlisted {
+			h.Removed = append(h.Removed, id)
+		}
+	}
 }
 
 // Awaited returns the listed servers that a recovery waits for. It leaves out the removed ones only if they are a

@@ -69,7 +69,7 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 
 // Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
 func TestAdviceHelpsInRareSchedules(t *testing.T) {
-	for _, seed := range []uint64{60, 170, 1861, 2022, 2403, 4643, 5550, 9001125, 9001584, 9004797} {
+	for _, seed := range []uint64{60, 170, 1861, 2022, 2403, 4643, 5550, 9001125, 9001584, 9004797, 11001174} {
 		runSeeds(t, seed, 1, (*cluster).runEpisodes)
 	}
 }
