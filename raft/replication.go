@@ -34,6 +34,9 @@ func (c *Core) replicate() {
 	if soon := c.now + c.cfg.HeartbeatInterval; c.heartbeatDeadline > soon && !c.idle() {
 		c.heartbeatDeadline = soon // the next heartbeat must come soon, because it retransmits lost messages
 	}
+	if c.quiet.interval > 0 && c.idle() { // all have answered, so there is no heartbeat to repeat
+		c.heartbeatDeadline = max(c.heartbeatDeadline, c.quiet.next)
+	}
 }
 
 func (c *Core) maySend(p *progress) bool {
@@ -103,7 +106,7 @@ func (c *Core) heartbeat() {
 		c.becomeFollower(c.currentTerm, None)
 		return
 	}
-	if next := c.heartbeatAt + c.cfg.IdleInterval; c.now < next && c.idle() {
+	if next := c.nextIdleHeartbeat(); c.now < next && c.idle() {
 		c.heartbeatDeadline = next
 		return
 	}
@@ -111,8 +114,12 @@ func (c *Core) heartbeat() {
 	if c.cfg.LeaseReads && !c.reads.open {
 		c.beginRound()
 	}
+	toAll := c.quiet.interval > 0 && c.now >= c.quiet.next
+	if toAll {
+		c.quiet.next = c.now + c.quiet.interval
+	}
 	for _, p := range c.peers {
-		if c.skipsHeartbeat(p) {
+		if !toAll && c.skipsHeartbeat(p) {
 			continue
 		}
 		p.heartbeatAt = c.now
@@ -203,7 +210,7 @@ func (c *Core) contactTimeout(voter bool) time.Duration {
 
 // silent reports whether a follower has not answered the leader within its contactTimeout.
 func (c *Core) silent(p *progress) bool {
-	return c.now-p.lastHeard >= c.contactTimeout(c.Configuration().IsVoter(p.id))
+	return c.silence(p.lastHeard) >= c.contactTimeout(c.Configuration().IsVoter(p.id))
 }
 
 // quorumActive reports whether a quorum, including this server, answered within the last election timeout (CheckQuorum;
@@ -215,7 +222,7 @@ func (c *Core) quorumActive() bool {
 			return true
 		}
 		p := c.peer(id)
-		return p != nil && c.now-p.lastHeard < timeout
+		return p != nil && c.silence(p.lastHeard) < timeout
 	})
 }
 
@@ -250,7 +257,7 @@ func (c *Core) handleAppend(m Message) {
 func (c *Core) hearLeader(m Message) {
 	c.role, c.leader, c.votes = Follower, m.From, nil
 	c.leaderContact, c.justWoke = c.now, false
-	c.drawElectionDeadline()
+	c.awaitHeartbeat()
 }
 
 // acknowledge tells the leader that our log matches its log up to index. A heartbeat is answered at once, acknowledging

@@ -102,7 +102,7 @@ func (c *Core) Status() Status {
 	s := Status{
 		View: c.View(), ID: c.cfg.ID, LastApplied: c.lastApplied,
 		DurableIndex: c.saves.durableIndex, FirstIndex: c.FirstIndex(), Configuration: *c.Configuration(),
-		Votes: maps.Clone(c.votes), Timeout: c.electionTimeout,
+		Votes: maps.Clone(c.votes), Timeout: max(c.electionTimeout, c.electionDeadline-c.now),
 	}
 	if c.snapshot != nil {
 		s.SnapshotTerm = c.snapshot.Term

@@ -86,6 +86,11 @@ func (c *randomRun) act() {
 		if n := s.Node; n != nil {
 			go n.Transfer(c.t.Context(), other.id)
 		}
+	case 14, 15: // without the agreement of the other servers
+		if n := s.Node; n != nil {
+			n.SetQuiet(800 * time.Millisecond)
+			time.AfterFunc(time.Second, func() { n.SetQuiet(0) })
+		}
 	}
 	c.sendReports(c.anyServer(), c.anyServer())
 	time.Sleep(time.Duration(c.random.IntN(60)) * time.Millisecond)

@@ -36,6 +36,7 @@ func mutants() []mutant {
 		{"membership.go", membershipMutants},
 		{"snapshot.go", snapshotMutants},
 		{"evict.go", evictMutants},
+		{"quiet.go", quietMutants},
 		{"read.go", readMutants},
 		{"transfer.go", transferMutants},
 	} {
