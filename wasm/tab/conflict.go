@@ -171,7 +171,7 @@ func (inc *incarnation) updateRecord(st node.Status, isNeeded bool) *lineage.Rec
 		if state, err := inc.logState(); err == nil {
 			record := state.history(st.Cluster).Record
 			h.own.Store(&record)
-			inc.telemetry.changed()
+			inc.statusChanged()
 		}
 		h.recordAt = now + recordPause*(clock.Now()-now)
 	}

@@ -46,6 +46,7 @@ func (s *Server) Map() *kv.Map {
 // Faults returns the injected faults of this server's links. They last until the incarnation ends.
 func (s *Server) Faults() *node.Faults {
 	if inc, _ := s.current(); inc != nil {
+		inc.noteActivity()
 		return inc.faults
 	}
 	return node.NewFaults(s.slowClock, nil) // a placeholder that affects no link, so it needs no random source
@@ -91,7 +92,7 @@ func (s *Server) SetHidden(hidden bool) {
 	inc := s.inc
 	s.mu.Unlock()
 	if inc != nil {
-		inc.telemetry.changed()
+		inc.statusChanged()
 	}
 	if shown {
 		s.Retry()
@@ -106,7 +107,7 @@ func (s *Server) SetHost(host raft.ID) {
 	inc := s.inc
 	s.mu.Unlock()
 	if inc != nil {
-		inc.telemetry.changed()
+		inc.statusChanged()
 	}
 }
 
@@ -114,13 +115,14 @@ func (s *Server) SetHost(host raft.ID) {
 func (s *Server) SetName(name string) {
 	view.GiveName(s.id, name)
 	if inc, _ := s.current(); inc != nil {
-		inc.telemetry.changed()
+		inc.statusChanged()
 	}
 }
 
 // Retry reconnects immediately. Call it when the network comes back or the page resumes: see mesh.Mesh.Retry.
 func (s *Server) Retry() {
 	if inc, _ := s.current(); inc != nil {
+		inc.noteActivity()
 		inc.mesh.Retry()
 	}
 }

@@ -25,6 +25,7 @@
 //	history.go, conflict.go, choose.go,
 //	read_history.go                            a room with several histories
 //	quorum.go                                  a dynamic quorum: devices, the host, and graceful departure
+//	quiet.go                                   fewer messages in a room that nobody sees or uses
 //	state.go, telemetry.go, hubs.go,
 //	diagnostics.go, elections.go               state for display
 //	teaching.go, lesson.go, slowmotion.go      lessons

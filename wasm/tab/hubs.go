@@ -29,19 +29,23 @@ func (inc *incarnation) roomChanged() {
 	}
 }
 
-// watchRoom updates the hubs, the quorum rule and the conflicts periodically and after each change, until the node
-// stops.
+// watchRoom updates the hubs, the quorum rule and the conflicts after each change, until the node stops. It also
+// does so periodically, unless the room is quiet and has no hub to poll.
 func (inc *incarnation) watchRoom() {
 	tick := time.NewTicker(hubPollInterval)
 	defer tick.Stop()
+	ticks := tick.C // a ticker that nobody waits for causes no wake-up
 	for {
 		select {
-		case <-tick.C:
+		case <-ticks:
 		case <-inc.changed:
 		case <-inc.node.Done():
 			return
 		}
-		inc.updateHubs()
+		ticks = tick.C
+		if allQuiet, polls := inc.updateQuiet(), inc.updateHubs(); allQuiet && !polls {
+			ticks = nil
+		}
 		inc.updateQuorumRule()
 		inc.compareHistories()
 		inc.reads.expire(inc.s.cfg.Clock.Now())
@@ -49,8 +53,8 @@ func (inc *incarnation) watchRoom() {
 }
 
 // updateHubs records the members and passes the hubs to the mesh. In a large room it also polls the server with the
-// most connections.
-func (inc *incarnation) updateHubs() {
+// most connections, and returns true.
+func (inc *incarnation) updateHubs() (polls bool) {
 	conf, links := inc.node.Status().Configuration, inc.mesh.Status().Links
 	inc.diagnostics.setMembers(conf)
 	hubs := slices.Concat(conf.Voters, conf.Outgoing)
@@ -68,13 +72,14 @@ func (inc *incarnation) updateHubs() {
 	inc.mesh.SetHubs(hubs)
 	now := inc.s.cfg.Clock.Now()
 	isTime := now-inc.polledAt >= hubPollInterval/2 || view.LinkTo(inc.polledHub, links).Transport == ""
-	if isTime && slices.ContainsFunc(links, func(k mesh.LinkStatus) bool {
-		return k.Listed && !k.Needed &&
-			k.Transport == ""
-	}) {
+	polls = slices.ContainsFunc(links, func(k mesh.LinkStatus) bool {
+		return k.Listed && !k.Needed && k.Transport == ""
+	})
+	if isTime && polls {
 		inc.polledHub, inc.polledAt = best, now
 		inc.mesh.Send(best, []byte{frameHubPoll})
 	}
+	return polls
 }
 
 // freshDigest returns the latest digest of a directly connected server. ok is false if the digest is stale or the link

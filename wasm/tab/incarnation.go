@@ -41,6 +41,7 @@ type incarnation struct {
 	elections   electionRecorder
 	histories   histories
 	reads       historyReads
+	quiet       quietState
 	changed     chan struct{} // wakes watchRoom
 	polledHub   raft.ID       // the hub that updateHubs polled last
 	polledAt    time.Duration
@@ -96,6 +97,7 @@ func (inc *incarnation) open() {
 	inc.node.SetRemoveAfter(inc.s.Settings().RemoveAfter())
 	inc.enterRoom(inc.s.currentRoom())
 	inc.s.applyTeaching()
+	inc.noteActivity()
 	inc.telemetry.open()
 	inc.ephemeral.open()
 	inc.search.begin()
@@ -147,7 +149,12 @@ func (inc *incarnation) sleep(d time.Duration) {
 
 // observe handles the node's events.
 func (inc *incarnation) observe(e node.Event) {
-	if e.Message == nil || len(e.Message.Entries) > 0 { // a heartbeat does not change the displayed state
+	switch m := e.Message; {
+	case m == nil:
+		inc.statusChanged()
+	case m.Type == raft.RequestPreVote, m.Type == raft.RequestVote:
+		inc.noteActivity()
+	case len(m.Entries) > 0 && inc.quiet.step.Load() == active: // an idle leader keeps probing absent members
 		inc.telemetry.changed()
 	}
 	if e.Message != nil {
@@ -265,7 +272,7 @@ func (inc *incarnation) digest() digest {
 	d := digest{summary: summary{view.StandingOf(st, page), inc.lastPosition(st).Term, kv.Version}, Lesson: lesson,
 		StorageReport: inc.node.StorageReport(raft.None), Name: view.GivenName(inc.s.id),
 		Connected: max(1, inc.mesh.Connected()), Device: inc.s.device(), Leaving: inc.s.quorum.leaving.Load(),
-		Cluster: st.Cluster, History: inc.histories.own.Load()}
+		Cluster: st.Cluster, History: inc.histories.own.Load(), Activity: inc.quiet.step.Load()}
 	if st.Leader == raft.None {
 		d.Configuration = hex.EncodeToString(st.Configuration.Encode())
 	}

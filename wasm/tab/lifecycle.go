@@ -215,11 +215,12 @@ func (s *Server) Err() error {
 	return stopped
 }
 
-// running returns the running incarnation, or else a failure with CodeStopped.
+// running returns the running incarnation for a user's request, which wakes it, or else a failure with CodeStopped.
 func (s *Server) running() (*incarnation, *node.Failure) {
 	inc, why := s.current()
 	switch {
 	case inc != nil:
+		inc.noteActivity()
 		return inc, nil
 	case why == nil:
 		return nil, newFailure(CodeStopped, "this server is starting")

@@ -245,7 +245,10 @@ func (p *ephemeralKeys) updateLocks(now time.Duration, st node.Status) (again bo
 	case st.Leader != raft.None:
 		p.leaderlessSince = 0
 	case p.leaderlessSince == 0:
-		p.leaderlessSince = now
+		p.leaderlessSince = now - p.inc.quiet.leaderLossDelay(now)
+	}
+	if at := p.leaderlessSince + lockDoubtAfter; p.leaderlessSince > 0 && at > now {
+		p.checkAt(at)
 	}
 	doubt := p.leaderlessSince > 0 && now-p.leaderlessSince >= lockDoubtAfter || p.checkedAt > 0 &&
 		now-p.checkedAt >= lockDoubtAfter

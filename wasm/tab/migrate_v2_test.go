@@ -186,7 +186,7 @@ func TestVersion2Folder(t *testing.T) {
 			room := c.change(log)
 			write(t, dir, log)
 			before := files(t, dir)
-			_, err := OpenDir(dir, room, quiet)
+			_, err := OpenDir(dir, room, discardLog)
 			if err == nil || !strings.Contains(err.Error(), c.words) || !strings.Contains(err.Error(), dir) {
 				t.Errorf("%v", err)
 			}

@@ -139,3 +139,10 @@ func (r *historyReads) expire(now time.Duration) {
 	}
 	r.snapshot, r.readers = nil, nil
 }
+
+// inProgress reports whether a copy of the store is kept for readers.
+func (r *historyReads) inProgress() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.snapshot != nil
+}

@@ -142,6 +142,7 @@ func (s *Server) SetSettings(to view.Settings) {
 	inc := s.inc
 	s.mu.Unlock()
 	if inc != nil {
+		inc.noteActivity()
 		inc.node.SetRemoveAfter(to.RemoveAfter())
 	}
 	s.emit("peer", view.PeerEvent{Reason: "settings"})

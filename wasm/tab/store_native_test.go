@@ -18,11 +18,11 @@ import (
 	"tabraft/signaling/client"
 )
 
-var quiet = slog.New(slog.DiscardHandler)
+var discardLog = slog.New(slog.DiscardHandler)
 
 func mustOpenDir(t *testing.T, dir string, room client.Room) *DirStore {
 	t.Helper()
-	h, err := OpenDir(dir, room, quiet)
+	h, err := OpenDir(dir, room, discardLog)
 	must.Succeed(t, err)
 	return h
 }
@@ -34,7 +34,7 @@ func TestOpenDir(t *testing.T) {
 	if id == raft.None || h.Cluster() != 0 || h.Kind() != "file" {
 		t.Errorf("id %v, cluster %x, kind %s", id, h.Cluster(), h.Kind())
 	}
-	if _, err := OpenDir(dir, room, quiet); !errors.Is(err, wal.ErrLocked) || !strings.Contains(err.Error(), dir) {
+	if _, err := OpenDir(dir, room, discardLog); !errors.Is(err, wal.ErrLocked) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("a second server in the directory: %v", err)
 	}
 	if err := h.SetCluster(7); err != nil {
@@ -49,7 +49,7 @@ func TestOpenDir(t *testing.T) {
 	h.Close()
 	h.Close()
 
-	if _, err := OpenDir(dir, client.RandomRoom(), quiet); err == nil ||
+	if _, err := OpenDir(dir, client.RandomRoom(), discardLog); err == nil ||
 		!strings.Contains(err.Error(), `belongs to a server of the room "`+room.Name+`": give another directory with -data`) {
 		t.Errorf("a server of another room: %v", err)
 	}
@@ -69,13 +69,13 @@ func TestOpenDirFails(t *testing.T) {
 	file := t.TempDir() + "/file"
 	must.Succeed(t, os.WriteFile(file, []byte("x"), 0o600))
 	for _, dir := range []string{file, file + "/below"} {
-		if _, err := OpenDir(dir, client.RandomRoom(), quiet); err == nil || !strings.Contains(err.Error(), dir) {
+		if _, err := OpenDir(dir, client.RandomRoom(), discardLog); err == nil || !strings.Contains(err.Error(), dir) {
 			t.Errorf("%s: %v", dir, err)
 		}
 	}
 	dir := t.TempDir()
 	must.Succeed(t, os.WriteFile(dir+"/log-a", make([]byte, 100), 0o600))
-	if _, err := OpenDir(dir, client.RandomRoom(), quiet); !errors.Is(err, wal.ErrCorrupt) {
+	if _, err := OpenDir(dir, client.RandomRoom(), discardLog); !errors.Is(err, wal.ErrCorrupt) {
 		t.Errorf("a damaged directory: %v", err)
 	}
 }
@@ -173,7 +173,7 @@ func TestForceNewClusterFromADirectory(t *testing.T) {
 	h.Close()
 	f := &ForceRequest{From: h.ID(), After: 4 << generationShift}
 	for range 2 { // the second call finds existing files, as after a crash
-		must.Succeed(t, f.WriteDir(dir+"/new", dir+"/old", quiet))
+		must.Succeed(t, f.WriteDir(dir+"/new", dir+"/old", discardLog))
 	}
 	heir, old := mustOpenDir(t, dir+"/new", room), mustOpenDir(t, dir+"/old", room)
 	defer heir.Close()
@@ -194,11 +194,11 @@ func TestForceNewClusterFromADirectory(t *testing.T) {
 
 func TestEmptiedDirectoryMakesNoNewRoom(t *testing.T) {
 	dir := t.TempDir()
-	_, err := MakeRoom(dir, quiet)
+	_, err := MakeRoom(dir, discardLog)
 	must.Succeed(t, err)
 	must.Succeed(t, os.Truncate(dir+"/log-a", 0))
 	for range 2 {
-		if _, err := MakeRoom(dir, quiet); err == nil {
+		if _, err := MakeRoom(dir, discardLog); err == nil {
 			t.Fatal("an empty room has taken the place of the lost one")
 		}
 	}

@@ -66,7 +66,7 @@ func (s *Server) adoptLesson(to *lesson) {
 	}
 	s.applyTeaching()
 	if inc != nil {
-		inc.telemetry.changed()
+		inc.statusChanged()
 	}
 	s.emit("peer", view.PeerEvent{Reason: "teaching"})
 }

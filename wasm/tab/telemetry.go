@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 )
 
 // Servers send each other digests of their state, for display, quorum.go and conflict.go. Digests never reach the Raft
-// core. A server broadcasts a digest soon after a change, and every digestIdle otherwise. Lost digests are not
-// retransmitted.
+// core. A server broadcasts a digest soon after a change, and every digestIdle otherwise, unless the room is quiet (see
+// quiet.go). Lost digests are not retransmitted.
 //
 // In a large room digests would dominate the traffic, so only voters exchange them at this rate, and the other
 // servers get them less often.
@@ -77,6 +78,8 @@ type digest struct {
 	Cluster       uint64          `json:"cluster,omitempty"`
 	History       *lineage.Record `json:"history,omitempty"`
 	Configuration string          `json:"configuration,omitempty"`
+	// Activity is the server's step toward a quiet room. Older versions omit it.
+	Activity activity `json:"activity,omitempty"`
 }
 
 // summary is the part of a digest that a hub forwards, along with the name and the device.
@@ -120,6 +123,11 @@ type telemetry struct {
 	dueAt    time.Duration // when the timer is to fire; 0 if it is not set
 	// isChanged is set once telemetry.changed has scheduled a digest, and is cleared when the timer fires.
 	isChanged bool
+	// The reports of quietPeers do not age, because those servers send a digest only after a change. This server does
+	// the same while onlyChanges is set.
+	quietPeers  []raft.ID
+	onlyChanges bool
+	step        activity // the last argument of setQuiet
 }
 
 // peerReport is the latest digest of another server.
@@ -155,6 +163,26 @@ func (t *telemetry) changed() {
 	}
 }
 
+// setQuiet sets quietPeers and onlyChanges, and announces a new step at once.
+func (t *telemetry) setQuiet(step activity, peers []raft.ID, onlyChanges bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.refresh(t.quietPeers...)
+	if step != t.step || onlyChanges != t.onlyChanges {
+		t.arm(t.clock.Now())
+	}
+	t.step, t.quietPeers, t.onlyChanges = step, peers, onlyChanges
+}
+
+// refresh makes the reports of the given servers current, if they are quietPeers. The caller holds mu.
+func (t *telemetry) refresh(ids ...raft.ID) {
+	for _, id := range ids {
+		if k := t.others[id]; k != nil && slices.Contains(t.quietPeers, id) {
+			k.at = t.clock.Now()
+		}
+	}
+}
+
 // close stops sending digests.
 func (t *telemetry) close() {
 	t.mu.Lock()
@@ -180,7 +208,7 @@ func (t *telemetry) report() {
 	t.firedAt, t.dueAt, t.isChanged = now, 0, false
 	switch since := now - t.sentAt; {
 	case !t.opened:
-	case since >= t.idle || d != t.toAll && since >= t.gap || d.Lesson != t.toAll.Lesson:
+	case since >= t.idle, d != t.toAll && since >= t.gap, d.Lesson != t.toAll.Lesson, d.Activity != t.toAll.Activity:
 		others := t.send(d.frame(), true)
 		t.toAll, t.sentAt, t.gap = d, now, 0
 		t.idle = min(max(digestIdle, time.Duration(others)*idlePerPeer), maxDigestIdle)
@@ -193,7 +221,9 @@ func (t *telemetry) report() {
 	if t.toVoters = d; d != t.toAll {
 		t.arm(t.sentAt + t.gap)
 	}
-	t.arm(t.sentAt + t.idle)
+	if !t.onlyChanges {
+		t.arm(t.sentAt + t.idle)
+	}
 }
 
 // receive decodes and records another server's digest.
@@ -247,6 +277,7 @@ func (t *telemetry) record(from raft.ID, d digest) *peerReport {
 func (t *telemetry) reportOf(id raft.ID) peerReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.refresh(id)
 	if k := t.others[id]; k != nil {
 		return *k
 	}
@@ -257,6 +288,7 @@ func (t *telemetry) reportOf(id raft.ID) peerReport {
 func (t *telemetry) reports() map[raft.ID]view.Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.refresh(t.quietPeers...)
 	out := make(map[raft.ID]view.Report, len(t.others))
 	for id, k := range t.others {
 		if k.at > 0 {

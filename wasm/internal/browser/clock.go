@@ -2,6 +2,7 @@ package browser
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"tabraft/raft/node"
@@ -47,7 +48,26 @@ func (c *Clock) Now() time.Duration {
 }
 
 // Timer implements node.Clock.
-func (c *Clock) Timer(fire func()) node.Timer { return node.NewTimer(c, fire) }
+func (c *Clock) Timer(fire func()) node.Timer { return &timer{clock: c, fire: fire} }
+
+// timer replaces its time.Timer at each Reset. Go's runtime would still wake up at the old time of a postponed timer,
+// but forgets a stopped one when another is added.
+type timer struct {
+	clock   *Clock
+	fire    func()
+	pending atomic.Pointer[time.Timer]
+}
+
+func (t *timer) Reset(at time.Duration) {
+	t.Stop()
+	t.pending.Store(time.AfterFunc(at-t.clock.Now(), t.fire))
+}
+
+func (t *timer) Stop() {
+	if pending := t.pending.Swap(nil); pending != nil {
+		pending.Stop()
+	}
+}
 
 // uptime measures elapsed time including system sleep, from readings of the monotonic clock and the wall clock.
 type uptime struct {

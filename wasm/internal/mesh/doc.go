@@ -16,6 +16,7 @@
 //	  liveness.go       pings, timeouts and the round-trip time (rtt.go)
 //	  flow.go           the send window
 //	  fragments.go      fragmentation and reassembly
+//	quiet.go          when links are pinged, which is rarely in a room that nobody uses
 //	duplicate.go      detects that this server is already running elsewhere
 //
 // Signaling only introduces servers; an open link does not need it. When signaling reports that a peer has left, the

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"tabraft/raft"
 )
 
 // Size limits. Anything larger is refused before memory is allocated for it.
@@ -93,23 +95,14 @@ func (l *link) close() (done <-chan struct{}) {
 	return l.channel.Close()
 }
 
-// nextPing returns the time of the next periodic ping in a room with the given number of peers.
-func (l *link) nextPing(peers int) time.Duration {
-	next := l.liveness.nextMeasurement(peers, l.peer.involvesSpoke)
-	if l.transport == Broadcast && l.peer.transport == WebRTC { // a standby link needs no keepalives
-		return next
-	}
-	return min(next, l.liveness.nextKeepalive(peers))
-}
-
 // due returns the link's earliest deadline.
-func (l *link) due(peers int) time.Duration {
+func (l *link) due(plan pingPlan) time.Duration {
 	due := never
 	if l.liveness.waiting() {
 		due = l.liveness.deadline
 	}
 	if l.ready {
-		due = min(due, l.nextPing(peers))
+		due = min(due, plan.nextPing(l))
 	}
 	if l.fragmenter.queued > 0 && l.distant() && !l.window.full() {
 		due = min(due, l.window.pausedUntil)
@@ -118,7 +111,7 @@ func (l *link) due(peers int) time.Duration {
 }
 
 // tick sends the frames and pings that are due, and reports whether the peer has timed out.
-func (l *link) tick(now time.Duration, peers int) (timedOut bool) {
+func (l *link) tick(now time.Duration, plan pingPlan) (timedOut bool) {
 	l.flush(now)
 	switch {
 	case l.ready && l.liveness.wasSuspended(now):
@@ -126,7 +119,7 @@ func (l *link) tick(now time.Duration, peers int) (timedOut bool) {
 		l.sendPing(now, pingTimeout)
 	case l.liveness.expired(now):
 		return !l.liveness.extend(now)
-	case l.ready && now >= l.nextPing(peers):
+	case l.ready && now >= plan.nextPing(l):
 		l.sendPing(now, pingTimeout)
 	}
 	return false
@@ -228,6 +221,8 @@ func (m *Mesh) handleMessage(l *link, message []byte) {
 	}
 	if err := m.dispatch(now, l, message); err != nil {
 		m.closeFaulty(now, l, err)
+		m.arm()
+	} else if m.quietLeader != raft.None {
 		m.arm()
 	}
 }

@@ -135,9 +135,11 @@ func (v *liveness) wasSuspended(now time.Duration) bool {
 
 func (v *liveness) forgetPings() { v.deadline, v.outstanding = 0, nil }
 
+func (v *liveness) lastActive() time.Duration { return max(v.lastPingAt, v.lastReceived) }
+
 // nextKeepalive returns when to ping a silent peer.
 func (v *liveness) nextKeepalive(peers int) time.Duration {
-	return max(v.lastPingAt, v.lastReceived) + max(keepaliveInterval, time.Duration(peers)*keepalivePerPeer)
+	return v.lastActive() + max(keepaliveInterval, time.Duration(peers)*keepalivePerPeer)
 }
 
 // nextMeasurement returns when to measure the round-trip time again. In a large room, links that involve a spoke (a

@@ -79,6 +79,8 @@ const (
 	// Progress: Peer has sent or acknowledged a fragment of a large frame. This event keeps a server from looking
 	// silent during a long transfer.
 	Progress
+	// Silent: a heartbeat from or to Peer is overdue in a quiet mesh: see SetQuiet.
+	Silent
 	// pinged is internal: Run sends the pong once it has handled all frames that arrived before the ping.
 	pinged
 )
@@ -113,6 +115,8 @@ type Mesh struct {
 	hubs    []raft.ID     // set by SetHubs
 	armedAt time.Duration // when the timer fires; 0 if it is not armed
 	pings   uint32        // pings sent on all links
+
+	quietLeader raft.ID // set by SetQuiet
 
 	// startAt is the latest time to start connecting to peers (see duplicate.go). Once the mesh has started, startAt ==
 	// never.
@@ -342,9 +346,13 @@ func (m *Mesh) tick(now time.Duration) {
 	if now >= m.startAt {
 		m.start(now)
 	}
+	plan := m.pingPlan()
 	for _, p := range m.peers {
 		for _, l := range p.links() {
-			if l.tick(now, len(m.peers)) {
+			if plan.expectsHeartbeats(l) && now >= plan.nextPing(l) {
+				m.emit(Event{Kind: Silent, Peer: p.Peer})
+			}
+			if l.tick(now, plan) {
 				m.closeLink(now, l, errors.New("no answer"))
 			}
 		}
@@ -353,15 +361,15 @@ func (m *Mesh) tick(now time.Duration) {
 }
 
 // arm sets the timer to the earliest deadline. If the timer is already set to fire earlier, arm leaves it alone,
-// because setting a timer costs a call into JavaScript.
+// because setting a timer costs a call into JavaScript. In a quiet mesh, a needless wake-up would cost more.
 func (m *Mesh) arm() {
 	first := m.startAt
 	if m.started() {
 		for _, p := range m.peers {
-			first = min(first, p.due(len(m.peers)))
+			first = min(first, p.due(m.pingPlan()))
 		}
 	}
-	if first < never && (m.armedAt == 0 || first < m.armedAt) {
+	if first < never && (m.armedAt == 0 || first < m.armedAt || m.quietLeader != raft.None && first != m.armedAt) {
 		m.armedAt = max(first, 1)
 		m.timer.Reset(first)
 	}

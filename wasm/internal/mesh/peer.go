@@ -64,13 +64,13 @@ func (l *link) current() bool { return l == l.peer.webrtc || l == l.peer.broadca
 func (p *peer) reachable() bool { return p.webrtc.open() || p.broadcast.open() }
 
 // due returns the peer's earliest deadline.
-func (p *peer) due(peers int) time.Duration {
+func (p *peer) due(plan pingPlan) time.Duration {
 	due := never
 	if p.listed && p.needed && p.webrtc == nil {
 		due = p.dialAt
 	}
 	for _, l := range p.links() {
-		due = min(due, l.due(peers))
+		due = min(due, l.due(plan))
 	}
 	return due
 }

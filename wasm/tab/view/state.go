@@ -172,7 +172,7 @@ type Member struct {
 	// True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
 	// does not stop the reports of the servers.
 	Blocked bool `json:"blocked"`
-	// Milliseconds since its last report; 0 for this tab, null before the first report.
+	// Milliseconds since its last report; 0 for this tab and in a quiet room, null before the first report.
 	AgeMs *int64 `json:"ageMs"`
 	// True if the member's last report is more than 5 s old.
 	Stale bool `json:"stale"`

@@ -76,7 +76,7 @@ export interface Member extends Standing {
   /** True if link(), isolate() or partition() cuts the link, in one direction or in both. A partition
    * does not stop the reports of the servers. */
   blocked: boolean;
-  /** Milliseconds since its last report; 0 for this tab, null before the first report. */
+  /** Milliseconds since its last report; 0 for this tab and in a quiet room, null before the first report. */
   ageMs: number | null;
   /** True if the member's last report is more than 5 s old. */
   stale: boolean;
