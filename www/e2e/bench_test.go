@@ -25,6 +25,7 @@ func TestBench(t *testing.T) {
 		compareBuilds(t, measureWithoutRaft, measureNewFailover, measureCommits).print()
 	})
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureFailovers).print() })
+	t.Run("idle", benchIdle)
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })
 	t.Run("lab", benchLab)
 }
