@@ -16,6 +16,7 @@ import (
 	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
+	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/internal/mesh"
@@ -106,7 +107,7 @@ func (t *tab) open() error {
 		// An extra seat connects only to tabs of this browser, which saves the page a WebRTC connection for each pair
 		// of servers.
 		NoWebRTC: t.page.Extra || !mesh.HasWebRTC(),
-		Clock:    browser.NewClock(), Logger: browser.Log{},
+		Clock:    browser.NewClock(bridge.Clocks), Logger: browser.Log{},
 	})
 	t.room = NewRoom(t.roomConfig())
 	if t.page.Extra {

@@ -51,12 +51,13 @@ func TestUptimeNeverGoesBack(t *testing.T) {
 
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewClock()
+		start := time.Now()
+		c := NewClock(func() (mono, wall time.Duration) { return time.Minute + time.Since(start), time.Since(start) })
 		fired := make(chan time.Duration, 1)
 		timer := c.Timer(func() { fired <- c.Now() })
 		timer.Reset(c.Now() + time.Hour)
 		timer.Reset(c.Now() + time.Second)
-		if at := <-fired; at != time.Second {
+		if at := <-fired; at != time.Second+time.Microsecond {
 			t.Errorf("it fired after %v", at)
 		}
 		timer.Reset(c.Now() + time.Second)

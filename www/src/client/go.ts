@@ -4,8 +4,11 @@
 export interface GoRuntime {
   importObject: WebAssembly.Imports;
   exit: (code: number) => void;
+  exited: boolean;
+  /** The program's memory. The view is replaced when the memory grows. */
+  mem: DataView<ArrayBuffer>;
   run(instance: WebAssembly.Instance): Promise<void>;
-  /** Every call from JavaScript to Go goes through this function. */
+  /** Runs the program until all its goroutines are blocked. */
   _resume: () => void;
   /** Timers of the program that have not fired. */
   _scheduledTimeouts: Map<number, number>;
