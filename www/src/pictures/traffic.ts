@@ -8,11 +8,10 @@ import { isHeartbeat } from "./words";
 const travelTime = 400;
 const maxFlights = 28;
 /**
- * A link is flooded if more than this many messages arrive during one animation. The link's next message is then shown
- * only after floodGap milliseconds, to save CPU time for Raft.
+ * A link is flooded if it carries more than this many messages with entries in the time of one animation. They are not
+ * shown while that lasts, because a running animation takes CPU time from Raft in every frame.
  */
 const flood = 10;
-const floodGap = 2000;
 /** One round of heartbeats is drawn every pulseEvery milliseconds. A round lasts pulseWindow milliseconds. */
 const pulseEvery = 5000;
 const pulseWindow = 60;
@@ -38,8 +37,8 @@ export class Traffic {
   /** Numbers of the messages that will not arrive. */
   #lost = new Set<number>();
   #pulseStart = -pulseEvery;
-  /** For each link: when a message was last shown, and how many more messages arrived during that animation. */
-  #links = new Map<string, { shown: number; during: number }>();
+  /** For each link: when a message was last shown, and the times of the last `flood` messages with entries. */
+  #links = new Map<string, { shown: number; recent: number[] }>();
   /**
    * True if the tab is hidden or the user prefers reduced motion. The value is cached, because the media query forces a
    * style recalculation.
@@ -72,15 +71,14 @@ export class Traffic {
     const flight: Flight = { ...message, message: ++this.#lastId, at, due: at + (travelMs || travelTime), text: "" };
     if (flight.type.startsWith("AppendEntries") && travelMs === 0) {
       if (isHeartbeat(flight) && at - this.#pulseStart >= pulseEvery) this.#pulseStart = at;
-      const link = `${flight.from} ${flight.to} ${flight.reply}`,
-        { shown, during } = this.#links.get(link) ?? { shown: -Infinity, during: 0 };
-      const isBusy = at - shown < travelTime;
-      const isHidden =
-        isBusy ||
-        (during > flood && at - shown < floodGap) ||
-        (isHeartbeat(flight) && at - this.#pulseStart > pulseWindow);
-      this.#links.set(link, isHidden ? { shown, during: during + Number(isBusy) } : { shown: at, during: 0 });
-      if (isHidden) return;
+      const name = `${flight.from} ${flight.to} ${flight.reply}`,
+        link = this.#links.get(name) ?? { shown: -Infinity, recent: [] };
+      this.#links.set(name, link);
+      const isSkipped = isHeartbeat(flight)
+        ? at - this.#pulseStart > pulseWindow
+        : link.recent.push(at) > flood && at - link.recent.shift()! < travelTime;
+      if (isSkipped || at - link.shown < travelTime) return;
+      link.shown = at;
     }
     flights.set(flight.message, flight);
     if (lost) this.#lost.add(flight.message);
