@@ -48,8 +48,13 @@ func soak(r *testRun) error {
 		"TABRAFT_LONG=1", "MINUTES="+setting("MINUTES", "10"))
 }
 
+// bench measures tabs. PACK=-fast saves minutes of compression, which matters only for the times of downloads.
 func bench(r *testRun) error {
-	return r.benchmark(r.selectByName("TestBench", ""), bestSite, os.Getenv("BASE"))
+	site := bestSite
+	if os.Getenv("PACK") == "-fast" {
+		site = quickSite
+	}
+	return r.benchmark(r.selectByName("TestBench", ""), site, os.Getenv("BASE"))
 }
 
 // benchWeak measures with Chromium limited to half a core.

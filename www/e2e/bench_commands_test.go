@@ -6,11 +6,17 @@ import (
 	"time"
 )
 
-// The baselines of measureCommits, which measureWithoutRaft records.
+// The baselines of measureBarePage, which measureWithoutRaft records.
 const (
 	plainWrite      = "replicated write without Raft"
 	plainThroughput = "throughput without Raft"
 	plainLarge      = "64 KB values without Raft"
+)
+
+// The baselines of measureFirstPage, which measureBarePage records.
+const (
+	bareWrite      = "bare page: commit"
+	bareThroughput = "bare page: throughput"
 )
 
 const (
@@ -35,27 +41,81 @@ func measureWithoutRaft(t *testing.T, record func(figure, float64)) {
 	record(figure{name: plainLarge, unit: "MB/s"}, follower.loadLarge(`() => put("v".repeat(65000))`))
 }
 
-// measureCommits measures commands in three tabs: first while they are new, and then after the browser has optimized
-// their code.
-func measureCommits(t *testing.T, record func(figure, float64)) {
+// barePage is a page that joins a room and draws nothing.
+const barePage = `<!doctype html><title>bare</title><script type="module">
+	import { join } from "./tabraft.js";
+	window.tabraft = await join();
+</script>`
+
+// startBarePages starts a cluster of three tabs with barePage.
+func startBarePages(t *testing.T, options openOptions) (leader *tab, followers []*tab) {
+	r := startRoom(t, browserOptions{})
+	address := startProxy(t, r.server, barePage, false)
+	r.openTab = func() *tab { return r.openWith(address, options) }
+	tabs := r.openTabs(3)
+	leader = r.waitCluster(3, tabs...)
+	return leader, except(tabs, leader)
+}
+
+// measureBarePage measures commands in three pages that only call join().
+func measureBarePage(t *testing.T, record func(figure, float64)) {
+	leader, followers := startBarePages(t, openOptions{})
+	cold, warm, perSecond := leader.loadCommits()
+	record(figure{bareWrite, "ms", plainWrite}, warm.P50)
+	record(figure{bareWrite + ", p99", "ms", plainWrite + ", p99"}, warm.P99)
+	record(figure{bareWrite + " in new tabs", "ms", plainWrite}, cold.P50)
+	record(figure{bareThroughput, "/s", plainThroughput}, perSecond)
+	record(figure{name: "bare page: read on the leader", unit: "ms"},
+		leader.load(`(i) => tabraft.get("bench-" + i)`, 1, benchCommands, 0).P50)
+	record(figure{name: bareWrite + " on a follower", unit: "ms"}, followers[0].load(smallPut, 1, benchCommands, 0).P50)
+	record(figure{"bare page: 64 KB values from a follower", "MB/s", plainLarge},
+		followers[0].loadLarge(`(i) => tabraft.put("large-" + i, "v".repeat(65000))`))
+}
+
+// measureFirstPage measures commands in three tabs with the site's first page, which draws the cluster.
+func measureFirstPage(t *testing.T, record func(figure, float64)) {
 	r := startRoom(t, browserOptions{})
 	tabs := r.openTabs(3)
 	leader := r.waitCluster(3, tabs...)
-	follower := except(tabs, leader)[0]
-	const put, get = smallPut, `(i) => tabraft.get("bench-" + i)`
-	leader.load(put, 1, 100, 0)
-	record(figure{"commit in new tabs, commits 100 to 400", "ms", plainWrite}, leader.load(put, 1, 300, 0).P50)
-	leader.load(put, benchInFlight, 0, benchDuration)
-	record(figure{"throughput of 100-byte writes, 1,024 in flight", "/s", plainThroughput},
-		leader.load(put, benchInFlight, 0, benchDuration).PerSecond)
-	leader.load(put, 1, 0, 2*benchDuration)
-	times := leader.load(put, 1, benchCommands, 0)
-	record(figure{"commit in warm tabs", "ms", plainWrite}, times.P50)
-	record(figure{"commit in warm tabs, p99", "ms", plainWrite + ", p99"}, times.P99)
-	record(figure{name: "read on the leader", unit: "ms"}, leader.load(get, 1, benchCommands, 0).P50)
-	record(figure{name: "commit on a follower", unit: "ms"}, follower.load(put, 1, benchCommands, 0).P50)
-	record(figure{"64 KB values from a follower", "MB/s", plainLarge},
-		follower.loadLarge(`(i) => tabraft.put("large-" + i, "v".repeat(65000))`))
+	cold, warm, perSecond := leader.loadCommits()
+	record(figure{"first page: commit", "ms", bareWrite}, warm.P50)
+	record(figure{"first page: commit, p99", "ms", bareWrite + ", p99"}, warm.P99)
+	record(figure{"first page: commit in new tabs", "ms", bareWrite + " in new tabs"}, cold.P50)
+	record(figure{"first page: throughput", "/s", bareThroughput}, perSecond)
+	record(figure{name: "first page: until a follower shows a commit", unit: "ms"},
+		timeUntilShown(leader, except(tabs, leader)[0]))
+}
+
+// loadCommits measures commits 100 to 400 of a new tab. It then measures latency and throughput after the browser has
+// optimized the code.
+func (tb *tab) loadCommits() (cold, warm loadResult, perSecond float64) {
+	tb.load(smallPut, 1, 100, 0)
+	cold = tb.load(smallPut, 1, benchCommands, 0)
+	tb.load(smallPut, benchInFlight, 0, benchDuration)
+	perSecond = tb.load(smallPut, benchInFlight, 0, benchDuration).PerSecond
+	tb.load(smallPut, 1, 0, benchDuration)
+	return cold, tb.load(smallPut, 1, 0, benchDuration), perSecond
+}
+
+// timeUntilShown returns the median time in milliseconds from the leader's answer to a single write to the frame in
+// which the follower's log shows the entry as applied.
+func timeUntilShown(leader, follower *tab) float64 {
+	const now = "performance.timeOrigin + performance.now()"
+	follower.front()
+	var times []float64
+	for i := range 5 {
+		time.Sleep(450 * time.Millisecond) // lets the page finish drawing earlier writes
+		follower.eval(fmt.Sprintf(`window.shown = (async () => {
+			const row = () => document.querySelector("tabraft-log tr:last-child[data-mark=applied]");
+			while (!row()?.textContent.includes("shown-%d")) await new Promise(requestAnimationFrame);
+			return %s;
+		})(), true`, i, now), nil)
+		var committed, shown float64
+		leader.eval(fmt.Sprintf(`tabraft.put("shown-%d", "").then(() => %s)`, i, now), &committed)
+		follower.eval("shown", &shown)
+		times = append(times, shown-committed)
+	}
+	return median(times)
 }
 
 // runLoad is a JavaScript function that calls command repeatedly, with inFlight calls in flight. It makes count calls

@@ -22,9 +22,10 @@ func TestBench(t *testing.T) {
 	tier.Manual(t, os.Getenv("TABRAFT_BENCH") != "", "make bench")
 	t.Run("start", func(t *testing.T) { compareBuilds(t, measureStart).print() })
 	t.Run("commands", func(t *testing.T) {
-		compareBuilds(t, measureWithoutRaft, measureNewFailover, measureCommits).print()
+		compareBuilds(t, measureWithoutRaft, measureBarePage, measureFirstPage).print()
 	})
-	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureFailovers).print() })
+	t.Run("calls", func(t *testing.T) { compareBuilds(t, measureCalls).print() })
+	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureNewFailover, measureFailovers).print() })
 	t.Run("idle", benchIdle)
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })
 	t.Run("lab", benchLab)
@@ -34,7 +35,7 @@ func TestBench(t *testing.T) {
 func TestTabsAreNoSlowerThanBase(t *testing.T) {
 	tier.Nightly(t)
 	t.Setenv("TABRAFT_BENCH", "1") // lets the browser optimize programs, as it does for users
-	c := compareBuilds(t, measureNewFailover, measureCommits)
+	c := compareBuilds(t, measureNewFailover, measureBarePage, measureFirstPage)
 	if len(c.builds) < 2 {
 		t.Fatal("TABRAFT_BASES names no build to compare with")
 	}
