@@ -133,7 +133,7 @@ const runLoad = `async (command, inFlight, count, duration) => {
 	}));
 	const perSecond = times.length / (performance.now() - began) * 1000;
 	times.sort((a, b) => a - b);
-	const middle = times.slice(times.length * 0.4, times.length * 0.6);
+	const middle = times.slice(times.length * 0.4, Math.ceil(times.length * 0.6));
 	return {perSecond, p50: middle.reduce((a, b) => a + b) / middle.length, ` +
 	`p99: times[Math.floor(times.length * 0.99)]};
 }`
