@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 )
 
 // The built files that pages load, besides the files that www/cmd/pack bundles. Add every new artifact to pageFiles,
@@ -13,6 +14,8 @@ import (
 var (
 	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab", "raft/lab", "raft/stage", "raft/testdata")
 	stageProgram = wasmProgram("stage", "./wasm/cmd/stage", "raft/lab")
+	labRoom      = wasmProgram("labroom", "./wasm/cmd/labroom")
+	labFiles     = wasmProgram("labfiles", "./wasm/cmd/labfiles")
 
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
@@ -36,12 +39,7 @@ var (
 	}
 	labSources = []string{"raft/lab", "raft/lab/tool/compiler"}
 
-	// pageFiles are in the order in which `make run` builds them.
-	pageFiles = []*artifact{
-		tabProgram, stageProgram, wasmProgram("labroom", "./wasm/cmd/labroom"), wasmProgram("labfiles",
-			"./wasm/cmd/labfiles"),
-		labCompiler, labPackages, labBugs, labExam,
-	}
+	pageFiles = []*artifact{tabProgram, stageProgram, labRoom, labFiles, labCompiler, labPackages, labBugs, labExam}
 )
 
 // wasmProgram returns the artifact build/NAME.wasm. It does not depend on the folders in except.
@@ -61,8 +59,19 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 	}
 }
 
+// compilingTool keeps concurrent steps from each compiling raft/lab/tool/compiler.
+var compilingTool sync.Mutex
+
 func compilerStep(step, out string) func(*shell) error {
-	return func(sh *shell) error { return sh.run("go", "run", "./raft/lab/tool/compiler", step, out) }
+	const tool = "./raft/lab/tool/compiler"
+	return func(sh *shell) error {
+		compilingTool.Lock()
+		_, err := sh.output("go", "list", "-export", tool) // fills the build cache
+		if compilingTool.Unlock(); err != nil {
+			return err
+		}
+		return sh.run("go", "run", tool, step, out)
+	}
 }
 
 // forBrowser returns a shell that compiles for GOOS=js, with the stubs in wasm/pion replacing large parts of pion (see

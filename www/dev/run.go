@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
@@ -106,42 +107,85 @@ func (sh *shell) packWithout(later []*artifact) error {
 	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(later, "-fast")...)...)
 }
 
-// buildRest builds the remaining artifacts at low priority. After each one it repacks the site and reports what is
-// ready.
+// A milestone is a set of artifacts that completes some pages. Its chains are built concurrently, because each leaves a
+// core idle while it links, or compiles a package that all others need. Chains must not share packages, which would be
+// compiled twice.
+type milestone struct {
+	chains [][]*artifact
+	ready  string
+}
+
+// milestones are in the order in which `make run` reaches them. The remaining pageFiles follow.
+var milestones = []milestone{
+	{[][]*artifact{{stageProgram}}, "the lessons and the manual are ready"},
+	{[][]*artifact{{labFiles, labCompiler}, {labPackages}}, "the lab is ready"},
+}
+
+// buildRest builds the artifacts in later, and reports which pages are ready.
 func (sh *shell) buildRest(later []*artifact) {
-	var log bytes.Buffer
-	quiet := *sh
-	quiet.out, quiet.err, quiet.nice = &log, &log, true
 	if len(later) > 0 {
 		sh.say("tabraft: the other pages are being built; the first time, the lab takes some minutes")
 	}
-	var err error
-	for i, a := range later {
-		if err = quiet.build(a); err == nil && i+1 < len(later) {
-			err = quiet.packWithout(later[i+1:])
-		}
-		if err != nil {
-			break
-		}
-		if a == stageProgram {
-			sh.say("tabraft: the lessons and the manual are ready")
-		}
-	}
+	err := sh.reachMilestones(later)
 	if err == nil {
-		err = quiet.build(sh.anySite())
+		err = sh.inBackground(func(sh *shell) error { return sh.build(sh.anySite()) })
 	}
-	// If the lab does not support this Go version, raft/lab/tool/compiler writes the reason in place of the lab's
-	// files.
-	lab, _ := os.ReadFile("build/lab.json")
-	switch {
+	switch why := whyNoLab(); {
 	case sh.ctx.Err() != nil:
 	case err != nil:
-		sh.say("%s%v\ntabraft: some pages could not be built", log.String(), err)
-	case !strings.HasPrefix(string(lab), "{"):
-		sh.say("%s", lab)
+		sh.say("%v\ntabraft: some pages could not be built", err)
+	case why != "":
+		sh.say("%s", why)
 	case len(later) > 0:
-		sh.say("tabraft: the lab is ready, and so are all other pages")
+		sh.say("tabraft: all pages are ready")
 	}
+}
+
+// reachMilestones builds the milestones that have an artifact in later, and repacks the site after each.
+func (sh *shell) reachMilestones(later []*artifact) error {
+	for _, m := range milestones {
+		own, before := slices.Concat(m.chains...), len(later)
+		later = slices.DeleteFunc(slices.Clone(later), func(a *artifact) bool { return slices.Contains(own, a) })
+		if len(later) == before {
+			continue
+		}
+		var jobs []func() error
+		for _, chain := range m.chains {
+			jobs = append(jobs, func() error {
+				return sh.inBackground(func(sh *shell) error { return sh.build(chain...) })
+			})
+		}
+		if err := runConcurrently(jobs...); err != nil || len(later) == 0 {
+			return err
+		}
+		if err := sh.inBackground(func(sh *shell) error { return sh.packWithout(later) }); err != nil {
+			return err
+		}
+		if !slices.Contains(own, labPackages) || whyNoLab() == "" {
+			sh.say("tabraft: %s", m.ready)
+		}
+	}
+	return nil
+}
+
+// inBackground runs a step at low priority. Its output appears only in its error.
+func (sh shell) inBackground(step func(*shell) error) error {
+	var log bytes.Buffer
+	sh.out, sh.err, sh.nice = &log, &log, true
+	if err := step(&sh); err != nil {
+		return fmt.Errorf("%s%w", log.String(), err)
+	}
+	return nil
+}
+
+// whyNoLab returns the reason that raft/lab/tool/compiler writes in place of the lab's files if it does not support
+// this Go version, or "".
+func whyNoLab() string {
+	lab, _ := os.ReadFile("build/lab.json")
+	if bytes.HasPrefix(lab, []byte("{")) {
+		return ""
+	}
+	return string(lab)
 }
 
 // serve runs a server until it ends or this program is interrupted.

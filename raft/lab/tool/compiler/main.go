@@ -99,17 +99,17 @@ func makeProgram(out string) error {
 	return err
 }
 
-// makeLinker builds the patched linker for this computer. It applies the runtime patches for Rafts only to share the
-// cached standard library with the lab's tests. Those patches have no effect outside virtual time.
+// makeLinker builds the patched linker for this computer. The linker runs only three times, so it is built quickly:
+// without inlining, and on the unpatched standard library, which this command's own build has left in the cache.
 func makeLinker(ctx context.Context, out string) error {
-	source, err := toolchain.ForRafts(ctx, ".", filepath.Dir(out))
+	source, err := toolchain.Open(ctx, ".", filepath.Dir(out))
 	if err == nil {
 		err = patchCompiler(source)
 	}
 	if err != nil {
 		return err
 	}
-	build, err := source.Command(ctx, "build", "-o", out, "cmd/link")
+	build, err := source.Command(ctx, "build", noInlining+" -dwarf=false", "-ldflags=-s -w", "-o", out, "cmd/link")
 	if err != nil {
 		return err
 	}
