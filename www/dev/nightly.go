@@ -37,7 +37,7 @@ var slowTests = map[string]time.Duration{
 	"www/e2e TestClassOfThirty":                                              3 * time.Minute,
 	"www/e2e TestFarApart":                                                   3 * time.Minute,
 	"www/e2e TestFarJoin":                                                    3 * time.Minute,
-	"www/e2e TestHiddenPagesRarelyWake":                                      3 * time.Minute,
+	"www/e2e TestHiddenPagesRarelyWake":                                      2 * time.Minute,
 	"www/e2e TestHostsGiveTheSameVerdict":                                    4 * time.Minute,
 	"www/e2e TestLongHidden":                                                 22 * time.Minute,
 	"www/e2e TestLongIdle":                                                   6 * time.Minute,

@@ -43,39 +43,70 @@ type idleCost struct {
 }
 
 func benchIdle(t *testing.T) {
-	var all []measurement
-	for _, r := range []idleRoom{{1, true}, {3, true}, {1, false}, {3, false}} {
-		all = append(all, func(t *testing.T, record func(figure, float64)) {
-			cost := r.measure(t)
+	rooms := []idleRoom{{1, true}, {3, true}, {1, false}, {3, false}}
+	compareBuilds(t, func(t *testing.T, record func(figure, float64)) {
+		for i, cost := range measureIdle(t, rooms...) {
+			r := rooms[i]
 			record(figure{name: r.String() + ": wake-ups", unit: "per second"}, cost.wakeUps)
 			record(figure{name: r.String() + ": CPU time of the pages", unit: "%"}, cost.pagesCPU)
 			record(figure{name: r.String() + ": CPU time of the browser", unit: "%"}, cost.browserCPU)
 			record(figure{name: r.String() + ": first commit afterwards", unit: "ms"}, cost.firstCommit)
-		})
-	}
-	compareBuilds(t, all...).print()
+		}
+	}).print()
 }
 
 // wasm/tab checks these counts in virtual time. A real browser adds those of the page, signaling and Go's runtime.
 func TestHiddenPagesRarelyWake(t *testing.T) {
 	tier.Nightly(t)
-	for r, limit := range map[idleRoom]float64{{1, true}: 1, {3, false}: 12} {
-		t.Run(r.String(), func(t *testing.T) {
-			if n := r.measure(t).wakeUps; n == 0 || n > limit {
-				t.Errorf("%.1f wake-ups per second, want some, and at most %v", n, limit)
-			}
-		})
+	rooms, limits := []idleRoom{{1, true}, {3, false}}, []float64{1, 12}
+	for i, cost := range measureIdle(t, rooms...) {
+		if cost.wakeUps == 0 || cost.wakeUps > limits[i] {
+			t.Errorf("%v: %.1f wake-ups per second, want some, and at most %v", rooms[i], cost.wakeUps, limits[i])
+		}
 	}
 }
 
-func (r idleRoom) measure(t *testing.T) (cost idleCost) {
+// measureIdle measures rooms at the same time, each in its own browser.
+func measureIdle(t *testing.T, rooms ...idleRoom) (costs []idleCost) {
+	var opened []hiddenRoom
+	for _, r := range rooms {
+		opened = append(opened, r.open(t))
+	}
+	time.Sleep(idleBefore)
+	var woken []float64
+	for _, r := range opened {
+		woken = append(woken, r.wakeUps())
+	}
+	before, began := processTimes(t), time.Now()
+	time.Sleep(idleWindow)
+	after, seconds := processTimes(t), time.Since(began).Seconds()
+	percent := func(pid int) float64 { return 100 * (treeTime(after, pid) - treeTime(before, pid)).Seconds() / seconds }
+	for i, r := range opened {
+		cost := idleCost{wakeUps: (r.wakeUps() - woken[i]) / seconds, browserCPU: percent(r.browser)}
+		for _, tb := range r.tabs {
+			cost.pagesCPU += percent(tb.renderer)
+		}
+		costs = append(costs, cost)
+	}
+	for i, r := range opened {
+		r.leader.eval(`(async (began) => (await tabraft.put("k", "v"), performance.now() - began))(performance.now())`,
+			&costs[i].firstCommit)
+	}
+	return costs
+}
+
+// A hiddenRoom is an idleRoom that is open.
+type hiddenRoom struct {
+	browser       int // its process
+	leader        *tab
+	tabs, workers []*tab
+}
+
+func (r idleRoom) open(t *testing.T) hiddenRoom {
 	room := startRoom(t, browserOptions{})
 	if r.bare {
-		room.openTab = func() *tab {
-			tb := room.open(room.server.url + "tabraft.js") // shown as text, so the page has no script of its own
-			tb.joinAs("bare")
-			return tb
-		}
+		address := startProxy(t, room.server, barePage, false)
+		room.openTab = func() *tab { return room.open(address) }
 	}
 	w := window(room)
 	tabs := w.openTabs(r.pages)
@@ -88,25 +119,14 @@ func (r idleRoom) measure(t *testing.T) (cost idleCost) {
 		workers = append(workers, worker)
 	}
 	w.show(room.open(blank), tabs)
-	time.Sleep(idleBefore)
+	return hiddenRoom{w.main(), leader, tabs, workers}
+}
 
-	wakeUps := func() (sum float64) {
-		for _, worker := range workers {
-			var n float64
-			worker.eval("wakeUps", &n)
-			sum += n
-		}
-		return sum
+func (r hiddenRoom) wakeUps() (sum float64) {
+	for _, worker := range r.workers {
+		var n float64
+		worker.eval("wakeUps", &n)
+		sum += n
 	}
-	woken, before, began := wakeUps(), processTimes(t), time.Now()
-	time.Sleep(idleWindow)
-	after, seconds := processTimes(t), time.Since(began).Seconds()
-	cost.wakeUps = (wakeUps() - woken) / seconds
-	for _, tb := range tabs {
-		cost.pagesCPU += 100 * (after[tb.renderer].used - before[tb.renderer].used).Seconds() / seconds
-	}
-	cost.browserCPU = 100 * (treeTime(after, w.main()) - treeTime(before, w.main())).Seconds() / seconds
-	leader.eval(`(async (began) => (await tabraft.put("k", "v"), performance.now() - began))(performance.now())`,
-		&cost.firstCommit)
-	return cost
+	return sum
 }
