@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
@@ -35,7 +36,7 @@ func (o *labRunOptions) newRecorder(replay builder.Replay, stderr io.Writer) *re
 		return nil
 	}
 	if o.Real {
-		replay = func(context.Context, string, uint64) (builder.Result, error) {
+		replay = func(context.Context, string, uint64, time.Duration) (builder.Result, error) {
 			return builder.Result{}, errors.New("a run in real time cannot be replayed")
 		}
 	}
@@ -81,10 +82,10 @@ func ownReplay(ctx context.Context, p *checkout.Package, plain *checkout.Program
 		_, err := recorded.Build(ctx, "", program.Path)
 		return err
 	})
-	return func(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+	return func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
 		if err := build(); err != nil {
 			return builder.Result{}, err
 		}
-		return program.Replay(ctx, test, seed)
+		return program.Replay(ctx, test, seed, until)
 	}
 }

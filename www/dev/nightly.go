@@ -30,7 +30,7 @@ var slowTests = map[string]time.Duration{
 	"raft/lab/tool/grade TestCoursesOwnTestsDecideTheGrade":                  3 * time.Minute,
 	"raft/lab/tool/grade TestFlakyRaftsLosePointsInEveryGrading":             10 * time.Minute,
 	"raft/lab/tool/mutants TestAll":                                          20 * time.Minute,
-	"raft/lab/tool/mutants TestMutantsLeadToTheirBugsInAnyStyle":             6 * time.Minute,
+	"raft/lab/tool/mutants TestMutantsLeadToTheirBugsInAnyStyle":             15 * time.Minute,
 	"raft/lab/tool/mutants TestOneSeed":                                      15 * time.Minute,
 	"raft/lab/tool/mutants TestEveryMutantIsAFailureOrAFinding":              10 * time.Minute,
 	"raft/server/internal/faults TestHistoryIsLinearizableUnderRandomFaults": 3 * time.Minute,

@@ -14,8 +14,8 @@ import (
 func basicAgree(l *lab) {
 	for index := 1; index <= 3; index++ {
 		if n, _ := l.applied(index); n > 0 {
-			l.Failf(rules.BadState, "%d servers applied something at index %d before any command was given to Start",
-				n, index)
+			l.Failf(rules.BadState, "%d of %d servers applied index %d before any command was given to Start",
+				n, l.n, index)
 		}
 		if got := l.agree(index*100, l.n, false); got != index {
 			l.Failf(rules.BadState, "the command was applied at index %d, but should be at %d", got, index)

@@ -99,7 +99,8 @@ func (l *lab) applied(index int) (n int, cmd any) {
 // notApplied fails the test if any server has applied the index, which cannot have reached a majority.
 func (l *lab) notApplied(index int) {
 	if n, _ := l.applied(index); n > 0 {
-		l.Failf(rules.UnexpectedCommit, "%d servers applied index %d, but a majority cannot have it", n, index)
+		l.Failf(rules.UnexpectedCommit, "%d of %d servers applied index %d, but a majority cannot have it",
+			n, l.n, index)
 	}
 }
 

@@ -155,8 +155,12 @@ func (r Result) Stats() string {
 	if r.Service {
 		done, what = r.Agreed, "operations completed"
 	}
-	return fmt.Sprintf("%.1f s of virtual time, %d servers, %d RPCs, %d bytes, %d %s",
-		r.Seconds, r.Peers, r.RPCs, r.Bytes, done, what) + r.gaugesText("; ")
+	servers := "servers"
+	if r.Peers == 1 {
+		servers = "server"
+	}
+	return fmt.Sprintf("%.1f s of virtual time, %d %s, %d RPCs, %d bytes, %d %s",
+		r.Seconds, r.Peers, servers, r.RPCs, r.Bytes, done, what) + r.gaugesText("; ")
 }
 
 // gaugesText returns the gauges after a prefix, or "" if there are none.

@@ -35,6 +35,7 @@ export interface RunRequest {
   lines?: boolean;
   story?: boolean;
   record?: boolean;
+  until?: number;
   replay?: string;
   tells?: Step;
   events?: number;

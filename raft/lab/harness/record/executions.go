@@ -75,7 +75,7 @@ func (r Ref) Value() *Value { return values.at(r.value) }
 type Value struct {
 	*Operand
 	Ref  Ref
-	Data any // a shallow copy
+	Data any // a shallow copy, unless isShortList
 	// Variable is the server's variable of which the operand is a part, or nil.
 	Variable *Variable
 

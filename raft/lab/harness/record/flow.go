@@ -31,6 +31,9 @@ func within(f func(*Recording, *goroutine, *Execution)) {
 }
 
 func (r *Recording) addValue(e *Execution, o *Operand, data any) *Value {
+	if list := reflect.ValueOf(data); isShortList(list) && list.Len() > 0 {
+		data = reflect.AppendSlice(reflect.Zero(list.Type()), list).Interface()
+	}
 	v, n := values.add()
 	*v = Value{Operand: o, Ref: Ref{e.ID, n}, Data: data, previous: e.lastValue}
 	if e.lastValue = n; n > maxKept && n%(maxKept/4) == 0 {
@@ -57,6 +60,9 @@ func (f *File) Read(operand int, root, data any) {
 		switch {
 		case root != nil:
 			l := r.locate(e, o, root)
+			if l.value.Kind() == reflect.Slice && o.readsElements() {
+				r.includeElements(&l)
+			}
 			v.source, v.index, v.Variable, v.fields = l.source, l.index, l.variable, r.fieldsAt(l)
 			if s := v.source.Value(); o.Kind == Var && s != nil && differ(s.Data, data) {
 				v.source = Ref{} // a library has written the variable since

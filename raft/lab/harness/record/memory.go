@@ -82,6 +82,15 @@ func (r *Recording) enterElement(l *location, index reflect.Value) {
 	}
 }
 
+// includeElements makes the last write to one of a slice's trailing elements its source, if that write is later.
+func (r *Recording) includeElements(l *location) {
+	for i := max(0, l.value.Len()-maxElements); i < l.value.Len(); i++ {
+		if n := r.lastWrites[cellOf(l.value.Index(i))]; n > l.source.value && values.at(n) != nil {
+			l.source, l.index = values.at(n).Ref, 0
+		}
+	}
+}
+
 // locate follows an operand's path from the variable to which root points. e has the values of the indexes.
 func (r *Recording) locate(e *Execution, o *Operand, root any) (l location) {
 	variable, indexes := reflect.ValueOf(root).Elem(), o.Children

@@ -57,6 +57,12 @@ func (o *Operand) IsWrite() bool {
 // IsLocal reports whether the operand is a plain name, as opposed to a field or an element.
 func (o *Operand) IsLocal() bool { return len(o.path) == 0 }
 
+// readsElements reports whether a slice is used for its contents, as opposed to being measured, extended or cut.
+func (o *Operand) readsElements() bool {
+	p := o.Parent
+	return o.Kind == Var && (p == nil || p.Kind != prefix && p.Name != "len" && (p.Name != "append" || o.arg > 0))
+}
+
 // readOperands parses a table with one line for each operand. Operands are numbered from 1, and | stands for a tab.
 //
 //	SITE LINE PARENT FROM ARG|KIND|NAME|FIELD|PATH...|TEXT

@@ -65,6 +65,8 @@ type Recording struct {
 	PanicLine int
 	// HasPanicked is also set for a panic outside the student's code.
 	HasPanicked bool
+	// Until is the time at which the recording stops, or 0 if it lasts as long as the test.
+	Until time.Duration
 
 	mu      sync.Mutex
 	stopped bool
@@ -123,8 +125,8 @@ type Line struct {
 var active atomic.Pointer[Recording]
 
 // Start begins to record. It does nothing unless the program has the patched runtime. It restricts the process to one
-// core, because variables are read without the student's locks.
-func Start() {
+// core, because variables are read without the student's locks. until sets Recording.Until.
+func Start(until time.Duration) {
 	if hooks.leave == nil {
 		return
 	}
@@ -133,7 +135,7 @@ func Start() {
 	if debug.SetMemoryLimit(maxMemory); runtime.GOARCH == "wasm" {
 		debug.SetMemoryLimit(maxPageMemory)
 	}
-	inspect(&Recording{}, func(r *Recording, _ caller) {
+	inspect(&Recording{Until: until}, func(r *Recording, _ caller) {
 		r.Servers, r.roots = map[string]*Server{}, map[any]*root{}
 		r.lastWrites, r.variables = map[cell]int32{}, map[cell]*Variable{}
 		r.offers, r.calls = map[unsafe.Pointer][]Ref{}, map[uint64]rpc{}
@@ -193,7 +195,12 @@ func inspect(r *Recording, f func(*Recording, caller)) {
 		hooks.rejoin(bubble)
 	}()
 	if r.seq++; bubble != nil && !r.epoch.IsZero() && !r.stopped {
-		r.now = time.Duration(now - r.epoch.UnixNano())
+		if elapsed := time.Duration(now - r.epoch.UnixNano()); r.Until == 0 || elapsed <= r.Until {
+			r.now = elapsed
+		} else {
+			r.flush()
+			r.stopped = true
+		}
 	}
 	f(r, caller{id, (**inheritance)(unsafe.Pointer(local)), bubble != nil})
 }

@@ -47,10 +47,15 @@ func (r *Recording) TextOf(v *Value) string {
 	if v.Data == nil {
 		return "nil"
 	}
-	r.values.shallow = true
+	r.values.shallow = !isShortList(reflect.ValueOf(v.Data))
 	text, _ := r.values.format(reflect.ValueOf(v.Data))
 	r.values.shallow = false
 	return string(text)
+}
+
+// isShortList reports whether v is a slice of a few integers or booleans, such as one for each server.
+func isShortList(v reflect.Value) bool {
+	return v.Kind() == reflect.Slice && v.Len() <= maxElements && v.Type().Elem().Kind() <= reflect.Uint64
 }
 
 // A printer formats values. It runs after most statements, so it reuses its buffer.

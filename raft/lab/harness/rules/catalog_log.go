@@ -75,9 +75,9 @@ var OldAppendTruncates = define("delayed-append-truncates", ruleInfo{
 })
 
 var AcknowledgedLost = define("acknowledged-entries-lost", ruleInfo{
-	statement: "A server keeps the entries it has acknowledged, unless a leader's entries conflict with them.",
-	source:    "Figure 2, AppendEntries 3 (5.3)",
-	hint1:     "The leader relies on the acknowledged entries. Which line dropped them?",
+	statement: "A server keeps the entries it has acknowledged, and accepts the same leader's next request.",
+	source:    "Figure 2, AppendEntries 2 and 3 (5.3)",
+	hint1:     "The leader relies on the acknowledged entries. Did a line drop them, or does your check miss them?",
 	hint2: "Find every line that replaces all or part of the log, including the code that restores state after " +
 		"a restart.",
 	certain:  true,

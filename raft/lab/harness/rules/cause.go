@@ -182,13 +182,15 @@ func (o *Observer) isPlausible(f Finding) bool {
 // findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
 // marked as Unrelated, and come last.
 func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) {
+	// A leader need not back up over entries that the follower should have.
+	blamesFollower := cause != nil && (cause.Rule == AppendRefused || slices.Contains(losesEntries, cause.Rule))
 	for _, unrelated := range []bool{false, true} {
 		listed := 0
 		for _, f := range o.findings {
 			sameRule := func(other Finding) bool { return other.Rule == f.Rule }
 			f.Unrelated = !o.isConnected(f, kind)
 			if f.Unrelated == unrelated && listed < maxAlso && (cause == nil || !sameRule(*cause)) &&
-				!slices.ContainsFunc(all, sameRule) &&
+				!slices.ContainsFunc(all, sameRule) && !(blamesFollower && f.Rule == NoBackup) &&
 				(f.Certain || !unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
 				all, listed = append(all, f), listed+1
 			}

@@ -222,8 +222,8 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 	if rule == "" {
 		rule = AcknowledgedLost
 	}
-	k.deferViolation(c, rule, "lost acknowledged entries%s; it rejected AppendEntries from server %d with "+
-		"prevLogIndex %d, but had acknowledged that index at %s in the same term %d",
+	k.deferViolation(c, rule, "lost or overlooked acknowledged entries%s; it rejected AppendEntries from server %d "+
+		"with prevLogIndex %d, but had acknowledged that index at %s in the same term %d",
 		truncationCauses[rule], c.from, c.index, seconds(s.ackedAt), c.term)
 }
 

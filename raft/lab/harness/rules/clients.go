@@ -54,7 +54,7 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 		added = append(added, Note{At: at, Server: cause.Server, Text: cause.Text}.event("fault"))
 	}
 	if i := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 && !violated {
-		t.Recording.explainClerk(ops[i].Client)
+		t.Recording.explainClerk(t.Events, ops[i].Client)
 	}
 	proof := t.merge(added)
 	if !violated {

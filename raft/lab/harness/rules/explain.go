@@ -71,7 +71,9 @@ func (o *Observer) TimelineUntil(end time.Duration) *Timeline {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	events := slices.DeleteFunc(o.events.forDisplay(), func(e event) bool { return e.at > end })
-	return o.timelineOf(events, nil, maxShown)
+	t := o.timelineOf(events, nil, maxShown)
+	t.Until = end
+	return t
 }
 
 // FullTimeline returns all events that are still kept.

@@ -32,7 +32,8 @@ var (
 	successWords = []string{"grant", "succ", "vote", "ok", "accept"}
 
 	termName = namePattern{[][]string{termWords},
-		[]string{"last", "log", "pre", "perv", "entry", "incl", "snap", "confl", "commit", "xterm", "index"}}
+		[]string{"last", "log", "pre", "perv", "entry", "incl", "snap", "confl", "commit", "xterm", "index",
+			"termand"}} // as in TermAndSuccess, which packs two values
 	lastIndexName = namePattern{[][]string{indexWords, {"last", "log"}},
 		[]string{"incl", "snap", "commit", "appl", "term"}}
 	lastTermName  = namePattern{[][]string{termWords, {"last", "log"}}, snapshotWords}

@@ -37,3 +37,9 @@ func TestAppendEntriesWithASnapshotIsNotRead(t *testing.T) {
 		t.Errorf("with a snapshot: %v", a.kind)
 	}
 }
+
+func TestPackedFieldIsNoTerm(t *testing.T) {
+	if _, l := structOf(struct{ TermAndSuccess int64 }{}); l.term >= 0 {
+		t.Error("the field is taken for a term")
+	}
+}

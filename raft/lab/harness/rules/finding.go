@@ -55,6 +55,8 @@ type Finding struct {
 	Hints []string `json:"hints"`
 	// Notes are the events that led to a service's bug. Timeline.AddClientOps shows them as evidence.
 	Notes []Note `json:"-"`
+	// Written is the value of the Put or Append that a service mishandled, by which a recording finds that request.
+	Written string `json:"-"`
 
 	provable    bool // the finding becomes certain when its assumptions are confirmed
 	assumes     assumptions
@@ -98,7 +100,7 @@ func (f Finding) Report(harmed bool) string {
 		title = "Suspected:"
 	}
 	if f.At > 0 {
-		text = "at " + seconds(f.At) + " " + text
+		text = "noticed at " + seconds(f.At) + ": " + text // the server may have acted earlier
 	}
 	if f.Proof != "" {
 		text += "\n" + f.Proof

@@ -41,6 +41,8 @@ type Recording struct {
 	Values  []Remark `json:"values,omitempty"`
 	Printed []Remark `json:"printed,omitempty"`
 
+	// End is the time up to which RecordedSite.Count counts.
+	End float64 `json:"end"`
 	// Group is the name of the group that the timeline shows, if the test has several groups.
 	Group string `json:"group,omitempty"`
 	// Sites and Variables are the tables that writes and "ran" events refer to by index.
@@ -53,7 +55,7 @@ type Recording struct {
 	// services in other groups.
 	Writes []RecordedWrite `json:"writes"`
 
-	serviceSteps []serviceStep
+	builder *recordingBuilder
 }
 
 // A Remark is a statement about one server, in a Recording.
@@ -65,6 +67,8 @@ type Remark struct {
 	Line   record.ID `json:"line,omitempty"`
 
 	line record.Line
+	// isPlace is set if the line only shows how far the code got, so that its values explain nothing.
+	isPlace bool
 }
 
 // A RecordedSite is a statement. End is its last line, and Count is how often it ran.
@@ -126,8 +130,9 @@ type recordingBuilder struct {
 	*cluster
 	*Recording
 	recorded *record.Recording
-	history  []event // all kept events
-	until    int     // the sequence number at which the timeline ends
+	history  []event        // all kept events
+	steps    []*record.Step // the steps that are events of the timeline
+	until    int            // the sequence number at which the timeline ends
 
 	roles  [roleCount]string // the names of the variables
 	states map[string]string // the meaning of each value of the stateVar, such as "leader"
@@ -144,7 +149,7 @@ type recordingBuilder struct {
 // recordedTimeline is like inferTimeline, but uses the recording. It returns nil if there is none.
 func (c *cluster) recordedTimeline(events []event, f *Finding, limit int) (t *Timeline) {
 	record.Inspect(func(r *record.Recording) {
-		if len(r.Servers) == 0 {
+		if len(r.Servers) == 0 || r.Until > 0 && len(events) > 0 && events[len(events)-1].at > r.Until {
 			return
 		}
 		b := &recordingBuilder{cluster: c, Recording: &Recording{Group: c.cfg.Name}, recorded: r, history: events,
@@ -159,14 +164,15 @@ func (c *cluster) recordedTimeline(events []event, f *Finding, limit int) (t *Ti
 // addTo adds the recording to a timeline of events[start:]. ends[i] is the length of t.Events after events[start+i] was
 // converted. proof holds indexes into t.Events, and is updated in place when new events are inserted.
 func (b *recordingBuilder) addTo(t *Timeline, f *Finding, events []event, start int, ends, proof []int) {
-	if last := len(events) - 1; last >= 0 && (len(events) < len(b.events.ring) || f != nil && f.Certain) {
+	if last := len(events) - 1; last >= 0 && b.recorded.Until == 0 &&
+		(len(events) < len(b.events.ring) || f != nil && f.Certain) {
 		b.until = endOf(events[last].mark)
 	}
 	steps := b.stepsSince(start)
 	b.addWrites(steps)
 	b.addLines(steps)
 	b.insert(t, steps, events[start:], ends, proof)
-	t.Recording = b.Recording
+	t.Recording, b.builder, b.steps, b.End = b.Recording, b, steps, milliseconds(b.recorded.Time())
 }
 
 // endOf returns the sequence number at which an event and its step are over.
@@ -324,28 +330,30 @@ func (b *recordingBuilder) ranEvent(s *record.Step, at time.Duration, message ui
 	for _, w := range s.Writes {
 		writes = append(writes, b.write(s.Server, w))
 	}
-	var remarks []int // indexes into Chain
-	for i, r := range b.Chain {
-		if r.line.Step == s {
-			remarks = append(remarks, i)
-		}
-	}
-	if s.OfService {
-		b.serviceSteps = append(b.serviceSteps, serviceStep{e, b.lastActions(s)})
-	}
+	b.linkRemarks(e)
 	if message != 0 {
 		e["message"] = message
 	}
 	if writes != nil {
 		e["writes"] = writes
 	}
-	if remarks != nil {
-		e["remarks"] = remarks
-	}
 	if s.Printed != nil {
 		e["printed"] = slices.Clone(s.Printed)
 	}
 	return e
+}
+
+// linkRemarks gives a "ran" event the indexes of the remarks in Chain that are about its step.
+func (b *recordingBuilder) linkRemarks(e TimelineEvent) {
+	var remarks []int
+	for i, r := range b.Chain {
+		if e["step"] == r.line.Step.Last.ID {
+			remarks = append(remarks, i)
+		}
+	}
+	if delete(e, "remarks"); remarks != nil {
+		e["remarks"] = remarks
+	}
 }
 
 func (b *recordingBuilder) write(s *record.Server, w *record.Write) RecordedWrite {
@@ -385,5 +393,5 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 
 func (b *recordingBuilder) remark(line record.Line, at time.Duration, text string) Remark {
-	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line}
+	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line, false}
 }

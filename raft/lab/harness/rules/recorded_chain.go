@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +16,8 @@ const (
 	longWait = 100 * time.Millisecond
 	// maxValue is the maximum number of characters of a value in a remark.
 	maxValue = 48
+	// sameMoment is how far apart two times can be without a wait in between, because reading the clock advances it.
+	sameMoment = 20 * time.Microsecond
 )
 
 // A chainBuilder builds the chain for one finding, stall or panic. Each rule has a list of queries (see
@@ -88,19 +89,27 @@ func (b *recordingBuilder) explain(f *Finding) *Finding {
 		}
 		if b.Stall = b.stalled.stall; len(q.chain) == 0 {
 			q = b.stalled
+		} else if later := b.stalled.chain; len(later) > 0 && later[0].At > milliseconds(f.At+longWait) {
+			b.Stall = fmt.Sprintf("Later, at %.3f s, %s", later[0].At/1000, b.Stall)
 		}
 		if len(q.chain) == 0 && f == nil {
 			q.explainSymptom()
 		}
 	}
-	if b.addLocks(blocked); len(q.chain) > 0 {
-		b.Code, b.Start = q.chain[0].Code, q.chain[0].Line
+	b.addLocks(blocked)
+	b.setChain(q.chain)
+	return f
+}
+
+// setChain fills in Chain, Code, Start and Sources from remarks in the order of their relevance.
+func (b *recordingBuilder) setChain(chain []Remark) {
+	if b.Code, b.Start, b.Sources = nil, 0, nil; len(chain) > 0 {
+		b.Code, b.Start = chain[0].Code, chain[0].Line
 		if b.Summary == "" {
-			b.addSources(q.chain)
+			b.addSources(chain)
 		}
 	}
-	b.Chain = slices.SortedStableFunc(slices.Values(q.chain), func(a, b Remark) int { return int(a.Line - b.Line) })
-	return f
+	b.Chain = slices.SortedStableFunc(slices.Values(chain), func(a, b Remark) int { return int(a.Line - b.Line) })
 }
 
 // checkFindings fills in Unconfirmed and Places. If the cause is certain, it stands in any case.
@@ -129,85 +138,16 @@ func (q *chainBuilder) explainFinding(f *Finding) {
 		return
 	}
 	if e := lastEvent(q.evidence, func(*event) bool { return true }); e != nil {
-		q.add(lastOuterLine(e.mark.Step), "ended the step that revealed the violation")
+		q.addEnd(e.mark.Step, "ended the step that revealed the violation")
 	} else {
 		applier(q)
-	}
-}
-
-// explainSymptom starts at the result that the test has complained about, if the messages show no violation.
-func (q *chainBuilder) explainSymptom() {
-	for e := range record.Executions(endOfRun) { // the student's own assertion may have ended the program
-		if calls("Fatal", "Fatalf", "Fatalln", "Exit")(e.Site) {
-			if guard := e.Guard(); guard != nil {
-				q.addCondition(guard.Result(0))
-			}
-			q.add(e.Line, "ended the program")
-			return
-		} else if e.At < q.at-MaxDelay {
-			break
-		}
-	}
-	for _, e := range slices.Backward(q.history) {
-		q.offender, q.before = q.server(int(e.server)), endOf(e.mark)
-		switch {
-		case e.kind == applied && q.failure == UnexpectedCommit:
-			lastWrite(commitVar)(q)
-			return
-		case e.kind == stateSeen && e.flag && (q.failure == UnexpectedLeader || q.failure == TwoLeaders):
-			tookOffice(q)
-			return
-		case e.kind == started:
-			if term := q.valueAt(e.server, termVar, e.mark.Seq); term != nil && term.Size > int64(e.term) &&
-				term.At < e.at-2*MaxDelay {
-				method("Start")(q)
-				return
-			}
-		}
-	}
-}
-
-// explainPanic names the line that panicked, and where the indexes in that line came from.
-func (q *chainBuilder) explainPanic(line record.Line) {
-	q.offender = cmp.Or(line.Step.Server, q.offender)
-	e := line.Execution()
-	var flow []*record.Value
-	for _, v := range e.Values() {
-		if v.Parent != nil && e.ValueOf(v.Parent) == nil && v.Parent.Name != "" && v.Parent.Kind != record.Call {
-			flow = append(flow, flowInto(v)...) // an index of an operand that was never evaluated
-		}
-	}
-	for _, v := range flow { // a wrong nextIndex or matchIndex is harmless until it is used
-		if v.Variable != nil && (v.Variable.Name == q.roles[nextVar] || v.Variable.Name == q.roles[matchVar]) {
-			q.addStatement(v.Origin().Execution())
-			break
-		}
-	}
-	for _, v := range slices.Backward(flow) { // a helper is not to blame for its argument
-		if call := v.Source().Execution(); v.Kind == record.Param && e.LocalGuard() == nil && call != nil &&
-			call.Step == e.Step && call.ID == e.CalledBy {
-			q.addStatement(call)
-		}
-	}
-	for _, v := range flow { // a restart has restored the snapshot's index, but not lastApplied
-		if w, applied := v.Variable.Before(q.before), q.writes(appliedVar); w != nil && q.isWriteOf(snapshotVar)(w) &&
-			isInMake(w) && len(applied) > 0 && applied[0].Size < w.Size {
-			q.addWrite(w)
-		}
-	}
-	q.chain = append(q.chain, q.remark(line, line.Step.At, "panicked"))
-	q.chain[len(q.chain)-1].Code.Line = q.recorded.PanicLine
-	for _, v := range flow {
-		if v.Variable != nil && v.Name != "me" {
-			q.addWrite(v.Variable.Before(q.before))
-		}
 	}
 }
 
 // addSources fills in Sources: the lines that produced the values in a chain.
 func (b *recordingBuilder) addSources(chain []Remark) {
 	for _, r := range chain[:min(2, len(chain))] {
-		for _, v := range r.Line.Execution().Values() {
+		for _, v := range r.relevantValues() {
 			origin := v.Origin()
 			for origin.Value() != nil && origin.Value().Kind == record.Var && origin.Value().Parent != nil &&
 				origin.Value().Parent.Kind == record.Call { // a variable that was passed as an argument
@@ -229,9 +169,36 @@ func (b *recordingBuilder) addSources(chain []Remark) {
 	}
 }
 
+// relevantValues returns the values of a remark's line, without the parts of a condition that did not decide it.
+func (r Remark) relevantValues() []*record.Value {
+	e := r.Line.Execution()
+	if e == nil || r.isPlace {
+		return nil
+	}
+	if !e.IsDecision() {
+		return e.Values()
+	}
+	deciding := decisive(e.Result(0))
+	for i := 0; i < len(deciding); i++ {
+		deciding = append(deciding, deciding[i].Parts()...)
+	}
+	return slices.DeleteFunc(e.Values(), func(v *record.Value) bool { return !slices.Contains(deciding, v) })
+}
+
+// addEnd adds a remark about a whole step, at its last line.
+func (q *chainBuilder) addEnd(step *record.Step, text string) {
+	n := len(q.chain)
+	if q.add(lastOuterLine(step), text); len(q.chain) > n {
+		q.chain[n].isPlace = true
+	}
+}
+
 // add adds a remark about a line, unless the chain is full or has one already.
 func (q *chainBuilder) add(line record.Line, text string) {
 	r := q.remark(line, line.Step.At, text)
+	if e := line.Execution(); e != nil { // the step may have waited for a lock since
+		r.At = milliseconds(e.At)
+	}
 	if len(q.chain) < maxRemarks &&
 		!slices.ContainsFunc(q.chain, func(old Remark) bool {
 			return old.line.Step == line.Step && *old.Code == *r.Code

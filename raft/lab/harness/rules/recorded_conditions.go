@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode"
 
 	"tabraft/raft/lab/harness/record"
 )
@@ -156,17 +158,30 @@ func (b *recordingBuilder) conditionText(condition *record.Value) string {
 	for _, v := range decisive(condition) {
 		text := fmt.Sprintf("`%s` was %s", v.Text, b.recorded.TextOf(v))
 		if slices.Contains([]string{"==", "!=", "<", "<=", ">", ">="}, v.Kind) {
-			side := func(i int) string {
-				if value := v.Ref.Execution().ValueOf(v.Children[i]); value != nil {
-					return cmp.Or(b.recorded.TextOf(value), "…")
-				}
-				return v.Children[i].Text
-			}
-			text += fmt.Sprintf(" (%s %s %s)", side(0), v.Kind, side(1))
+			text += " (" + b.comparisonText(v) + ")"
 		}
 		clauses = append(clauses, text)
 	}
 	return strings.Join(clauses, " and ")
+}
+
+// comparisonText shows the operands of a comparison. A number beside a constant's name would say nothing, so such a
+// comparison becomes "rf.role = 3".
+func (b *recordingBuilder) comparisonText(v *record.Value) string {
+	var sides [2]string
+	for i := range sides {
+		sides[i] = v.Children[i].Text
+		if value := v.Ref.Execution().ValueOf(v.Children[i]); value != nil {
+			sides[i] = cmp.Or(b.recorded.TextOf(value), "…")
+		}
+	}
+	for i, side := range sides {
+		if _, err := strconv.Atoi(side); err == nil && side != v.Children[i].Text &&
+			strings.IndexFunc(sides[1-i], unicode.IsLetter) == 0 {
+			return v.Children[i].Text + " = " + side
+		}
+	}
+	return sides[0] + " " + v.Kind + " " + sides[1]
 }
 
 // addCondition adds a condition. If a helper or an earlier line made the comparison, that line comes first. Of several

@@ -78,6 +78,7 @@ func (b *recordingBuilder) addLines(steps []*record.Step) {
 		operands: map[*record.Operand]int{}, steps: map[*record.Step][]*record.Execution{},
 		decisions: map[*record.Server]map[record.Decision][]record.ID{}, skipping: map[string][]record.Decision{},
 		outcomes: map[record.Decision]bool{}}
+	b.Lines, b.Operands = nil, nil
 	latest := x.index()
 	for _, r := range slices.Concat(b.Chain, b.Locks) {
 		x.addStub(r.line)
@@ -98,10 +99,10 @@ func (b *recordingBuilder) addLines(steps []*record.Step) {
 			}
 		}
 	}
-	for _, isQuiet := range []bool{false, true} { // steps without a write, such as most heartbeats, come last
+	for _, isQuiet := range []bool{false, true} { // a Raft's steps without a write, such as most heartbeats, come last
 		for _, s := range slices.Backward(steps) {
-			if isQuiet != slices.ContainsFunc(s.Writes,
-				func(w *record.Write) bool { return !b.isWriteOf(timerVar)(w) }) {
+			if isQuiet != (s.OfService || slices.ContainsFunc(s.Writes,
+				func(w *record.Write) bool { return !b.isWriteOf(timerVar)(w) })) {
 				x.queue = append(x.queue, s.Last.ID)
 			}
 		}
@@ -181,7 +182,7 @@ func (x *lineExporter) addStub(line record.Line) {
 
 func (x *lineExporter) export(e *record.Execution) RecordedLine {
 	line := x.stub(e.Line)
-	line.Caller = e.CalledBy
+	line.At, line.Caller = milliseconds(e.At), e.CalledBy
 	if guard := e.Guard(); guard != nil {
 		line.Guard = guard.ID
 	}

@@ -20,7 +20,7 @@ func queriesOf(rule Rule) []query {
 	case OldTermVote, OldAppendAccepted:
 		return []query{accepted(termVar), lastWrite(termVar)}
 	case TermNotAdopted:
-		return []query{unchanged(termVar), lastWrite(termVar)}
+		return []query{notAdopted, lastWrite(termVar)}
 	case CandidateStays:
 		return []query{unchanged(stateVar), lastWrite(stateVar)}
 	case StaleLogVote, LogNotChecked:
@@ -56,9 +56,9 @@ func queriesOf(rule Rule) []query {
 	case LogMisstated:
 		return []query{misreportedLog, lastWrite(snapshotVar), sentField(logTermField), lastWrite(logVar)}
 	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
-		return []query{misreportedLog, decrease(logVar), lastWrite(logVar)}
+		return []query{misreportedLog, lostEntries, lastWrite(logVar)}
 	case ConflictKept, StateMachineSafety, EntryWithoutStart:
-		return []query{appliedEntries, lastWrite(snapshotVar), applier}
+		return []query{lostInRestart, appliedEntries, lastWrite(snapshotVar), applier}
 	case StartIndex:
 		return []query{misplacedEntry, method("Start"), applier}
 	case StartWaits, StartUnwritten:
@@ -73,7 +73,7 @@ func queriesOf(rule Rule) []query {
 	case CommitNotSent:
 		return []query{sentField(commitField), lastWrite(commitVar)}
 	case AppliedTwice, AppliedGap:
-		return []query{decrease(appliedVar), applier, lastWrite(appliedVar)}
+		return []query{restoredApplied, decrease(appliedVar), applier, lastWrite(appliedVar)}
 	case NothingApplied:
 		return []query{notApplied}
 	case SnapshotRollback, SnapshotContent:
@@ -116,6 +116,26 @@ func setInMake(r role) query {
 	}
 }
 
+// lostEntries adds the write that shortened the log or, if the log had the entry in question, the rejection's reason.
+func lostEntries(q *chainBuilder) {
+	if e := q.last(handled); q.rejectedMatch(e) {
+		refused(q)
+		q.addEnd(e.mark.Step, "rejected the request, although its log still had that entry")
+	} else {
+		decrease(logVar)(q)
+	}
+}
+
+// notAdopted adds what the server did with its term when it received a higher one.
+func notAdopted(q *chainBuilder) {
+	if e := lastEvent(q.history, func(e *event) bool {
+		return e.kind == handled && e.mark.Step.Server == q.offender && e.at <= q.at && q.keptOldTerm(e, q.before)
+	}); e != nil && lastEvent(q.evidence, (*event).isDelivery) == nil {
+		q.evidence = []event{*e}
+	}
+	unchanged(termVar)(q)
+}
+
 // decrease adds the last change that made a number smaller or a slice shorter.
 func decrease(r role) query {
 	return func(q *chainBuilder) {
@@ -152,7 +172,7 @@ func unchanged(r role) query {
 		}
 		if !q.addBlocker(ran, target) && q.roles[r] != "" && !slices.ContainsFunc(e.mark.Step.Writes, q.isWriteOf(r)) &&
 			len(ran) > 0 {
-			q.add(lastOuterLine(e.mark.Step), "did not assign "+q.roles[r]+q.whileHandling(e.mark.Step))
+			q.addEnd(e.mark.Step, "did not assign "+q.roles[r]+q.whileHandling(e.mark.Step))
 		}
 	}
 }
@@ -210,7 +230,7 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 	switch v, line := source.Value(), source.Execution(); {
 	case line == nil:
 	case v != nil && v.Kind == record.Param:
-		q.add(lastOuterLine(e.mark.Step), "replied without setting "+fieldName(e, position))
+		q.addEnd(e.mark.Step, "replied without setting "+fieldName(e, position))
 	default:
 		s, l := structOf(e.mark.Message.Value().Data)
 		text := q.recorded.TextOf(&record.Value{Data: s.Field(position(l)).Interface()})
@@ -369,28 +389,5 @@ func (q *chainBuilder) writeOfEntry(apply *event) *record.Write {
 func timerReset(q *chainBuilder) {
 	if e := q.last(handled); e != nil && q.resetIn(e.mark.Step) != nil {
 		q.addStatement(decider(q.resetIn(e.mark.Step)))
-	}
-}
-
-// sendingLoop adds the loop that led to the last request in the evidence.
-func sendingLoop(q *chainBuilder) {
-	if e := q.last(sent); e != nil {
-		q.addLoop(e)
-	}
-}
-
-// addLoop adds the nearest call that led to a request from a function that sleeps or waits.
-func (q *chainBuilder) addLoop(request *event) {
-	waits := func(s *record.Site) bool { return calls("Sleep", "Wait")(s) || s.Text == "select" }
-	for line := request.mark.Step.Last; line.Stack != nil; {
-		switch {
-		case line.InFunction(waits) != nil:
-			q.add(line, "sent "+request.args.kind.String()+" through `"+line.Text+"`")
-			return
-		case line.Caller == nil && line.Step.Origin != nil:
-			line = *line.Step.Origin
-		default:
-			line = callerOf(line)
-		}
 	}
 }

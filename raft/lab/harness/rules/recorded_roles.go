@@ -167,7 +167,10 @@ func (b *recordingBuilder) findRoles() {
 			read = append(read, variablesIn(flowInto(guard.Result(0)))...)
 		}
 		b.assign(timerVar, func(v *record.Variable) bool { return v.GoType == reflect.TypeFor[time.Time]() }, read...)
-		b.assign(timerVar, hasChanged, read...)
+		isSetByKill := func(s *record.Site) bool { return s.Name() == "Kill" }
+		b.assign(timerVar, func(v *record.Variable) bool {
+			return hasChanged(v) && !slices.ContainsFunc(record.Sites(assigns(v.Name)), isSetByKill)
+		}, read...)
 	}
 }
 
@@ -196,6 +199,9 @@ func (b *recordingBuilder) findByValue(all []*record.Variable) {
 
 // findState finds the variable from which GetState tells whether the server is leader, and the meanings of its values.
 func (b *recordingBuilder) findState(all []*record.Variable) {
+	if b.roles[termVar] == "" { // GetState also reads the term, which would be taken for the state
+		return
+	}
 	b.assign(stateVar, func(v *record.Variable) bool {
 		return hasChanged(v) && inGetState(func(o *record.Operand) bool { return o.Name == shortName(v.Name) }) &&
 			b.nameStates(v.Name)
@@ -232,6 +238,9 @@ func (b *recordingBuilder) nameStates(name string) bool {
 					usual = w.Value
 				}
 			}
+		}
+		if b.states[usual] == "candidate" { // leaders have the same value
+			return false
 		}
 		if usual != "" && b.states[usual] == "" {
 			b.states[usual] = []string{"candidate", "leader"}[i]

@@ -75,3 +75,33 @@ func (q *chainBuilder) addSite(selected siteFilter, text string) {
 		q.add(record.Line{Stack: &record.Stack{Site: sites[0]}, Step: &record.Step{}}, text)
 	}
 }
+
+// restoredApplied adds the line that restored lastApplied, if the server has only just begun to apply since then.
+func restoredApplied(q *chainBuilder) {
+	writes := q.writes(appliedVar)
+	i := slices.IndexFunc(writes, isInMake)
+	if i < 0 || writes[i].Initial || writes[i].Step == writes[len(writes)-1].Step {
+		return
+	}
+	if i == 0 || writes[i-1].At > q.at-2*MaxDelay {
+		q.addWrite(writes[i])
+	}
+}
+
+// lostInRestart adds the last change of the log before a restart, if the restored log was shorter and lacked the index
+// that the server applied at the end of the evidence.
+func lostInRestart(q *chainBuilder) {
+	writes, n := q.writes(logVar), len(q.evidence)
+	i := slices.IndexFunc(writes, isInMake)
+	if i < 0 || n == 0 {
+		return
+	}
+	restored, apply := writes[i], q.evidence[n-1]
+	first, _ := q.firstIndex(apply.server, restored.Step.End)
+	position := int64(apply.index - first)
+	if old := slices.DeleteFunc(writes[i:], isInMake); len(old) > 0 && restored.Size <= position &&
+		restored.Size < old[0].Size && position <= old[0].Size {
+		q.add(old[0].Line, writeText(old[0])+", but restarted with "+valueText(restored))
+		saving(q)
+	}
+}

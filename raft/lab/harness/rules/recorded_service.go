@@ -1,62 +1,135 @@
 package rules
 
 import (
+	"reflect"
 	"slices"
 
 	"tabraft/raft/lab/harness/record"
 )
 
-// A serviceStep is a "ran" event in which a service's code ran, with the remarks that it would add to a chain.
-type serviceStep struct {
-	event   TimelineEvent
-	remarks []Remark
-}
-
-// lastActions returns the last write of a service's variable in a step, if there is one, and the step's last line.
-func (b *recordingBuilder) lastActions(s *record.Step) (remarks []Remark) {
-	for _, w := range slices.Backward(s.Writes) {
-		if !w.Variable.OfRaft && w.Value != "" {
-			remarks = append(remarks, b.remark(w.Line, w.At, writeText(w)))
-			break
-		}
-	}
-	return append(remarks, b.remark(lastOuterLine(s), s.At, "got as far as this line"))
-}
-
-// explainService replaces the chain with the service's actions at the time of the violation. This is a separate step
+// explainService replaces the chain with the service's actions that led to a violation. This is a separate step
 // because package causes finds the violation only after the timeline has been built.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
-	const tolerance = 0.02                                          // milliseconds
 	if r == nil || r.Rule == "" && r.Code != nil && r.Stall == "" { // keep a chain that explains a deadlock or a panic
 		return
 	}
-	for _, e := range events {
-		delete(e, "remarks")
-	}
-	r.Rule, r.Chain, r.Code, r.Start, r.Sources, r.Stall = cause.Rule, nil, nil, 0, nil, ""
-	for _, step := range slices.Backward(r.serviceSteps) {
-		if early := milliseconds(cause.At) - step.event.at(); step.event["server"] == cause.Server &&
-			-tolerance < early && early < tolerance {
-			r.startAt(step)
-			return
+	r.Rule, r.Stall = cause.Rule, ""
+	r.replaceChain(events, func(q *chainBuilder) {
+		if q.addHandling(q.server(cause.Server), cause.Written); len(q.chain) == 0 {
+			q.addLastStep(func(s *record.Step) bool {
+				lane := q.laneOf(s.Server)
+				return (lane == cause.Server || cause.Server < 0 && lane >= firstClientLane) &&
+					(cause.At-s.At).Abs() < sameMoment
+			})
 		}
-	}
+		q.addRequest(cause.Written)
+	})
 }
 
 // explainClerk starts an empty chain at the last step of a client that is still waiting for its Clerk.
-func (r *Recording) explainClerk(client int) {
-	if r == nil || r.Code != nil {
+func (r *Recording) explainClerk(events []TimelineEvent, client int) {
+	if r != nil && r.Code == nil {
+		r.replaceChain(events, func(q *chainBuilder) {
+			q.addLastStep(func(s *record.Step) bool { return q.laneOf(s.Server) == firstClientLane+client })
+		})
+	}
+}
+
+func (r *Recording) replaceChain(events []TimelineEvent, explain query) {
+	record.Inspect(func(*record.Recording) {
+		q := r.builder.newChain(nil)
+		explain(q)
+		q.setChain(q.chain)
+		q.addLines(q.steps)
+		for _, e := range events {
+			q.linkRemarks(e)
+		}
+	})
+}
+
+// addLastStep adds the last write and the last line of the last matching step of a service or a Clerk.
+func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
+	for _, s := range slices.Backward(q.steps) {
+		if !s.OfService || !matches(s) {
+			continue
+		}
+		for _, w := range slices.Backward(s.Writes) {
+			if !w.Variable.OfRaft && w.Value != "" {
+				q.add(w.Line, writeText(w))
+				break
+			}
+		}
+		q.addEnd(s, "got as far as this line")
 		return
 	}
-	for _, step := range slices.Backward(r.serviceSteps) {
-		if step.event["server"] == firstClientLane+client {
-			r.startAt(step)
+}
+
+// addHandling adds the line at which a server last stored a request's value, or the condition that skipped that line.
+func (q *chainBuilder) addHandling(server *record.Server, written string) {
+	stores := func(s *record.Site) bool {
+		return slices.ContainsFunc(server.Variables, func(v *record.Variable) bool {
+			return !v.OfRaft && v.GoType != nil && v.GoType.Kind() == reflect.Map &&
+				v.GoType.Key().Kind() == reflect.String && assigns(v.Name)(s)
+		})
+	}
+	for _, s := range slices.Backward(server.Steps) {
+		if !s.OfService || s.End > q.until {
+			continue
+		}
+		ran := handling(s.Executions(), written)
+		if i := slices.IndexFunc(ran, func(e *record.Execution) bool { return stores(e.Site) }); i >= 0 {
+			q.addStatement(ran[i])
+			return
+		}
+		if q.addBlocker(ran, stores) {
 			return
 		}
 	}
 }
 
-func (r *Recording) startAt(step serviceStep) {
-	r.Chain, r.Code, r.Start = step.remarks, step.remarks[0].Code, step.remarks[0].Line
-	step.event["remarks"] = []int{0, 1}[:len(r.Chain)]
+// handling returns the executions from the first that has a request's value until that line takes the next request.
+func handling(ran []*record.Execution, written string) []*record.Execution {
+	first := slices.IndexFunc(ran, func(e *record.Execution) bool { return hasRequest(e, written) })
+	if first < 0 {
+		return nil
+	}
+	end := first + 1
+	for end < len(ran) && ran[end].Site != ran[first].Site {
+		end++
+	}
+	return ran[first:end]
+}
+
+// addRequest adds the line at which a Clerk put a value into a request.
+func (q *chainBuilder) addRequest(written string) {
+	isLiteral := func(o *record.Operand) bool { return o.Kind == record.Literal }
+	for e := range record.Executions(q.until) {
+		if s := e.Step; s.OfService && e.Has(isLiteral) && hasRequest(e, written) &&
+			q.laneOf(s.Server) >= firstClientLane {
+			q.add(e.Line, "built the request")
+			return
+		}
+	}
+}
+
+func hasRequest(e *record.Execution, written string) bool {
+	return written != "" &&
+		slices.ContainsFunc(e.Values(), func(v *record.Value) bool { return holds(reflect.ValueOf(v.Data), written) })
+}
+
+// holds reports whether v or one of its fields is a string. It follows no pointers, whose targets may have changed.
+func holds(v reflect.Value, text string) bool {
+	switch v.Kind() {
+	case reflect.String:
+		return v.String() == text
+	case reflect.Interface:
+		return holds(v.Elem(), text)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if holds(v.Field(i), text) {
+				return true
+			}
+		}
+	}
+	return false
 }

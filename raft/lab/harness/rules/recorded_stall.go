@@ -46,7 +46,7 @@ func (q *chainBuilder) stopped(server int8, e *event, text string, queries ...qu
 
 func (q *chainBuilder) explainStall() {
 	handler := q.recorded.OldestHandler()
-	behind := lastEvent(q.recent(), func(e *event) bool { return e.kind == handled && q.keptOldTerm(e) })
+	behind := lastEvent(q.recent(), func(e *event) bool { return e.kind == handled && q.keptOldTerm(e, endOfRun) })
 	switch led := q.lastLed(); {
 	case handler.Stack != nil && q.recorded.Time()-handler.Step.At > settleTime && q.idOf(handler.Step.Server) >= 0:
 		q.add(handler, "has been waiting here since "+seconds(handler.Step.At))
@@ -62,9 +62,9 @@ func (q *chainBuilder) explainStall() {
 	}
 }
 
-// keptOldTerm reports whether a server's term was still below that of a request that it had handled.
-func (b *recordingBuilder) keptOldTerm(e *event) bool {
-	w := b.valueAt(e.server, termVar, endOfRun)
+// keptOldTerm reports whether a server's term at seq was still below that of a request that it had handled.
+func (b *recordingBuilder) keptOldTerm(e *event, seq int) bool {
+	w := b.valueAt(e.server, termVar, seq)
 	return e.args.kind.inPaper() && w != nil && isInt(w.Variable.GoType) && w.Seq < e.mark.Seq &&
 		w.Size < int64(e.args.term)
 }
@@ -203,13 +203,24 @@ func refused(q *chainBuilder) {
 	}
 }
 
+// rejectedMatch reports whether e, which may be nil, is the rejection of an AppendEntries of the current term by a
+// server whose recorded log had the entry at prevLogIndex.
+func (b *recordingBuilder) rejectedMatch(e *event) bool {
+	if e == nil || !e.is(handled, appendEntries) || !e.reply.no || e.reply.term > e.args.term {
+		return false
+	}
+	first, known := b.firstIndex(e.server, e.mark.Seq)
+	return known && e.args.logTerm > 0 &&
+		b.valueAt(e.server, logVar, e.mark.Seq).Log.TermAt(e.args.index-first) == e.args.logTerm
+}
+
 // notBackedUp adds what the leader did with nextIndex, if the follower had rejected the same index well before.
 func notBackedUp(q *chainBuilder) {
 	e, follower, evidence := q.last(handled), q.offender, q.evidence
 	if reply := lastEvent(q.history, func(r *event) bool {
 		return r.is(replied, appendEntries) && r.server == e.peer && r.peer == e.server && !r.reply.yes &&
 			r.args.term == e.args.term && r.args.index == e.args.index && r.at < e.at-reactionTime
-	}); reply != nil {
+	}); reply != nil && !q.rejectedMatch(e) {
 		q.offender, q.evidence = q.server(int(reply.server)), []event{*reply}
 		unchanged(nextVar)(q)
 		q.offender, q.evidence = follower, evidence
@@ -247,51 +258,6 @@ func notElected(q *chainBuilder) {
 	if slices.ContainsFunc(ran, func(e *record.Execution) bool { return leads[e.Site] }) ||
 		!q.addBlocker(ran, func(s *record.Site) bool { return leads[s] }) {
 		q.addBlocker(ran, q.sends(appendEntries))
-	}
-}
-
-// sends selects the statements that send a kind of request.
-func (b *recordingBuilder) sends(rpc rpcKind) siteFilter {
-	e := lastEvent(b.history, func(e *event) bool { return e.is(sent, rpc) })
-	return func(s *record.Site) bool {
-		return e != nil && s == e.mark.Step.Last.Site || calls("Call")(s) && strings.Contains(s.Text, "."+rpc.String())
-	}
-}
-
-// notSent adds the condition that kept the server from sending a request, or else the line at which it waits.
-func notSent(rpc rpcKind) query {
-	return func(q *chainBuilder) {
-		from := q.at - settleTime
-		e := lastEvent(q.history, func(e *event) bool {
-			return e.is(sent, rpc) && e.mark.Step.Server == q.offender && e.at <= q.at
-		})
-		if e != nil {
-			from = max(from, e.at+MaxDelay)
-		}
-		ran := slices.DeleteFunc(q.ranBetween(from, q.at), excludesSelf)
-		if q.addBlocker(ran, q.sends(rpc)) {
-			return
-		}
-		if q.addEndedLoop(q.sends(rpc)); e != nil {
-			q.addLoop(e)
-		}
-	}
-}
-
-// addEndedLoop adds the return statement of a goroutine that Make started and that could have reached a target.
-func (q *chainBuilder) addEndedLoop(target siteFilter) {
-	distances := leadingTo(target)
-	leads := func(s *record.Site) bool { _, ok := distances[s]; return ok }
-	for e := range record.Executions(endOfRun) {
-		if from := e.Step.Origin; e.Step.Server != q.offender || e.Caller != nil || from == nil ||
-			len(from.Step.Writes) == 0 || !isInMake(from.Step.Writes[0]) || e.InFunction(leads) == nil {
-			continue
-		}
-		if e.Text == "return" {
-			q.add(e.Line, "returned, which ended this goroutine")
-			q.addLocalGuard(e)
-		}
-		return
 	}
 }
 
@@ -397,7 +363,11 @@ func (q *chainBuilder) confirms(f *Finding) bool {
 		return !q.stalled.replicates &&
 			slices.ContainsFunc(q.writes(nextVar), func(w *record.Write) bool { return w.At > f.At-reactionTime })
 	case NoBackup:
-		return !q.stalled.replicates && q.roles[nextVar] != ""
+		reply := q.last(replied)
+		e = lastEvent(q.history, func(e *event) bool {
+			return reply != nil && e.kind == handled && e.call == reply.call
+		})
+		return !q.stalled.replicates && q.roles[nextVar] != "" && !q.rejectedMatch(e)
 	}
 	return !slices.Contains(losesEntries, f.Rule) || !q.misreportsLog(q.last(sent))
 }

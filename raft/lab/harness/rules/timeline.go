@@ -15,6 +15,9 @@ type Timeline struct {
 	Servers []TimelineServer `json:"servers"`
 	Events  []TimelineEvent  `json:"events"`
 	End     float64          `json:"end"`
+	// Until is set, in nanoseconds, if the rest of the run is irrelevant. A replay should stop recording then, because
+	// it keeps only its latest lines.
+	Until time.Duration `json:"until,omitempty"`
 	// Digest is a hash of all events and their times. It tells whether a replay was the same run.
 	Digest string `json:"digest,omitempty"`
 	// Calls maps each message to the student's calls that sent it, innermost first. Only Observer.FullTimeline sets it.

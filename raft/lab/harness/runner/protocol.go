@@ -25,8 +25,9 @@ type Request struct {
 	Lines   bool            `json:"lines,omitempty"`
 	Story   bool            `json:"story,omitempty"`
 	// Record makes an instrumented program record its run, in virtual time: see package record. It has no effect if any
-	// details are withheld.
-	Record bool `json:"record,omitempty"`
+	// details are withheld. Until is the Timeline.Until of the run that is replayed.
+	Record bool          `json:"record,omitempty"`
+	Until  time.Duration `json:"until,omitempty"`
 	// Replay is the instruction, printed in a report, for repeating the run.
 	Replay string `json:"replay,omitempty"`
 	// Disclosure is how much the teacher lets students see. Withheld details never leave the program.

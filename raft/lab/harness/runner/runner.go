@@ -124,7 +124,7 @@ func (h *Host) handle(makeRaft any, services []suite.Lab) error {
 // StartRecording handles Request.Record.
 func (h *Host) StartRecording() {
 	if h.Record && !h.Real && h.Disclosure.Has(disclosure.Everything) {
-		record.Start()
+		record.Start(h.Until)
 	}
 }
 

@@ -118,6 +118,15 @@ func (s Service) value(n int) (imports, lab string) {
 // Build compiles the services into dir, and returns the path of each program by service name. root is the directory of
 // the module tabraft.
 func Build(ctx context.Context, root, dir string, services []Service) (map[string]string, error) {
+	source, names, err := program(root, services)
+	if err != nil {
+		return nil, err
+	}
+	return mutants.Compile(ctx, root, dir, source, names)
+}
+
+// program returns the files of Build's program, and the services' names.
+func program(root string, services []Service) (map[string]string, []string, error) {
 	var imports, made strings.Builder
 	source := map[string]string{}
 	var names []string
@@ -125,7 +134,7 @@ func Build(ctx context.Context, root, dir string, services []Service) (map[strin
 		if s.Package == "" {
 			files, err := s.files(root)
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			for name, text := range files {
 				source[s.Name+"/"+name] = text
@@ -152,7 +161,7 @@ var labs = map[string]kvsuite.Lab{
 
 func main() { runner.Main(labs[strings.TrimPrefix(filepath.Base(os.Args[0]), "test-")]) }
 `, &imports, &made)
-	return mutants.Compile(ctx, root, dir, source, names)
+	return source, names, nil
 }
 
 // files returns the patched files of a service by relative path.

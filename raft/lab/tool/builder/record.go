@@ -26,8 +26,9 @@ const maxReplays = 3
 // ReplayLimit is the maximum duration of a replay in real time. A replay is several times slower than its run.
 const ReplayLimit = 3 * time.Minute
 
-// A Replay runs a test with a seed in an instrumented program, which records the run.
-type Replay func(ctx context.Context, test string, seed uint64) (Result, error)
+// A Replay runs a test with a seed in an instrumented program, which records the run. until is as in
+// runner.Request.
+type Replay func(ctx context.Context, test string, seed uint64, until time.Duration) (Result, error)
 
 // Record replays a run that has a failure or a finding, and adds the recording to it. It never changes the verdict. If
 // nothing can be recorded, Failure.Replay says why.
@@ -37,8 +38,12 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 		return
 	}
 	why, recorded := "the replay of this seed did not fail in the same way", false
-	for range maxReplays {
-		again, err := replay(ctx, r.Test, r.Seed)
+	until := cmp.Or(f.Timeline, &rules.Timeline{}).Until
+	for i := range maxReplays {
+		if i == maxReplays-1 && !recorded { // the replays may fail later than the original run
+			until = 0
+		}
+		again, err := replay(ctx, r.Test, r.Seed, until)
 		if built := (*BuildError)(nil); errors.As(err, &built) {
 			first, _, _ := strings.Cut(built.Lines, "\n")
 			err = errors.New("the code does not compile with the recorder's calls in it: " + first)
@@ -49,6 +54,9 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 		if err != nil {
 			why = err.Error()
 			break
+		}
+		if g := again.Failure; g != nil && g.Kind == f.Kind && g.Timeline == nil {
+			why = "the lab could not observe the replay's servers"
 		}
 		taken, exact := f.TakeRecording(cmp.Or(again.Failure, again.Beyond))
 		if recorded = recorded || taken; exact {
@@ -64,14 +72,14 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 // and is called only once, before the first replay. mode is the mode of the original runs.
 func ReplayIn(program func() (string, error), mode suite.Mode) Replay {
 	program = sync.OnceValues(program)
-	return func(ctx context.Context, test string, seed uint64) (r Result, err error) {
+	return func(ctx context.Context, test string, seed uint64, until time.Duration) (r Result, err error) {
 		path, err := program()
 		if err != nil {
 			return r, err
 		}
 		ctx, cancel := context.WithTimeout(ctx, ReplayLimit)
 		defer cancel()
-		request := runner.Request{Test: test, Seed: seed, Count: 1, Mode: mode, Record: true}
+		request := runner.Request{Test: test, Seed: seed, Count: 1, Mode: mode, Record: true, Until: until}
 		_, err = runRequest(ctx, path, request, suite.Case{Name: test}, func(result Result) { r = result })
 		return r, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/lab/suite"
 )
@@ -15,7 +16,8 @@ func TestRunThatCannotBeRecordedKeepsItsVerdictAndSaysWhy(t *testing.T) {
 		"did not fail in the same way": nil,
 	} {
 		r := suite.Result{Verdict: suite.Failed, Failure: &suite.Failure{Message: "no leader"}}
-		Replay(func(context.Context, string, uint64) (Result, error) { return Result{}, err }).Record(t.Context(), r)
+		replay := func(context.Context, string, uint64, time.Duration) (Result, error) { return Result{}, err }
+		Replay(replay).Record(t.Context(), r)
 		if text := r.Text(""); !strings.Contains(text, "FAILED after 0.000 s: no leader") ||
 			!strings.Contains(text, why) {
 			t.Errorf("no %q in\n%s", why, text)

@@ -150,15 +150,18 @@ func typesOf(list *ast.FieldList) string {
 }
 
 // hook inserts a statement at the beginning of a method, if the method's parameters and results have the given types.
-// statement is a format string, whose operands are the names of the receiver, the parameters and the results. hook
-// returns the method's declaration, or nil if nothing was inserted.
+// Further parameters, which students add for debugging, are ignored. statement is a format string, whose operands are
+// the names of the receiver, the parameters and the results. hook returns the method's declaration, or nil if nothing
+// was inserted.
 func (e *editor) hook(of, name, params, results, statement string) *ast.FuncDecl {
 	fn := e.function(of, name)
-	if fn == nil || typesOf(fn.Type.Params) != params || typesOf(fn.Type.Results) != results {
+	if fn == nil || !strings.HasPrefix(typesOf(fn.Type.Params)+",", params+",") || typesOf(fn.Type.Results) != results {
 		return nil
 	}
 	var operands []any
-	for _, name := range slices.Concat(e.names(fn.Recv), e.names(fn.Type.Params), e.names(fn.Type.Results)) {
+	names := e.names(fn.Type.Params)
+	names = names[:min(len(names), strings.Count(params, ",")+1)]
+	for _, name := range slices.Concat(e.names(fn.Recv), names, e.names(fn.Type.Results)) {
 		operands = append(operands, name)
 	}
 	e.begin(fn.Body, statement, operands...)

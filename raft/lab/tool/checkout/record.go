@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"regexp"
+	"time"
 
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/tool/builder"
@@ -28,8 +29,8 @@ func (p *Package) instrument(copies map[string]string) {
 }
 
 // Replay is a builder.Replay for a program that was built with Package.Recorded.
-func (p *Program) Replay(ctx context.Context, test string, seed uint64) (builder.Result, error) {
+func (p *Program) Replay(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, builder.ReplayLimit)
 	defer cancel()
-	return p.runOnce(ctx, runner.Request{Test: test, Seed: seed, Record: true})
+	return p.runOnce(ctx, runner.Request{Test: test, Seed: seed, Record: true, Until: until})
 }

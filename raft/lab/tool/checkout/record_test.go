@@ -24,7 +24,7 @@ func recorded(t *testing.T, files sample.Files) func(test string) builder.Result
 	must.Succeed(t, err)
 	return func(test string) builder.Result {
 		t.Helper()
-		r, err := program.Replay(t.Context(), test, 1)
+		r, err := program.Replay(t.Context(), test, 1, 0)
 		must.Succeed(t, err)
 		return r
 	}
@@ -55,6 +55,13 @@ func (rf *Raft) peek() {
 	rf.mu.RUnlock()
 }
 
+func linger() { time.Sleep(2 * time.Second) }
+
+func (rf *Raft) callAndWait(term int) {
+	args := &AppendEntriesArgs{Term: term, LeaderId: rf.me, LeaderCommit: -1}
+	rf.peers[(rf.me+1)%3].Call("Raft.AppendEntries", args, &AppendEntriesReply{})
+}
+
 // pause uses a mutex as a semaphore.
 func (rf *Raft) pause() {
 	for !rf.killed() {
@@ -66,13 +73,21 @@ func (rf *Raft) pause() {
 }
 `
 
-func TestRecordingNamesTheLinesAtFault(t *testing.T) {
-	tier.Lab(t)
+// buggyCourse returns a course in which each of several tests triggers its own bug.
+func buggyCourse(t *testing.T) sample.Files {
 	const appends = "rf.log = append(rf.log, entries[i:]...)"
 	files := course(t, "").Replace(t,
 		"mu        sync.Mutex", "mu sync.RWMutex",
 		"time.Sleep(tick)", "time.Sleep(tick); rf.peek(); rf.mu.RLock(); rf.mu.RUnlock()",
 		"votes := 1", "if in(\"Refuses\") { args.LastLogIndex-- }; votes := 1",
+		"args, reply interface{})", "args, reply interface{}, notes ...string)",
+		"if prev > rf.lastIndex() {", `if prev > rf.lastIndex() || in("Overlooks") && prev > 0 {`,
+		"n > rf.commitIndex &&", `!(in("Sorts") && slices.Min(rf.matchIndex) >= 0) && n > rf.commitIndex &&`,
+		"rf.lastApplied = rf.snapshotIndex", `if in("Skips") { rf.lastApplied = rf.lastIndex() }`,
+		"c.chosen[m.CommandIndex], c", `if in("Skips") && m.CommandIndex > c.applied[i]+1 { log.Fatal("odd") }
+			c.chosen[m.CommandIndex], c`,
+		"time.Sleep(heartbeatInterval)", `time.Sleep(heartbeatInterval); if in("Waits") { rf.callAndWait(term) }`,
+		"reply *AppendEntriesReply) {", "reply *AppendEntriesReply) { if args.LeaderCommit < 0 { linger() }",
 		"func Make(", "func MakeRaft(", "= Make(", "= MakeRaft(",
 		"\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo rf.pause()\n",
 		"rf.advanceCommit() // alone", "rf.misbehave(); rf.advanceCommit() // alone",
@@ -92,8 +107,17 @@ func TestCredits(t *testing.T) {
 }
 func TestLeaks(t *testing.T) { begin(t, ""); time.Sleep(time.Second); t.Fatal("stuck") }
 func TestRefuses(t *testing.T) { begin(t, ""); time.Sleep(5 * time.Second); t.Fatal("expected one leader") }
+func TestOverlooks(t *testing.T) { begin(t, "").agree(1) }
+func TestSorts(t *testing.T) { begin(t, "").agree(1) }
+func TestSkips(t *testing.T) { TestPersistAll1C(t) }
+func TestWaits(t *testing.T) { begin(t, ""); time.Sleep(3 * time.Second); t.Fatal("term changed") }
 func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason") }`
-	run := recorded(t, files)
+	return files
+}
+
+func TestRecordingNamesTheLinesAtFault(t *testing.T) {
+	tier.Lab(t)
+	run := recorded(t, buggyCourse(t))
 	want(t, run("Panics"), suite.Failed, "Code: habits.go:10, in (*Raft).misbehave")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
 	r := run("GivesUp")
@@ -103,6 +127,14 @@ func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason")
 	want(t, run("Leaks"), suite.Failed, "in (*Raft).peek", "returned without unlocking")
 	want(t, run("Refuses"), suite.Failed, "Stalled:", "`lastIndex >= rf.lastIndex()` was false (-1 >= 0)",
 		"`lastIndex` = -1 came from here")
+	r = run("Overlooks")
+	want(t, r, suite.Failed, "`prev > 0` was true (1 > 0)", "its log still had that entry")
+	if strings.Contains(r.Text(""), "does not back up") {
+		t.Errorf("the leader is blamed for a follower's wrong rejection:\n%s", r.Text(""))
+	}
+	want(t, run("Sorts"), suite.Failed, "in advanceCommit  `rf.matchIndex` = [1 1 1] came from here")
+	want(t, run("Skips"), suite.Failed, "changed lastApplied from 0 to 1", "just before the test failed")
+	want(t, run("Waits"), suite.Failed, "in (*Raft).heartbeats", "was still waiting here")
 	text := run(restart).Text("")
 	if _, after, _ := strings.Cut(text, "saves the state"); !strings.Contains(after, "did not save it in that step") {
 		t.Errorf("the save does not precede the write that it lacks:\n%s", text)

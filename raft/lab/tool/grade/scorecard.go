@@ -121,6 +121,9 @@ func (t *Test) add(r builder.Result) {
 	if r.Verdict == suite.Skipped { // for example, the Raft has no Snapshot
 		r.Verdict, r.Failure = suite.Failed, &suite.Failure{Message: r.Why}
 	}
+	if r.Failure != nil && t.Name != "" { // the message of a crash has the test's ID
+		r.Failure.Message = strings.Replace(r.Failure.Message, "(test "+t.ID, "(test "+t.Name, 1)
+	}
 	if r.Failure != nil && unsupported.MatchString(r.Failure.Message) {
 		r.Verdict, r.Why = suite.Untested, "it uses something that the sandbox lacks: "+FirstLine(r.Failure.Message)
 	}

@@ -123,7 +123,7 @@ func (m Mutant) firstPlace(t *testing.T, recorded map[string]string) (function, 
 	const maxSeeds = 5
 	replay := builder.ReplayIn(func() (string, error) { return recorded[m.Name], nil }, suite.StopAtFinding)
 	for seed := range uint64(maxSeeds) {
-		r, err := replay(t.Context(), m.Test, seed+1)
+		r, err := replay(t.Context(), m.Test, seed+1, 0)
 		if must.Succeed(t, err); r.Failure == nil {
 			continue
 		}

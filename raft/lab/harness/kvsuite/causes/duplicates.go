@@ -72,7 +72,7 @@ func (l *analysis) attempts(write int) (notes []rules.Note) {
 func (l *analysis) executedTwice(write, read int) *rules.Finding {
 	f := l.duplicateCause(write, read)
 	if f != nil {
-		f.Notes = l.attempts(write)
+		f.Notes, f.Written = l.attempts(write), l.ops[write].Value
 	}
 	return f
 }

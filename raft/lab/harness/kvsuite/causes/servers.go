@@ -89,12 +89,14 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	if ack.server != id {
 		other = ack.server // this server acknowledged the write
 	}
+	f := newFinding(NewRequestSkipped, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
+		id, o, indexes(entries))
 	if other >= 0 {
-		return newFinding(AppliedBySome, z.Return, id, "",
+		f = newFinding(AppliedBySome, z.Return, id, "",
 			"server %d did not execute %v; it is in the log, and server %d did execute it", id, o, other)
 	}
-	return newFinding(NewRequestSkipped, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
-		id, o, indexes(entries))
+	f.Written = o.Value
+	return f
 }
 
 // serverWithWrite returns a server whose reply to a read included the write, or -1. It ignores the server except.

@@ -1,0 +1,73 @@
+package kvmutants
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/suite"
+	"tabraft/raft/lab/tool/builder"
+	"tabraft/raft/lab/tool/instrument"
+	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/util/must"
+	"tabraft/raft/util/tier"
+)
+
+// buildRecorded builds a service on the textbook Raft, and instruments both.
+func buildRecorded(t *testing.T, s Service) string {
+	const root = "../../../.."
+	source, names, err := program(root, []Service{s})
+	must.Succeed(t, err)
+	textbook, err := mutants.TextbookFiles(root)
+	must.Succeed(t, err)
+	raft, service := map[string]string{}, map[string]string{}
+	for name, text := range textbook {
+		raft["raft/"+name] = text
+	}
+	for name, text := range source {
+		if name != "main.go" {
+			service[name] = strings.Replace(text, "tabraft/raft/lab/textbook", mutants.ImportPrefix+"raft", 1)
+		}
+	}
+	maps.Copy(source, instrument.Package(raft))
+	maps.Copy(source, instrument.Package(service))
+	programs, err := mutants.Compile(t.Context(), root, t.TempDir(), source, names)
+	must.Succeed(t, err)
+	return programs[s.Name]
+}
+
+// The history is checked at the end of the test, long after the lines that matter have run.
+func TestRecordingLeadsFromASkippedRequestToItsClerk(t *testing.T) {
+	tier.Lab(t)
+	s := Service{Name: "same-number", Of: "kvraft",
+		Patches: patch("client.go", "ck.request.Number++\n\targs := Put", "args := Put")}
+	path := buildRecorded(t, s)
+	report, err := builder.Run(t.Context(), path,
+		builder.Options{Run: "^TestBasic3A$", Cases: s.Cases(), Seed: 3385867, Count: 1, Parallel: 1})
+	must.Succeed(t, err)
+	r := report.Results[0]
+	builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete).Record(t.Context(), r.Result)
+	for _, want := range []string{"in (*KVServer).apply", "`op.Number > kv.last[op.Client]` was false",
+		"built the request"} {
+		if !strings.Contains(r.Text(""), want) {
+			t.Fatalf("no %q in\n%s", want, r.Text(""))
+		}
+	}
+	recording := r.Failure.Timeline.Recording
+	if !slices.ContainsFunc(recording.Lines, func(line rules.RecordedLine) bool {
+		return line.ID == recording.Chain[0].Line && line.Server == "C0" && len(line.Values) > 0
+	}) {
+		t.Error("the Clerk's line has no values")
+	}
+	roles := map[any]any{}
+	for _, e := range r.Failure.Timeline.Events {
+		if e["role"] != nil {
+			roles[e["server"]] = e["role"]
+		}
+	}
+	if all := slices.Collect(maps.Values(roles)); !slices.Contains(all, "leader") || slices.Contains(all, "candidate") {
+		t.Errorf("the roles under a stable leader are %v", roles)
+	}
+}
