@@ -46,6 +46,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	tb.eval(editorRoot+`.querySelector(".cm-lineNumbers .cm-activeLineGutter")
 		.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`, nil)
 	waitText(t, tb, ".current-line", "Line 89 ran ", spreadTimeout)
+	waitText(t, tb, ".current-line label", " in the first ", spreadTimeout)
 	wantReadable(t, tb, "lab, recording")
 
 	// Clicking a value jumps to its last write. The last write of currentTerm is in an earlier step.

@@ -66,6 +66,8 @@ func TestLabPage(t *testing.T) {
 		const panel = "#test-Persist12C"
 		tb.waitLabTest("Persist12C")
 		waitText(t, tb, panel+" .state", "passed, with a finding", labRunTimeout)
+		waitTrue(t, tb, "only the new code's result to count", spreadTimeout,
+			`document.querySelector(".summary").textContent.startsWith("1 of 1 test passed")`)
 		waitText(t, tb, panel+" .course", "Passes", labRunTimeout)
 		waitText(t, tb, panel+" .course", "Lab check", labRunTimeout)
 		wantReadable(t, tb, "lab, two results")

@@ -77,6 +77,7 @@ function setUp(
         begun: Promise.resolve(),
         loaded: Promise.resolve(),
         wake: () => undefined,
+        release: () => undefined,
         compile: async (files, link, textbook) => {
           const text = files.map((file) => file.text).join("") + (textbook ? "on the textbook" : ""),
             problems = problemsIn(files);

@@ -45,7 +45,7 @@ interface Options {
 /** Returns a table of the servers' roles and logs after the first `place` events of a timeline. */
 export function logTable(timeline: Timeline, place: number, { logs, index, server, onSelect }: Options): HTMLElement {
   const isNumbered = [...logs.values()].every((history) => history.at(-1)?.first !== undefined);
-  const rows = momentOf(timeline, place).servers.flatMap(({ up, role }, i) => {
+  const rows = momentOf(timeline, place).servers.flatMap(({ up, cut, role }, i) => {
     const { name } = timeline.servers[i]!;
     const history = (logs.get(name) ?? []).map((write) => (isNumbered ? write : { ...write, first: 0 }));
     const last = history.at(-1);
@@ -68,11 +68,18 @@ export function logTable(timeline: Timeline, place: number, { logs, index, serve
     return h(
       "tr",
       { "aria-current": i === server && "true" },
-      h("th", { scope: "row" }, name, " ", h("small", {}, up ? role : "crashed")),
+      h(
+        "th",
+        { scope: "row" },
+        name,
+        " ",
+        h("small", {}, up ? role : "crashed"),
+        up && cut ? h("div", {}, h("small", {}, "disconnected")) : "",
+      ),
       h("td", { class: "log" }, ...runs.map(cell), end),
     );
   });
-  const marked = index ? ` (bold: ${index})` : "";
-  const caption = isNumbered ? `Logs by index${marked}` : "Logs by position in your slice";
+  const marked = index ? `; this step concerns index ${index}` : "";
+  const caption = isNumbered ? `Logs${marked || " by index"}` : "Logs by position in your slice";
   return h("table", { class: "log-runs", translate: "no" }, h("caption", {}, caption), h("tbody", {}, ...rows));
 }

@@ -95,6 +95,8 @@ export interface Recording {
   locks?: Remark[];
   /** The group whose servers the timeline shows, if the test has several groups. */
   group?: string;
+  /** The time up to which Site.count counts. */
+  end?: number;
   lines?: Line[] | null;
   /** The tables to which events, lines and writes refer by index. */
   sites: Site[] | null;

@@ -138,6 +138,8 @@ export interface Timeline {
   shards?: ShardChange[];
   /** A hash of a test's events, which tells whether a replay was the same run. */
   digest?: string;
+  /** The time, in nanoseconds, at which a replay should stop recording. */
+  until?: number;
   /** The real values of the commands that the timeline calls a, b, c. */
   commands?: Record<string, string>;
   /** Set if the timeline is the replay of an instrumented program, which has events of kind "ran". */

@@ -17,6 +17,8 @@ export interface CompilerApi {
   readonly loaded: Promise<unknown>;
   /** Restarts the compiler's Worker ahead of a likely compilation. */
   wake(): void;
+  /** Frees the Worker's memory until the next compilation. */
+  release(): void;
   /** See Task in compiler.ts. */
   compile(files: readonly SourceFile[], link: boolean, textbook?: boolean, record?: boolean): Promise<Result>;
 }
@@ -29,6 +31,8 @@ export interface Precompiled {
 
 /** A type check that takes longer than this many milliseconds is shown in the status line. */
 const slowCheck = 1000;
+/** The replay of a run that took more than this many seconds needs the compiler's memory. */
+const longRun = 0.5;
 
 /** The latest build: the text of its files and, if they compiled, the program. */
 interface Build {
@@ -166,6 +170,7 @@ export class Builds {
     if (built !== this.#built) throw new Error("the files have changed");
     if (!program)
       return notRecorded(`the code does not compile with the recorder's calls in it: ${problems[0]?.message}`);
+    if (outcome.took > longRun) this.#compiler.release();
     const replay = new Program(this.sandbox, text);
     return this.sandbox.withProgram(program, built.bytes, () => replay.record(outcome, changes, signal));
   }

@@ -136,6 +136,13 @@ export class Compiler {
     this.#resetIdleTimer();
   }
 
+  /** Terminates the Worker to free its memory, unless it is busy. */
+  release(): void {
+    if (this.#pending > 0) return;
+    void this.#worker?.then((worker) => worker.terminate());
+    this.#worker = undefined;
+  }
+
   /** Compiles the files; see Task. A type check takes a tenth of the time of a build. */
   async compile(files: readonly SourceFile[], link: boolean, textbook = false, record = false): Promise<Result> {
     this.wake();
@@ -188,11 +195,7 @@ export class Compiler {
 
   #resetIdleTimer(): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      if (this.#pending > 0) return;
-      void this.#worker?.then((worker) => worker.terminate());
-      this.#worker = undefined;
-    }, idleTimeout);
+    this.#timer = setTimeout(() => this.release(), idleTimeout);
   }
 }
 

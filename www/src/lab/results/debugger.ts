@@ -24,6 +24,8 @@ import { histories, type LastWrite } from "./writes";
 const logColumns = 6;
 /** The "All steps" checkbox unfolds at most this many steps at the end of the run. */
 const allStepsLimit = 1000;
+/** Events within this many milliseconds have no wait between them. */
+const sameMoment = 0.02;
 
 export class Debugger {
   #trace = new Trace((step) => this.#inspect(step));
@@ -139,8 +141,8 @@ export class Debugger {
     this.#allStepsLabel.hidden = !hasProblem(outcome) || other !== undefined;
     this.#runSwitch.hidden = !shorter || other !== undefined;
     if (shorter) {
-      say(this.#original, `This run: ${duration(test.shown!)}`);
-      say(this.#shorter, `Shortest failing run: ${duration(shorter.outcome)}`);
+      say(this.#original, `Fault at ${duration(test.shown!)}`);
+      say(this.#shorter, `Other run: fault at ${duration(shorter.outcome)}`);
       set(this.#original, "aria-pressed", String(!showsShorter));
       set(this.#shorter, "aria-pressed", String(showsShorter));
     }
@@ -256,14 +258,16 @@ export class Debugger {
   }
 
   /** Moves the stepper to a step's line in the chain, to its first write, or else to its first line. */
-  #enter({ ran }: Step): void {
+  #enter(step: Step): void {
     const stepper = this.#stepper;
+    const ran = codeOf(step, this.#timeline!);
     const lines = ran.flatMap(({ step }) => stepper.linesOf(step)).map(({ id }) => id);
     const writes = ran.flatMap(({ writes = [] }) => writes);
     const notable = [stepper.recording!.start, ...[...stepper.chain, ...writes].map(({ line }) => line), lines[0]];
     const id = notable.find((id) => lines.includes(id!));
     if (id) stepper.go(id);
-    else stepper.tell("The recording has no lines for this step.", true);
+    else if (step !== this.#analysis!.fault || !this.goToStart())
+      stepper.tell("The recording has no lines for this step.", true);
   }
 
   /** Shows the stepper's position in the editor, and selects its step in the trace. */
@@ -287,6 +291,16 @@ export class Debugger {
     // On a phone, the code is far below the variables.
     document.querySelector(".current-line")?.scrollIntoView({ block: "nearest" });
   }
+}
+
+/** Returns a step's code. The tester notes a client's call, its result and evidence apart from the code that ran. */
+function codeOf(step: Step, { events }: Timeline): Step["ran"] {
+  if (step.ran.length > 0 || step.received || step.sent.length > 0) return step.ran;
+  const near = events.flatMap((event) =>
+    event.kind === "ran" && event.server === step.lane && Math.abs(event.at - step.at) < sameMoment ? [event] : [],
+  );
+  // A result and the next call are simultaneous, so the result gets the first code and the call the last.
+  return step.call ? near.slice(0, 1) : near.slice(-1);
 }
 
 function duration({ story: timeline }: Outcome): string {

@@ -112,13 +112,17 @@ function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
   };
   const { asked } = stepper.position!;
   const { file, line: number, count: runs } = stepper.site(line);
-  const times = button(count(runs, "time"), () => stepper.listTimes((other) => other === file, number));
+  const times = button(ranText(stepper, runs), () => stepper.listTimes((other) => other === file, number));
   return [
     asked ? row("The origin of", h("code", {}, `${asked.name} = ${shorten(asked.value.text)}`)) : "",
     row("Later writes were skipped by", ...(asked?.value.skipped ?? []).flatMap((id) => link(id))),
     row("Select a value to ask why", ...valueElements(stepper, line.values ?? [])),
-    row("Ran", times, ...link(line.guard, "now because of "), ...link(line.caller, "called by ")),
+    row("This line", ...link(line.guard, "was allowed by "), ...link(line.caller, "was reached from "), times),
   ];
+}
+
+function ranText({ recording }: Stepper, runs: number): string {
+  return `ran ${count(runs, "time")} in the first ${seconds(recording!.end ?? 0)}`;
 }
 
 function timesRow(stepper: Stepper): HTMLElement | string {
@@ -134,5 +138,5 @@ function timesRow(stepper: Stepper): HTMLElement | string {
   const list = h("select", { size: 4, translate: "no" }, ...lines.map(option).reverse());
   list.addEventListener("change", () => stepper.go(Number(list.value)));
   const kept = lines.length < runs ? `; the recording has ${lines.length}` : "";
-  return h("label", {}, `Line ${number} ran ${count(runs, "time")}${kept}`, list);
+  return h("label", {}, `Line ${number} ${ranText(stepper, runs)}, counting all servers${kept}`, list);
 }

@@ -29,6 +29,14 @@ test("stepping passes over a call unless it is asked to enter", () => {
   assert.match(s.note, /no further line/);
 });
 
+test("a last line that makes a call points to Into", () => {
+  const s = stepper();
+  s.load({ ...s.recording!, lines: s.recording!.lines!.slice(0, 3) });
+  s.go(2);
+  s.next();
+  assert.match(s.note, /Press Into/);
+});
+
 test("a value leads to its origin and back, and a missing origin is reported", () => {
   const s = stepper();
   s.why({ operand: 0, text: "3", from: 3 });

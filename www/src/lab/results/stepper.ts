@@ -82,7 +82,9 @@ export class Stepper {
       const outer = call;
       next = later.find((line) => this.#inSameCall(line, outer) || (into && line.caller === outer.id));
     }
-    this.#stepTo(next);
+    if (!next && later.some(({ caller }) => caller === now.id))
+      this.tell("No recorded line follows this call. Press Into to enter it.");
+    else this.#stepTo(next);
   }
 
   /** Goes to the previous line of the same call or, before its first, to the caller. */

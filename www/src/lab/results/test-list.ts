@@ -38,7 +38,9 @@ export function testList(model: Model): HTMLElement {
         passed = own.filter(({ passedEveryTime }) => passedEveryTime).length;
       say(score, own.some((test) => test.runs > 0) ? ` ${passed}/${own.length}` : "");
       const failed = own.some((test) => test.failed && !test.onlyFindings);
-      set(score, "data-state", failed ? "failed" : passed === own.length && "passed");
+      const outdated = own.some((test) => test.outdated);
+      set(score, "data-state", !outdated && (failed ? "failed" : passed === own.length && "passed"));
+      set(score, "title", outdated && "Includes results from before your last change");
       set(tab, "aria-current", runs.part === part && "true");
       tab.hidden = hasTabs && runs.part !== "" && ofRaft(part) !== ofRaft(runs.part);
     }

@@ -32,6 +32,7 @@ export class TestPanel extends HTMLElement {
   #gap: Gap | undefined;
 
   #back = keyButton("← All tests", "Esc", () => this.#model.debug.close());
+  #name = h("h2");
   #state = h("span", { class: "state" });
   #time = h("span", { class: "time" });
   #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
@@ -64,6 +65,7 @@ export class TestPanel extends HTMLElement {
     this.#details = new RunDetails();
     this.#seeds = new SeedField(test, (seed) => void model.runs.repeat(test, seed));
     const { id, name, part, title } = test.test;
+    this.#name.title = title;
     this.id = `test-${id}`;
     this.setAttribute("role", "region");
     this.setAttribute("aria-label", `${name} ${part}`);
@@ -74,7 +76,7 @@ export class TestPanel extends HTMLElement {
         "header",
         {},
         this.#back,
-        h("h2", { title }, name),
+        this.#name,
         this.#state,
         this.#time,
         this.#nextFailure,
@@ -174,7 +176,10 @@ export class TestPanel extends HTMLElement {
     set(this.#nextFailure, "title", "The next test with a failure or a finding");
     this.#nextFailure.hidden = !debugging || failures.length < 2 || !this.#test.failed;
     this.#back.hidden = !debugging;
-    say(this.#rerun, `Run again with seed ${seed}`);
+    const other = debugging && this.#investigation.showsShorter ? this.#investigation.shorter?.variant : undefined;
+    const { id, name } = this.#test.test;
+    say(this.#name, other ? `${other.test === id ? name : "A short scenario"}, seed ${other.seed}` : name);
+    say(this.#rerun, `Run ${other ? `${name} ` : ""}again with seed ${seed}`);
     this.#rerun.hidden = seed === 0;
     this.#link.hidden = seed === 0 || filesChanged; // the changed files would give another run
   }

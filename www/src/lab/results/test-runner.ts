@@ -275,16 +275,20 @@ export class TestRunner extends HTMLElement {
     const { runs: all } = this.#model,
       { chosen, idle, pending, looped } = all,
       later = chosen.length - all.due(chosen).length;
-    const ran = chosen.filter(({ runs }) => runs > 0),
+    const ended = chosen.filter(({ runs }) => runs > 0),
+      current = ended.filter(({ filesChanged }) => !filesChanged),
+      ran = current.length > 0 ? current : ended,
       failed = ran.filter((test) => test.failed && !test.onlyFindings),
       findings = ran.filter((test) => test.onlyFindings).length;
     const runs = ran.reduce((n, test) => n + test.runs, 0),
       passed = ran.reduce((n, test) => n + test.ended.filter((run) => run.passed || run.course).length, 0);
     if (runs === 0) return "";
     let text = `${ran.length - failed.length} of ${count(ran.length, "test")} passed`;
+    if (current.length === 0) text += " before your last change";
     if (findings > 0) text += `, ${findings} with a finding`;
     if (runs > ran.length) text += `, ${passed} of ${runs} runs (${((100 * passed) / runs).toFixed(1)}%)`;
     if (!idle) return `${text}; ${pending} to go`;
+    if (ran.length < ended.length) text += `. ${ended.length - ran.length} more ran only before your last change`;
     if (looped) return `${text}. Stopped: 2 runs in a row ended in a busy loop.`;
     return later > 0 ? `${text}. ${later} more ${later === 1 ? "comes" : "come"} with later gaps.` : `${text}.`;
   }

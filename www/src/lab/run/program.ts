@@ -219,15 +219,21 @@ export class Program {
    * Replays a run in this program, which must be instrumented, and returns the fields to add to its outcome. `changes`
    * are the delayed or lost messages of that run.
    */
-  async record(run: Outcome, changes: readonly Change[] | undefined, signal: AbortSignal): Promise<Partial<Outcome>> {
+  async record(
+    run: Outcome,
+    changes: readonly Change[] | undefined,
+    signal: AbortSignal,
+    until = run.story?.until ?? 0,
+  ): Promise<Partial<Outcome>> {
     const how: RunRequest = changes ? { changes: [...changes] } : hasProblem(run) ? { mode: "complete" } : {};
     const end = await this.#start(
-      { test: run.test, seed: String(run.seed), story: true, record: true, ...how },
+      { test: run.test, seed: String(run.seed), story: true, record: true, until, ...how },
       signal,
     );
     const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
     const again = result && describe(result, !changes);
     const { story: timeline, finding, line } = again ?? {};
+    if (until && !timeline?.recording) return this.record(run, changes, signal, 0); // the replay may fail later
     if (
       !timeline?.recording ||
       hasProblem(again) !== hasProblem(run) ||
