@@ -35,6 +35,8 @@ type chainBuilder struct {
 	stall string
 	// replicates is set if a stall began only after a majority had accepted the entries.
 	replicates bool
+	// rejects is set if a stall is due to a follower that rejects the entries.
+	rejects bool
 }
 
 // newChain returns an empty chain for a finding, or for the end of the run if f is nil.

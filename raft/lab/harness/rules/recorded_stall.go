@@ -128,6 +128,7 @@ func (q *chainBuilder) explainNoAgreement() {
 		case lastEvent(q.recent(), reached) != nil:
 			copies++
 		case !e.reply.yes:
+			q.rejects = true
 			q.stopped(id, e, fmt.Sprintf("rejected S%d's AppendEntries with prevLogIndex %d", leader,
 				e.args.index-q.events.indexShift), notBackedUp, refused)
 			return
@@ -358,7 +359,7 @@ func (q *chainBuilder) confirms(f *Finding) bool {
 				func(v *record.Value) bool { return q.dependsOn(v, logVar) })
 		})
 	case ResendsMatched:
-		return !q.stalled.replicates
+		return !q.stalled.replicates && !q.stalled.rejects
 	case SlowBackup:
 		return !q.stalled.replicates &&
 			slices.ContainsFunc(q.writes(nextVar), func(w *record.Write) bool { return w.At > f.At-reactionTime })
