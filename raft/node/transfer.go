@@ -104,6 +104,9 @@ func (n *Node) advanceTransfer(now time.Duration, t *handover, v raft.View) (ove
 		return false, nil
 	case v.Leader == t.leader && now < t.again:
 		return false, nil
+	case v.Leader == t.leader && now+n.electionTimeout() > t.until: // that attempt could succeed after the call failed
+		t.again = t.until
+		return false, nil
 	}
 	t.leader, t.again = v.Leader, now+n.electionTimeout()
 	if v.Leader != n.cfg.ID {

@@ -470,6 +470,7 @@ func (c *cluster) transfer() {
 		go func() {
 			defer c.transfers.Add(-1)
 			_ = n.Transfer(context.Background(), to.id) // a transfer may fail during faults
+			time.Sleep(4 * c.latency)                   // its TimeoutNow may still be on the way then
 		}()
 	}
 }
