@@ -27,7 +27,7 @@ func (n *Node) processReady(now time.Duration) {
 		if rd.Save != nil {
 			if rd.Save.Snapshot != nil {
 				if rd.Snapshot != nil {
-					n.recovery.history.Commits = nil // they describe the log that the leader's snapshot replaces
+					n.recovery.history.NoteInstall(n.sharing(n.core.View().Leader), rd.Snapshot.Index)
 				}
 				n.recovery.saveHistory() // it summarizes the entries that compaction deletes
 			}

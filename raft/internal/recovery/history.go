@@ -176,6 +176,14 @@ func (h *History) Adopt(leader *Report, commitIndex uint64) {
 	}
 }
 
+// NoteInstall replaces the commits of this server's log by those of a snapshot that ends at index. leader is the
+// latest report of the snapshot's sender, or nil.
+func (h *History) NoteInstall(leader *Report, index uint64) {
+	if h.Commits = nil; leader != nil {
+		h.Adopt(leader, index)
+	}
+}
+
 // Trim drops the commits beyond the stored commitIndex, because a forced recovery may replace those entries.
 func (h *History) Trim(commitIndex uint64) {
 	beyond := func(c commit) bool { return c.Index > commitIndex }

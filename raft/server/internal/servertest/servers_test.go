@@ -69,7 +69,8 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 
 // Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
 func TestAdviceHelpsInRareSchedules(t *testing.T) {
-	for _, seed := range []uint64{60, 170, 1861, 2022, 2403, 4643, 5550, 9001125, 9001584, 9004797, 11001174} {
+	seeds := []uint64{60, 170, 1861, 2022, 2403, 4643, 5550, 9001125, 9001584, 9004797, 11001174, 11009270, 11009287}
+	for _, seed := range seeds {
 		runSeeds(t, seed, 1, (*cluster).runEpisodes)
 	}
 }
