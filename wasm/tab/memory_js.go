@@ -35,7 +35,8 @@ func (p *Page) openInMemory(observer func(view.Event)) (s *Server, room client.R
 		return nil, room, err
 	}
 	s, err = NewServer(Config{
-		Room: room, Page: p.Base, Kind: signaling.KindTab, Store: memoryStore{log}, Clock: browser.NewClock(bridge.Clocks),
+		Room: room, Page: p.Base, Kind: signaling.KindTab, Store: memoryStore{log},
+		Clock:       browser.NewClock(bridge.Clocks),
 		Broadcaster: mesh.Browser{}, NoWebRTC: true, Settings: p.Settings, Logger: browser.Log{},
 		Guest: p.Fragment != "", Quorum: p.Quorum,
 		Observer: observer, WantsMessages: p.WantsMessages,

@@ -12,8 +12,8 @@ import (
 // command waits for two things:
 //
 //   - an upgrade of the cluster, if it needs a newer version: see upgrade.go;
-//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and a write may have to
-//     be sent again, so either could otherwise be overtaken.
+//   - the results of earlier commands of another kind on the same keys. A read bypasses the log, and a write may have
+//     to be sent again, so either could otherwise be overtaken.
 //
 // All other commands are pipelined, and the node sends and resends them in order.
 

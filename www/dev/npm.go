@@ -8,7 +8,8 @@ import (
 // nodeModules are the packages of the front end's manifest. Only linters, tests and `make vendor` need them.
 var nodeModules = &artifact{
 	name: "node_modules", doing: "installing www/node_modules",
-	inputs: []string{"www/package.json", "www/package-lock.json"}, outputs: []string{"www/node_modules/.package-lock.json"},
+	inputs:  []string{"www/package.json", "www/package-lock.json"},
+	outputs: []string{"www/node_modules/.package-lock.json"},
 	step: func(sh *shell) error {
 		if !isInstalled("npm") {
 			return errors.New("this needs npm: install Node (https://nodejs.org)")

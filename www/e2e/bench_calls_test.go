@@ -88,7 +88,8 @@ func TestCommitMakesFewCallsToJavaScript(t *testing.T) {
 	}
 	// Go's scheduler reads the clock about three times for each switch between goroutines.
 	const maxToJS, maxBesidesScheduler, maxToGo = 82, 35, 13
-	if toJS.total() > maxToJS || toJS.total()-toJS["runtime.nanotime1"] > maxBesidesScheduler || toGo.total() > maxToGo {
+	if toJS.total() > maxToJS || toJS.total()-toJS["runtime.nanotime1"] > maxBesidesScheduler ||
+		toGo.total() > maxToGo {
 		t.Errorf("want at most %d calls to JavaScript, %d without runtime.nanotime1, and %d calls to Go",
 			maxToJS, maxBesidesScheduler, maxToGo)
 	}

@@ -158,7 +158,8 @@ func TestProblems(t *testing.T) {
 		checkDisplayable(t, s.Problem, s.Reason)
 		// In the first seconds after a start, only definite problems are shown.
 		f.Run.Began = f.Now - StartupGrace + 1
-		certain := slices.Contains([]Problem{Isolated, SlowStorage, OtherCluster, TwoClusters}, s.Problem) || f.Outdated ||
+		certain := slices.Contains([]Problem{Isolated, SlowStorage, OtherCluster, TwoClusters}, s.Problem) ||
+			f.Outdated ||
 			s.Role == RoleJoining && strings.Contains(s.Reason, "is full")
 		if s := f.State(); (s.Problem != "") != certain || (s.Reason != "") != certain {
 			t.Errorf("%s, in the first seconds: %q: %q", name, s.Problem, s.Reason)
