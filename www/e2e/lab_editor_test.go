@@ -98,7 +98,7 @@ func TestEditorUnderstandsGo(t *testing.T) {
 
 	// The language service is still loading, so the list has to open later, without another key.
 	tb.edit(method + "‸")
-	tb.press("rf.")
+	tb.press("rf.curr")
 	tb.waitInEditor(completionList, "currentTerm")
 
 	// Test completion in a function that lacks its closing brace.
