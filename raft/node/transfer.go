@@ -17,7 +17,7 @@ import (
 const transferSlack = 500 * time.Millisecond
 
 // ErrNotTransferred: the target did not become the leader in time. Its log may be far behind, or it may be unreachable.
-// The cluster keeps its current leader.
+// As with any timeout, a request that was delayed, or sent just before the deadline, can still take effect.
 var ErrNotTransferred = errors.New("the server did not take over in time")
 
 // transfers holds the calls of Transfer that are still waiting for their result.
