@@ -81,7 +81,10 @@ func (c *gradedClass) printMistakes(all []*grade.Scorecard) {
 			ran++
 		}
 	}
-	for _, mistake := range grade.Mistakes(all) {
+	for i, mistake := range grade.Mistakes(all) {
+		if i == 0 {
+			fmt.Fprintln(c.out, "\nBroken rules, and how many of the tested submissions broke each:")
+		}
 		fmt.Fprintf(c.out, "%d of %d: %q\n", mistake.People, ran, mistake.Rule)
 	}
 }

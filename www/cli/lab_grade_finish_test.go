@@ -24,7 +24,8 @@ func TestMistakesAreCountedAmongSubmissionsWhoseTestsRan(t *testing.T) {
 		}
 		var out strings.Builder
 		(&gradedClass{out: &out}).printMistakes(all)
-		if want := c.want + `: "Vote once."` + "\n"; out.String() != want {
+		const heading = "\nBroken rules, and how many of the tested submissions broke each:\n"
+		if want := heading + c.want + `: "Vote once."` + "\n"; out.String() != want {
 			t.Errorf("%s: got %q, want %q", name, out.String(), want)
 		}
 	}
