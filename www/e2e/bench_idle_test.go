@@ -84,7 +84,7 @@ func measureIdle(t *testing.T, rooms ...idleRoom) (costs []idleCost) {
 	for i, r := range opened {
 		cost := idleCost{wakeUps: (r.wakeUps() - woken[i]) / seconds, browserCPU: percent(r.browser)}
 		for _, tb := range r.tabs {
-			cost.pagesCPU += percent(tb.renderer)
+			cost.pagesCPU += percent(tb.pid())
 		}
 		costs = append(costs, cost)
 	}

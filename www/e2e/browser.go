@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/systeminfo"
 	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
 
@@ -366,34 +364,3 @@ func (b *browser) pages() ([]target.ID, error) {
 	return ids, nil
 }
 
-// renderers returns the process ids of the browser's renderers.
-func (b *browser) renderers() []int {
-	b.t.Helper()
-	info, err := callBrowser(b, systeminfo.GetProcessInfo, cdp.Empty{})
-	if err != nil {
-		b.t.Fatalf("list the browser's processes: %v", err)
-	}
-	var pids []int
-	for _, p := range info.ProcessInfo {
-		if p.Type == "renderer" {
-			pids = append(pids, int(p.ID))
-		}
-	}
-	return pids
-}
-
-// onlyNew returns the only number that is in after and not in before. If there is not exactly one,
-// it returns 0.
-func onlyNew(before, after []int) int {
-	found := 0
-	for _, pid := range after {
-		if slices.Contains(before, pid) {
-			continue
-		}
-		if found != 0 {
-			return 0
-		}
-		found = pid
-	}
-	return found
-}

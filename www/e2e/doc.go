@@ -25,6 +25,7 @@
 //	monitor.go        the roles and terms that every server reported during a test
 //	fleet.go          several monitored browsers in one room, under load
 //	soak.go           a long run of random faults; soak_faults.go defines them
+//	renderer.go       the process of a tab
 //	suspend.go        ways to suspend a tab and wake it
 //	artifacts.go      logs and screenshots of a failed test, under traces/
 //	display.go        a virtual screen, for a headed browser

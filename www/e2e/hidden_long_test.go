@@ -44,7 +44,7 @@ func inChromiumWindow(t *testing.T) windowed[*tab] {
 }
 
 func window(r *room) windowed[*tab] {
-	return windowed[*tab]{&r.cluster, func(tb *tab) int { return tb.renderer },
+	return windowed[*tab]{&r.cluster, (*tab).pid,
 		func() int { return chromedp.FromContext(r.ctx).Browser.Process().Pid }}
 }
 

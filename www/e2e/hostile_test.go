@@ -22,7 +22,7 @@ const (
 
 // resident returns the resident memory of a tab's renderer in bytes, or 0 if it is unknown.
 func (tb *tab) resident() int64 {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", tb.renderer))
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", tb.pid()))
 	fields := strings.Fields(string(b))
 	if err != nil || len(fields) < 2 {
 		return 0
@@ -62,7 +62,7 @@ func wantHarmless(t *testing.T, before resourceUse, tabs []*tab) {
 			t.Errorf("%v has %d members", tb, len(s.Members))
 		}
 		grown := after.memory[tb] - before.memory[tb]
-		busy := (after.times[tb.renderer].used - before.times[tb.renderer].used).Seconds() / took.Seconds()
+		busy := (after.times[tb.pid()].used - before.times[tb.pid()].used).Seconds() / took.Seconds()
 		t.Logf("%v: memory %d MB, %+d MB; %.0f %% of a processor for %v", tb, after.memory[tb]>>20, grown>>20, 100*busy, took.Round(time.Second))
 		if before.memory[tb] > 0 && grown > maxGrowth {
 			t.Errorf("%v grew by %d bytes", tb, grown)

@@ -29,10 +29,7 @@ var suspensions = []suspension{
 func (tb *tab) signal(s syscall.Signal) {
 	t := tb.browser.t
 	t.Helper()
-	if tb.renderer == 0 {
-		t.Fatalf("%v: its process is not known", tb)
-	}
-	if err := syscall.Kill(tb.renderer, s); err != nil {
+	if err := syscall.Kill(tb.pid(), s); err != nil {
 		t.Fatalf("%v: signal %v to process %d: %v", tb, s, tb.renderer, err)
 	}
 }

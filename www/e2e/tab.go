@@ -286,21 +286,19 @@ func (tb *tab) kill() {
 func (tb *tab) startKill() {
 	t := tb.browser.t
 	t.Helper()
-	if tb.renderer == 0 {
-		t.Fatalf("%v: its process is not known", tb)
-	}
+	pid := tb.pid()
 	tb.markGone()
 	for _, other := range tb.browser.live() {
-		if other.renderer == tb.renderer {
-			t.Fatalf("%v and %v share process %d", tb, other, tb.renderer)
+		if other.renderer == pid {
+			t.Fatalf("%v and %v share process %d", tb, other, pid)
 		}
 	}
-	process, err := os.FindProcess(tb.renderer)
+	process, err := os.FindProcess(pid)
 	if err == nil {
 		err = process.Kill()
 	}
 	if err != nil {
-		t.Fatalf("%v: kill process %d: %v", tb, tb.renderer, err)
+		t.Fatalf("%v: kill process %d: %v", tb, pid, err)
 	}
 }
 
