@@ -43,7 +43,7 @@ const (
 	maxPageMemory = 160 << 20
 )
 
-// hooks and onWrite are defined in toolchain's patches/virtualtime/7-record.patch.
+// These variables are defined in toolchain's patches/virtualtime/7-record.patch.
 var (
 	//go:linkname hooks runtime.recordHooks
 	hooks struct {
@@ -51,6 +51,8 @@ var (
 		rejoin func(bubble unsafe.Pointer)
 		label  func(key string) string
 	}
+	//go:linkname timeSlice runtime.recordTimeSlice
+	timeSlice time.Duration
 	//go:linkname onWrite os.recordWrite
 	onWrite func(text string)
 )
@@ -131,6 +133,7 @@ func Start(until time.Duration) {
 		return
 	}
 	runtime.GOMAXPROCS(1)
+	timeSlice = 250 * time.Millisecond
 	debug.SetGCPercent(-1)
 	if debug.SetMemoryLimit(maxMemory); runtime.GOARCH == "wasm" {
 		debug.SetMemoryLimit(maxPageMemory)
