@@ -20,6 +20,13 @@ func TestRecordingShowsIndependentRaftsAndKeepsTheirRuns(t *testing.T) {
 	checkRecording(t, independent[:4])
 }
 
+// A busy wait runs longest without blocking, and recording slows it beyond Go's normal time slice.
+func TestRecordingKeepsTheRunOfABusyWait(t *testing.T) {
+	tier.Lab(t)
+	i := slices.IndexFunc(clockVariants, func(v Variant) bool { return v.Name == "busy-ticker" })
+	checkRecording(t, clockVariants[i:i+1])
+}
+
 func TestRecordingShowsEveryVariantAndKeepsItsRun(t *testing.T) {
 	tier.Nightly(t)
 	checkRecording(t, All())
