@@ -363,4 +363,3 @@ func (b *browser) pages() ([]target.ID, error) {
 	}
 	return ids, nil
 }
-
