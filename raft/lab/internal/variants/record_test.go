@@ -24,7 +24,17 @@ func TestRecordingShowsIndependentRaftsAndKeepsTheirRuns(t *testing.T) {
 func TestRecordingKeepsTheRunOfABusyWait(t *testing.T) {
 	tier.Lab(t)
 	i := slices.IndexFunc(clockVariants, func(v Variant) bool { return v.Name == "busy-ticker" })
-	checkRecording(t, clockVariants[i:i+1])
+	spinning := func(name, poll string) Variant {
+		return Variant{Name: name, Patches: []Patch{
+			patch("raft.go", "type Raft struct {", "type Raft struct { polled sync.Map; other sync.RWMutex"),
+			patch("raft.go", "go rf.ticker()", "go rf.ticker(); go func() { for !rf.killed() { "+poll+" } }()"),
+		}}
+	}
+	checkRecording(t, []Variant{clockVariants[i],
+		spinning("polls-a-map", "rf.polled.Swap(0, false)"),
+		spinning("polls-a-lock", "rf.other.Lock(); rf.other.Unlock()"),
+		spinning("polls-a-channel", "select { case <-rf.stop: default: }"),
+	})
 }
 
 func TestRecordingShowsEveryVariantAndKeepsItsRun(t *testing.T) {

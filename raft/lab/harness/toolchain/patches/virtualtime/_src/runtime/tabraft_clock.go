@@ -42,8 +42,8 @@ func countPoll() {
 	}
 }
 
-//go:linkname sync_runtime_countPoll sync.runtime_countPoll
-func sync_runtime_countPoll() { countPoll() }
+//go:linkname internal_sync_runtime_countPoll internal/sync.runtime_countPoll
+func internal_sync_runtime_countPoll() { countPoll() }
 
 // bubbleEpoch is the Unix time at which a bubble's clock starts: midnight UTC on January 1, 2000.
 const bubbleEpoch = 946684800
