@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // shippedBugs lists bugs that other Raft implementations have shipped. The field tests names the test functions or

@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // bugs_membership_test.go: bugs in membership changes that real implementations shipped. Some are tested in

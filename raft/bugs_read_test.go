@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // bugs_read_test.go: bugs in linearizable reads that real implementations shipped. bugs_doc_test.go lists all of them.

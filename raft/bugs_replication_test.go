@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // bugs_replication_test.go: bugs in replication and commitment that real implementations shipped. bugs_doc_test.go

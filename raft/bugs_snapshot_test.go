@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // bugs_snapshot_test.go: bugs in snapshots and compaction that real implementations shipped. bugs_doc_test.go lists all

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // bugs_transfer_test.go: bugs in leadership transfer that real implementations shipped. bugs_doc_test.go lists all of

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A follower behind a slow link needs a snapshot, while clients write at less than the link's bandwidth. It catches up,

@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestFollowerThatNeedsEvictedEntriesWaitsForASnapshot(t *testing.T) {

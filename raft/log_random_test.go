@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // After random calls of append, truncate, compact and reset, the log has the same entries as a simple list. Slices that

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // model_fault_test.go: tests the model checker itself. With each injected bug, the exploration must find a violation in

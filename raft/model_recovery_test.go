@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // model_recovery_test.go: models in which one disk loses its vote and any suffix of its log. Reports are delivered

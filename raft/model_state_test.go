@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // model_state_test.go: copies cores and normalizes away irrelevant differences. Only this file and model_encode_test.go

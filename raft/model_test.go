@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // model_test.go: a bounded model checker. It explores, breadth first, every state that three real cores can reach

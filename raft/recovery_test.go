@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestAbstainingServerVotesOnlyInALaterTerm(t *testing.T) {

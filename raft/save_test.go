@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // take calls Ready, which must return a Save.

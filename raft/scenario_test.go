@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // scenario_test.go: scenarios from the tests of etcd-io/raft and hashicorp/raft. Each needs several cores, with either

@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // sending_test.go: a leader that sends a snapshot (section 7), and the follower's answers.

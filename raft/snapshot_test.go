@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // behind returns the leader of three servers, which has compacted entries that server 3 needs. A snapshot of size bytes

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // For any inputs in any order, a core does not panic, keeps its invariants and limits, and is unchanged by a message

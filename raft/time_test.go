@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A tick that is late by an election timeout means that the server was suspended. A follower then restarts its election

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 var clusterSeeds = flag.Uint64("cluster.seeds", 5, "how many worlds TestClusterUnderRandomFaults runs")

@@ -19,7 +19,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 const (

@@ -15,11 +15,11 @@ const dist = "www/dist"
 
 var (
 	mu     sync.Mutex // guards the variables below
-	packed time.Time  // when www/cmd/pack wrote the files that the variable latest serves
+	packed time.Time  // when www/dev/pack wrote the files that the variable latest serves
 	latest *site.Site
 )
 
-// Site returns the site in www/dist, and reloads it whenever www/cmd/pack has rewritten that folder.
+// Site returns the site in www/dist, and reloads it whenever www/dev/pack has rewritten that folder.
 func Site() *site.Site {
 	mu.Lock()
 	defer mu.Unlock()

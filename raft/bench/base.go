@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"tabraft/raft/bench/load"
-	"tabraft/raft/util/baseline"
-	"tabraft/raft/util/ratio"
+	"tabraft/raft/testkit/baseline"
+	"tabraft/raft/testkit/ratio"
 )
 
 // base.go: the comparison with other commits. The programs that drive tabraft are rebuilt against each commit's version

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"tabraft/raft/bench/load"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestRegressionMustExceedTheSpread(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"tabraft/raft/bench/load/replica"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestProcessesEndWithTheSameState(t *testing.T) {

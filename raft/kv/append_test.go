@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestAppendNumbersEachValueOnce(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // full_test.go: commands that write several keys of a nearly full map, compared with a model.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // encode returns an encoded command. The command must be within the limits.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // world applies commands to a map with increasing indexes, as a log would.

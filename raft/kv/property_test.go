@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // client is a client in the property test. The field sent has all its commands, and the field answers has the model's

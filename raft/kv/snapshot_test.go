@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // populatedMap returns a map with entries and two sessions. The map still caches some results of the first session and

@@ -25,19 +25,21 @@
 //	course       the courses' years, and the kinds of their labs
 //	disclosure   how much of a result students see
 //	loopcheck    detects endless loops in a program with one thread
-//	toolchain    patches Go for virtual time and seeded runs; seeded does the same for a JavaScript host
+//	seeded       gives a program in a JavaScript host its seeded clock and randomness
 //
 // Packages that the tabraft command and the build use, in tool:
 //
 //	submission   reads a student's folder, archive, file or link
 //	gofiles      decides which of its files are compiled
 //	builder      makes a module of a submission, and builds and runs its program
+//	toolchain    selects a release of Go, and patches it for virtual time and seeded runs; suite.Test uses it too
 //	instrument   inserts the calls to package record into a student's source
 //	checkout     runs a course's own tests in virtual time
 //	grade        grades a class in a sandbox
 //	gaps         the textbook and the services with gaps to fill in
 //	mutants      Rafts with one bug each, which the suite must detect
 //	compiler     makes Go's compiler and the lab's packages loadable by a page
+//	gowasm       reads and rewrites the WebAssembly that Go's linker writes
 //	language     completion, hover and signatures for the page's editor
 //
 // Fixtures for the lab's own tests, in internal:
@@ -63,7 +65,7 @@ import (
 //
 //go:embed labgob labrpc raftapi suite tester
 //go:embed harness/course harness/disclosure harness/exam harness/gapcases harness/kvsuite harness/loopcheck
-//go:embed harness/record harness/room harness/rules harness/runner all:harness/toolchain
+//go:embed harness/record harness/room harness/rules harness/runner all:tool/toolchain
 //go:embed service/rpc service/kvtest service/shardkv1/shardcfg service/shardkv1/shardgrp/shardrpc
 var library embed.FS
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 	"tabraft/raft/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/wire"
 )
 

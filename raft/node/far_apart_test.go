@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // distantNetwork simulates a long-distance network whose round-trip time varies by 25%. A lost packet delays its frame

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 	"tabraft/raft/wire"
 )
 

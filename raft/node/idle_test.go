@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // lossyTransport is a Transport that drops 10% of frames while loses is set.

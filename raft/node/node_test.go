@@ -15,7 +15,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/internal/proposal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 const (

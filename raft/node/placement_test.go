@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // siteTransport is the transport of a server at one of two sites.

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node/internal/proposal"
 	"tabraft/raft/node/internal/readindex"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // seen reports whether a read on s observes a previously acknowledged command.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // In these tests, a minority loses its data after a membership change, or a second history is started.

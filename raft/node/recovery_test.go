@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // disk is an in-memory RecoveryStorage. Tests simulate data loss by replacing it with an older clone.

@@ -10,7 +10,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/internal/recovery"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // rivals.go: keeps out the servers that have another history or a member's id, and takes this server out of service if

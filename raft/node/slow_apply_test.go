@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // stallingMachine is a state machine whose Apply waits while stalled is set.

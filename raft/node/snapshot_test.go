@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // frequentSnapshots makes servers take frequent snapshots and retain no compacted entries.

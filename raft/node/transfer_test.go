@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // others returns the running servers except one.

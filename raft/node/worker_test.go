@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {

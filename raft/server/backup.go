@@ -19,9 +19,9 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/internal/recovery"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/lineage"
 	"tabraft/raft/wire"
 )
 

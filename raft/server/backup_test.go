@@ -17,8 +17,8 @@ import (
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // backupDir backs up the stopped server's directory, and returns the name of the backup file.

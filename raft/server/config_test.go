@@ -17,8 +17,8 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestTimeouts(t *testing.T) {

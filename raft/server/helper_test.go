@@ -15,7 +15,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // textMachine is a state machine that keeps the last command.

@@ -7,8 +7,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/internal/recovery"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
-	"tabraft/raft/util/lineage"
 )
 
 // log.go: log messages for the operator, which say what has happened and what to do about it.

@@ -16,9 +16,9 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // store is a node.Streamer that counts how often it has applied each command. The result of a command is two copies of

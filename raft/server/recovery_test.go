@@ -15,8 +15,8 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // rollBackInPlace overwrites the log files in dir with their copies in old. Like restoring a disk snapshot, this leaves

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // withHighLatency sets the round-trip time to 800 ms ± 25%.

@@ -3,7 +3,7 @@ package stage
 import (
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // BenchmarkPlay simulates five servers for ten seconds, and records all events that the page would show.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // try opens a lesson and runs the given steps, ignoring those that fail. The step "back" rewinds to the lesson's start.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"tabraft/raft/testdata"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // scenarioNames returns the names of all files in raft/testdata.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestDecodeAllocatesTwoSlices(t *testing.T) {

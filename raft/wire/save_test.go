@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestGoldenSaves(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestFramesOfSessionsAndExternalSnapshots(t *testing.T) {

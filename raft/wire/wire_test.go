@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // sample is a frame with its encoding, which is also in testdata as hex.

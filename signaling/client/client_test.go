@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 )
 

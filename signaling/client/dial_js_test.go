@@ -7,7 +7,7 @@ import (
 	"syscall/js"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // browser replaces the global WebSocket class for one test. The fake sockets fire no events by themselves: the test

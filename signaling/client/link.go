@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 	"tabraft/signaling"
 )
 

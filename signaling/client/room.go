@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // MaxNameLength bounds a room's name, in characters, all of them ASCII.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // golden is the room that the expected values below belong to. Those values were computed independently, by following

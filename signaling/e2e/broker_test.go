@@ -13,7 +13,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/hooks/auth"
 	"github.com/mochi-mqtt/server/v2/listeners"
 
-	"tabraft/raft/util/doctest"
+	"tabraft/raft/testkit/doctest"
 	"tabraft/signaling/client"
 )
 

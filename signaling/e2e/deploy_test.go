@@ -25,8 +25,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
 	"tabraft/signaling"
 )
 

@@ -15,7 +15,7 @@ import (
 	turnclient "github.com/pion/turn/v2" // the client that pion/webrtc v3 uses
 	"github.com/pion/turn/v5"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/fair"
 )

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
 

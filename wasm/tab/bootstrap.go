@@ -7,8 +7,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/lineage"
 )
 
 // This file writes the storage of a new cluster's first server: see force_cluster.go.

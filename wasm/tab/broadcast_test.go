@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/internal/mesh/meshtest"

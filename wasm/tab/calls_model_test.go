@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // This file compares all calls of one page with a model: a map that executes the calls in the order in which the page

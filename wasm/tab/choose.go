@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
-	"tabraft/raft/util/lineage"
 )
 
 // This file resolves a conflict. A server of the chosen history records the others as discarded, and then stops their

@@ -10,8 +10,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
-	"tabraft/raft/util/lineage"
 	"tabraft/raft/wire"
 	"tabraft/wasm/tab/view"
 )

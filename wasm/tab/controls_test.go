@@ -13,7 +13,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // Each command gets the full node.ProposeTimeout, even if it waits for a session that an earlier command is opening.

@@ -14,7 +14,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"

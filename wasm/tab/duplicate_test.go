@@ -10,7 +10,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 	"tabraft/wasm/tab/view"
 )
 

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
 	"tabraft/wasm/internal/mesh/meshtest"

@@ -10,7 +10,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // This file derives the lineage.Record of a server from its log. conflict.go compares such records.

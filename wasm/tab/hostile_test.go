@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 	"tabraft/raft/wire"
 	"tabraft/signaling"
 	"tabraft/signaling/client"

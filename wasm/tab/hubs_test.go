@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 	"tabraft/wasm/tab/view"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/mesh"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
 

@@ -17,7 +17,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/wire"
 	"tabraft/signaling/client"
 )

@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 	"tabraft/wasm/internal/mesh/meshtest"
 	"tabraft/wasm/tab/view"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A former leader's reply arrives after the client's server has restarted. It must not be mistaken for the reply to

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // awaitLink waits until these servers have a new link, and stores it in w.room.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
-	"tabraft/raft/util/lineage"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab/view"
 )

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 
 	"tabraft/raft"
+	"tabraft/raft/input"
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/input"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/tab/view"

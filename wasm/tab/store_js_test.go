@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/tab/view"

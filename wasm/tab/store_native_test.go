@@ -13,7 +13,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 )

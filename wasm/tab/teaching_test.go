@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab/view"
 )
 

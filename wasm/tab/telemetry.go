@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
-	"tabraft/raft/util/lineage"
 	"tabraft/wasm/tab/view"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/kv"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 	"tabraft/wasm/tab/view"
 )
 

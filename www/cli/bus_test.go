@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 )
 

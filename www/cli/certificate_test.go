@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // selfSigned returns a certificate with a serial number, and its key, as PEM.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/lab/harness/toolchain/gorelease"
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // installGo downloads a release, and puts it first in PATH.
@@ -34,13 +34,13 @@ func installGo(t *testing.T, release string) {
 // buildToolsKnowing returns a repository with the real build tools, which know only one release, and with one test that
 // prints the release that runs it.
 func buildToolsKnowing(t *testing.T, release string) string {
-	const list = "raft/lab/harness/toolchain/gorelease/gorelease.go"
+	const list = "raft/lab/tool/toolchain/gorelease/gorelease.go"
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir+"/www/dev", os.DirFS("../dev")))
 	files := map[string]string{"raft/version_test.go": `package raft
 import ("runtime"; "testing")
 func TestVersion(t *testing.T) { t.Log("tested with", runtime.Version()) }`}
-	for _, name := range []string{"Makefile", "go.mod", "go.sum", "raft/util/baseline/baseline.go", list} {
+	for _, name := range []string{"Makefile", "go.mod", "go.sum", "raft/testkit/baseline/baseline.go", list} {
 		files[name] = doctest.Read(t, name)
 	}
 	files[list] = regexp.MustCompile(`var Known = .*`).

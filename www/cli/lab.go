@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // labCommands are the subcommands of `tabraft lab`.

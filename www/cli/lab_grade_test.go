@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 func TestFlagsReachTheAutograder(t *testing.T) {

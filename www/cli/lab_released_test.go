@@ -11,12 +11,12 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/grade"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // TestMain lets lab grade start the test binary as its sandbox process, in place of tabraft.

@@ -16,13 +16,13 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
-	"tabraft/raft/util/input"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 const labRunAbout = `Test a Raft or a key/value service in virtual time. In a course's checkout of any year, such as

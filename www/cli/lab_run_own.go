@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // ownTests holds the compiled tests of a course checkout, as opposed to the lab's built-in tests.

@@ -8,8 +8,8 @@ import (
 
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {

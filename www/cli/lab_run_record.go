@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // debugInPage follows the reports of recorded failures.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestLabServeRejectsInvalidArguments(t *testing.T) {

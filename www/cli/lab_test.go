@@ -12,8 +12,8 @@ import (
 
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // subcommand returns a function that runs `tabraft NAME` with arguments.

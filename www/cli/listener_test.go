@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling/relay"
 )
 

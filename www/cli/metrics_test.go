@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling/client"
 )
 

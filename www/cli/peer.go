@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"tabraft/raft/input"
 	"tabraft/raft/node"
-	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"

@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"

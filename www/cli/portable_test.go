@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // On macOS the temporary folder is below /var, which is a symbolic link. The lab builds copies of archives and

@@ -19,7 +19,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 )

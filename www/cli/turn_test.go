@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A phone that drops off the Wi-Fi never closes its TURN sockets, so the server needs TCP keep-alives to detect it.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {

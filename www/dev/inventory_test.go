@@ -17,7 +17,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A test that belongs to no tier never runs, so it could break unnoticed.

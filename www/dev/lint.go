@@ -64,7 +64,7 @@ func lintGo(sh *shell) error {
 	return errors.Join(err,
 		sh.check("go", "mod", "tidy", "-diff"),
 		both(sh, "./..."),
-		sh.check("go", "vet", "-tags", "live", "./www", "./www/cmd/pack"),
+		sh.check("go", "vet", "-tags", "live", "./www", "./www/dev/pack"),
 		sh.with("GO111MODULE=off").check("go", "vet", "www/dev/selectgo.go"),
 		vetOtherSystems(sh),
 		sh.check("go", "run", "./raft/lab/tool/compiler", "vet"),
@@ -82,7 +82,7 @@ var followUpErrors = regexp.MustCompile(`(?m)^\w+: (analysis skipped|failed prer
 
 // vetOtherSystems vets all packages and tests for the supported operating systems other than this computer's.
 func vetOtherSystems(sh *shell) error {
-	err := sh.run("go", "build", "-o", toolPath("vet"), "./www/cmd/vet")
+	err := sh.run("go", "build", "-o", toolPath("vet"), "./www/dev/vet")
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func lintPages(sh *shell) error {
 		return err
 	}
 	return errors.Join(sh.in("www").check("npm", "run", "--silent", "lint"),
-		sh.check("go", "run", "./www/cmd/bundle", "-check"))
+		sh.check("go", "run", "./www/dev/bundle", "-check"))
 }
 
 func format(sh *shell) error {

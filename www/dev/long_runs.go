@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tabraft/raft/util/baseline"
+	"tabraft/raft/testkit/baseline"
 )
 
 // testMutants runs the lab's mutation tests: every Raft and service with an injected bug, the correct variants, and the

@@ -36,7 +36,7 @@ import (
 	"strings"
 	"syscall"
 
-	"tabraft/raft/lab/harness/toolchain/gorelease"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 var targets = map[string]func(*shell) error{

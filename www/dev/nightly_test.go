@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tabraft/raft/util/baseline"
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/baseline"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestNightlyPlanHasEveryTestOnce(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestNoticesIncludeLicensesOfParentFolders(t *testing.T) {

@@ -34,5 +34,5 @@ func vendor(sh *shell) error {
 	if err := sh.build(nodeModules); err != nil {
 		return err
 	}
-	return sh.run("go", "run", "./www/cmd/bundle")
+	return sh.run("go", "run", "./www/dev/bundle")
 }

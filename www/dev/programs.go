@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// The built files that pages load, besides the files that www/cmd/pack bundles. Add every new artifact to pageFiles,
+// The built files that pages load, besides the files that www/dev/pack bundles. Add every new artifact to pageFiles,
 // too.
 var (
 	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab", "raft/lab", "raft/stage", "raft/testdata")
@@ -20,7 +20,7 @@ var (
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
 		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
-		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/tool/instrument", "raft/lab/harness/toolchain"},
+		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/tool/instrument", "raft/lab/tool/toolchain"},
 		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
 	}
 	labPackages = &artifact{

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // realTime lists the calls that sleep, poll, measure a duration or start a server's timers. It omits time.After and

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"os"
 
-	"../../raft/lab/harness/toolchain/gorelease"
+	"../../raft/lab/tool/toolchain/gorelease"
 )
 
 func main() {

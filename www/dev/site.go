@@ -12,8 +12,8 @@ import (
 
 const seededScript = "raft/lab/harness/seeded/seeded.js"
 
-var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/cmd/pack",
-	"www/internal/site", "raft/util/gowasm", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
+var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/dev/pack",
+	"www/internal/site", "raft/lab/tool/gowasm", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
 
 // Two ways to build the site in www/dist, which the program embeds. They share one stamp, because they write the same
 // files.
@@ -46,14 +46,14 @@ func (sh *shell) requestedSite() *artifact {
 	return bestSite
 }
 
-// packArguments returns the arguments of www/cmd/pack. Pages that need an unfinished artifact get a placeholder.
+// packArguments returns the arguments of www/dev/pack. Pages that need an unfinished artifact get a placeholder.
 func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 	return slices.Concat(flags, []string{"-later", strings.Join(outputsOf(later), " ")},
 		outputsOf(pageFiles), []string{sh.wasmExec(), seededScript})
 }
 
 func (sh *shell) pack(flags ...string) error {
-	return sh.run("go", append([]string{"run", "./www/cmd/pack"}, sh.packArguments(nil, flags...)...)...)
+	return sh.run("go", append([]string{"run", "./www/dev/pack"}, sh.packArguments(nil, flags...)...)...)
 }
 
 // packPlain writes the site as uncompressed and compressed files, for a static host. PACK=-fast compresses quickly.
@@ -137,7 +137,7 @@ var npmFiles = &artifact{
 	outputs: []string{"build/npm", "build/npm/" + noticesFile},
 	step: func(sh *shell) error {
 		return cmp.Or(
-			sh.run("go", "run", "./www/cmd/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec()),
+			sh.run("go", "run", "./www/dev/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec()),
 			sh.writeNpmNotices("build/npm"))
 	},
 }
@@ -170,7 +170,7 @@ var npmPackage = &artifact{
 }
 
 func release(sh *shell) error {
-	args := []string{"run", "./www/cmd/release", "-tag", os.Getenv("TAG"), "-module", os.Getenv("MODULE")}
+	args := []string{"run", "./www/dev/release", "-tag", os.Getenv("TAG"), "-module", os.Getenv("MODULE")}
 	if err := sh.run("go", append(args, "-check")...); err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ func testPages(r *testRun) error {
 	if err := os.RemoveAll(out); err != nil {
 		return err
 	}
-	// `go run` reuses the esbuild that was compiled for www/cmd/pack, while `go tool` ignores GOFLAGS and compiles it
+	// `go run` reuses the esbuild that was compiled for www/dev/pack, while `go tool` ignores GOFLAGS and compiles it
 	// again.
 	if err := r.run("go", append([]string{"run", "github.com/evanw/esbuild/cmd/esbuild", "--bundle", "--charset=utf8",
 		"--target=es2022", "--log-level=warning", "--platform=node", "--format=esm", "--out-extension:.js=.mjs",
@@ -127,7 +127,7 @@ func smoke(r *testRun) error {
 	if advice != "" {
 		return r.skipMissing(part, advice)
 	}
-	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", "./www/cmd/pack"); err != nil {
+	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", "./www/dev/pack"); err != nil {
 		return err
 	}
 	arguments := sh.packArguments(pageFiles[1:], "-fast", "-out", folder+"www/dist", "-cache", folder+"cache")

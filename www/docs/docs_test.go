@@ -10,8 +10,8 @@ import (
 	"testing"
 	"unicode"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 )
 
 var (
@@ -107,7 +107,7 @@ func TestEveryCodeBlockIsAccountedFor(t *testing.T) {
 		case b.Test != "" && !tests[b.Test]:
 			t.Errorf("%s: the block %q names %s, but no such test reads the documentation", b.File, first, b.Test)
 		case b.Test == "" && b.Untested == "" && b.Language != "text" && b.Language != "mermaid":
-			t.Errorf(`%s: the block %q needs test=NAME or untested="reason": see raft/util/doctest`, b.File, first)
+			t.Errorf(`%s: the block %q needs test=NAME or untested="reason": see raft/testkit/doctest`, b.File, first)
 		}
 	}
 	for _, file := range doctest.Files(t) {
@@ -132,7 +132,7 @@ func testsOfDocumentation(t *testing.T) map[string]bool {
 			}
 			source, err := fs.ReadFile(root, file)
 			dir := path.Dir(file)
-			uses[dir] = uses[dir] || strings.Contains(string(source), "raft/util/doctest")
+			uses[dir] = uses[dir] || strings.Contains(string(source), "raft/testkit/doctest")
 			for _, m := range declaration.FindAllStringSubmatch(string(source), -1) {
 				declared[dir] = append(declared[dir], m[1])
 			}

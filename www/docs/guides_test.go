@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // These tests run the shell commands of the lab and grading guides. The commands of other guides are tested in www/e2e

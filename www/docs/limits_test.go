@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 )
 
 // limitsPage fills in the template reference/limits.tmpl, in which a placeholder such as {bytes raft/kv MaxKey} stands

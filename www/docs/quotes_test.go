@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 )
 
 // Users search for the message that they see, so the manual must quote it exactly.

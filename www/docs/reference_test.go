@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
 	"tabraft/www/cli"
 )
 

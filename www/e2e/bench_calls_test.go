@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // countCalls is JavaScript for a server's Worker. It counts the calls of the program's imports and exports by name.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // watchFirstCommit runs before the page's scripts. It sets window.ended to the time from navigation to the first

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/ratio"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/ratio"
+	"tabraft/raft/testkit/tier"
 )
 
 const benchTimeout = time.Minute

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // A page that blocks its main thread for 5 s does not affect its server, which stays leader and commits other tabs'

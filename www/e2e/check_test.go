@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // A script builds a history by hand. By default each operation begins after the one before it has

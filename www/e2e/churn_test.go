@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // churnRemoveAfter is the removeAfterMs setting in TestChurn. It is one second more than a busy machine needs to reopen

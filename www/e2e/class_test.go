@@ -12,8 +12,8 @@ import (
 
 	"github.com/chromedp/cdproto/target"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // openAs opens a page in a separate browser context, which shares no stored data with other tabs.

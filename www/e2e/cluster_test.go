@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // Three tabs remain one cluster through a series of common tab events.

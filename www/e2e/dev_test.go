@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestMakeDevReloadsAfterSaving(t *testing.T) {

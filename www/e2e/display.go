@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // displayTimeout bounds the start of the virtual screen.

@@ -36,7 +36,7 @@
 // Tests call t.Parallel, and two run at a time. A test that changes the network, or checks how fast
 // something is, runs alone instead.
 //
-// Each test declares its tier (tabraft/raft/util/tier), except the smoke tests of `make test`. Tests need the built
+// Each test declares its tier (tabraft/raft/testkit/tier), except the smoke tests of `make test`. Tests need the built
 // program, so run them from the repository's root:
 //
 //	make test-browser RUN=TestThreeTabs

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // Runs the manual's example pages: a whiteboard on which two tabs draw, a page in which one tab polls on behalf of all,

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The leader's tab is closed, then another tab. A new tab becomes one of the closed servers, and

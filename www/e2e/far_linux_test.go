@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // repairTimeout bounds the time for links to recover once the network is back. A server must first notice that its

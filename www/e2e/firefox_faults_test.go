@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // These tests do in Firefox what TestSuspended, TestDataDeleted and TestThreeTabs do in

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // In Firefox the lab's page runs tests in its Workers. The textbook's Raft passes, and the report

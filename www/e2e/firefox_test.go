@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // A firefoxRoom is a signaling server, a Firefox, and the cluster of its tabs.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // noteBanner is JavaScript that records each style and text of the banner, and the position of the content below it.

@@ -20,7 +20,7 @@ import (
 	"github.com/chromedp/chromedp"
 	esbuild "github.com/evanw/esbuild/pkg/api"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // goTestTimeout bounds one test binary in a tab.

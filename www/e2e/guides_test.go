@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // cloneTimeout bounds the time from `make run` in a fresh clone to the first page.

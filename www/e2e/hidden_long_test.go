@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 
 	"github.com/chromedp/chromedp"
 )

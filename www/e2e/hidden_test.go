@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // hiddenFor is how long two of three tabs are hidden. Chromium slows their timers after 10 s.

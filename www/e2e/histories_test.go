@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
 )
 
 // These tests play several visits to one room, on devices with separate browsers.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // This file runs hostile peers.

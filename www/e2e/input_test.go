@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // If the link's key is damaged, truncated or missing, or the browser lacks a required feature, the page says what is

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // A page served over plain HTTP from another computer is not a secure context, so it has no Web Locks, crypto.subtle,

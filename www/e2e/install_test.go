@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // These tests run the documented installation commands in empty folders. They install this repository's last commit,

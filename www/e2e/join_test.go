@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // joinAs calls join() in an empty page, and exposes the API as window.tabraft, as tabraft's own page does.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 const (
@@ -199,7 +199,7 @@ import (
 	"fmt"
 	"os"
 
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 func main() {

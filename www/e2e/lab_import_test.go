@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // The lab copes with common habits: pressing Ctrl-S, pasting code from documents, and dropping the course's raft.go

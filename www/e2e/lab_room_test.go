@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // labState is the part of a room's state that the tests use: see www/src/lab/room/api.ts.

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The shards demo starts with all of its servers in one tab, and group 2 joins. A new tab takes over the only server of

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 
 	"github.com/chromedp/cdproto/storage"
 )

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 
 	"github.com/chromedp/cdproto/input"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // keptWithin is how soon typed text must be stored.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // view is a viewport size and color scheme in which pages are checked.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The page guides a lesson on the real cluster. The lesson's buttons isolate the leader, which results in two leaders

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // useList defines window.list in a tab: a state machine whose state is the concatenation of all its actions.

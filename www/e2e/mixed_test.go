@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // A mixedRoom is a signaling server and a cluster of three: a tab of Chromium, a tab of Firefox,

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The monitor detects each kind of violation, and accepts correct reports.

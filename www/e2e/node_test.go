@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
 )
 
 // These tests use the npm package in Node. Files in this repository import the package as "tabraft", which resolves to

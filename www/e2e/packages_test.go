@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // TestBrowserPackages runs, in a tab, the Go tests of GOOS=js packages that need a browser.

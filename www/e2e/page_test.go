@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 
 	"github.com/chromedp/chromedp/kb"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // An isolated leader steps down and commits nothing, while the others elect a new leader. When the partition heals, the

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // peerTimeout bounds how long `tabraft peer` takes to be a voter.

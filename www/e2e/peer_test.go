@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // A native server joins a cluster of tabs as a voter, and keeps its state in files.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // blankPage serves an empty page at a localhost address, which is a secure context like https.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/tier"
 )
 
 // appWith serves a page that joins a room with a dynamic quorum and then runs the given script. It returns the page's

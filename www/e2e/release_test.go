@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // withoutGo hides Go from the programs that the test starts.

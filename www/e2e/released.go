@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // released.go: data stored by released versions, which every later version must open without loss. testdata/released

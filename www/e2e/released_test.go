@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // Browser tabs and `tabraft peer` reopen a room from the data that a released version stored. The room keeps its link

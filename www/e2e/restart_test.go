@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The browser and the signaling server are killed and restarted. The first reopened tab has every acknowledged command

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // TestScreenshot makes the README's animation, the manual's pictures, and the preview cards for links to the pages. It

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // rejoinTimeout bounds how long tabs take to connect to a restarted signaling server. It allows for the backoff that

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // maxTabProgram is the size limit of tab.wasm in MB, compressed with the fast brotli setting of a quick build. The

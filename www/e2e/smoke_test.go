@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/www/internal/site"
 )
 
@@ -49,7 +49,7 @@ func TestPlaceholderReloadsOnceItsPageIsBuilt(t *testing.T) {
 	waitTrue(t, tb, "the placeholder to fetch its own version", loadTimeout,
 		`performance.getEntriesByType("resource").some(({ initiatorType }) => initiatorType === "fetch")`)
 
-	// As www/cmd/pack does, replace the page and then update the manifest.
+	// As www/dev/pack does, replace the page and then update the manifest.
 	page := filepath.Join(dist, "learn", "index.html")
 	must.Succeed(t, os.Remove(page+".gz"))
 	must.Succeed(t, os.WriteFile(page, []byte("<main><h1>The lessons</h1></main>"), 0o644))

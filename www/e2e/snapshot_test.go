@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // A snapshot replaces the log. A new tab gets the snapshot, and a reloaded tab starts from it.

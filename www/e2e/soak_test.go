@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // soakTime returns how long the faults last: MINUTES in the environment, or half a minute.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // suspendDurations returns how long tabs are suspended. The long form of the tests adds a suspension of one minute.

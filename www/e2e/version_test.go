@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // Bug reports need to identify the build.

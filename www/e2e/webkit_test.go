@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // In WebKit, Safari's engine, the first lesson works, a student can fill the first gap, and three tabs form a cluster

@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // withoutWebRTC disables WebRTC as privacy extensions do.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // history.go: records where a server's history comes from, and detects a second history within its cluster. That begins

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // identity.go: chooses between two machines that claim one id in one history, as when a replaced machine boots again.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 var three = raft.Configuration{Voters: []raft.ID{1, 2, 3}}

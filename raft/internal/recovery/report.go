@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // Phase is the phase of a report's sender. The numbers are those of node.Phase.

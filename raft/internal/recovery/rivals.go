@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // rivals.go: collects the facts for lineage.Meet about servers with another history, and records its verdicts.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/lineage"
+	"tabraft/raft/lineage"
 )
 
 // member is a server of cluster 7 that has been in service for the given time, an hour after its start.

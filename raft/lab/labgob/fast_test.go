@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/quick"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // entry and state resemble a Raft's persistent state.

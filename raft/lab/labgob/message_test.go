@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 type message struct {

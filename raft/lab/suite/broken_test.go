@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // Raft is the textbook Raft with one bug. The RPCs of the textbook call "Raft.RequestVote", so the

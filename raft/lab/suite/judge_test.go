@@ -10,7 +10,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // unpersistedRaft is a Raft that saves to a private Persister instead of the tester's.

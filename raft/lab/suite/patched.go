@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // `go test` uses Go's unpatched runtime, in which virtual time can stop even with a correct Raft. Such a test is

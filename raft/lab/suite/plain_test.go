@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // plain returns the path of the program in testdata/plain, which runs the suite without go test. The program is built

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // headerStore is a Store that adds a header to each snapshot that it saves.

@@ -7,7 +7,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // For a Raft that grants every vote, Shortest returns runs of a few seconds that each reproduce the violation. The

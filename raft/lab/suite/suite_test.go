@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // For long runs: go test ./raft/lab/suite -run TestTextbook -lab . -seeds 100 -v

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/lab/suite/testdata/busy"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // The watchdog does not report a long computation in the lab's own code as an endless loop. It also does not blame

@@ -11,7 +11,7 @@ import (
 
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // Raft has the methods that are common to all years. Start applies its command immediately.

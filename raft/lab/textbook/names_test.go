@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // `go test -run` accepts the test names of every year. The parts are 2A to 2D until 2023, and 3A to 3D since then. In

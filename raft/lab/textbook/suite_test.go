@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The textbook must also be free of findings beyond the course's checks.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestBirthTimeIsNotTheModificationTime(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // replaceWhileSaving saves entries 1 to 6 while it prepares a snapshot at entry 2, and then saves that snapshot with

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // recoveryOf returns the Recovery with which a directory opens.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // warningLog is a Logger that fails the test at a warning.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"tabraft/raft"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/raft/wire"
 )
 

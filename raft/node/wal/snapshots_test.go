@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestSnapshotsKeepOnlyFinishedFiles(t *testing.T) {

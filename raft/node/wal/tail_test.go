@@ -19,7 +19,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 const (

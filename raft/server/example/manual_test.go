@@ -17,9 +17,9 @@ import (
 	"testing"
 
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/doctest"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // manual_test.go: runs the commands of the manual's Go pages in a shell, in order. Only the addresses are replaced.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"tabraft/raft"
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/room"
-	"tabraft/raft/util/input"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/bridge"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/mesh"

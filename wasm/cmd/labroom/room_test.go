@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/room"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // openTab is a simulated tab that records the callbacks from its Room.

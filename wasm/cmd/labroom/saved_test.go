@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A restarted server finds its last saved state, but not that of another program.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )

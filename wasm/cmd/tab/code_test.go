@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // code_test.go: extracts calls, events, types and problems from Go declarations and comments.

@@ -14,7 +14,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/tab"

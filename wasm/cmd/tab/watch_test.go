@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/kv"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // watchedMap is a map that sends its changes to watches, as in a server.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 var write = flag.Bool("write", false, "write what is older than the comments in Go")

@@ -14,7 +14,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 	"tabraft/wasm/internal/browser"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
 	"tabraft/wasm/internal/mesh/meshtest"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func split(version, limit int, frames ...[]byte) (messages [][]byte) {

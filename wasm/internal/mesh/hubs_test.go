@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 	"tabraft/signaling"
 )
 

@@ -1,4 +1,4 @@
-// Package site serves a folder that www/cmd/pack wrote.
+// Package site serves a folder that www/dev/pack wrote.
 //
 // A page is a folder with an index.html. Other files are under assets/ and have a content hash in their name, so
 // browsers may cache them forever. A page contains the hashed names of its assets, so browsers must revalidate it on
@@ -19,7 +19,7 @@ import (
 	"strings"
 )
 
-// Written is the name of the manifest that lists all files that www/cmd/pack wrote into the folder. pack writes the
+// Written is the name of the manifest that lists all files that www/dev/pack wrote into the folder. pack writes the
 // manifest last.
 const Written = ".tabraft-files"
 

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
-// builtTree returns a site like the one that www/cmd/pack writes for embedding. A file that compresses well exists only
+// builtTree returns a site like the one that www/dev/pack writes for embedding. A file that compresses well exists only
 // in compressed form.
 func builtTree() fstest.MapFS {
 	return fstest.MapFS{

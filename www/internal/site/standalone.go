@@ -8,7 +8,7 @@ import (
 	"regexp"
 )
 
-// The tags that refer to other files, as www/cmd/pack writes them.
+// The tags that refer to other files, as www/dev/pack writes them.
 var (
 	policyTag = regexp.MustCompile(`<meta http-equiv="Content-Security-Policy"[^>]*>\n?`)
 	iconTag   = regexp.MustCompile(`<link rel="icon"[^>]*>`)

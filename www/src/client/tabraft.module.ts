@@ -8,7 +8,7 @@ import { Server } from "./server";
 import { failure } from "./store";
 import { start } from "./tabraft";
 
-// www/cmd/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
+// www/dev/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
 // server's relative URL, if there is one.
 declare const PROGRAM: string, WORKER: string, SIGNAL: string;
 

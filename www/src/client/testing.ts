@@ -10,7 +10,7 @@ import { runGo, type GoRuntime } from "./go";
 import { failure } from "./store";
 import type { Room, RoomOptions } from "./testing-api";
 
-/** The text of wasm_exec.js, which www/cmd/pack fills in. */
+/** The text of wasm_exec.js, which www/dev/pack fills in. */
 declare const RUNTIME: string;
 
 /** A wait longer than this many milliseconds counts as a hang. */

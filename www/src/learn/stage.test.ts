@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import forms from "../../../raft/util/input/testdata/links.json";
+import forms from "../../../raft/input/testdata/links.json";
 import { linkFields } from "../ui/link";
 import { pack } from "./link";
 import { Player } from "./player";

@@ -1,6 +1,6 @@
 // Finds and ranks the sections of the manual that match a query.
 
-/** A section of the search index, which www/cmd/pack/docs_search.go writes. */
+/** A section of the search index, which www/dev/pack/docs_search.go writes. */
 export interface Section {
   page: string;
   heading: string;

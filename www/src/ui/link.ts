@@ -1,5 +1,5 @@
 // Parses the fields of a URL's query or fragment. It tolerates the quotes, brackets, periods and line breaks that mail,
-// chat and shells add to links. raft/util/input does the same in Go.
+// chat and shells add to links. raft/input does the same in Go.
 
 /** Punctuation that may surround a link or value without being part of it. */
 const surroundingPunctuation = /^["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+|["'`“”„‟‘’‚‛«»‹›()[\]{}<>.,:;!?*|…]+$/g;

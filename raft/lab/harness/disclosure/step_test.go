@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/harness/disclosure"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // failed returns the result of a failed test. Each text in it has a marker, such as <rule>, that names the first

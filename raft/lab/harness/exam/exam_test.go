@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // expectedAnswers derives the correct choice for each kind of question from the rest of the run, or from the textbook's

@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/service/kvraft1/rsm"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // raftOf2025 is the course's raftapi.Raft of 2025, which has Kill. ownErr is a student's own copy of rpc.Err.

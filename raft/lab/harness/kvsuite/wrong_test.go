@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/service/rpc"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A wrongClerk is a client whose Get is replaced.

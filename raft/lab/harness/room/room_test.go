@@ -17,7 +17,7 @@ import (
 	"tabraft/raft/lab/service/kvraft"
 	kvraft1 "tabraft/raft/lab/service/kvraft1"
 	"tabraft/raft/lab/textbook"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestFrames(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestRunsOnTheTextbookRaftDecideWhoIsAtFault(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // service2026 is a checkout with a Raft, a single-server service and a replicated service. It has the two things that

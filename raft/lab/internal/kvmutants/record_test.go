@@ -11,8 +11,8 @@ import (
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/instrument"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // buildRecorded builds a service on the textbook Raft, and instruments both.

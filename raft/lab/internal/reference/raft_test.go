@@ -11,7 +11,7 @@ import (
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tester"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 var (

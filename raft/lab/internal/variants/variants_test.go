@@ -13,8 +13,8 @@ import (
 	"tabraft/raft/lab/textbook"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 var (

@@ -26,9 +26,9 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/kvsuite"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // A Package is a student's Raft on disk, or a service with the Raft below it.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // publish adds a module with one file to a file-based module proxy.

@@ -18,9 +18,9 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tester"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // libraryFolder is the folder in a student's module for a copy of the lab's packages.

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
 )
 
 // Open opens a student's Raft or service: a package in a module of `tabraft lab new`, a package in a course's checkout

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // fakeProgramEnv names an environment variable that makes this test binary imitate a student's test program. The

@@ -16,9 +16,9 @@ import (
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/probe"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // Build compiles the package's tests into a program at out (see package probe). target is a GOOS and GOARCH, such as

@@ -32,11 +32,11 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 var (

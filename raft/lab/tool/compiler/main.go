@@ -24,9 +24,9 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/exam"
-	"tabraft/raft/lab/harness/toolchain"
 	reference "tabraft/raft/lab/textbook"
 	"tabraft/raft/lab/tool/mutants"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 func main() {

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 //go:embed all:patches

@@ -20,12 +20,12 @@ import (
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/gaps"
 	"tabraft/raft/lab/tool/language/outline"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // runner is the import path of the package that runs the tests on a student's Raft.

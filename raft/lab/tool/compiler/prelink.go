@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // raftProgram is the main.go that runs the tests of a Raft. It reaches runner.Main through go:linkname, because

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/compiler/testdata/features"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // printFeatures is a source file that adds Make to package features, so that the package can replace a student's Raft.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/gaps"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // shards.go: the sharded service. Few students get this far, so it is not in the base program. The page loads

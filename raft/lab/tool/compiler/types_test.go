@@ -16,7 +16,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	protocol "tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 //go:generate go test . -run TestPageTypesAreCurrent -write

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // vetPatches vets each set of patches for the platform on which it is used. It uses the same flags as the real builds,

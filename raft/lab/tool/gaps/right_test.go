@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // rightAnswers has correct answers that differ from the textbook's, by gap.

@@ -15,11 +15,11 @@ import (
 
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/runner"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // raftPackage is the source of a package that wraps the textbook Raft. A variant of the service is placed in a

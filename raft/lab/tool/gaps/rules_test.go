@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestEachGapHasItsOwnTexts(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"tabraft/raft/lab/internal/kvmutants"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // Before a gap of the sharded service is filled, its test fails with the expected kind of failure. Afterward the test

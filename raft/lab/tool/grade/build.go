@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/gowasm"
+	"tabraft/raft/lab/tool/gowasm"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // build.go: compiles a submission for the sandbox, and classifies build failures.

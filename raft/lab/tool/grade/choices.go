@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // ChoicesFile is the file beside the submissions in which the teacher chooses among a student's Rafts: see ReadChoices.

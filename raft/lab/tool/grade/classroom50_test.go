@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // Classroom 50 rejects a result that lacks any of these fields.

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/submission"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // clean.go: checks that the teacher's course holds no solution. The files that a student does not submit are taken

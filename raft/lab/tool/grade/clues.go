@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // clues.go: notices a student's work in files that are not Go files, so that such a submission does not get 0 points.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 func TestCopiesGetANoteForTheTeacherOnly(t *testing.T) {

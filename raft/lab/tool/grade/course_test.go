@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func sampleCourse(t *testing.T) *Course {

@@ -13,7 +13,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // No file for students contains information that the teacher has not disclosed.

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/exam"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // Each student gets questions about their own Raft, or about another Raft if they submitted none.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 // feedback returns the files of the feedback archive for a class in which every submission failed with seed 4711 and

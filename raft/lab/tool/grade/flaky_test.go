@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/checkout/sample"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // flakyRaft returns a checkout whose Raft crashes in the given percentage of its runs, on any clock. The test's name in

@@ -17,11 +17,11 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/mutants"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // The tests re-execute this binary to run submissions.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft/lab/harness/disclosure"
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // gradescope.go: Gradescope runs the teacher's autograder in a container per submission, with half a CPU, 768 MB and

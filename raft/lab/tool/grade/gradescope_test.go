@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // gradescopeResults is the part of results.json that students read.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // grid.go: reads a CSV file, and edits cells while preserving every other byte, including separators, quotes, line

@@ -9,13 +9,13 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // readers has the way in which each host reads a folder or an archive, by the platform that it builds for.

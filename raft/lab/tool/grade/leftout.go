@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/tool/gofiles"
-	"tabraft/raft/util/input"
 )
 
 // leftout.go: detects compile errors caused by a submitted file that was not compiled, such as log_darwin.go,

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 func TestCodeThatIsLeftOutLeavesTheGradeEmpty(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
 )
 
 // missing.go: explains a submission without a Raft. Such a submission gets 0 points only if none of its files could be

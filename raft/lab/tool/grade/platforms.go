@@ -16,8 +16,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
 )
 
 // platforms.go: how learning platforms name the files and folders of a download.

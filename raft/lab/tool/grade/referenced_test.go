@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/gofiles"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 // stageFiles calls stage on a submission with a small Raft and the extra files in more. If zipped is set, the
@@ -44,7 +44,7 @@ func TestReferencedFilesAreReadHoweverLargeOrHidden(t *testing.T) {
 }
 
 func TestCopyOfTheLabIsNotListedFileByFile(t *testing.T) {
-	const lab = "tabraft/raft/lab/harness/toolchain/"
+	const lab = "tabraft/raft/lab/tool/toolchain/"
 	s, selection := stageFiles(t, files{
 		lab + "patch.go": "package toolchain\n\n//go:embed a.patch\nvar patches embed.FS\n", lab + "a.patch": "a",
 	}, false)

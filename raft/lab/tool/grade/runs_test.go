@@ -9,7 +9,7 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // simulate runs a test on results that have one character for each seed: a pass (.), a failure (X), an endless loop

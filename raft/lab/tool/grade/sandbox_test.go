@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // textbookFiles returns a correct Raft.

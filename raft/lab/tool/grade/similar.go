@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tabraft/raft/lab"
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // solutionFolder is the folder in which WriteSimilar puts tabraft's own solution, beside the submissions.

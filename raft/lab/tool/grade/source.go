@@ -6,9 +6,9 @@ import (
 	"os"
 	"strings"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
 )
 
 // source.go: decides what is graded in a submission, or why nothing is.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 // smallRaft returns the smallest source file that is recognized as a Raft. Different versions give different code.

@@ -17,11 +17,11 @@ import (
 	"strconv"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain"
+	"tabraft/raft/input"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/gofiles"
 	"tabraft/raft/lab/tool/submission"
-	"tabraft/raft/util/input"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // staged.go: copies the chosen code of a submission to a temporary folder.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 // encodeUTF16 encodes a text in UTF-16, as Excel does.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // A run on an overloaded computer is not mistaken for an endless loop. Here the process exceeds its limit in wall-clock

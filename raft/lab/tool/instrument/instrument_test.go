@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // awkward is source code that is hard to instrument: next to its statements, a call can be inserted only at certain

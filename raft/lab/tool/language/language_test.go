@@ -20,8 +20,8 @@ import (
 
 	"tabraft/raft/lab"
 	"tabraft/raft/lab/tool/language/outline"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 var outlines = sync.OnceValues(func() (map[string][]string, error) {

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/instrument"
+	"tabraft/raft/lab/tool/toolchain"
 )
 
 // Textbook is the name of the unpatched Raft in the program that Build makes.

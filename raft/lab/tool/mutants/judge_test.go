@@ -8,8 +8,8 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func judged(t *testing.T, program, test string, seeds int) []builder.Result {

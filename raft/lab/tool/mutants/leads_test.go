@@ -8,8 +8,8 @@ import (
 
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // styles are harmless changes, which must not affect where a report leads.

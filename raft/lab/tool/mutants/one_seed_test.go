@@ -9,7 +9,7 @@ import (
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // maxUndetected is the maximum number of mutants that pass all tests with one seed.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // minEventsAfter is the minimum number of events that must follow the violation in a puzzle's timeline.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/tier"
 )
 
 // reports has patterns for the expected reports of five mutants. Most depend on the format of Go's stack traces.

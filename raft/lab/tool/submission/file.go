@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/tool/gofiles"
-	"tabraft/raft/util/input"
 )
 
 // A file is a parsed Go file with pending edits. The edits are applied last, so that the positions in tree stay valid.

@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
-	"tabraft/raft/util/input"
 )
 
 // ErrNoRaft means that no file has the function Make.

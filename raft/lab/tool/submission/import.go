@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gofiles"
-	"tabraft/raft/util/input"
 )
 
 // MaxFile is the maximum size of a file of a Raft, in bytes.

@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func unpack(t *testing.T, archive string) fs.FS {

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // The lab's page saves a Raft in txtar form (www/src/lab/workspace/work.ts):

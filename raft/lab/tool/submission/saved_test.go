@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func entry(name, text string) txtar.File { return txtar.File{Name: name, Data: []byte(text)} }

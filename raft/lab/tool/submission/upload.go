@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // A Bundle holds the files that were read from an upload to the lab's page.

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"tabraft/raft/util/input"
+	"tabraft/raft/input"
 )
 
 // walk.go: the one reader of archives, which serves the grader, the other commands and the page.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"tabraft/raft"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 const removeAfter, refuseAfter, here = 10 * time.Second, 2 * time.Second, 0 * time.Second

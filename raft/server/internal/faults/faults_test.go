@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"tabraft/raft/server/internal/fixture"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 const hang = fixture.Hang

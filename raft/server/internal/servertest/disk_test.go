@@ -16,7 +16,7 @@ import (
 
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // lengthFile is the only file that the log writes without an fsync.

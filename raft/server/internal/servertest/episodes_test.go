@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // maxServers limits the size of a cluster.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // mustServe checks that the cluster commits, now and after the other machines have had time to disturb it.

@@ -12,7 +12,7 @@ import (
 	"tabraft/raft"
 	"tabraft/raft/node"
 	"tabraft/raft/server"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // The operator acts on these phrases of the log.

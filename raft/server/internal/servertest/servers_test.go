@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tabraft/raft/node"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/tier"
 )
 
 // The first command runs a longer search. The second repeats one seed and prints its events:

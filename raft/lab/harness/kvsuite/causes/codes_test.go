@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"tabraft/raft/lab/harness/rules"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // These tests are in this package because here rules.All returns the rules for services as well as those for Raft.

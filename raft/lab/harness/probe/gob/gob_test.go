@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestDecoderReadsWhatGobWrites(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing/fstest"
 
 	"tabraft/raft/lab/suite"
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // An Input is a checkout on which the page, `lab run` and `lab grade` must agree.

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"tabraft/raft/lab/harness/toolchain"
 	"tabraft/raft/lab/tool/mutants"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
 )
 
 //go:embed course.txtar

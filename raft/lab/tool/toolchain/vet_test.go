@@ -5,8 +5,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestVetChecksAddedCodeAndHooks(t *testing.T) {

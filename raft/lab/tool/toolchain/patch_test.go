@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 func TestPatchesApplyByContext(t *testing.T) {
@@ -58,7 +58,7 @@ func TestSourceFilesAddOrReplaceFiles(t *testing.T) {
 // Assembly is exempt, because the only long assembly hunk extends a function that cannot be split.
 func TestPatchesAddOnlyHooks(t *testing.T) {
 	const maxAddedLines = 6
-	for _, folder := range []string{"patches", "../../tool/compiler/patches"} {
+	for _, folder := range []string{"patches", "../compiler/patches"} {
 		files, count := os.DirFS(folder), 0
 		must.Succeed(t, fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || path.Ext(name) != ".patch" {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
-	"tabraft/raft/util/gowasm"
+	"tabraft/raft/lab/tool/gowasm"
 )
 
 // hashDigits is how many hex digits of its SHA-256 an asset's file name contains: 48 bits.

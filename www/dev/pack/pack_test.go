@@ -12,8 +12,8 @@ import (
 
 	"github.com/andybalholm/brotli"
 
-	"tabraft/raft/lab/harness/toolchain/gorelease"
-	"tabraft/raft/util/must"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
+	"tabraft/raft/testkit/must"
 )
 
 // writeFile writes a file below a folder and returns its path.

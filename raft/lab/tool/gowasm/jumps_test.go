@@ -13,9 +13,9 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"tabraft/raft/lab/harness/toolchain"
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // Additional WebAssembly opcodes for this test's programs.
@@ -207,7 +207,7 @@ func TestCoreInParts(t *testing.T) {
 		tier.Missing(t, "Node")
 	}
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "raft.wasm")
-	build := toolchain.Command(ctx, "../../../raft", "test", "-c", "-vet=off", "-trimpath",
+	build := toolchain.Command(ctx, "../../..", "test", "-c", "-vet=off", "-trimpath",
 		"-gcflags=all=-dwarf=false", "-o", program)
 	build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
 	if _, err := toolchain.Output(ctx, build); err != nil {
@@ -224,7 +224,7 @@ func TestCoreInParts(t *testing.T) {
 		filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec_node.js"),
 		program, "-test.run=^TestTranscripts$", "-test.v")
 	// Pass only PATH, because Go's WebAssembly loader cannot handle a large environment.
-	tests.Dir, tests.Env = "../../../raft", []string{"PATH=" + os.Getenv("PATH")}
+	tests.Dir, tests.Env = "../../..", []string{"PATH=" + os.Getenv("PATH")}
 	if said, err := tests.CombinedOutput(); err != nil || !bytes.Contains(said, []byte("--- PASS: TestTranscripts")) {
 		t.Errorf("%v\n%s", err, said)
 	}

@@ -20,7 +20,7 @@ import (
 	"strings"
 	"sync"
 
-	"tabraft/raft/lab/harness/toolchain/gorelease"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // noDWARF omits debug information, which takes a sixth of the compile time. Stack traces do not need it.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain/gorelease"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // waitingPage is a placeholder (www/src/waiting/waiting.html) for a page whose files `make run` is still building. It

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // forms returns the mangled forms of a link that testdata/links.json lists. www/src/ui/link.test.ts uses the same file.

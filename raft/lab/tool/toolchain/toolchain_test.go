@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
-	"tabraft/raft/util/tier"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 // The user's Go settings, such as those for another project, do not affect the lab's go commands.
@@ -22,7 +22,7 @@ func TestUserGoSettingsAreIgnored(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	out, err := Output(t.Context(), Command(t.Context(), ".", "list", "-f", "{{.ImportPath}} {{.GoFiles}}", "."))
-	if err != nil || !strings.Contains(string(out), "harness/toolchain [command.go patch.go source.go vet.go]") {
+	if err != nil || !strings.Contains(string(out), "tool/toolchain [command.go patch.go source.go vet.go]") {
 		t.Errorf("%s, %v", out, err)
 	}
 	if env := Command(t.Context(), ".").Env; !slices.Contains(env, "GOFLAGS=-buildvcs=false -trimpath "+noDWARF) {

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/util/must"
+	"tabraft/raft/testkit/must"
 )
 
 // Block is a fenced code block.

@@ -1,6 +1,6 @@
 // Command release builds the downloads of a release from the current commit and its build output.
 //
-//	go run ./www/cmd/release -tag v1.0.0 -module HOST/PATH/tabraft [-notices FILE]
+//	go run ./www/dev/release -tag v1.0.0 -module HOST/PATH/tabraft [-notices FILE]
 //		[-site DIR] [-out DIR] [-platforms OS/ARCH,…]
 //
 // It tags a new commit, which is a child of the current one and is on no branch. That commit uses the repository's path

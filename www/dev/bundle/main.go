@@ -1,6 +1,6 @@
 // Command bundle generates the libraries in www/vendor from the packages of www/package-lock.json:
 //
-//	go run ./www/cmd/bundle [-check]
+//	go run ./www/dev/bundle [-check]
 //
 // Each NAME.mts selects what the pages use, and becomes NAME.mjs. The bundles are committed, so that building the site
 // needs only Go. Pages import NAME.mjs, for which TypeScript reads NAME.mts and thus the library's own types.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"tabraft/raft/lab/harness/toolchain/gorelease"
+	"tabraft/raft/lab/tool/toolchain/gorelease"
 )
 
 // Known lists the tested release of each supported Go version, oldest first.
