@@ -4,11 +4,12 @@
 
 # The one set of Go flags for all targets; www/dev/shell.go has the same. Settings for other projects, also those of
 # `go env -w`, change nothing here.
-HOST  := $(shell GO111MODULE=off go env GOHOSTOS GOHOSTARCH)
+HOST  := $(shell GO111MODULE=off GOTOOLCHAIN=local go env GOHOSTOS GOHOSTARCH)
 PLAIN := GOWORK=off CGO_ENABLED=0 GOOS=$(word 1,$(HOST)) GOARCH=$(word 2,$(HOST))
-# Selects a release of Go that the lab knows, for the rest of the command line.
-SELECT := GOTOOLCHAIN=$$($(PLAIN) GO111MODULE=off GOFLAGS='-trimpath -gcflags=all=-dwarf=false' \
-          go run "$(CURDIR)/www/dev/selectgo.go") && export GOTOOLCHAIN
+# Selects a release of Go that the lab knows, for the rest of the command line. selectgo.go explains the settings.
+SELECT := mkdir -p build && $(PLAIN) GO111MODULE=off GOPATH=/no-gopath GOTOOLCHAIN=local \
+          GOFLAGS='-trimpath -gcflags=all=-dwarf=false' go build -o build/ www/dev/selectgo.go && \
+          GOTOOLCHAIN=$$(build/selectgo) && export GOTOOLCHAIN
 GO    := $(SELECT) && $(PLAIN) GO111MODULE=on \
          GOFLAGS='-buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter -modcacherw,$(GOFLAGS))' go
 DEV    = @$(GO) build -ldflags='-s -w' -o build/ ./www/dev && exec build/dev $@
@@ -74,7 +75,6 @@ install-test-deps: ## install the browsers and tools that all tiers need, on Deb
 
 ## Search for bugs
 sim: ## simulate the core under random faults, on all cores; SEEDS=2000 STEPS=20000 FIRST=1
-	@mkdir -p build
 	@$(GO) run ./signaling/cmd/tabraft sim -o build \
 		-seeds $(or $(SEEDS),2000) -steps $(or $(STEPS),20000) -first $(or $(FIRST),1)
 model: ## explore every state of small clusters; takes minutes and 3 GB; RUN=name selects models
@@ -94,7 +94,7 @@ bench: ## measure tabs in a real Chromium; RUN=start selects a part, BASE=commit
 bench-weak: ## measure lessons and the lab on half a core; needs root on Linux
 	$(DEV)
 bench-core: ## measure beside the Rafts of etcd and hashicorp, and the commits BASE=a,b; BENCH=-short for a rough run
-	@cd raft/bench && $(GO) run . -base '$(BASE)' $(BENCH)
+	@$(GO) -C raft/bench run . -base '$(BASE)' $(BENCH)
 bench-signaling: build node-modules ## open 10,000 tabs at our signaling server, peerjs's and y-webrtc's; needs Linux and npm
 	@$(GO) build -o build/bench-signaling ./signaling/bench
 	@ulimit -n $$(ulimit -Hn) && taskset -c 1 build/bench-signaling

@@ -65,7 +65,8 @@ func lintGo(sh *shell) error {
 		sh.check("go", "mod", "tidy", "-diff"),
 		both(sh, "./..."),
 		sh.check("go", "vet", "-tags", "live", "./www", "./www/dev/pack"),
-		sh.with("GO111MODULE=off").check("go", "vet", "www/dev/selectgo.go"),
+		sh.with("GO111MODULE=off", "GOPATH="+sh.abs("build"), "GOTOOLCHAIN=local").
+			check("go", "vet", "www/dev/selectgo.go"),
 		vetOtherSystems(sh),
 		sh.check("go", "run", "./raft/lab/tool/compiler", "vet"),
 		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),

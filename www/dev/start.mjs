@@ -2,8 +2,10 @@
 // installed from a Git URL, because only release tags include the built files.
 
 import { spawnSync } from "node:child_process";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 
-const cwd = new URL("../..", import.meta.url);
+const cwd = fileURLToPath(new URL("../..", import.meta.url));
 const env = { ...process.env, GO111MODULE: "off", GOWORK: "off", CGO_ENABLED: "0" };
 
 const host = spawnSync("go", ["env", "GOHOSTOS", "GOHOSTARCH"], { env, encoding: "utf8" });
@@ -20,12 +22,15 @@ or the file tabraft-1.0.0.tgz of a release. To build it, install Go (https://go.
 [env.GOOS, env.GOARCH] = host.stdout.split(/\s+/);
 env.GOFLAGS = "-trimpath -gcflags=all=-dwarf=false";
 
-function goRun(args, output) {
-  const { status, stdout } = spawnSync("go", ["run", ...args], { cwd, env, stdio: ["inherit", output, "inherit"] });
+function run(program, args, settings, output = "inherit") {
+  const options = { cwd, env: { ...env, ...settings }, stdio: ["inherit", output, "inherit"] };
+  const { status, stdout } = spawnSync(program, args, options);
   if (status !== 0) process.exit(status ?? 1);
   return stdout;
 }
 
-env.GOTOOLCHAIN = goRun(["www/dev/selectgo.go"], "pipe").toString();
-env.GO111MODULE = "on";
-goRun(["-buildvcs=false", "./www/dev", ...process.argv.slice(2)], "inherit");
+// selectgo.go explains these settings.
+const selector = resolve(cwd, "build", env.GOOS === "windows" ? "selectgo.exe" : "selectgo");
+run("go", ["build", "-o", selector, "www/dev/selectgo.go"], { GOPATH: resolve("/no-gopath"), GOTOOLCHAIN: "local" });
+const GOTOOLCHAIN = run(selector, [], {}, "pipe").toString();
+run("go", ["run", "-buildvcs=false", "./www/dev", ...process.argv.slice(2)], { GOTOOLCHAIN, GO111MODULE: "on" });

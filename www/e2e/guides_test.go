@@ -3,46 +3,16 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"tabraft/raft/testkit/doctest"
-	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
 
-// cloneTimeout bounds the time from `make run` in a fresh clone to the first page.
-const cloneTimeout = 10 * time.Minute
-
 // These tests run the code blocks of the README and the JavaScript guides. Each block names the test that runs it: see
 // package doctest.
-
-func TestCommandsOfTheREADME(t *testing.T) {
-	tier.Browser(t)
-	clone, address := filepath.Join(t.TempDir(), "tabraft"), "127.0.0.1:"+freePort(t)
-	output(t, "../..", "git", "clone", "--quiet", ".", clone)
-	lines := doctest.Lines(t)
-	t.Setenv("MAKEFLAGS", "")
-	t.Setenv("ADDR", address)
-	t.Run("run", func(t *testing.T) {
-		run := exec.Command("sh", "-c", lines[0])
-		run.Dir, run.SysProcAttr = clone, &syscall.SysProcAttr{Setpgid: true} // to kill its builds too
-		must.Succeed(t, run.Start())
-		defer run.Wait()
-		defer syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
-		waitFor(t, "the first page", cloneTimeout, func() error { return tryGet("http://" + address + "/") })
-	})
-	t.Setenv("PKG", "./raft/wire") // one package is enough, since CI runs the whole tier
-	t.Setenv("RUN", "")
-	if out := output(t, clone, "sh", "-c", lines[1]); !strings.Contains(out, "raft/wire") {
-		t.Errorf("%s says:\n%s", lines[1], out)
-	}
-}
 
 func TestMachineGuide(t *testing.T) {
 	tier.Browser(t)

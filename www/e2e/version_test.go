@@ -11,7 +11,7 @@ import (
 // Bug reports need to identify the build.
 func TestVersionNamesTheCommit(t *testing.T) {
 	tier.Browser(t)
-	if exec.Command("git", "rev-parse", "HEAD").Run() != nil {
+	if exec.Command("git", "--git-dir=../../.git", "rev-parse", "HEAD").Run() != nil {
 		t.Skip("these files are no checkout of git")
 	}
 	said, err := exec.Command(program(t), "version").Output()

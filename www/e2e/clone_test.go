@@ -1,0 +1,128 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/doctest"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// cloneTimeout bounds the time from `make run` in a fresh clone until its pages are built.
+const cloneTimeout = 10 * time.Minute
+
+// A clonePlace is a place where a user may keep the repository. Paths are relative to a home folder, in which GOPATH is
+// go.
+type clonePlace struct {
+	name, folder string
+	files        map[string]string // the user's other files
+	link         string            // if set, the user enters the folder through this symbolic link
+	zip          bool              // the folder has no .git
+}
+
+// The files of another project, which asks for a Go that does not exist.
+const (
+	otherModule    = "module other\n\ngo 1.99.0\n"
+	otherWorkspace = "go 1.99.0\n\nuse ./other\n"
+)
+
+var clonePlaces = []clonePlace{
+	{name: "inside GOPATH", folder: "go/src/example.com/name/tabraft"},
+	{name: "below a module", folder: "project/tabraft", files: map[string]string{"project/go.mod": otherModule}},
+	{name: "below a workspace", folder: "project/tabraft", files: map[string]string{"project/go.work": otherWorkspace}},
+	{name: "behind a symbolic link", folder: "disk/code/tabraft", link: "go/src/tabraft"},
+	{name: "with spaces and accents", folder: "Mes études/l'été (2)/tabraft"},
+	{name: "from a ZIP", folder: "Downloads/tabraft-main", zip: true},
+}
+
+// `make run` and `make test` work wherever the repository is.
+func TestCommandsOfTheREADME(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	lines := doctest.Lines(t)
+	for _, place := range clonePlaces {
+		t.Run(place.name, func(t *testing.T) {
+			command := place.create(t)
+			serveClone(t, command(lines[0]), "")
+			// One package is enough, because CI runs the whole tier. The second command is what npm's scripts run.
+			for _, line := range []string{lines[1], "node www/dev/start.mjs test"} {
+				out, err := command("PKG=./raft/input " + line).CombinedOutput()
+				if err != nil || !strings.Contains(string(out), "raft/input") {
+					t.Errorf("%s: %v\n%s", line, err, out)
+				}
+			}
+		})
+	}
+}
+
+// All pages are built, and the whole fast tier passes, in a place that has the traits of all clonePlaces.
+func TestWholeBuildInAnUnusualPlace(t *testing.T) {
+	tier.Nightly(t)
+	command := clonePlace{folder: "go/src/Mes études/l'été (2)/tabraft-main", link: "go/src/link", zip: true,
+		files: map[string]string{"go/src/go.mod": otherModule, "go/src/go.work": otherWorkspace}}.create(t)
+	serveClone(t, command("make run"), "all pages are ready")
+	if out, err := command("make test").CombinedOutput(); err != nil {
+		t.Errorf("make test: %v\n%s", err, out)
+	}
+}
+
+// create clones the repository, and returns a function that prepares a shell's command line in the clone.
+func (p clonePlace) create(t *testing.T) (command func(line string) *exec.Cmd) {
+	home := t.TempDir()
+	folder := filepath.Join(home, p.folder)
+	output(t, "../..", "git", "clone", "--quiet", "--shared", ".", folder)
+	must.Succeed(t, toolchain.WriteFiles(home, p.files))
+	if p.zip {
+		must.Succeed(t, os.RemoveAll(filepath.Join(folder, ".git")))
+	}
+	if p.link != "" {
+		link := filepath.Join(home, p.link)
+		must.Succeed(t, os.MkdirAll(filepath.Dir(link), 0o755))
+		must.Succeed(t, os.Symlink(folder, link))
+		folder = link
+	}
+	modules := strings.TrimSpace(output(t, ".", "go", "env", "GOMODCACHE"))
+	return func(line string) *exec.Cmd {
+		c := exec.Command("sh", "-c", line)
+		c.Dir = folder
+		// The empty settings undo those of the make that runs this test.
+		c.Env = append(c.Environ(), "GOPATH="+filepath.Join(home, "go"), "GOMODCACHE="+modules,
+			"GOWORK=", "GO111MODULE=", "GOFLAGS=", "MAKEFLAGS=", "RUN=", "PKG=")
+		return c
+	}
+}
+
+// serveClone runs a server until it has printed a text and serves the first page.
+func serveClone(t *testing.T, run *exec.Cmd, text string) {
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	must.Succeed(t, err)
+	defer log.Close()
+	address := "127.0.0.1:" + freePort(t)
+	run.Env, run.Stdout, run.Stderr = append(run.Env, "ADDR="+address), log, log
+	run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // to kill its builds too
+	must.Succeed(t, run.Start())
+	ended := make(chan error, 1)
+	go func() { ended <- run.Wait() }()
+	defer func() {
+		_ = syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
+		<-ended
+	}()
+	waitFor(t, "the pages", cloneTimeout, func() error {
+		printed, _ := os.ReadFile(log.Name())
+		if len(ended) > 0 {
+			t.Fatalf("the server ended:\n%s", printed)
+		}
+		if !strings.Contains(string(printed), text) {
+			return fmt.Errorf("the server printed:\n%s", printed)
+		}
+		return tryGet("http://" + address + "/")
+	})
+}
