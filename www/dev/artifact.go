@@ -16,11 +16,14 @@ type artifact struct {
 	name     string
 	doing    string      // a progress message, printed before the step
 	needs    []*artifact // built first; their outputs are inputs
-	inputs   []string    // files and folders; test files are ignored
-	except   []string    // folders below the inputs that do not count as inputs
+	inputs   []string    // files and folders besides Go's sources; test files are ignored
 	settings []string    // anything else that the result depends on
 	outputs  []string
 	step     func(*shell) error
+
+	// The Go packages that the step compiles for this computer, and for the browser. Their sources and those of their
+	// dependencies are inputs.
+	packages, wasmPackages []string
 }
 
 // build builds the artifacts that are not up to date, in order.
@@ -53,7 +56,7 @@ func (sh *shell) build(artifacts ...*artifact) error {
 
 // upToDate reports whether build would do nothing.
 func (sh *shell) upToDate(a *artifact) bool {
-	if slices.ContainsFunc(a.needs, func(need *artifact) bool { return !sh.upToDate(need) }) {
+	if !exists(a.stamp()) || slices.ContainsFunc(a.needs, func(need *artifact) bool { return !sh.upToDate(need) }) {
 		return false
 	}
 	digest, err := sh.digest(a)
@@ -68,16 +71,18 @@ func (a *artifact) builtFrom(digest string) bool {
 }
 
 func (sh *shell) digest(a *artifact) (string, error) {
+	sources, err := sh.goSourcesOf(a)
+	if err != nil {
+		return "", err
+	}
 	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
 	fmt.Fprintf(sum, "%q %q %q", sh.goVersion, goFlags, a.settings)
-	for _, input := range slices.Concat(a.inputs, outputsOf(a.needs)) {
+	for _, input := range slices.Concat(sources, a.inputs, outputsOf(a.needs)) {
 		err := filepath.WalkDir(input, func(path string, entry fs.DirEntry, err error) error {
 			path = filepath.ToSlash(path)
 			switch {
 			case err != nil:
 				return err
-			case slices.Contains(a.except, path):
-				return fs.SkipDir
 			case !entry.Type().IsRegular() || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".test.ts"):
 				return nil
 			}

@@ -45,7 +45,7 @@ func TestArtifactIsRebuiltOnlyAfterAChange(t *testing.T) {
 		}}
 	}
 	a := copies("a", "src/main.go")
-	a.inputs, a.except = []string{"src"}, []string{"src/lab"}
+	a.inputs = []string{"src"}
 	b := copies("b", "a", a)
 	write := func(name, text string) func() { return func() { must.Succeed(t, writeFile(name, text)) } }
 	for _, step := range []struct {
@@ -55,7 +55,6 @@ func TestArtifactIsRebuiltOnlyAfterAChange(t *testing.T) {
 		{"the first time", "ab", write("src/main.go", "1")},
 		{"no change", "", func() {}},
 		{"a test", "", write("src/main_test.go", "1")},
-		{"a folder that is left out", "", write("src/lab/lab.go", "1")},
 		{"a new file that leaves the output as it is", "a", write("src/more.go", "1")},
 		{"a deleted file", "a", func() { os.Remove("src/more.go") }},
 		{"a changed file", "ab", write("src/main.go", "2")},
@@ -68,6 +67,32 @@ func TestArtifactIsRebuiltOnlyAfterAChange(t *testing.T) {
 		must.Succeed(t, sh.build(b))
 		if built != step.want || upToDate != (step.want == "") {
 			t.Errorf("%s: built %q, want %q; up to date: %v", step.what, built, step.want, upToDate)
+		}
+	}
+}
+
+func TestArtifactsDependOnWhatGoCompilesForThem(t *testing.T) {
+	t.Chdir("../..")
+	sh, err := newShell(t.Context())
+	must.Succeed(t, err)
+	for _, c := range []struct {
+		artifact *artifact
+		file     string
+		depends  bool
+	}{
+		{labPackages, "raft/linearizability/check.go", true},
+		{labPackages, "raft/lab/skeleton/kvraft1/server.go", true},
+		{labPackages, "go.mod", true},
+		{labCompiler, "raft/lab/tool/gofiles/gofiles.go", true},
+		{stageProgram, "raft/stage/lessons/130_snapshots.txt", true},
+		{quickSite, "raft/input/link.go", true},
+		{tabProgram, "wasm/internal/disk/files_js.go", true},
+		{tabProgram, "wasm/pion/ice/ice.go", true},
+		{tabProgram, "raft/lab/lab.go", false},
+	} {
+		files, err := sh.goSourcesOf(c.artifact)
+		if must.Succeed(t, err); slices.Contains(files, filepath.FromSlash(c.file)) != c.depends {
+			t.Errorf("%s depends on %s: %v", c.artifact.name, c.file, !c.depends)
 		}
 	}
 }

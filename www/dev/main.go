@@ -9,6 +9,7 @@
 //	selectgo.go   selects the Go that compiles this program
 //	shell.go      runs commands, all with one set of Go flags
 //	artifact.go   builds a file again when the content of its inputs has changed
+//	sources.go    asks Go which files a package is built from
 //	programs.go   the WebAssembly programs and the lab's files
 //	site.go       the site, the program tabraft, the npm package and releases
 //	npm.go        installs the front end's packages

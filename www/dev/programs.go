@@ -5,50 +5,52 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"sync"
 )
 
 // The built files that pages load, besides the files that www/dev/pack bundles. Add every new artifact to pageFiles,
 // too.
 var (
-	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab", "raft/lab", "raft/stage", "raft/testdata")
-	stageProgram = wasmProgram("stage", "./wasm/cmd/stage", "raft/lab")
+	tabProgram   = wasmProgram("tab", "./wasm/cmd/tab")
+	stageProgram = wasmProgram("stage", "./wasm/cmd/stage")
 	labRoom      = wasmProgram("labroom", "./wasm/cmd/labroom")
 	labFiles     = wasmProgram("labfiles", "./wasm/cmd/labfiles")
 
 	// The lab's page compiles with Go's own compiler, and links with the packages that a Raft may import.
 	labCompiler = &artifact{
 		name: "compiler", doing: "compiling Go's compiler for the lab's page (about a minute, once)",
-		inputs:  []string{"raft/lab/tool/compiler", "raft/lab/tool/instrument", "raft/lab/tool/toolchain"},
-		outputs: []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
+		packages: []string{compilerTool},
+		outputs:  []string{"build/go.wasm"}, step: compilerStep("program", "build/go.wasm"),
 	}
 	labPackages = &artifact{
-		name: "lab", doing: "compiling the lab's packages", inputs: labSources,
+		name: "lab", doing: "compiling the lab's packages",
+		packages: []string{compilerTool}, wasmPackages: labSources,
 		outputs: []string{"build/packages.wasm", "build/base.wasm", "build/first.wasm", "build/lab.json",
 			"build/shards.wasm", "build/shardkv1.wasm", "build/outlines.json"},
 		step: compilerStep("packages", "build"),
 	}
 	labBugs = &artifact{
-		name: "bugs", doing: "recording runs of Rafts with bugs", inputs: labSources,
+		name: "bugs", doing: "recording runs of Rafts with bugs",
+		packages: []string{compilerTool}, wasmPackages: labSources,
 		outputs: []string{"build/bugs.json"}, step: compilerStep("bugs", "build/bugs.json"),
 	}
 	labExam = &artifact{
-		name: "exam", doing: "writing the lab's questions", inputs: labSources,
+		name: "exam", doing: "writing the lab's questions",
+		packages: []string{compilerTool}, wasmPackages: labSources,
 		outputs: []string{"build/exam.json"}, step: compilerStep("exam", "build/exam.json"),
 	}
-	labSources = []string{"raft/lab", "raft/lab/tool/compiler"}
+	// The tool chooses which of the lab's packages it compiles.
+	labSources = []string{"./raft/lab/..."}
 
 	pageFiles = []*artifact{tabProgram, stageProgram, labRoom, labFiles, labCompiler, labPackages, labBugs, labExam}
 )
 
-// wasmProgram returns the artifact build/NAME.wasm. It does not depend on the folders in except.
-func wasmProgram(name, pkg string, except ...string) *artifact {
+// wasmProgram returns the artifact build/NAME.wasm.
+func wasmProgram(name, pkg string) *artifact {
 	out := "build/" + name + ".wasm"
 	return &artifact{
 		name: name, doing: "compiling " + pkg + " for the browser", outputs: []string{out},
-		inputs: []string{"go.mod", "raft", "signaling", "wasm"},
-		except: slices.Concat(except, []string{"raft/bench", "raft/internal/mutation", "raft/server", "raft/sim"}),
+		wasmPackages: []string{pkg},
 		step: func(sh *shell) error {
 			js, err := sh.forBrowser()
 			if err != nil {
@@ -59,18 +61,19 @@ func wasmProgram(name, pkg string, except ...string) *artifact {
 	}
 }
 
-// compilingTool keeps concurrent steps from each compiling raft/lab/tool/compiler.
+const compilerTool = "./raft/lab/tool/compiler"
+
+// compilingTool keeps concurrent steps from each compiling compilerTool.
 var compilingTool sync.Mutex
 
 func compilerStep(step, out string) func(*shell) error {
-	const tool = "./raft/lab/tool/compiler"
 	return func(sh *shell) error {
 		compilingTool.Lock()
-		_, err := sh.output("go", "list", "-export", tool) // fills the build cache
+		_, err := sh.output("go", "list", "-export", compilerTool) // fills the build cache
 		if compilingTool.Unlock(); err != nil {
 			return err
 		}
-		return sh.run("go", "run", tool, step, out)
+		return sh.run("go", "run", compilerTool, step, out)
 	}
 }
 

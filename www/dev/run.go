@@ -21,7 +21,7 @@ func run(sh *shell) error {
 	first := !exists(quickSite.stamp())
 	programs := []string{"./signaling/cmd/tabraft"}
 	if first { // a small build of www/dev/pack, without brotli and the manual, compiles sooner
-		programs = append(programs, "./www/dev/pack")
+		programs = append(programs, packTool)
 	}
 	if err := sh.buildLive("build/run/", programs...); err != nil {
 		return err
@@ -57,7 +57,7 @@ func develop(sh *shell) error {
 	if err := sh.buildLive("build/run/", "./signaling/cmd/tabraft"); err != nil {
 		return err
 	}
-	err := cmp.Or(sh.build(pageFiles...), sh.run("go", "build", "-o", toolPath("pack"), "./www/dev/pack"))
+	err := cmp.Or(sh.build(pageFiles...), sh.run("go", "build", "-o", toolPath("pack"), packTool))
 	// Other targets must not take these pages, which reload themselves, for the finished site.
 	if err := cmp.Or(err, writeFile(quickSite.stamp(), "incomplete\n")); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (sh *shell) packWithout(later []*artifact) error {
 	if err := writeFile(quickSite.stamp(), "incomplete\n"); err != nil {
 		return err
 	}
-	return sh.run("go", append([]string{"run", "./www/dev/pack"}, sh.packArguments(later, "-fast")...)...)
+	return sh.run("go", append([]string{"run", packTool}, sh.packArguments(later, "-fast")...)...)
 }
 
 // A milestone is a set of artifacts that completes some pages. Its chains are built concurrently, because each leaves a

@@ -12,8 +12,11 @@ import (
 
 const seededScript = "raft/lab/harness/seeded/seeded.js"
 
-var siteSources = []string{"go.mod", "www/src", "www/docs", "www/examples", "www/vendor", "www/dev/pack",
-	"www/internal/site", "raft/lab/tool/gowasm", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
+const packTool = "./www/dev/pack"
+
+// siteSources are the files that packTool reads.
+var siteSources = []string{"www/src", "www/docs", "www/examples", "www/vendor",
+	"ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md"}
 
 // Two ways to build the site in www/dist, which the program embeds. They share one stamp, because they write the same
 // files.
@@ -25,7 +28,7 @@ var (
 func site(doing string, flags ...string) *artifact {
 	return &artifact{
 		name: "site", doing: doing, needs: pageFiles, inputs: append([]string{seededScript}, siteSources...),
-		settings: flags, outputs: []string{"www/dist/index.html.gz"},
+		packages: []string{packTool}, settings: flags, outputs: []string{"www/dist/index.html.gz"},
 		step: func(sh *shell) error { return sh.pack(flags...) },
 	}
 }
@@ -53,7 +56,7 @@ func (sh *shell) packArguments(later []*artifact, flags ...string) []string {
 }
 
 func (sh *shell) pack(flags ...string) error {
-	return sh.run("go", append([]string{"run", "./www/dev/pack"}, sh.packArguments(nil, flags...)...)...)
+	return sh.run("go", append([]string{"run", packTool}, sh.packArguments(nil, flags...)...)...)
 }
 
 // packPlain writes the site as uncompressed and compressed files, for a static host. PACK=-fast compresses quickly.
@@ -134,10 +137,10 @@ func serveLab(sh *shell) error {
 
 var npmFiles = &artifact{
 	name: "npm", doing: "packing the module for npm", needs: []*artifact{tabProgram}, inputs: siteSources,
-	outputs: []string{"build/npm", "build/npm/" + noticesFile},
+	packages: []string{packTool}, outputs: []string{"build/npm", "build/npm/" + noticesFile},
 	step: func(sh *shell) error {
 		return cmp.Or(
-			sh.run("go", "run", "./www/dev/pack", "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec()),
+			sh.run("go", "run", packTool, "-package", "-out", "build/npm", "build/tab.wasm", sh.wasmExec()),
 			sh.writeNpmNotices("build/npm"))
 	},
 }

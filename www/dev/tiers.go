@@ -127,7 +127,7 @@ func smoke(r *testRun) error {
 	if advice != "" {
 		return r.skipMissing(part, advice)
 	}
-	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", "./www/dev/pack"); err != nil {
+	if err := sh.buildLive(folder, "./signaling/cmd/tabraft", packTool); err != nil {
 		return err
 	}
 	arguments := sh.packArguments(pageFiles[1:], "-fast", "-out", folder+"www/dist", "-cache", folder+"cache")
