@@ -119,7 +119,7 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		// Many tests wait for timers and sockets, so more packages run at a time than there are processors.
 		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
 		if module != "." { // Go's test cache cannot see the programs and browsers that these tests use
-			common = append(common, "-count=1", "-parallel=2")
+			common = append(common, "-count=1")
 		}
 		if !r.deadline.IsZero() {
 			flags = append(flags, "-timeout="+max(time.Until(r.deadline), time.Second).Round(time.Second).String())

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"sync"
 )
 
 var (
@@ -33,9 +35,27 @@ const actionlintPackage = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12"
 
 func toolPath(name string) string { return executable("build/tools/"+name, runtime.GOOS) }
 
+// lint runs the linters of Go and those of the pages side by side, the quick ones first. A failure ends both.
 func lint(sh *shell) error {
-	return runConcurrently(func() error { return lintGo(sh) },
-		func() error { return errors.Join(lintPages(sh), lintWorkflows(sh)) })
+	ctx, stop := context.WithCancelCause(sh.ctx)
+	defer stop(nil)
+	sh = sh.with()
+	sh.ctx = ctx
+	var wg sync.WaitGroup
+	for _, steps := range [][]func(*shell) error{
+		{checkFormat, lintNative, lintOtherBuilds, vetOtherSystems}, {lintPages, lintWorkflows},
+	} {
+		wg.Go(func() {
+			for _, step := range steps {
+				if err := step(sh); err != nil {
+					stop(err)
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return context.Cause(ctx)
 }
 
 // check prints a command and runs it.
@@ -48,30 +68,43 @@ func (sh *shell) check(name string, args ...string) error {
 	return sh.run(name, args...)
 }
 
-func lintGo(sh *shell) error {
-	js, err := sh.forBrowser()
-	if err := errors.Join(err, sh.build(staticcheck)); err != nil {
-		return err
-	}
+func checkFormat(sh *shell) error {
 	unformatted, err := sh.output(sh.gofmt(), append([]string{"-l"}, goSources()...)...)
 	if unformatted != "" {
-		err = errors.New("`make format` would change:\n" + unformatted)
+		return errors.New("`make format` would change:\n" + unformatted)
 	}
-	both := func(sh *shell, packages ...string) error {
-		return errors.Join(sh.check("go", append([]string{"vet"}, packages...)...),
-			sh.check(sh.abs(toolPath("staticcheck")), packages...))
+	return errors.Join(err, sh.check("go", "mod", "tidy", "-diff"))
+}
+
+// analyze runs go vet and, if that passes, staticcheck.
+func (sh *shell) analyze(packages ...string) error {
+	if err := sh.check("go", append([]string{"vet"}, packages...)...); err != nil {
+		return err
 	}
-	return errors.Join(err,
-		sh.check("go", "mod", "tidy", "-diff"),
-		both(sh, "./..."),
-		sh.check("go", "vet", "-tags", "live", "./www", "./www/dev/pack"),
+	return sh.check(sh.abs(toolPath("staticcheck")), packages...)
+}
+
+func lintNative(sh *shell) error {
+	if err := sh.build(staticcheck); err != nil {
+		return err
+	}
+	return sh.analyze("./...")
+}
+
+// lintOtherBuilds covers other build tags, the browser, and the other modules.
+func lintOtherBuilds(sh *shell) error {
+	js, err := sh.forBrowser()
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		sh.check("go", "vet", "-tags", "live", "./www", packTool),
 		sh.with("GO111MODULE=off", "GOPATH="+sh.abs("build"), "GOTOOLCHAIN=local").
 			check("go", "vet", "www/dev/selectgo.go"),
-		vetOtherSystems(sh),
-		sh.check("go", "run", "./raft/lab/tool/compiler", "vet"),
-		both(js, "./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
-		both(sh.in(browserModule), "./..."),
-		both(sh.in(deployModule), "./..."),
+		sh.check("go", "run", compilerTool, "vet"),
+		js.analyze("./raft/lab/harness/runner", "./signaling/client", "./wasm/..."),
+		sh.in(browserModule).analyze("./..."),
+		sh.in(deployModule).analyze("./..."),
 		// The modules for the other Raft libraries in the benchmark are not linted, because that would compile all
 		// their dependencies.
 		sh.in("raft/bench").check("go", "vet", "./..."),

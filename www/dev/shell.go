@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -130,7 +131,8 @@ func executable(name, goos string) string {
 	return name
 }
 
-// writeFile writes a file and creates its folder. It leaves the file alone if the content is unchanged.
+// writeFile writes a file and creates its folder. It leaves the file alone if the content is unchanged. A target
+// that runs beside this one never sees half of the content.
 func writeFile(name, content string) error {
 	if old, err := os.ReadFile(name); err == nil && string(old) == content {
 		return nil
@@ -138,5 +140,9 @@ func writeFile(name, content string) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, []byte(content), 0o644)
+	partial := fmt.Sprintf("%s.%x", name, rand.Uint64())
+	if err := os.WriteFile(partial, []byte(content), 0o644); err != nil {
+		return err
+	}
+	return os.Rename(partial, name)
 }
