@@ -12,6 +12,7 @@ import (
 // A record has a checksum of the application's data at its end and at each branch. A counter of writes would not do,
 // because pages of older versions take part in a room and would not advance it. So writes that cancel each other out
 // count as none, which is true to the application: they might as well have happened just before the branch.
+// Only checksums along one log prove that: two sides that each sell an item have equal data, but different writes.
 
 const (
 	// MaxRoomAncestry replaces MaxAncestry in a room, where people may continue alone at every visit.
@@ -63,8 +64,7 @@ func (r Record) HasWritesOf(other Record) bool {
 	own, theirs, related := r.sharedEnd(other)
 	same := func(a, b uint64) bool { return a == b && a != 0 }
 	wroteSince := theirs.Parent != other.ID && !same(theirs.Data, other.Data)
-	return related && (same(r.Data, other.Data) ||
-		!wroteSince && (Compare(own.At, theirs.At) >= 0 || same(own.Data, theirs.Data)))
+	return related && !wroteSince && (Compare(own.At, theirs.At) >= 0 || same(own.Data, theirs.Data))
 }
 
 // Compare orders the ends of two logs of one history by how up-to-date they are (section 5.4.1).
@@ -129,7 +129,7 @@ func compareWrites(m Meeting) Verdict {
 		return Ignore
 	case mayStay != mayJoin:
 		return joinsIf(mayJoin)
-	case !mayJoin:
+	case !mayJoin && (ownChoice == 0 || own.Data != other.Data): // opposite choices of equal data agree
 		return Conflict
 	case m.OwnServes != m.OtherServes:
 		return joinsIf(m.OtherServes)

@@ -7,7 +7,8 @@ import (
 	"tabraft/raft"
 )
 
-// room is a history with its whole log, in which each write has a unique number and any other entry is 0.
+// room is a history with its whole log, in which each write has a unique number and any other entry is 0. Every
+// write increments one counter, so different writes often lead to equal data.
 type room struct {
 	Record
 	log []int
@@ -17,7 +18,7 @@ func (r room) with(entries ...int) room {
 	r.log = append(slices.Clip(r.log), entries...)
 	r.Last, r.Data = at(len(r.log)), 1
 	for _, e := range r.log {
-		r.Data |= 1 << e
+		r.Data += uint64(min(e, 1))
 	}
 	return r
 }
@@ -57,15 +58,21 @@ func checkMeeting(t *testing.T, a, b room) {
 	if want != Conflict {
 		return
 	}
-	chosen := a.over(b)
+	chosen, opposed := a.over(b), Conflict
+	if a.Data == b.Data {
+		opposed = Prevail
+	}
+	if got := verdict(t, chosen, b.over(a), true, false); got != opposed {
+		t.Fatalf("%+v and %+v each chose itself: got %v, want %v", a, b, got, opposed)
+	}
 	for i, c := range []struct {
 		a, b room
 		want Verdict
 	}{
 		{chosen, b.with(0), Prevail},
 		{chosen.branch(98, len(chosen.log)), b.branch(99, len(b.log)), Prevail},
-		{chosen, b.with(9), Conflict},  // written to after the choice
-		{chosen, b.over(a), Conflict},  // each side chose itself
+		{chosen, b.with(9), Conflict}, // written to after the choice
+		{chosen.with(8), b.over(a).with(9), Conflict},
 		{chosen, b.over(chosen), Join}, // the later choice counts
 	} {
 		if got := verdict(t, c.a, c.b, true, true); got != c.want {
