@@ -35,8 +35,7 @@ func (s *Server) Do(c kv.Command, done func(Result, *node.Failure)) {
 		done(Result{}, newFailure(CodeInvalid, err.Error()))
 		return
 	}
-	s.presence.forget(&c)
-	if !inc.queue.add(c, done) {
+	if !inc.queue.add(&queuedCommand{Command: c, done: done}) {
 		done(Result{}, nodeFailure(node.ErrOverloaded))
 	}
 	inc.queue.drain()
@@ -59,17 +58,13 @@ func (inc *incarnation) execute(c kv.Command, done func(Result, *node.Failure)) 
 		inc.get(c.Key, done)
 		return
 	}
-	inc.s.presence.forget(&c) // again, because an earlier command may have set the key in the meantime
-	if c.Op == kv.Update {
-		inc.s.presence.track(&c, false)
-	}
 	inc.commands.do(c, func(a Result, err *node.Failure) {
 		if err == nil && inc.histories.yielding.Load() {
 			a, err = Result{}, newFailure(CodeUncertain,
 				"this server is joining another history of the room; the command may have been executed or not")
 		}
-		if err == nil && c.Op == kv.Update {
-			inc.s.presence.track(&c, true)
+		if err == nil {
+			inc.s.presence.track(&c, a.Index)
 		}
 		done(a, err)
 	})

@@ -139,7 +139,7 @@ func (p *ephemeralKeys) check() {
 	} else {
 		clear(p.missing)
 	}
-	again = p.inc.s.presence.restore(p, st) || again
+	again = p.inc.s.presence.restore(p) || again
 	if again {
 		p.checkAt(now + time.Second)
 	}

@@ -40,6 +40,8 @@ const (
 
 // world is the test fixture: a room with a signaling server, and the servers that were started in it.
 type world struct {
+	ephemeral map[string]HeldKey // the keys that new servers restore
+
 	t     *testing.T
 	room  client.Room
 	clock node.Clock
@@ -180,7 +182,7 @@ func (w *world) start(kind signaling.Kind, home Store) *testServer {
 		Kind: kind, Store: home, Clock: w.clock, Logger: slog.New(slog.DiscardHandler), Observer: s.observe, Loopback: true,
 		WantsMessages: func() bool { return true }, Seed: w.nextRandom(),
 		Settings: w.settings, Extras: w.extras, Ended: s.ended, isOld: w.isOld, smallRoom: w.smallRoom,
-		version: w.version, network: network,
+		version: w.version, network: network, Ephemeral: w.ephemeral,
 	})
 	s.Server = server
 	w.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"time"
 
@@ -18,6 +19,7 @@ func NewServer(cfg Config) (*Server, error) {
 	cfg.Seed = cmp.Or(cfg.Seed, rand.Uint64())
 	s := &Server{cfg: cfg, phase: stopped, id: cfg.Store.ID(), room: cfg.Room, settings: cfg.Settings,
 		slowClock: newSlowClock(cfg.Clock), lesson: &lesson{Teaching: view.DefaultTeaching}}
+	s.presence.keys, s.presence.changed = maps.Collect(maps.All(cfg.Ephemeral)), cfg.EphemeralChanged
 	s.quorum.pending.Store(cfg.Quorum != "" && s.createdRoom())
 	if cfg.Name != "" {
 		view.GiveName(s.id, cfg.Name)

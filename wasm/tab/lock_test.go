@@ -4,6 +4,7 @@ package tab
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -184,6 +185,46 @@ func TestEphemeralKeysAreRestoredWithTheirPage(t *testing.T) {
 			return found
 		})
 	})
+}
+
+// A thawed page has a new server. Its previous one may still own the keys, or they may have expired.
+func TestNewServerRestoresThePagesKeys(t *testing.T) {
+	for _, away := range []time.Duration{0, 4 * ownerTimeout} {
+		t.Run(away.String(), func(t *testing.T) {
+			virtualWorld(t, func(t *testing.T, w *world) {
+				all := w.tabs(3, "broadcast")
+				mia, tom := all[1], all[2]
+				for _, key := range []string{"kept", "seat", "durable", "deleted", "updated"} {
+					mia.must(putEphemeral(key, "taken"))
+				}
+				mia.presence.mu.Lock()
+				w.ephemeral = maps.Clone(mia.presence.keys)
+				mia.presence.mu.Unlock()
+				mia.tab.Freeze()
+				time.Sleep(away)
+				tom.must(putEphemeral("seat", "taken"))
+				tom.must(put("durable", "taken"))
+				next := w.join()
+				deletion := kv.NewBatch(nil, map[string]*string{"updated": nil}, false)
+				updated := next.submit(kv.Command{Op: kv.Update, Batch: deletion})
+				next.must(kv.Command{Op: kv.Delete, Key: "deleted"})
+				w.awaitReply(updated)
+				check := func(want string) {
+					t.Helper()
+					if time.Sleep(4 * ownerTimeout); fmt.Sprint(tom.Map().Entries()) != want {
+						t.Errorf("the keys are %v, want %s", tom.Map().Entries(), want)
+					}
+				}
+				check("[{durable taken} {kept taken} {seat taken}]")
+				mia.Leave()
+				w.ephemeral = nil
+				w.join() // keeps a quorum
+				time.Sleep(ownerTimeout)
+				next.Leave()
+				check("[{durable taken} {seat taken}]")
+			})
+		})
+	}
 }
 
 // While a page of an old version is connected, commands that the old version does not support fail, and all others

@@ -41,6 +41,8 @@ type Page struct {
 	Volatile bool
 	// Memory holds the tab's sessionStorage values, as set by earlier "remember" requests.
 	Memory map[string]string
+	// Ephemeral is the value for Config.Ephemeral, as set by earlier "ephemeral" requests.
+	Ephemeral map[string]HeldKey
 	// Request sends a request to the page: "remember" stores a value of Memory, "again" starts over with a new
 	// server, "extras" and "no extras" start and stop extra servers, and "over" says that an extra's Worker can be
 	// terminated.
@@ -134,6 +136,9 @@ func (p *Page) openOwn(d *disk.Disk, c Config, observer func(view.Event)) (*Serv
 	}
 	c.Store, c.LastOpened, c.Observer, c.WantsMessages = store, store.lastOpened, observer, p.WantsMessages
 	c.Quorum, c.LocalNetworkDenied = p.Quorum, p.watchLocalNetwork()
+	c.Ephemeral, c.EphemeralChanged = p.Ephemeral, func(key string, held *HeldKey) {
+		p.Request("ephemeral", map[string]any{"key": key, "held": held})
+	}
 	c.Extras = &Extras{AtStart: p.ExtrasAtStart, Stored: store.otherServers,
 		Run:  func(ids []raft.ID) { p.Request("extras", ids) },
 		Stop: func() { p.Request("no extras", nil) }}

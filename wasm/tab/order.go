@@ -37,12 +37,15 @@ type queuedCommand struct {
 	done func(Result, *node.Failure)
 	// since is when the command began to wait. It is 0 if it has not waited, because reading the clock is slow.
 	since time.Duration
+	// restores is set if the command restores an ephemeral key, which is a kind of its own: see presence.go.
+	restores *kv.Write
 }
 
 // keyUse counts the commands in flight on one key, which are all of one kind.
 type keyUse struct {
-	op    kv.Op
-	count int
+	op       kv.Op
+	restores bool
+	count    int
 }
 
 // keys yields the keys that the command reads or writes.
@@ -64,17 +67,16 @@ func (c *queuedCommand) keys(yield func(string) bool) {
 }
 
 // add appends a valid command, unless the queue is full. The caller then calls drain.
-func (q *commandQueue) add(c kv.Command, done func(Result, *node.Failure)) (added bool) {
+func (q *commandQueue) add(c *queuedCommand) (added bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) >= maxQueued {
 		return false
 	}
-	queued := &queuedCommand{Command: c, done: done}
 	if len(q.waiting) > 0 || q.draining {
-		queued.since = q.inc.s.slowClock.Now()
+		c.since = q.inc.s.slowClock.Now()
 	}
-	q.waiting = append(q.waiting, queued)
+	q.waiting = append(q.waiting, c)
 	return true
 }
 
@@ -123,7 +125,7 @@ func (q *commandQueue) awaitUpgrade(version uint8, since time.Duration) {
 // conflicts reports whether a command of another kind is in flight on one of c's keys.
 func (q *commandQueue) conflicts(c *queuedCommand) bool {
 	for key := range c.keys {
-		if use := q.inFlight[key]; use.count > 0 && use.op != c.Op {
+		if use := q.inFlight[key]; use.count > 0 && (use.op != c.Op || use.restores != (c.restores != nil)) {
 			return true
 		}
 	}
@@ -134,7 +136,7 @@ func (q *commandQueue) conflicts(c *queuedCommand) bool {
 func (q *commandQueue) count(c *queuedCommand, sign int) {
 	for key := range c.keys {
 		if n := q.inFlight[key].count + sign; n > 0 {
-			q.inFlight[key] = keyUse{c.Op, n}
+			q.inFlight[key] = keyUse{c.Op, c.restores != nil, n}
 		} else {
 			delete(q.inFlight, key)
 		}
@@ -159,7 +161,7 @@ func (q *commandQueue) startFirst() {
 	q.count(c, +1)
 	q.mu.Unlock()
 	defer q.mu.Lock()
-	q.inc.execute(c.Command, func(r Result, err *node.Failure) {
+	done := func(r Result, err *node.Failure) {
 		q.mu.Lock()
 		q.count(c, -1)
 		othersWait := len(q.waiting) > 0
@@ -170,5 +172,10 @@ func (q *commandQueue) startFirst() {
 		if c.done(r, err); othersWait {
 			q.drain()
 		}
-	})
+	}
+	if c.restores != nil {
+		q.inc.restoreKey(c.Command, *c.restores, done)
+	} else {
+		q.inc.execute(c.Command, done)
+	}
 }

@@ -1,11 +1,9 @@
 package tab
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"tabraft/raft/kv"
 	"tabraft/raft/node"
@@ -14,93 +12,138 @@ import (
 // presence restores the ephemeral keys that this server's page has written. If the page is suspended or its server
 // restarts, the cluster deletes these keys although the page is still open. Keys that other pages have since written or
 // deleted are not restored.
+//
+// It learns only from commands that have succeeded, and from the store, which reveals the outcome of uncertain ones. So
+// a failed command changes nothing.
 type presence struct {
-	mu      sync.Mutex
-	values  map[string]string
-	writing bool // a command that restores keys is in flight
-	// expired is true if the keys in values must be restored even though the ownerKey exists, because a later write has
-	// recreated the ownerKey.
-	expired bool
+	mu        sync.Mutex
+	keys      map[string]HeldKey
+	changed   func(key string, held *HeldKey) // Config.EphemeralChanged
+	restoring int                             // the number of keys that are being restored
+}
+
+// HeldKey is an ephemeral key of a page.
+type HeldKey struct {
+	Value string
+	// Owner is the incarnation that wrote the key, and index a log index at which it still had the key.
+	Owner string
+	index uint64
 }
 
 // machineKeys is the prefix of the hidden keys that a page writes for machine(). Other hidden keys, such as those of
 // locks, are not restored.
 const machineKeys = kv.Hidden + "machine/"
 
-// track records the ephemeral keys that a kv.Update command writes. It is called before the command is sent, and again
-// with done set once the command has succeeded.
-func (q *presence) track(c *kv.Command, done bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, w := range c.Batch.Writes {
-		switch {
-		case !w.Owned:
-			delete(q.values, w.Key)
-		case !done && strings.HasPrefix(w.Key, ownerKey):
-			q.expired = len(q.values) > 0
-		case done && (!strings.HasPrefix(w.Key, kv.Hidden) || strings.HasPrefix(w.Key, machineKeys)):
-			if q.values == nil {
-				q.values = map[string]string{}
-			}
-			q.values[w.Key] = w.Value
-		}
+// maxRestoring limits the keys that are restored at once, to leave room in the queue for the page's commands.
+const maxRestoring = 256
+
+// set records a key, or forgets it if held is nil. The caller holds mu.
+func (q *presence) set(key string, held *HeldKey) {
+	switch old, known := q.keys[key]; {
+	case held == nil && !known, held != nil && *held == old,
+		strings.HasPrefix(key, kv.Hidden) && !strings.HasPrefix(key, machineKeys):
+		return
+	case held == nil:
+		delete(q.keys, key)
+	default:
+		q.keys[key] = *held
+	}
+	if q.changed != nil {
+		q.changed(key, held)
 	}
 }
 
-// forget stops restoring the key that a put, cas or delete is about to change.
-func (q *presence) forget(c *kv.Command) {
-	if c.Op == kv.Get {
+// track records a write that has succeeded at the given log index.
+func (q *presence) track(c *kv.Command, index uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if c.Op != kv.Update {
+		q.set(c.Key, nil)
 		return
 	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	delete(q.values, c.Key)
-}
-
-// restore writes the page's ephemeral keys again if the leader has deleted them. It reports whether to check again
-// later.
-func (q *presence) restore(p *ephemeralKeys, st node.Status) (again bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.values) == 0 || q.writing {
-		return false
-	}
-	owners := map[string]string{}
-	for _, o := range p.inc.machine.Owned("") {
-		owners[o.Key] = o.Owner
-	}
-	isLost := func(key, _ string) bool { return owners[key] != p.self }
-	if owners[ownerKey+p.self] != "" && !q.expired {
-		maps.DeleteFunc(q.values, isLost)
-		return false
-	}
-	if !st.Configuration.IsMember(p.inc.s.id) || st.ConfigurationIndex > st.LastApplied {
-		return true // the local copy may be stale
-	}
-	c := kv.Command{Op: kv.Update, Batch: &kv.Batch{}}
-	for _, key := range slices.Sorted(maps.Keys(q.values)) {
-		value, found := p.inc.machine.Get(key)
-		// Restore the key if it is missing, or is owned by an earlier incarnation of this server.
-		if !found || owners[key] != p.self && strings.HasPrefix(owners[key], p.self[:idLength]) {
-			c.Batch.Checks = append(c.Batch.Checks, kv.Check{Key: key, Value: value, Absent: !found})
-			c.Batch.Writes = append(c.Batch.Writes, kv.Write{Key: key, Value: q.values[key], Owned: true})
+	for _, w := range c.Batch.Writes {
+		if w.Owned {
+			q.set(w.Key, &HeldKey{w.Value, c.Owner, index})
+		} else {
+			q.set(w.Key, nil)
 		}
 	}
-	if len(c.Batch.Writes) == 0 {
-		q.expired = false
-		maps.DeleteFunc(q.values, isLost)
+}
+
+// restore compares the page's keys with the store, and queues those that have expired for restoreKey. It reports
+// whether to check again later.
+func (q *presence) restore(p *ephemeralKeys) (again bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	since := map[string]uint64{}
+	for _, o := range p.inc.machine.Owned("") {
+		if o.Owner == p.self {
+			since[o.Key] = o.Since
+		}
+	}
+	aliveSince, isIdle := since[ownerKey+p.self], q.restoring == 0
+	for key, index := range since {
+		if value, found := p.inc.machine.Get(key); found {
+			q.set(key, &HeldKey{value, p.self, max(index, aliveSince)})
+		}
+	}
+	for key, held := range q.keys {
+		switch {
+		case since[key] > 0:
+		case held.Owner == p.self && 0 < aliveSince && aliveSince <= held.index:
+			q.set(key, nil) // it has not expired, so somebody has written or deleted it
+		default:
+			if again = true; isIdle && q.restoring < maxRestoring {
+				q.enqueue(p, kv.Write{Key: key, Value: held.Value, Owned: true})
+			}
+		}
+	}
+	return again
+}
+
+// enqueue queues the write that restores a key. The caller holds mu.
+func (q *presence) enqueue(p *ephemeralKeys, w kv.Write) {
+	c := &queuedCommand{Command: kv.Command{Op: kv.Update, Batch: &kv.Batch{Writes: []kv.Write{w}}}, restores: &w}
+	p.prepareUpdate(&c.Command)
+	c.done = func(Result, *node.Failure) {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.restoring--
+	}
+	if p.inc.queue.add(c) {
+		q.restoring++
+		go p.inc.queue.drain()
+	}
+}
+
+// restoreKey executes a command of enqueue, unless its key has been written since. It reads the key first, because the
+// local copy may be stale. The queue runs none of the page's commands on that key in the meantime.
+func (inc *incarnation) restoreKey(c kv.Command, w kv.Write, done func(Result, *node.Failure)) {
+	inc.get(w.Key, func(found Result, err *node.Failure) {
+		if err != nil || !inc.s.presence.mayRestore(&inc.ephemeral, w) {
+			done(Result{}, err)
+			return
+		}
+		c.Batch = &kv.Batch{Checks: []kv.Check{{Key: w.Key, Absent: found.Value == nil}}, Writes: c.Batch.Writes}
+		if found.Value != nil {
+			c.Batch.Checks[0].Value = *found.Value
+		}
+		inc.execute(c, done)
+	})
+}
+
+// mayRestore reports whether the page still wants a key, which must be missing, or else belong to an incarnation of
+// this server or to the page's previous one. It forgets a key that another page has written.
+func (q *presence) mayRestore(p *ephemeralKeys, w kv.Write) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	held, isWanted := q.keys[w.Key]
+	isOwn := slices.ContainsFunc(p.inc.machine.Owned(w.Key), func(o kv.Owned) bool {
+		return o.Key == w.Key && (o.Owner == held.Owner || strings.HasPrefix(o.Owner, p.self[:idLength]))
+	})
+	if _, found := p.inc.machine.Get(w.Key); found && !isOwn {
+		q.set(w.Key, nil)
 		return false
 	}
-	if p.prepareUpdate(&c); c.Check() != nil {
-		return false // the keys exceed the size of a command
-	}
-	// The command is queued while mu is held, so that it cannot follow a deletion of one of its keys.
-	q.writing = p.inc.queue.add(c, func(_ Result, err *node.Failure) {
-		q.mu.Lock()
-		q.writing, q.expired = false, q.expired && err != nil
-		q.mu.Unlock()
-		p.checkAt(p.inc.s.slowClock.Now() + time.Second) // checks again in case the write failed
-	})
-	go p.inc.queue.drain()
-	return !q.writing
+	return isWanted && held.Value == w.Value
 }

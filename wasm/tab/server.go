@@ -51,6 +51,10 @@ type Config struct {
 	Settings view.Settings
 	// Extras, if set, lets the server start other stored servers of this browser: see extras.go.
 	Extras *Extras
+	// Ephemeral has the keys to restore, as the page's previous servers reported them to EphemeralChanged. That
+	// function, if set, gets nil for a key that the page no longer has. It must not block.
+	Ephemeral        map[string]HeldKey
+	EphemeralChanged func(key string, held *HeldKey)
 	// LastOpened is when this server was previously started, in Unix milliseconds, or 0 for a new server.
 	LastOpened float64
 	// Ended, if set, is called when the server has stopped permanently, after any archiving. If Rejoins(why), the
