@@ -28,6 +28,8 @@ type ForceRequest struct {
 	After uint64
 	// Discard has the histories that a person has given up in favor of the new one.
 	Discard []lineage.Record
+	// ByGuest is set if another browser has created the room.
+	ByGuest bool
 }
 
 // newCluster returns a cluster ID that ends with the upper bits of a unique random ID. Servers of older versions do not
@@ -71,7 +73,7 @@ func writeForcedCluster(to, from wal.Store, id raft.ID, f ForceRequest) error {
 	defer log.Close()
 	history := state.history(meta.Cluster)
 	meta.ID, meta.Cluster = id, newCluster(max(f.After, meta.Cluster), id)
-	history.Record = history.Continue(meta.Cluster)
+	history.Record, history.WithoutHost = history.Continue(meta.Cluster), f.ByGuest
 	history.discard(f.Discard)
 	crand.Read(meta.Secret[:]) // never fails
 	if err := log.SetMeta(meta); err != nil {

@@ -149,6 +149,10 @@ func (inc *incarnation) compareHistories() {
 	if inc.setConflicts(rivals); st.Role == raft.Leader && st.TermCommitted {
 		inc.recordConflicts(text, stored, rivals)
 	}
+	if stored.WithoutHost && inc.s.createdRoom() && st.Leader != raft.None {
+		stored.WithoutHost = false
+		inc.writeHistory(text, stored)
+	}
 }
 
 // abandonJoin starts over if this server was joining a cluster whose members have since gone to another one.
@@ -253,13 +257,19 @@ func (inc *incarnation) recordConflicts(text string, stored storedHistory, confl
 		}
 	}
 	same := func(a, b lineage.Record) bool { return a.ID == b.ID && a.Data == b.Data }
-	if slices.EqualFunc(records, stored.Rivals, same) || !h.writing.CompareAndSwap(false, true) {
-		return
+	if !slices.EqualFunc(records, stored.Rivals, same) {
+		stored.Rivals = records
+		inc.writeHistory(text, stored)
 	}
-	stored.Rivals = records
-	inc.s.Do(replaceHistory(text, stored), func(Result, *node.Failure) {
-		time.AfterFunc(time.Second, func() { h.writing.Store(false) }) // a busy rival changes constantly
-	})
+}
+
+// writeHistory replaces the value old of historyKey, unless it has just done so. It does not block.
+func (inc *incarnation) writeHistory(old string, stored storedHistory) {
+	if h := &inc.histories; h.writing.CompareAndSwap(false, true) {
+		inc.s.Do(replaceHistory(old, stored), func(Result, *node.Failure) {
+			time.AfterFunc(time.Second, func() { h.writing.Store(false) }) // a busy rival changes constantly
+		})
+	}
 }
 
 func replaceHistory(old string, h storedHistory) kv.Command {

@@ -38,6 +38,51 @@ func TestOnlyWritesOnBothSidesConflict(t *testing.T) {
 	}
 }
 
+func TestEqualWritesOnBothSidesConflict(t *testing.T) {
+	t.Parallel()
+	for _, quorum := range quorums {
+		withDeviceRoom(t, quorum, 2, func(t *testing.T, p *deviceRoom) {
+			p.meetOnce()
+			for _, d := range p.devices {
+				d.continueAlone()
+				if _, err := d.servers()[0].doSync(put("stock", "4")); err != nil {
+					t.Fatal(err)
+				}
+				d.close()
+			}
+			if got := p.reunite(); got != 2 {
+				t.Errorf("%s: %d histories, want 2", quorum, got)
+			}
+		})
+	}
+}
+
+func TestGuestIsWithoutHostUntilTheyMeet(t *testing.T) {
+	t.Parallel()
+	for i := range 2 * len(quorums) {
+		withDeviceRoom(t, quorums[i/2], 2, func(t *testing.T, p *deviceRoom) {
+			host, guest, writer := p.devices[0], p.devices[1], p.devices[i%2]
+			check := func(d *device, when string, want bool) {
+				if time.Sleep(departureGap); d.state().WithoutHost != want {
+					t.Errorf("%s, writer %v, %s: want %v on device %v", p.quorum, writer.id, when, want, d.id)
+				}
+			}
+			p.meetOnce()
+			for _, d := range []*device{host, guest, guest} {
+				if d.continueAlone(); d == writer {
+					d.write()
+				}
+				check(d, "alone", d == guest)
+				d.close()
+			}
+			p.reunite()
+			check(guest, "after they have met", false)
+			host.leave()
+			check(guest, "after the host has left", false)
+		})
+	}
+}
+
 // withConflict runs a test in a room whose host and guest are connected, and each have a write of their own.
 func withConflict(t *testing.T, test func(t *testing.T, p *deviceRoom, host, guest *device)) {
 	withDeviceRoom(t, view.QuorumHost, 2, func(t *testing.T, p *deviceRoom) {

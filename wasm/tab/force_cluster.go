@@ -2,6 +2,7 @@ package tab
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"tabraft/raft"
@@ -57,6 +58,17 @@ func (inc *incarnation) wasForced(r rival) bool {
 		len(r.Ancestry)+len(decodeHistory(text, cluster).Ancestry) > 0)
 }
 
+// isWithoutHost reports whether a guest has forced this cluster, and the room's creator has not joined it since. Older
+// versions neither set nor clear storedHistory.WithoutHost, so the quorum's actingMark decides where it can.
+func (inc *incarnation) isWithoutHost(cluster uint64) bool {
+	rule, stored := inc.quorumRule()
+	if inc.s.createdRoom() || rule.Quorum != view.QuorumFixed && !strings.HasSuffix(stored, actingMark) {
+		return false
+	}
+	text, _ := inc.machine.Get(historyKey)
+	return rule.Quorum == view.QuorumHost || decodeHistory(text, cluster).WithoutHost
+}
+
 // isStuck reports whether this server's cluster needs a person to continue.
 func (s *Server) isStuck() bool {
 	state := s.State()
@@ -86,7 +98,7 @@ func (inc *incarnation) forceNewCluster(from raft.ID, discard []lineage.Record) 
 	for _, r := range discard {
 		after = max(after, r.ID)
 	}
-	inc.s.endAndForce(inc.number, ForceRequest{From: from, After: after, Discard: discard})
+	inc.s.endAndForce(inc.number, ForceRequest{From: from, After: after, Discard: discard, ByGuest: inc.s.cfg.Guest})
 }
 
 // greetDiverged sends a digest to members whose committed entries diverge from this server's, since they may not have

@@ -26,6 +26,8 @@ type storedHistory struct {
 	lineage.Record
 	// Rivals are the histories with which this one is in conflict, as they were last seen.
 	Rivals []lineage.Record `json:"rivals,omitempty"`
+	// WithoutHost is set from when a guest forces the cluster until the room's creator joins it.
+	WithoutHost bool `json:"withoutHost,omitempty"`
 }
 
 // decodeHistory reads the value of historyKey. A cluster that an older version has forced inherits the value of its

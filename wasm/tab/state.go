@@ -37,6 +37,7 @@ func (s *Server) facts() view.Facts {
 	}
 	f.Node = inc.node.Status()
 	f.Run = inc.facts(f.Node.Configuration.Members())
+	f.Run.WithoutHost = inc.isWithoutHost(f.Node.Cluster)
 	if f.Node.Leader == raft.None {
 		f.Run.Newer = inc.newerConfiguration(f.Node)
 	}

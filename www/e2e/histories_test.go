@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,27 +20,69 @@ func press(t *testing.T, tb *tab, label string) {
 		.some((b) => b.textContent === %q && !b.disabled && b.checkVisibility() && (b.click(), true))`, label))
 }
 
-func TestRoomsGuideInReact(t *testing.T) {
-	tier.Browser(t)
-	if !strings.Contains(doctest.Read(t, "www/docs/build/react.md"), doctest.Blocks(t)[0]) {
-		t.Error("the recipe in rooms.md differs from the one that TestReactGuide runs")
-	}
-}
-
-// The test runs the guide's files, and follows its table.
-func TestReactGuide(t *testing.T) {
-	tier.Browser(t)
-	t.Parallel()
-	signaling, p := startServer(t), newProject(t, archive(t))
-	for i, name := range []string{"index.html", "Room.jsx", "main.jsx"} {
-		p.write(name, strings.ReplaceAll(doctest.Blocks(t)[i], "http://localhost:8080/", signaling.url))
-	}
-	page := p.develop("vite")
+// reactApp serves the React guide's files, with the running test's last code block as main.jsx. It returns the page's
+// address, and the results in the given guide's table. The page's cluster is window.tabraft.
+func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
+	signaling, p, own := startServer(t), newProject(t, archive(t)), doctest.Blocks(t)
+	shared := slices.DeleteFunc(doctest.All(t), func(b doctest.Block) bool { return b.Test != "TestReactGuide" })
+	p.write("index.html", shared[0].Code)
+	p.write("Room.jsx", strings.ReplaceAll(shared[1].Code, "http://localhost:8080/", signaling.url))
+	p.write("main.jsx", strings.Replace(own[len(own)-1], "</Room>", "<Probe /></Room>", 1)+`
+		import { deleteRoom } from "tabraft"
+		function Probe() { Object.assign(window, { deleteRoom, tabraft: useRoom().cluster }) }`)
+	page = p.develop("vite")
 	signaling.stop()
 	signaling.flags = []string{"-origin", strings.TrimSuffix(page, "/")}
 	signaling.start()
-	rows := regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
-		FindAllStringSubmatch(doctest.Read(t, "www/docs/build/react.md"), -1)
+	return page, regexp.MustCompile("(?m)\\. \\| `(.*)` \\|$").
+		FindAllStringSubmatch(doctest.Read(t, "www/docs/build/"+guide), -1)
+}
+
+// The test runs the guide's files, and follows its table. Then it opens addresses without an invitation.
+func TestReactGuide(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	page, rows := reactApp(t, "react.md")
+	sees := func(tb *tab, text string) *tab { t.Helper(); waitText(t, tb, "main", text, loadTimeout); return tb }
+	const alone = "Matches: 11. Players: 1."
+	host := sees(startBrowser(t, browserOptions{}).open(page), alone)
+	link := host.state().Room.Link
+	first := sees(startBrowser(t, browserOptions{}).open(link), "Players: 2.")
+	second := startBrowser(t, browserOptions{}).open(link)
+	sees(first, rows[0][1])
+	press(t, host, "Take 3")
+	sees(first, rows[1][1])
+	waitQuorum(t, 3, host, first, second)
+	host.close()
+	sees(first, rows[2][1])
+	press(t, first, "Take 3")
+	press(t, second, "Take 3")
+	press(t, sees(first, "Matches: 2."), "Take 2")
+	sees(first, rows[3][1])
+
+	about := sees(first.browser.open(page+"about"), rows[3][1])
+	press(t, about, "New room")
+	sees(about, alone).eval("history.back()", nil)
+	sees(about, rows[3][1])
+
+	// Neither a guest nor the room's creator reopens a room from which it was removed.
+	for _, removed := range []*tab{sees(host.browser.open(page), "You lose."), second} {
+		first.eval(fmt.Sprintf("window.unwanted = %q", removed.state().ID), nil)
+		waitTrue(t, first, "the removal", gatherTimeout, `tabraft.remove(unwanted).catch(() => {})
+			.then(() => tabraft.state().members.every(({ id }) => id !== unwanted))`)
+		sees(removed, "This device was removed from the room.")
+		sees(removed.browser.open(page), alone).close()
+	}
+	about.close()
+	first.eval("tabraft.leave()", nil)
+	waitTrue(t, first, "the deletion", gatherTimeout, "deleteRoom(location.href).then(() => true, () => false)")
+	sees(first.browser.open(page), alone)
+}
+
+func TestRecoveryGuideInReact(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	page, rows := reactApp(t, "recovery.md")
 	sees := func(tb *tab, text string) { t.Helper(); waitText(t, tb, "main", text, loadTimeout) }
 	add := func(tb *tab, item string) {
 		t.Helper()
@@ -60,10 +103,6 @@ func TestReactGuide(t *testing.T) {
 	guest.eval(fmt.Sprintf("location.href = %q", link), nil)
 	sees(guest, rows[0][1])
 	guest.eval(`location.hash = "rules"`, nil)
-	press(t, host, "New room")
-	sees(host, "List: empty")
-	host.eval("history.back()", nil)
-	sees(host, "List: Monday")
 
 	host.close()
 	guest.reload()
@@ -72,15 +111,17 @@ func TestReactGuide(t *testing.T) {
 	press(t, guest, "Continue")
 	add(guest, "Tuesday")
 	sees(guest, rows[3][1])
+	guest.reload()
+	sees(guest, "This room was continued without its host")
 	guest.close()
 	host = home.open(link)
 	add(host, "Friday")
 	guest = away.open(link)
 	sees(guest, rows[4][1])
-	sees(host, "The other version: Monday, Tuesday")
+	sees(host, "Another list: Monday, Tuesday")
 	add(host, "Saturday")
 	sees(guest, rows[4][1]+", Saturday")
-	press(t, guest, "Use the other")
+	press(t, guest, "Use that one")
 	sees(guest, rows[5][1])
 	guest.reload()
 	sees(guest, rows[5][1])
@@ -122,21 +163,38 @@ func TestGuestThatOnlyLookedJoinsTheHost(t *testing.T) {
 	waitTrue(t, host, "no change", spreadTimeout, "list.status.replaced === null && list.status.conflicts.length === 0")
 }
 
-// A phone freezes the host's tab before the next one opens, so the vote had nowhere to go.
-func TestFrozenTabReleasesItsVote(t *testing.T) {
+// A phone freezes the only tab before the next one opens, so the vote had nowhere to go.
+func TestFrozenTabBlocksNobody(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
-	page, home, c := appWith(t, ""), startBrowser(t, browserOptions{}), newCluster[*tab](t)
-	first := home.open(page)
-	waitQuorum(t, 1, first)
-	c.put(first, "before", "yes")
-	first.lifecycle("frozen")
-	second := home.open(page)
-	waitQuorum(t, 1, second)
-	c.put(second, "frozen", "yes")
-	first.lifecycle("active")
-	waitQuorum(t, 1, first, second)
-	c.waitAcked(first, second)
+	home := startBrowser(t, browserOptions{})
+	for _, quorum := range []string{"fixed", "dynamic", "host"} {
+		page := pageWith(t, func() string {
+			return fmt.Sprintf(`import { join } from "tabraft"
+				const cluster = await join({ quorum: %q })
+				cluster.watch("", (all) => { window.stored = Object.keys(all).join() })
+				cluster.lead("sync", () => { window.hasLed = true })`, quorum)
+		})
+		c, first := newCluster[*tab](t), home.open(page)
+		waitTrue(t, first, "the lead", gatherTimeout, "window.hasLed === true")
+		c.put(first, "before", "yes")
+		first.eval(`Promise.all(["lost", "seat"].map((key) => tabraft.putWhileOpen(key, "taken")))`, nil)
+		wantRejection(t, first, `tabraft.cas("seat", null, "again")`, "mismatch")
+		first.eval(`document.addEventListener("resume",
+			() => { window.thawed = Promise.all([tabraft.entries(), tabraft.get("before")]) })`, nil)
+		first.lifecycle("frozen")
+		second := home.open(page)
+		waitTrue(t, second, "the lead", gatherTimeout, `window.hasLed === true && stored === "before"`)
+		c.put(second, "lost", "taken")
+		first.lifecycle("active")
+		waitTrue(t, first, "its own write", gatherTimeout,
+			`thawed.then(([{ before }]) => before === "yes", ({ code }) => code === "no-leader")`)
+		waitTrue(t, first, "the restored seat", gatherTimeout, `stored === "before,lost,seat"`)
+		c.waitAcked(first, second)
+		first.close()
+		waitTrue(t, second, "only the durable keys", gatherTimeout, `stored === "before,lost"`)
+		second.close()
+	}
 }
 
 func TestFirstPageOffersBothVersions(t *testing.T) {

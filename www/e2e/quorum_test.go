@@ -44,8 +44,7 @@ func TestRoomsGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	page := appWith(t, `document.body.innerHTML = '<p id="notice"></p>' +
-			'<button id="continueButton" hidden>Continue</button><button id="newGameButton">New game</button>' +
-			'<button id="mergeButton">Merge</button>'
+			'<button id="continueButton" hidden>Continue</button><button id="newGameButton">New game</button>'
 		`+strings.Join(doctest.Blocks(t), ""))
 	home, c := startBrowser(t, browserOptions{}), newCluster[*tab](t)
 	host := home.open(page)
@@ -81,18 +80,19 @@ func TestRoomsGuide(t *testing.T) {
 	c.put(guest, "found", "anew")
 	c.waitAcked(guest)
 
-	// The host works alone too. The guest then merges the two histories.
+	// The host works alone too. Both sides then run the merge.
 	guest.close()
 	host = home.open(link)
 	waitQuorum(t, 1, host)
 	c.put(host, "alone", "too")
 	host.eval(`tabraft.putWhileOpen("online", "host")`, nil)
+	waitTrue(t, host, "no ephemeral key in read()", gatherTimeout,
+		`tabraft.read(tabraft.state().cluster).then((all) => !("online" in all))`)
 	guest = away.open(link)
-	waitTrue(t, guest, "the conflict", gatherTimeout, "window.tabraft?.state().conflicts[0]?.online === true")
-	waitTrue(t, guest, "no ephemeral key in the other history", gatherTimeout,
-		`tabraft.read(tabraft.state().conflicts[0].id).then((all) => !("online" in all))`)
-	guest.eval("mergeButton.onclick()", nil)
-	waitTrue(t, host, "the archive", gatherTimeout, `tabraft.state().kept[0]?.why === "discarded"`)
+	for _, tb := range []*tab{host, guest} {
+		waitTrue(t, tb, "the merged history", gatherTimeout, `tabraft.entries().then((all) =>
+			"found" in all && "alone" in all && "online" in all && tabraft.state().conflicts.length === 0)`)
+	}
 	waitQuorum(t, 1, host, guest)
 	c.waitAcked(host, guest)
 

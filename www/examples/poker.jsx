@@ -26,12 +26,12 @@ export function App() {
 }
 
 export function Table() {
-  const [{ votes, isShown }, dispatch, error, { ready, waiting, reason, device, cluster }] = useMachine("poker", rules);
+  const [{ votes, isShown }, dispatch, error, { ready, stale, reason, device, cluster }] = useMachine("poker", rules);
   const send = (action) => () => dispatch(action).catch(({ message }) => alert(message));
   if (error || !ready) return <p role="status">{error?.message || reason || "Loading…"}</p>;
   return (
     <main>
-      <p role="status">{waiting ? reason || "Reconnecting…" : <a href={cluster.state().room.link}>Invitation</a>}</p>
+      <p role="status">{reason || (stale ? "Reconnecting…" : <a href={cluster.state().room.link}>Invitation</a>)}</p>
       <ul>
         {Object.entries(votes).map(([id, card], i) => (
           <li key={id}>

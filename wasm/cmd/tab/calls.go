@@ -190,7 +190,7 @@ var commands = map[string]kv.Command{
 }
 
 // controls are the calls that change the server or the cluster, other than key-value commands. Their answers are
-// accompanied by a state update.
+// accompanied by a state update. The manual lists those before remove() under scripting.
 var controls = map[string]call{
 	// crash(): Promise<void>
 	//
@@ -253,14 +253,6 @@ var controls = map[string]call{
 	"transfer": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return nil, s.Transfer(context.Background(), a.ID)
 	}},
-	// remove(id: string): Promise<void>
-	//
-	// Removes a server from the cluster.
-	"remove": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout*time.Duration(s.Teaching().Slow))
-		defer cancel()
-		return nil, s.Remove(ctx, a.ID)
-	}},
 	// snapshot(): Promise<{ index: number }>
 	//
 	// Takes a snapshot, and resolves when it is durable. `index` is its last included index.
@@ -269,6 +261,14 @@ var controls = map[string]call{
 		defer cancel()
 		index, err := s.Snapshot(ctx)
 		return map[string]uint64{"index": index}, err
+	}},
+	// remove(id: string): Promise<void>
+	//
+	// Removes a server from the cluster.
+	"remove": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout*time.Duration(s.Teaching().Slow))
+		defer cancel()
+		return nil, s.Remove(ctx, a.ID)
 	}},
 	// newLink(): Promise<void>
 	//
@@ -371,7 +371,7 @@ var controls = map[string]call{
 	}},
 
 	// The page makes these calls when its visibility changes, when its own server gets another ID, and when the
-	// network comes back or the page resumes.
+	// network comes back.
 	"hidden": {local: func(p *page, a arguments) { p.setHidden(a.On) }},
 	"host": {do: func(s *tab.Server, a arguments) (any, error) {
 		s.SetHost(a.ID)

@@ -4,15 +4,22 @@ package main
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // tables_test.go: writes the tables of the manual.
 
+// callTable omits the overloads that differ from an earlier one only in their types.
 func callTable(calls []row, types string) string {
-	return table("call | what it does", calls, func(c row) string {
-		return "`" + c.name + "(" + strings.Join(parameters(c.is, types), ", ") + ")`"
-	})
+	form := func(c row) string { return "`" + c.name + "(" + strings.Join(parameters(c.is, types), ", ") + ")`" }
+	var distinct []row
+	for _, c := range calls {
+		if !slices.ContainsFunc(distinct, func(d row) bool { return form(d) == form(c) }) {
+			distinct = append(distinct, c)
+		}
+	}
+	return table("call | what it does", distinct, form)
 }
 
 func eventTable(events []row, types string) string {

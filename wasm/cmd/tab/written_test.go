@@ -35,10 +35,17 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		list := `const frequent = ["` + strings.Join(slices.Sorted(maps.Keys(frequent)), `", "`) + `"]`
 		return regexp.MustCompile(`const frequent = \[[^]]*]`).ReplaceAllString(text, list)
 	})
+	// The calls before remove() are for experiments.
+	faults := slices.IndexFunc(changing, func(r row) bool { return r.name == "remove" })
+	rewrite(t, "../../../www/docs/reference/scripting.md", func(text string) string {
+		return between(t, text, "<!-- faults: go generate ./wasm/cmd/tab -->\n\n", "\n",
+			callTable(changing[:faults], types))
+	})
 	rewrite(t, "../../../www/docs/reference/javascript.md", func(text string) string {
 		for name, table := range map[string]string{
-			"commands": callTable(commands, types), "looking": callTable(looking, types), "changing": callTable(changing, types),
-			"events": eventTable(events, types), "codes": table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
+			"commands": callTable(commands, types), "looking": callTable(looking, types),
+			"changing": callTable(changing[faults:], types),
+			"events":   eventTable(events, types), "codes": table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
 			"problems": table("problem | what it means, and what to do", code.constants("../../tab/view/problems.go"), nameOf),
 		} {
 			text = between(t, text, "<!-- "+name+": go generate ./wasm/cmd/tab -->\n\n", "\n", table)

@@ -72,8 +72,9 @@ type Run struct {
 	Election *Election
 	Voting   Voting
 	// Newer is the configuration of a connected server with a more up-to-date log, while no leader is known.
-	Newer     *raft.Configuration
-	Conflicts []Conflict
+	Newer       *raft.Configuration
+	Conflicts   []Conflict
+	WithoutHost bool
 	// LocalNetworkDenied is set if the browser forbids this page to connect to private addresses.
 	LocalNetworkDenied bool
 }
@@ -120,7 +121,7 @@ func (f *Facts) State() State {
 		return s
 	}
 	s.Signaling = f.Run.Mesh.Signaling
-	s.Voting = f.Run.Voting
+	s.Voting, s.WithoutHost = f.Run.Voting, f.Run.WithoutHost
 	s.Transfer, s.Votes = st.Transferring, votes(st)
 	s.Conflicts = append(s.Conflicts, f.Run.Conflicts...)
 	f = f.withNewestVoters()

@@ -74,6 +74,8 @@ type State struct {
 	Gone []raft.ID `json:"gone"`
 	// The other histories of this room that have writes which this one lacks. They stay until choose().
 	Conflicts []Conflict `json:"conflicts"`
+	// True from a guest's found() until the browser that created the room shares this history.
+	WithoutHost bool `json:"withoutHost,omitempty"`
 	// The servers archived in this browser, newest first.
 	Kept []Kept `json:"kept"`
 	// When this server was last started before the current start, in milliseconds since 1970; 0 for a new server.

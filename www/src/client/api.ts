@@ -211,6 +211,8 @@ export interface State extends Standing {
   gone: string[];
   /** The other histories of this room that have writes which this one lacks. They stay until choose(). */
   conflicts: Conflict[];
+  /** True from a guest's found() until the browser that created the room shares this history. */
+  withoutHost?: boolean;
   /** The servers archived in this browser, newest first. */
   kept: Kept[];
   /** When this server was last started before the current start, in milliseconds since 1970; 0 for a new server. */
@@ -346,11 +348,11 @@ export interface MachineStatus {
   conflicts: State["conflicts"];
   /** null until another history replaces the one that this page showed. Then it is the previous one's archive. */
   replaced: Kept | null;
-  /** Explains a wait, a conflict or a discarded history to a person. It is empty during a short wait. */
+  /** A sentence for the application's users if something is wrong. It is empty in passing states, such as elections. */
   reason: string;
   /** This page's state().device. */
   device: string;
-  /** The devices that have the machine open, sorted. */
+  /** The devices that have the machine open, sorted. While `stale`, it can include devices that have left. */
   present: readonly string[];
 }
 
@@ -564,10 +566,10 @@ export interface Tabraft {
   campaign(...ids: string[]): Promise<void>;
   /** Transfers leadership to a voter, and resolves when that server leads. Any tab may call it. */
   transfer(id: string): Promise<void>;
-  /** Removes a server from the cluster. */
-  remove(id: string): Promise<void>;
   /** Takes a snapshot, and resolves when it is durable. `index` is its last included index. */
   snapshot(): Promise<{ index: number }>;
+  /** Removes a server from the cluster. */
+  remove(id: string): Promise<void>;
   /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;
   /** Continues without the missing voters, by forcing a new cluster from the most up-to-date log among the connected
@@ -659,6 +661,8 @@ export interface Page {
   host?: string;
   /** The tab's sessionStorage values, as set by earlier servers. */
   memory: Record<string, string>;
+  /** The page's ephemeral keys, as reported by earlier servers. */
+  ephemeral?: Record<string, object>;
 }
 
 declare global {

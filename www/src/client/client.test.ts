@@ -233,43 +233,36 @@ test("putWhileOpen() stops retrying after another write to the key, or a permane
   await refused;
 });
 
-test("a new server restores the ephemeral keys, even if it joins the cluster late", async (t) => {
-  const { client, batches, answer, second, updates } = setUpWithTimers(t);
-  const here = client.putWhileOpen("here", "yes");
-  await answer({ index: 1, term: 1 });
-  await here;
-  client.open((batch) => {
-    batches.push(JSON.parse(batch));
-  });
-  await answer({ code: "no-leader", message: "not let in yet" });
+test("putWhileOpen() stays uncertain although its retry was not executed", async (t) => {
+  const { client, answer, second } = setUpWithTimers(t);
+  const ended = assert.rejects(client.putWhileOpen("here", "yes"), { code: "uncertain" });
+  await answer({ code: "uncertain", message: "no answer" });
   await second();
-  await answer({ code: "mismatch", message: "the former server's key has not ended yet" });
-  await answer({ index: 5, term: 1 });
-  await second();
-  assert.deepEqual(
-    updates().map(({ checks }) => checks),
-    [undefined, { here: null }, { here: null }, { here: "yes" }],
-  );
+  client.end("this page has left", "");
+  await ended;
 });
 
-test("cas() with whileOpen makes the key ephemeral only if it succeeds", async (t) => {
-  const { client, batches, answer, updates } = setUpWithTimers(t);
-  const take = () => client.cas("seat/1", null, "mia", { whileOpen: true });
-  const refused = assert.rejects(take(), { code: "mismatch" });
-  await answer({ code: "mismatch", message: "the value is “tom”" });
-  await refused;
-  client.open((batch) => {
-    batches.push(JSON.parse(batch));
-  });
-  const seat = take();
+test("cas() with whileOpen is one conditional write of an ephemeral key", async (t) => {
+  const { client, answer, updates } = setUpWithTimers(t);
+  const seat = client.cas("seat/1", null, "mia", { whileOpen: true });
   await answer({ index: 3, term: 1 });
   assert.deepEqual(await seat, { value: "mia", index: 3, term: 1 });
-  client.open((batch) => {
-    batches.push(JSON.parse(batch));
-  });
-  await answer({ index: 9, term: 1 });
-  const update = { checks: { "seat/1": null }, writes: { "seat/1": "mia" }, whileOpen: true };
-  assert.deepEqual(updates(), [update, update, update]);
+  assert.deepEqual(updates(), [{ checks: { "seat/1": null }, writes: { "seat/1": "mia" }, whileOpen: true }]);
+});
+
+test("a resumed page reads its copy only after its new server has caught up, or has failed to", async (t) => {
+  const { client, batches, answer, second } = setUpWithTimers(t);
+  const names = () => batches.flat().filter((_, i) => i % 5 === 1);
+  client.watch("", () => {});
+  for (const result of [{ index: 7 }, { code: "no-leader" }]) {
+    batches.length = 0;
+    client.open((batch) => void batches.push(JSON.parse(batch)), true);
+    client.entries().catch(() => {});
+    await second();
+    assert.deepEqual(names(), ["get"]);
+    await answer(result);
+    assert.deepEqual(names(), ["get", "watch", "entries"]);
+  }
 });
 
 test("lock() passes its timeout to the server", async (t) => {

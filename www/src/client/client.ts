@@ -5,7 +5,6 @@
 // results of one iteration of the server's loop.
 
 import type { Definition, Events, Failure, Held, Kept, LogEntry, Machine, Result, State, Tabraft } from "./api";
-import { EphemeralKeys } from "./ephemeral";
 import { Requests } from "./requests";
 import { deleteMachine } from "./machine/delete";
 import { machine, type Host } from "./machine/machine";
@@ -57,6 +56,8 @@ async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
 /** The public Events, plus those used only between server and page. */
 interface InternalEvents extends Events {
   remember: { key: string; value: string };
+  /** A change of Page.ephemeral. `held` is null if the page no longer has the key. */
+  ephemeral: { key: string; held: object | null };
   /** This server cannot continue, so the page should start a new one. */
   again: null;
   /** The page should run these extra servers: see extras.ts. */
@@ -88,8 +89,11 @@ export class Client implements Tabraft {
   #listeners = new Map<string, Set<(data: never) => void>>();
   /** The parts received so far of multi-part answers. */
   #parts = new Map<number, object>();
-  #watches = new Watches((name, args) => this.#callAndForget(name, args));
-  #ephemeral = new EphemeralKeys((writes) => this.#update(writes));
+  /** Local reads of a resumed page wait for this, because its new server may lack writes that the page has seen. */
+  #catchingUp: Promise<unknown> | undefined;
+  #watches = new Watches((name, args) => void this.#readLocally(name, args).catch(() => {}));
+  /** The unfinished putWhileOpen() of each key. A later write of the key ends its retries, which would overtake it. */
+  #retrying = new Map<string, Update>();
   #server: Server = {
     get: (key) => this.get(key),
     call: (name, args) => this.#call(name, args),
@@ -135,13 +139,13 @@ export class Client implements Tabraft {
   }
 
   /** Connects to a new server. `post` sends a batch of calls to that server. */
-  open(post: (calls: string) => void): void {
+  open(post: (calls: string) => void, isResumed = false): void {
     this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
     for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#callAndForget("listen", { kind, on: true });
+    this.#catchingUp = isResumed ? this.get("any key").catch(() => {}) : undefined;
     this.#watches.reopen();
     this.#emit("replaced", null);
-    this.#ephemeral.restore();
   }
 
   /** Handles a message from the server. The state is applied first, since answers and events refer to it. */
@@ -202,7 +206,7 @@ export class Client implements Tabraft {
     return isHere ? this.#logTail.slice(from - first.index) : this.log(from, to);
   }
   entries() {
-    return this.#call("entries") as ReturnType<Tabraft["entries"]>;
+    return this.#readLocally("entries") as ReturnType<Tabraft["entries"]>;
   }
   first() {
     return this.#call("first") as Promise<Preview>;
@@ -216,7 +220,9 @@ export class Client implements Tabraft {
   }
   async cas(key: unknown, old: unknown, value: unknown, { whileOpen = false } = {}): Promise<Result> {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
-    return this.#ephemeral.cas(toText(key), old == null ? null : toText(old), toText(value));
+    const [name, text] = [toText(key), toText(value)],
+      checks = { [name]: old == null ? null : toText(old) };
+    return { ...(await this.#update({ checks, writes: { [name]: text }, whileOpen: true })), value: text };
   }
   delete(key: unknown) {
     return this.#command("delete", key);
@@ -234,7 +240,15 @@ export class Client implements Tabraft {
     return lead(this.#server, toText(name), fn);
   }
   async putWhileOpen(key: unknown, value: unknown): Promise<Result> {
-    return this.#ephemeral.put(toText(key), toText(value), () => this.#stopReason === undefined);
+    const [name, text] = [toText(key), toText(value)],
+      write = { writes: { [name]: text }, whileOpen: true };
+    const isWanted = () => this.#retrying.get(name) === write && this.#stopReason === undefined;
+    this.#retrying.set(name, write);
+    try {
+      return { ...(await retry(() => this.#update(write), isWanted)), value: text };
+    } finally {
+      if (isWanted()) this.#retrying.delete(name);
+    }
   }
 
   async crash() {
@@ -335,6 +349,11 @@ export class Client implements Tabraft {
     this.#flush();
   }
 
+  async #readLocally(name: string, args?: object): Promise<unknown> {
+    if (this.#catchingUp) await this.#catchingUp;
+    return this.#call(name, args);
+  }
+
   /** Makes a call and ignores its answer. */
   #callAndForget(name: string, args?: object): void {
     this.#call(name, args).catch(() => {});
@@ -346,14 +365,14 @@ export class Client implements Tabraft {
 
   /** Sends a key-value command. The answer contains the value that the command found under the key. */
   async #command(name: string, key: unknown, value = "", old: unknown = ""): Promise<Result> {
-    if (name !== "get") this.#ephemeral.forget(toText(key));
+    if (name !== "get") this.#retrying.delete(toText(key));
     const { value: found = null, index = 0, term = 0 } = await this.#send(name, toText(key), value, toText(old));
     return { value: found, index, term };
   }
 
   /** Sends a multi-key transaction. */
   async #update(all: Update): Promise<{ index: number; term: number }> {
-    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#ephemeral.forget(key);
+    if (!all.whileOpen) for (const key of Object.keys(all.writes)) this.#retrying.delete(key);
     const { index = 0, term = 0 } = await this.#send("update", JSON.stringify(all), "", "");
     return { index, term };
   }

@@ -3,6 +3,7 @@
 
 import type { Failure, Options, State, Tabraft } from "./api";
 import { afterLeaving, newRoom, shareCluster } from "./join";
+import { forgetRoom, setLastRoom } from "./last-room";
 import { loadProgram, scriptOf } from "./program";
 import { Server } from "./server";
 import { failure } from "./store";
@@ -72,6 +73,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
     );
     const runs = waitUntilRunning(cluster, loading);
     await Promise.race([loading, runs]); // a load error is more informative than the server's
+    if (fragment === newRoom) setLastRoom(storage, (await runs).state().room);
     return runs;
   });
 }
@@ -103,6 +105,7 @@ export async function deleteRoom(link: string, options: Options = {}): Promise<v
     );
   });
   if (failed) throw failure(failed.code, failed.message);
+  forgetRoom(page.storage, new URLSearchParams(page.fragment).get("room"));
 }
 
 const needsPage =

@@ -93,6 +93,33 @@ test("a page restored from the back/forward cache restarts its server in the sam
   page.dispatchEvent(new Event("pagehide"));
 });
 
+test("a frozen page releases its server, and passes its ephemeral keys to the next one", () => {
+  setUp();
+  const held = { value: "Mia" },
+    changes = [
+      { key: "a", held },
+      { key: "b", held },
+      { key: "a", held: null },
+    ];
+  const [own] = IdleWorker.all;
+  own!.tell({ events: changes.map((data) => ({ kind: "ephemeral", data })) });
+  document.dispatchEvent(new Event("freeze"));
+  assert.equal(own!.ended, true);
+  document.dispatchEvent(new Event("resume"));
+  assert.deepEqual(IdleWorker.all[1]!.page.ephemeral, { b: held });
+  page.dispatchEvent(new Event("pagehide"));
+});
+
+for (const problem of ["crashed", "removed"]) {
+  test(`a thaw does not restart a server that was ${problem}`, () => {
+    setUp();
+    IdleWorker.all[0]!.tell({ state: { role: "stopped", problem, waiting: { helps: false }, members: [] } });
+    for (const event of ["freeze", "resume"]) document.dispatchEvent(new Event(event));
+    assert.equal(IdleWorker.all.length, 1);
+    page.dispatchEvent(new Event("pagehide"));
+  });
+}
+
 for (const [how, write] of Object.entries({
   put: (server: Tabraft) => server.put("k", "v"),
   "cas of a key that is not there": (server: Tabraft) => server.cas("k", null, "v"),

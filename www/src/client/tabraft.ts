@@ -5,6 +5,7 @@ import type { Page, State } from "./api";
 import { Client } from "./client";
 import { Extras } from "./extras";
 import { rememberedInTab, rememberInTab } from "./web-storage";
+import { isRemoved } from "./status";
 import { Server, type ServerFiles } from "./server";
 
 /**
@@ -19,6 +20,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   let stop = (): void => {};
   let server: Server<string>;
   const extras = new Extras(parts);
+  const ephemeral = new Map<string, object>();
   const client = new Client(() => {
     stop();
     extras.notify("leave");
@@ -30,10 +32,9 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   const listeners: [EventTarget, string, () => void][] = [
     [document, "visibilitychange", () => notify("hidden", { on: document.hidden })],
     [window, "online", () => notify("retry")],
-    [document, "resume", () => notify("retry")], // the page was frozen
     [window, "pagehide", () => closeUntil(window, "pageshow")], // the back/forward cache may restore the page
-    // A frozen page would keep its device's only vote locked, so that no other tab could take it over.
-    [document, "freeze", () => hasDevicesVote(client.state()) && closeUntil(document, "resume")],
+    // A frozen page would keep its servers locked, so that no other tab could take them over.
+    [document, "freeze", () => staysStopped(client.state()) || closeUntil(document, "resume")],
   ];
 
   /** Closes the page's servers before it stops running, and starts again at the given event. */
@@ -45,7 +46,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     while (performance.now() < until); // the servers keep running in their Workers
     stop();
     extras.stop();
-    target.addEventListener(event, begin, { once: true });
+    target.addEventListener(event, begin, { once: true, capture: true }); // before the application makes calls
   }
 
   /** Returns the configuration for the next server. */
@@ -55,10 +56,10 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     return { ...page, hidden: document.hidden, memory: rememberedInTab() };
   }
 
-  function begin(): void {
+  function begin(resumed?: Event): void {
     server = new Server<string>(
       parts,
-      now(),
+      { ...now(), ephemeral: Object.fromEntries(ephemeral) },
       (batch) => client.receive(batch),
       (details) => {
         stop();
@@ -74,10 +75,11 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
       for (const [target, event, fn] of listeners) target.removeEventListener(event, fn);
     };
     for (const [target, event, fn] of listeners) target.addEventListener(event, fn);
-    client.open((calls) => server.post(calls));
+    client.open((calls) => server.post(calls), resumed !== undefined);
   }
 
   client.on("remember", ({ key, value }) => rememberInTab(key, value));
+  client.on("ephemeral", ({ key, held }) => (held ? ephemeral.set(key, held) : ephemeral.delete(key)));
   client.on("stored", persistStorage);
   client.on("extras", (ids) => extras.run(ids, { ...now(), host: client.state().id }));
   client.on("no extras", () => extras.stop());
@@ -91,9 +93,9 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   return client;
 }
 
-/** Reports whether one of this page's servers votes in a room whose quorum is not fixed. */
-function hasDevicesVote(state?: State): boolean {
-  return !!state?.voting.host && state.members.some(({ voter, self, host }) => voter && (self || host === state.id));
+/** Reports whether somebody has stopped the server on purpose, which a thaw must not undo. */
+function staysStopped(state?: State): boolean {
+  return state !== undefined && (state.problem === "crashed" || isRemoved(state));
 }
 
 /** Reports whether one of this page's servers is the leader. */

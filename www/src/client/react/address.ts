@@ -26,6 +26,11 @@ export class Address {
   #known = [this.#wanted];
   #changed = () => {};
 
+  /** `fallback` returns the room to join if the address has no invitation. */
+  constructor(fallback: () => string) {
+    if (typeof location !== "undefined") this.#wanted ||= fallback();
+  }
+
   readonly wanted = (): string => this.#wanted;
 
   readonly subscribe = (changed: () => void): (() => void) => {

@@ -6,7 +6,8 @@
 import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from "react";
 import type { ReactElement, ReactNode } from "react";
 import { join, type Definition, type MachineStatus, type Options, type Tabraft } from "tabraft";
-import { roomStatus } from "../status";
+import { forgetRoom, lastRoom, setLastRoom } from "../last-room";
+import { isRemoved, roomStatus } from "../status";
 import { failure } from "../store";
 import { Address, addressOf } from "./address";
 import { nothing, useView } from "./resources";
@@ -42,8 +43,12 @@ export function RoomProvider(props: {
   cluster?: Tabraft | undefined;
   children?: ReactNode;
 }): ReactElement {
-  const { cluster, invitation } = props;
-  const address = useMemo(() => (invitation && !cluster ? new Address() : undefined), [invitation, cluster]);
+  const { cluster, invitation } = props,
+    { room, storage } = props.options ?? {};
+  const address = useMemo(
+    () => (invitation && !cluster ? new Address(() => (room === undefined ? lastRoom(storage) : "")) : undefined),
+    [invitation, cluster],
+  );
   const store = address ?? noAddress,
     wanted = useSyncExternalStore(store.subscribe, store.wanted, store.wanted);
   const options = { ...props.options, ...Object.fromEntries(new URLSearchParams(wanted)) };
@@ -51,7 +56,12 @@ export function RoomProvider(props: {
   const joined = useView(source).cluster; // the page stays in the room while its components come and go
   useEffect(() => {
     if (!address || !joined) return undefined;
-    const update = () => address.joined(wanted, joined.state().room.link);
+    const update = () => {
+      const state = joined.state();
+      address.joined(wanted, state.room.link);
+      if (isRemoved(state)) forgetRoom(storage, state.room.name, !state.room.guest);
+    };
+    setLastRoom(storage, joined.state().room);
     update();
     return joined.on("state", update); // a router changes the address without an event
   }, [address, wanted, joined]);

@@ -24,7 +24,7 @@ export const roomSource = (key: string, options: Options, given: Tabraft | undef
   open(show) {
     let ends: (() => void)[] = [],
       shown = { status: roomStatus(undefined), link: "" };
-    const stopped = (why: { message: string }) => ({ ...shown.status, ...stoppedStatus(why) });
+    const stopped = (why?: Error) => ({ ...shown.status, ...stoppedStatus(why) });
     const follow = (cluster: Tabraft) => {
       const replacements = new Replacements();
       const update = () => {
@@ -33,7 +33,7 @@ export const roomSource = (key: string, options: Options, given: Tabraft | undef
         const next = { status: roomStatus(state, replacements.last), link: state.room.link || shown.link };
         if (JSON.stringify(next) !== JSON.stringify(shown)) show({ cluster, ...(shown = next) });
       };
-      ends = [cluster.on("state", update), cluster.on("end", (why) => show({ status: stopped(why) }))];
+      ends = [cluster.on("state", update), cluster.on("end", () => show({ status: stopped() }))];
       update();
     };
     const leave = async (cluster: Tabraft) => {
