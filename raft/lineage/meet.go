@@ -3,19 +3,25 @@ package lineage
 // Meeting has the facts from which a server decides about another history.
 type Meeting struct {
 	Own, Other Record
-	// InRoom is set for two clusters of one room, which compare their writes. OwnServes and OtherServes say which of
-	// them have a leader. The remaining fields do not apply to rooms.
+	// InRoom is set for two clusters of one room, which compare their writes. OwnServes and OtherServes say which
+	// histories have a leader. The remaining fields do not apply to rooms.
 	InRoom, OwnServes, OtherServes bool
 
+	OtherVoters int
 	// HoldsPlace is set if a server of the other history has the id of one of this history's members, and answers at
 	// the address where this history dials that member. HoldsQuorum is set if such servers are a quorum of the voters.
 	HoldsPlace, HoldsQuorum bool
-	// Outlived is set if this history was in service when the other began, so that the other cannot be the answer to
-	// its failure, or if a person has chosen to keep it.
-	Outlived bool
+	// Kept is set if a person has chosen to keep this history despite the other.
+	Kept bool
 	// Usurps is set if this server has begun to serve alone, from an empty or copied directory, while the other history
 	// was running and dialing it as a voter. It would have waited, had it heard from the other in time.
 	Usurps bool
+}
+
+// Replaced reports whether a successor serves in a member's place. A drill stores the same record as a real restore,
+// but a machine that is left over from one has no leader, or is its only voter.
+func (m Meeting) Replaced() bool {
+	return m.Other.Succeeds(m.Own) && m.HoldsPlace && m.OtherServes && m.OtherVoters >= 2 && !m.Kept
 }
 
 // Verdict says what a server does about another history.
@@ -42,7 +48,7 @@ func Meet(m Meeting) Verdict {
 		return compareWrites(m)
 	case m.Own.Succeeds(m.Other):
 		return Prevail
-	case m.Other.Succeeds(m.Own) && m.HoldsPlace && !m.Outlived, m.HoldsQuorum, m.Usurps:
+	case m.Replaced(), m.HoldsQuorum, m.Usurps:
 		return Stop
 	}
 	return Ignore

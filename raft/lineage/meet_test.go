@@ -13,7 +13,7 @@ func TestEveryMeetingOfServers(t *testing.T) {
 	child, sibling := first.Successor(2, at(5)), first.Successor(3, at(5))
 	grandchild := child.Successor(4, at(9))
 	// Each letter is the verdict for one combination of facts. The bits of its position are, from the lowest,
-	// HoldsPlace, HoldsQuorum, Usurps and Outlived.
+	// HoldsPlace, HoldsQuorum, Usurps and Kept.
 	const stranger, predecessor, successor = "iiSSSSSSiiSSSSSS", "pppppppppppppppp", "iSSSSSSSiiSSSSSS"
 	for name, c := range map[string]struct {
 		own, other Record
@@ -31,8 +31,8 @@ func TestEveryMeetingOfServers(t *testing.T) {
 	} {
 		var got []byte
 		for facts := range 16 {
-			got = append(got, "ipSJC"[Meet(Meeting{Own: c.own, Other: c.other,
-				HoldsPlace: facts&1 != 0, HoldsQuorum: facts&2 != 0, Usurps: facts&4 != 0, Outlived: facts&8 != 0})])
+			got = append(got, "ipSJC"[Meet(Meeting{Own: c.own, Other: c.other, OtherServes: true, OtherVoters: 2,
+				HoldsPlace: facts&1 != 0, HoldsQuorum: facts&2 != 0, Usurps: facts&4 != 0, Kept: facts&8 != 0})])
 		}
 		if string(got) != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
@@ -47,7 +47,8 @@ func TestUnknownRelationIsIgnored(t *testing.T) {
 	}
 	for _, other := range []Record{{ID: 99}, distant} {
 		for _, inRoom := range []bool{false, true} {
-			if v := Meet(Meeting{Own: Record{ID: 1}, Other: other, InRoom: inRoom, HoldsPlace: true}); v != Ignore {
+			if v := Meet(Meeting{Own: Record{ID: 1}, Other: other, InRoom: inRoom, HoldsPlace: true,
+				OtherServes: true, OtherVoters: 2}); v != Ignore {
 				t.Errorf("%+v: %v", other, v)
 			}
 		}

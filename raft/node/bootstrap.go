@@ -96,7 +96,7 @@ func (n *Node) advanceBootstrap(now time.Duration) {
 	case 0:
 		r.setStatus(n.emit, RecoveryStatus{Phase: PhaseBootstrap, Waiting: d.Waiting, Mismatched: d.Mismatched})
 	default:
-		r.history.Proposals, r.history.Age = d.Proposals, 0
+		r.history.Proposals = d.Proposals
 		r.save()
 		n.membership.entering = true
 		go n.completeBootstrap(d.Cluster, r.bootstrap.first)

@@ -142,7 +142,7 @@ func TestSoleServerThatBootstrapsAgainStopsPermanently(t *testing.T) {
 		f.up(1)
 		f.propose(f.servers[1], "second history")
 		f.up(2, 3)
-		f.until("it stops", time.Second, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
+		f.until("it stops", 2*tellTime, func() bool { return errors.Is(f.servers[1].Err(), ErrSuperseded) })
 		f.down(1, 2, 3)
 		f.up(1)
 		f.expectNoLeader()

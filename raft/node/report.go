@@ -63,7 +63,7 @@ func (n *Node) report(to raft.ID) string {
 	}
 	report.Removed, report.Proposals = r.history.Removed, r.history.Proposals
 	report.Origin, report.Admitted = r.history.Origin, r.history.Admitted
-	report.Successor, report.Outlived = r.history.Successor, r.history.Outlived
+	report.Successor, report.Overruled = r.history.Successor, r.history.Overruled
 	if report.Incarnation = r.incarnation; n.cfg.Repair {
 		report.Serving, report.Twins = r.rivals.Serving(n.now()), r.twins.Refused(n.now())
 	}
@@ -163,7 +163,7 @@ func (n *Node) takeReport(now time.Duration, from raft.ID, report *recovery.Repo
 			r.surveyAgain(n.core, now)
 		}
 		r.rivals.Learn(n.self(now), from, report)
-		if n.cfg.Repair || report.Successor != nil || report.Outlived != nil {
+		if n.cfg.Repair || report.Successor != nil || report.Overruled != nil {
 			n.followVerdict(now)
 		}
 		r.watermarks.NoteReport(from, report)

@@ -17,12 +17,13 @@ import (
 // its own history was replaced. Package recovery decides.
 
 // tellTime is how long a superseded server keeps running, so that the other members get its storage report.
+// After a restart, it also leaves time for AcceptLoss.
 const tellTime = 3 * time.Second
 
 func (n *Node) self(now time.Duration) recovery.Self {
 	return recovery.Self{
 		Now: now, ID: n.cfg.ID, Cluster: n.cluster, Members: n.core.Configuration(),
-		HasLeader: n.core.View().Leader != raft.None, Shares: func(id raft.ID) bool { return n.sharing(id) != nil },
+		Shares: func(id raft.ID) bool { return n.sharing(id) != nil },
 	}
 }
 
@@ -70,16 +71,13 @@ func (n *Node) followVerdict(now time.Duration) {
 // durable. Otherwise such a server keeps running, so that its user can choose between the histories.
 func (n *Node) watchHistory(now time.Duration) {
 	r := &n.recovery
-	if r.history.Grow(now - r.watchedAt); n.observed.leader != raft.None && now-r.watchedAt < r.rivals.Outage {
+	if n.observed.leader != raft.None {
 		r.rivals.NoteService(now, 0)
-	}
-	if r.watchedAt = now; r.history.Age > 2*r.savedAge+time.Second {
-		r.save()
 	}
 	if len(r.rivals.All) > 0 && r.rivals.Expire(now) {
 		n.emit(Event{Kind: EventForeign})
 	}
-	if r.stopAt == 0 || !n.cfg.Repair || len(n.saving.inFlight) > 0 || now < r.stopAt && n.hasMembersToTell() {
+	if r.stopAt == 0 || !n.cfg.Repair || len(n.saving.inFlight) > 0 || now < r.stopAt {
 		return
 	}
 	why := fmt.Errorf("%w, and %w", ErrSuperseded, recovery.ErrOutvoted)
@@ -89,15 +87,6 @@ func (n *Node) watchHistory(now time.Duration) {
 	save := &raft.Save{HardState: n.saving.stored}
 	n.saving.begin(save, now)
 	n.cfg.Storage.Save(save, func(err error) { n.inbox.put(input{kind: inputStop, err: errors.Join(why, err)}) })
-}
-
-// hasMembersToTell reports whether another member may have this server's history. After a restart it is true until a
-// rival connects, which leaves time for AcceptLoss.
-func (n *Node) hasMembersToTell() bool {
-	foreign := n.foreignServers()
-	return len(foreign) == 0 || slices.ContainsFunc(n.core.Configuration().Members(), func(id raft.ID) bool {
-		return id != n.cfg.ID && foreign[id] == 0
-	})
 }
 
 // foreignServers returns Status.Foreign.

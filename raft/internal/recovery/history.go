@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"tabraft/raft"
 	"tabraft/raft/lineage"
@@ -31,8 +30,6 @@ type Origin struct {
 	Ancestry []lineage.Branch `json:"ancestry,omitempty"`
 	// Branches has the first entry after each forced recovery in this cluster, ordered by term.
 	Branches []commit `json:"branches,omitempty"`
-	// Age is a lower bound of the time since the latest restore or forced recovery.
-	Age time.Duration `json:"age,omitempty"`
 }
 
 // record describes the history that has this origin, for a server of the cluster viewer. A restore replaces a cluster
@@ -52,13 +49,6 @@ func (o *Origin) Lineage(cluster uint64) lineage.Record {
 	return lineage.Record{ID: cluster, Ancestry: o.Ancestry}
 }
 
-// Grow adds the time that has passed to Age.
-func (o *Origin) Grow(passed time.Duration) {
-	if len(o.Ancestry)+len(o.Branches) > 0 {
-		o.Age += passed
-	}
-}
-
 // History is what a server remembers of its cluster's past and its own, even after compaction.
 type History struct {
 	Origin
@@ -69,9 +59,9 @@ type History struct {
 	Removed []raft.ID `json:"removed,omitempty"`
 	// Proposals has the Bootstrap.Proposal of every server that took part in the bootstrap.
 	Proposals []uint64 `json:"proposals,omitempty"`
-	// Successor is set if another history has replaced this one. Outlived lists the successors that have not.
+	// Successor is set if another history has replaced this one. Overruled lists those that a person has rejected.
 	Successor *Successor `json:"successor,omitempty"`
-	Outlived  []uint64   `json:"outlived,omitempty"`
+	Overruled []uint64   `json:"outlived,omitempty"`
 	// DismissedIn is the term in which a leader said that it is removing this server on request, or 0.
 	DismissedIn uint64 `json:"dismissedIn,omitempty"`
 	// Joining is set from the time that an empty server enters a cluster until it is admitted. Meanwhile a removal of
@@ -192,9 +182,6 @@ func (h *History) Trim(commitIndex uint64) {
 
 func (h *History) add(c commit) {
 	if h.Commits = insert(h.Commits, c); c.Before != 0 && c.Term >= c.Before+forcedTermGap {
-		if n := len(h.Branches); n == 0 || h.Branches[n-1].Term < c.Term {
-			h.Age = 0
-		}
 		h.Branches = insert(h.Branches, c)
 	}
 }

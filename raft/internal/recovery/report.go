@@ -69,7 +69,7 @@ type Report struct {
 	// These fields are those of the sender's History.
 	Origin
 	Successor *Successor    `json:"successor,omitempty"`
-	Outlived  []uint64      `json:"outlived,omitempty"`
+	Overruled []uint64      `json:"outlived,omitempty"`
 	Admitted  raft.Position `json:"admitted,omitzero"`
 	// Serving is for how long the sender's history has been in service.
 	Serving time.Duration `json:"serving,omitempty"`

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -10,15 +11,11 @@ import (
 )
 
 // rivals.go: collects the facts for lineage.Meet about servers with another history, and records its verdicts.
-//
-// A site that returns after a restore and a cluster in which one member was restored by mistake see the same thing: a
-// successor in a member's place. They differ in their past. The second cluster has been in service for longer than the
-// successor exists. Both durations are measured on monotonic clocks, so no two clocks are compared.
 
 const (
-	// maxRivals limits the rivals that a server tracks, and maxOutlived the successors that a History remembers.
-	maxRivals   = 16
-	maxOutlived = 8
+	// maxRivals limits the rivals that a server tracks, and maxOverruled the successors that a History remembers.
+	maxRivals    = 16
+	maxOverruled = 8
 	// forgetAfter is how long a refused server is remembered after its last attempt to connect.
 	forgetAfter = 5 * time.Second
 )
@@ -44,21 +41,22 @@ type Rival struct {
 // Successor describes the history that has replaced a server's own.
 type Successor struct {
 	ID uint64 `json:"id"`
-	// Place is the member whose place it holds, and Age its History.Age at the meeting.
-	Place raft.ID       `json:"place"`
-	Age   time.Duration `json:"age"`
+	// Place is the member whose place it holds.
+	Place raft.ID `json:"place"`
 }
 
 // Self is the state of the server that decides.
 type Self struct {
-	Now       time.Duration
-	ID        raft.ID
-	Cluster   uint64
-	Members   *raft.Configuration
-	HasLeader bool
+	Now     time.Duration
+	ID      raft.ID
+	Cluster uint64
+	Members *raft.Configuration
 	// Shares reports whether a server with this server's history is connected under an id.
 	Shares func(raft.ID) bool
 }
+
+// lacks reports whether no server of this history is present in a member's place.
+func (s Self) lacks(id raft.ID) bool { return s.Members.IsMember(id) && id != s.ID && !s.Shares(id) }
 
 // Rivals is a server's knowledge of other histories.
 type Rivals struct {
@@ -114,30 +112,28 @@ func (r *Rivals) Meet(self Self, rival Rival) (changed bool) {
 	rival.HoldsPlace, rival.history, rival.metAt = rival.HoldsPlace || was.HoldsPlace, other.ID, self.Now
 	r.All[i] = rival
 	holds := func(id raft.ID) bool {
-		return self.Members.IsMember(id) && !self.Shares(id) && slices.ContainsFunc(r.All, func(x Rival) bool {
+		return self.lacks(id) && slices.ContainsFunc(r.All, func(x Rival) bool {
 			return x.ID == id && x.HoldsPlace && x.Report.hasHistory() && x.history == other.ID
 		})
 	}
 	m := lineage.Meeting{
 		Own: r.History.record(self.Cluster, rival.Report.Cluster), Other: other, HoldsPlace: holds(rival.ID),
-		HoldsQuorum: self.Members.HasQuorum(holds), Outlived: r.outlived(self.Now, other.ID, rival.Report.Age),
-		Usurps: r.usurps(self, rival.Report),
+		HoldsQuorum: self.Members.HasQuorum(holds), Usurps: r.usurps(self, rival.Report),
+		Kept: slices.Contains(r.History.Overruled, other.ID),
 	}
-	verdict, replaces := lineage.Meet(m), other.Succeeds(m.Own)
+	if rival.Report.HasLeader() {
+		m.OtherServes, m.OtherVoters = true, len(rival.Report.Log.Voters)
+	}
+	verdict := lineage.Meet(m)
 	switch {
-	case verdict == lineage.Stop && (replaces && m.HoldsPlace || m.Usurps) && r.History.Successor == nil:
-		r.History.Successor = &Successor{other.ID, rival.ID, rival.Report.Age}
-	case verdict == lineage.Stop:
-		r.outvoted = r.outvoted || m.HoldsQuorum
-	case replaces && m.Outlived && self.HasLeader:
-		r.outlive(other.ID)
+	case verdict != lineage.Stop:
+	case m.Replaced() || m.Usurps:
+		r.History.Successor = cmp.Or(r.History.Successor, &Successor{other.ID, rival.ID})
+	default:
+		r.outvoted = true
 	}
-	r.All[i].Verdict, r.All[i].Descends = verdict, replaces
+	r.All[i].Verdict, r.All[i].Descends = verdict, other.Succeeds(m.Own)
 	return changed || verdict != was.Verdict || rival.Report.HasLeader() != was.Report.HasLeader()
-}
-
-func (r *Rivals) outlived(now time.Duration, successor uint64, age time.Duration) bool {
-	return r.Serving(now) > age || slices.Contains(r.History.Outlived, successor)
 }
 
 func (r *Rivals) usurps(self Self, other *Report) bool {
@@ -146,11 +142,11 @@ func (r *Rivals) usurps(self Self, other *Report) bool {
 		len(self.Members.Voters) == 1 && self.Now-r.aloneAt < other.Serving+r.Outage
 }
 
-// outlive records that this history stays in service despite a successor.
-func (r *Rivals) outlive(successor uint64) {
+// overrule records that this history stays in service despite a successor.
+func (r *Rivals) overrule(successor uint64) {
 	h := r.History
-	if !slices.Contains(h.Outlived, successor) {
-		h.Outlived = append(h.Outlived[max(0, len(h.Outlived)+1-maxOutlived):], successor)
+	if !slices.Contains(h.Overruled, successor) {
+		h.Overruled = append(h.Overruled[max(0, len(h.Overruled)+1-maxOverruled):], successor)
 	}
 	if h.Successor != nil && h.Successor.ID == successor {
 		h.Successor = nil
@@ -160,38 +156,29 @@ func (r *Rivals) outlive(successor uint64) {
 // Keep puts a superseded server back into service, because a person has chosen its history.
 func (r *Rivals) Keep() {
 	if s := r.History.Successor; s != nil {
-		r.outlive(s.ID)
+		r.overrule(s.ID)
 		r.alone = false
 	}
 }
 
-// Learn takes over what a server of this history knows. If that server has met a successor, this server decides again
-// from its own facts, because the other may have been cut off from a quorum that has kept serving.
+// Learn takes over what a server of this history knows. A successor that a member has met also stops this server,
+// unless a person has overruled it, or this server sees that it no longer holds its place.
 func (r *Rivals) Learn(self Self, from raft.ID, report *Report) {
 	if len(r.History.Ancestry) == 0 {
 		r.History.Ancestry = report.Ancestry
 	}
-	own := r.History.record(self.Cluster, self.Cluster)
-	if report.record(self.Cluster, self.Cluster).ID != own.ID {
+	if report.record(self.Cluster, self.Cluster).ID != r.History.record(self.Cluster, self.Cluster).ID {
 		return // one of the two has not reached a branch yet
 	}
-	if r.History.Age = max(r.History.Age, report.Age); report.HasLeader() {
+	if report.HasLeader() {
 		r.NoteService(self.Now, report.Serving)
 	}
-	for _, id := range report.Outlived {
-		r.outlive(id)
+	for _, id := range report.Overruled {
+		r.overrule(id)
 	}
 	s := report.Successor
-	if s == nil || r.Superseded() || !self.Members.IsMember(from) {
-		return
-	}
-	if lineage.Meet(lineage.Meeting{
-		Own: own, Other: own.Successor(s.ID, raft.Position{}), Outlived: r.outlived(self.Now, s.ID, s.Age),
-		HoldsPlace: self.Members.IsMember(s.Place) && s.Place != self.ID && !self.Shares(s.Place),
-	}) == lineage.Stop {
-		r.History.Successor = s
-	} else if self.HasLeader {
-		r.outlive(s.ID)
+	if s != nil && self.Members.IsMember(from) && self.lacks(s.Place) && !slices.Contains(r.History.Overruled, s.ID) {
+		r.History.Successor = cmp.Or(r.History.Successor, s)
 	}
 }
 

@@ -10,21 +10,20 @@ import (
 	"tabraft/raft/lineage"
 )
 
-// member is a server of cluster 7 that has been in service for the given time, an hour after its start.
-func member(id raft.ID, serving time.Duration) (*Rivals, Self) {
-	r := &Rivals{History: &History{}, Outage: 5 * time.Second}
-	if serving > 0 {
-		r.NoteService(time.Hour, serving)
-	}
-	return r, Self{Now: time.Hour, ID: id, Cluster: 7, Members: &three, HasLeader: serving > 0,
-		Shares: func(raft.ID) bool { return false }}
+// member is a server of cluster 7, an hour after its start. The given servers are connected, and share its history.
+func member(id raft.ID, connected ...raft.ID) (*Rivals, Self) {
+	return &Rivals{History: &History{}, Outage: 5 * time.Second}, Self{Now: time.Hour, ID: id, Cluster: 7,
+		Members: &three, Shares: func(id raft.ID) bool { return slices.Contains(connected, id) }}
 }
+
+// serving returns the log of a server that follows a leader.
+func serving(voters ...raft.ID) *Log { return &Log{LastIndex: 9, Voters: voters, Follows: true} }
 
 func reportOf(r *Rivals) *Report {
-	return &Report{Cluster: 7, Successor: r.History.Successor, Outlived: r.History.Outlived}
+	return &Report{Cluster: 7, Successor: r.History.Successor, Overruled: r.History.Overruled}
 }
 
-// successors returns the reports of histories that began a minute ago.
+// successors returns the reports of successors that serve.
 func successors(t *testing.T) map[string]*Report {
 	first := raft.Bootstrap(1)
 	core := newCore(t, raft.Stored{HardState: first.HardState, Entries: first.Entries})
@@ -32,38 +31,125 @@ func successors(t *testing.T) map[string]*Report {
 	core.AcceptLoss(0)
 	var forced History
 	forced.add(commit{Term: core.View().Term + 1, Index: 2, Before: first.HardState.Term})
-	forced.Grow(time.Minute)
 	return map[string]*Report{
-		"restore":       {Cluster: 8, Origin: Origin{Ancestry: []lineage.Branch{{Parent: 7}}, Age: time.Minute}},
-		"accepted loss": {Cluster: 7, Origin: forced.Origin},
+		"restore":       {Cluster: 8, Origin: Origin{Ancestry: []lineage.Branch{{Parent: 7}}}, Log: serving(3, 4)},
+		"accepted loss": {Cluster: 7, Origin: forced.Origin, Log: serving(1, 2, 3)},
 	}
 }
 
-func TestOnlyAHistoryThatHadAnOutageIsReplaced(t *testing.T) {
-	for name, successor := range successors(t) {
-		for serving, stops := range map[time.Duration]bool{0: true, time.Second: true, 2 * time.Minute: false} {
-			witness, self := member(1, serving)
-			witness.Meet(self, Rival{ID: 3, Report: successor})
-			if witness.Meet(self, Rival{ID: 4, Report: successor, HoldsPlace: true}); witness.Superseded() {
-				t.Errorf("%s: a spare has stopped a member", name)
+func TestSuccessorCountsOnlyWhileItServes(t *testing.T) {
+	for name, change := range map[string]func(*Rival){
+		"":                   func(*Rival) {},
+		"at another address": func(r *Rival) { r.HoldsPlace = false },
+		"under a new id":     func(r *Rival) { r.ID = 4 },
+		"beside the member":  func(r *Rival) { r.ID = 2 },
+		"without a leader":   func(r *Rival) { r.Report.Log.Follows = false },
+		"with one voter":     func(r *Rival) { r.Report.Log = serving(3) },
+		"without a log":      func(r *Rival) { r.Report.Log.LastIndex = 0 },
+		"that was replaced":  func(r *Rival) { r.Report.Successor = &Successor{} },
+		"of another history": func(r *Rival) { r.Report.Origin = Origin{} },
+	} {
+		for kind, report := range successors(t) {
+			r, self := member(1, 2)
+			r.NoteService(self.Now, time.Hour)
+			rival := Rival{ID: 3, Report: report, HoldsPlace: true}
+			change(&rival)
+			if r.Meet(self, rival); r.Superseded() != (name == "") {
+				t.Errorf("%s %s: stops: %t", kind, name, r.Superseded())
 			}
-			witness.Meet(self, Rival{ID: 3, Report: successor, HoldsPlace: true})
-			other, self := member(2, serving)
-			if other.Learn(self, 1, reportOf(witness)); witness.Superseded() != stops || other.Superseded() != stops {
-				t.Errorf("%s, in service for %v: %+v, %+v", name, serving, witness.History, other.History)
+			if r.Meet(self, Rival{ID: 3, Report: successors(t)[kind], HoldsPlace: true}); r.History.Successor == nil {
+				t.Errorf("%s %s: it does not count once it serves", kind, name)
 			}
 		}
 	}
 }
 
-func TestMemberThatWasCutOffReturnsToAQuorumThatKeptServing(t *testing.T) {
-	for name, successor := range successors(t) {
-		cutOff, one := member(1, 0)
-		serving, two := member(2, 2*time.Minute)
-		cutOff.Meet(one, Rival{ID: 3, Report: successor, HoldsPlace: true})
-		serving.Learn(two, 1, reportOf(cutOff))
-		if cutOff.Learn(one, 2, reportOf(serving)); cutOff.Superseded() || serving.Superseded() {
-			t.Errorf("%s: %+v, %+v", name, cutOff.History, serving.History)
+func TestRestoreReplacesBranchesAfterItsBackup(t *testing.T) {
+	r, self := member(1)
+	r.History.Origin = successors(t)["accepted loss"].Origin
+	if r.Meet(self, Rival{ID: 3, Report: successors(t)["restore"], HoldsPlace: true}); !r.Superseded() {
+		t.Error("it keeps serving")
+	}
+}
+
+func TestOutvotedServerStopsOnlyUntilItsNextStart(t *testing.T) {
+	drill := successors(t)["restore"]
+	drill.Log.Follows = false
+	r, self := member(1)
+	r.Meet(self, Rival{ID: 2, Report: &Report{Cluster: 9}, HoldsPlace: true})
+	if r.Meet(self, Rival{ID: 3, Report: drill, HoldsPlace: true}); r.Superseded() {
+		t.Error("two different histories count as a quorum")
+	}
+	if r.Meet(self, Rival{ID: 2, Report: drill, HoldsPlace: true}); !r.Superseded() || r.History.Successor != nil {
+		t.Errorf("%+v, %+v", r, r.History)
+	}
+}
+
+func TestMembersPassOnASuccessor(t *testing.T) {
+	for name, c := range map[string]struct {
+		from, place, connected raft.ID
+		own                    History
+	}{
+		"":                              {from: 2, place: 3},
+		"from a non-member":             {from: 4, place: 3},
+		"in a removed server's place":   {from: 2, place: 4},
+		"in this server's place":        {from: 2, place: 1},
+		"after the member has returned": {from: 2, place: 3, connected: 3},
+		"that was overruled":            {from: 2, place: 3, own: History{Overruled: []uint64{8}}},
+		"of an earlier branch":          {from: 2, place: 3, own: History{Origin: successors(t)["accepted loss"].Origin}},
+	} {
+		r, self := member(1, c.connected)
+		r.History = &c.own
+		if r.Learn(self, c.from, &Report{Cluster: 7, Successor: &Successor{8, c.place}}); r.Superseded() != (name == "") {
+			t.Errorf("a successor %s: stops: %t", name, r.Superseded())
+		}
+	}
+}
+
+func TestChoiceToKeepAHistoryLastsAndSpreads(t *testing.T) {
+	rival := Rival{ID: 3, Report: successors(t)["restore"], HoldsPlace: true}
+	chosen, one := member(1)
+	other, two := member(2)
+	chosen.Meet(one, rival)
+	other.Meet(two, rival)
+	chosen.Keep()
+	chosen.Meet(one, rival)
+	if other.Learn(two, 1, reportOf(chosen)); chosen.Superseded() || other.Superseded() {
+		t.Errorf("%+v, %+v", chosen.History, other.History)
+	}
+}
+
+func TestNewMemberLearnsTheAncestryAndTheTimeInService(t *testing.T) {
+	r, self := member(1)
+	report := successors(t)["restore"]
+	report.Serving = time.Minute
+	if r.Learn(self, 2, report); len(r.History.Ancestry) != 1 || r.Serving(self.Now) != time.Minute ||
+		r.Serving(self.Now+2*r.Outage) != 0 {
+		t.Errorf("%+v, %+v", r, r.History)
+	}
+}
+
+func TestServerThatBeganAloneYieldsToItsRunningCluster(t *testing.T) {
+	for name, change := range map[string]func(*Rivals, *Self, *Report){
+		"":                             func(*Rivals, *Self, *Report) {},
+		"was only restarted":           func(r *Rivals, _ *Self, _ *Report) { r.alone = false },
+		"is a copy of another cluster": func(r *Rivals, _ *Self, _ *Report) { r.bootstrapped = false },
+		"was restored":                 func(r *Rivals, _ *Self, _ *Report) { r.History.Ancestry = []lineage.Branch{{}} },
+		"has grown":                    func(_ *Rivals, self *Self, _ *Report) { self.Members = &three },
+		"is no voter there":            func(_ *Rivals, _ *Self, other *Report) { other.Log = serving(2, 3) },
+		"began first":                  func(_ *Rivals, _ *Self, other *Report) { other.Serving = time.Second },
+	} {
+		r, self := member(1)
+		self.Members = &raft.Configuration{Voters: []raft.ID{1}}
+		r.NoteAlone(self.Now-time.Minute, true)
+		rival := Rival{ID: 2, Report: &Report{Cluster: 8, Log: serving(1, 2, 3), Serving: time.Hour}}
+		change(r, &self, rival.Report)
+		if r.Meet(self, rival); (r.History.Successor != nil) != (name == "") {
+			t.Errorf("a server that %s: %+v", name, r.History)
+		}
+		r.Keep()
+		if r.Meet(self, rival); r.Superseded() {
+			t.Errorf("a server that %s cannot be kept", name)
 		}
 	}
 }
@@ -101,8 +187,8 @@ func TestReportWithFullListsFitsARecord(t *testing.T) {
 	r := Report{
 		Cluster: id, Mine: durable, Yours: &durable, Log: &Log{term, term, index, ids, ids, true, false, true},
 		Proposals: slices.Repeat([]uint64{id}, 7), Commits: commits, Removed: ids, Protocol: 2, Applied: index,
-		Origin:   Origin{ancestry, commits, math.MaxInt64},
-		Outlived: slices.Repeat([]uint64{id}, maxOutlived), Admitted: at, Serving: math.MaxInt64,
+		Origin:    Origin{ancestry, commits},
+		Overruled: slices.Repeat([]uint64{id}, maxOverruled), Admitted: at, Serving: math.MaxInt64,
 		Rivals: slices.Repeat([]uint32{math.MaxUint32}, maxRivals), Incarnation: math.MaxUint32,
 		Twins: slices.Repeat([]Twin{{99, math.MaxUint32}}, maxTwins),
 	}
