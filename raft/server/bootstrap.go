@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -57,7 +58,7 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 		}
 		if cfg.AssumeRollback {
 			r := log.LoadRecovery()
-			r.Suspect = "AssumeRollback is set"
+			r.Suspect = cmp.Or(r.Suspect, recovery.AssumedRollback)
 			log.SaveRecovery(r)
 		}
 		c.Cluster = was.Cluster

@@ -10,8 +10,11 @@ import (
 )
 
 // identity.go: chooses between two machines that claim one id in one history, as when a replaced machine boots again.
-// A directory is identified by the log position at which it first was a member with a complete log. A replacement
-// recovers only after a new commit, so it has the later position.
+// A directory is identified by the log position at which it first was a member with a complete log. A replacement or a
+// copy recovers only after a new commit, so it has the later position. Until then, the listed address decides.
+
+// AssumedRollback is the only reason to suspect a directory that does not make it a copy.
+const AssumedRollback = "AssumeRollback is set"
 
 // sharedAfter is how long a server is refused before that counts as a shared id. By then the connection of a crashed
 // incarnation has ended, and a server at its listed address has been dialed.
@@ -37,7 +40,7 @@ type Node interface {
 	// Attach says that the transport screens its connections, and dials the given servers.
 	Attach(servers []raft.ID)
 	// Screen returns an error if the transport must close the connection over which a report has come. displaces is set
-	// if this connection replaces another machine's.
+	// if this connection replaces another machine's or, with an error, if it would have done so had it been dialed.
 	Screen(from Peer, report string) (displaces bool, err error)
 	Lineage() lineage.Record
 	Rivals() []Rival
@@ -84,11 +87,13 @@ func (t *Twins) Screen(
 	displaces = incumbent != nil && incumbent.Incarnation != report.Incarnation
 	// An earlier directory at the listed address was put back on purpose. It recovers like any old copy.
 	replaced := listed && !from.Dialed && report.Admitted.Index > 0 && before(report.Admitted, h.Admissions[from.ID])
-	if replaced || displaces && !before(incumbent.Admitted, report.Admitted) {
+	undecided := displaces && listed &&
+		(incumbent.Admitted == report.Admitted || min(incumbent.Admitted.Index, report.Admitted.Index) == 0)
+	if replaced || undecided && !from.Dialed || displaces && !undecided && !before(incumbent.Admitted, report.Admitted) {
 		if t.refused = append(t.refused[max(0, len(t.refused)+1-maxTwins):], this); now-this.first < sharedAfter {
-			return false, ErrIDInUse
+			return undecided, ErrIDInUse
 		}
-		return false, ErrSharedID
+		return undecided, ErrSharedID
 	}
 	if listed && before(h.Admissions[from.ID], report.Admitted) {
 		if h.Admissions == nil {

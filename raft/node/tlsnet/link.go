@@ -35,6 +35,7 @@ type link struct {
 	// hello is the peer's first storage report. displaces is set if the node prefers it to a machine with the same id.
 	hello     string
 	displaces bool
+	contested chan struct{} // signals that another machine claims the peer's id, and may be the listed one
 
 	wake     chan struct{} // signals that there is data to write
 	pingNow  chan struct{} // signals that a ping is to be sent early
@@ -48,7 +49,7 @@ type link struct {
 
 func newLink(peer, caller raft.ID, conn, raw net.Conn) *link {
 	return &link{
-		peer: peer, dialer: caller, conn: conn, raw: raw,
+		peer: peer, dialer: caller, conn: conn, raw: raw, contested: make(chan struct{}, 1),
 		ended: make(chan struct{}), wake: make(chan struct{}, 1), pingNow: make(chan struct{}, 1),
 	}
 }
@@ -62,13 +63,13 @@ func (l *link) send(frame []byte) bool {
 	}
 	l.frames = append(l.frames, frame)
 	l.waiting += len(frame)
-	l.wakeWriter()
+	signal(l.wake)
 	return true
 }
 
-func (l *link) wakeWriter() {
+func signal(c chan<- struct{}) {
 	select {
-	case l.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -148,7 +149,7 @@ func (l *link) read(n *node.Node, takeReport func(string) error) error {
 			l.mu.Lock()
 			l.pong = true
 			l.mu.Unlock()
-			l.wakeWriter()
+			signal(l.wake)
 		case kindPong:
 			l.handlePong()
 		}
@@ -166,7 +167,7 @@ func (l *link) handlePong() {
 	}
 	l.trips = append(l.trips, max(time.Since(l.pingSent), 1))
 	l.pingSent = time.Time{}
-	l.wakeWriter()
+	signal(l.wake)
 }
 
 // roundTrip returns the fastest of the latest round trips, or 0.

@@ -145,10 +145,7 @@ func (t *Transport) SendStorageReports() {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, l := range t.links {
-		select {
-		case l.pingNow <- struct{}{}:
-		default:
-		}
+		signal(l.pingNow)
 	}
 }
 
@@ -206,15 +203,17 @@ func (t *Transport) accept() {
 	}
 }
 
-// keepConnected dials a server whenever there is no connection with it. The server with the greater id redials sooner,
-// so that two servers seldom dial each other at the same time.
+// keepConnected dials a server whenever there is no connection with it, or a contested one. The server with the greater
+// id redials sooner, so that two servers seldom dial each other at the same time.
 func (t *Transport) keepConnected(id raft.ID, address string) {
 	said := &failures{}
 	for first := true; t.ctx.Err() == nil; first = false {
-		if l := t.link(id); l != nil {
+		old := t.link(id)
+		if old != nil {
 			said = &failures{}
 			select {
-			case <-l.ended:
+			case <-old.ended:
+			case <-old.contested:
 			case <-t.ctx.Done():
 			}
 		}
@@ -225,7 +224,7 @@ func (t *Transport) keepConnected(id raft.ID, address string) {
 		if first { // soon enough to hear of a successor before the first election
 			wait /= 8
 		}
-		if t.pause(wait); t.ctx.Err() != nil || t.link(id) != nil {
+		if t.pause(wait); t.ctx.Err() != nil || cmp.Or(t.link(id), old) != old {
 			continue
 		}
 		l, err := t.connectTo(id, address)
@@ -284,6 +283,9 @@ func (t *Transport) handshake(raw net.Conn, to raft.ID) (_ *link, err error) {
 	}
 	if l.displaces, err = t.screen(l, is.report, false); to == raft.None {
 		err = cmp.Or(err, t.hello(conn, is.from)) // a peer that is refused learns the reason from this report
+	}
+	if old := t.link(l.peer); old != nil && l.displaces && err != nil {
+		signal(old.contested)
 	}
 	return l, err
 }
