@@ -59,6 +59,7 @@ func beginBootstrap(cfg *Config, core *raft.Core) (*bootstrapping, error) {
 	}
 	return &bootstrapping{first: b.First, Bootstrap: recovery.Bootstrap{
 		Self: cfg.ID, First: first.Report(), Proposal: b.Cluster, Digest: b.Digest, Majority: cfg.BootstrapWithMajority,
+		Restores: b.First.Snapshot != nil,
 	}}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/internal/recovery"
+	"tabraft/raft/lineage"
 	"tabraft/raft/node"
 	"tabraft/raft/node/wal"
 )
@@ -31,9 +32,13 @@ const (
 	idNotZero
 )
 
+// unfinishedRestore is the node.Recovery.Lost of a directory that was given a backup, but has no log yet.
+const unfinishedRestore = "a restore is unfinished: start all servers with Restore, or move this directory away"
+
 // setClusterIdentity sets the fields of a node.Config that say which cluster the server belongs to.
 func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
-	was, id := log.Meta(), raft.ID(cfg.ID)
+	was, id, r := log.Meta(), raft.ID(cfg.ID), log.LoadRecovery()
+	history := recovery.DecodeHistory(r.History)
 	if err := cfg.validate(log.IsNew() && !cfg.Join); err != nil {
 		return err
 	}
@@ -46,8 +51,15 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 	case was.ID != raft.None && was.ID != id:
 		return fmt.Errorf("%s belongs to server %d", cfg.Dir, was.ID)
 	case log.IsNew():
-		if cfg.AssumeRollback || log.LoadRecovery().Suspect != "" {
+		if cfg.AssumeRollback || r.Suspect != "" {
 			dropProposal(cfg.Dir)
+		}
+		if cfg.Restore != "" {
+			history.Ancestry = []lineage.Branch{{}} // unknown until the backup has been read, which may be interrupted
+		}
+		if r.Lost == "" && len(history.Ancestry) > 0 {
+			r.Lost, r.History = unfinishedRestore, history.Encode()
+			log.SaveRecovery(r)
 		}
 	case cfg.Restore != "" && !wasRestored(was.Cluster):
 		return fmt.Errorf("%s has a server already: restore into an empty directory, or leave out Restore", cfg.Dir)
@@ -57,7 +69,6 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 				"directory", cfg.Dir, "backup", cfg.Restore)
 		}
 		if cfg.AssumeRollback {
-			r := log.LoadRecovery()
 			r.Suspect = cmp.Or(r.Suspect, recovery.AssumedRollback)
 			log.SaveRecovery(r)
 		}
@@ -69,6 +80,10 @@ func setClusterIdentity(c *node.Config, log *wal.Log, cfg *Config) error {
 		if cfg.Restore != "" && !wasRestored(cluster) {
 			return errors.New("the old cluster still runs: to rejoin it, leave out Restore. To replace it and lose " +
 				"its later writes, stop all servers and move their directories away")
+		}
+		isSource := history.Lineage(0).Succeeds(lineage.Record{ID: cluster})
+		if r.Lost == unfinishedRestore && !wasRestored(cluster) && !isSource {
+			return errors.New("the others have a cluster without the backup, and " + unfinishedRestore)
 		}
 		return log.SetMeta(wal.Meta{ID: id, Cluster: cluster})
 	}
@@ -88,13 +103,14 @@ func (cfg *Config) bootstrap(log *wal.Log) (b node.Bootstrap, err error) {
 		return b, err
 	}
 	b = node.Bootstrap{First: raft.BootstrapCluster(voters...), Cluster: proposal&^(idIsDigest|idRestored) | idNotZero}
-	history, lost := recovery.History{}, log.LoadRecovery().Lost
+	stored := log.LoadRecovery()
+	history, lost := recovery.History{Origin: recovery.DecodeHistory(stored.History).Origin}, stored.Lost
 	if cfg.Restore != "" {
 		if b.First, history.Ancestry, err = restoreBackup(cfg.Restore, cfg.Dir, voters); err != nil {
 			return b, err
 		}
-		if b.Cluster |= idRestored; lost == recovery.EmptyStorage {
-			lost = "" // an earlier attempt has found the old cluster, and there is no data to protect
+		if b.Cluster |= idRestored; lost == recovery.EmptyStorage || lost == unfinishedRestore {
+			lost = "" // there is no data to protect, and the ancestry still shows that a restore has begun
 		}
 	}
 	log.SaveRecovery(node.Recovery{Lost: lost, History: history.Encode()})

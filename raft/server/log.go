@@ -119,6 +119,8 @@ func (s *Server) logRecovery(r node.RecoveryStatus) {
 			"differing", decimalIDs(r.Mismatched))
 	case r.Reason == node.ErrSuperseded.Error():
 		s.log.Warn("out of service, because another history has replaced this one: telling the other members")
+	case r.Reason == unfinishedRestore && s.Status().Cluster == 0:
+		s.log.Warn(unfinishedRestore, "directory", s.dir)
 	case r.Phase == node.PhaseBootstrap && r.Reason != "":
 		s.log.Warn("this server has had data, so it does not start an empty cluster: start the other servers. If "+
 			"there are none, move this directory away and restore a backup. BackupDir makes one from a snapshot that "+

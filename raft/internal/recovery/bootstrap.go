@@ -31,8 +31,8 @@ type Bootstrap struct {
 	First raft.Report
 	// Proposal is this server's proposal for the cluster's id, and Digest identifies the first save.
 	Proposal, Digest uint64
-	// Majority is set if a majority of the initial voters may create the cluster.
-	Majority bool
+	// Majority is set if a majority of the initial voters may create the cluster, and Restores if it has a backup.
+	Majority, Restores bool
 
 	// due is when a majority stops waiting for the others. It is 0 unless a majority is present.
 	due time.Duration
@@ -74,6 +74,8 @@ func (b *Bootstrap) Decide(now time.Duration, heard map[raft.ID]*Report) Decisio
 			return Decision{Cluster: r.Cluster, Proposals: r.Proposals}
 		case b.unused(r):
 			created = max(created, r.Cluster)
+		case len(r.Ancestry) > 0 && !b.Restores: // not even a majority may replace a restore by an empty cluster
+			return Decision{Waiting: []raft.ID{id}, Mismatched: []raft.ID{id}}
 		}
 	}
 	d := Decision{Proposals: []uint64{b.Proposal}}
