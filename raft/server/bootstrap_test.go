@@ -81,6 +81,27 @@ func TestStartRefusesABackupThatItCannotRestore(t *testing.T) {
 	}
 }
 
+// The server never gets to store the backup, as if it were killed while it read a large one.
+func TestFailedRestoreStartsNoEmptyCluster(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	if m.cfg.Restore = m.cfg.Certificate; m.tryStart() == nil {
+		t.Fatal("a certificate was restored")
+	}
+	m.cfg.Restore = ""
+	start(m)
+	fixture.Eventually(t, "it decides", func() bool {
+		st := m.Status()
+		return st.Cluster != 0 || st.Recovery.Reason != ""
+	})
+	if m.Status().Cluster != 0 {
+		t.Fatal("it has started an empty cluster")
+	}
+	m.stop()
+	m.cfg.Restore = startMembers(t, 1)[0].backup()
+	start(m)
+	m.want("green")
+}
+
 func TestEachBootstrapAndRestoreHasItsOwnCluster(t *testing.T) {
 	var ids []uint64
 	m := startMembers(t, 1)[0]
@@ -204,7 +225,7 @@ func (o registryMachine) Restore(data []byte) error { clear(o); return json.Unma
 
 func TestReleasedDirectoriesAndBackupOpen(t *testing.T) {
 	tier.Long(t)
-	for _, release := range []string{"027124a", "2fa023a", "c78f291"} {
+	for _, release := range []string{"027124a", "2fa023a", "c78f291", "ffe65fcf"} {
 		t.Run(release, func(t *testing.T) { openRelease(t, filepath.Join("testdata", release)) })
 	}
 }

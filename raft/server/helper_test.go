@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -188,7 +189,7 @@ func (m *member) backup() string {
 	return name
 }
 
-// leaderOf returns the leader, and the other servers.
+// leaderOf waits until all running servers follow one leader in its term. It returns that leader, and the others.
 func leaderOf(t *testing.T, all ...*member) (leader *member, others []*member) {
 	t.Helper()
 	fixture.Eventually(t, "one server leads", func() bool {
@@ -200,7 +201,9 @@ func leaderOf(t *testing.T, all ...*member) (leader *member, others []*member) {
 				others = append(others, m)
 			}
 		}
-		return len(others) == len(all)-1
+		return len(others) == len(all)-1 && !slices.ContainsFunc(others, func(m *member) bool {
+			return m.Server != nil && (m.Status().Leader == raft.None || m.Status().Term != leader.Status().Term)
+		})
 	})
 	return leader, others
 }

@@ -45,11 +45,93 @@ func TestContradictionsShowAfterCompaction(t *testing.T) {
 		"an earlier term at a later index":       {committed(3, 50), true},
 		"a term that this history has skipped":   {committed(5, 20), true},
 		"another leader of the same term":        {leader(13), true},
+		"a term that begins at another index":    {Report{Mine: leader(0).Mine, Commits: []commit{{7, 51, 3, 0}}}, true},
 		"a server that has noticed it by itself": {Report{Diverged: []raft.ID{1}}, true},
 	} {
 		if got := h.Contradicts(compacted(t, 7, 100), &c.Report); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
+	}
+}
+
+func TestContradictionsShowInTheLog(t *testing.T) {
+	// server has committed a command in each of the given terms.
+	server := func(command string, terms ...uint64) *raft.Core {
+		st := raft.Stored{Entries: raft.BootstrapCluster(three.Voters...).Entries}
+		for i, term := range terms {
+			e := raft.Entry{Index: uint64(i + 2), Term: term, Kind: raft.EntryCommand, Data: []byte(command)}
+			st.Entries, st.HardState = append(st.Entries, e), raft.HardState{Term: term, Commit: e.Index}
+		}
+		return newCore(t, st)
+	}
+	for name, other := range map[string]*raft.Core{"": server("a", 2), "term": server("a", 3), "command": server("b", 2)} {
+		if got := new(History).Contradicts(server("a", 2, 4), NewReport(other, raft.HardState{})); got != (name != "") {
+			t.Errorf("with the difference %q: %t", name, got)
+		}
+	}
+}
+
+func TestTwoLeadersOfOneTermRecordDifferentCommits(t *testing.T) {
+	var all [2]History
+	for i := range all {
+		view := &raft.View{CommitIndex: 100, TermCommitted: true}
+		all[i].NoteCommit(compacted(t, 7, 100), view, rand.New(rand.NewPCG(uint64(i), 1)))
+	}
+	if !all[0].Commits[0].contradicts(all[1].Commits[0]) {
+		t.Errorf("%+v", all)
+	}
+}
+
+func TestSnapshotReplacesTheRecordedCommits(t *testing.T) {
+	h, leader := History{Commits: []commit{{Term: 2, Index: 2}}}, &Report{Commits: []commit{{Term: 3, Index: 2}}}
+	if h.NoteInstall(leader, 5); !slices.Equal(h.Commits, leader.Commits) {
+		t.Errorf("%+v", h.Commits)
+	}
+}
+
+func TestRecoveryAwaitsRemovedServersThatCouldBeAQuorum(t *testing.T) {
+	var h History
+	for id, want := range []string{"[2 3]", "[1 2 3]"} {
+		h.NoteRemoved([]raft.ID{raft.ID(id + 1)}, three.Voters)
+		if got := fmt.Sprintf("%d", h.Awaited(three.Voters)); got != want {
+			t.Errorf("without %d: %s, want %s", h.Removed, got, want)
+		}
+	}
+}
+
+func TestForgottenVoteIsALoss(t *testing.T) {
+	all, r := Watermarks{}, Report{}
+	all.NoteReply(nil, &raft.Message{Type: raft.RequestVoteReply, From: 1, To: 2, Term: 7})
+	if all.Remind(1, &r); r.ShowsLoss(compacted(t, 7, 100), false) == "" {
+		t.Error("the server could vote twice")
+	}
+	if (&Report{Log: serving(1, 2)}).ShowsLoss(newCore(t, raft.Stored{}), true) == "" {
+		t.Error("an empty voter passes for a new server")
+	}
+}
+
+func TestEmptyServerEntersTheClusterOfItsList(t *testing.T) {
+	var e Entry
+	spare := &Report{Cluster: 8, Log: serving(4)}
+	for i, step := range []struct {
+		now   time.Duration
+		heard map[raft.ID]*Report
+		want  uint64
+	}{
+		{0, map[raft.ID]*Report{4: spare}, 0},
+		{0, map[raft.ID]*Report{4: spare, 2: {Cluster: 7, Log: serving(1, 2, 3)}}, 7},
+		{DialTime, map[raft.ID]*Report{4: spare, 5: {Cluster: 9, Log: serving(5)}}, 0},
+		{DialTime, map[raft.ID]*Report{4: spare}, 8},
+	} {
+		if got, _ := e.Choose(step.now, []raft.ID{2, 3}, step.heard, func(*Report) bool { return true }); got != step.want {
+			t.Errorf("step %d: cluster %d, want %d", i, got, step.want)
+		}
+	}
+}
+
+func TestEmptyServerCountsAsLostInASurvey(t *testing.T) {
+	if got := (&Report{Log: &Log{}}).ForCore(2, three); !got.Lost || got.Phase != raft.Surveying {
+		t.Errorf("%+v", got)
 	}
 }
 
@@ -135,6 +217,8 @@ func TestBootstrapDecision(t *testing.T) {
 		"the others wait for it":             {2, false, map[raft.ID]*Report{1: empty, 3: empty}, "0 false [1]"},
 		"a majority is not enough":           {1, false, map[raft.ID]*Report{2: empty}, "0 false [3]"},
 		"unless that is wanted":              {2, true, map[raft.ID]*Report{3: empty}, "7 false [1]"},
+		"a minority is never enough":         {1, true, nil, "0 false [2 3]"},
+		"the first saves must agree":         {1, false, map[raft.ID]*Report{2: empty, 3: {Proposal: 9}}, "0 false [3]"},
 		"a server finds its proposal":        {2, false, map[raft.ID]*Report{1: created(2, 7)}, "70 false []"},
 		"without it, it may have lost votes": {2, false, map[raft.ID]*Report{1: created(1)}, "0 false [3]"},
 		"unless nobody has seen an election": {2, false, map[raft.ID]*Report{1: created(1), 3: empty}, "70 false []"},

@@ -80,6 +80,7 @@ func TestOutvotedServerStopsOnlyUntilItsNextStart(t *testing.T) {
 	if r.Meet(self, Rival{ID: 3, Report: drill, HoldsPlace: true}); r.Superseded() {
 		t.Error("two different histories count as a quorum")
 	}
+	r.Meet(self, Rival{ID: 3, Report: drill}) // it also dials this server
 	if r.Meet(self, Rival{ID: 2, Report: drill, HoldsPlace: true}); !r.Superseded() || r.History.Successor != nil {
 		t.Errorf("%+v, %+v", r, r.History)
 	}

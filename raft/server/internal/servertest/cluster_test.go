@@ -28,7 +28,8 @@ type cluster struct {
 	t *testing.T
 	profile
 	random  *rand.Rand
-	root    string // parent of the servers' directories
+	clients *rand.Rand // separate, so that one more request does not change all later faults
+	root    string     // parent of the servers' directories
 	dirs    int
 	clock   *node.SystemClock
 	network *network
@@ -203,9 +204,9 @@ func (c *cluster) until(limit time.Duration, holds func() bool) bool {
 			return false
 		}
 		for _, hosts := range [][]*host{c.servers, c.others} {
-			if up := runningOf(hosts); len(up) > 0 && !c.quiet && c.chance(2) {
-				c.checker.write(pick(c, up).incarnation, c.random.IntN(100))
-				c.checker.read(pick(c, up).incarnation)
+			if up := runningOf(hosts); len(up) > 0 && !c.quiet && c.clients.IntN(2) == 0 {
+				c.checker.write(up[c.clients.IntN(len(up))].incarnation, c.clients.IntN(100))
+				c.checker.read(up[c.clients.IntN(len(up))].incarnation)
 			}
 		}
 	}

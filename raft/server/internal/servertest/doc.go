@@ -5,6 +5,7 @@
 // chooses a profile and a schedule of episodes. Each episode injects faults, and ends with a fault-free period.
 //
 //	servers_test.go     the profiles, and how to run more seeds
+//	scripts_test.go     fixed episodes, each of which needs one rule of recovery
 //	episodes_test.go    crashes, partitions and losses of data
 //	operations_test.go  what operators do, and do wrong: restores, spares, machines that return
 //	operator_test.go    the operator, who follows the advice in the logs
@@ -14,6 +15,6 @@
 //	cluster_test.go     virtual time; host_test.go starts and stops a server
 //	disk_test.go        power cuts and full disks; network_test.go and machine_test.go are the other parts
 //
-// The seed fixes the random choices, but not the order in which goroutines run. So a failure may need several runs of
-// its seed to appear again.
+// A seed does not repeat its run, because it does not fix the order of goroutines. So the search only finds faults, and
+// a script keeps each one fixed.
 package servertest

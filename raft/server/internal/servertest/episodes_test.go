@@ -178,7 +178,7 @@ func (c *cluster) minorityDown() {
 // forcedRecovery loses more data than the cluster tolerates. Some servers miss the latest writes, and the others lose
 // their data or stay down until the operator has accepted the loss.
 func (c *cluster) forcedRecovery() {
-	voters := c.leader().Status().Configuration.Voters
+	voters := c.awaitLeader().Status().Configuration.Voters
 	if len(voters) < 3 {
 		return
 	}

@@ -37,6 +37,14 @@ func (c *cluster) restartTogether() {
 	c.restartAll()
 }
 
+// restartWithSameLists is like restartTogether, but the lists still name a member that has left the history.
+func (c *cluster) restartWithSameLists() {
+	stale := c.staleLists
+	c.staleLists = true
+	c.restartTogether()
+	c.staleLists = stale
+}
+
 // restoreAlone starts a machine outside the cluster as the only server of a restored one.
 func (c *cluster) restoreAlone(s *host, b backup) {
 	c.empty(s)
@@ -95,11 +103,48 @@ func (c *cluster) mistakenRestore() {
 		c.mustWarn()
 	}
 	if c.chance(2) && !c.assumeRollback {
-		stale := c.staleLists
-		c.staleLists = true // the lists still name that member
-		c.restartTogether()
-		c.staleLists = stale
+		c.restartWithSameLists()
 		c.mustServe("a restore on one member, and a restart")
+	}
+	c.rejoin(s)
+}
+
+func (c *cluster) drillMachineBoots() {
+	if s := pick(c, c.servers); c.mayDamage(s) {
+		c.replaceByDrillMachine(s, pick(c, [][]*host{{s}, c.servers}), c.chance(2) && !c.assumeRollback)
+	}
+}
+
+// replaceByDrillMachine restores a backup on spares with the ids of the given servers. Later, perhaps after an outage,
+// one of the spares takes the place of s, and boots with the drill's directory.
+func (c *cluster) replaceByDrillMachine(s *host, drilled []*host, outage bool) {
+	c.note("spares restore a backup as %d", idsOf(drilled))
+	b, spares := c.takeBackup(), []*host(nil)
+	for _, member := range drilled {
+		spares = append(spares, c.newHost(member.id))
+	}
+	drill := newLedger(b.has)
+	for _, spare := range spares {
+		spare.belongs, spare.list, spare.restore = drill, listOf(spares...), b.file
+		c.start(spare)
+	}
+	c.others = spares
+	if c.run(noticeLimit); !c.serves(drill, progressLimit) {
+		c.fail("endless wait: the drill commits no write")
+	}
+	for _, spare := range spares {
+		c.crash(spare, false)
+	}
+	c.note("a spare takes the place of %d", s.id)
+	c.empty(s)
+	s.dir, s.belongs, s.join = spares[slices.Index(drilled, s)].dir, drill, true
+	if c.servers, c.others = without(c.servers, s), []*host{s}; outage {
+		c.restartWithSameLists()
+	}
+	c.start(s)
+	c.mustServe("a drill's machine has booted")
+	if slices.ContainsFunc(c.servers, func(other *host) bool { return other.dials(s) }) {
+		c.mustWarn()
 	}
 	c.rejoin(s)
 }
@@ -162,15 +207,12 @@ func (c *cluster) siteReturns() {
 func (c *cluster) keepReplaced(site []*host) {
 	c.note("the operator tries the replaced history again")
 	c.cutPower(c.running())
-	before := c.commandsSoFar()
 	for _, s := range site {
 		s.halted = nil
 		c.start(s)
 		s.AcceptLoss()
 	}
-	if !c.until(progressLimit, func() bool {
-		return locked(c.checker, func() bool { return site[0].belongs.acked > before })
-	}) {
+	if !c.serves(site[0].belongs, progressLimit) {
 		c.fail("no way out: the replaced history does not serve after AcceptLoss")
 	}
 }
@@ -195,7 +237,42 @@ func (c *cluster) restoreBackup() {
 			c.fail("lost write: the most complete directory lacks acknowledged commands")
 		}
 	}
-	c.restoreAll(b)
+	if c.prepareRestore(b); len(c.servers) > 1 && c.chance(2) {
+		c.forgetRestore(c.shuffled()[:1+c.random.IntN(len(c.servers)-1)], func(s *host) {
+			s.join, s.majority = c.chance(3), c.chance(2)
+		})
+	}
+	c.startCluster()
+}
+
+// forgetRestore begins a prepared restore on some servers. Then it starts all of them without the backup, and with the
+// flags that setFlags chooses. It leaves them stopped, and prepared again.
+func (c *cluster) forgetRestore(begun []*host, setFlags func(*host)) {
+	c.note("%d begin the restore, and then all start without Restore", idsOf(begun))
+	for _, s := range begun {
+		c.start(s)
+	}
+	c.run(time.Second)
+	file := begun[0].restore
+	for range 2 {
+		for _, s := range c.servers {
+			c.crash(s, false)
+			s.restore = ""
+			setFlags(s)
+			c.start(s)
+			s.AcceptLoss()
+		}
+		c.run(noticeLimit)
+		for _, s := range c.servers {
+			if s.Status().Cluster != 0 || slices.Contains(begun, s) && !s.says(adviceUnfinished) {
+				c.fail("forgotten restore: server %d has a cluster, or gives no advice", s.id)
+			}
+		}
+	}
+	for _, s := range c.servers {
+		c.crash(s, false)
+		s.join, s.restore = false, file
+	}
 }
 
 // bootRetired starts a machine that was removed, with its old directory and command line.
@@ -277,9 +354,55 @@ func (c *cluster) replacedMachineBoots() {
 	c.start(old)
 	c.pause()
 	c.start(s)
-	c.run(3 * time.Second)
+	c.mustKeepID(s, old)
+}
+
+func (c *cluster) movedMachineBoots() {
+	s := pick(c, c.servers)
+	listed := !slices.ContainsFunc(without(c.servers, s), func(other *host) bool { return !other.dials(s) })
+	if listed && c.mayDamage(s) {
+		c.move(s, c.chance(2), c.between(0, pick(c, []time.Duration{100 * time.Millisecond, 5 * time.Second})))
+	}
+}
+
+// twinOf stops a server, and returns a machine at an unlisted address that has a copy of its directory.
+func (c *cluster) twinOf(s *host) *host {
+	c.crash(s, false)
+	twin := c.newHost(s.id)
+	twin.join, twin.list, s.list = true, listOf(append(slices.Clone(c.servers), twin)...), listOf(c.servers...)
+	readImage(s.dir).writeTo(c.t, twin.dir)
+	c.others = append(c.others, twin)
+	return twin
+}
+
+// move copies a server's directory to the machine that all lists name, and starts both machines with a gap.
+func (c *cluster) move(s *host, originalFirst bool, gap time.Duration) {
+	c.note("%d moves, and both machines start %v apart; the original first: %t", s.id, gap, originalFirst)
+	old := c.twinOf(s)
+	if s.dir, old.dir = old.dir, s.dir; originalFirst {
+		c.start(old)
+	} else {
+		c.start(s)
+	}
+	c.run(gap)
+	c.start(s)
+	c.start(old)
+	c.mustKeepID(s, old)
+	c.note("the new machine of %d is down for a while", s.id)
+	c.crash(s, false)
+	before := c.commandsSoFar()
+	if c.run(noticeLimit); locked(c.checker, func() bool { return old.acked > before }) {
+		c.fail("shared id: the original of %d has returned to the cluster", s.id)
+	}
+	c.start(s)
+	c.mustKeepID(s, old)
+}
+
+// mustKeepID checks that s is the member although another machine has its id, and that both say so.
+func (c *cluster) mustKeepID(s, old *host) {
+	c.run(5 * time.Second)
 	ended, before := s.log.count("the connection has ended"), c.commandsSoFar()
-	c.mustServe("a replaced machine has booted")
+	c.mustServe("a second machine has booted with a member's id")
 	c.checker.write(s.incarnation, 0)
 	if c.run(time.Second); s.log.count("the connection has ended") > ended ||
 		locked(c.checker, func() bool { return s.acked <= before }) {
@@ -292,7 +415,7 @@ func (c *cluster) replacedMachineBoots() {
 
 // slowLeader makes the leader's state machine hang or crawl.
 func (c *cluster) slowLeader() {
-	s, call := c.leader(), pick(c, []string{"Apply", "Snapshot", "View", "no call"})
+	s, call := c.awaitLeader(), pick(c, []string{"Apply", "Snapshot", "View", "no call"})
 	if len(c.servers) < 2 {
 		return
 	}
@@ -312,13 +435,12 @@ func (c *cluster) slowLeader() {
 }
 
 // emptySoleLog empties the log files of a cluster's only server, which has a snapshot.
-func (c *cluster) emptySoleLog() {
+func (c *cluster) emptySoleLog(files ...string) {
 	s := c.servers[0]
 	s.durable = s.machine.history()
 	_, err := s.Snapshot(context.Background())
 	must.Succeed(c.t, err)
 	c.crash(s, false)
-	files := pick(c, [][]string{{"log-a", "log-b"}, {"log-a", "log-b", lengthFile}})
 	c.note("the files %s of %d are emptied", files, s.id)
 	for _, name := range files {
 		must.Succeed(c.t, os.Truncate(filepath.Join(s.dir, name), 0))

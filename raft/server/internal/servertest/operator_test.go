@@ -25,6 +25,7 @@ const (
 	adviceUnlist     = "take removed ones off the list"
 	adviceChoose     = "ignoring a server"
 	adviceLeader     = "until a leader"
+	adviceUnfinished = "a restore is unfinished"
 	adviceSharedID   = "one's id"
 )
 
@@ -70,14 +71,19 @@ func (c *cluster) backUpBest(hosts []*host) (best backup) {
 
 // restoreAll starts a new cluster from a backup, with the current servers.
 func (c *cluster) restoreAll(b backup) {
+	c.prepareRestore(b)
+	c.startCluster()
+}
+
+// prepareRestore stops all servers, and gives them empty directories and a backup.
+func (c *cluster) prepareRestore(b backup) {
 	c.note("the operator restores a backup with %d commands", len(b.has))
 	c.main, c.weakened, c.gone = newLedger(b.has), linearizable, nil
 	for _, s := range c.servers {
 		c.empty(s)
-		s.join, s.restore, s.copies, s.damaged = false, b.file, nil, false
+		s.join, s.restore, s.copies, s.damaged, s.list = false, b.file, nil, false, listOf(c.servers...)
 	}
 	c.configs.reset(0, raft.Configuration{Voters: idsOf(c.servers)})
-	c.startCluster()
 }
 
 // empty stops a server, and moves its directory away.

@@ -15,7 +15,7 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-// The first command runs a longer search. The second repeats one seed and prints its events:
+// The first command runs a longer search. The second prints the events of one seed, which differ between runs:
 //
 //	go test ./raft/server/internal/servertest -seeds 5000
 //	go test ./raft/server/internal/servertest -first 1234 -seeds 1 -v
@@ -67,47 +67,9 @@ func TestServersSurviveRandomFaults(t *testing.T) {
 	runSeeds(t, *firstFlag, seeds, (*cluster).runEpisodes)
 }
 
-// Longer searches found these rare schedules, in each of which following the log's advice lost writes or did not help.
-func TestAdviceHelpsInRareSchedules(t *testing.T) {
-	seeds := []uint64{60, 170, 1861, 2022, 2403, 4643, 5550, 9001125, 9001584, 9004797, 11001174, 11009270, 11009287}
-	for _, seed := range seeds {
-		runSeeds(t, seed, 1, (*cluster).runEpisodes)
-	}
-}
-
 func TestServersSurviveManyRandomFaults(t *testing.T) {
 	tier.Nightly(t)
 	runSeeds(t, tier.Seed(t)*nightlySeeds, nightlySeeds, (*cluster).runEpisodes)
-}
-
-// The survivor follows a leader of whose term it has no entry, because it has no space for the leader's snapshot.
-func TestAcceptLossOnASurvivorThatWasCatchingUp(t *testing.T) {
-	runSeeds(t, 1, 1, func(c *cluster) {
-		c.profile = profile{voters: 3, snapshotBytes: -1, latency: time.Millisecond, diskLatency: time.Millisecond}
-		gone, emptied, survivor := c.add(false), c.add(false), c.add(false)
-		c.restartAll()
-		c.settle()
-		c.crash(survivor, false)
-		c.run(2 * time.Second)
-		c.cutPower(c.running())
-		c.start(gone)
-		c.start(emptied)
-		c.run(5 * time.Second)
-		c.snapshot()
-		c.run(time.Second)
-		c.start(survivor)
-		survivor.disk.nearlyFull.Store(true)
-		c.run(4 * time.Second)
-		c.cutPower(c.running())
-		c.start(survivor)
-		emptied.damaged = true
-		c.wipe(emptied)
-		if c.run(noticeLimit); !c.acceptLoss() {
-			c.fail("no advice: server %d waits", emptied.id)
-		}
-		c.mustServe("AcceptLoss")
-		c.settle()
-	})
 }
 
 func runSeeds(t *testing.T, first, count uint64, schedule func(*cluster)) {
@@ -124,6 +86,7 @@ func runSeeds(t *testing.T, first, count uint64, schedule func(*cluster)) {
 				c := &cluster{
 					t: t, root: root, random: rand.New(rand.NewPCG(first+i, 0)), clock: node.NewSystemClock(),
 					network: newNetwork(), main: newLedger(nil), checker: &checker{appliedAs: map[[2]int]history{}},
+					clients: rand.New(rand.NewPCG(first+i, 1)),
 				}
 				c.chooseProfile()
 				defer c.close()
@@ -151,7 +114,8 @@ func (c *cluster) runEpisodes() {
 	}
 	episodes := []func(){c.startCluster}
 	if c.initial == 1 && !c.room && c.chance(4) {
-		episodes = append(episodes, c.emptySoleLog)
+		files := pick(c, [][]string{{"log-a", "log-b"}, {"log-a", "log-b", lengthFile}})
+		episodes = append(episodes, func() { c.emptySoleLog(files...) })
 	}
 	if c.size > c.initial {
 		episodes = append(episodes, func() { c.grow(c.size) })
@@ -162,7 +126,7 @@ func (c *cluster) runEpisodes() {
 	}
 	if !c.room {
 		kinds = append(kinds, c.interruptedRecovery, c.restoreBackup, c.spareWithData, c.mistakenRestore, c.siteReturns,
-			c.leaveAndRejoin, c.replacedMachineBoots)
+			c.leaveAndRejoin, c.replacedMachineBoots, c.drillMachineBoots, c.movedMachineBoots)
 	}
 	for range 3 {
 		episodes = append(episodes, pick(c, kinds))

@@ -24,9 +24,12 @@ func (c *cluster) commandsSoFar() uint32 {
 }
 
 // commits reports whether a new write is acknowledged within a limit.
-func (c *cluster) commits(limit time.Duration) bool {
+func (c *cluster) commits(limit time.Duration) bool { return c.serves(c.main, limit) }
+
+// serves is like commits, for any history.
+func (c *cluster) serves(l *ledger, limit time.Duration) bool {
 	before := c.commandsSoFar()
-	return c.until(limit, func() bool { return locked(c.checker, func() bool { return c.main.acked > before }) })
+	return c.until(limit, func() bool { return locked(c.checker, func() bool { return l.acked > before }) })
 }
 
 // leader returns the running leader with the highest term, or nil.
@@ -36,6 +39,20 @@ func (c *cluster) leader() (leader *host) {
 		if st := s.Status(); st.Role == raft.Leader && st.Term > term {
 			leader, term = s, st.Term
 		}
+	}
+	return leader
+}
+
+// awaitLeader waits until all running servers follow one leader in its term, and returns that leader.
+func (c *cluster) awaitLeader() (leader *host) {
+	if !c.until(progressLimit, func() bool {
+		leader = c.leader()
+		return leader != nil && !slices.ContainsFunc(c.running(), func(s *host) bool {
+			st := s.Status()
+			return st.Leader != leader.id || st.Term != leader.Status().Term
+		})
+	}) {
+		c.fail("endless wait: the running servers do not agree on a leader")
 	}
 	return leader
 }
@@ -78,7 +95,8 @@ func (c *cluster) converged() bool {
 		}
 		st := s.Status()
 		if st.Recovery.Phase != node.PhaseNormal || st.Leader != leader.id || st.Cluster != lead.Cluster ||
-			st.LastApplied != lead.LastIndex || st.DurableIndex != lead.LastIndex || !conf.IsMember(s.id) {
+			st.Term != lead.Term || st.LastApplied != lead.LastIndex || st.DurableIndex != lead.LastIndex ||
+			!conf.IsMember(s.id) {
 			return false
 		}
 	}
