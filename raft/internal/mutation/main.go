@@ -1,15 +1,16 @@
 // Mutation runs mutation tests: it removes the safety checks (guards) of package raft one by one, and checks that a
 // test kills each mutant. Each row of its tables (of_core.go for core.go, and so on) is a text patch that breaks one
 // rule: a clause of Figure 2 or Figure 13 of the paper, a promise of doc.go, or the guard against one of the bugs in
-// raft/bugs_doc_test.go.
+// raft/bugs_doc_test.go. scripted.go has the same for the checks of recovery, identity and histories around the core.
 //
 //	go run ./raft/internal/mutation                     all mutants: make mutate
 //	go run ./raft/internal/mutation -run 'lease|round'  mutants whose name, rule or file matches
+//	go run ./raft/internal/mutation -run /              the scripted mutants, whose files are in other folders
 //
-// Mutants are built with go's -overlay, so no source file is touched. The sources are read once at
+// Mutants are built with go's -overlay, so no source file is touched. The core's sources are read once at
 // the start, so they may change during a run.
 //
-// A mutant runs through these tests until one kills it:
+// A mutant of scripted.go runs only the test that it names. One of the core runs through these until one kills it:
 //  1. the tests of the bug that the mutant reintroduces, if any
 //  2. the unit tests of a single server
 //  3. random simulations of raft/sim, which check only Raft's guarantees
@@ -20,7 +21,7 @@
 // A mutant that survives is printed. This is a failure, unless the table gives the reason why no test can kill it. A
 // mutant of a bug must be killed by the bug's own tests.
 //
-// The unit tests check that every patch still applies to the sources of the core.
+// The unit tests check that every patch still applies.
 package main
 
 import (
@@ -74,7 +75,7 @@ func run(ctx context.Context, pattern string, workers, seeds, wide int) error {
 		}
 	}
 	began := time.Now()
-	if err := lab.baseline(ctx); err != nil {
+	if err := lab.baseline(ctx, chosen); err != nil {
 		return fmt.Errorf("without a mutation: %w", err)
 	}
 	results := lab.testMutants(ctx, chosen, max(1, workers))

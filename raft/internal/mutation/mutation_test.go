@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,6 +54,22 @@ func TestPatchesFitSources(t *testing.T) {
 	}
 }
 
+func TestScriptedMutantsNameExistingTests(t *testing.T) {
+	tree := theTree(t)
+	for _, group := range scriptedMutants {
+		pkg, name, _ := strings.Cut(group.test, ".")
+		files, err := filepath.Glob(filepath.Join(tree.dir(), pkg, "*_test.go"))
+		must.Succeed(t, err)
+		if !slices.ContainsFunc(files, func(file string) bool {
+			source, err := os.ReadFile(file)
+			must.Succeed(t, err)
+			return strings.Contains(string(source), "func "+name+"(")
+		}) {
+			t.Errorf("there is no test %s", group.test)
+		}
+	}
+}
+
 // exported returns a function that opens the compiler's export data of the packages that raft
 // imports.
 func exported(t *testing.T, tree *tree) importer.Lookup {
@@ -70,7 +87,7 @@ func exported(t *testing.T, tree *tree) importer.Lookup {
 	return func(path string) (io.ReadCloser, error) { return os.Open(files[path]) }
 }
 
-// Every mutant compiles.
+// Every mutant of the core compiles. For the others, make mutate checks that.
 func TestMutantsCompile(t *testing.T) {
 	tier.Lab(t)
 	tree := theTree(t)
@@ -104,8 +121,8 @@ func TestMutantsCompile(t *testing.T) {
 	must.Succeed(t, check("", nil))
 	for _, m := range mutants() {
 		source, err := tree.mutated(m)
-		if err != nil {
-			continue // TestPatchesFitSources reports it
+		if err != nil || m.test != "" {
+			continue // TestPatchesFitSources reports the error
 		}
 		if err := check(m.file, parse(m.file, source)); err != nil {
 			t.Errorf("%s: %q: %v", m.file, m.name, err)

@@ -24,7 +24,7 @@ func (r result) row() string {
 	if bugs != "" {
 		bugs = " (bug" + bugs + ")"
 	}
-	return fmt.Sprintf("%5.1fs  %-13s %-60s %s", r.took.Seconds(), r.file[:len(r.file)-len(".go")], r.name+bugs, how)
+	return fmt.Sprintf("%5.1fs  %-27s %-60s %s", r.took.Seconds(), r.file[:len(r.file)-len(".go")], r.name+bugs, how)
 }
 
 // faults returns the problems that a result reveals in the table of mutants or in the tests.
@@ -63,7 +63,7 @@ func report(w io.Writer, results []result, took time.Duration) error {
 	for _, stage := range order {
 		what := stage
 		if stage == ownStage {
-			what = "the tests of the bug that it is"
+			what = "the tests that were written for them"
 		}
 		fmt.Fprintf(w, "%5d by %s\n", count[stage], what)
 	}

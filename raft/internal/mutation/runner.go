@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,10 +41,11 @@ type stage struct {
 	name     string
 	args     []string // arguments of the test binary or of go test
 	packages []string // the packages to test with the mutant; nil for raft itself
+	dir      string   // the package of the test binary, relative to raft
 	timeout  time.Duration
 }
 
-// ownStage is the name of the first stage, which runs the tests that were written for the mutant's bug.
+// ownStage is the name of the first stage, which runs the tests that were written for the mutant or its bug.
 const ownStage = "its own"
 
 func newLab(t *tree, bugs map[int][]string, seeds, wide int) (*runner, error) {
@@ -83,9 +85,25 @@ type result struct {
 	err   error // why the mutant could not be tested
 }
 
-// baseline runs all stages without a mutation. They must pass, and their times give the limits for
-// mutants.
-func (l *runner) baseline(ctx context.Context) error {
+// baseline runs the tests of the given mutants without a mutation. They must pass, and the times of the core's stages
+// give the limits for its mutants.
+func (l *runner) baseline(ctx context.Context, ms []mutant) error {
+	scripts := map[string][]string{} // by package; the core's mutants are under ""
+	for _, m := range ms {
+		pkg, name, _ := strings.Cut(m.test, ".")
+		scripts[pkg] = append(scripts[pkg], name)
+	}
+	for pkg, names := range scripts {
+		if pkg == "" {
+			continue
+		}
+		if r := l.testMutant(ctx, -1, mutant{test: pkg + "." + strings.Join(names, "|")}); r.err != nil || r.by != "" {
+			return cmp.Or(r.err, fmt.Errorf("%s: %s fails", pkg, r.by))
+		}
+	}
+	if scripts[""] == nil {
+		return nil
+	}
 	bin, overlay, err := l.build(ctx, -1, mutant{})
 	if err != nil {
 		return err
@@ -116,7 +134,9 @@ func (l *runner) testMutant(ctx context.Context, i int, m mutant) result {
 	}
 	defer os.Remove(bin)
 	stages := l.stages
-	if len(m.bugs) > 0 {
+	if pkg, name, scripted := strings.Cut(m.test, "."); scripted {
+		stages = []stage{{name: ownStage, dir: pkg, args: []string{"-test.run=^(" + name + ")$"}, timeout: maxTimeout}}
+	} else if len(m.bugs) > 0 {
 		var names []string
 		for _, bug := range m.bugs {
 			names = append(names, l.bugs[bug]...)
@@ -139,7 +159,7 @@ func (l *runner) testMutant(ctx context.Context, i int, m mutant) result {
 	return r
 }
 
-// build compiles raft's tests with mutant i or, if i is negative, without a mutation.
+// build compiles the tests for mutant i with its patch or, if i is negative, without a mutation.
 func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay string, err error) {
 	replace := map[string]string{}
 	for name := range l.tree.files {
@@ -150,7 +170,7 @@ func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay strin
 		if err != nil {
 			return "", "", err
 		}
-		file := filepath.Join(l.dir, fmt.Sprintf("mutant%d_%s", i, m.file))
+		file := filepath.Join(l.dir, fmt.Sprintf("mutant%d_%s", i, filepath.Base(m.file)))
 		if err := os.WriteFile(file, []byte(source), 0o644); err != nil {
 			return "", "", err
 		}
@@ -167,7 +187,9 @@ func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay strin
 	bin = filepath.Join(l.dir, fmt.Sprintf("mutant%d.test", i))
 	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-p=1", "-ldflags=-s -w", "-overlay="+overlay, "-o="+bin, "./raft")
+	pkg, _, _ := strings.Cut(m.test, ".")
+	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-p=1", "-vet=off", "-ldflags=-s -w", "-overlay="+overlay,
+		"-o="+bin, "./raft/"+pkg)
 	cmd.Dir = l.tree.root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", "", fmt.Errorf("%q does not compile: %w\n%s", m.name, err, out)
@@ -184,9 +206,12 @@ func (l *runner) runStage(ctx context.Context, s stage, bin, overlay string) (st
 		cmd = exec.Command("go", args...)
 		cmd.Dir = l.tree.root
 	} else {
-		args := append([]string{"-test.failfast", "-test.timeout=" + s.timeout.String(), "-datadriven-quiet"}, s.args...)
+		args := append([]string{"-test.failfast", "-test.timeout=" + s.timeout.String()}, s.args...)
+		if s.dir == "" {
+			args = append(args, "-datadriven-quiet")
+		}
 		cmd = exec.Command(bin, args...)
-		cmd.Dir = l.tree.dir()
+		cmd.Dir = filepath.Join(l.tree.dir(), s.dir)
 	}
 	out, err := runLimited(ctx, cmd, s.timeout+buildTimeout)
 	var exit *exec.ExitError

@@ -49,6 +49,10 @@ func readTree() (*tree, error) {
 // mutated returns the source of the mutant's file with the patch applied.
 func (t *tree) mutated(m mutant) (string, error) {
 	source, ok := t.files[m.file]
+	if m.test != "" {
+		text, err := os.ReadFile(filepath.Join(t.dir(), m.file))
+		source, ok = string(text), err == nil
+	}
 	switch n := strings.Count(source, m.old); {
 	case !ok:
 		return "", fmt.Errorf("%q: there is no file %s", m.name, m.file)
