@@ -220,7 +220,7 @@ func TestCommandsAreNotRepeatedWhileAServerIsOld(t *testing.T) {
 			c.exchangeReports()
 			wait := c.proposeAll(c.servers[2], "c", 64)
 			time.Sleep(time.Duration(after) * time.Millisecond)
-			c.leader().crash()
+			c.awaitLeader().crash()
 			errs := wait()
 			for _, err := range errs {
 				if uncertain++; !errors.Is(err, ErrUncertain) {

@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"tabraft/raft"
@@ -67,57 +67,80 @@ func (c *cluster) stopLeader(how string, leader *server) (back func()) {
 
 // At any latency, the leader does not change for a minute, both idle and under load. Every server can read and write,
 // and each command is logged once. Failover takes about 2.5 round trips if the leader's connections close. Otherwise it
-// takes about three round trips plus an election timeout, or plus two timeouts after a split vote.
+// takes about three round trips plus an election timeout. Split votes can repeat, so the bound is on the median.
+//
+// Consecutive packet losses can cause an election or a timeout, so with loss these are rates. The elections per run are
+// below 0.02 at 1% loss, and 0.16 at 5%. If timeouts ignored the broadcast time, they would be 0.5 and 5.9.
 func TestStableLeaderAndFastFailoverAtAnyLatency(t *testing.T) {
 	tier.Once(t)
 	const ms = time.Millisecond
-	for _, d := range []distantNetwork{{20 * ms, 0}, {100 * ms, 0}, {200 * ms, 0}, {300 * ms, 0}, {500 * ms, 0},
-		{800 * ms, 0}, {200 * ms, 1}, {200 * ms, 5}} {
-		for seed := range uint64(3) {
-			t.Run(fmt.Sprintf("%v,lost=%d,seed=%d", d.roundTrip, d.lost, seed), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { d.test(t, seed) })
-			})
-		}
+	for _, c := range []struct {
+		roundTrip                             time.Duration
+		lost, runs, maxElections, maxTimeouts int
+	}{
+		{20 * ms, 0, 3, 0, 0}, {100 * ms, 0, 3, 0, 0}, {200 * ms, 0, 3, 0, 0}, {300 * ms, 0, 3, 0, 0},
+		{500 * ms, 0, 3, 0, 0}, {800 * ms, 0, 3, 0, 0}, {200 * ms, 1, 16, 4, 2}, {200 * ms, 5, 5, 12, 4},
+	} {
+		t.Run(fmt.Sprintf("%v,lost=%d", c.roundTrip, c.lost), func(t *testing.T) {
+			seen := distantRuns{failovers: map[string][]time.Duration{}}
+			for seed := range uint64(c.runs) {
+				seen.add(t, distantNetwork{c.roundTrip, c.lost}, seed)
+			}
+			if seen.elections > c.maxElections || seen.timeouts > c.maxTimeouts {
+				t.Errorf("%d elections and %d failed calls in %d runs", seen.elections, seen.timeouts, c.runs)
+			}
+			most := 2*time.Second + 4*c.roundTrip
+			for how, times := range seen.failovers {
+				if slices.Sort(times); times[len(times)/2] > most {
+					t.Errorf("%s: another leads after %v, want a median of at most %v", how, times, most)
+				}
+			}
+		})
 	}
 }
 
-func (d distantNetwork) test(t *testing.T, seed uint64) {
-	c := newCluster(t)
-	d.install(c, seed)
-	c.formWithin(3, 10*time.Second)
-	time.Sleep(time.Second)
-	term, entries, puts := c.term(), c.leader().Status().LastIndex, uint64(0)
-	time.Sleep(30 * time.Second)
-	for began := c.clock.Now(); c.clock.Now()-began < 30*time.Second; puts += 3 {
-		for _, s := range c.running() {
-			command := fmt.Sprint(puts, s.id)
-			if c.propose(s, command); !c.seen(s, command) {
-				t.Errorf("%s does not see its own command", s.id)
+// distantRuns has the totals of several runs on a distantNetwork.
+type distantRuns struct {
+	elections, timeouts int                        // while no server has failed
+	failovers           map[string][]time.Duration // by the way in which the leader stopped
+}
+
+// add uses a new cluster for a minute, half of it idle, and then stops its leader in each way.
+func (r *distantRuns) add(t *testing.T, d distantNetwork, seed uint64) {
+	withCluster(t, func(t *testing.T, c *cluster) {
+		d.install(c, seed)
+		c.formWithin(3, time.Minute)
+		time.Sleep(time.Second)
+		before, puts := c.awaitLeader().Status(), uint64(0)
+		time.Sleep(30 * time.Second)
+		for began := c.clock.Now(); c.clock.Now()-began < 30*time.Second; puts += 3 {
+			for _, s := range c.running() {
+				command := fmt.Sprint(puts, s.id)
+				_, err := s.Propose(t.Context(), []byte(command))
+				if err == nil {
+					_, err = s.Read(t.Context())
+				}
+				if err != nil {
+					t.Log(err)
+					r.timeouts++
+				} else if !slices.Contains(s.machine.applied(), command) {
+					t.Errorf("%s does not see its own command", s.id)
+				}
 			}
 		}
-	}
-	// Consecutive packet losses can delay all of a leader's replies, and so cause an election.
-	extraTerms := uint64(d.lost / 2)
-	if now := c.term(); now > term+extraTerms {
-		t.Errorf("%d new terms without a fault", now-term)
-	}
-	if logged := c.leader().Status().LastIndex - entries; logged != puts && d.lost == 0 {
-		t.Errorf("%d commands are %d entries", puts, logged)
-	}
-	for _, how := range []string{"closed", "crashed", "cut off"} {
-		leader, before := c.leader(), c.term()
-		back := c.stopLeader(how, leader)
-		took := c.until("another leads", time.Minute, func() bool {
-			l := c.leader()
-			return l != nil && l != leader && l.Status().Term > before
-		})
-		t.Logf("%s: another leads after %v", how, took)
-		if most := 2*time.Second + 4*d.roundTrip + time.Duration(d.lost)*time.Second; took > most {
-			t.Errorf("that is more than %v", most)
+		after := c.awaitLeader().Status()
+		r.elections += int(after.Term - before.Term)
+		if logged := after.LastIndex - before.LastIndex; logged != puts && d.lost == 0 {
+			t.Errorf("%d commands are %d entries", puts, logged)
 		}
-		back()
-		time.Sleep(10 * time.Second)
-	}
+		for _, how := range []string{"closed", "crashed", "cut off"} {
+			leader := c.awaitLeader()
+			back := c.stopLeader(how, leader)
+			r.failovers[how] = append(r.failovers[how], c.awaitSuccessor(leader))
+			back()
+			time.Sleep(10 * time.Second)
+		}
+	})
 }
 
 // All three servers become voters without an extra election, even with a round trip of 800 ms.

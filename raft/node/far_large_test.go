@@ -70,7 +70,7 @@ func TestLargeValuesOverHighLatencyLinks(t *testing.T) {
 					d.lowBandwidthPort(c, line.window, loose)
 					c.formWithin(3, 10*time.Second)
 					time.Sleep(2 * time.Second)
-					term, last, began := c.term(), c.leader().Status().LastIndex, c.clock.Now()
+					term, last, began := c.term(), c.awaitLeader().Status().LastIndex, c.clock.Now()
 					results := make(chan error, 9)
 					for _, s := range c.running() {
 						for range 3 {

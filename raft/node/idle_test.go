@@ -67,7 +67,7 @@ func TestIdleCluster(t *testing.T) {
 		loses.Store(false)
 		time.Sleep(time.Minute)
 
-		leader := c.leader()
+		leader := c.awaitLeader()
 		began := c.clock.Now()
 		c.propose(leader, "x")
 		c.until("applied everywhere", 3*delay+2*saveDelay+defaults.HeartbeatInterval/5, func() bool {

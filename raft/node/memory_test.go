@@ -77,7 +77,7 @@ func TestMemoryNetworkDelaysFramesIndependently(t *testing.T) {
 		c.three()
 		time.Sleep(time.Minute)
 		start := c.clock.Now()
-		c.propose(c.others(c.leader())[0], "x")
+		c.propose(c.others(c.awaitLeader())[0], "x")
 		if took := c.clock.Now() - start; took > 5*c.net.delay {
 			t.Errorf("a command took %v", took)
 		}

@@ -150,7 +150,8 @@ func (s *server) crash() {
 	s.Node = nil
 }
 
-// until polls ok once per virtual millisecond, and returns how long it waited. It fails the test if that exceeds limit.
+// until polls ok once per virtual millisecond, or less often on a slow network, and returns how long it waited. It
+// fails the test if that exceeds limit.
 func (c *cluster) until(what string, limit time.Duration, ok func() bool) time.Duration {
 	c.t.Helper()
 	start := c.clock.Now()
@@ -163,7 +164,7 @@ func (c *cluster) until(what string, limit time.Duration, ok func() bool) time.D
 			}
 			c.t.Fatalf("not within %v: %s", limit, what)
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(max(time.Millisecond, c.net.delay/16))
 	}
 	return c.clock.Now() - start
 }
@@ -179,6 +180,27 @@ func (c *cluster) running() []*server {
 	return all
 }
 
+// awaitLeader waits until all running servers follow one leader in its term, and returns that leader. A scenario calls
+// it before its next step if an election may be in progress, as after a sleep.
+func (c *cluster) awaitLeader() (leader *server) {
+	c.t.Helper()
+	c.until("all follow one leader", time.Minute, func() bool {
+		leader = c.leader()
+		return leader != nil && !slices.ContainsFunc(c.running(), func(s *server) bool {
+			st := s.Status()
+			return s.Err() == nil && (st.Leader != leader.id || st.Term != leader.Status().Term)
+		})
+	})
+	return leader
+}
+
+// awaitSuccessor waits until a server other than old leads, and returns how long that took.
+func (c *cluster) awaitSuccessor(old *server) time.Duration {
+	c.t.Helper()
+	return c.until("another leads", time.Minute, func() bool { l := c.leader(); return l != nil && l != old })
+}
+
+// leader returns the leader with the highest term at this moment, or nil.
 func (c *cluster) leader() *server {
 	var best *server
 	for _, s := range c.running() {

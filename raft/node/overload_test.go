@@ -2,6 +2,7 @@ package node
 
 import (
 	"math/rand/v2"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -39,15 +40,39 @@ type overloadedTimer struct {
 func (t overloadedTimer) Reset(at time.Duration) { t.Timer.Reset(t.on.late(max(at, t.on.Now()))) }
 
 // Elections stay rare even if scheduling delays reach a second. Once the load ends, failover is fast again.
+// There are about 0.3 elections per minute, and 32 with a fixed election timeout. A split vote can delay any single
+// failover, but if the timeout's extension did not decay, even the fastest would take 1.5 s.
 func TestBusyComputersKeepALeader(t *testing.T) {
+	const runs, maxPerRun = 4, 6
+	total, fastest := 0, time.Hour
+	for seed := range uint64(runs) {
+		elections, failover := runOverloaded(t, seed)
+		total, fastest = total+elections, min(fastest, failover)
+	}
+	if total > runs*maxPerRun {
+		t.Errorf("%d elections in %d minutes", total, runs)
+	}
+	if fastest > 2*defaults.ElectionTimeout+100*time.Millisecond {
+		t.Errorf("without load, the fastest failover took %v", fastest)
+	}
+}
+
+// runOverloaded counts a cluster's elections in a minute of overload, and measures a failover a minute later.
+func runOverloaded(t *testing.T, seed uint64) (elections int, failover time.Duration) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		var computers []*overloadedClock
+		var terms sync.Map // from the observers, because Status would block virtual time while an event loop waits
+		var counting atomic.Bool
 		c.configure = func(cfg *Config) {
-			b := &overloadedClock{Clock: cfg.Clock, seed: uint64(cfg.ID)}
+			b := &overloadedClock{Clock: cfg.Clock, seed: seed<<8 | uint64(cfg.ID)}
+			cfg.Rand = rand.New(rand.NewPCG(seed, uint64(cfg.ID)))
 			computers = append(computers, b)
 			observer := cfg.Observer
 			cfg.Clock, cfg.Observer = b, func(e Event) {
 				if e.Kind == EventReceived {
+					if e.Message.Type == raft.RequestVote {
+						terms.LoadOrStore(e.Message.Term, counting.Load())
+					}
 					b.wait()
 				}
 				if observer != nil {
@@ -60,29 +85,22 @@ func TestBusyComputersKeepALeader(t *testing.T) {
 			b.longest.Store(int64(time.Second))
 		}
 		time.Sleep(20 * time.Second)
-		before := c.term()
+		counting.Store(true)
 		time.Sleep(time.Minute)
-		elections := c.term() - before
-		if t.Logf("%d elections in a minute", elections); elections > 3 {
-			t.Error("that is too many")
+		for _, counted := range terms.Range {
+			if counted.(bool) {
+				elections++
+			}
 		}
 		for _, b := range computers {
 			b.longest.Store(0)
 		}
 		time.Sleep(time.Minute)
-		leader := c.leader()
+		leader := c.awaitLeader()
 		c.setPartitioned(leader, true) // a closed connection would trigger failover sooner
-		start := c.clock.Now()
-		c.until("another leads", 2*defaults.ElectionTimeout+100*time.Millisecond, func() bool {
-			for _, s := range c.others(leader) {
-				if s.Status().Role == raft.Leader {
-					return true
-				}
-			}
-			return false
-		})
-		t.Logf("without load another leads after %v", c.clock.Now()-start)
+		failover = c.awaitSuccessor(leader)
 	})
+	return elections, failover
 }
 
 // Neither a suspension nor a few scheduling delays change the election timeout. Repeated delays extend the timeout, and

@@ -134,7 +134,7 @@ func TestNewServerReplacesAbsentServer(t *testing.T) {
 		if slices.Contains(c.voters(), gone.id) {
 			t.Errorf("%s is still a voter", gone.id)
 		}
-		for _, e := range c.leader().Entries(1, c.leader().Status().LastIndex) {
+		for _, e := range c.awaitLeader().Entries(1, c.leader().Status().LastIndex) {
 			if conf, err := raft.DecodeConfiguration(e.Data); e.Kind == raft.EntryConfiguration && (err != nil || len(conf.Voters) > 3) {
 				t.Errorf("entry %d: %v, %v", e.Index, conf, err)
 			}
@@ -481,7 +481,7 @@ func TestLearnerReplacesLostVoter(t *testing.T) {
 		if v := c.voters(); !slices.Equal(v, []raft.ID{1, 2, 3}) {
 			t.Fatalf("the voters are %v", v)
 		}
-		gone := c.others(c.leader())[0]
+		gone := c.others(c.awaitLeader())[0]
 		if gone.id == 4 {
 			gone = c.others(c.leader())[1]
 		}

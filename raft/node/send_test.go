@@ -104,7 +104,7 @@ func TestFollowerCatchesUpWhileOthersWrite(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *cluster) {
 		c.formWithin(3, 10*time.Second)
 		time.Sleep(2 * time.Second) // lets the leader measure the round-trip times
-		leader := c.leader()
+		leader := c.awaitLeader()
 		follower := c.servers[leader.id%3+1]
 		write := func() {
 			leader.ProposeFunc([]byte("x"), 0, func(Result, error) {})

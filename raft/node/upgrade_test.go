@@ -67,7 +67,7 @@ func TestOldServerStopsAtUpgrade(t *testing.T) {
 		c.start(3)
 		c.until("the update", 5*time.Second, func() bool { return slices.Equal(c.servers[3].machine.applied(), want) })
 
-		c.leader().Upgrade(3)
+		c.awaitLeader().Upgrade(3)
 		c.until("servers stop at a version that they do not know, until no majority is left", 5*time.Second, func() bool {
 			stopped := 0
 			for _, s := range c.servers {

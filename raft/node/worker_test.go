@@ -20,7 +20,7 @@ func TestSlowApplyCausesNoElectionAndNoFailure(t *testing.T) {
 			defer c.expectNoElection()()
 			wait := c.proposeAll(c.anyFollower(), command, count)
 			time.Sleep(time.Second)
-			_, err := c.leader().Read(t.Context())
+			_, err := c.awaitLeader().Read(t.Context())
 			must.Succeed(t, err)
 			if errs := wait(); len(errs) > 0 || len(c.awaitAgreement()) != count {
 				t.Errorf("%s: %d applied, %v", command, len(c.awaitAgreement()), errs)

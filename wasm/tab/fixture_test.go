@@ -318,7 +318,7 @@ func (s *testServer) settled() bool {
 	return !st.Configuration.Joint() && st.ConfigurationIndex <= st.CommitIndex
 }
 
-// awaitLeader waits until one of these servers leads and the others follow it.
+// awaitLeader waits until one of these servers leads and the others follow it in its term.
 func (w *world) awaitLeader(servers ...*testServer) (leader *testServer) {
 	w.t.Helper()
 	w.await("a leader", func() bool {
@@ -329,7 +329,8 @@ func (w *world) awaitLeader(servers ...*testServer) (leader *testServer) {
 			}
 		}
 		return leader != nil && !slices.ContainsFunc(servers, func(s *testServer) bool {
-			return s.State().Leader != leader.State().ID
+			state := s.State()
+			return state.Leader != leader.State().ID || state.Term != leader.State().Term
 		})
 	})
 	return leader
