@@ -1,4 +1,4 @@
-# Searches with fresh seeds, and the tests that are too slow for each change. A failure prints the SEED that repeats it.
+# Searches with fresh seeds, and the tests that are too slow for each change. A failure prints its command and SEED.
 name: nightly
 
 on:
@@ -13,7 +13,7 @@ jobs:
   nightly:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 60
     container:
       image: debian:bookworm
       options: --init --cap-add=NET_ADMIN --cap-add=SYS_ADMIN --security-opt apparmor=unconfined --device=/dev/net/tun
@@ -21,13 +21,13 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: nightly tier, command: make test-nightly MINUTES=240 }
-          - { name: long forms in browsers, command: make test-nightly PKG=./www/e2e MINUTES=170 TABRAFT_LONG=10 }
-          - { name: benchmarks, command: make test-nightly RUN=NoSlowerThanBase }
+          - { name: servers, command: make test-nightly GROUP=servers }
+          - { name: repeat, command: make test-nightly GROUP=repeat }
+          - { name: mutants, command: make test-nightly GROUP=mutants }
+          - { name: lab, command: make test-nightly GROUP=lab }
+          - { name: browsers, command: make test-nightly GROUP=browsers }
+          - { name: benchmarks, command: make test-nightly GROUP=benchmarks }
           - { name: next Go, command: .ci/next-go }
-          - { name: soak, command: make soak MINUTES=30 }
-          - { name: simulator, command: make sim FIRST=$((GITHUB_RUN_NUMBER * 10000)) SEEDS=10000 }
-          - { name: mutants of the core, command: make mutate }
     env:
       TABRAFT_TEST_STRICT: "1"
     steps:

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
 )
 
 func TestMakefileForwardsToTargetsWithTheSameFlags(t *testing.T) {
@@ -72,6 +73,7 @@ func TestArtifactIsRebuiltOnlyAfterAChange(t *testing.T) {
 }
 
 func TestArtifactsDependOnWhatGoCompilesForThem(t *testing.T) {
+	tier.Lab(t)
 	t.Chdir("../..")
 	sh, err := newShell(t.Context())
 	must.Succeed(t, err)

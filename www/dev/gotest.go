@@ -26,13 +26,15 @@ type testRun struct {
 	// pattern and folder are the settings RUN and PKG, which select a subset of the tests.
 	pattern, folder string
 	seed            string
-	nightly         bool      // tests run their longer, nightly variants
-	verbose         bool      // print all output, not only that of failures
-	deadline        time.Time // if set, tests that are still running at this time are stopped
+	nightly         bool // tests run their longer, nightly variants
+	verbose         bool // print all output, not only that of failures
 
 	passed, skipped int
 	failed          []string
 }
+
+// gateSeed is the seed of every tier except the nightly one, unless SEED is set.
+const gateSeed = "1"
 
 // tierTarget returns the target that runs some tests and ends with a summary.
 func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
@@ -43,7 +45,7 @@ func tierTarget(name string, tests func(*testRun) error) func(*shell) error {
 			return err
 		}
 		r := &testRun{shell: sh, all: all, pattern: os.Getenv("RUN"), folder: filepath.ToSlash(os.Getenv("PKG")),
-			seed: setting("SEED", "1"), verbose: os.Getenv("VERBOSE") != ""}
+			seed: setting("SEED", gateSeed), verbose: os.Getenv("VERBOSE") != ""}
 		if _, err := strconv.ParseUint(r.seed, 10, 64); err != nil {
 			return fmt.Errorf("SEED=%s is not a number", r.seed)
 		}
@@ -120,9 +122,6 @@ func (r *testRun) goTest(sh *shell, tests []test, flags ...string) error {
 		common := []string{"test", "-json", "-vet=off", "-timeout=40m", "-p", strconv.Itoa(runtime.NumCPU() + 1)}
 		if module != "." { // Go's test cache cannot see the programs and browsers that these tests use
 			common = append(common, "-count=1")
-		}
-		if !r.deadline.IsZero() {
-			flags = append(flags, "-timeout="+max(time.Until(r.deadline), time.Second).Round(time.Second).String())
 		}
 		c := sh.in(module).with("TABRAFT_TIERS="+tiers, "TABRAFT_TEST_SEED="+r.seed).
 			command("go", slices.Concat(common, args, packages, flags)...)

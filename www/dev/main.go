@@ -17,7 +17,7 @@
 //	run.go        serves the first page while the rest is built; rebuilds pages on save
 //	inventory.go  finds the tests and the tiers that they declare
 //	tiers.go      what each tier runs and needs
-//	nightly.go    the nightly tier's budget and summary
+//	nightly.go    the nightly tier's groups
 //	long_runs.go  benchmarks, soak tests and mutation tests
 //	gotest.go     runs go test and prints its results
 //	lint.go       the linters
@@ -78,7 +78,7 @@ var targets = map[string]func(*shell) error{
 }
 
 var settings = strings.Fields(
-	"ADDR BASE DIR GOARCH GOOS MINUTES MODULE PACK PKG PLATFORMS RAFT ROUNDS RUN SEED SIGNAL TAG UPDATE VERBOSE")
+	"ADDR BASE DIR GOARCH GOOS GROUP MINUTES MODULE PACK PKG PLATFORMS RAFT ROUNDS RUN SEED SIGNAL TAG UPDATE VERBOSE")
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -1,144 +1,130 @@
 package main
 
-// The nightly tier runs the tests of all tiers with a fresh seed and in their long forms. That would take hours, so the
-// tier has a time budget. It begins with the tests that the gate never runs, and ends with the benchmarks.
+// The nightly tier is a few fixed groups, which .github/workflows/nightly.yml runs as separate jobs. On two cores, keep
+// each group below 40 minutes, and all together below three hours.
 
 import (
+	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
 
-// defaultMinutes is the time budget if MINUTES is not set. A part starts only if it is expected to end within the
-// budget. Tests that are still running after twice the budget are stopped.
-const defaultMinutes = "45"
-
-// slowTests maps each test that takes more than a minute in the nightly tier to its duration on two cores.
-var slowTests = map[string]time.Duration{
-	"raft TestModelWide":                                                     10 * time.Minute,
-	"raft/lab/internal/kvmutants TestServices":                               15 * time.Minute,
-	"raft/lab/internal/variants TestCorrect":                                 15 * time.Minute,
-	"raft/lab/tool/checkout TestOtherVersionsOfGoRunACourse":                 2 * time.Minute,
-	"raft/lab/tool/gaps TestNoWrongAnswerOfTheServicePasses":                 5 * time.Minute,
-	"raft/lab/tool/gaps TestNoWrongAnswerIsRightInAllRows":                   5 * time.Minute,
-	"raft/lab/tool/grade TestCoursesOwnTestsDecideTheGrade":                  3 * time.Minute,
-	"raft/lab/tool/grade TestFlakyRaftsLosePointsInEveryGrading":             10 * time.Minute,
-	"raft/lab/tool/mutants TestAll":                                          20 * time.Minute,
-	"raft/lab/tool/mutants TestMutantsLeadToTheirBugsInAnyStyle":             15 * time.Minute,
-	"raft/lab/tool/mutants TestOneSeed":                                      15 * time.Minute,
-	"raft/lab/tool/mutants TestEveryMutantIsAFailureOrAFinding":              10 * time.Minute,
-	"raft/server/internal/faults TestHistoryIsLinearizableUnderRandomFaults": 3 * time.Minute,
-	"www/e2e TestClassOfThirty":                                              3 * time.Minute,
-	"www/e2e TestFarApart":                                                   3 * time.Minute,
-	"www/e2e TestFarJoin":                                                    3 * time.Minute,
-	"www/e2e TestHiddenPagesRarelyWake":                                      2 * time.Minute,
-	"www/e2e TestHostsGiveTheSameVerdict":                                    4 * time.Minute,
-	"www/e2e TestLongHidden":                                                 22 * time.Minute,
-	"www/e2e TestLongIdle":                                                   6 * time.Minute,
-	"www/e2e TestMillionCommands":                                            2 * time.Minute,
-	"www/e2e TestPackageFromGitInOtherSetups":                                3 * time.Minute,
-	"www/e2e TestRelease":                                                    6 * time.Minute,
-	"www/e2e TestSteadyLoad":                                                 4 * time.Minute,
+// A group is a part of the nightly tier. It runs completely or fails.
+type group struct {
+	name string
+	has  func(test) bool
+	run  func(*testRun, []test) error
 }
 
-// A phase is a position in the order of the parts. Within a phase, the seed decides.
-type phase int
+var groups = []group{
+	// This group also runs the gate's tests of its packages, with the fresh seed and in their long forms.
+	{"servers", func(t test) bool { return native("fast", "long", "nightly")(t) && !isOfLab(t) }, searchServers},
+	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
+		runRepeatedly},
+	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
+	{"lab", func(t test) bool {
+		return t.tier == "nightly" && isOfLab(t) && !isOfMutants(t) || slices.Contains(longLabTests, t.name)
+	}, runUncached},
+	{"browsers", func(t test) bool {
+		return inBrowser("nightly")(t) && !isBenchmark(t) || t.name == "TestSoak" || t.module == deployModule
+	}, searchBrowsers},
+	{"benchmarks", func(t test) bool { return t.tier == "nightly" && isBenchmark(t) }, compareSpeed},
+}
 
-const (
-	quickNightly phase = iota // tests that the gate never runs
-	slowNightly               // those of them in slowTests
-	repeated                  // the gate's tests, with a fresh seed and in their long forms
-	benchmarks
+var (
+	// clusterPackages run clusters in virtual time, which does not fix the order of goroutines. Repeating their tests
+	// finds those that fail by chance.
+	clusterPackages = []string{
+		"raft/node", "raft/server/internal/servertest", "wasm/tab", "wasm/internal/mesh", "wasm/cmd/tab",
+		"wasm/cmd/labroom", "raft/lab/harness/room", "raft/lab/textbook", "raft/lab/internal/reference",
+	}
+	// longLabTests are the tests of the lab tier that check more in the nightly tier.
+	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
+	// browserBenchmarks are the browser tests that assert speed or cost, so they need an idle machine.
+	browserBenchmarks = []string{
+		"TestTabsAreNoSlowerThanBase", "TestLongHidden", "TestLongIdle", "TestHiddenPagesRarelyWake",
+	}
 )
 
-// quickParts groups the tests that are not in slowTests. A test belongs to the first group that has it. The field each
-// is the average duration of one test on two cores.
-var quickParts = []struct {
-	name  string
-	has   func(test) bool
-	each  time.Duration
-	phase phase
-}{
-	{"Go's speed against the last release", func(t test) bool { return t.name == "TestNoSlowerThanBase" },
-		3 * time.Minute, benchmarks},
-	{"the tabs' speed against the last release", func(t test) bool { return t.name == tabsBenchmark },
-		15 * time.Minute, benchmarks},
-	{"deployment", func(t test) bool { return t.module == deployModule && t.tier == "nightly" },
-		2 * time.Second, quickNightly},
-	{"nightly tests in browsers", inBrowser("nightly"), 12 * time.Second, quickNightly},
-	{"native nightly tests", native("nightly"), 15 * time.Second, quickNightly},
-	{"the benchmarks' tests", func(t test) bool { return t.tier == "nightly" }, 5 * time.Second, benchmarks},
-	{"the fast tier", native("fast"), 60 * time.Millisecond, repeated},
-	{"the long tier", native("long"), 2 * time.Second, repeated},
-	{"the lab tier", native("lab"), 4 * time.Second, repeated},
-	{"the browser tier", inBrowser("browser"), 5 * time.Second, repeated},
+func isOfLab(t test) bool {
+	return strings.HasPrefix(t.file, "raft/lab/") || t.module == "." && strings.HasPrefix(t.file, "www/")
 }
 
-// tabsBenchmark is the name of the nightly test that needs a build of the last release.
-const tabsBenchmark = "TestTabsAreNoSlowerThanBase"
+func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
 
-// A part is a set of tests that runs as a whole or not at all.
-type part struct {
-	name     string
-	tests    []test
-	estimate time.Duration
-	phase    phase
+func isBenchmark(t test) bool {
+	return strings.HasPrefix(t.module, "raft/bench") || slices.Contains(browserBenchmarks, t.name)
 }
 
-// plan divides tests into parts, and orders them.
-func plan(tests []test, seed uint64) (parts []part) {
-	tests = slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
-		name := path.Dir(t.file) + " " + t.name
-		if slowTests[name] > 0 {
-			p := part{name, []test{t}, slowTests[name], repeated}
-			if t.tier == "nightly" {
-				p.phase = slowNightly
-			}
-			parts = append(parts, p)
-		}
-		return slowTests[name] > 0
-	})
-	for _, quick := range quickParts {
-		p := part{name: quick.name, phase: quick.phase}
-		tests = slices.DeleteFunc(tests, func(t test) bool {
-			if quick.has(t) {
-				p.tests, p.estimate = append(p.tests, t), p.estimate+quick.each
-			}
-			return quick.has(t)
-		})
-		if len(p.tests) > 0 {
-			parts = append(parts, p)
-		}
+func runUncached(r *testRun, tests []test) error { return r.goTest(r.shell, tests, "-count=1") }
+
+// runRepeatedly runs tests exactly as `make test` does, including their seed.
+func runRepeatedly(r *testRun, tests []test) error {
+	defer func(seed string) { r.seed, r.nightly = seed, true }(r.seed)
+	r.seed, r.nightly = gateSeed, false
+	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
+}
+
+func searchServers(r *testRun, tests []test) error {
+	if err := runUncached(r, tests); err != nil || r.pattern+r.folder != "" {
+		return err
 	}
-	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
-	slices.SortStableFunc(parts, func(a, b part) int { return int(a.phase - b.phase) })
-	return parts
+	return errors.Join(r.check("make", "sim", "FIRST="+r.seed+"0000"), r.check("make", "mutate"))
 }
 
-func testNightly(r *testRun) error {
-	minutes, err := strconv.ParseFloat(setting("MINUTES", defaultMinutes), 64)
-	if err != nil || !(minutes > 0 && minutes < 1e6) {
-		return fmt.Errorf("MINUTES=%s is not a number of minutes", os.Getenv("MINUTES"))
+func searchBrowsers(r *testRun, tests []test) error {
+	tests = slices.DeleteFunc(tests, func(t test) bool { return t.module == deployModule })
+	return errors.Join(r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3")), testDeploy(r))
+}
+
+// compareSpeed runs benchmarks, some of which compare this commit with the last release.
+func compareSpeed(r *testRun, tests []test) error {
+	base := setting("BASE", r.lastRelease())
+	err := r.goTest(r.with("BASE="+base), slices.DeleteFunc(slices.Clone(tests), inBrowser("nightly")), "-count=1")
+	if tests = slices.DeleteFunc(tests, func(t test) bool { return t.module != browserModule }); len(tests) == 0 {
+		return err
 	}
-	if r.pattern != "" && os.Getenv("MINUTES") == "" {
-		minutes = 24 * 60 // an explicitly selected test always runs
+	return errors.Join(err, r.benchmark(tests, r.anySite(), base))
+}
+
+func testNightly(r *testRun) error { return r.runGroups(groups, os.Getenv("GROUP")) }
+
+// runGroups runs the group with the given name, or all if the name is empty. It continues after a failure.
+func (r *testRun) runGroups(groups []group, name string) error {
+	var names []string
+	for _, g := range groups {
+		names = append(names, g.name)
+	}
+	if name != "" && !slices.Contains(names, name) {
+		return fmt.Errorf("there is no GROUP=%s; the groups are %s", name, strings.Join(names, " "))
 	}
 	r.freshSeed()
-	r.nightly, r.shell = true, r.with("MINUTES=") // unset for TestSoak, which reads MINUTES as its own duration
-	r.shell = r.with("BASE=" + setting("BASE", r.lastRelease()))
-	seed, _ := strconv.ParseUint(r.seed, 10, 64)
-	parts := plan(r.selectTests(func(test) bool { return true }), seed)
-	return r.runParts(parts, time.Duration(minutes*float64(time.Minute)), r.runPart)
+	r.nightly = true
+	for _, g := range groups {
+		tests := r.selectTests(g.has)
+		if name != "" && name != g.name || len(tests) == 0 || r.ctx.Err() != nil {
+			continue
+		}
+		r.say("== %s", g.name)
+		began, skipped, failed := time.Now(), r.skipped, len(r.failed)
+		if err := g.run(r, tests); err != nil {
+			r.failed = append(r.failed, fmt.Sprintf("%s: %v", g.name, err))
+		}
+		if r.skipped > skipped {
+			r.failed = append(r.failed, fmt.Sprintf("%s is incomplete: %d skipped", g.name, r.skipped-skipped))
+		}
+		r.say("== %s: %d failed, in %v", g.name, len(r.failed)-failed, time.Since(began).Round(time.Second))
+	}
+	return nil
 }
 
 // untaggedRelease is the commit of the last release that was made before releases had tags.
-const untaggedRelease = "c78f291"
+const untaggedRelease = "ffe65fcf"
 
 // lastRelease returns the highest release that was made from an ancestor of this commit, which is the benchmarks'
 // baseline. A release's tag is on no branch, but its parent is.
@@ -151,56 +137,6 @@ func (sh shell) lastRelease() string {
 		}
 	}
 	return untaggedRelease
-}
-
-func (r *testRun) runPart(p part) error {
-	switch p.tests[0].module {
-	case browserModule:
-		if p.tests[0].name == tabsBenchmark {
-			return r.benchmark(p.tests, r.anySite(), setting("BASE", r.lastRelease()))
-		}
-		return r.inBrowsers(p.tests, r.anySite())
-	case deployModule:
-		return testDeploy(r)
-	}
-	return r.goTest(r.shell, p.tests, "-count=1")
-}
-
-// runParts runs the parts that fit into the budget, continuing after failures, and then prints a line about each part.
-func (r *testRun) runParts(parts []part, budget time.Duration, run func(part) error) error {
-	began := time.Now()
-	r.deadline = began.Add(2 * budget)
-	var ran, leftOut []string
-	var missing time.Duration
-	for _, p := range parts {
-		if time.Since(began)+p.estimate > budget {
-			leftOut = append(leftOut, fmt.Sprintf("left out %8v  %s", p.estimate.Round(time.Second), p.name))
-			missing += p.estimate
-			continue
-		}
-		r.say("== %s", p.name)
-		start, passed, failed := time.Now(), r.passed, len(r.failed)
-		if err := run(p); r.ctx.Err() != nil {
-			return r.ctx.Err()
-		} else if err != nil {
-			r.failed = append(r.failed, fmt.Sprintf("%s: %v", p.name, err))
-		}
-		result := "ok"
-		if len(r.failed) > failed {
-			result = "FAIL"
-		}
-		ran = append(ran, fmt.Sprintf("%-8s %8v  %s: %d passed", result, time.Since(start).Round(time.Second), p.name,
-			r.passed-passed))
-	}
-	if len(ran) == 0 && len(leftOut) > 0 {
-		return fmt.Errorf("nothing fits into %v: MINUTES=%.0f runs everything", budget, missing.Minutes()+1)
-	}
-	r.say("\n== summary\n%s", strings.Join(append(ran, leftOut...), "\n"))
-	if len(leftOut) > 0 {
-		r.say("Another seed chooses other parts, and about MINUTES=%.0f runs everything.",
-			(time.Since(began)+missing).Minutes()+1)
-	}
-	return nil
 }
 
 // repeat returns the command that reproduces a failure of the nightly tier. failure is an import path, optionally

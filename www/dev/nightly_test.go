@@ -1,14 +1,12 @@
 package main
 
 import (
-	"errors"
+	"io"
 	"os"
 	"path"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"tabraft/raft/testkit/baseline"
 	"tabraft/raft/testkit/doctest"
@@ -16,59 +14,41 @@ import (
 	"tabraft/raft/testkit/tier"
 )
 
-func TestNightlyPlanHasEveryTestOnce(t *testing.T) {
+func TestEveryNightlyTestIsInOneGroupOfTheWorkflow(t *testing.T) {
 	tests, err := inventory(os.DirFS("../.."))
 	must.Succeed(t, err)
-	planned := map[test]int{}
-	for _, p := range plan(tests, 1) {
-		for _, x := range p.tests {
-			planned[x]++
-		}
-	}
-	names := map[string]bool{}
 	for _, x := range tests {
-		names[path.Dir(x.file)+" "+x.name] = true
-		if x.tier != "manual" && x.file != "www/e2e/smoke_test.go" && planned[x] != 1 {
-			t.Errorf("%s %s is planned %d times", x.file, x.name, planned[x])
+		in := slices.DeleteFunc(slices.Clone(groups), func(g group) bool { return !g.has(x) })
+		if x.tier == "nightly" && len(in) != 1 {
+			t.Errorf("%s of %s is in %d groups", x.name, x.file, len(in))
 		}
 	}
-	for name := range slowTests {
-		if !names[name] {
-			t.Errorf("slowTests has %s, which does not exist", name)
+	for _, name := range slices.Concat(clusterPackages, longLabTests, browserBenchmarks) {
+		if !slices.ContainsFunc(tests, func(x test) bool { return x.name == name || path.Dir(x.file) == name }) {
+			t.Errorf("there is no %s", name)
 		}
 	}
-	if slices.EqualFunc(plan(tests, 1), plan(tests, 2), func(a, b part) bool { return a.name == b.name }) {
-		t.Error("the seed does not change the order")
+	for _, g := range groups {
+		if !strings.Contains(doctest.Read(t, ".github/workflows/nightly.yml"), "GROUP="+g.name+" ") {
+			t.Errorf("the workflow does not run the group %s", g.name)
+		}
 	}
 }
 
-func TestNightlyTierKeepsItsBudgetAndContinuesAfterAFailure(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var out strings.Builder
-		r := &testRun{shell: &shell{ctx: t.Context(), out: &out}}
-		parts := []part{{name: "broken", estimate: time.Minute}, {name: "too long", estimate: 9 * time.Minute},
-			{name: "short", estimate: 3 * time.Minute}}
-		must.Succeed(t, r.runParts(parts, 10*time.Minute, func(p part) error {
-			time.Sleep(2 * p.estimate)
-			if p.name == "broken" {
-				return errors.New("it does not compile")
-			}
-			r.passed++
-			return nil
-		}))
-		const want = `== summary
-FAIL         2m0s  broken: 0 passed
-ok           6m0s  short: 1 passed
-left out     9m0s  too long
-Another seed chooses other parts, and about MINUTES=18 runs everything.
-`
-		if !strings.HasSuffix(out.String(), want) || !slices.Equal(r.failed, []string{"broken: it does not compile"}) {
-			t.Errorf("failed: %q\n%s", r.failed, &out)
+func TestGroupRunsCompletelyOrFails(t *testing.T) {
+	all := func(test) bool { return true }
+	some := []group{
+		{"breaks", all, func(*testRun, []test) error { return io.EOF }},
+		{"skips", all, func(r *testRun, _ []test) error { r.skipped++; return nil }},
+		{"passes", all, func(r *testRun, _ []test) error { r.passed++; return nil }},
+	}
+	for name, want := range map[string][2]int{"": {1, 2}, "skips": {0, 1}, "passes": {1, 0}, "unknown": {}} {
+		r := &testRun{shell: &shell{ctx: t.Context(), out: io.Discard}, all: []test{{}}}
+		err := r.runGroups(some, name)
+		if [2]int{r.passed, len(r.failed)} != want || (err != nil) != (name == "unknown") {
+			t.Errorf("GROUP=%s: %d passed, failed: %q, %v", name, r.passed, r.failed, err)
 		}
-		if err := r.runParts(parts, time.Second, nil); err == nil {
-			t.Error("a run without any test succeeds")
-		}
-	})
+	}
 }
 
 func TestNightlyFailureComesWithItsCommand(t *testing.T) {
@@ -80,29 +60,6 @@ func TestNightlyFailureComesWithItsCommand(t *testing.T) {
 	} {
 		if got := (&testRun{seed: "7"}).repeat(failure); got != want {
 			t.Errorf("%s: %q, want %q", failure, got, want)
-		}
-	}
-}
-
-func TestNightlyPlanBeginsOutsideTheGateAndEndsWithBenchmarks(t *testing.T) {
-	tests, err := inventory(os.DirFS("../.."))
-	must.Succeed(t, err)
-	for seed := range uint64(5) {
-		var kinds []string
-		for _, p := range plan(tests, seed) {
-			for _, x := range p.tests {
-				switch {
-				case x.name == tabsBenchmark || strings.HasPrefix(x.module, "raft/bench"):
-					kinds = append(kinds, "benchmark")
-				case x.tier == "nightly":
-					kinds = append(kinds, "nightly")
-				default:
-					kinds = append(kinds, "gate")
-				}
-			}
-		}
-		if kinds = slices.Compact(kinds); !slices.Equal(kinds, []string{"nightly", "gate", "benchmark"}) {
-			t.Errorf("seed %d: %v", seed, kinds)
 		}
 	}
 }
