@@ -311,7 +311,7 @@ func TestClassShowsMistake(t *testing.T) {
 // all their progress.
 func TestClassOfThirty(t *testing.T) {
 	tier.Nightly(t)
-	const browsers, each, suspendAttempts = 3, 10, 10
+	const browsers, each, disrupted = 3, 10, 10
 	s := startServer(t)
 	teacher, link := startBrowser(t, browserOptions{}).openClass(s.url)
 	// Use a static page, because thirty animated lessons would overload one computer.
@@ -348,7 +348,7 @@ func TestClassOfThirty(t *testing.T) {
 	}
 	for round := range 6 {
 		for i, one := range students {
-			if i < suspendAttempts {
+			if i < disrupted {
 				switch rand.IntN(4) {
 				case 0:
 					one.eval("setTimeout(() => location.reload())", nil)

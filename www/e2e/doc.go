@@ -33,8 +33,8 @@
 //	peer.go           `tabraft peer` as a process
 //	gotest.go         runs GOOS=js test binaries in a tab
 //
-// Tests call t.Parallel, and two run at a time. A test that changes the network, or checks how fast
-// something is, runs alone instead.
+// Tests call t.Parallel, and one runs for each core. A test that changes the network runs alone, and so does a
+// benchmark. Only benchmarks assert timing, because on a busy machine an election can happen at any moment.
 //
 // Each test declares its tier (tabraft/raft/testkit/tier), except the smoke tests of `make test`. Tests need the built
 // program, so run them from the repository's root:

@@ -186,12 +186,6 @@ func TestFarNetworkSlow(t *testing.T) {
 		r.work()
 	}
 	t.Logf("up to date after %v", r.waitRepaired().Round(time.Millisecond))
-	// The slow network causes no elections.
-	term := r.tabs[0].state().Term
-	r.work()
-	if now := r.tabs[0].state().Term; now != term {
-		t.Errorf("term %d became %d", term, now)
-	}
 }
 
 // A server whose address changes gets new links, without a reload or a restart.

@@ -11,41 +11,46 @@ import (
 // hiddenFor is how long two of three tabs are hidden. Chromium slows their timers after 10 s.
 const hiddenFor = 15 * time.Second
 
-// hiddenCommandTimeout bounds a command while tabs are hidden. It is under a second, because browsers run the timers of
-// hidden pages only once a second.
-const hiddenCommandTimeout = 500 * time.Millisecond
+// stopPageTimers is JavaScript that throttles a page's timers more than any browser does: none of them fires.
+const stopPageTimers = `for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);
+	window.setTimeout = window.setInterval = window.requestAnimationFrame = () => 0; true`
 
-// wantNoTimerDelay fails the test if a tab's commands wait for a timer of a hidden page. One slow command
-// may be the machine's fault, but such a timer would delay every command after the first.
-func (c *cluster[T]) wantNoTimerDelay(tb T) {
-	c.t.Helper()
-	fastest := time.Hour
-	for i := range 4 {
-		start := time.Now()
-		c.put(tb, fmt.Sprintf("%d from %v", i, tb), "yes")
-		if i > 0 {
-			fastest = min(fastest, time.Since(start))
-		}
+// workHidden hides two of three tabs for the duration d. Then the two must elect a leader and commit, although their
+// pages have no timers at all.
+func (w windowed[T]) workHidden(d time.Duration, problem string) {
+	shown, _, tabs := w.stayHidden(d)
+	waitState(w.t, "no other problem", gatherTimeout, func(s State) bool { return s.Problem == problem }, tabs...)
+	hidden := except(tabs, shown)
+	for _, tb := range hidden {
+		tb.eval(stopPageTimers, nil)
 	}
-	if fastest > hiddenCommandTimeout {
-		c.t.Errorf("each command from %v took %v or more", tb, fastest)
+	// Without a leader, only the timers of the hidden servers can start an election.
+	for _, tb := range tabs {
+		tb.eval("tabraft.isolate(true)", nil)
 	}
+	waitState(w.t, "the leader to step down", leadTimeout, func(s State) bool { return s.Role != "leader" }, tabs...)
+	for _, tb := range hidden {
+		tb.eval("tabraft.isolate(false)", nil)
+	}
+	w.waitLeader(leadTimeout, 3, hidden...)
+	for _, tb := range hidden {
+		w.fill(tb, fmt.Sprint(tb), 4)
+	}
+	shown.eval("tabraft.isolate(false)", nil)
+	w.waitAcked(tabs...)
 }
-
-// watchChanges is JavaScript that collects changes of leader, term and role.
-const watchChanges = `window.changes = [], ["leader", "term", "role"].forEach((kind) =>
-	tabraft.on(kind, (e) => changes.push(kind + " " + JSON.stringify(e)))), true`
 
 // A headed browser has three tabs in one window, so only one is visible.
 func TestHiddenTabs(t *testing.T) {
 	tier.Browser(t)
-	window(startRoom(t, browserOptions{display: startDisplay(t)})).stayHidden(hiddenFor, "")
+	t.Parallel()
+	window(startRoom(t, browserOptions{display: startDisplay(t)})).workHidden(hiddenFor, "")
 }
 
 func TestFirefoxHidden(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
-	inFirefoxWindow(t).stayHidden(hiddenFor, "")
+	inFirefoxWindow(t).workHidden(hiddenFor, "")
 }
 
 // In flight mode there are no data channels to exempt hidden pages from Chromium's intensive throttling. In Chromium
@@ -55,5 +60,5 @@ func TestHiddenInFlightMode(t *testing.T) {
 	flightMode(t)
 	w := inChromiumWindow(t)
 	w.transport = byBroadcast
-	w.stayHidden(2*intensiveAfter+2*hiddenFor, "broadcast")
+	w.workHidden(2*intensiveAfter+2*hiddenFor, "broadcast")
 }

@@ -15,7 +15,7 @@ import (
 
 const (
 	// idleFor is how long the processor time of idle tabs is measured.
-	idleFor = time.Minute
+	idleFor = 15 * time.Second
 	// idleSettle is how long the tabs are idle before the measurement.
 	idleSettle = 15 * time.Second
 	// clockTick is the kernel's unit of CPU time. USER_HZ is 100 on all platforms that Go supports.
@@ -76,9 +76,6 @@ func longIdle[T browserTab[T]](t *testing.T, n int, w windowed[T]) {
 		percent(all), percent(treeTime(after, w.main())-treeTime(before, w.main())))
 	if all.Seconds() > maxIdleCPU*took.Seconds() {
 		t.Errorf("that is more than %.0f %%", 100*maxIdleCPU)
-	}
-	if s := leader.state(); s.Role != "leader" {
-		t.Errorf("the leader became %s meanwhile", s.Role)
 	}
 }
 

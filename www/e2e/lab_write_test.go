@@ -10,15 +10,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"tabraft/raft/lab/tool/checkout/sample"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
 )
-
-// keptWithin is how soon typed text must be stored.
-const keptWithin = 2 * time.Second
 
 // A student fills the first gap on a static site and presses Ctrl-Enter, and the first test passes. A tab crash loses
 // no work.
@@ -37,7 +33,6 @@ func TestFirstGapInThePage(t *testing.T) {
 	})()`, nil)
 	// An answer with only half of the voting rule passes the test, but fails some of the cases shown beside the code.
 	tb.press("args.Term == rf.currentTerm && rf.votedFor == nobody // h")
-	typed := time.Now()
 	tb.pressCtrlEnter()
 	var hall bool
 	if tb.eval(`document.documentElement.hasAttribute("data-hall")`, &hall); hall {
@@ -139,7 +134,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	bringCheckout(t, tb)
 	findBug(t, b.open(site+"lab/bugs/"))
 	fullDisk(t, tb)
-	time.Sleep(time.Until(typed.Add(keptWithin)))
+	waitTrue(t, tb, "the answer to be stored", loadTimeout, `(async () => (await `+storedWork+`)?.files.some(
+		({ text }) => text.includes("grant := args.Term == rf.currentTerm && (rf.votedFor == nobody")))()`)
 	tb.kill()
 	again := b.open(site + "lab/")
 	waitTrue(t, again, "the work to be there again", loadTimeout,
@@ -257,7 +253,7 @@ func frameNeedsSandbox(t *testing.T, tb *tab) {
 			frame.contentWindow.postMessage({ scripts: ["postMessage('here')"] }, "*");
 			frame.contentWindow.postMessage({ program: Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0) }, "*");
 			frame.contentWindow.postMessage({ id: 1, order: {} }, "*");
-			setTimeout(() => resolve(false), 3000);
+			if (sandbox.includes("same-origin")) setTimeout(() => resolve(false), 3000); // the other frame must answer
 		};
 		document.body.append(frame);
 	})))`, &ran)

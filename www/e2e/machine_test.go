@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -85,16 +84,13 @@ func TestBlockedPageGivesUpItsLead(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
 	tabs := startRoom(t, browserOptions{}).openTabs(2)
-	const lead = `void tabraft.lead("job", ({ signal }) => { window.job = signal; window.since = Date.now(); })`
+	const lead = `void tabraft.lead("job", ({ signal }) => { window.job = signal; })`
 	tabs[0].eval(lead, nil)
 	waitTrue(t, tabs[0], "the first tab to lead", gatherTimeout, `"job" in window`)
 	tabs[1].eval(lead, nil)
-	var freeAt float64
-	const block = `(() => { for (const until = Date.now() + 20000; Date.now() < until;); return Date.now(); })()`
-	if err := tabs[0].evalWithin(time.Minute, block, &freeAt); err != nil {
-		t.Fatal(err)
-	}
-	waitTrue(t, tabs[1], "the second tab to have led meanwhile", gatherTimeout, fmt.Sprintf("window.since < %.0f", freeAt))
+	release := tabs[0].block("for (;;);")
+	waitTrue(t, tabs[1], "the second tab to lead", gatherTimeout, `"job" in window`)
+	release()
 	waitTrue(t, tabs[0], "the first tab to know", gatherTimeout, "job.aborted")
 }
 

@@ -143,8 +143,8 @@ func (m *member) memberStatus() (s memberStatus) {
 	return s
 }
 
-// waitMembers waits until all members are voters and one of them leads. It returns the leader and its term.
-func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader *member, term int) {
+// waitMembers waits until all members are voters and one of them leads. It returns the leader.
+func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader *member) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("%d voters and a leader", len(members)), limit, func() error {
 		leader = nil
@@ -157,7 +157,7 @@ func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader 
 				break
 			}
 			if s.role == "leader" {
-				leader, term = m, s.term
+				leader = m
 			}
 		}
 		if leader == nil {
@@ -165,5 +165,5 @@ func waitMembers(t testing.TB, limit time.Duration, members ...*member) (leader 
 		}
 		return nil
 	})
-	return leader, term
+	return leader
 }

@@ -23,8 +23,8 @@ const (
 	// clockSlack is how much the clocks of two pages on one machine may differ, because browsers reduce their
 	// precision.
 	clockSlack = 10 * time.Millisecond
-	// joiningLimit is how long a server may be joining while there is a leader.
-	joiningLimit = 10 * time.Second
+	// joiningLimit is how long a server may be joining while there is a leader. It only detects a hang.
+	joiningLimit = leadTimeout
 )
 
 // monitorScript makes a page report to the monitor at every change of role, term or leader, and every monitorInterval.

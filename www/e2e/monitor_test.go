@@ -15,7 +15,7 @@ func TestMonitorRules(t *testing.T) {
 	}
 	led := func(s statusReport, leader string) statusReport { s.Leader = leader; return s }
 	var joins, joinsUnled, joinsAsleep []statusReport
-	for ms := int64(0); ms <= 12_000; ms += monitorInterval.Milliseconds() {
+	for ms := int64(0); ms <= joiningLimit.Milliseconds()+2000; ms += monitorInterval.Milliseconds() {
 		leader, joining := at(ms, "p", "a", "leader", 1), at(ms, "q", "b", "joining", 0)
 		joins = append(joins, leader, joining)
 		if ms < 4000 || ms > 8000 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
 )
 
 // suspend.go: suspends and resumes tabs, as a sleeping laptop does, and discards tabs.
@@ -37,6 +38,22 @@ func (tb *tab) signal(s syscall.Signal) {
 func (tb *tab) lifecycle(state page.SetWebLifecycleStateState) {
 	tb.browser.t.Helper()
 	mustCall(tb, page.SetWebLifecycleState, page.SetWebLifecycleStateParams{State: state})
+}
+
+// block runs a script that never returns in the page's main thread. The result ends the script.
+func (tb *tab) block(script string) (release func()) {
+	t := tb.browser.t
+	t.Helper()
+	tb.eval(`void setTimeout(() => { console.info("e2e: blocked"); `+script+` })`, nil)
+	waitFor(t, tb.String()+" to block", callTimeout, func() error {
+		for _, m := range tb.messages() {
+			if contains(m.Text, "e2e: blocked") {
+				return nil
+			}
+		}
+		return errors.New("the script has not begun")
+	})
+	return func() { mustCall(tb, runtime.TerminateExecution, cdp.Empty{}) }
 }
 
 // crash is like kill, but needs no process ID. Use it for a page whose frames have their own renderer processes.

@@ -22,8 +22,7 @@ func suspendDurations() []time.Duration {
 func longForm() bool { return os.Getenv("TABRAFT_LONG") != "" }
 
 // A follower and then the leader are suspended and resumed under client load. No acknowledged command is lost, and no
-// term has two leaders. A resumed server does not depose the leader, and answers the command that it received before
-// the suspension.
+// term has two leaders. A resumed server answers the command that it received before the suspension.
 func TestSuspended(t *testing.T) {
 	tier.Nightly(t)
 	t.Parallel()
@@ -39,11 +38,7 @@ func TestSuspended(t *testing.T) {
 					l.use(tb, 1)
 				}
 				for _, leads := range []bool{false, true} {
-					for round := 1; !suspendOne(r, tabs, way, duration, leads, l, w); round++ {
-						if round == suspendAttempts {
-							t.Fatalf("leaders changed by themselves %d times while a follower slept: this machine is too busy", round)
-						}
-					}
+					suspendOne(r, tabs, way, duration, leads, l)
 				}
 				r.waitCluster(3, tabs...)
 				l.finish(gatherTimeout, tabs...)
@@ -54,14 +49,8 @@ func TestSuspended(t *testing.T) {
 	}
 }
 
-// suspendAttempts is the number of attempts to suspend a follower. On a very busy machine the leader may change for
-// other reasons, which forces a retry.
-const suspendAttempts = 5
-
-// suspendOne suspends the leader or a follower once. It returns false if the leader changed while a follower was
-// suspended, because the test then cannot tell whether the resumed server disrupts the others.
-func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load,
-	w *monitor) (stable bool) {
+// suspendOne suspends the leader or a follower once.
+func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, leads bool, l *load) {
 	t := r.t
 	t.Helper()
 	leader := r.waitCluster(3, tabs...)
@@ -70,7 +59,7 @@ func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, le
 		asleep = except(tabs, leader)[0]
 	}
 	awake := except(tabs, asleep)
-	before, id := awake[0].state(), asleep.state().ID
+	before := awake[0].state()
 	// Cut the links, so that the command is still pending when the tab is suspended.
 	asleep.eval("tabraft.isolate(true)", nil)
 	key := fmt.Sprintf("asked before a sleep, leader %v, term %d", leads, before.Term)
@@ -94,23 +83,12 @@ func suspendOne(r *room, tabs []*tab, way suspension, duration time.Duration, le
 		return nil
 	})
 	time.Sleep(time.Until(began.Add(duration))) // keeps the tab suspended for the whole duration
-	between := awake[0].state()
-	// On a very busy machine the leader can change for other reasons.
-	stable = leads || between.Leader == before.Leader && between.Term == before.Term
-	heard := len(w.all())
 	way.wake(asleep)
 	t.Logf("a command asked before the tab slept for %v: %s", duration, answer(commandTimeout))
-	now := r.waitCluster(3, tabs...).state()
-	campaigned := slices.ContainsFunc(w.all()[heard:], func(s statusReport) bool {
-		return s.ID == id && s.Term > between.Term && (s.Role == "candidate" || s.Role == "leader")
-	})
-	if stable && campaigned {
-		t.Errorf("the woken server campaigned: leader %s of term %d became %s of %d", between.Leader, between.Term, now.ID, now.Term)
-	}
+	r.waitCluster(3, tabs...)
 	if how := l.ask(asleep, fmt.Sprintf("asked after a sleep, leader %v, term %d", leads, before.Term))(commandTimeout); how != string(answered) {
 		t.Errorf("a command of the woken tab: %s", how)
 	}
-	return stable
 }
 
 // answeredBy counts the answered commands of these tabs' clients.

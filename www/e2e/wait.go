@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"tabraft/raft/testkit/tier"
 )
 
 const (
@@ -95,22 +93,4 @@ func waitTrue(t testing.TB, tb evaluator, what string, limit time.Duration, cond
 // contains is a case-insensitive strings.Contains.
 func contains(text, part string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(part))
-}
-
-// retryIfDisturbed retries a check that can fail by chance, if the machine stalls or the browser drops a closing page's
-// last message. A real bug fails every attempt, so retrying does not hide it. The nightly tier allows only one attempt.
-func retryIfDisturbed(t *testing.T, attempt func() error) {
-	t.Helper()
-	attempts := 4
-	if tier.Enabled("nightly") {
-		attempts = 1
-	}
-	for i := range attempts {
-		err := attempt()
-		if err == nil {
-			return
-		}
-		t.Logf("attempt %d: %v", i+1, err)
-	}
-	t.Errorf("none of %d attempts succeeded", attempts)
 }
