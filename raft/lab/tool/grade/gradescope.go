@@ -34,8 +34,11 @@ echo {test} 0 > /tmp/points.txt
 /autograder/source/tabraft lab grade -count 1 {course}-points /tmp/points.txt -results /tmp/first.json {skeleton}
 `
 
+// runScript grades a submission. It first marks Go's cache as just trimmed, because Go would otherwise delete the
+// entries of an image that is more than five days old.
 const runScript = `#!/usr/bin/env bash
 export PATH=/usr/local/go/bin:$PATH HOME=/root
+date +%s >"$(go env GOCACHE)/trim.txt"
 exec /autograder/source/tabraft lab grade -parallel 1 -time {time} {flags}{course}\
   -points /autograder/source/points.txt -results /autograder/results/results.json /autograder/submission
 `

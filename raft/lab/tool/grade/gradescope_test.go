@@ -4,10 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
@@ -62,4 +65,21 @@ func TestGradescopeTellsTheStudentHowToGetAGrade(t *testing.T) {
 			t.Errorf("%s\nwant %s", got.Output, want)
 		}
 	}
+}
+
+func TestOldImageKeepsItsBuildCache(t *testing.T) {
+	tier.Lab(t)
+	const entry = "cache/00/0000-d"
+	dir, then := t.TempDir(), time.Now().AddDate(0, 0, -30)
+	must.Succeed(t, toolchain.WriteFiles(dir, files{entry: "", "cache/trim.txt": fmt.Sprint(then.Unix()),
+		"go.mod": "module empty\n", "empty.go": "package empty\n"}))
+	must.Succeed(t, os.Chtimes(filepath.Join(dir, entry), then, then))
+	prepare, _, _ := strings.Cut(runScript, "exec ")
+	build := exec.Command("bash", "-c", strings.Replace(prepare, "export ", "# ", 1)+"go build")
+	build.Dir, build.Env = dir, append(os.Environ(), "GOCACHE="+filepath.Join(dir, "cache"))
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	_, err := os.Stat(filepath.Join(dir, entry))
+	must.Succeed(t, err)
 }
