@@ -324,7 +324,7 @@ func checkOutputs(t *testing.T, dir string, submissions []*Submission, all []*Sc
 	}
 	table, err := csv.NewReader(strings.NewReader(read(TableFile))).ReadAll()
 	if err != nil || len(table) != len(submissions)+1 ||
-		strings.Join(table[0], " ") != "name points of InitialElection3A ReElection3A note id beyond the course" {
+		strings.Join(table[0], " ") != "\ufeffname points of InitialElection3A ReElection3A note id beyond the course" {
 		t.Errorf("%v\n%v", err, table)
 	}
 	for _, row := range table[1:] {

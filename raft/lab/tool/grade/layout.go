@@ -54,12 +54,9 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	if len(t.rows) > maxCells/len(t.head) { // short rows are padded to the header's width
 		return nil, errTooManyCells
 	}
-	var maxRow []string
 	for i := t.header + 1; i < len(t.rows); i++ {
 		row := t.values(i)
-		if slices.ContainsFunc(row, maxRowLabel.MatchString) {
-			maxRow = row
-		} else if countFilled(row) > 0 && !slices.Equal(row, t.head) &&
+		if countFilled(row) > 0 && !slices.Equal(row, t.head) &&
 			!(countFilled(row) == 1 && strings.HasPrefix(row[0], "# ")) {
 			t.people = append(t.people, i)
 		}
@@ -68,7 +65,11 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	if t.target, err = t.findTarget(o.Column); err != nil {
 		return nil, err
 	}
-	t.findPeople()
+	t.findPeople(names)
+	maxRow, unclear := t.takeMaxRow(names)
+	if unclear != nil && o.Max == 0 {
+		return nil, unclear
+	}
 	if t.isExport() && t.platform != Blackboard {
 		// Rows without an ID are totals or, at the top of Canvas's table, a translated "Points Possible" row.
 		isOther := func(i int) bool { return !strings.ContainsAny(t.values(i)[t.id], digits) }
@@ -81,9 +82,6 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 			}
 		}
 		t.people = slices.DeleteFunc(t.people, isOther)
-	}
-	if maxRow == nil {
-		maxRow = t.takeMaxRow(names)
 	}
 	if t.maxGrade, t.maxSource = o.Max, "-max"; t.maxGrade == 0 {
 		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
@@ -143,7 +141,9 @@ func findHeader(g *grid, column string) (best *table, bestRank int) {
 		if column != "" && len(t.columnsNamed(column)) > 0 || column == "" && slices.ContainsFunc(t.head, isGradeName) {
 			rank += targetBonus
 		}
-		if rank > bestRank || rank == bestRank && rank >= targetBonus && !slices.Equal(t.head, best.head) {
+		// In a tie, the earlier row is a title, unless it names the students' column.
+		if rank > bestRank || rank == bestRank && rank >= targetBonus && !slices.Equal(t.head, best.head) &&
+			len(best.matching(personName))+len(best.matching(loginName)) == 0 {
 			best, bestRank = t, rank
 		}
 	}
@@ -227,7 +227,8 @@ var (
 		`nombre de usuario|gebruikersnaam)$`)
 
 	// maxRowLabel matches the label of the row with each column's maximum grade, as in Canvas.
-	maxRowLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|max(imum|\.)? (points|score|grade)):?$`)
+	maxRowLabel = regexp.MustCompile(`(?i)^(points possible|possible points|out of|` +
+		`max(imum|[.:])|max(imum|\.)? (points|score|grade)):?$`)
 	// blackboardMax captures the maximum in a column's name: Lab 3 [Total Pts: 100 Score] |2730988
 	blackboardMax = regexp.MustCompile(`\[[^][]*?` + numberPattern + `[^][]*\] ?\|\d+$`)
 	// ownListMax captures the maximum in Lab 3 (out of 50), Lab 3 /50, Lab 3 (max. 50) and Lab 3 (50 points).
@@ -348,7 +349,7 @@ func (t *table) isMoodleMax(at int) bool {
 }
 
 // findPeople finds the columns that identify students and teams, and sets t.names, t.identifying and t.teams.
-func (t *table) findPeople() {
+func (t *table) findPeople(submitted []string) {
 	others := append(t.matching(otherPersonColumn), t.target)
 	except := func(columns, without []int) []int {
 		return slices.DeleteFunc(columns, func(at int) bool { return slices.Contains(without, at) })
@@ -374,10 +375,27 @@ func (t *table) findPeople() {
 	for at := range everything {
 		everything[at] = at
 	}
-	if len(names) == 0 { // no column is named like a student's name
+	// Columns with unknown titles count only if the known ones name no submission, because a note can be a name too.
+	if len(names) == 0 && !t.hasAnyName(logins, submitted) {
 		t.identifying = except(slices.Clone(everything), slices.Concat(others, t.teams))
 	}
-	if t.platform == Moodle && len(t.teams) == 0 {
+	if t.platform == Moodle && len(t.teams) == 0 && !t.hasAnyName(t.names, submitted) {
 		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
 	}
+}
+
+// hasAnyName reports whether a cell in one of the columns is one of the names.
+func (t *table) hasAnyName(columns []int, names []string) bool {
+	split := make([][]string, len(names))
+	for i, name := range names {
+		split[i] = words(name)
+	}
+	for _, at := range columns {
+		for _, cell := range t.column(at) {
+			if own := words(cell); slices.ContainsFunc(split, func(name []string) bool { return sameName(own, name) }) {
+				return true
+			}
+		}
+	}
+	return false
 }

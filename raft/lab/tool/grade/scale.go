@@ -2,12 +2,14 @@ package grade
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // scale.go: finds the grade that a table gives for full points.
@@ -17,35 +19,64 @@ var (
 	// and not a unit.
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
-	// shortMaxLabel matches "Max", which may label the row with the maximum grades or be a student's name.
-	shortMaxLabel = regexp.MustCompile(`(?i)^max(imum|\.)?:?$`)
-	sumLabel      = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
+	sumLabel     = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
 )
 
-// takeMaxRow removes a row such as "Max,50,50" from the students' rows, and returns it, or nil. Max is also a name, so
-// the row must have no other text, have the highest number in every column, and match no submission.
-func (t *table) takeMaxRow(submitted []string) []string {
+// takeMaxRow removes the row of maximum grades from the students' rows, and returns it, or nil. Its label stands in the
+// place of a student's name. Max is also a name, so the error asks for the maximum if that row could be either.
+func (t *table) takeMaxRow(submitted []string) ([]string, error) {
+	isMax := func(text string) bool { return strings.EqualFold(text, "max") }
 	i := slices.IndexFunc(t.people, func(row int) bool {
-		return slices.ContainsFunc(t.values(row), shortMaxLabel.MatchString)
+		return slices.ContainsFunc(t.labels(row), maxRowLabel.MatchString)
 	})
-	if i < 0 || slices.ContainsFunc(submitted, shortMaxLabel.MatchString) {
-		return nil
+	if i < 0 {
+		i = slices.IndexFunc(t.people, func(row int) bool {
+			values := t.values(row)
+			hasID := slices.ContainsFunc(t.matching(loginName), func(at int) bool { return parseDecimal(values[at]) > 0 })
+			return isMax(strings.Join(t.labels(row), " ")) && !hasID && parseDecimal(values[t.target]) > 0
+		})
+		if i < 0 {
+			return nil, nil
+		}
+		others := slices.Delete(slices.Clone(t.people), i, i+1)
+		isNamedMax := func(row int) bool { return slices.ContainsFunc(t.labels(row), isMax) }
+		hasOneLabel := func(row int) bool { return len(t.labels(row)) == 1 }
+		switch {
+		case slices.ContainsFunc(submitted, isMax) && !slices.ContainsFunc(others, isNamedMax):
+			return nil, nil
+		case i > 0 && slices.ContainsFunc(others, hasOneLabel) && t.isExceeded(t.people[i]):
+			return nil, errors.New("its row Max may be a student or the maximum grades: give the maximum with -max")
+		}
 	}
 	row := t.values(t.people[i])
-	for at, cell := range row {
-		if cell == "" && at != t.target || shortMaxLabel.MatchString(cell) || thousandOrOne.MatchString(cell) {
-			continue
-		}
-		isHigher := func(other int) bool {
-			values := t.values(other)
-			return parseDecimal(values[at]) > parseDecimal(cell) && !slices.ContainsFunc(values, sumLabel.MatchString)
-		}
-		if parseDecimal(cell) <= 0 || slices.ContainsFunc(t.people, isHigher) {
-			return nil
-		}
-	}
 	t.people = slices.Delete(t.people, i, i+1)
-	return row
+	return row, nil
+}
+
+// labels returns the texts in a row's identifying columns or, if those are empty, in all of its columns.
+func (t *table) labels(row int) (texts []string) {
+	values := t.values(row)
+	for _, at := range t.identifying {
+		texts = append(texts, values[at])
+	}
+	if countFilled(texts) == 0 {
+		texts = values
+	}
+	return slices.DeleteFunc(texts, func(cell string) bool { return !strings.ContainsFunc(cell, unicode.IsLetter) })
+}
+
+// isExceeded reports whether a student has a higher number than a row, in any column.
+func (t *table) isExceeded(row int) bool {
+	own := t.values(row)
+	return slices.ContainsFunc(t.people, func(other int) bool {
+		values := t.values(other)
+		for at, cell := range own {
+			if cell != "" && parseDecimal(values[at]) > parseDecimal(cell) {
+				return !slices.ContainsFunc(values, sumLabel.MatchString)
+			}
+		}
+		return false
+	})
 }
 
 // showsPercent reports whether a row's grade is shown as a percentage. That is never so in a platform's export, because

@@ -190,8 +190,8 @@ func (f *Filled) write(t *table, edits []edit) (err error) {
 }
 
 // plainCSV returns the table from its header on, in UTF-8 and with a separator that its platform accepts. Canvas gets
-// only the identity columns and the filled one. It imports every column, so the others would revert the grades that
-// were entered since the export.
+// only the identity columns and the filled one, and only the students whose grade changes. It imports every cell, so
+// the others would revert the grades that were entered since the export.
 func (t *table) plainCSV(edits []edit) ([]byte, error) {
 	var out bytes.Buffer
 	w, decimal := csv.NewWriter(&out), "."
@@ -208,13 +208,13 @@ func (t *table) plainCSV(edits []edit) ([]byte, error) {
 		row := make([]string, len(t.head))
 		if copy(row, t.rows[i]); len(edits) > 0 && edits[0].row == i {
 			row[t.target], edits = strings.Replace(formatNumber(edits[0].points), ".", decimal, 1), edits[1:]
+		} else if t.platform == Canvas && len(t.people) > 0 && i >= t.people[0] {
+			continue
 		}
 		for to, from := range columns {
 			row[to] = row[from]
 		}
-		// A row with extra cells has another column's value in the place of its grade.
-		isShifted := t.platform == Canvas && t.hasExtraCells(i)
-		if row = row[:len(columns)]; countFilled(row) > 0 && !isShifted {
+		if row = row[:len(columns)]; countFilled(row) > 0 {
 			w.Write(row) // w.Error, below, reports a failure
 		}
 	}

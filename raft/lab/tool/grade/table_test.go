@@ -71,7 +71,10 @@ Lab 3,https://example.org/a,u4,u4@example.org,lab-3-green,
 	table: "Login,Lab 2,Lab 3\nMax,50,10\nAnn,41,<5>\nTotal,91,\n",
 }, {
 	name: "a student called Max", column: "Lab 3", marks: "Ann, , 25", says: "missing Max",
-	table: "Name,Lab 2,Lab 3\nAnn,41,<25>\nMax,30,10\n",
+	table: "Name,Lab 2,Lab 3\nAnn,41,<25>\nMax,30,\n",
+}, {
+	name: "the maxima in the last row", column: "Lab 3", marks: "Ann, , 25",
+	table: "Name,Lab 2,Lab 3\nAnn,41,<5>\nMax,50,10\n",
 }, {
 	name: "Moodle in German", marks: "Ana García López, 101, 43.75",
 	table: `Bezeichnung,"Vollständiger Name",Status,Bewertung,Bestwertung
@@ -96,8 +99,8 @@ Participant 12,Submitted,Team 12,<10>,100.00
 "    Points Possible",,,,{,50,}100{,(read only)}
 "Doe, Jane",55,101,Section 101,{late,101,}<100>{,9}
 "García López, Ana",101,55,A,{,55,}<87.5>{,9}
-"Roe, Rita",56,,A,{,,}EX{,9}
-`}, {
+{"Roe, Rita",56,,A,,,EX,9
+}`}, {
 	name: "Canvas in German", column: "lab 3", marks: "garcíalópezana, 101, 43.75",
 	table: `Student;ID;Lab 3 (4711)
 "    Points Possible";;100,00
@@ -106,8 +109,8 @@ García López, Ana;101;<87,5>
 	name: "a team in Canvas", column: "lab 3", marks: "thefast, 56, 7", says: "missing Doe, Jane 55",
 	table: `Student,ID,Lab 3 (4711)
 Points Possible,,50
-"Doe, Jane",55,
-"Roe, Rita",56,<7>
+{"Doe, Jane",55,
+}"Roe, Rita",56,<7>
 `}, {
 	name: "Blackboard", column: "Lab 3", marks: "Jane Doe, 4711, 25", says: "missing Doe Jane",
 	table: `Last Name,First Name,Username,Student ID,Lab 3 [Total Pts: 100 Score] |2730988

@@ -30,11 +30,15 @@ var outFiles = []string{"index.html", "junit.xml", "marks.json", ExamFile, Feedb
 // tableStart is the beginning of TableFile. A file that begins this way was written by tabraft and may be replaced.
 const tableStart = "name,points,of,"
 
+// byteOrderMark makes Excel read a CSV file as UTF-8.
+const byteOrderMark = "\ufeff"
+
 // CheckOutputs returns an error if writing the results into dir would overwrite an input, or a file that tabraft did
 // not write.
 func CheckOutputs(dir string, inputs ...string) error {
 	table, folder := filepath.Join(dir, TableFile), filepath.Join(dir, OutFolder)
-	if old, err := ReadFile(table, MaxTable); err == nil && len(old) > 0 && !bytes.HasPrefix(old, []byte(tableStart)) {
+	old, err := ReadFile(table, MaxTable)
+	if err == nil && len(old) > 0 && !strings.HasPrefix(strings.TrimPrefix(string(old), byteOrderMark), tableStart) {
 		return fmt.Errorf("%s would be replaced, but tabraft did not write it: move or rename it", table)
 	}
 	if entries, _ := os.ReadDir(folder); slices.ContainsFunc(entries, func(e os.DirEntry) bool {
@@ -63,8 +67,8 @@ func SameFile(a, b string) bool {
 
 // Table returns the grades as a CSV file: a row for each student, and a column for each test.
 func Table(all []*Scorecard) ([]byte, error) {
-	var out bytes.Buffer
-	w := csv.NewWriter(&out)
+	out := bytes.NewBufferString(byteOrderMark)
+	w := csv.NewWriter(out)
 	var tests []string
 	for _, m := range all {
 		if len(m.Tests) > len(tests) {

@@ -1,0 +1,93 @@
+package grade
+
+import (
+	"encoding/csv"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/tool/toolchain"
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// Each ? is a cell that neither identifies a student nor is in the chosen column.
+func TestOtherCellsChangeNeitherScaleNorMatches(t *testing.T) {
+	cells := []string{"", "0", "41", "52", "1200", "7.5", "-", "EX", "85%", "late", "Max", "Maximum", "out of",
+		"Points Possible", "Total", "ann", "bo", "Lab 3 was late", "Grade", "1", "2"}
+	random := tier.Rand(t)
+	for _, c := range []struct{ column, table string }{
+		{"Lab 3", "Login,Lab 2,Lab 3,Notes\nMax,?,40,?\nann,?,,?\nbo,?,,?\ncy,?,12,?\n"},
+		{"Lab 3", "Lab 2,Name,Lab 3\n?,ann,\n?,Max,\n?,bo,\n?,cy,12\n?,Maximum,40\n"},
+		{"Lab 3", "Name,Login,Partner,Lab 3\nann,a,?,\nbo,b,?,\nMax,m,?,12\nMax,,?,40\n"},
+		{"Lab 3", "Name,Notes,Lab 3 (out of 40)\nann,?,\nbo,?,\ncy,?,12\n"},
+		{"Lab 3", "Student,ID,Lab 2 (6),Lab 3 (7)\nPoints Possible,,?,40\nann,1,?,\nbo,2,?,\ncy,3,?,12\n"},
+		{"Grade", "Identifier,Full name,Grade,Maximum Grade,Feedback\nParticipant 1,ann,,40.00,?\n" +
+			"Participant 2,bo,,40.00,?\nParticipant 3,cy,12,40.00,?\n"},
+	} {
+		fill := func(cell func(string) string) (table, result string) {
+			table = regexp.MustCompile(`\?`).ReplaceAllStringFunc(c.table, cell)
+			f, err := FillTable([]byte(table), TableOptions{Column: c.column}, marks(t, "ann, 1, 25\nbo, 2, 50"))
+			if err != nil {
+				return table, err.Error()
+			}
+			rows, err := csv.NewReader(strings.NewReader(string(f.Table))).ReadAll()
+			must.Succeed(t, err)
+			result = fmt.Sprintf("%d of at most %v, %s:", f.Written, f.Max, f.says())
+			for _, row := range rows {
+				result += " " + row[max(0, slices.Index(rows[0], f.Column))]
+			}
+			return table, result
+		}
+		_, want := fill(func(string) string { return "" })
+		for range 100 {
+			table, got := fill(func(string) string { return cells[random.IntN(len(cells))] })
+			if got != want || !strings.HasPrefix(got, "2 of at most 40,") {
+				t.Errorf("%s\ngives %s\nwant  %s", table, got, want)
+				break
+			}
+		}
+	}
+}
+
+func TestRowThatMayBeAStudentCalledMax(t *testing.T) {
+	const table = "Name,Lab 2,Lab 3\nAnn,41,\nMax,30,10\n"
+	_, err := FillTable([]byte(table), TableOptions{Column: "Lab 3"}, marks(t, "Ann, , 25"))
+	if err == nil || !strings.Contains(err.Error(), "-max") {
+		t.Errorf("without -max: %v", err)
+	}
+	for most, class := range map[float64]string{50: "Ann, , 25", 0: "Ann, , 25\nMax, , 10"} {
+		f, err := FillTable([]byte(table), TableOptions{Column: "Lab 3", Max: most}, marks(t, class))
+		if must.Succeed(t, err); !strings.Contains(string(f.Table), "Ann,41,25\nMax,30,10") {
+			t.Errorf("%s", f.Table)
+		}
+	}
+}
+
+// Canvas imports every row, so a row without a new grade would undo what was entered since the export.
+func TestCanvasGetsOnlyTheRowsThatChange(t *testing.T) {
+	const head = "Student,ID,Lab 3 (7)\nPoints Possible,,50\n"
+	all := marks(t, "graded, 1, 25\nungraded, 2, 0\nkept, 3, 9\nsame, 4, 9")
+	all[1].Remedy = "choose"
+	f, err := FillTable([]byte(head+"absent,5,\ngraded,1,\nungraded,2,\nkept,3,7\nsame,4,9\n"),
+		TableOptions{Column: "Lab 3"}, all)
+	if must.Succeed(t, err); string(f.Table) != head+"graded,1,25\n" {
+		t.Errorf("%s", f.Table)
+	}
+}
+
+func TestSummaryIsMarkedAsUTF8AndCanBeReplaced(t *testing.T) {
+	table, err := Table(marks(t, "Jörg Müller, 1, 25"))
+	must.Succeed(t, err)
+	unmarked, isMarked := strings.CutPrefix(string(table), "\xef\xbb\xbf")
+	if !isMarked {
+		t.Errorf("Excel would misread %q", table)
+	}
+	for _, old := range []string{string(table), unmarked} {
+		dir := t.TempDir()
+		must.Succeed(t, toolchain.WriteFiles(dir, files{TableFile: old}))
+		must.Succeed(t, CheckOutputs(dir))
+	}
+}
