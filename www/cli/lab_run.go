@@ -18,7 +18,6 @@ import (
 
 	"tabraft/raft/input"
 	"tabraft/raft/lab/harness/course"
-	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
@@ -33,9 +32,10 @@ tests. FOLDER can also be a .zip or .tar.gz. Ctrl-C stops and shows the results 
 // labRunOptions are the flags of `tabraft lab run`.
 type labRunOptions struct {
 	builder.Options
-	builtin, strict, onTextbook, asJSON, race bool
+	builtin, strict, onTextbook, asJSON, race, verbose bool
 
-	recorder *recorder
+	recorded builder.Replay
+	opened   *builder.Package // stays open for the replay
 }
 
 // labRun is `tabraft lab run`.
@@ -59,6 +59,7 @@ func labRun(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		"also exit with status 1 if the lab finds something beyond the course's tests")
 	flags.BoolVar(&o.onTextbook, "textbook", false, "run a service on the textbook Raft instead of yours")
 	flags.BoolVar(&o.asJSON, "json", false, "print one JSON value with all results, for graders")
+	flags.BoolVar(&o.verbose, "v", false, "add the diagram, stacks, output and other findings to the report")
 	dir := ""
 	if status, ok := parseFlags(flags, args, &dir, stdout, stderr); !ok {
 		return status
@@ -91,6 +92,11 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		return false, err
 	}
 	defer os.RemoveAll(temp)
+	defer func() {
+		if o.opened != nil {
+			o.opened.Close()
+		}
+	}()
 	var own *ownTests
 	notOwn := checkout.ErrNoTests
 	if !o.builtin && !o.onTextbook && o.Year == 0 {
@@ -109,9 +115,6 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 		return false, err
 	}
 	report.Race = o.race
-	if o.recorder != nil && len(o.recorder.done) > 0 && !input.FindLink(dir, "work").Has("work") {
-		fmt.Fprintf(stdout, debugInPage, shellWord(dir))
-	}
 	switch {
 	case o.asJSON:
 		report.UseCommonNames()
@@ -121,7 +124,10 @@ func (o *labRunOptions) run(ctx context.Context, dir string, stdout, stderr io.W
 	case o.Count == 1:
 		fmt.Fprintln(stdout, report.Summary())
 	default:
-		fmt.Fprint(stdout, report.Table(o.Replay))
+		fmt.Fprint(stdout, report.Table())
+	}
+	if shown := report.Shown(); shown != nil && !o.asJSON {
+		o.explain(ctx, *shown, dir, stdout)
 	}
 	return report.Passed() && !(o.strict && report.Found()), err
 }
@@ -156,7 +162,7 @@ func (o *labRunOptions) runBuiltin(
 	var notes strings.Builder
 	p, err := builder.Open(ctx, dir)
 	if err == nil {
-		defer p.Close()
+		o.opened = p
 		if p.Work != nil {
 			fmt.Fprintf(&notes, "testing a copy of %s with the lab's packages; tabraft lab new -from %[1]s ./myraft "+
 				"makes a permanent one\n", shellWord(dir))
@@ -177,7 +183,7 @@ func (o *labRunOptions) runBuiltin(
 		return nil, err
 	}
 	o.Replay = o.replay(dir, func(test string) string { return test })
-	o.recorder = o.newRecorder(builtinReplay(ctx, p, temp), stderr)
+	o.recorded = builtinReplay(ctx, p, temp)
 	report, err := o.test(ctx, program, stdout, stderr)
 	if err != nil {
 		return nil, err
@@ -214,35 +220,30 @@ func (o *labRunOptions) build(ctx context.Context, p *builder.Package, program s
 
 // test runs the tests. If each runs only once, it prints the results as they arrive.
 func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr io.Writer) (*builder.Report, error) {
-	results := &reporter{rules: map[rules.Rule]string{}, warnings: map[string]bool{}}
+	results := &reporter{warnings: map[string]bool{}}
 	progress := newProgress(stderr)
 	o.Done = func(r suite.Result, done, of int) {
 		if o.Count == 1 && !o.asJSON {
 			progress.clear()
-			o.recorder.record(ctx, r)
-			fmt.Fprint(stdout, r.Head(), results.text(r, o.Replay(r)))
+			fmt.Fprint(stdout, r.Head(), results.text(r))
 		}
 		progress.show(done, of)
 	}
 	report, err := builder.Run(ctx, program, o.Options)
 	progress.clear()
-	if err == nil && o.Count > 1 && report.Shown() != nil {
-		o.recorder.record(ctx, report.Shown().Result)
-	}
 	fmt.Fprint(stdout, results.later)
 	return report, err
 }
 
-// A reporter formats the results of a run. It shows each rule's diagram and each warning only once, because one bug can
-// fail many tests, and a leaked goroutine shows up in every test.
+// A reporter formats each result in a line. It shows each warning only once, because a leaked goroutine shows up in
+// every test.
 type reporter struct {
-	rules    map[rules.Rule]string // for each violated rule, the first test that violated it
-	warnings map[string]bool       // the warnings already shown, keyed by their first line without a leading number
-	// later holds warnings with stack traces, printed last so that they do not hide the first failure.
+	warnings map[string]bool // the warnings already shown, keyed by their first line without a leading number
+	// later holds warnings with stack traces, which are printed after the results.
 	later string
 }
 
-func (t *reporter) text(r suite.Result, replay string) string {
+func (t *reporter) text(r suite.Result) string {
 	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool {
 		head, _, long := strings.Cut(w, "\n")
 		kind := strings.TrimLeft(head, "0123456789")
@@ -252,24 +253,14 @@ func (t *reporter) text(r suite.Result, replay string) string {
 		}
 		return seen || long
 	})
-	f := cmp.Or(r.Failure, r.Beyond)
-	if f == nil || f.Finding == nil {
-		return r.Text(replay)
+	bare := r
+	switch bare.Failure, bare.Beyond = nil, nil; {
+	case r.Failure != nil:
+		return r.Headline() + "\n" + bare.Text("")
+	case r.Beyond != nil:
+		return bare.Text("") + r.Headline() + "\n"
 	}
-	rule := f.Finding.Rule
-	first := t.rules[rule]
-	switch {
-	case first == "":
-		t.rules[rule] = r.Test
-		return r.Text(replay)
-	case r.Failure == nil:
-		r.Beyond = nil
-		return r.Text(replay) + fmt.Sprintf("  Beyond the course's test: the same finding as in %s [%s]\n", first, rule)
-	}
-	brief := *f
-	brief.Trace = fmt.Sprintf("  The same rule as in %s, so the diagram is left out.\n", first)
-	r.Failure = &brief
-	return r.Text(replay)
+	return r.Text("")
 }
 
 // progress is a progress bar. It prints nothing unless the output is a terminal.

@@ -135,10 +135,9 @@ func (o *labRunOptions) runOwn(
 		return own.programs[test.Name].Run(ctx, test.Name, seed)
 	}
 	o.Replay = o.replay(at, func(test string) string { return shellWord("Test" + test + "$") })
-	o.recorder = o.newRecorder(func(ctx context.Context, test string, seed uint64,
-		until time.Duration) (builder.Result, error) {
+	o.recorded = func(ctx context.Context, test string, seed uint64, until time.Duration) (builder.Result, error) {
 		return own.replays[test](ctx, test, seed, until)
-	}, stderr)
+	}
 	report, err := o.test(ctx, "", stdout, stderr)
 	if err != nil {
 		return nil, err

@@ -5,64 +5,44 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
+	"tabraft/raft/input"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/checkout"
 	"tabraft/raft/lab/tool/toolchain"
 )
 
-// debugInPage follows the reports of recorded failures.
-const debugInPage = `To step through a failure and ask why a value is what it is: tabraft lab serve %s
-Run the test of the same name there. The page has the lab's own tests and other runs, so it may take "Many seeds".
-`
-
-// A recorder replays failed runs in an instrumented program, so that their reports show the student's own variables.
-type recorder struct {
-	replay   builder.Replay
-	progress io.Writer
-	done     map[string]bool // the rules and kinds of failure that have been recorded
-}
-
-// newRecorder returns a recorder that uses replay, or nil if the flags rule out recording.
-func (o *labRunOptions) newRecorder(replay builder.Replay, stderr io.Writer) *recorder {
-	if o.asJSON || o.race { // recording reads variables without locks, which -race would report
-		return nil
-	}
-	if o.Real {
-		replay = func(context.Context, string, uint64, time.Duration) (builder.Result, error) {
-			return builder.Result{}, errors.New("a run in real time cannot be replayed")
+// explain prints the report of one run, which comes from a recorded replay if the flags allow one. It is printed last,
+// so that it is on the screen when the command ends.
+func (o *labRunOptions) explain(ctx context.Context, r builder.Result, dir string, stdout io.Writer) {
+	fmt.Fprintf(stdout, "\nExplaining %s with seed %d", r.Test, r.Seed)
+	switch f := cmp.Or(r.Failure, r.Beyond); {
+	case o.race: // recording reads variables without locks, which -race would report
+	case o.Real || r.RealTime:
+		f.Replay = "your variables could not be recorded, because a run in real time cannot be replayed."
+	case ctx.Err() == nil:
+		if r = o.recorded.Record(ctx, r); cmp.Or(r.Failure, r.Beyond) != f {
+			fmt.Fprint(stdout, ", from a recorded replay")
 		}
 	}
-	return &recorder{replay, stderr, map[string]bool{}}
-}
-
-// record adds a recording to a run's failure or finding. One bug can fail many tests, so each cause is recorded only
-// once.
-func (rec *recorder) record(ctx context.Context, r suite.Result) {
-	f := cmp.Or(r.Failure, r.Beyond)
-	if rec == nil || f == nil {
+	fmt.Fprintln(stdout, ":")
+	if o.verbose {
+		if r.Output != "" {
+			fmt.Fprintf(stdout, "  Output of your code:\n%s\n", r.Output)
+		}
+		fmt.Fprint(stdout, cmp.Or(r.Failure, r.Beyond).Details(), r.Report(o.Replay(r.Result)))
 		return
 	}
-	cause := string(f.Kind)
-	if f.Finding != nil {
-		cause = string(f.Finding.Rule)
+	fmt.Fprint(stdout, r.Report(o.Replay(r.Result)), "  More:     -v adds the diagram, stacks, output and other findings.")
+	if !input.FindLink(dir, "work").Has("work") {
+		fmt.Fprint(stdout, " For a debugger: tabraft lab serve ", shellWord(dir))
 	}
-	if !rec.done[cause] {
-		rec.done[cause] = true
-		fmt.Fprintf(rec.progress, "replaying %s with seed %d to record your variables\n", r.Test, r.Seed)
-		rec.replay.Record(ctx, r)
-		if t := f.Timeline; f.Finding != nil && t != nil && t.Recording != nil {
-			// Without a recording, the next report would present the same guess as the cause.
-			rec.done[cause] = !slices.Contains(t.Recording.Unconfirmed, f.Finding.Rule)
-		}
-	}
+	fmt.Fprintln(stdout)
 }
 
 // builtinReplay returns the Replay for the lab's own tests.

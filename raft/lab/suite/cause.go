@@ -2,9 +2,12 @@ package suite
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/linearizability"
 )
 
 // The functions in this file combine the sources of an explanation: the goroutine stacks, the observer of the Raft, the
@@ -21,18 +24,27 @@ func (l *Base) explainRaft(f *Failure, watch *rules.Observer, kind rules.Kind) {
 		}
 	}
 	e := watch.Explain(kind)
-	if f.Finding != nil { // the stacks have identified the rule; the observer sees only its consequences
-		e.Timeline = watch.Timeline(f.Finding)
+	if f.Finding != nil { // the stacks suggest a rule about locks, of which the messages show only consequences
+		if e.Timeline.Recording == nil {
+			e.Timeline, e.Diagnosis = watch.Timeline(f.Finding), observation("Blocked", f.Finding)
+		} else if e.Diagnosis != nil && (kind == rules.Blocked || kind == rules.Deadlock) {
+			f.Message, _, _ = strings.Cut(f.Message, ": ") // the rest is a guess at what the recording shows
+		}
 		e.Also = slices.DeleteFunc(e.Also, func(also rules.Finding) bool { return !also.Certain })
 	}
 	f.takeExplanation(e)
 }
 
+// observation returns a diagnosis with a finding's text, which is a fact, but without its rule, which is a guess.
+func observation(label string, f *rules.Finding) *rules.Finding {
+	return &rules.Finding{Label: label, Text: f.Text, At: f.At, Server: f.Server, Hints: f.Hints}
+}
+
 func (f *Failure) takeExplanation(e rules.Explanation) {
 	if f.Finding == nil && e.Finding != nil {
-		f.Finding, f.Code = new(*e.Finding), cmp.Or(f.Code, e.Code) // a copy, because the observer may continue
+		f.Finding = new(*e.Finding) // a copy, because the observer may continue
 	}
-	f.Also, f.Trace, f.Timeline = e.Also, e.Trace, e.Timeline
+	f.Diagnosis, f.Code, f.Also, f.Trace, f.Timeline = e.Diagnosis, cmp.Or(f.Code, e.Code), e.Also, e.Trace, e.Timeline
 }
 
 // ExplainBy merges found, the first finding of a run, into f, the failure of the course's test in the same run. If both
@@ -43,9 +55,8 @@ func (f *Failure) ExplainBy(found *Failure) {
 	switch {
 	case found.Finding == nil:
 	case f.Finding != nil && f.Finding.Rule == found.Finding.Rule:
-		f.Finding, f.Trace, f.Timeline = found.Finding, found.Trace, found.Timeline
-		if f.Stacks == "" {
-			f.Code = found.Code
+		if f.Finding, f.Diagnosis = found.Finding, found.Diagnosis; f.Stacks == "" { // a panic keeps its lines
+			f.Code, f.Trace, f.Timeline = found.Code, found.Trace, found.Timeline
 		}
 	default:
 		f.listSeparately(*found.Finding)
@@ -69,12 +80,48 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 	if why == nil && f.Kind != rules.Contradiction { // a suspected Raft bug is too weak to explain a wrong answer
 		return false
 	}
+	if f.Diagnosis == nil || f.Diagnosis.Label == "" || f.Diagnosis.Rule == "" { // the holder of a lock stays
+		f.Diagnosis = why
+	}
+	if why != nil && why.Label != "" && f.Diagnosis == why {
+		f.Diagnosis = observation(why.Label, why)
+	}
 	if f.Finding = why; old != nil {
 		if f.Code = nil; old.Certain {
 			f.listSeparately(*old)
 		}
 	}
 	return why != nil
+}
+
+// AddClients adds a service's clients to a failure, and with them the lines of the service and the Clerk. why is the
+// diagnosis that ExplainByService has accepted, or nil. group is nil if there are several. The result is that of
+// Timeline.AddClientOps.
+func (f *Failure) AddClients(
+	group *rules.Observer, ops []linearizability.Op, verdict linearizability.Verdict, why *rules.Finding,
+) string {
+	if f.Timeline == nil {
+		return ""
+	}
+	if f.Finding != nil && why == nil {
+		verdict = linearizability.Verdict{} // the timeline ends with the Raft's violation
+	}
+	if group != nil && len(verdict.Ops) > 0 {
+		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
+		if t := group.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
+			f.Timeline = t
+		}
+	}
+	const longWait = 2 // seconds
+	waiting := slices.IndexFunc(ops, func(op linearizability.Op) bool {
+		return op.Return == 0 && f.At-op.Call.Seconds() > longWait
+	})
+	if waiting >= 0 && f.Diagnosis == nil && f.Code == nil && len(verdict.Ops) == 0 {
+		op := ops[waiting]
+		f.Diagnosis = &rules.Finding{Label: "Stalled", Server: -1, Hints: []string{},
+			Text: fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())}
+	}
+	return f.Timeline.AddClientOps(ops, verdict, why)
 }
 
 // AddHarm records a safety violation that followed f, the first finding of a run. If the observer attributes the
@@ -90,6 +137,9 @@ func (f *Failure) AddHarm(harm string, watch *rules.Observer) {
 	}
 }
 
+// InAimedRun begins a Failure.Harm that an Aimed run has observed.
+const InAimedRun = "in a second run that was aimed at it, "
+
 // TakeHarm copies into f the safety violation that an Aimed run observed, if that run connects it to the same rule.
 func (f *Failure) TakeHarm(aimed Result) {
 	other := aimed.Failure
@@ -98,6 +148,6 @@ func (f *Failure) TakeHarm(aimed Result) {
 	}
 	connected := func(found rules.Finding) bool { return found.Rule == f.Finding.Rule && !found.Unrelated }
 	if connected(*other.Finding) || slices.ContainsFunc(other.Also, connected) {
-		f.Harm = "in a second run that was aimed at it, " + other.Harm
+		f.Harm = InAimedRun + other.Harm
 	}
 }

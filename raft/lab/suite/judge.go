@@ -73,8 +73,14 @@ func (r Result) withFindingSeparated() Result {
 
 // Names reports whether any of the failure's findings is a violation of the given rule.
 func (f *Failure) Names(rule rules.Rule) bool {
-	return f.Finding != nil && f.Finding.Rule == rule ||
-		slices.ContainsFunc(f.Also, func(also rules.Finding) bool { return also.Rule == rule })
+	return slices.ContainsFunc(f.findings(), func(found rules.Finding) bool { return found.Rule == rule })
+}
+
+func (f *Failure) findings() []rules.Finding {
+	if f.Finding == nil {
+		return f.Also
+	}
+	return append([]rules.Finding{*f.Finding}, f.Also...)
 }
 
 // Label returns "Broken" if a safety violation was observed, and otherwise "Suspected".
@@ -105,10 +111,7 @@ func (f *Failure) FindHarm() {
 		f.Harm, _, _ = strings.Cut(f.Message, "\n")
 		return
 	}
-	found := f.Also
-	if f.Finding != nil {
-		found = append([]rules.Finding{*f.Finding}, found...)
-	}
+	found := f.findings()
 	if i := slices.IndexFunc(found, rules.Finding.IsHarm); i >= 0 {
 		f.Harm = found[i].Text
 	}

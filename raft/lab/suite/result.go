@@ -3,8 +3,6 @@ package suite
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
-	"strings"
 
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/rules"
@@ -85,7 +83,10 @@ type Failure struct {
 	// Harm describes the violation of safety that was observed, if there was one: two leaders in a term, different
 	// commands at an index, a lost or misordered command, or a history that is not linearizable.
 	Harm string `json:"harm,omitempty"`
-	// Finding is the rule violation that caused the failure, if one is known. Also lists the other violations.
+	// Diagnosis is the one fact that every report states: a broken rule, the first step of progress that did not
+	// happen, or the holder of a lock. It is nil if the lab has nothing to add to Message.
+	Diagnosis *rules.Finding `json:"diagnosis,omitempty"`
+	// Finding is the rule whose violation most likely caused the failure, which may be a guess. Also lists the others.
 	Finding *rules.Finding  `json:"finding,omitempty"`
 	Also    []rules.Finding `json:"also,omitempty"`
 	// Trace is the end of the timeline as text, with one column per server. Timeline is for the page's diagram.
@@ -93,8 +94,7 @@ type Failure struct {
 	Timeline *rules.Timeline `json:"story,omitempty"`
 	// Code is the place in the student's code that caused the failure, if known.
 	Code *rules.Code `json:"code,omitempty"`
-	// Replay is a note about the replay that recorded the student's variables. It is empty if the replay repeated this
-	// run exactly.
+	// Replay says why the failure has no recording, if one was attempted.
 	Replay string `json:"replay,omitempty"`
 	// Loop is the endless loop that caused the failure, if any.
 	Loop *Loop `json:"loop,omitempty"`
@@ -171,97 +171,6 @@ func (r Result) gaugesText(before string) string {
 		before = "; "
 	}
 	return text
-}
-
-// Text returns the result as text: a line for a passed test, a report for a failed one. replay is
-// the command that repeats the run, or empty.
-func (r Result) Text(replay string) string {
-	var b strings.Builder
-	switch r.Verdict {
-	case Passed:
-		b.WriteString(r.Line() + "\n")
-		if r.Beyond != nil {
-			b.WriteString(r.Beyond.BeyondText(replay))
-		}
-	case Skipped:
-		b.WriteString("  ... skipped: " + r.Why + "\n")
-	case Untested:
-		b.WriteString("  ... could not be tested: " + indent(r.Why) + "\n")
-	case Failed:
-		r.Failure.write(&b)
-		if replay != "" {
-			fmt.Fprintf(&b, "  Again:    %s\n", replay)
-		}
-	}
-	for _, w := range r.Warnings {
-		b.WriteString("  Warning:  " + indent(w) + "\n")
-	}
-	return b.String()
-}
-
-func (f *Failure) write(b *strings.Builder) {
-	if f.Message == "" { // withheld by package disclosure
-		b.WriteString("  ... FAILED\n")
-		return
-	}
-	fmt.Fprintf(b, "  ... FAILED after %.3f s: %s\n", f.At, indent(f.Message))
-	f.explain(b)
-}
-
-// BeyondText returns the report of a finding in a run that has passed. replay is as for Result.Text.
-func (f *Failure) BeyondText(replay string) string {
-	var b strings.Builder
-	b.WriteString("  Beyond the course's test, the lab found")
-	if f.Message == "" { // withheld by package disclosure
-		return b.String() + " a problem\n"
-	}
-	fmt.Fprintf(&b, " after %.3f s: %s\n", f.At, indent(f.Message))
-	if f.Harm == "" {
-		b.WriteString("            No harm was observed, so this is a suspicion.\n")
-	}
-	f.explain(&b)
-	if replay != "" {
-		fmt.Fprintf(&b, "  Again:    %s\n", replay)
-	}
-	return b.String()
-}
-
-// explain writes the stacks, the violated rule, the source line and the diagram of a failure to b.
-func (f *Failure) explain(b *strings.Builder) {
-	f = f.confirmed()
-	if f.Stacks != "" {
-		fmt.Fprintf(b, "  Stacks:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(f.Stacks), "\n", "\n    "))
-	}
-	if f.Finding != nil {
-		b.WriteString(f.Finding.Report(f.Harm != ""))
-	}
-	if code := f.FirstPlace(); code != nil && (f.Stacks == "" || code != f.Code) {
-		fmt.Fprintf(b, "            Code: %s:%d, in %s\n", filepath.Base(code.File), code.Line, code.Func)
-	}
-	b.WriteString(f.recordedText())
-	if f.Harm != "" && !strings.HasPrefix(f.Message, f.Harm) {
-		fmt.Fprintf(b, "  Harm:     %s\n", f.Harm)
-	}
-	for _, a := range f.Also {
-		if !a.Unrelated {
-			fmt.Fprintf(b, "  Also:     %s\n", f.lineOf(a))
-		}
-	}
-	heading := "  Other findings, which may or may not have led to the above:\n"
-	for _, a := range f.Also {
-		if a.Unrelated {
-			fmt.Fprintf(b, "%s            %s\n", heading, f.lineOf(a))
-			heading = ""
-		}
-	}
-	if f.Trace != "" {
-		b.WriteString(f.Trace)
-	}
-}
-
-// indent indents all lines after the first.
-func indent(s string) string {
-	return strings.ReplaceAll(strings.TrimSpace(s), "\n", "\n            ")
 }
 
 // resultOf returns the initial result of a run.

@@ -91,7 +91,7 @@ func (l *Base) failBlocked(c *studentCall) {
 		message += ": " + why
 		here = here.ofLockers()
 	case c.what == "Start":
-		finding = rules.NewFinding(rules.StartWaits, name, "it must return at once, before the command is committed")
+		finding = rules.NewFinding(rules.StartWaits, name, message)
 	}
 	l.fail(rules.Blocked, message)
 	l.mu.Lock()

@@ -307,7 +307,7 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 	}{
 		{rules.WaitUnderLock, func(g goroutine, _ stacks) bool { return strings.HasSuffix(g.state, "(nil chan)") },
 			"is blocked forever on a nil channel"},
-		{rules.ApplyUnderLock, sendsWhileServiceWaits, "waits to send on a channel, probably applyCh,"},
+		{rules.ApplyUnderLock, sendsWhileServiceWaits, "waits to send on a channel"},
 		{rules.RPCUnderLock, callsWithLock, "waits for the reply of an RPC"},
 		// An RPC handler usually takes the lock first, so it is more likely to hold the lock than a goroutine that
 		// waits for other goroutines.
@@ -322,19 +322,18 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 				!guess.holds(g, waiting) {
 				continue
 			}
-			return fmt.Sprintf("%s %s in %s, while other goroutines wait for a lock (%d, the first in %s). "+
-					"If it holds that lock, the server cannot respond meanwhile",
-					g.who(), guess.text, g.where(), len(waiting), waiting[0].where()),
-				rules.NewFinding(guess.rule, g.server, g.where()), g
+			text := fmt.Sprintf("%s %s in %s, while other goroutines wait for a lock (%d, the first in %s)",
+				g.who(), guess.text, g.where(), len(waiting), waiting[0].where())
+			return text, rules.NewFinding(guess.rule, g.server, text), g
 		}
 	}
 	for _, g := range s {
 		if waiting := lockers[g.server]; len(waiting) > 0 {
-			return fmt.Sprintf("goroutines of %s wait for a lock that is never released (%d, the first in %s). "+
-					"Look for a return without Unlock, a second Lock by the same goroutine, "+
+			text := fmt.Sprintf("goroutines of %s wait for a lock (%d, the first in %s)",
+				waiting[0].who(), len(waiting), waiting[0].where())
+			return text + ". Look for a return without Unlock, a second Lock by the same goroutine, " +
 					"two locks taken in different orders, or a lock held during a sleep or an RPC",
-					waiting[0].who(), len(waiting), waiting[0].where()),
-				rules.NewFinding(rules.LockNotReleased, waiting[0].server, waiting[0].where()), waiting[0]
+				rules.NewFinding(rules.LockNotReleased, waiting[0].server, text), waiting[0]
 		}
 	}
 	return "", nil, goroutine{}

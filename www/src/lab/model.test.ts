@@ -438,7 +438,7 @@ test("a failure points to the method first, and to the exact line after a record
   const at = (line: number) => ({ file: "election.go", line, func: "RequestVote" });
   const { model, compiled } = setUp(({ record }) => {
     const { failure } = failed("vote-refused");
-    const timeline = { ...failure.story, ...(record && { recording: { rule: "vote-refused", code: at(147) } }) };
+    const timeline = { ...failure.story, ...(record && { recording: { code: at(147) } }) };
     return { verdict: "failed", failure: { ...failure, story: timeline, code: at(124) } };
   });
   const first = model.runs.find("First")!;
@@ -446,6 +446,19 @@ test("a failure points to the method first, and to the exact line after a record
   assert.deepEqual([first.shown?.code?.line, compiled.length], [124, 1]); // no instrumented build yet
   await model.runs.investigation(first).record();
   assert.deepEqual([first.shown?.code?.line, first.shown?.replay, first.runs], [147, undefined, 1]);
+});
+
+test("a replay that fails in another way replaces the whole explanation", async () => {
+  const { model } = setUp(({ record }) => {
+    const { failure } = failed("vote-refused");
+    const replayed = { message: "the replay's message", story: { ...failure.story, recording: {} } };
+    return { verdict: "failed", failure: record ? replayed : { ...failure, harm: "the first run's harm" } };
+  });
+  const first = model.runs.find("First")!;
+  await model.runs.runPart();
+  await model.runs.investigation(first).record();
+  const { verdict, line, harm, finding } = first.shown!;
+  assert.deepEqual([verdict, line, harm, finding], ["failed", "the replay's message", undefined, undefined]);
 });
 
 test("a replay that diverges keeps the verdict, and reports that nothing was recorded", async () => {

@@ -171,6 +171,7 @@ export interface Failure {
   message: string;
   at: number;
   harm?: string;
+  diagnosis?: Finding;
   finding?: Finding;
   also?: Finding[];
   trace?: string;

@@ -75,21 +75,12 @@ export interface Write {
 }
 
 export interface Recording {
-  /** The rule that `chain` explains, if any. */
-  rule?: string;
-  /** The writes and decisions that led to the failure. `code` is the line to look at first. */
+  /** The writes and decisions behind the diagnosis. `code` is the line to look at first. */
   chain?: Remark[];
   code?: Code;
   /** The execution of `code`. */
   start?: number;
-  /** Where progress stopped, if the test waited in vain. */
-  stall?: string;
-  /** The rules of the guesses that the recording does not support, and the lines for the other findings. */
-  unconfirmed?: string[];
-  places?: Record<string, Code>;
-  /** A deadlock in one sentence, and the goroutines that wait. `label` is "Deadlock" or "Blocked". */
-  summary?: string;
-  label?: string;
+  /** The goroutines that wait, if `chain` is about the holder of a lock. */
   waiters?: Remark[];
   /** The holders of other locks, and the goroutines that wait for those locks. */
   locks?: Remark[];

@@ -93,8 +93,10 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 	}
 	cut.Message, cut.Harm = withoutLines(f.Message), withoutLines(f.Harm)
 	if f.Finding != nil {
-		found := cutFinding(*f.Finding)
-		cut.Finding = &found
+		cut.Finding = new(cutFinding(*f.Finding))
+	}
+	if f.Diagnosis != nil {
+		cut.Diagnosis = new(cutFinding(*f.Diagnosis))
 	}
 	for _, also := range f.Also {
 		cut.Also = append(cut.Also, cutFinding(also))
@@ -105,7 +107,7 @@ func (s Step) failure(f *suite.Failure) *suite.Failure {
 func cutFinding(f rules.Finding) rules.Finding {
 	return rules.Finding{Rule: f.Rule, At: f.At, Server: f.Server, Text: withoutLines(f.Text), Certain: f.Certain,
 		Unrelated: f.Unrelated, Service: f.Service, Sentence: f.Sentence, Where: f.Where, Proof: f.Proof,
-		Hints: []string{}}
+		Label: f.Label, Hints: []string{}}
 }
 
 // location matches a file and line of the student's code in a message.

@@ -223,16 +223,12 @@ func (l *testRun) Report(r *suite.Result) {
 	if l.shards != nil && (f.Finding == nil || why != nil) {
 		l.drawGroup(f, why, ops, *verdict)
 	}
-	if f.Timeline != nil && l.shards == nil && len(verdict.Ops) > 0 {
-		// The history is checked long after the wrong reply, so the last events of the run are irrelevant.
-		if t := l.group().observer.TimelineUntil(ops[verdict.Last].Return); len(t.Events) > 0 {
-			f.Timeline = t
-		}
+	var only *rules.Observer
+	if l.shards == nil {
+		only = l.group().observer
 	}
-	if f.Timeline != nil {
-		if cause := f.Timeline.AddClientOps(ops, *verdict, why); cause != "" {
-			f.Message += " " + cause
-		}
+	if cause := f.AddClients(only, ops, *verdict, why); cause != "" {
+		f.Message += " " + cause
 	}
 	l.addShards(f.Timeline)
 	f.Trace = formatCounterexample(ops, *verdict) + f.Trace

@@ -62,7 +62,7 @@ func (g *group) onViolation(found rules.Finding) {
 	case earlier != nil:
 		return
 	case found.Service:
-		f.Finding, f.Trace = &found, g.observer.Trace()
+		f.Finding, f.Diagnosis, f.Trace = &found, &found, g.observer.Trace()
 	default:
 		run.external.Explain(f, g.observer, rules.RuleBroken)
 		f.FindHarm()
@@ -156,9 +156,20 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 		}
 	}
 	run.mu.Unlock()
-	if run.external.Explain(f, g.observer, kind); stuck == 0 || f.Finding == nil {
-		f.ExplainByService(why)
+	if run.external.Explain(f, g.observer, kind); stuck > 0 && f.Finding != nil || !f.ExplainByService(why) {
+		why = nil
 	}
+	if g.name == "" {
+		f.AddClients(g.observer, symptom.Ops, symptom.Verdict, why)
+		return
+	}
+	if why != nil && !run.Shards && why.Server >= 0 { // the timeline numbers the servers within their group
+		why = new(*why)
+		if why.Server -= g.firstServer; why.Server < 0 || why.Server >= len(g.servers) {
+			why.Server = -1
+		}
+	}
+	f.AddClients(nil, symptom.Ops, symptom.Verdict, why)
 }
 
 // shardKV returns the record of a sharded service until 2024, or nil for any other service. The caller holds Run.mu.

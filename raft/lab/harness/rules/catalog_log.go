@@ -203,7 +203,7 @@ var AppliedGap = define("applied-out-of-order", ruleInfo{
 var NothingApplied = define("committed-not-applied", ruleInfo{
 	statement: "A server applies every committed entry.",
 	source:    "Figure 2, All servers (5.3)",
-	hint1:     "The server knows that the entry is committed. What wakes up the goroutine that applies it?",
+	hint1:     "Has commitIndex reached this entry? If so, what wakes up the goroutine that applies it?",
 	hint2:     "Look at every line that advances commitIndex.",
 	explains:  ranks{NoAgreement: 20},
 	trigger: func(e *event) bool {

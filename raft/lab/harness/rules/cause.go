@@ -137,12 +137,35 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	return true
 }
 
+// guesses lists the rules whose findings are inferred from timing, or from something that did not happen. They are
+// never a diagnosis, because progress.go finds the missing step itself.
+var guesses = []Rule{TimerNotReset, TimerNotResetByVote, TimerResetByOld, TimerResetByRefused, CandidateStays,
+	TimeoutTooShort, SameTimeouts, NeverCampaigns, NoHeartbeats, SlowBackup, NoBackup, VoteRefused, NotElected,
+	AppendRefused, NotCommitted, CommitNotSent, NothingApplied, NotRestored}
+
+// diagnose returns the one fact that a report states about a failure: the rule that was broken, or the first step of
+// progress that did not happen. It returns nil if there is neither.
+func (o *Observer) diagnose(kind Kind) *Finding {
+	isStall := slices.Contains(stalls, kind)
+	if f := o.cause(kind, func(f Finding) bool {
+		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule) && !(isStall && f.Rule == ResendsMatched) &&
+			(f.Certain || kind != Panicked)
+	}); f != nil {
+		return new(*f)
+	}
+	if isStall {
+		return o.firstMissingStep(kind)
+	}
+	return nil
+}
+
 // cause selects the finding that best explains a failure, among the findings that are connected to that failure. In
 // order of preference, it returns the root cause of the first certain finding, the suspected cause with the best rank,
 // or a violation whose assumptions are unconfirmed.
-func (o *Observer) cause(kind Kind) *Finding {
+// It considers only the eligible findings.
+func (o *Observer) cause(kind Kind, isEligible func(Finding) bool) *Finding {
 	first := func(matches func(Finding) bool) *Finding {
-		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return o.isPlausible(f) && matches(f) }); i >= 0 {
+		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return isEligible(f) && matches(f) }); i >= 0 {
 			return &o.findings[i]
 		}
 		return nil
@@ -160,7 +183,7 @@ func (o *Observer) cause(kind Kind) *Finding {
 	}
 	for i, f := range o.findings {
 		rank := catalog[f.Rule].explains[kind]
-		if rank > 0 && o.isPlausible(f) && o.isConnected(f, kind) &&
+		if rank > 0 && isEligible(f) && o.isConnected(f, kind) &&
 			(best == nil || rank < catalog[best.Rule].explains[kind]) {
 			best = &o.findings[i]
 		}

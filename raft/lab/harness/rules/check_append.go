@@ -40,7 +40,7 @@ func (k *appendChecker) checkClaim(c *call, id entryID) {
 		report = k.violation
 	}
 	report(LogMisstated, assumeIndexes, s.id,
-		"misreported its log in %v of term %d; it claims an entry of term %d at index %d, which it never received",
+		"sent %v of term %d that names an entry of term %d at index %d; it never accepted such an entry",
 		c.kind, c.term, id.term, id.index)
 }
 
@@ -58,15 +58,15 @@ func (k *appendChecker) onElection(c *call, s *server) {
 		rule, cause := truncationRule(s.shortOfAcked, s.shortOfLog), ""
 		switch {
 		case s.log.changedAt < s.startedAt && k.cfg.Persistence:
-			rule, cause = LogNotSaved, " in a restart"
+			rule, cause = LogNotSaved, " after a restart"
 		case rule == "":
 			rule = LogWentBack
 		default:
 			cause = truncationCauses[rule]
 		}
-		k.violation(rule, assumeAll, s.id, "lost acknowledged entries%s; "+
-			"its log ends at index %d of term %d, but it had acknowledged index %d of term %d",
-			cause, c.index, c.logTerm, promised.index, promised.term)
+		k.violation(rule, assumeAll, s.id, "asked for votes with lastLogIndex %d and lastLogTerm %d%s; "+
+			"it had acknowledged index %d of term %d",
+			c.index-k.events.indexShift, c.rawTerm, cause, promised.index, promised.term)
 	}
 	s.log.set(c.logPosition(), false, k.now)
 	s.log.truncateFrom(c.index+1, k.now)
@@ -88,7 +88,7 @@ func truncationRule(requests ...*call) Rule {
 
 var truncationCauses = map[Rule]string{
 	HeartbeatTruncates: " after a heartbeat",
-	OldAppendTruncates: " after a delayed AppendEntries",
+	OldAppendTruncates: " after an AppendEntries that ended earlier",
 }
 
 // onDelivered is called when AppendEntries or InstallSnapshot reaches s.
@@ -135,7 +135,7 @@ func (k *appendChecker) isNeutral(c *call) bool { return c.count == 0 && !k.hear
 func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	if k.isStale(c, s) {
 		k.suspect(OldAppendAccepted, assumeAcks, s.id,
-			"accepted AppendEntries from server %d with the stale term %d; it had been in term %d since %s",
+			"accepted AppendEntries from server %d with the stale term %d; it had seen term %d by %s",
 			c.from, c.term, s.term, seconds(s.termSince))
 		s.log.forget(k.now) // the deposed leader's entries may have replaced the follower's
 		return
@@ -147,8 +147,8 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	prev := c.logPosition()
 	// A follower need not compare entries that it has already applied.
 	if c.index > max(s.possible.compacted, s.lastApplied) && !s.mayHave(prev) && k.servers[c.from].mayHave(prev) {
-		text := fmt.Sprintf("accepted AppendEntries from server %d that does not match its log; "+
-			"it never had an entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
+		text := fmt.Sprintf("accepted AppendEntries from server %d with prevLogIndex %d and prevLogTerm %d; "+
+			"it had never accepted such an entry", c.from, c.index, c.logTerm)
 		if c.count > 0 {
 			k.deferViolation(c, LogNotChecked, "%s", text)
 		} else {
@@ -222,9 +222,9 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 	if rule == "" {
 		rule = AcknowledgedLost
 	}
-	k.deferViolation(c, rule, "lost or overlooked acknowledged entries%s; it rejected AppendEntries from server %d "+
-		"with prevLogIndex %d, but had acknowledged that index at %s in the same term %d",
-		truncationCauses[rule], c.from, c.index, seconds(s.ackedAt), c.term)
+	k.deferViolation(c, rule, "rejected AppendEntries from server %d with prevLogIndex %d%s; "+
+		"it had acknowledged that index at %s in the same term %d",
+		c.from, c.index, truncationCauses[rule], seconds(s.ackedAt), c.term)
 }
 
 // countUnjustified counts a rejection by s of a request from the current leader that matches the log of s, and reports
@@ -237,8 +237,8 @@ func (k *appendChecker) countUnjustified(c *call, s *server) {
 		}
 	} else if c.count > 0 && !k.mayHaveLost(s, c.index) {
 		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
-			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d that matches its log; "+
-				"it has the entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
+			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d with "+
+				"prevLogIndex %d and prevLogTerm %d; it had reported that entry, or the index is 0", c.from, c.index, c.logTerm)
 		}
 	}
 }

@@ -63,11 +63,11 @@ func (k *backtrackChecker) onReply(c *call) {
 		if old := k.appendChecker.rejected[c.from][c.to]; old != nil {
 			k.add(old.deferred...)
 		}
-		k.suspect(NoBackup, assumeAcks, c.from, "does not back up nextIndex for server %d; "+
+		k.suspect(NoBackup, assumeAcks, c.from, "repeated a request to server %d; "+
 			"its AppendEntries of term %d with prevLogIndex %d was rejected %d times", c.to, c.term, c.index, b.repeats)
 	}
 	if b.singleSteps >= maxSingleSteps {
-		k.suspect(SlowBackup, assumeIndexes|assumeAcks, c.from, "backs up nextIndex for server %d one entry at a time; "+
+		k.suspect(SlowBackup, assumeIndexes|assumeAcks, c.from, "lowered prevLogIndex for server %d one entry at a time; "+
 			"as leader of term %d, it took %d steps to reach index %d", c.to, c.term, b.singleSteps, c.index)
 	}
 }

@@ -141,7 +141,7 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 	ids := k.resultsOf(cmd)
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id entryID) bool { return id.index == index }) {
 		k.suspect(StartIndex, assumeNothing, s.id, "applied command %s at index %d; Start had returned index %d for it",
-			k.events.names.name(cmd), index, ids[0].index)
+			Brief(cmd), index, ids[0].index)
 	}
 	if _, known := k.firstApplied[index]; !known && s.log.termAt(index) != unknownTerm {
 		k.firstApplied[index] = firstApply{s.id, s.log.termAt(index)}
@@ -154,8 +154,9 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 func (k *commitChecker) checkCommitted(s *server, index int) {
 	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
 		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {
-		k.violation(LogNotSaved, assumeIndexes, s.id, "committed index %d by counting its own copy before persisting it; "+
-			"as leader of term %d, it has saved nothing since Start returned index %d", index, s.leaderTerm, unsaved)
+		k.violation(LogNotSaved, assumeIndexes, s.id, "applied index %d before it persisted that entry; "+
+			"as leader of term %d, its saved state has not changed since Start returned index %d",
+			index, s.leaderTerm, unsaved)
 	}
 	limit := max(s.commitLimit, s.storage.snapshotIndex)
 	if s.verified.term == s.heard.term {
@@ -189,18 +190,18 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		if known && term != unknownTerm && term < s.heard.term &&
 			k.servers[leader].majorityMayHave(entryID{index, term}) {
 			k.violation(OldTermCommit, assumeIndexes, leader,
-				"told server %d that index %d from term %d is committed; "+
-					"no entry from its own term %d was on a majority yet", s.id, index, term, s.heard.term)
+				"sent server %d a leaderCommit that covers index %d from term %d; "+
+					"no majority had acknowledged an entry from its own term %d", s.id, index, term, s.heard.term)
 			return
 		}
-		k.violation(CommitWithoutMajority, assumeIndexes, leader, "told server %d that index %d is committed; "+
-			"in term %d, a majority has only the entries up to index %d", s.id, index, s.heard.term, s.knows.commit)
+		k.violation(CommitWithoutMajority, assumeIndexes, leader, "sent server %d a leaderCommit that covers index %d; "+
+			"the replies to it in term %d had shown no majority beyond index %d", s.id, index, s.heard.term, s.knows.commit)
 	case !s.mayBeLeader():
-		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d before it was committed; "+
-			"it is not leader, and no message it received can show a commit beyond index %d", index, s.knows.commit)
+		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d as a follower; "+
+			"no message it received can show a commit beyond index %d", index, s.knows.commit)
 	case term != unknownTerm && term < s.leaderTerm && s.majorityMayHave(entryID{index, term}):
-		f := k.draft(OldTermCommit, assumeIndexes, s.id, "committed index %d from term %d by counting replicas; "+
-			"no entry from its own term %d is on a majority yet", index, term, s.leaderTerm)
+		f := k.draft(OldTermCommit, assumeIndexes, s.id, "applied index %d, which is from term %d; "+
+			"no majority had acknowledged an entry from its own term %d", index, term, s.leaderTerm)
 		if s.log.termAt(s.log.lastIndex()) == s.leaderTerm {
 			state.oldTermCommits = append(state.oldTermCommits, f)
 		} else {
@@ -208,8 +209,8 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		}
 	default:
 		state.oldTermCommits = nil
-		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "committed index %d without a majority; "+
-			"in term %d, a majority has acknowledged only the entries up to index %d", index, s.leaderTerm, s.knows.commit)
+		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "applied index %d without a majority; "+
+			"the replies to it in term %d had shown no majority beyond index %d", index, s.leaderTerm, s.knows.commit)
 	}
 }
 
@@ -268,7 +269,7 @@ func (k *commitChecker) checkConflictKept(s *server, index int) {
 	if known && !k.hasSnapshots && other != s && s.log.has(id) && s.possible.entries[id] && other.possible.entries[id] &&
 		(s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
 		k.suspect(ConflictKept, assumeNothing, s.id, "and server %d applied different commands at index %d; "+
-			"both acknowledged the entry from term %d, so one of them kept a conflicting entry", other.id, index, id.term)
+			"both had acknowledged an entry from term %d there", other.id, index, id.term)
 	}
 }
 
@@ -284,8 +285,8 @@ func (k *commitChecker) onFailure() {
 		state := k.states[s.id]
 		if s.up && s.leaderTerm > 0 && s.leaderTerm == s.term && state.committable > max(state.announced, s.lastApplied) &&
 			s.log.termAt(state.committable) == s.leaderTerm && k.now-state.committableAt > reactionTime {
-			k.suspect(NotCommitted, assumeIndexes|assumeAcks, s.id, "has not committed index %d as leader of term %d; "+
-				"a majority acknowledged it at %s, but its lastApplied is %d and its leaderCommit is %d",
+			k.suspect(NotCommitted, assumeIndexes|assumeAcks, s.id, "has not applied index %d as leader of term %d; "+
+				"a majority acknowledged it at %s, but it has applied only %d and sent leaderCommit %d",
 				state.committable, s.leaderTerm, seconds(state.committableAt), s.lastApplied, state.announced)
 		}
 	}
@@ -295,7 +296,7 @@ func (k *commitChecker) onFailure() {
 // of the commit, because later messages told s nothing new.
 func (k *commitChecker) reportNotApplied(s *server, index int) {
 	f := k.draft(NothingApplied, assumeIndexes, s.id,
-		"has not applied index %d; it has that entry and knows it is committed, but stopped at index %d",
+		"has not applied index %d; it sent or accepted a leaderCommit that covers it, but stopped at index %d",
 		index, s.lastApplied)
 	learnedAt := s.knownCommitAt
 	if index > s.knownCommit { // s is the leader

@@ -81,7 +81,7 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 	if !s.campaigned[c.term] && c.term < s.term && k.before(s.termSince, k.now-maxSendDelay) {
 		if r := s.staleReply; r.term > 0 && r.term == c.term-1 && r.at >= s.termSince {
 			k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; "+
-				"it had been in term %d since %s, and received a delayed reply with term %d at %s",
+				"it had seen term %d by %s, and received a delayed reply with term %d at %s",
 				c.term, s.term, seconds(s.termSince), r.term, seconds(r.at))
 		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
 			k.violation(TermNotAdopted, assumeVotes, s.id,
@@ -90,7 +90,7 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 		}
 		if !k.reportNotAdopted(s, c.term, "started an election for") {
 			k.violation(TermWentBack, assumeVotes, s.id,
-				"started an election for term %d; it had been in term %d since %s",
+				"started an election for term %d; it had seen term %d by %s",
 				c.term, s.term, seconds(s.termSince))
 		}
 	}
@@ -166,7 +166,7 @@ func (k *leaderChecker) onLeaderClaim(s *server, term int) {
 		k.claimed[term] = s.id
 	} else if other != s.id {
 		k.violation(TwoLeadersInTerm, assumeNothing, s.id,
-			"became leader of term %d; server %d was already leader of that term",
+			"claimed to be leader of term %d; server %d had already claimed that",
 			term, other)
 	}
 }
@@ -210,8 +210,8 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	}
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
 	if e.previousTerm > 0 && e.campaignTerm != term { // only suspected, because some followers forward entries
-		k.suspect(StaysLeader, assumeVotes, s.id, "sent entries in term %d without an election; it was leader of term %d",
-			term, e.previousTerm)
+		k.suspect(StaysLeader, assumeVotes, s.id, "acted as leader of term %d without an election; "+
+			"it was leader of term %d", term, e.previousTerm)
 	}
 	k.checkOwnVote(s, term)
 }
@@ -234,10 +234,10 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 		if v.incarnation != e.incarnation {
 			rule, detail = TermNotSaved, ", before a restart"
 		} else if 0 < v.replyTerm && v.replyTerm < term { // the server voted first, and adopted this term only later
-			rule, detail = TermNotAdopted, fmt.Sprintf(", but stayed in term %d", v.replyTerm)
+			rule, detail = TermNotAdopted, fmt.Sprintf(", but replied with term %d", v.replyTerm)
 		}
 		k.violation(rule, assumeVotes, s.id,
-			"counted its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
+			"needed its own vote to become leader of term %d; it also voted for server %d in that term at %s%s",
 			term, v.candidate, seconds(v.at), detail)
 	}
 }
@@ -273,25 +273,25 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 		assumes = assumeNothing // too few servers replied, whatever their replies mean
 	}
 	report := func(rule Rule, format string) {
-		k.violation(rule, assumes, s.id, "became leader of term %d "+format, e.term, e.votes, len(k.servers))
+		k.violation(rule, assumes, s.id, "acted as leader of term %d "+format, e.term, e.votes, len(k.servers))
 	}
 	switch {
 	case e.campaignTerm == 0 && k.isInitial(e.term):
 		k.suspect(ElectedWithoutMajority, assumeNothing, s.id,
-			"became leader of term %d without ever asking for votes", e.term)
+			"acted as leader of term %d without ever asking for votes", e.term)
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
-		k.violation(StaysLeader, assumes, s.id, "stayed leader in term %d without an election; it was elected in term %d",
-			e.term, e.previousTerm)
+		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without an election; "+
+			"it was leader of term %d", e.term, e.previousTerm)
 	case e.justWon && e.campaignTerm == e.term:
 		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
 			"it had just won term %d, and then increased its term", e.term, e.term-1)
 	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
-		report(ElectedWithoutMajority, "with only %d of %d votes; the last reply it received was a refusal")
+		report(ElectedWithoutMajority, "with only %d of %d votes, including its own; it had received a refusal")
 	case e.duplicate:
-		report(VoteCountedTwice, "by counting a vote twice; only %d of %d servers voted for it, including itself")
+		report(VoteCountedTwice, "with only %d of %d votes, including its own; one vote had reached it twice")
 	case k.isMajority(e.votesOfAllTerms):
 		report(VotesOfOtherTerms,
-			"by counting votes from an earlier term; only %d of %d servers voted for it in this term, including itself")
+			"with only %d of %d votes, including its own; it had also campaigned in another term")
 	default:
 		report(ElectedWithoutMajority, "without a majority; it had %d of %d votes, including its own")
 	}

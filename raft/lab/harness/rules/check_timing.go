@@ -107,7 +107,7 @@ func (k *timingChecker) checkSilentLeader(s *server) {
 	silent := k.now - max(k.links[id][s.id].lastSentAt, leader.leaderSince, leader.connectedAt, s.connectedAt)
 	if silent > 2*minTimeout {
 		k.suspect(NoHeartbeats, assumeNothing, id, "sent nothing to server %d for %s; "+
-			"it was leader of term %d, and the follower timed out and started an election", s.id, millis(silent), s.term)
+			"it had become leader of term %d, and the follower started an election", s.id, millis(silent), s.term)
 	}
 }
 
@@ -124,7 +124,7 @@ func (k *timingChecker) reportEarly(s *server, term int, waited time.Duration) {
 	}
 	switch t, c := s.timer, s.timer.request; {
 	case k.shortest < minTimeout:
-		report(TimeoutTooShort, "its timer was reset")
+		report(TimeoutTooShort, "its last election, vote or AppendEntries")
 	case t.cause == byVote:
 		report(TimerNotResetByVote, "it granted a vote")
 	case t.cause != byAppend:

@@ -48,7 +48,7 @@ func (k *voteChecker) onGetState(s *server, term int) {
 			term, s.termAtRestart)
 	}
 	if term < s.term && k.before(s.termSince, k.now) {
-		k.suspect(TermNotAdopted, assumeNothing, s.id, "is still in term %d; it handled or sent an RPC of term %d at %s",
+		k.suspect(TermNotAdopted, assumeNothing, s.id, "returned term %d from GetState; it had seen term %d by %s",
 			term, s.term, seconds(s.termSince))
 	}
 }
@@ -59,7 +59,7 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 		k.onTermShown(s, c.reply.term)
 	}
 	if c.reply.term != 0 && c.reply.term == c.term && k.isStale(c, s) && s.statedTerm > c.term {
-		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had been in term %d since %s",
+		k.suspect(TermWentBack, assumeNothing, s.id, "replied with the stale term %d; it had seen term %d by %s",
 			c.term, s.term, seconds(s.termSince))
 	}
 	// Count replies whose term is one above the highest term that s has seen. Skip candidates, which may increment
@@ -100,7 +100,7 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 	case first.incarnation != s.incarnation:
 		rule, detail = VoteNotSaved, ", before a restart"
 	case c.reply.term > 0 && c.reply.term < c.term:
-		rule, detail = TermNotAdopted, fmt.Sprintf(". It is still in term %d, so it adopted neither request's term",
+		rule, detail = TermNotAdopted, fmt.Sprintf(". Its reply had term %d",
 			c.reply.term)
 	}
 	k.violation(rule, assumeVotes, s.id, "voted twice in term %d; it voted for server %d now, and for server %d at %s%s",
@@ -111,15 +111,15 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 func (k *voteChecker) checkGrant(c *call, s *server) {
 	if k.isStale(c, s) && !k.leaderChecker.reportNotAdopted(s, c.term, "voted in") {
 		k.violation(OldTermVote, assumeVotes, s.id,
-			"voted for server %d in the stale term %d; it had been in term %d since %s",
+			"voted for server %d in the stale term %d; it had seen term %d by %s",
 			c.from, c.term, s.term, seconds(s.termSince))
 	}
 	// Consider only entries that s has shown it has since its last restart, because a restart may have lost its log.
 	if own := s.log.lastPromised(); c.hasLog && k.before(s.log.changedAt, c.deliveredAt) &&
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
 		k.forStaleLogs[voteRequest{c.term, c.from}] = true
-		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, whose log is less up-to-date; "+
-			"the candidate's log ends at index %d of term %d, but the voter's log has index %d of term %d",
+		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, which reported an older log; "+
+			"the request ended at index %d of term %d, but the voter had acknowledged index %d of term %d",
 			c.term, c.from, c.index, c.logTerm, own.index, own.term)
 	}
 	if k.cfg.Persistence && c.from != s.id {
@@ -170,10 +170,10 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 	case c.reply.term > 0 && c.reply.term < c.term:
 		s.refusedTerm = c.term
 		s.refusal = k.draft(TermNotAdopted, assumeNothing, s.id,
-			"refused to vote for server %d in term %d; it stayed in term %d", c.from, c.term, c.reply.term)
+			"refused to vote for server %d in term %d; it replied with term %d", c.from, c.term, c.reply.term)
 	default:
 		k.suspect(VoteRefused, assumeNothing, s.id,
 			"refused to vote for server %d in term %d; it had not voted in that term, "+
-				"and the candidate's log is at least as up-to-date as its own", c.from, c.term)
+				"and it had received no entry newer than the one in the request", c.from, c.term)
 	}
 }

@@ -93,7 +93,7 @@ func Brief(cmd any) string {
 	case int, nil:
 		s = fmt.Sprint(cmd)
 	default:
-		s = fmt.Sprintf("%T %.40v", cmd, cmd)
+		s = fmt.Sprintf("%T %v", cmd, cmd)
 	}
 	if r := []rune(s); len(r) > maxValue {
 		s = string(r[:maxValue]) + "..."

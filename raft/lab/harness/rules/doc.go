@@ -18,8 +18,8 @@
 //   - A server is assumed to know everything that could have reached it in any field of any message.
 //   - Events at the same instant of virtual time may have happened in either order.
 //
-// All other findings are suspected causes, including everything that only makes a Raft slow. They are shown with
-// "Perhaps", and only after a test's own checks have failed.
+// All other findings are suspected causes, including everything that only makes a Raft slow. They are shown only
+// after a test's own checks have failed, and the guesses among them are never its diagnosis: see cause.go.
 //
 // # Reading order
 //
@@ -59,9 +59,9 @@
 //	recorded.go              the student's own variables and lines in a timeline, from package record
 //	recorded_roles.go        which of the student's variables are those of Figure 2
 //	recorded_conditions.go   the conditions that guarded a line, or kept it from running
-//	recorded_chain.go        the chain of writes and conditions that led to a failure
-//	recorded_queries.go      where the chain starts for each rule; recorded_saves.go for those about persistence
-//	recorded_stall.go        where progress stopped, and whether the recording confirms a guess
+//	recorded_chain.go        the procedure that chooses the lines behind a diagnosis; it calls the next two files
+//	recorded_queries.go      the question that each diagnosis asks
+//	recorded_deviations.go   the writes that differ from Figure 2, or that are missing
 //	recorded_locks.go        the holders of locks
 //	recorded_lines.go        the executed lines and their values, for the page
 //	recorded_service.go      the chain for a service's bug
@@ -70,6 +70,7 @@
 //	observer.go              locking and the clock
 //	observer_rpc.go          dispatches the steps of RPCs to the model and the checkers
 //	observer_server.go       does the same for all other events
+//	progress.go              the first step of progress that did not happen
 //	cause.go                 decides which finding, if any, is the cause of a failed test
 //	explain.go               the explanation of a failed test
 //

@@ -69,6 +69,14 @@ func (e *event) appendsEntries() bool {
 	return e.is(handled, appendEntries) && e.reply.yes && e.args.count > 0 || e.kind == started
 }
 
+// receivedTerm returns the term in the message that a delivery brought.
+func (e *event) receivedTerm() int {
+	if e.kind == replied {
+		return e.reply.term
+	}
+	return e.args.term
+}
+
 // highestTerm returns the highest term that appears in the event.
 func (e *event) highestTerm() int { return max(e.args.term, e.reply.term, e.term) }
 

@@ -12,11 +12,12 @@ const maxAlso = 3
 
 // An Explanation holds an Observer's findings about a failed test, and the events that led to the failure.
 type Explanation struct {
-	Finding  *Finding
-	Also     []Finding
-	Trace    string // the text diagram
-	Timeline *Timeline
-	Code     *Code // the code that violated the rule, or nil if it is unknown
+	// Diagnosis is the fact that reports state. Finding is the likeliest rule, which may be a guess.
+	Diagnosis, Finding *Finding
+	Also               []Finding
+	Trace              string // the text diagram
+	Timeline           *Timeline
+	Code               *Code // the code that violated the rule, or nil if it is unknown
 }
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
@@ -27,8 +28,8 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		o.leaderChecker.onFailure()
 		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
 		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
-			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state; "+
-				"it still includes the entries that its snapshot covers", o.largestSave)
+			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state",
+				o.largestSave)
 		}
 		if kind == TooManyBytes {
 			o.backtrack.onTooManyBytes()
@@ -42,11 +43,13 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
-	o.failure = kind
-	main := o.cause(kind)
-	e := Explanation{Finding: main, Trace: o.diagram(main), Timeline: o.timeline(main, maxShown)}
-	if main != nil {
-		e.Code = o.codeOf(main)
+	o.failure, o.diagnosis = kind, o.diagnose(kind)
+	main := o.cause(kind, o.isPlausible)
+	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
+	if r := e.Timeline.Recording; r != nil && r.builder.lock != nil {
+		e.Diagnosis = r.builder.lock
+	} else if d := e.Diagnosis; d != nil && d.Rule != "" {
+		e.Trace, e.Code = o.diagram(d), o.codeOf(d)
 	}
 	e.Also = o.secondaryFindings(main, kind)
 	return e

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -42,7 +41,7 @@ type Finding struct {
 	// Certain is set if the run has confirmed that the messages are decoded correctly, and no Raft that follows the
 	// paper behaves like this. Reports still label the finding "Suspected" until a safety violation is observed.
 	Certain bool `json:"certain"`
-	// Label is set if a recording confirms the finding. Reports then show it instead of "Perhaps": see Recording.Label.
+	// Label is set for a diagnosis that is no violation seen in messages: "Stalled", "Observed", "Blocked" or "Deadlock".
 	Label string `json:"label,omitempty"`
 	// Unrelated is set if the lab cannot tell whether the finding led to the test's failure.
 	Unrelated bool `json:"unrelated,omitempty"`
@@ -58,7 +57,8 @@ type Finding struct {
 	// Written is the value of the Put or Append that a service mishandled, by which a recording finds that request.
 	Written string `json:"-"`
 
-	provable    bool // the finding becomes certain when its assumptions are confirmed
+	ask         query // finds the lines of a stall
+	provable    bool  // the finding becomes certain when its assumptions are confirmed
 	assumes     assumptions
 	position    int   // the number of events at the time of the finding
 	firstSeen   int   // position of the first finding for this rule
@@ -87,26 +87,6 @@ func (f Finding) Line() string { return fmt.Sprintf("%s: %s [%s]", seconds(f.At)
 // IsHarm reports whether the finding is itself a safety violation, independent of how messages are decoded.
 func (f Finding) IsHarm() bool {
 	return f.Certain && (f.Rule == TwoLeadersInTerm || f.Rule == StateMachineSafety)
-}
-
-// Report formats the finding as a few lines of a test report. harmed says whether the run also showed a safety
-// violation.
-func (f Finding) Report(harmed bool) string {
-	const newline = "\n            "
-	title, text := cmp.Or(f.Label, "Perhaps")+":", f.Text
-	if f.Certain && harmed {
-		title = "Broken:"
-	} else if f.Certain {
-		title = "Suspected:"
-	}
-	if f.At > 0 {
-		text = "noticed at " + seconds(f.At) + ": " + text // the server may have acted earlier
-	}
-	if f.Proof != "" {
-		text += "\n" + f.Proof
-	}
-	text = strings.ReplaceAll("\n"+text+"\nRule: "+f.Where, "\n", newline)
-	return fmt.Sprintf("  %-9s %s [%s]%s\n", title, f.Sentence, f.Rule, text)
 }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }

@@ -119,6 +119,7 @@ func (o *Observer) StartReturned(
 		term += o.events.termShift
 		if isLeader {
 			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
+			o.lastStart = *o.events.at(o.events.next - 1)
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
 		o.leaderChecker.onStart(s, isLeader)

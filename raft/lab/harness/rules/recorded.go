@@ -15,30 +15,16 @@ import (
 // A Recording is the part of a Timeline that was recorded inside the student's program (see package record), as opposed
 // to inferred from its messages. The timeline then also has events of kind "ran".
 type Recording struct {
-	// Rule is the violated rule that Chain explains, if any.
-	Rule Rule `json:"rule,omitempty"`
-	// Chain has the writes and decisions that led to the failure, in chronological order. Code is the line
-	// to look at first, and Start its execution. Sources says where the values in the first lines came from.
-	Chain   []Remark  `json:"chain,omitempty"`
-	Code    *Code     `json:"code,omitempty"`
-	Start   record.ID `json:"start,omitempty"`
-	Sources []Remark  `json:"sources,omitempty"`
-	// Stall says where progress stopped, if the test waited in vain.
-	Stall string `json:"stall,omitempty"`
-	// Unconfirmed lists the findings that the recording does not support, which reports leave out. Places has the line
-	// to look at for the certain findings other than Rule.
-	Unconfirmed []Rule         `json:"unconfirmed,omitempty"`
-	Places      map[Rule]*Code `json:"places,omitempty"`
-	// Summary describes a deadlock in one sentence. It replaces the guess that was made from the goroutines' stacks.
-	// Label is "Deadlock" if the lock can never be released, and "Blocked" if its holder waits for something else.
-	// Waiters says where goroutines wait for that lock.
-	Summary string   `json:"summary,omitempty"`
-	Label   string   `json:"label,omitempty"`
+	// Chain has the writes and decisions behind the diagnosis, in chronological order. Code is the line to look at
+	// first, and Start its execution.
+	Chain []Remark  `json:"chain,omitempty"`
+	Code  *Code     `json:"code,omitempty"`
+	Start record.ID `json:"start,omitempty"`
+	// Waiters says where goroutines wait, if Chain is about the holder of a lock.
 	Waiters []Remark `json:"waiters,omitempty"`
 	// Locks describes the other contended locks. For each lock, it lists the holder and then the waiting goroutines.
 	Locks []Remark `json:"locks,omitempty"`
-	// Values has the last values of a service's variables, and Printed the last lines of output.
-	Values  []Remark `json:"values,omitempty"`
+	// Printed has the last lines of output.
 	Printed []Remark `json:"printed,omitempty"`
 
 	// End is the time up to which RecordedSite.Count counts.
@@ -69,6 +55,8 @@ type Remark struct {
 	line record.Line
 	// isPlace is set if the line only shows how far the code got, so that its values explain nothing.
 	isPlace bool
+	// only is set if just one of the line's values matters.
+	only *record.Value
 }
 
 // A RecordedSite is a statement. End is its last line, and Count is how often it ran.
@@ -140,14 +128,14 @@ type recordingBuilder struct {
 	logOffset   int
 	knowsOffset bool
 
-	stalled *chainBuilder // where progress stopped; empty unless the failure is a stall
+	lock *Finding // the diagnosis, if the chain is about the holder of a lock
 
 	sites     map[*record.Site]int
 	variables map[*record.Variable]int
 }
 
-// recordedTimeline is like inferTimeline, but uses the recording. It returns nil if there is none.
-func (c *cluster) recordedTimeline(events []event, f *Finding, limit int) (t *Timeline) {
+// recordedTimeline is like inferTimeline, but shows the diagnosis. It returns nil without a recording.
+func (c *cluster) recordedTimeline(events []event, limit int) (t *Timeline) {
 	record.Inspect(func(r *record.Recording) {
 		if len(r.Servers) == 0 || r.Until > 0 && len(events) > 0 && events[len(events)-1].at > r.Until {
 			return
@@ -156,7 +144,14 @@ func (c *cluster) recordedTimeline(events []event, f *Finding, limit int) (t *Ti
 			until: endOfRun, sites: map[*record.Site]int{}, variables: map[*record.Variable]int{}}
 		b.findRoles()
 		b.findLogOffset()
-		t = c.inferTimeline(events, b.explain(f), limit, b)
+		if c.failure != "" {
+			b.explain()
+		}
+		var f *Finding
+		if b.lock == nil && c.diagnosis != nil && c.diagnosis.Rule != "" && len(events) == len(c.events.ring) {
+			f = c.diagnosis
+		}
+		t = c.inferTimeline(events, f, limit, b)
 	})
 	return t
 }
@@ -248,7 +243,7 @@ func (b *recordingBuilder) stepsSince(start int) (steps []*record.Step) {
 	return steps[max(0, len(steps)-maxRan):]
 }
 
-// addWrites fills in Writes, Values and Printed. The parameter steps lists the steps that become events.
+// addWrites fills in Writes and Printed. The parameter steps lists the steps that become events.
 func (b *recordingBuilder) addWrites(steps []*record.Step) {
 	inEvents := map[*record.Step]bool{}
 	for _, s := range steps {
@@ -266,9 +261,6 @@ func (b *recordingBuilder) addWrites(steps []*record.Step) {
 				continue
 			}
 			b.variableIndex(s, v) // number the variables in declaration order
-			if !v.OfRaft && w.Previous != nil && !w.Initial && w.Value != "" && inGroup {
-				b.Values = append(b.Values, b.remark(w.Line, w.At, v.Name+" = "+w.Value))
-			}
 			if !v.OfRaft || strings.ContainsAny(w.Value, "[{") {
 				limit = maxEarlierWrites
 			}
@@ -393,5 +385,5 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 
 func (b *recordingBuilder) remark(line record.Line, at time.Duration, text string) Remark {
-	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line, false}
+	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line, false, nil}
 }

@@ -1,7 +1,9 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -9,164 +11,152 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
+// One procedure chooses the lines for every violation, stall, panic and service's bug, after the Whyline of Ko and
+// Myers:
+//
+//  1. The diagnosis asks why a line ran, or why it did not (recorded_queries.go). The answer is that line, the
+//     condition that skipped it, or the function that lacks it.
+//  2. The operands of the answer lead back to their last writes.
+//  3. If a variable on the way is not what Figure 2 prescribes (recorded_deviations.go), the wrong or missing write is
+//     the place to start. Otherwise the answer is.
+
 const (
-	// maxRemarks limits the remarks of a chain, and maxSources those of Recording.Sources.
-	maxRemarks, maxSources = 5, 4
-	// longWait is how long a goroutine must have waited for a lock to appear in a report.
+	// maxRemarks limits the remarks of a chain, and maxAnswers those whose operands are followed.
+	maxRemarks, maxAnswers = 8, 3
+	// longWait is how long a goroutine must have waited to appear in a report.
 	longWait = 100 * time.Millisecond
-	// maxValue is the maximum number of characters of a value in a remark.
-	maxValue = 48
 	// sameMoment is how far apart two times can be without a wait in between, because reading the clock advances it.
 	sameMoment = 20 * time.Microsecond
+	// handOver is how long it may take to pass work to another goroutine.
+	handOver = 3 * MaxDelay
 )
 
-// A chainBuilder builds the chain for one finding, stall or panic. Each rule has a list of queries (see
-// recorded_queries.go), which add remarks in the order of their relevance.
+// A chainBuilder collects remarks about one server, in the order of their relevance.
 type chainBuilder struct {
 	*recordingBuilder
 	offender *record.Server
-	// everyone has the events in the evidence, and evidence those of the offender. The trigger is last.
-	everyone, evidence []event
-	// The violation was complete at this sequence number and time.
-	before int
-	at     time.Duration
+	// evidence has the events that show a violation, and event is the one in question, or nil.
+	evidence []event
+	event    *event
+	before   int // the sequence number at which the violation was complete
 
 	chain []Remark
-	stall string
-	// replicates is set if a stall began only after a majority had accepted the entries.
-	replicates bool
-	// rejects is set if a stall is due to a follower that rejects the entries.
-	rejects bool
+	reads []read // the variables on which the remarks depend
 }
 
-// newChain returns an empty chain for a finding, or for the end of the run if f is nil.
-func (b *recordingBuilder) newChain(f *Finding) *chainBuilder {
-	q := &chainBuilder{recordingBuilder: b, offender: &record.Server{}, before: endOfRun, at: b.recorded.Time()}
-	if f == nil || f.Server < 0 {
-		return q
+// A read is a server's variable at a sequence number. value is nil unless a line read the variable.
+type read struct {
+	server   *record.Server
+	variable *record.Variable
+	seq      int
+	value    *record.Value
+}
+
+func (b *recordingBuilder) newChain(offender *record.Server, before int) *chainBuilder {
+	return &chainBuilder{recordingBuilder: b, offender: offender, before: before}
+}
+
+// explain fills in the lines for the run's diagnosis, panic or blocked lock.
+func (b *recordingBuilder) explain() {
+	q, d, blocked := b.newChain(b.server(-1), endOfRun), b.diagnosis, b.recorded.Blockages(longWait)
+	if b.recorded.HasPanicked { // a panic unwinds its functions without unlocking
+		blocked = nil
 	}
-	q.offender, q.at = b.server(f.Server), f.At
-	for _, position := range f.evidence {
-		if i := position - b.events.first(); i >= 0 && i < len(b.history) {
-			e := b.history[i]
-			if q.everyone, q.before = append(q.everyone, e), endOf(e.mark); int(e.server) == f.Server {
-				q.evidence = append(q.evidence, e)
+	switch {
+	case b.recorded.Panic != nil && (d == nil || b.failure == Panicked):
+		q.answer(panicked)
+	case len(blocked) > 0 && (d == nil || !d.Certain && (d.Rule == "" || blocked[0].Returned || blocked[0].Twice)):
+		b.explainLock(blocked[0])
+		blocked = blocked[1:]
+	case d == nil:
+		q.answer(lastResult)
+	case d.ask != nil:
+		q.offender = b.server(d.Server)
+		q.answer(d.ask)
+	default:
+		q.offender = b.server(d.Server)
+		for _, position := range d.evidence {
+			if i := position - b.events.first(); i >= 0 && i < len(b.history) {
+				q.event = &b.history[i]
+				q.evidence, q.before = append(q.evidence, *q.event), endOf(q.event.mark)
 			}
 		}
-	}
-	return q
-}
-
-// explain fills in the explanation of a failure whose suspected cause is f, which may be nil. It returns f, or nil if f
-// is a guess that the recording does not confirm.
-func (b *recordingBuilder) explain(f *Finding) *Finding {
-	if b.failure == "" && f == nil {
-		return nil
-	}
-	if b.stalled = b.newChain(nil); slices.Contains(stalls, b.failure) {
-		b.stalled.explainStall()
-	}
-	b.checkFindings(f)
-	if f != nil && slices.Contains(b.Unconfirmed, f.Rule) {
-		f = nil
-	}
-	q, blocked := b.newChain(f), b.recorded.Blockages(longWait)
-	switch {
-	case b.recorded.Panic != nil && (f == nil || !f.Certain || b.failure == Panicked):
-		q = b.newChain(nil)
-		q.explainPanic(*b.recorded.Panic)
-	case b.recorded.HasPanicked && f == nil: // the tester has panicked, so a blocked lock is a separate matter
-	case len(blocked) > 0 && (f == nil || !f.Certain && (len(queriesOf(f.Rule)) == 0 || blocked[0].Returned)):
-		q.chain = b.holderOf(blocked[0])
-		q.chain[0], q.chain[1] = q.chain[1], q.chain[0]
-		b.Summary, b.Label, b.Waiters = summaryOf(blocked[0], q.chain[0].Code), "Blocked", b.waitersOf(blocked[0])
-		if blocked[0].Twice || blocked[0].Returned {
-			b.Label = "Deadlock"
-		}
-		blocked = blocked[1:]
-	default:
-		if f != nil {
-			b.Rule = f.Rule
-			q.explainFinding(f)
-		}
-		if b.Stall = b.stalled.stall; len(q.chain) == 0 {
-			q = b.stalled
-		} else if later := b.stalled.chain; len(later) > 0 && later[0].At > milliseconds(f.At+longWait) {
-			b.Stall = fmt.Sprintf("Later, at %.3f s, %s", later[0].At/1000, b.Stall)
-		}
-		if len(q.chain) == 0 && f == nil {
-			q.explainSymptom()
+		if q.event != nil {
+			q.answer(queriesOf(d.Rule)...)
 		}
 	}
 	b.addLocks(blocked)
-	b.setChain(q.chain)
-	return f
 }
 
-// setChain fills in Chain, Code, Start and Sources from remarks in the order of their relevance.
+// answer runs the procedure that is described above.
+func (q *chainBuilder) answer(queries ...query) {
+	for _, ask := range queries {
+		ask(q)
+	}
+	answers := slices.Clone(q.chain)
+	q.addSources()
+	if d := q.firstDeviation(); d != nil {
+		d.addSources()
+		n := min(len(d.chain), maxRemarks/2)
+		q.chain = slices.Concat(d.chain[:n], answers, q.chain, d.chain[n:])
+	}
+	q.setChain(q.chain)
+}
+
+// setChain fills in Chain, Code and Start from remarks in the order of their relevance.
 func (b *recordingBuilder) setChain(chain []Remark) {
-	if b.Code, b.Start, b.Sources = nil, 0, nil; len(chain) > 0 {
+	if b.Chain, b.Code, b.Start = nil, nil, 0; len(chain) > 0 {
 		b.Code, b.Start = chain[0].Code, chain[0].Line
-		if b.Summary == "" {
-			b.addSources(chain)
+	}
+	for _, r := range chain {
+		isRepeated := func(old Remark) bool { return *old.Code == *r.Code && (b.lock == nil || old.Text == r.Text) }
+		if len(b.Chain) < maxRemarks && !slices.ContainsFunc(b.Chain, isRepeated) {
+			b.Chain = append(b.Chain, r)
 		}
 	}
-	b.Chain = slices.SortedStableFunc(slices.Values(chain), func(a, b Remark) int { return int(a.Line - b.Line) })
+	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return int(a.Line - b.Line) })
 }
 
-// checkFindings fills in Unconfirmed and Places. If the cause is certain, it stands in any case.
-func (b *recordingBuilder) checkFindings(cause *Finding) {
-	b.Places = map[Rule]*Code{}
-	for i := range b.findings {
-		f := &b.findings[i]
-		if cause != nil && f.Rule == cause.Rule {
-			f = cause
-		}
-		if q := b.newChain(f); !(f == cause && f.Certain) && !q.confirms(f) {
-			b.Unconfirmed = append(b.Unconfirmed, f.Rule)
-		} else if f.Certain && f != cause {
-			if q.explainFinding(f); len(q.chain) > 0 {
-				b.Places[f.Rule] = q.chain[0].Code
-			}
-		}
+// addSources adds the lines that produced the operands of the first remarks.
+func (q *chainBuilder) addSources() {
+	for _, r := range q.chain[:min(maxAnswers, len(q.chain))] {
+		q.follow(r.relevantValues())
 	}
 }
 
-func (q *chainBuilder) explainFinding(f *Finding) {
-	for _, query := range queriesOf(f.Rule) {
-		query(q)
-	}
-	if len(q.chain) > 0 || !f.Certain {
-		return
-	}
-	if e := lastEvent(q.evidence, func(*event) bool { return true }); e != nil {
-		q.addEnd(e.mark.Step, "ended the step that revealed the violation")
-	} else {
-		applier(q)
-	}
-}
-
-// addSources fills in Sources: the lines that produced the values in a chain.
-func (b *recordingBuilder) addSources(chain []Remark) {
-	for _, r := range chain[:min(2, len(chain))] {
-		for _, v := range r.relevantValues() {
-			origin := v.Origin()
-			for origin.Value() != nil && origin.Value().Kind == record.Var && origin.Value().Parent != nil &&
-				origin.Value().Parent.Kind == record.Call { // a variable that was passed as an argument
-				origin = origin.Value().Origin()
+// follow adds the lines that produced some values, the nearest first. It follows each value through locals, calls and
+// messages, up to the last write of a server's variable.
+func (q *chainBuilder) follow(queue []*record.Value) {
+	for i := 0; i < min(len(queue), maxFlow); i++ {
+		v := queue[i]
+		e, from, source := v.Ref.Execution(), v.Source().Execution(), v.Source().Value()
+		if e == nil || v.Name == "me" || v.Name == "peers" || v.Name == "killed" || slices.Contains(queue[:i], v) ||
+			e.Package() != queue[0].Site.Package() {
+			continue
+		}
+		if v.Variable != nil && !v.IsWrite() {
+			q.addLastWrite(read{e.Step.Server, v.Variable, e.Seq, v})
+			if v.Variable.Name == q.roles[logVar] {
+				queue = append(queue, v.Parts()...)
 			}
-			from, text := origin.Execution(), b.recorded.TextOf(v)
-			isKnown := func(other Remark) bool { return other.Line == from.ID }
-			if from == nil || !isShown(v, text) || len(b.Sources) == maxSources ||
-				slices.ContainsFunc(chain, isKnown) ||
-				slices.ContainsFunc(b.Sources, isKnown) || v.Name == "me" || v.Name == "peers" || v.IsWrite() {
-				continue
+			continue
+		}
+		queue = append(queue, v.Inputs()...)
+		if inner := behind(v); inner != nil && inner.Ref.Execution().IsDecision() && !isArithmetic(e) {
+			q.addCondition(inner)
+			queue = append(queue, decisive(inner)...)
+		}
+		switch text := q.recorded.TextOf(v); {
+		case from == nil || from == e || !isShown(v, text) || isArithmetic(from) || from.Package() != e.Package():
+		case isUnset(v):
+			q.reads = append(q.reads, read{from.Step.Server, nil, from.Seq, v})
+		case source == nil || source.Name == "me" || v.IsWrite() || source.Kind == record.Param:
+		case source.Kind == record.Set || source.Kind == record.Update:
+			if text != "len 0" || len(source.Inputs()) > 0 { // not a mere declaration
+				q.addStatement(from)
 			}
-			source := b.remark(from.Line, from.At, fmt.Sprintf("`%s` = %s came from here", v.Text, brief(text)))
-			if s := origin.Value(); s != nil && s.Line > 0 {
-				source.Code.Line = s.Line
-			}
-			b.Sources = append(b.Sources, source)
+		case !source.IsWrite() && source.Text != "" && source.Kind != "address" && (source.Kind != record.Var || v.Kind != record.Call):
+			q.add(from.Line, fmt.Sprintf("`%s` was %s", source.Text, brief(q.recorded.TextOf(source)))).Code.Line = source.Line
 		}
 	}
 }
@@ -176,6 +166,9 @@ func (r Remark) relevantValues() []*record.Value {
 	e := r.Line.Execution()
 	if e == nil || r.isPlace {
 		return nil
+	}
+	if r.only != nil {
+		return []*record.Value{r.only}
 	}
 	if !e.IsDecision() {
 		return e.Values()
@@ -187,92 +180,193 @@ func (r Remark) relevantValues() []*record.Value {
 	return slices.DeleteFunc(e.Values(), func(v *record.Value) bool { return !slices.Contains(deciding, v) })
 }
 
-// addEnd adds a remark about a whole step, at its last line.
-func (q *chainBuilder) addEnd(step *record.Step, text string) {
-	n := len(q.chain)
-	if q.add(lastOuterLine(step), text); len(q.chain) > n {
-		q.chain[n].isPlace = true
+// addLastWrite adds the write that a read saw. It leaves out settings, which only Make assigns.
+func (q *chainBuilder) addLastWrite(r read) {
+	q.reads = append(q.reads, r)
+	w := r.variable.Before(r.seq)
+	switch {
+	case w == nil || !hasChanged(r.variable) && !slices.Contains(q.roles[:], r.variable.Name):
+	case r.value != nil && len(r.value.Children) > 0 && r.value.Source().Execution() != nil && isPerPeer(r.variable) &&
+		!isInMake(w): // one element
+		q.addStatement(r.value.Source().Execution())
+	default:
+		q.addWrite(w)
 	}
 }
 
-// add adds a remark about a line, unless the chain is full or has one already.
-func (q *chainBuilder) add(line record.Line, text string) {
+// consider notes that the answer depends on some of the offender's variables, whether or not its lines read them.
+func (q *chainBuilder) consider(roles ...role) {
+	for _, r := range roles {
+		if v := named(q.offender, q.roles[r]); v != nil {
+			q.reads = append(q.reads, read{q.offender, v, q.before, nil})
+		}
+	}
+}
+
+// add adds a remark about a line.
+func (q *chainBuilder) add(line record.Line, text string) *Remark {
 	r := q.remark(line, line.Step.At, text)
 	if e := line.Execution(); e != nil { // the step may have waited for a lock since
 		r.At = milliseconds(e.At)
 	}
-	if len(q.chain) < maxRemarks &&
-		!slices.ContainsFunc(q.chain, func(old Remark) bool {
-			return old.line.Step == line.Step && *old.Code == *r.Code
-		}) {
-		q.chain = append(q.chain, r)
-	}
+	q.chain = append(q.chain, r)
+	return &q.chain[len(q.chain)-1]
 }
 
-// addStatement adds what a line did, and its guard. e may be nil.
+// addStatement adds what a line did. e may be nil.
 func (q *chainBuilder) addStatement(e *record.Execution) {
-	if e == nil {
-		return
-	}
-	text := "executed `" + e.Text + "`"
-	for _, v := range e.Values() {
-		if value := q.recorded.TextOf(v); v.IsWrite() && v.Kind != record.Param && isShown(v, value) {
-			text = fmt.Sprintf("set `%s` to %s", v.Text, shorten(value, maxValue))
-		}
-	}
-	q.add(e.Line, text+q.whileHandling(e.Step))
-	q.addLocalGuard(e)
-}
-
-func (q *chainBuilder) addLocalGuard(e *record.Execution) {
-	if guard := e.LocalGuard(); guard != nil && !excludesSelf(guard) {
-		q.add(guard.Line, q.conditionText(guard.Result(0)))
+	if e != nil {
+		q.add(e.Line, q.statementText(e))
 	}
 }
 
-// excludesSelf reports whether a line is the test with which a loop over the peers leaves out the server itself.
-func excludesSelf(e *record.Execution) bool {
-	return e.IsDecision() &&
-		slices.ContainsFunc(e.Result(0).Parts(), func(v *record.Value) bool { return v.Name == "me" })
-}
-
-// addWrite adds a write, which may be nil. If the write begins the chain, so does the call of a setter that made it,
-// and its guard is added too.
+// addWrite adds a write, which may be nil.
 func (q *chainBuilder) addWrite(w *record.Write) {
-	if w == nil {
-		return
-	}
-	e, isFirst := w.Execution(), len(q.chain) == 0
-	if e != nil && isFirst && decider(e) != e && w.Variable.Name != q.roles[timerVar] {
-		q.addStatement(decider(e))
-	}
-	q.add(w.Line, writeText(w)+q.whileHandling(w.Step))
-	if guard := e.Guard(); guard != nil && isFirst && !w.Initial {
-		q.add(guard.Line, q.conditionText(guard.Result(0)))
+	if w != nil {
+		q.add(w.Line, writeText(w)+q.whileHandling(w.Step)).isPlace = w.Initial
 	}
 }
 
-// addLoss is like addWrite, for a write that made a variable smaller. If a short helper only did as its argument said,
-// the call comes first.
-func (q *chainBuilder) addLoss(w *record.Write) {
-	const shortHelper = 10 // statements
-	e := w.Execution()
-	if e != nil && e.Caller != nil && len(e.InFunction(func(*record.Site) bool { return true })) <= shortHelper &&
-		slices.ContainsFunc(e.Values(), func(v *record.Value) bool {
-			return v.IsLocal() && v.Source().Value() != nil && v.Source().Value().Kind == record.Param
-		}) {
-		q.addStatement(e.CalledBy.Execution())
+// why adds a line, which may be nil, and the condition that allowed it. The call of a mere setter comes first.
+func (q *chainBuilder) why(e *record.Execution) {
+	if e != nil {
+		q.addStatement(decider(e))
+		q.addStatement(e)
+		q.addGuard(e)
+	}
+}
+
+// whyWritten is like why, for a write whose execution may no longer be kept.
+func (q *chainBuilder) whyWritten(w *record.Write) {
+	if w != nil && !w.Initial {
+		q.why(w.Execution())
 	}
 	q.addWrite(w)
 }
 
-// decider returns e or, if e is in a function that unconditionally assigns one field, the call of that function.
-func decider(e *record.Execution) *record.Execution {
-	setsField := func(s *record.Site) bool {
-		return s.Has(func(o *record.Operand) bool { return o.IsWrite() && !o.IsLocal() })
+// whyNot adds the last of some executions that is a target or else the condition that skipped it, and reports whether
+// there is one.
+func (q *chainBuilder) whyNot(ran []*record.Execution, target siteFilter) bool {
+	for _, e := range slices.Backward(ran) {
+		if target(e.Site) {
+			q.why(e)
+			return true
+		}
 	}
+	return q.addBlocker(ran, target)
+}
+
+// whyUnchanged adds what became of a variable in response to an event. A missing statement has no line, so its place is
+// beside the write of a variable that changes along with it, after a test of the variable, or else where the server
+// finished handling the event.
+func (q *chainBuilder) whyUnchanged(r role, e *event) {
+	w, ran, target := q.valueAt(e.server, r, endOf(e.mark)), q.ranFor(e), assigns(q.roles[r])
+	if w == nil || len(ran) == 0 {
+		return
+	}
+	if slices.ContainsFunc(ran, func(e *record.Execution) bool { return target(e.Site) || e.ID == w.ID }) {
+		q.whyNot(ran, target)
+		q.addWrite(w)
+		return
+	}
+	stayed := fmt.Sprintf("%s stayed %s", w.Variable.Name, valueText(w))
+	for _, other := range companions[r] {
+		for _, line := range slices.Backward(ran) {
+			if assigns(q.roles[other])(line.Site) && line.Seq > w.Seq {
+				q.add(line.Line, q.statementText(line)+", but "+stayed).isPlace = true
+				q.addStatement(line.CalledBy.Execution())
+				break
+			}
+		}
+	}
+	skips := blocker(ran, target)
+	for _, line := range slices.Backward(ran) {
+		if skips != nil && skips.InFunction(target) != nil && skips.Func != line.Func {
+			continue
+		}
+		if line.IsDecision() && line.Result(0).Data == true && q.dependsOn(line.Result(0), r) && line.Seq > w.Seq {
+			q.add(line.Line, q.statementText(line)+", and "+stayed)
+			break
+		}
+	}
+	q.addBlocker(ran, target)
+	q.addEnd(e.mark.Step, ", and "+stayed)
+	q.addUncalled(target)
+}
+
+// addEnd adds the last line of a step, and the last condition in that function that held.
+func (q *chainBuilder) addEnd(step *record.Step, suffix string) {
+	if step != nil && step.Last.Stack != nil {
+		line := lastOuterLine(step)
+		q.add(line, "got as far as this line"+q.whileHandling(step)+suffix).isPlace = true
+		q.addLastHeld(step.Executions(), func(s *record.Site) bool { return s.Func == line.Func })
+	}
+}
+
+// addLastHeld adds the last of the selected conditions that held.
+func (q *chainBuilder) addLastHeld(ran []*record.Execution, selected siteFilter) {
+	for _, e := range slices.Backward(ran) {
+		if e.IsDecision() && e.Result(0).Data != false && !isRoutine(e) && selected(e.Site) {
+			q.addStatement(e)
+			return
+		}
+	}
+}
+
+// addUncalled adds a function that leads to a target, that no line calls, and that never ran. It returns its head.
+func (q *chainBuilder) addUncalled(target siteFilter) *record.Site {
+	leads := leadingTo(target)
+	for _, s := range record.Sites(func(s *record.Site) bool { _, ok := leads[s]; return ok }) {
+		head := s.InFunction(func(*record.Site) bool { return true })[0]
+		if head.Count == 0 && record.Sites(calls(s.Name())) == nil && !calledFromOutside.MatchString(head.Name()) {
+			q.add(record.Line{Stack: &record.Stack{Site: head}, Step: &record.Step{}}, "never ran")
+			return head
+		}
+	}
+	return nil
+}
+
+var calledFromOutside = regexp.MustCompile(`Snap|^(Start|Kill|RequestVote|AppendEntries)$`)
+
+// ranFor returns the executions that led to a request, or that handled any other event.
+func (q *chainBuilder) ranFor(e *event) []*record.Execution {
+	step := cmp.Or(e.mark.Step, &record.Step{})
+	ran := step.Executions()
+	for e.kind == sent && step.Origin != nil && e.at-step.Origin.Step.At < handOver {
+		step = step.Origin.Step
+		ran = append(step.Executions(), ran...)
+	}
+	if e.isDelivery() && slices.ContainsFunc(ran, func(e *record.Execution) bool { return e.Sends }) {
+		return q.ranBetween(ran[0].At, e.at+handOver) // another goroutine takes over
+	}
+	return ran
+}
+
+// stepOfCall returns another step of an event's RPC, or nil.
+func (b *recordingBuilder) stepOfCall(of *event, kind eventKind) *event {
+	return lastEvent(b.history, func(e *event) bool { return e.kind == kind && e.call == of.call })
+}
+
+// isRoutine reports whether a condition only tests for Kill, or is part of a loop over the peers.
+func isRoutine(e *record.Execution) bool {
+	return calls("killed")(e.Site) && len(e.Operands) <= 3 || compares(e, "me") ||
+		compares(e, "peers") && e.Result(0).Kind == "<"
+}
+
+func compares(condition *record.Execution, name string) bool {
+	return slices.ContainsFunc(condition.Result(0).Parts(), func(v *record.Value) bool { return v.Name == name })
+}
+
+// isArithmetic reports whether a line is in the student's own min or max.
+func isArithmetic(e *record.Execution) bool {
+	return strings.EqualFold(e.Func, "min") || strings.EqualFold(e.Func, "max")
+}
+
+// decider returns e or, if e is in a helper of one or two unconditional statements, the call of that helper.
+func decider(e *record.Execution) *record.Execution {
+	const maxSites = 3 // including the function's head
 	if call := e.CalledBy.Execution(); e.Caller != nil && call != nil && e.LocalGuard() == nil &&
-		len(e.InFunction(setsField)) <= 1 && e.InFunction(func(s *record.Site) bool { return s.Sends }) == nil {
+		len(e.InFunction(func(*record.Site) bool { return true })) <= maxSites {
 		return call
 	}
 	return e
@@ -297,11 +391,6 @@ func (q *chainBuilder) lastRan(matches func(*record.Execution) bool) *record.Exe
 		}
 	}
 	return nil
-}
-
-// last returns the offending server's last event of a kind in the evidence, or nil.
-func (q *chainBuilder) last(kind eventKind) *event {
-	return lastEvent(q.evidence, func(e *event) bool { return e.kind == kind })
 }
 
 // lastEvent returns the last of the events that have a step and match, or nil.
@@ -333,45 +422,15 @@ func depthOf(s *record.Stack) (n int) {
 	return n
 }
 
-// valueText formats the value of a write. A log is given by the terms of its entries, as in "[t0, 3×t1, t2]".
-func valueText(w *record.Write) string {
-	if w.Log == nil {
-		return brief(w.Value)
-	}
-	var runs []string
-	for _, run := range w.Log.Runs {
-		runs = append(runs, strings.TrimPrefix(fmt.Sprintf("%d×t%d", run[1], run[0]), "1×"))
-	}
-	return brief("[" + strings.Join(runs, ", ") + "]")
-}
-
-func writeText(w *record.Write) string {
-	switch {
-	case w.Initial:
-		return fmt.Sprintf("started with %s = %s", w.Variable.Name, valueText(w))
-	case w.Previous == nil || w.Previous.Value == "":
-		return fmt.Sprintf("set %s to %s", w.Variable.Name, valueText(w))
-	}
-	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, valueText(w.Previous), valueText(w))
-}
-
-// brief cuts off the start of a long value, because the end of a log matters most.
-func brief(value string) string {
-	if r := []rune(value); len(r) > maxValue {
-		return "…" + string(r[len(r)-maxValue:])
-	}
-	return value
-}
-
-// whileHandling returns a phrase that names the message that a step was handling, or "".
-func (q *chainBuilder) whileHandling(s *record.Step) string {
-	for _, e := range slices.Backward(q.history) {
-		switch {
-		case e.mark.Step == s && e.kind == handled:
-			return fmt.Sprintf(" while handling %v from S%d", e.args.kind, e.peer)
-		case e.mark.Step == s && e.kind == replied:
-			return fmt.Sprintf(" while handling S%d's reply to %v", e.peer, e.args.kind)
+// ranBetween returns the offending server's executions in a span of time, in order.
+func (q *chainBuilder) ranBetween(from, to time.Duration) (all []*record.Execution) {
+	for e := range record.Executions(endOfRun) {
+		if e.At < from {
+			break
+		} else if e.Step.Server == q.offender && e.At <= to {
+			all = append(all, e)
 		}
 	}
-	return ""
+	slices.Reverse(all)
+	return all
 }

@@ -16,6 +16,8 @@ const (
 	maxCalls = 4
 	// maxGuards is how many of a line's guards are examined.
 	maxGuards = 12
+	// maxClauses is how many parts of a condition a remark shows.
+	maxClauses = 3
 )
 
 // A siteFilter selects statements of the student's source.
@@ -102,21 +104,27 @@ func decisive(v *record.Value) (all []*record.Value) {
 	return all
 }
 
-// behind returns the condition that gave a helper's result or a local flag its value, or nil.
+// behind returns the condition that gave a helper's result, a local flag or a local counter its value, or nil.
 func behind(v *record.Value) *record.Value {
-	if _, isFlag := v.Data.(bool); !isFlag || v.Variable != nil || serverOf(v.Origin()) != serverOf(v.Ref) {
+	_, isFlag := v.Data.(bool)
+	if _, isCount := v.Data.(int); !isFlag && (!isCount || v.Kind != record.Var || !v.IsLocal()) || v.Variable != nil || serverOf(v.Origin()) != serverOf(v.Ref) {
 		return nil
 	}
 	origin := v.Origin()
-	if s := origin.Value(); s != nil && s.IsWrite() && s.Source().ID != 0 {
+	if s := origin.Value(); isFlag && s != nil && s.IsWrite() && s.Source().ID != 0 {
 		origin = s.Source()
 	}
 	e := origin.Execution()
-	if s := origin.Value(); e == nil || s != nil && !s.IsWrite() {
+	if s := origin.Value(); e == nil {
+		return nil
+	} else if isFlag && s != nil && !s.IsWrite() {
 		return s
 	}
-	guard := e.LocalGuard()
-	if v.Kind == record.Var { // the flag may have kept its first value
+	var guard *record.Execution
+	if isFlag {
+		guard = e.LocalGuard()
+	}
+	if v.Kind == record.Var { // the local may have kept an earlier value
 		between := slices.DeleteFunc(e.Step.Executions(), func(c *record.Execution) bool {
 			return c.ID < e.ID || c.ID >= v.Ref.ID
 		})
@@ -162,7 +170,7 @@ func (b *recordingBuilder) conditionText(condition *record.Value) string {
 		}
 		clauses = append(clauses, text)
 	}
-	return strings.Join(clauses, " and ")
+	return strings.Join(clauses[max(0, len(clauses)-maxClauses):], " and ")
 }
 
 // comparisonText shows the operands of a comparison. A number beside a constant's name would say nothing, so such a
@@ -202,11 +210,12 @@ func (q *chainBuilder) addCondition(condition *record.Value, about ...role) {
 	q.add(e.Line, q.conditionText(condition))
 }
 
-// addGuard adds the nearest guard of a line that depends on a variable.
-func (q *chainBuilder) addGuard(e *record.Execution, r role) {
+// addGuard adds the nearest guard of a line that depends on all the given variables. e may be nil.
+func (q *chainBuilder) addGuard(e *record.Execution, about ...role) {
 	for _, guard := range guardsOf(e) {
-		if q.dependsOn(guard.Result(0), r) {
-			q.addCondition(guard.Result(0), r)
+		isUnrelated := func(r role) bool { return !q.dependsOn(guard.Result(0), r) }
+		if !isRoutine(guard) && !slices.ContainsFunc(about, isUnrelated) {
+			q.addCondition(guard.Result(0), about...)
 			return
 		}
 	}

@@ -9,6 +9,23 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
+// explainLock makes the holder of a lock the diagnosis. The label is "Deadlock" if the lock can never be released.
+func (b *recordingBuilder) explainLock(lock record.Blockage) {
+	chain, rule, label := b.holderOf(lock), WaitUnderLock, "Blocked"
+	switch e := lock.Holder.Execution(); {
+	case lock.Twice || lock.Returned:
+		rule, label = LockNotReleased, "Deadlock"
+	case calls("Call")(lock.Holder.Site):
+		rule = RPCUnderLock
+	case e != nil && applyMessage(e) != nil:
+		rule = ApplyUnderLock
+	}
+	chain[0], chain[1] = chain[1], chain[0]
+	b.lock = NewFinding(rule, lock.Server.Name, summaryOf(lock, chain[0].Code))
+	b.lock.Label, b.Waiters = label, b.waitersOf(lock)
+	b.setChain(chain)
+}
+
 func (b *recordingBuilder) addLocks(blocked []record.Blockage) {
 	for _, lock := range blocked {
 		b.Locks = slices.Concat(b.Locks, b.holderOf(lock), b.waitersOf(lock))

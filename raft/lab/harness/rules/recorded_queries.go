@@ -5,223 +5,130 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
+	"time"
 
 	"tabraft/raft/lab/harness/record"
 )
 
-// A query adds one kind of remark to a chain.
+// A query asks why a line ran, or why it did not, and adds the answer to a chain.
 type query func(*chainBuilder)
 
-// queriesOf returns the queries that explain a violation of a rule. The first remark is the place to start at.
+// queriesOf returns the queries for a violation of a rule. Those for a stall are named in progress.go.
 func queriesOf(rule Rule) []query {
 	switch rule {
 	case DoubleVote:
-		return []query{forgottenVote, accepted(voteVar), lastWrite(voteVar)}
+		return []query{accepted(voteVar), lastWrite(voteVar)}
 	case OldTermVote, OldAppendAccepted:
 		return []query{accepted(termVar), lastWrite(termVar)}
-	case TermNotAdopted:
-		return []query{notAdopted, lastWrite(termVar)}
-	case CandidateStays:
-		return []query{unchanged(stateVar), lastWrite(stateVar)}
 	case StaleLogVote, LogNotChecked:
-		return []query{misreportedLog, accepted(logVar)}
-	case VoteRefused:
-		return []query{voteKept, refused}
-	case AppendRefused:
-		return []query{refused}
-	case ElectionInOldTerm:
-		return []query{sentField(termField), lastWrite(termVar)}
-	case ElectedWithoutMajority, VotesOfOtherTerms, VoteCountedTwice, TwoLeadersInTerm:
-		return []query{tookOffice, resultOfStart}
-	case NotElected:
-		return []query{notElected}
-	case StaysLeader:
-		return []query{lastWrite(termVar), lastWrite(stateVar)}
-	case TermWentBack:
-		return []query{decrease(termVar), lastWrite(termVar)}
-
+		return []query{misstatedLog, accepted(logVar)}
+	case TermNotAdopted, TermWentBack, ElectionInOldTerm:
+		return []query{handling(termVar), lastWrite(termVar)}
+	case ElectedWithoutMajority, VotesOfOtherTerms, VoteCountedTwice, TwoLeadersInTerm, StaysLeader:
+		return []query{tookOffice}
 	case TermNotSaved:
 		return []query{notPersisted(termVar)}
 	case VoteNotSaved:
 		return []query{notPersisted(voteVar)}
 	case LogNotSaved:
-		return []query{notPersisted(logVar)}
-	case NotRestored, AppliedNotRestored:
-		return []query{setInMake(appliedVar), restoring}
+		return []query{misstatedLog, notPersisted(logVar)}
 	case SnapshotLost:
-		return []query{savedWithoutSnapshot, saving}
+		return []query{lastRun(saves)}
 	case LogNotCompacted:
-		return []query{method("Snapshot"), saving}
-
+		return []query{resultOf("Snapshot"), lastRun(saves)}
 	case LogMisstated:
-		return []query{misreportedLog, lastWrite(snapshotVar), sentField(logTermField), lastWrite(logVar)}
+		return []query{misstatedLog, sentField(logTermField), sentField(indexField), lastWrite(snapshotVar)}
 	case HeartbeatTruncates, OldAppendTruncates, AcknowledgedLost, LogWentBack:
-		return []query{misreportedLog, lostEntries, lastWrite(logVar)}
-	case ConflictKept, StateMachineSafety, EntryWithoutStart:
-		return []query{lostInRestart, appliedEntries, lastWrite(snapshotVar), applier}
-	case StartIndex:
-		return []query{misplacedEntry, method("Start"), applier}
+		return []query{misstatedLog, lostEntries}
 	case StartWaits, StartUnwritten:
-		return []query{method("Start")}
-
-	case AppliedUncommitted, CommitUnchecked, OldTermCommit:
-		return []query{appliedPastCommit, lastWrite(commitVar)}
-	case CommitWithoutMajority:
-		return []query{appliedPastCommit, wrongMatchIndex, lastWrite(commitVar), lastWrite(matchVar)}
-	case NotCommitted:
-		return []query{notCommitted}
-	case CommitNotSent:
-		return []query{sentField(commitField), lastWrite(commitVar)}
-	case AppliedTwice, AppliedGap:
-		return []query{restoredApplied, decrease(appliedVar), applier, lastWrite(appliedVar)}
-	case NothingApplied:
-		return []query{notApplied}
+		return []query{resultOf("Start")}
+	case StartIndex:
+		return []query{misplaced}
+	case AppliedUncommitted, CommitUnchecked, OldTermCommit, CommitWithoutMajority:
+		return []query{lastWrite(commitVar), applier}
 	case SnapshotRollback, SnapshotContent:
 		return []query{lastWrite(snapshotVar), applier}
-
-	case TimerNotReset, TimerNotResetByVote:
-		return []query{unchanged(timerVar), lastWrite(timerVar)}
-	case TimerResetByOld, TimerResetByRefused:
-		return []query{timerReset}
-	case NeverCampaigns:
-		return []query{notSent(requestVote), lastWrite(timerVar)}
-	case TimeoutTooShort, SameTimeouts:
-		return []query{lastWrite(timerVar), sendingLoop}
-	case NoHeartbeats:
-		return []query{notSent(appendEntries)}
 	case TooManyHeartbeats:
 		return []query{sendingLoop}
-	case SlowBackup, NoBackup, ResendsMatched:
-		return []query{unchanged(nextVar), sentField(indexField)}
+	case ResendsMatched:
+		return []query{sentField(indexField)}
 	}
-	return nil
+	return []query{applier}
 }
 
-// lastWrite adds the last change of a variable.
+// panicked asks for the line that panicked. The operand that failed has no value, so its variables are found by name.
+func panicked(q *chainBuilder) {
+	line := *q.recorded.Panic
+	q.offender = cmp.Or(line.Step.Server, q.offender)
+	q.add(line, "panicked"+q.whileHandling(line.Step)).Code.Line = q.recorded.PanicLine
+	if e := line.Execution(); e != nil && e.Caller != nil {
+		q.addStatement(e.CalledBy.Execution())
+	}
+	q.addGuard(line.Execution())
+	for _, v := range q.offender.Variables {
+		if line.Has(func(o *record.Operand) bool { return strings.Contains(o.Text, "."+shortName(v.Name)+"[") }) {
+			q.addLastWrite(read{q.offender, v, q.before, nil})
+		}
+	}
+}
+
+// lastResult asks for the result that ended the test, if the messages show neither a violation nor a stall.
+func lastResult(q *chainBuilder) {
+	for e := range record.Executions(endOfRun) {
+		if e.At < q.recorded.Time()-sameMoment {
+			return
+		}
+		if calls("Fatal", "Fatalf", "Fatalln", "Exit")(e.Site) || q.failure == BadState && applyMessage(e) != nil {
+			q.why(e)
+			return
+		}
+	}
+}
+
+func waitingHandler(q *chainBuilder) {
+	if line := q.recorded.OldestHandler(); line.Stack != nil {
+		q.add(line, "has been waiting here since")
+	}
+}
+
+// lastWrite asks for the last change of a variable.
 func lastWrite(r role) query {
 	return func(q *chainBuilder) {
 		if writes := q.writes(r); len(writes) > 0 && !isInMake(writes[0]) {
-			q.addWrite(writes[0])
+			q.whyWritten(writes[0])
 		}
+		q.consider(r)
 	}
 }
 
-// setInMake adds the last change of a variable during the server's restart.
-func setInMake(r role) query {
+// lastRun asks for the last execution of some statements.
+func lastRun(selected siteFilter) query {
 	return func(q *chainBuilder) {
-		writes := q.writes(r)
-		if i := slices.IndexFunc(writes, isInMake); i >= 0 && !writes[i].Initial {
-			q.addWrite(writes[i])
-		}
+		q.addStatement(q.lastRan(func(e *record.Execution) bool { return selected(e.Site) }))
 	}
 }
 
-// lostEntries adds the write that shortened the log or, if the log had the entry in question, the rejection's reason.
-func lostEntries(q *chainBuilder) {
-	if e := q.last(handled); q.rejectedMatch(e) {
-		refused(q)
-		q.addEnd(e.mark.Step, "rejected the request, although its log still had that entry")
-	} else {
-		decrease(logVar)(q)
-	}
-}
-
-// notAdopted adds what the server did with its term when it received a higher one.
-func notAdopted(q *chainBuilder) {
-	if e := lastEvent(q.history, func(e *event) bool {
-		return e.kind == handled && e.mark.Step.Server == q.offender && e.at <= q.at && q.keptOldTerm(e, q.before)
-	}); e != nil && lastEvent(q.evidence, (*event).isDelivery) == nil {
-		q.evidence = []event{*e}
-	}
-	unchanged(termVar)(q)
-}
-
-// decrease adds the last change that made a number smaller or a slice shorter.
-func decrease(r role) query {
+// resultOf asks for the last result of a method of the course's interface.
+func resultOf(method string) query {
 	return func(q *chainBuilder) {
-		for _, w := range q.writes(r) {
-			if !w.Initial && w.Previous != nil && w.Size < w.Previous.Size &&
-				(r != logVar || !slices.ContainsFunc(w.Step.Writes, q.isWriteOf(snapshotVar))) {
-				q.addLoss(w)
-				return
-			}
-		}
+		q.why(q.lastRan(func(e *record.Execution) bool { return e.Name() == method && !e.Unlocks() }))
 	}
 }
 
-// unchanged adds what became of a variable while the server handled the last message in the evidence: the assignment,
-// the condition that skipped it, or the line at which the server finished without one.
-func unchanged(r role) query {
+// handling asks what the event did to a variable.
+func handling(r role) query {
 	return func(q *chainBuilder) {
-		e := lastEvent(q.evidence, (*event).isDelivery)
-		if e == nil {
-			return
+		if q.event.kind == stateSeen {
+			resultOf("GetState")(q)
 		}
-		ran, target := e.mark.Step.Executions(), assigns(q.roles[r])
-		if slices.ContainsFunc(ran, func(e *record.Execution) bool { return e.Sends }) { // another goroutine takes over
-			ran = q.ranBetween(e.at, e.at+2*MaxDelay)
-		}
-		if r == timerVar {
-			target = q.resetsTimer
-		}
-		for _, line := range slices.Backward(ran) {
-			if target(line.Site) {
-				q.addStatement(line)
-				return
-			}
-		}
-		if !q.addBlocker(ran, target) && q.roles[r] != "" && !slices.ContainsFunc(e.mark.Step.Writes, q.isWriteOf(r)) &&
-			len(ran) > 0 {
-			q.addEnd(e.mark.Step, "did not assign "+q.roles[r]+q.whileHandling(e.mark.Step))
-		}
+		q.whyUnchanged(r, q.event)
 	}
 }
 
-// accepted adds the line that accepted the last request in the evidence, after its guard that depends on a variable.
-func accepted(r role) query {
-	return func(q *chainBuilder) {
-		e := q.last(handled)
-		answer := fieldOf(e, successField)
-		if v := answer.Value(); v != nil && v.Kind == record.Set && v.Source().Value() != nil {
-			q.addCondition(v.Source().Value(), r)
-		}
-		q.addGuard(answer.Execution(), r)
-		q.addField(e, successField)
-	}
-}
-
-// forgottenVote adds the reason why votedFor no longer named the first candidate at the time of the second vote.
-func forgottenVote(q *chainBuilder) {
-	if len(q.evidence) < 2 {
-		return
-	}
-	first, second := &q.evidence[0], &q.evidence[len(q.evidence)-1]
-	for _, w := range slices.Backward(q.writes(voteVar)) {
-		if w.Seq > first.mark.Seq && w.Size != int64(second.peer) {
-			q.addWrite(w)
-			return
-		}
-	}
-	w := q.valueAt(first.server, voteVar, first.mark.Seq)
-	if w != nil && first.kind == sent && w.Size != int64(first.server) {
-		q.addWrite(q.valueAt(first.server, termVar, first.mark.Seq))
-	}
-}
-
-// tookOffice adds the condition under which the server became leader.
-func tookOffice(q *chainBuilder) {
-	if writes := q.writes(stateVar); len(writes) > 0 && !isInMake(writes[0]) &&
-		q.states[writes[0].Value] != "follower" {
-		if guard := writes[0].Execution().Guard(); guard != nil {
-			q.addCondition(guard.Result(0))
-		}
-		q.addWrite(writes[0])
-	}
-}
-
-// sentField adds the line that set a field of the last request in the evidence.
+// sentField asks for a field of the event's request.
 func sentField(position func(*layout) int) query {
-	return func(q *chainBuilder) { q.addField(q.last(sent), position) }
+	return func(q *chainBuilder) { q.addField(q.stepOfCall(q.event, sent), position) }
 }
 
 // addField adds the line that set a field of the message that an event sent. e may be nil.
@@ -230,71 +137,347 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 	switch v, line := source.Value(), source.Execution(); {
 	case line == nil:
 	case v != nil && v.Kind == record.Param:
-		q.addEnd(e.mark.Step, "replied without setting "+fieldName(e, position))
+		q.addEnd(e.mark.Step, ", and did not set "+fieldName(e, position))
 	default:
 		s, l := structOf(e.mark.Message.Value().Data)
 		text := q.recorded.TextOf(&record.Value{Data: s.Field(position(l)).Interface()})
-		q.add(line.Line, fmt.Sprintf("set %s to %s for S%d", fieldName(e, position), text, e.peer))
-		q.addLocalGuard(line)
+		r := q.add(line.Line, fmt.Sprintf("made %s %s in the message to S%d", fieldName(e, position), text, e.peer))
+		if r.only, r.isPlace = v, v == nil; v != nil && v.Line > 0 {
+			r.Code.Line = v.Line
+		}
+		q.addBlocker(slices.DeleteFunc(line.Step.Executions(), func(c *record.Execution) bool { return c.ID < line.ID }),
+			assigns(fieldName(e, position)))
 	}
 }
 
-// misreportsLog reports whether a RequestVote names a last term that the candidate's log does not end with.
-func (b *recordingBuilder) misreportsLog(e *event) bool {
+// misstatedLog asks for the field in which the event's request differs from its sender's log, if there is one.
+func misstatedLog(q *chainBuilder) {
+	e := q.stepOfCall(q.event, sent)
 	line := fieldOf(e, logTermField).Execution()
-	if line == nil || !e.is(sent, requestVote) {
-		return false
-	}
-	log := b.valueAt(e.server, logVar, line.Seq)
-	return log != nil && log.Size > 1 && log.Log.TermAt(int(log.Size)-1) != e.args.logTerm
-}
-
-// misreportedLog adds the line that set a wrong last term in the RequestVote that ends the evidence.
-func misreportedLog(q *chainBuilder) {
-	if len(q.evidence) == 0 {
+	if line == nil {
 		return
 	}
-	if e := q.requestOf(&q.evidence[len(q.evidence)-1]); q.misreportsLog(e) {
-		line := fieldOf(e, logTermField).Execution()
-		log := q.valueAt(e.server, logVar, line.Seq)
-		q.add(line.Line, fmt.Sprintf("set %s to %d, although its log ends with term %d", fieldName(e, logTermField),
-			e.args.logTerm, log.Log.TermAt(int(log.Size)-1)))
+	first, known := q.firstIndex(e.server, line.Seq)
+	switch log := q.valueAt(e.server, logVar, line.Seq); {
+	case !known:
+	case e.args.index >= first+int(log.Size) || e.args.kind == requestVote && e.args.index < first+int(log.Size)-1:
+		q.addField(e, indexField)
+	case e.args.index > first && log.Log.TermAt(e.args.index-first) != e.args.logTerm:
+		q.addField(e, logTermField)
 	}
 }
 
-// wrongMatchIndex adds the writes with which the leader credited followers with entries that they had not acknowledged.
-func wrongMatchIndex(q *chainBuilder) {
-	for _, w := range q.writes(matchVar) {
-		e := lastEvent(q.history, func(e *event) bool { return e.mark.Step == w.Step })
-		if e != nil && e.is(replied, appendEntries) {
-			q.addWrongMatch(e)
+// accepted asks why the server accepted a request, despite a variable.
+func accepted(r role) query {
+	return func(q *chainBuilder) {
+		e := lastEvent(q.evidence, func(e *event) bool { return e.kind == handled })
+		answer := fieldOf(e, successField)
+		if v := answer.Value(); v != nil && v.Kind == record.Set && v.Source().Value() != nil {
+			q.addCondition(v.Source().Value(), r)
 		}
-		if slices.ContainsFunc(w.Step.Writes, q.isWriteOf(stateVar)) {
-			// One element may be the leader's own.
-			if earlier := w.Previous; earlier != nil && earlier.Stack == w.Stack && earlier.Step == w.Step &&
-				slices.ContainsFunc(w.Execution().Values(), func(v *record.Value) bool {
-					n, _ := v.Data.(int)
-					return v.IsWrite() && n > 0
-				}) {
-				q.addWrite(w)
+		for _, guard := range guardsOf(answer.Execution()) {
+			if q.dependsOn(guard.Result(0), r) {
+				q.addCondition(guard.Result(0), r)
 			}
+		}
+		q.addField(e, successField)
+		q.addGuard(answer.Execution())
+	}
+}
+
+// refused asks why the server did not accept the event's request.
+func refused(q *chainBuilder) {
+	misstatedLog(q)
+	name, answer := fieldName(q.event, successField), fieldOf(q.event, successField)
+	if v := answer.Value(); v != nil && v.Kind == record.Set && v.Source().Value() != nil {
+		q.addCondition(v.Source().Value())
+	}
+	accepts := func(s *record.Site) bool { return assigns(name)(s) && !strings.HasSuffix(s.Text, "= false") }
+	if !q.addBlocker(q.ranFor(q.event), accepts) {
+		q.addEnd(q.event.mark.Step, "")
+		q.addField(q.event, successField)
+	}
+}
+
+// matches reports whether the event's server had the entry that precedes those of the request.
+func (q *chainBuilder) matches() bool {
+	e := q.event
+	first, known := q.firstIndex(e.server, e.mark.Seq)
+	return e.is(handled, appendEntries) && (e.args.index == 0 ||
+		known && q.valueAt(e.server, logVar, e.mark.Seq).Log.TermAt(e.args.index-first) == e.args.logTerm)
+}
+
+// rejected asks the follower why it rejected a request that matched its log. Any other rejection is correct, so the
+// question then goes to the leader.
+func rejected(q *chainBuilder) {
+	if misstatedLog(q); q.matches() {
+		refused(q)
+		return
+	}
+	q.consider(logVar)
+	notContinued(q)
+}
+
+// notContinued asks what the leader made of a reply like the event's.
+func notContinued(q *chainBuilder) {
+	q.offender = q.server(int(q.event.peer))
+	if reply := lastEvent(q.history, func(e *event) bool {
+		return e.kind == replied && e.peer == q.event.server && e.args == q.event.args && e.reply == q.event.reply
+	}); reply != nil {
+		q.whyUnchanged(nextVar, reply)
+	}
+	sentField(indexField)(q)
+}
+
+// lostEntries asks for the write that last shortened the log, unless the entry in question was still there.
+func lostEntries(q *chainBuilder) {
+	writes := q.writes(logVar)
+	if q.matches() {
+		refused(q)
+	} else if i := slices.IndexFunc(writes, func(w *record.Write) bool {
+		return !w.Initial && w.Previous != nil && w.Size < w.Previous.Size &&
+			!slices.ContainsFunc(w.Step.Writes, q.isWriteOf(snapshotVar))
+	}); i >= 0 {
+		q.whyWritten(writes[i])
+	}
+	lastWrite(logVar)(q)
+}
+
+// tookOffice asks why the server acted as leader: because it had made itself leader, or although it had not.
+func tookOffice(q *chainBuilder) {
+	state, term := q.valueAt(q.event.server, stateVar, q.before), q.valueAt(q.event.server, termVar, q.before)
+	if state != nil && term != nil && state.Value != firstValue(state).Value && state.Seq > term.Step.End {
+		for _, guard := range guardsOf(state.Execution()) {
+			if guard.Step == state.Step && guard.Has(isInequality) && !isRoutine(guard) {
+				q.addCondition(guard.Result(0))
+			}
+		}
+		q.addGuard(state.Execution())
+		q.addWrite(state)
+		return
+	}
+	switch q.consider(stateVar); q.event.kind {
+	case started:
+		resultOf("Start")(q)
+	case sent:
+		q.addGuard(q.event.mark.Message.Execution(), stateVar)
+		sendingLoop(q)
+	default:
+		resultOf("GetState")(q)
+	}
+	q.addWrite(term)
+}
+
+func isInequality(o *record.Operand) bool {
+	return slices.Contains([]string{"<", "<=", ">", ">="}, o.Kind)
+}
+
+// notElected asks why a candidate with enough votes did not become leader, or did not act as one.
+func notElected(q *chainBuilder) {
+	// A server becomes leader by assigning the constant that GetState compares with.
+	setters := leadingTo(assigns(q.roles[stateVar]))
+	leads := func(s *record.Site) bool {
+		_, sets := setters[s]
+		return sets && s.Has(func(o *record.Operand) bool {
+			return o.Kind == record.Const && (strings.EqualFold(o.Text, "leader") ||
+				inGetState(func(other *record.Operand) bool { return other.Text == o.Text }))
+		})
+	}
+	ran := q.ranBetween(q.event.at-handOver, q.event.at+maxTakeOverTime)
+	if slices.ContainsFunc(ran, func(e *record.Execution) bool { return leads(e.Site) }) {
+		notSending(q.event.at + reactionTime)(q)
+	} else if !q.addBlocker(q.ranFor(q.event), leads) && !q.addBlocker(ran, leads) {
+		q.whyUnchanged(stateVar, q.event)
+	}
+}
+
+// campaigned asks why the server started the event's election.
+func campaigned(q *chainBuilder) {
+	q.addGuard(q.event.mark.Message.Execution(), timerVar)
+	sendingLoop(q)
+	q.addGuard(q.event.mark.Message.Execution(), stateVar)
+}
+
+// timedOut asks why the event, a leader's request, did not prevent an election.
+func timedOut(election *event) query {
+	return func(q *chainBuilder) {
+		ran := q.ranFor(q.event)
+		if !slices.ContainsFunc(ran, func(e *record.Execution) bool { return q.resetsTimer(e.Site) }) {
+			q.addEnd(q.event.mark.Step, "")
+			q.addBlocker(ran, q.resetsTimer)
+		}
+		q.event = election
+		campaigned(q)
+	}
+}
+
+// sendingLoop asks for the nearest call that led to the event's request from a function that sleeps or waits.
+func sendingLoop(q *chainBuilder) {
+	for e := q.event.mark.Message.Execution(); e != nil; e = e.CalledBy.Execution() {
+		if e.InFunction(waits) != nil {
+			q.why(e)
 			return
 		}
 	}
 }
 
-// method adds the last line that ran in a method of the course's interface.
-func method(name string) query {
+func notCampaigning(q *chainBuilder) {
+	end := q.recorded.Time()
+	q.whyIdle(q.ranBetween(end-settleTime, end), q.sends(requestVote), nil)
+}
+
+// notSending asks why a leader sent no AppendEntries from the event until a time.
+func notSending(until time.Duration) query {
 	return func(q *chainBuilder) {
-		q.addStatement(q.lastRan(func(e *record.Execution) bool { return e.Name() == name && !e.Unlocks() }))
+		// An election leads to heartbeats too, but a leader is right not to start one.
+		heartbeats, elections := leadingTo(q.sends(appendEntries)), leadingTo(q.sends(requestVote))
+		ran := slices.DeleteFunc(q.ranBetween(q.event.at+handOver, until), func(e *record.Execution) bool {
+			return e.IsDecision() && elections[skippedBy(e.Decision(), heartbeats)] > 0
+		})
+		if len(ran) > 0 {
+			q.before = ran[len(ran)-1].Seq
+		}
+		q.whyIdle(ran, q.sends(appendEntries), named(q.offender, q.roles[stateVar]).Before(q.before))
 	}
 }
 
-// resultOfStart adds the call of Start, if that call revealed the violation.
-func resultOfStart(q *chainBuilder) {
-	if q.last(started) != nil {
-		method("Start")(q)
+// notAnnounced asks why a follower's last request had an old leaderCommit: the leader set it so, or fell silent.
+func notAnnounced(q *chainBuilder) {
+	if q.recorded.Time()-q.event.at > reactionTime {
+		notSending(q.event.at + reactionTime)(q)
 	}
+	sentField(commitField)(q)
+}
+
+// notApplied asks why the server did not commit an index after the event or, if it did, why it did not apply it.
+func notApplied(index int) query {
+	return func(q *chainBuilder) {
+		e, commit := q.event, named(q.offender, q.roles[commitVar]).Before(endOfRun)
+		if commit == nil || int(commit.Size)+max(0, q.events.indexShift) >= index {
+			from := cmp.Or(commit, &record.Write{At: e.at})
+			ran := slices.DeleteFunc(q.ranBetween(from.At, from.At+reactionTime), func(e *record.Execution) bool {
+				return e.ID < from.ID
+			})
+			q.whyIdle(ran, appliesCommands, commit)
+			return
+		}
+		if e.kind == replied { // a leader may count the replicas on another goroutine
+			q.consider(matchVar)
+			target := assigns(commit.Variable.Name)
+			if q.whyNot(q.ranFor(e), target) || q.whyNot(q.ranBetween(e.at, e.at+reactionTime/2), target) {
+				return
+			}
+		}
+		q.whyUnchanged(commitVar, e)
+	}
+}
+
+// whyIdle is like whyNot, for work that a loop should have done after a write, which may be nil. If no condition skipped
+// the work, then the loop has ended, was not woken, or was never started.
+func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *record.Write) {
+	leads := leadingTo(target)
+	loops := map[string]bool{}
+	for s := range leads {
+		loops[s.Func] = s.InFunction(waits) != nil
+	}
+	if q.whyNot(ran, target) {
+		return
+	}
+	last := q.lastRan(func(e *record.Execution) bool { return loops[e.Func] })
+	if last != nil && (due == nil || !waits(last.Site) || last.ID > due.ID) {
+		q.addBlocker(last.Step.Executions(), target)
+		q.add(last.Line, "got as far as this line").isPlace = true
+		q.addGuard(last)
+	}
+	uncalled := q.newChain(q.offender, q.before)
+	if head := uncalled.addUncalled(target); head != nil && loops[head.Func] && len(q.offender.Variables) > 0 &&
+		(due == nil || !q.isWriteOf(stateVar)(due)) {
+		q.addEnd(firstValue(q.offender.Variables[0].Last).Step, ", and did not start "+head.Name())
+	}
+	q.addWrite(due)
+	q.addLastHeld(ran, func(s *record.Site) bool { return last == nil && s.InFunction(waits) != nil })
+	q.addStatement(last)
+	q.chain = append(q.chain, uncalled.chain...)
+}
+
+// applier asks for the ApplyMsgs in the evidence.
+func applier(q *chainBuilder) {
+	for _, e := range slices.Backward(q.evidence) {
+		if message := q.sendOf(&e); e.isApply() && message != nil {
+			send := message.Ref.Execution()
+			q.add(send.Line, fmt.Sprintf("sent index %d to the service", e.index))
+			q.addGuard(send)
+			other := q.newChain(send.Step.Server, send.Seq)
+			other.consider(logVar, appliedVar)
+			q.reads = append(q.reads, other.reads...)
+		}
+	}
+	if len(q.chain) == 0 {
+		lastRun(appliesCommands)(q)
+	}
+}
+
+// misplaced asks why a command was not applied at the index that Start returned. If the leader sent it at that index,
+// then Start was right.
+func misplaced(q *chainBuilder) {
+	if q.confirmed&assumeIndexes == 0 {
+		resultOf("Start")(q)
+	}
+	applier(q)
+}
+
+// notPersisted asks why a variable does not survive a restart: Make overwrites it, a change is not followed by a save,
+// the save leaves it out, or it is not restored.
+func notPersisted(r role) query {
+	return func(q *chainBuilder) {
+		writes := q.writes(r)
+		restart := slices.IndexFunc(writes, isInMake)
+		if !q.lostInRestart(r) {
+			restart = -1
+		} else if w := writes[restart]; !w.Initial && !w.Previous.Initial && w.Size < w.Previous.Size {
+			q.whyWritten(w)
+		}
+		for _, w := range writes[restart+1:] {
+			isSaved := func(e *record.Execution) bool { return e.ID >= w.ID && saves(e.Site) }
+			if w.Execution() != nil && !isInMake(w) && !slices.ContainsFunc(w.Step.Executions(), isSaved) {
+				if record.Sites(saves) == nil {
+					lastRun(calls("Encode"))(q)
+				}
+				q.addStatement(decider(w.Execution()))
+				q.chain = slices.DeleteFunc(q.chain, func(r Remark) bool { return r.Line == w.ID })
+				q.add(w.Line, writeText(w)+q.whileHandling(w.Step)+", and did not save it in that step").isPlace = true
+				q.add(lastOuterLine(w.Step), "got as far as this line").isPlace = true
+			}
+			if !isInMake(w) {
+				break
+			}
+		}
+		if restart >= 0 {
+			ran, restores := writes[restart].Step.Executions(), func(s *record.Site) bool {
+				return s.InFunction(calls("Decode")) != nil && assigns(q.roles[r])(s)
+			}
+			if !q.addBlocker(ran, restores) && record.Sites(restores) == nil {
+				lastRun(func(s *record.Site) bool { return s.InFunction(calls("Decode")) != nil })(q)
+			}
+			q.addWrite(writes[restart])
+			q.addUncalled(restores)
+		}
+		lastRun(saves)(q)
+		q.addWrite(named(q.offender, q.roles[r]).Before(q.before))
+	}
+}
+
+// saves selects the calls of the Persister's methods that save.
+func saves(s *record.Site) bool {
+	return s.Has(func(o *record.Operand) bool { return o.Kind == record.Call && strings.HasPrefix(o.Name, "Save") })
+}
+
+// appliesCommands selects the statements that build an ApplyMsg for a command.
+func appliesCommands(s *record.Site) bool {
+	return assigns("CommandIndex")(s) || s.Has(func(o *record.Operand) bool {
+		return o.Kind == record.Literal && strings.Contains(o.Text, "ApplyMsg{") &&
+			!s.Has(func(o *record.Operand) bool { return strings.Contains(strings.ToLower(o.Text), "snapshotvalid") })
+	})
 }
 
 // sendOf returns the ApplyMsg of an event in which a server applied something, or nil.
@@ -314,80 +497,19 @@ func (b *recordingBuilder) sendOf(apply *event) *record.Value {
 	return nil
 }
 
-// applier adds the lines that built and sent the last ApplyMsg in the evidence.
-func applier(q *chainBuilder) {
-	if n := len(q.evidence); n > 0 && q.evidence[n-1].isApply() {
-		if message := q.sendOf(&q.evidence[n-1]); message != nil {
-			q.add(message.Ref.Execution().Line, fmt.Sprintf("sent index %d to the service", q.evidence[n-1].index))
-			q.addStatement(message.Field("Command").Execution())
-			return
-		}
-	}
-	q.addStatement(q.lastRan(func(e *record.Execution) bool { return applyMessage(e) != nil }))
-}
-
-// appliedPastCommit adds the applier, if it went beyond the server's own commitIndex.
-func appliedPastCommit(q *chainBuilder) {
-	if n, writes := len(q.evidence), q.writes(commitVar); n > 0 && len(writes) > 0 && q.evidence[n-1].kind == applied &&
-		int(writes[0].Size)+q.events.indexShift < q.evidence[n-1].index {
-		lastWrite(appliedVar)(q)
-		applier(q)
+// sends selects the statements that send a kind of request.
+func (b *recordingBuilder) sends(rpc rpcKind) siteFilter {
+	e := lastEvent(b.history, func(e *event) bool { return e.is(sent, rpc) })
+	return func(s *record.Site) bool {
+		return e != nil && s == e.mark.Step.Last.Site || calls("Call")(s) && strings.Contains(s.Text, "."+rpc.String())
 	}
 }
 
-// misplacedEntry is like appliedEntries, unless the server itself had accepted the command.
-func misplacedEntry(q *chainBuilder) {
-	if q.last(started) == nil {
-		appliedEntries(q)
-	}
+func waits(s *record.Site) bool {
+	return calls("Sleep", "Wait")(s) || s.Text == "select" || strings.HasPrefix(s.Text, "<-")
 }
 
-// appliedEntries adds the writes that put the applied entries in the evidence into the servers' logs. An entry that
-// Start accepted at that index comes last.
-func appliedEntries(q *chainBuilder) {
-	var late []*record.Write
-	for _, e := range slices.Backward(q.everyone) {
-		if e.kind != applied {
-			continue
-		}
-		accepts := func(start *event) bool {
-			return start.kind == started && start.index == e.index && start.label == e.label
-		}
-		if w := q.writeOfEntry(&e); w != nil && w.Name() == "Start" || lastEvent(q.history, accepts) != nil {
-			late = append(late, w)
-		} else if w != nil && !isInMake(w) {
-			q.addWrite(w)
-		}
-	}
-	isStart := func(w *record.Write) bool { return w != nil && w.Name() == "Start" }
-	for _, w := range append(slices.DeleteFunc(slices.Clone(late), isStart), late...) {
-		q.addWrite(w)
-	}
-}
-
-// writeOfEntry returns the last write that changed which term a server's log has at an applied index, or nil.
-func (q *chainBuilder) writeOfEntry(apply *event) *record.Write {
-	termAt := func(seq int) int {
-		first, _ := q.firstIndex(apply.server, seq)
-		return cmp.Or(q.valueAt(apply.server, logVar, seq), &record.Write{}).Log.TermAt(apply.index - first)
-	}
-	for seq, term := apply.mark.Seq, termAt(apply.mark.Seq); ; {
-		w := q.valueAt(apply.server, logVar, seq)
-		if w == nil {
-			return nil
-		}
-		if snapshot := q.valueAt(apply.server, snapshotVar, seq); snapshot != nil && snapshot.Seq > w.Step.End {
-			return snapshot // the indexes have moved, but the entries have not
-		}
-		if seq = w.Step.Writes[0].Seq - 1; termAt(seq) != term {
-			return w
-		}
-	}
-}
-
-// timerReset adds the line that reset the election timer during the last request in the evidence.
-func timerReset(q *chainBuilder) {
-	if e := q.last(handled); e != nil && q.resetIn(e.mark.Step) != nil {
-		q.addStatement(decider(q.resetIn(e.mark.Step)))
-	}
+// resetsTimer selects the writes of the election timer. A Raft without such a variable uses a time.Timer or a channel.
+func (b *recordingBuilder) resetsTimer(s *record.Site) bool {
+	return assigns(b.roles[timerVar])(s) || calls("Reset")(s) || b.roles[timerVar] == "" && s.Sends
 }

@@ -10,8 +10,8 @@ import (
 	"tabraft/raft/lab/harness/record"
 )
 
-// A role is one of the variables of Figure 2. The student's variable for it is found by where its values flow, not by
-// its name: commitIndex, for example, is the variable that ends up in AppendEntries as leaderCommit.
+// A role is one of the variables of Figure 2. The student's variable for it is found by the paper's name, or else by
+// where its values flow: commitIndex, for example, is the variable that ends up in AppendEntries as leaderCommit.
 type role int
 
 const (
@@ -27,6 +27,9 @@ const (
 	timerVar
 	roleCount
 )
+
+var paperNames = [roleCount]string{termVar: "currentTerm", voteVar: "votedFor", commitVar: "commitIndex",
+	appliedVar: "lastApplied", nextVar: "nextIndex", matchVar: "matchIndex"}
 
 // maxFlow limits the values that flowInto visits.
 const maxFlow = 200
@@ -135,6 +138,9 @@ func (b *recordingBuilder) findRoles() {
 	for id := range b.servers {
 		all = append(all, b.server(id).Variables...)
 	}
+	for r, name := range paperNames { // a bug may keep a variable's values from flowing anywhere
+		b.assign(role(r), func(v *record.Variable) bool { return strings.EqualFold(shortName(v.Name), name) }, all...)
+	}
 	sentAs := func(rpc rpcKind, position func(*layout) int) []*record.Variable {
 		e := lastEvent(b.history, func(e *event) bool { return e.is(sent, rpc) && fieldOf(e, position).Value() != nil })
 		return variablesIn(flowInto(fieldOf(e, position).Value()))
@@ -205,6 +211,13 @@ func (b *recordingBuilder) findState(all []*record.Variable) {
 	b.assign(stateVar, func(v *record.Variable) bool {
 		return hasChanged(v) && inGetState(func(o *record.Operand) bool { return o.Name == shortName(v.Name) }) &&
 			b.nameStates(v.Name)
+	}, all...)
+	b.assign(stateVar, func(v *record.Variable) bool { // with a bug, its values may not tell the roles apart
+		b.states = nil
+		isNamed := slices.Contains([]string{"state", "role", "status"}, strings.ToLower(shortName(v.Name)))
+		return isNamed || inGetState(func(o *record.Operand) bool {
+			return o.Name == shortName(v.Name) && o.Parent != nil && o.Parent.Kind == "==" && o.Name != "me" && o.Name != "dead"
+		})
 	}, all...)
 }
 

@@ -10,10 +10,6 @@ import (
 // explainService replaces the chain with the service's actions that led to a violation. This is a separate step
 // because package causes finds the violation only after the timeline has been built.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
-	if r == nil || r.Rule == "" && r.Code != nil && r.Stall == "" { // keep a chain that explains a deadlock or a panic
-		return
-	}
-	r.Rule, r.Stall = cause.Rule, ""
 	r.replaceChain(events, func(q *chainBuilder) {
 		if q.addHandling(q.server(cause.Server), cause.Written); len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {
@@ -26,20 +22,26 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 	})
 }
 
-// explainClerk starts an empty chain at the last step of a client that is still waiting for its Clerk.
+// explainClerk fills an empty chain with the leader's last reply, and the last step of a client that is still waiting.
 func (r *Recording) explainClerk(events []TimelineEvent, client int) {
 	if r != nil && r.Code == nil {
 		r.replaceChain(events, func(q *chainBuilder) {
+			// The other servers are right to turn the client away.
+			if leads := lastEvent(q.history, func(e *event) bool { return e.is(replied, appendEntries) }); leads != nil {
+				q.addLastStep(func(s *record.Step) bool { return s.Server == leads.mark.Step.Server && s.Origin == nil })
+			}
 			q.addLastStep(func(s *record.Step) bool { return q.laneOf(s.Server) == firstClientLane+client })
 		})
 	}
 }
 
 func (r *Recording) replaceChain(events []TimelineEvent, explain query) {
+	if r == nil || r.builder.lock != nil || r.builder.recorded.Panic != nil {
+		return
+	}
 	record.Inspect(func(*record.Recording) {
-		q := r.builder.newChain(nil)
-		explain(q)
-		q.setChain(q.chain)
+		q := r.builder.newChain(r.builder.server(-1), r.builder.until)
+		q.answer(explain)
 		q.addLines(q.steps)
 		for _, e := range events {
 			q.linkRemarks(e)
@@ -59,7 +61,7 @@ func (q *chainBuilder) addLastStep(matches func(*record.Step) bool) {
 				break
 			}
 		}
-		q.addEnd(s, "got as far as this line")
+		q.addEnd(s, "")
 		return
 	}
 }
@@ -76,19 +78,14 @@ func (q *chainBuilder) addHandling(server *record.Server, written string) {
 		if !s.OfService || s.End > q.until {
 			continue
 		}
-		ran := handling(s.Executions(), written)
-		if i := slices.IndexFunc(ran, func(e *record.Execution) bool { return stores(e.Site) }); i >= 0 {
-			q.addStatement(ran[i])
-			return
-		}
-		if q.addBlocker(ran, stores) {
+		if q.whyNot(linesOfRequest(s.Executions(), written), stores) {
 			return
 		}
 	}
 }
 
-// handling returns the executions from the first that has a request's value until that line takes the next request.
-func handling(ran []*record.Execution, written string) []*record.Execution {
+// linesOfRequest returns the executions from the first that has a request's value until that line takes the next request.
+func linesOfRequest(ran []*record.Execution, written string) []*record.Execution {
 	first := slices.IndexFunc(ran, func(e *record.Execution) bool { return hasRequest(e, written) })
 	if first < 0 {
 		return nil

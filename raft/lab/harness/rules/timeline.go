@@ -18,7 +18,7 @@ type Timeline struct {
 	// Until is set, in nanoseconds, if the rest of the run is irrelevant. A replay should stop recording then, because
 	// it keeps only its latest lines.
 	Until time.Duration `json:"until,omitempty"`
-	// Digest is a hash of all events and their times. It tells whether a replay was the same run.
+	// Digest is a hash of all events and their times.
 	Digest string `json:"digest,omitempty"`
 	// Calls maps each message to the student's calls that sent it, innermost first. Only Observer.FullTimeline sets it.
 	Calls map[uint64][]Code `json:"calls,omitempty"`
@@ -65,7 +65,7 @@ func (c *cluster) timeline(f *Finding, limit int) *Timeline {
 
 // timelineOf is like timeline, for a prefix of the kept events.
 func (c *cluster) timelineOf(events []event, f *Finding, limit int) *Timeline {
-	if t := c.recordedTimeline(events, f, limit); t != nil {
+	if t := c.recordedTimeline(events, limit); t != nil {
 		return t
 	}
 	return c.inferTimeline(events, f, limit, nil)

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/lab/tool/submission"
 	"tabraft/raft/lab/tool/toolchain"
@@ -167,7 +166,7 @@ func TestForms(t *testing.T) {
 			must.Succeed(t, p.Build(t.Context(), program))
 			r, err := builder.Run(t.Context(), program, builder.Options{Run: "InitialElection|BasicAgree|Persist1|SnapshotInstallCrash", Seed: 1, Count: 2, Parallel: 1})
 			if err != nil || !r.Passed() {
-				t.Errorf("%v\n%s", err, r.Table(func(suite.Result) string { return "" }))
+				t.Errorf("%v\n%s", err, r.Table())
 			}
 		})
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -64,7 +63,7 @@ func TestServiceWithItsRaft(t *testing.T) {
 	must.Succeed(t, err)
 	failed := r.Shortest()
 	if o.Year != 2026 || len(r.Results) != 3 || failed == nil || !strings.Contains(r.Summary(), "1 of 3 runs failed") || failed.Test != "Snapshot4C" {
-		t.Fatalf("year %d\n%s", o.Year, r.Table(func(suite.Result) string { return "" }))
+		t.Fatalf("year %d\n%s", o.Year, r.Table())
 	}
 	if b, err := p.Blame(t.Context(), program, *failed, o); err != nil || b == nil || b.Fault != "raft" {
 		t.Errorf("%+v, %v", b, err)

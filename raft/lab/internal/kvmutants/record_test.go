@@ -48,7 +48,7 @@ func TestRecordingLeadsFromASkippedRequestToItsClerk(t *testing.T) {
 		builder.Options{Run: "^TestBasic3A$", Cases: s.Cases(), Seed: 3385867, Count: 1, Parallel: 1})
 	must.Succeed(t, err)
 	r := report.Results[0]
-	builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete).Record(t.Context(), r.Result)
+	r = builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete).Record(t.Context(), r)
 	for _, want := range []string{"in (*KVServer).apply", "`op.Number > kv.last[op.Client]` was false",
 		"built the request"} {
 		if !strings.Contains(r.Text(""), want) {
@@ -57,7 +57,8 @@ func TestRecordingLeadsFromASkippedRequestToItsClerk(t *testing.T) {
 	}
 	recording := r.Failure.Timeline.Recording
 	if !slices.ContainsFunc(recording.Lines, func(line rules.RecordedLine) bool {
-		return line.ID == recording.Chain[0].Line && line.Server == "C0" && len(line.Values) > 0
+		return slices.ContainsFunc(recording.Chain, func(r rules.Remark) bool { return r.Line == line.ID }) &&
+			line.Server == "C0" && len(line.Values) > 0
 	}) {
 		t.Error("the Clerk's line has no values")
 	}

@@ -79,7 +79,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 
 // Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain runs
 // the lab's version of the test instead, and returns nil unless that version fails in the same way. If the original
-// failure names no violated rule, as happens in the tests of package rsm, the Blame's text begins with the report of
+// failure has no diagnosis, as happens in the tests of package rsm, the Blame's text begins with the report of
 // the lab's version.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, explainRuns, nil
@@ -93,9 +93,9 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	}
 	own := report.Results[i]
 	b, err := p.Blame(ctx, program, own, o)
-	if failed.Failure.Finding == nil && own.Failure.Finding != nil {
+	if failed.Failure.Diagnosis == nil && own.Failure.Diagnosis != nil {
 		b = cmp.Or(b, &runner.Blame{Test: failed.Test, Fault: runner.Service})
-		b.Text = "the lab's own version of this test also fails:\n" + own.Text("") + b.Text
+		b.Text = "the lab's own version of this test also fails:\n" + own.Report("") + b.Text
 	}
 	return b, err
 }

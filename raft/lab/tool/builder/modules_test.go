@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/toolchain"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -73,7 +72,7 @@ func TestThirdPartyModules(t *testing.T) {
 		}
 		r, err := Run(t.Context(), program, Options{Run: "InitialElection", Seed: 1, Count: 1, Parallel: 1})
 		if err != nil || !r.Passed() {
-			t.Errorf("%v\n%s", err, r.Table(func(suite.Result) string { return "" }))
+			t.Errorf("%v\n%s", err, r.Table())
 		}
 	}
 }

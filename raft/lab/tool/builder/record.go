@@ -30,19 +30,16 @@ const ReplayLimit = 3 * time.Minute
 // runner.Request.
 type Replay func(ctx context.Context, test string, seed uint64, until time.Duration) (Result, error)
 
-// Record replays a run that has a failure or a finding, and adds the recording to it. It never changes the verdict. If
-// nothing can be recorded, Failure.Replay says why.
-func (replay Replay) Record(ctx context.Context, r suite.Result) {
+// Record replays a run that has a failure or a finding, and returns the run to explain: the first recorded replay that
+// fails too, or that has the same finding. If there is none, it returns r, and Failure.Replay says why.
+func (replay Replay) Record(ctx context.Context, r Result) Result {
 	f := cmp.Or(r.Failure, r.Beyond)
 	if f == nil || f.Running { // an endless loop never reaches the end of a replay
-		return
+		return r
 	}
-	why, recorded := "the replay of this seed did not fail in the same way", false
+	why := "the replays of this seed did not fail in the same way"
 	until := cmp.Or(f.Timeline, &rules.Timeline{}).Until
-	for i := range maxReplays {
-		if i == maxReplays-1 && !recorded { // the replays may fail later than the original run
-			until = 0
-		}
+	for range maxReplays {
 		again, err := replay(ctx, r.Test, r.Seed, until)
 		if built := (*BuildError)(nil); errors.As(err, &built) {
 			first, _, _ := strings.Cut(built.Lines, "\n")
@@ -55,17 +52,25 @@ func (replay Replay) Record(ctx context.Context, r suite.Result) {
 			why = err.Error()
 			break
 		}
-		if g := again.Failure; g != nil && g.Kind == f.Kind && g.Timeline == nil {
+		if r.Failure == nil && again.Failure != nil && again.Course == "" { // it failed in the lab's extra steps
+			again.Failure, again.Beyond = nil, again.Failure
+		}
+		switch g := cmp.Or(again.Failure, again.Beyond); {
+		case g == nil || (again.Failure == nil) != (r.Failure == nil):
+		case r.Failure == nil && f.Finding != nil && !g.Names(f.Finding.Rule):
+		case g.Timeline == nil:
 			why = "the lab could not observe the replay's servers"
-		}
-		taken, exact := f.TakeRecording(cmp.Or(again.Failure, again.Beyond))
-		if recorded = recorded || taken; exact {
-			break
+		case g.Timeline.Recording == nil: // the replay failed later than the first run
+			until = g.Timeline.Until
+		default:
+			if g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
+				g.Harm = f.Harm
+			}
+			return again
 		}
 	}
-	if !recorded {
-		f.Replay = "your variables could not be recorded, because " + why + ". The verdict stands."
-	}
+	f.Replay = "your variables could not be recorded, because " + why + ". The verdict stands."
+	return r
 }
 
 // ReplayIn returns a Replay for the lab's own tests. The function program returns the path of the instrumented program,

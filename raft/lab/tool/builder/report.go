@@ -110,12 +110,16 @@ func (r *Report) Shortest() *Result {
 	return shortest
 }
 
-// Shown returns the run whose report Table prints: the shortest failure, or else the earliest finding, or nil.
-func (r *Report) Shown() *Result {
-	shown := r.Shortest()
+// Shown returns the run to explain, or nil: the shortest failure of the first test that failed or, if none did, the
+// earliest finding of the first test that has one.
+func (r *Report) Shown() (shown *Result) {
 	for i := range r.Results {
-		if x := &r.Results[i]; x.Beyond != nil &&
-			(shown == nil || shown.Failure == nil && x.Beyond.At < shown.Beyond.At) {
+		x := &r.Results[i]
+		f := cmp.Or(x.Failure, x.Beyond)
+		switch {
+		case f == nil || shown != nil && shown.Failure != nil && x.Failure == nil:
+		case shown == nil, shown.Failure == nil && x.Failure != nil,
+			x.Test == shown.Test && f.At < cmp.Or(shown.Failure, shown.Beyond).At:
 			shown = x
 		}
 	}
@@ -231,8 +235,8 @@ func (r *Report) findingsText() string {
 }
 
 // Table returns one row per test, with its pass count, its longest time and its shortest failing run, followed by the
-// report of the shortest failure overall.
-func (r *Report) Table(replay func(suite.Result) string) string {
+// summary.
+func (r *Report) Table() string {
 	var b strings.Builder
 	width := 28
 	for _, c := range r.cases {
@@ -280,14 +284,5 @@ func (r *Report) Table(replay func(suite.Result) string) string {
 		}
 		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "\n%s\n", r.Summary())
-	if shortest := r.Shortest(); shortest != nil {
-		fmt.Fprintf(&b, "\nThe shortest failing run:\n\n%s%s", shortest.Lines, shortest.Text(replay(shortest.Result)))
-		if shortest.Output != "" {
-			fmt.Fprintf(&b, "  Output of your code:\n%s\n", shortest.Output)
-		}
-	} else if found := r.Shown(); found != nil {
-		fmt.Fprintf(&b, "\nThe earliest finding, in %s:\n\n%s", found.Test, found.Beyond.BeyondText(replay(found.Result)))
-	}
-	return b.String()
+	return b.String() + "\n" + r.Summary() + "\n"
 }

@@ -278,6 +278,7 @@ func runRequest(
 	r.Title, r.Service, r.Peers = test.Title, test.Service, test.Servers
 	if r.Failure != nil && finding == nil && r.Service {
 		r.Failure.Finding = causes.Panicked(r.Failure.Message)
+		r.Failure.Diagnosis = r.Failure.Finding
 	}
 	done(r)
 	return ran + 1, nil

@@ -70,7 +70,7 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 	if len(r.Results) != 1 || r.Passed() {
 		t.Fatalf("%+v", r)
 	}
-	if text := r.Table(func(suite.Result) string { return "" }); !strings.Contains(text, "1 of 1") || !strings.Contains(text, "Stopped after 1 of 300 runs: interrupted") {
+	if text := r.Table(); !strings.Contains(text, "1 of 1") || !strings.Contains(text, "Stopped after 1 of 300 runs: interrupted") {
 		t.Error(text)
 	}
 }
@@ -96,7 +96,7 @@ func TestSkippedTestsHaveNotFailed(t *testing.T) {
 		{Result: suite.Result{Test: "BasicAgree2B", Verdict: suite.Passed}},
 		{Result: suite.Result{Test: "SnapshotBasic2D", Verdict: suite.Skipped, Why: "this Raft has no Snapshot"}},
 	}}
-	text := r.Table(func(suite.Result) string { return "" })
+	text := r.Table()
 	if !r.Passed() || !strings.Contains(text, "1 run passed, 1 skipped") ||
 		!strings.Contains(text, "this Raft has no Snapshot") {
 		t.Error(text)

@@ -122,7 +122,7 @@ const (
 
 func (p *Package) settings(placedHooks map[string]bool) probe.Settings {
 	s := probe.Settings{
-		Limit: defaultLimit, Service: p.IsService(), Saves: placedHooks["Persister"],
+		Limit: defaultLimit, Service: p.IsService(), Saves: placedHooks["Persister"] && !placedHooks["unseen saves"],
 		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
 		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !placedHooks[hook] }),
 	}

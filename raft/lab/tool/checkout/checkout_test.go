@@ -57,7 +57,7 @@ func want(t *testing.T, r builder.Result, verdict suite.Verdict, texts ...string
 	t.Helper()
 	report := r.Head() + r.Text("")
 	if r.Verdict != verdict || slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(report, s) }) {
-		t.Fatalf("want %s with %q, got %s:\n%s", verdict, texts, r.Verdict, report)
+		t.Errorf("want %s with %q, got %s:\n%s", verdict, texts, r.Verdict, report)
 	}
 }
 

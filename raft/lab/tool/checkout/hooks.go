@@ -235,22 +235,35 @@ func (e *editor) hookNetwork() {
 // requiredHooks lists the hooks without which the rules would draw wrong conclusions.
 var requiredHooks = []string{"Network.Connect", "Network.Enable", "Network.DeleteServer", "request", "handler", "Make"}
 
+// hookPersister hooks the methods that save. If any other function writes the saved state, it notes "unseen saves", so
+// that the rules do not take a save that they cannot see for a missing one.
 func (e *editor) hookPersister() {
-	if e.structWith("Persister", "mu", "raftstate") == nil {
-		return
-	}
 	snapshot := "nil"
 	if e.structWith("Persister", "snapshot") != nil {
 		snapshot = "%[1]s.snapshot"
 	}
 	for _, d := range e.tree.Decls {
-		if fn, ok := d.(*ast.FuncDecl); ok && submission.Receiver(fn) == "Persister" &&
-			strings.HasPrefix(fn.Name.Name, "Save") {
+		switch fn, ok := d.(*ast.FuncDecl); {
+		case !ok || fn.Name.Name == "Copy" || fn.Name.Name == "Checkpoint": // the tester's copy for a restart
+		case submission.Receiver(fn) == "Persister" && strings.HasPrefix(fn.Name.Name, "Save") &&
+			e.structWith("Persister", "mu", "raftstate") != nil:
 			e.begin(fn.Body, "defer func() { %[1]s.mu.Lock(); defer %[1]s.mu.Unlock(); "+
 				"_probe.Saved(%[1]s, %[1]s.raftstate, "+snapshot+") }()", e.names(fn.Recv)[0])
 			e.placedHooks["Persister"] = true
+		case assignsSavedState(fn):
+			e.placedHooks["unseen saves"] = true
 		}
 	}
+}
+
+func assignsSavedState(fn *ast.FuncDecl) bool {
+	isState := func(x ast.Expr) bool { return strings.HasSuffix(types.ExprString(x), ".raftstate") }
+	for n := range ast.Preorder(fn) {
+		if assign, ok := n.(*ast.AssignStmt); ok && slices.ContainsFunc(assign.Lhs, isState) {
+			return true
+		}
+	}
+	return false
 }
 
 // hookTester hooks the loops that receive from applyCh, and the model of the linearizability checker.

@@ -83,7 +83,7 @@ func (m Mutant) checkCause(t *testing.T, results []builder.Result) {
 		if named := r.Failure.Finding.Rule; named != m.Rule && !slices.Contains(m.Also, named) &&
 			!slices.Contains(symptomRules, named) {
 			t.Errorf("%s breaks the rule %q; %s with seed %d names another one:\n%s",
-				m.Name, m.Rule, r.Test, r.Seed, r.Failure.Finding.Report(false))
+				m.Name, m.Rule, r.Test, r.Seed, r.Failure.Finding.Line())
 		}
 	}
 }

@@ -15,9 +15,9 @@ import (
 // reports has patterns for the expected reports of five mutants. Most depend on the format of Go's stack traces.
 var reports = map[string]*regexp.Regexp{
 	"votedfor-not-checked": regexp.MustCompile(`server \d voted twice in term \d+; it voted for server \d`),
-	"applies-under-lock": regexp.MustCompile(`server \d waits to send on a channel, probably applyCh, ` +
+	"applies-under-lock": regexp.MustCompile(`server \d waits to send on a channel ` +
 		`in applies-under-lock\.\(\*Raft\)\.\w+ \(apply\.go:\d+\)`),
-	"lock-taken-twice": regexp.MustCompile(`goroutines of server \d wait for a lock that is never released ` +
+	"lock-taken-twice": regexp.MustCompile(`goroutines of server \d wait for a lock ` +
 		`\(\d+, the first in lock-taken-twice\.\(\*Raft\)\.GetState`),
 	"no-sentinel-entry": regexp.MustCompile(`server \d: panic: runtime error: index out of range ` +
 		`\[-1\], at no-sentinel-entry\.`),

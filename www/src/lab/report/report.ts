@@ -53,6 +53,7 @@ interface Run {
 interface Failure {
   message: string;
   harm?: string;
+  diagnosis?: Finding;
   finding?: Finding;
   story?: Timeline;
   stacks?: string;
@@ -275,14 +276,15 @@ function reports(card: Scorecard, runs: [Test, Run, Failure][]): HTMLDetailsElem
   });
 }
 
-/** Returns the rule, the failure, the source line and the hints, as far as the teacher discloses them. */
-function explanation({ lines }: Scorecard, { message, harm, finding, code }: Failure): HTMLElement[] {
+/** Returns the diagnosis, the failure, the source line and the hints, as far as the teacher discloses them. */
+function explanation({ lines }: Scorecard, { message, harm, code, ...failure }: Failure): HTMLElement[] {
   const parts: HTMLElement[] = [];
+  // The saved results of earlier releases have no diagnosis.
+  const finding = failure.diagnosis ?? (failure.finding?.certain ? failure.finding : undefined);
   if (finding) {
-    parts.push(
-      h("p", { class: "rule" }, `${harm ? "Broken" : "Suspected"}: ${finding.sentence}`),
-      h("p", {}, `${finding.text}. See ${finding.where}.`),
-    );
+    const label = finding.label ?? (harm && finding.certain ? "Broken" : "Suspected");
+    parts.push(h("p", { class: "rule" }, `${label}: ${finding.text}.`));
+    if (finding.rule) parts.push(h("p", {}, `${finding.sentence} See ${finding.where}.`));
   }
   if (!finding || !message.includes(finding.text)) parts.push(h("p", {}, message));
   if (harm && !message.includes(harm)) parts.push(h("p", {}, `Consequence: ${harm}`));

@@ -15,7 +15,7 @@ import type { Model } from "../model";
 import { delays, type Investigation } from "../run/investigation";
 import { hasProblem, type Outcome } from "../run/program";
 import { keyButton, withArrowKeys } from "./controls";
-import { analyze, appliedIndex, compare, remarksOf, type Analysis } from "./evidence";
+import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";
 import type { Position, Stepper } from "./stepper";
 import { histories, type LastWrite } from "./writes";
@@ -157,7 +157,7 @@ export class Debugger {
     // The recorded line numbers are valid only for the files as they were in the run.
     const recording = test.filesChanged ? undefined : outcome?.story?.recording;
     const isLoaded = recording === this.#stepper.recording;
-    this.#stepper.load(recording, recording && remarksOf(outcome!.story!, outcome!.finding?.rule));
+    this.#stepper.load(recording, recording?.chain);
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
     if (!outcome || (isSameRun && outcome.story === this.#timeline && (isLoaded || !recording))) return;
     const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;

@@ -117,9 +117,9 @@ test("the test's own message comes first, however certain the finding is", () =>
   for (const [certain, harm, label] of [
     [true, line, "Broken"],
     [true, undefined, "Suspected"],
-    [false, line, "Perhaps"],
+    [false, line, "Suspected"],
   ] as const)
-    assert.deepEqual(report({ line, course: "failed", harm, finding: { ...finding, certain } }), [
+    assert.deepEqual(report({ line, course: "failed", harm, diagnosis: { ...finding, certain } }), [
       "Servers 0 and 1 both lead in term 2.",
       `[${label}] S2 voted twice in term 2. It voted for both.`,
     ]);
@@ -135,13 +135,9 @@ test("the headline of a crash is its panic", () => {
 
 test("a recorded deadlock is a fact, and spells the function as the code does", () => {
   const summary = "ticker returned at election.go:96 without unlocking; server 2 has held that lock since 0.842 s";
-  const line = "GetState of server 2 has not returned for 5s: goroutines wait for a lock (in raft.Start)";
-  const run = { line, course: "failed", finding: { text: "raft.Start", certain: false } };
-  assert.deepEqual(report(run), [
-    "GetState of S2 has not returned for 5s.",
-    "Goroutines wait for a lock (in raft.Start).",
-  ]);
-  assert.deepEqual(report({ ...run, story: { recording: { summary, label: "Deadlock" } } }), [
+  const line = "GetState of server 2 has not returned for 5s";
+  const diagnosis = { text: summary, label: "Deadlock", rule: "lock-not-released" };
+  assert.deepEqual(report({ line, course: "failed", diagnosis, finding: { text: "a guess" } }), [
     "GetState of S2 has not returned for 5s.",
     "[Deadlock] ticker returned at election.go:96 without unlocking. S2 has held that lock since 0.842 s.",
   ]);

@@ -1,6 +1,5 @@
 // Chooses which steps of a run the debugger shows, and which it folds away.
 
-import type { Remark } from "../../pictures/recording";
 import { messageFields } from "../../pictures/step-text";
 import { stepsOf } from "../../pictures/step-grouping";
 import { isClient, stepAt, type Lane, type Message, type Step } from "../../pictures/steps";
@@ -46,8 +45,7 @@ export function analyze({
   // In a service's test, the fault is not the last step of the proof: the wrong reply that reveals it comes later.
   const isCause = (event?: TimelineEvent) => event?.kind === "note" && event.service === "fault";
   const cause = proof.find(({ start }) => isCause(timeline!.events[start]));
-  const chain =
-    remarksOf(timeline!, finding?.rule).length > 0 ? steps.filter(({ ran }) => ran.some(({ remarks }) => remarks)) : [];
+  const chain = steps.filter(({ ran }) => ran.some(({ remarks }) => remarks));
   const fault = cause ?? proof.at(-1) ?? chain.at(-1) ?? addEnding(timeline!, steps, "The run ends here.");
   const before = steps.slice(0, steps.indexOf(fault));
   const evidence = [...proof, ...votesCounted(before, fault)];
@@ -68,11 +66,6 @@ export function analyze({
   tags.set(fault, { kind: "fault", text, detail: request ? messageFields(request) : "" });
   const visible = new Set([...causes, ...recorded, ...context, ...originOfApplied(timeline!, before, fault), fault]);
   return { timeline: timeline!, steps, visible, tags, fault, ...(decisive && { decisive }) };
-}
-
-/** Returns the recorded chain of writes, if it explains the given rule. */
-export function remarksOf({ recording }: Timeline, rule: string | undefined): Remark[] {
-  return !recording?.rule || recording.rule === rule ? (recording?.chain ?? []) : [];
 }
 
 /**

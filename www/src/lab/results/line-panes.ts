@@ -52,12 +52,12 @@ export function chainPane(stepper: Stepper): HTMLElement {
     remarks.length > 0 ? [h("h2", {}, title), h("ol", {}, ...remarks.map(item))] : [];
   let drawn = stepper.recording;
   stepper.changed.on(() => {
-    const { summary, waiters, locks } = stepper.recording ?? {};
+    const { waiters, locks } = stepper.recording ?? {};
     if (drawn !== stepper.recording)
       element.replaceChildren(
-        ...list(summary ? "Who holds the lock" : "What led to the failure", stepper.chain),
+        ...list(waiters ? "Who holds the lock" : "What led to the failure", stepper.chain),
         ...list("Who waits", waiters),
-        ...list(summary ? "Other locks" : "Locks", locks),
+        ...list(waiters ? "Other locks" : "Locks", locks),
       );
     drawn = stepper.recording;
     for (const row of element.querySelectorAll("li"))

@@ -1,7 +1,6 @@
 // The inspector's sections about a whole run: its other findings, its report and its output.
 
 import { drawOnce, h, say } from "../../ui/dom";
-import { placeText, type Code } from "../../pictures/recording";
 import { seconds } from "../../pictures/timeline";
 import { hasProblem, type Outcome } from "../run/program";
 import { sentences } from "./verdict";
@@ -22,20 +21,9 @@ export class RunDetails {
     this.#report.append(this.#line);
   }
 
-  draw({ line, report, output, also = [], ...run }: Outcome): void {
-    const places = run.story?.recording?.places ?? {};
-    drawOnce(this.findings, [also, places], () => [
-      findingList(
-        "Also connected to this failure",
-        also.filter(({ unrelated }) => !unrelated),
-        places,
-      ),
-      findingList(
-        "Other findings, which may or may not have led to this failure",
-        also.filter(({ unrelated }) => unrelated),
-        places,
-      ),
-    ]);
+  draw({ line, report, output, diagnosis, finding, also = [], ...run }: Outcome): void {
+    const others = [...(finding ? [finding] : []), ...also].filter(({ rule }) => rule !== diagnosis?.rule);
+    drawOnce(this.findings, others, () => [findingList(others)]);
     say(this.#line, line);
     this.#line.hidden = report.includes(line);
     fill(this.#report, hasProblem(run) ? report : "");
@@ -44,17 +32,11 @@ export class RunDetails {
   }
 }
 
-function findingList(title: string, findings: readonly Finding[], places: Record<string, Code>): HTMLElement | string {
+function findingList(findings: readonly Finding[]): HTMLElement | string {
   if (findings.length === 0) return "";
-  const item = ({ at, text, sentence, rule }: Finding) =>
-    h(
-      "li",
-      {},
-      at > 0 ? `${seconds(at / 1e6)}: ` : "",
-      sentences(text),
-      places[rule] ? ` See ${placeText(places[rule])}.` : "",
-      h("p", { class: "note" }, sentence),
-    );
+  const title = "Other findings, which may or may not have led to this failure";
+  const item = ({ at, text, sentence }: Finding) =>
+    h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), h("p", { class: "note" }, sentence));
   return h("details", {}, h("summary", {}, `${title} (${findings.length})`), h("ul", {}, ...findings.map(item)));
 }
 

@@ -15,7 +15,7 @@ import { Debugger } from "./debugger";
 import { changedMessage } from "./evidence";
 import { RunDetails } from "./run-details";
 import { SeedField } from "./seed-field";
-import { failureVerdict, recordedResults, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
+import { failureVerdict, isAboutLock, resultsOf, whatIfVerdict, type Result, type Verdict } from "./verdict";
 
 /** A stack with at most this many lines starts unfolded. */
 const shortStack = 5;
@@ -200,19 +200,20 @@ export class TestPanel extends HTMLElement {
 
   /** Draws what follows a failure's message: its stack, its cause, and the rule. */
   #drawExplanation(failure: Outcome | undefined): void {
-    const { finding, kind, blame = "" } = failure ?? {};
+    const { diagnosis, finding, kind, blame = "" } = failure ?? {};
     // A recorded deadlock lists the same goroutines in the inspector.
-    const stacks = failure?.story?.recording?.summary ? "" : (failure?.stacks?.trim() ?? "");
+    const stacks = failure && isAboutLock(failure) ? "" : (failure?.stacks?.trim() ?? "");
     drawOnce(this.#stacks, stacks, () => (stacks ? [stackSection(stacks)] : []));
-    const results = failure ? [...resultsOf(failure, this.#test.shown), ...recordedResults(failure)] : [];
+    const results = failure ? resultsOf(failure, this.#test.shown) : [];
     drawOnce(this.#results, results, () => results.map(resultLine));
     const isRaft = this.#test.service && finding?.certain && !finding.service;
     say(this.#blameText, isRaft ? "The fault is in your Raft, not in the service." : blame);
     // For a service, the rule of the gap at fault is more informative than the rule of an uncertain finding.
     const gapRule = failure && this.#gap && this.#model.gaps.ruleOf(this.#gap);
-    const rule = kind && !finding?.certain ? (gapRule ?? finding?.sentence) : (finding?.sentence ?? gapRule);
+    const cited = this.#gap ? finding : diagnosis;
+    const rule = kind && !cited?.certain ? (gapRule ?? cited?.sentence) : (cited?.sentence ?? gapRule);
     say(this.#rule, rule ? `The rule: ${rule}` : "");
-    this.#rule.title = finding?.where ?? "";
+    this.#rule.title = cited?.where ?? "";
   }
 
   #verdict(outcome: Outcome | undefined, debugging: boolean): Verdict {

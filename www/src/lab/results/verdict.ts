@@ -32,21 +32,19 @@ export function sentences(text: string): string {
 }
 
 /** Returns the failure's own message, which is shown above anything that the lab's checks add. */
-export function failureVerdict({ line, story: timeline }: Outcome): Verdict {
+export function failureVerdict({ line }: Outcome): Verdict {
   const crash = /^(?:the program ended: )?(.+?): panic: (?:runtime error: )?(.*), (at .*?)(?: \(test .*\))?$/.exec(
     line,
   );
   if (crash) return [sentences(`${crash[1]} panicked: ${crash[2]}`), sentences(crash[3]!)];
-  const [headline, rest] = splitSentence(line);
-  // The message about a blocked call ends with a guess at the cause. Omit the guess if the recording shows the cause.
-  return [headline, timeline?.recording?.summary && rest.includes("lock") ? "" : rest];
+  return splitSentence(line);
 }
 
 /** A line below the failure's message. */
 export interface Result {
   /** The origin of the verdict, if the course's test and the lab's checks disagree. */
   source?: string;
-  /** The label that the terminal's report uses for this line, such as "Broken" or "Perhaps". */
+  /** The label that the terminal's report uses for this line, such as "Broken" or "Stalled". */
   label: string;
   /** What happened, and the details. Both are empty if they would add nothing to the failure's message. */
   headline: string;
@@ -58,18 +56,11 @@ export interface Result {
  * line that says so. The verdicts always come from the original run, even while the debugger shows a shorter run.
  */
 export function resultsOf(run: Outcome, original = run): Result[] {
-  const { finding, line, story: timeline } = run;
+  const { diagnosis, line } = run;
   const { course, harm } = original;
-  const { summary, label: blocked } = timeline?.recording ?? {};
-  let label = harm ? "Broken" : "Suspected";
-  let [headline, detail] = ["", ""];
-  if (summary && !finding?.service) {
-    [label, [headline, detail]] = [blocked!, splitSentence(summary)];
-    headline = summary[0]! + headline.slice(1); // restore the case, because the summary begins with a function name
-  } else if (finding && !line.includes(finding.text)) {
-    [headline, detail] = splitSentence(finding.text);
-    if (!finding.certain) label = "Perhaps";
-  }
+  const label = diagnosis?.label ?? (harm && diagnosis?.certain !== false ? "Broken" : "Suspected");
+  let [headline, detail] = diagnosis && !line.includes(diagnosis.text) ? splitSentence(diagnosis.text) : ["", ""];
+  if (headline && isAboutLock(run)) headline = diagnosis!.text[0]! + headline.slice(1); // it begins with a function
   const isNew = harm && !original.line.includes(harm) && !(original.finding && harm.includes(original.finding.text));
   if (isNew && (course === "passed" || run === original)) detail = `${detail} ${sentences(harm)}`.trim();
   if (course !== "passed") return headline || detail ? [{ label, headline, detail }] : [];
@@ -80,12 +71,9 @@ export function resultsOf(run: Outcome, original = run): Result[] {
   ];
 }
 
-/** Returns the line that says where progress stopped, or that the lab does not know the cause. */
-export function recordedResults({ finding, code, story: timeline }: Outcome): Result[] {
-  const { recording } = timeline ?? {};
-  if (recording?.stall) return [{ label: "Stalled", headline: "", detail: `${recording.stall}.` }];
-  const detail = "Neither the messages nor the recording point to a line. Select a step or a value to ask why.";
-  return recording && !finding && !code ? [{ label: "Cause unknown", headline: "", detail }] : [];
+/** Reports whether the diagnosis names the recorded holder of a lock. */
+export function isAboutLock({ diagnosis }: Outcome): boolean {
+  return Boolean(diagnosis?.label && diagnosis.rule);
 }
 
 /** Answers "What if it had come later?". `message` is the delayed or lost message, taken from the original timeline. */

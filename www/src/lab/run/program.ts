@@ -58,6 +58,9 @@ export interface Outcome {
    * prove the violation.
    */
   story?: Timeline;
+  /** The one fact that explains the failure, as in the terminal and the grader's feedback. */
+  diagnosis?: Finding;
+  /** The likeliest rule, which may be a guess. It selects a gap, but is never shown as the cause. */
   finding?: Finding;
   /** The other findings of the run. */
   also?: Finding[];
@@ -83,7 +86,7 @@ export interface Outcome {
   code?: Code;
   /** True once the run has been replayed for a recording, or if it cannot be replayed. */
   located?: boolean;
-  /** A note about the replay, if it did not reproduce the run exactly. */
+  /** Why the run could not be recorded. */
   replay?: string;
 }
 
@@ -216,8 +219,8 @@ export class Program {
   }
 
   /**
-   * Replays a run in this program, which must be instrumented, and returns the fields to add to its outcome. `changes`
-   * are the delayed or lost messages of that run.
+   * Replays a run in this program, which must be instrumented, and returns the fields that replace those of its
+   * outcome, so that the whole explanation comes from one run. `changes` are the delayed or lost messages of that run.
    */
   async record(
     run: Outcome,
@@ -232,27 +235,16 @@ export class Program {
     );
     const result = read<TestResult>(end, "result") ?? read<TestResult>(end, "finding");
     const again = result && describe(result, !changes);
-    const { story: timeline, finding, line } = again ?? {};
-    if (until && !timeline?.recording) return this.record(run, changes, signal, 0); // the replay may fail later
-    if (
-      !timeline?.recording ||
-      hasProblem(again) !== hasProblem(run) ||
-      (run.story && finding?.rule !== run.finding?.rule)
-    )
+    const recording = again?.story?.recording;
+    if (until && !recording) return this.record(run, changes, signal, 0); // the replay may fail later
+    if (!recording || hasProblem(again) !== hasProblem(run) || (run.course === "failed" && again.beyond))
       return notRecorded("the replay of this seed went differently");
-    const { code, rule, unconfirmed = [] } = timeline.recording;
-    const recorded: Partial<Outcome> = { story: timeline };
-    if (code && (!rule || rule === finding?.rule)) recorded.code = code;
-    if (run.story && run.story.digest !== timeline.digest)
-      Object.assign(
-        recorded,
-        { line, replay: "This is another run of the seed, which ends in the same way." },
-        finding && { finding },
-      );
-    if (run.also) recorded.also = run.also.filter(({ rule }) => !unconfirmed.includes(rule));
-    if (finding && unconfirmed.includes(finding.rule))
-      Object.assign(recorded, { finding: undefined, code, report: again!.report });
-    return recorded;
+    if (!hasProblem(run)) return { story: again.story! };
+    if (run.beyond && again.finding?.rule !== run.finding?.rule) return notRecorded("the replay had another finding");
+    const { line, report, story, diagnosis, finding, also, stacks, kind } = again;
+    const harm = again.harm ?? (run.beyond ? run.harm : undefined); // a second, aimed run may have shown it
+    const [code, output] = [recording.code ?? again.code, join(end.output, end.errors)];
+    return { line, report, story, diagnosis, finding, also, stacks, kind, harm, code, output } as Partial<Outcome>;
   }
 
   /**
@@ -371,6 +363,7 @@ function describe(result: TestResult, complete: boolean): Partial<Outcome> & Pic
     ...(timeline && { story: timeline }),
     ...(result.trials && { trials: result.trials }),
     ...(failure?.harm && { harm: failure.harm }),
+    ...(failure?.diagnosis && { diagnosis: failure.diagnosis }),
     ...(failure?.finding && { finding: failure.finding }),
     ...(failure?.also && { also: failure.also }),
     ...(failure?.stacks && { stacks: truncate(failure.stacks) }),

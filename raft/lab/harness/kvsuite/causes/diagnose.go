@@ -1,7 +1,6 @@
 package causes
 
 import (
-	"cmp"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -64,7 +63,7 @@ func (r *Recorder) Explain(s Symptom) *rules.Finding {
 	case Minority:
 		return r.WithoutMajority(s.Ops)
 	case NoAnswer, rules.Timeout:
-		return cmp.Or(r.Unanswered(s.Ops, s.At), r.Slow(s.Ops))
+		return r.Unanswered(s.Ops, s.At)
 	case TooSlow:
 		return r.Slow(s.Ops)
 	case rules.LogTooLarge:

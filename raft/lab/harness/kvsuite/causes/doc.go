@@ -3,7 +3,7 @@
 //
 // A finding is certain if no correct service can behave like that on any Raft, for example if a client treats a
 // rejection as a result. Otherwise the Raft may be at fault: a server may lack a write because its Raft never delivered
-// it. Such findings are shown with "Perhaps", and package builder then repeats the test on another Raft.
+// it. Such findings are shown with "Suspected", and package builder then repeats the test on another Raft.
 //
 // The log is reconstructed from the arguments of AppendEntries. If a Raft encodes its entries in an unknown way, the
 // rules that need the log report nothing.

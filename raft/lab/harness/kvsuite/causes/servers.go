@@ -89,13 +89,13 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	if ack.server != id {
 		other = ack.server // this server acknowledged the write
 	}
-	f := newFinding(NewRequestSkipped, z.Return, id, "", "server %d did not execute %v; it is in the log at %s",
-		id, o, indexes(entries))
+	rule := NewRequestSkipped
 	if other >= 0 {
-		f = newFinding(AppliedBySome, z.Return, id, "",
-			"server %d did not execute %v; it is in the log, and server %d did execute it", id, o, other)
+		rule = AppliedBySome
 	}
-	f.Written = o.Value
+	f := newFinding(rule, z.Return, id, "", "server %d answered %v without the value of %v; that write is in the log at %s",
+		id, z, o, indexes(entries))
+	f.Written, f.Label = o.Value, "Observed"
 	return f
 }
 

@@ -1,0 +1,361 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"math/bits"
+	"slices"
+	"time"
+)
+
+// Progress is a sequence of steps: campaign, get votes, become leader, stay leader, send entries, have them accepted,
+// commit them, pass the commit on, and apply them. For a test that waited in vain, this file finds the first step that
+// did not happen. It reads only the events, so the diagnosis is the same with and without a recording, and its
+// sentences quote those events.
+
+// stalls lists the failures in which a test waited in vain.
+var stalls = []Kind{NoLeader, NoAgreement, Stalled, Timeout, Unstable}
+
+// A progress examines the events since the test last changed the network or the set of running servers.
+type progress struct {
+	*cluster
+	history, recent []event
+	since           time.Duration
+	reachable       []int8
+	ends            map[int]time.Duration // caches endOfTerm
+}
+
+// firstMissingStep returns the diagnosis of a stall, or nil if every step happened.
+func (c *cluster) firstMissingStep(kind Kind) *Finding {
+	p := &progress{cluster: c, history: c.events.forDisplay(), ends: map[int]time.Duration{}}
+	for i, e := range p.history {
+		if i == 0 || slices.Contains([]eventKind{crashed, restarted, connected, disconnected}, e.kind) {
+			p.recent, p.since = p.history[i:], e.at
+		}
+	}
+	if c.lastStart.kind == started && len(p.recent) == maxEvents && c.lastStart.at < p.since {
+		p.recent[0] = c.lastStart // a flood of messages has displaced it
+		p.recent[0].at, p.recent[0].term = p.since, c.lastStart.term-c.events.termShift
+	}
+	for _, s := range c.servers {
+		if s.up && s.connected {
+			p.reachable = append(p.reachable, int8(s.id))
+		}
+	}
+	if !c.isMajority(len(p.reachable)) || p.now-p.since < reactionTime && len(p.recent) < maxEvents {
+		return nil
+	}
+	if f := p.answer(); f != nil || p.last(func(e *event) bool { return e.is(sent, unknownRPC) }) != nil {
+		return f // an unknown kind of message may take the place of any step
+	}
+	leads := p.last(actsAsLeader)
+	switch {
+	case leads == nil:
+		return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign())
+	case kind == Unstable:
+		return cmp.Or(p.stepDown(), p.stayLeader())
+	case kind == NoLeader && p.now-leads.at < settleTime:
+		return cmp.Or(p.reportOffice(leads), p.stayLeader())
+	case p.now-leads.at > settleTime && p.servers[leads.server].heard.term > p.servers[leads.server].electedTerm:
+		return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign())
+	}
+	return cmp.Or(p.stepDown(), p.replicate(kind), p.stayLeader(), p.acceptCommand(kind, leads))
+}
+
+func actsAsLeader(e *event) bool { return e.leaderTerm() > 0 && !e.is(sent, preVote) }
+
+// last returns the last recent event of a reachable server that matches, or nil.
+func (p *progress) last(matches func(*event) bool) *event {
+	for i := len(p.recent) - 1; i >= 0; i-- {
+		if e := &p.recent[i]; slices.Contains(p.reachable, e.server) && matches(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// endOfTerm returns when a reachable server first showed a higher term, or else the present. A server is right to
+// ignore a term after its end.
+func (p *progress) endOfTerm(term int) time.Duration {
+	if _, known := p.ends[term]; !known {
+		p.ends[term] = p.now
+		if i := slices.IndexFunc(p.recent, func(e event) bool {
+			return e.kind != applied && e.highestTerm() > term && e.args.kind != preVote &&
+				slices.Contains(p.reachable, e.server)
+		}); i >= 0 {
+			p.ends[term] = p.recent[i].at
+		}
+	}
+	return p.ends[term]
+}
+
+// stalled returns a diagnosis that begins with a server's name. e is the event after which the step was due, or nil.
+func (p *progress) stalled(server int8, e *event, ask query, format string, args ...any) *Finding {
+	f := &Finding{Label: "Stalled", Server: int(server), Hints: []string{},
+		Text: fmt.Sprintf("server %d ", server) + fmt.Sprintf(format, args...)}
+	if p.group != "" {
+		f.Text = p.group + ": " + f.Text
+	}
+	f.ask = func(q *chainBuilder) {
+		q.event = e
+		ask(q)
+	}
+	return f
+}
+
+// quote describes an AppendEntries by its fields, as they were sent.
+func (p *progress) quote(e *event) string {
+	text := fmt.Sprintf("prevLogIndex %d, %d entries", e.args.index-p.events.indexShift, e.args.count)
+	if e.args.count == 1 {
+		text = text[:len(text)-len("ies")] + "y"
+	}
+	if e.args.hasCommit {
+		text += fmt.Sprint(", leaderCommit ", e.args.commit-p.events.indexShift)
+	}
+	return text
+}
+
+func (p *progress) answer() *Finding {
+	var oldest *call
+	for _, id := range p.reachable {
+		for c := range p.servers[id].handling {
+			if oldest == nil || c.deliveredAt < oldest.deliveredAt {
+				oldest = c
+			}
+		}
+	}
+	if oldest == nil || p.now-oldest.deliveredAt < settleTime {
+		return nil
+	}
+	return p.stalled(int8(oldest.to), nil, waitingHandler, "has not answered the %v that reached it at %s",
+		oldest.kind, seconds(oldest.deliveredAt))
+}
+
+func (p *progress) campaign() *Finding {
+	asks := func(e *event) bool { return (e.is(sent, requestVote) || e.is(sent, preVote)) && e.peer != e.server }
+	for _, id := range p.reachable {
+		e := cmp.Or(p.last(func(e *event) bool { return e.server == id && asks(e) }), &event{at: p.since})
+		if (e.kind != sent || p.now-e.at > settleTime) && !p.servers[id].lastState.isLeader {
+			return p.stalled(id, nil, notCampaigning, "has asked no other server for a vote since %s", seconds(e.at))
+		}
+	}
+	e := p.last(asks)
+	if e == nil {
+		return nil
+	}
+	return p.stalled(e.server, e, campaigned, "asked for votes in term %d, but no connected server has sent "+
+		"AppendEntries since %s", e.args.term, seconds(cmp.Or(p.last(actsAsLeader), &event{at: p.since}).at))
+}
+
+// grantVote finds a refusal that neither the term, an earlier vote nor the logs account for.
+func (p *progress) grantVote() *Finding {
+	e := p.last(func(e *event) bool {
+		if !e.is(handled, requestVote) || e.reply.yes || e.reply.opaque || e.at >= p.endOfTerm(e.args.term) {
+			return false
+		}
+		voter, term := p.servers[e.server], e.args.term+p.events.termShift
+		vote, voted := voter.votes[term]
+		_, hasLeader := p.leaders[term]
+		return !hasLeader && !(voted && vote.at <= e.at) &&
+			!p.servers[e.peer].lastAppended.olderThan(voter.lastAppended) &&
+			p.last(func(own *event) bool {
+				return own.server == e.server && own.kind == sent && own.args.term >= e.args.term &&
+					own.at < e.at+2*MaxDelay
+			}) == nil
+	})
+	if e == nil {
+		return nil
+	}
+	return p.stalled(e.server, e, refused, "did not grant server %d its vote in term %d; it had not granted that vote "+
+		"to another server", e.peer, e.args.term)
+}
+
+func (p *progress) takeOffice() (f *Finding) {
+	votes := map[voteRequest]uint64{}
+	for i, e := range p.recent {
+		if !e.is(replied, requestVote) || !e.reply.yes || e.peer == e.server ||
+			p.endOfTerm(e.args.term)-e.at < handOver {
+			continue
+		}
+		election := voteRequest{e.args.term, int(e.server)}
+		votes[election] |= 1 << e.peer
+		if n := bits.OnesCount64(votes[election]); p.isMajority(n+1) &&
+			p.servers[e.server].electedTerm < e.args.term+p.events.termShift {
+			f = p.stalled(e.server, &p.recent[i], notElected, "did not act as leader of term %d; it had received the "+
+				"votes of %d of the %d other servers", e.args.term, n, len(p.servers)-1)
+		}
+	}
+	return f
+}
+
+func (p *progress) reportOffice(leads *event) *Finding {
+	s := p.servers[leads.server]
+	if leads.kind != sent || s.lastState.isLeader || s.lastState.at <= s.leaderSince || s.heard.term > s.leaderTerm {
+		return nil
+	}
+	return p.stalled(leads.server, leads, resultOf("GetState"), "had sent %v in term %d, but its GetState returned "+
+		"false at %s", leads.args.kind, leads.args.term, seconds(s.lastState.at))
+}
+
+// stepDown finds a leader that goes on after a message with a higher term.
+func (p *progress) stepDown() *Finding {
+	for _, id := range p.reachable {
+		leads := p.last(func(e *event) bool { return e.server == id && actsAsLeader(e) && p.now-e.at < settleTime })
+		if e := p.last(func(e *event) bool {
+			return leads != nil && e.server == id && e.isDelivery() && e.args.kind.inPaper() &&
+				e.receivedTerm() > leads.leaderTerm() && e.at < leads.at-reactionTime
+		}); e != nil {
+			return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but still acted as "+
+				"leader of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), leads.leaderTerm(), seconds(leads.at))
+		}
+	}
+	return nil
+}
+
+// stayLeader finds the last election that was started against a reachable leader.
+func (p *progress) stayLeader() (f *Finding) {
+	var leads *event
+	for i := range p.recent {
+		switch e := &p.recent[i]; {
+		case !slices.Contains(p.reachable, e.server):
+		case actsAsLeader(e) && (leads == nil || e.leaderTerm() > leads.leaderTerm()):
+			leads = e
+		case leads != nil && e.is(sent, requestVote) && e.args.term == leads.leaderTerm()+1:
+			f, leads = cmp.Or(p.deposed(leads, e), f), nil
+		}
+	}
+	return f
+}
+
+func (p *progress) deposed(leads, election *event) *Finding {
+	leader, id, term := leads.server, election.server, leads.leaderTerm()
+	isHeartbeat := func(e *event) bool { return e.args.kind != requestVote && e.args.term == term && e.at <= election.at }
+	heard := p.last(func(e *event) bool { return e.kind == handled && e.server == id && isHeartbeat(e) })
+	last := cmp.Or(p.last(func(e *event) bool { return e.kind == sent && e.peer == id && isHeartbeat(e) }), leads)
+	switch {
+	case id == leader:
+		return p.stalled(id, election, campaigned, "was leader of term %d, and then asked for votes in term %d",
+			term, term+1)
+	case heard != nil && election.at-heard.at < 2*minTimeout:
+		return p.stalled(id, heard, timedOut(election), "asked for votes in term %d, %s after it had answered %v from "+
+			"server %d, the leader of term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer, term)
+	case election.at-last.at < 2*minTimeout: // the network has lost the heartbeats
+		return nil
+	}
+	return p.stalled(leader, last, notSending(election.at), "had become leader of term %d, but sent server %d no "+
+		"AppendEntries between %s and %s, when that server asked for votes",
+		term, id, seconds(last.at), seconds(election.at))
+}
+
+// acceptCommand examines the results of Start, if the messages lack no step.
+func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
+	start := p.last(func(e *event) bool { return e.kind == started })
+	if kind != NoAgreement || len(p.recent) == maxEvents {
+		return nil
+	} else if start == nil {
+		return p.stalled(leads.server, leads, resultOf("Start"), "acted as leader of term %d, but no call of its Start "+
+			"has returned true since %s", leads.leaderTerm(), seconds(p.since))
+	}
+	for _, id := range p.reachable {
+		if p.last(func(e *event) bool {
+			return e.kind == applied && e.server == id && e.index == start.index && e.label == start.label
+		}) == nil {
+			return p.stalled(start.server, start, misplaced, "returned index %d from Start at %s, but server %d has not "+
+				"applied that command at that index", start.index, seconds(start.at), id)
+		}
+	}
+	return nil
+}
+
+// replicate follows the last entry whose leader had the time to commit it. A service calls Start and receives the
+// entries unobserved, so there the steps go from the first request to the commit.
+func (p *progress) replicate(kind Kind) *Finding {
+	start := p.last(func(e *event) bool {
+		return (e.kind == started || kind == Stalled && e.kind == sent && e.args.count > 0) &&
+			p.endOfTerm(e.leaderTerm())-e.at >= min(reactionTime, p.now-p.since)
+	})
+	if start == nil {
+		return nil
+	}
+	leader, index := start.server, max(start.index, p.lastIndexIn(start))
+	accepted := map[int8]*event{}
+	for _, id := range p.reachable {
+		e := p.last(func(e *event) bool {
+			return e.is(handled, appendEntries) && e.server == id && e.peer == leader && e.reply.yes &&
+				e.args.term == start.leaderTerm() && p.lastIndexIn(e) >= index
+		})
+		if id == leader {
+			continue
+		} else if e != nil {
+			accepted[id] = e
+		} else if f := p.sendEntries(start, id, index); f != nil && p.servers[id].lastApplied < index &&
+			p.servers[id].acked.olderThan(entryID{index + max(0, p.events.indexShift), start.leaderTerm() + p.events.termShift}) {
+			return f
+		}
+	}
+	ack := p.last(func(e *event) bool {
+		return e.is(replied, appendEntries) && e.server == leader && e.reply.yes && e.args.count > 0
+	})
+	if ack == nil || !p.isMajority(len(accepted)+1) {
+		return nil
+	}
+	last := p.last(func(e *event) bool { return e.is(sent, appendEntries) && e.server == leader })
+	switch {
+	case last == nil || kind == Stalled && last.args.commit >= index:
+		return nil
+	case kind == Stalled:
+		return p.stalled(leader, ack, notApplied(index), "has not announced index %d as committed; %s accepted that "+
+			"entry, but its last AppendEntries had %s", index, plural(len(accepted), "follower"), p.quote(last))
+	case p.servers[leader].lastApplied < index:
+		return p.stalled(leader, ack, notApplied(index), "has not applied index %d; it was leader of term %d, and %s "+
+			"had accepted its AppendEntries up to that index", index, start.term, plural(len(accepted), "follower"))
+	}
+	for _, id := range p.reachable {
+		switch e := accepted[id]; {
+		case e == nil || p.servers[id].lastApplied >= index:
+		case e.args.hasCommit && e.args.commit < index:
+			return p.stalled(leader, e, notAnnounced, "applied index %d, but server %d did not; the last AppendEntries "+
+				"up to that index that it accepted in term %d had %s", index, id, start.term, p.quote(e))
+		default:
+			return p.stalled(id, e, notApplied(index), "has not applied index %d; at %s it accepted AppendEntries "+
+				"with %s", index, seconds(e.at), p.quote(e))
+		}
+	}
+	return nil
+}
+
+// lastIndexIn returns the index at which a request's entries end.
+func (p *progress) lastIndexIn(e *event) int {
+	if p.refuted&assumeIndexes != 0 { // the shift may be the result of a bug
+		return e.args.index + e.args.count - p.events.indexShift
+	}
+	return e.args.index + e.args.count
+}
+
+// sendEntries finds the step that is missing for a follower that has not accepted an index.
+func (p *progress) sendEntries(start *event, follower int8, index int) *Finding {
+	leader, term := start.server, start.leaderTerm()
+	since := func(e *event) bool { return e.args.kind != requestVote && e.args.term == term && e.at >= start.at }
+	request := p.last(func(e *event) bool { return e.kind == sent && e.server == leader && e.peer == follower && since(e) })
+	answers := func(e *event) bool {
+		return e.kind == handled && e.server == follower && e.peer == leader && since(e) && e.at < p.endOfTerm(term) &&
+			(e.args.kind != installSnapshot || e.args.index > 0)
+	}
+	// Some Rafts accept every heartbeat, so a rejection counts even if a heartbeat follows it.
+	e := cmp.Or(p.last(func(e *event) bool { return answers(e) && (e.args.count > 0 || !e.reply.yes) }), p.last(answers))
+	switch {
+	case request == nil:
+		return p.stalled(leader, start, notSending(start.at+reactionTime), "had index %d as leader of term %d at %s, "+
+			"but has sent server %d no AppendEntries in that term since", index, term, seconds(start.at), follower)
+	case e != nil && e.args.kind == installSnapshot:
+		return p.stalled(leader, e, notContinued, "did not replicate index %d to server %d in term %d; at %s that server "+
+			"answered its InstallSnapshot", index, follower, term, seconds(e.at))
+	case e == nil || e.reply.opaque || e.args.opaque || !e.args.hasLog:
+		return nil
+	case e.reply.yes:
+		return p.stalled(leader, e, sentField(entriesField), "did not replicate index %d to server %d in term %d; at %s "+
+			"that server accepted its AppendEntries with %s", index, follower, term, seconds(e.at), p.quote(e))
+	}
+	return p.stalled(follower, e, rejected, "has not accepted index %d from server %d, the leader of term %d; at %s it "+
+		"rejected AppendEntries with %s", index, leader, term, seconds(e.at), p.quote(e))
+}

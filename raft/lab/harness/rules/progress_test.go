@@ -1,0 +1,58 @@
+package rules
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// A run that stops after any step of an agreement is diagnosed with the next step.
+func TestEveryStallHasItsFirstMissingStep(t *testing.T) {
+	vote := func(term int, granted bool) func(*scenario) {
+		return func(p *scenario) { p.rpc(0, 1, "RequestVote", &voteArgs{Term: term}, &voteReply{term, granted}) }
+	}
+	send := func(args appendArgs, accepted bool) func(*scenario) {
+		return func(p *scenario) {
+			args.Term = 2
+			p.rpc(0, 1, "AppendEntries", &args, &appendReply{2, accepted})
+			p.rpc(0, 2, "AppendEntries", &args, &appendReply{2, accepted})
+		}
+	}
+	apply := func(id int) func(*scenario) { return func(p *scenario) { p.Applied(id, 1, 1, 101) } }
+	steps := []struct {
+		missing string
+		take    func(*scenario)
+	}{
+		{"server 0 has asked no other server for a vote", vote(1, false)},
+		{"server 1 did not grant server 0 its vote in term 1", vote(2, true)},
+		{"server 0 did not act as leader of term 2", send(appendArgs{}, true)},
+		{"no call of its Start has returned true", func(p *scenario) { p.start(0, 1, 2) }},
+		{"has sent server 1 no AppendEntries", send(appendArgs{}, true)},
+		{"server 0 did not replicate index 1 to server 1", send(appendArgs{Entries: []entry{{2}}}, false)},
+		{"server 1 has not accepted index 1", send(appendArgs{Entries: []entry{{2}}}, true)},
+		{"server 0 has not applied index 1", apply(0)},
+		{"1 entry, leaderCommit 0", send(appendArgs{PrevLogIndex: 1, PrevLogTerm: 2, LeaderCommit: 1}, true)},
+		{"server 1 has not applied index 1", apply(1)},
+		{"server 2 has not applied index 1", apply(2)},
+	}
+	for taken := range len(steps) + 1 {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			for id := range 3 {
+				p.SetConnected(id, true)
+			}
+			for i, step := range steps[:taken] {
+				if step.take(p); i >= 2 { // correct rejections of stale requests change nothing
+					p.rpc(0, 1, "RequestVote", &voteArgs{Term: 1}, &voteReply{2, false})
+				}
+			}
+			time.Sleep(2 * time.Second)
+			p.Stop()
+			switch d := p.Explain(NoAgreement).Diagnosis; {
+			case taken == len(steps) && d != nil:
+				t.Errorf("a complete agreement has the diagnosis %q", d.Text)
+			case taken < len(steps) && (d == nil || !strings.Contains(d.Text, steps[taken].missing)):
+				t.Errorf("want %q, got %+v", steps[taken].missing, d)
+			}
+		})
+	}
+}

@@ -1,0 +1,127 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+const (
+	// maxReport is the maximum number of lines in a failure's report, so that it fits a screen even if some wrap.
+	maxReport = 16
+	margin    = "            "
+)
+
+// Text returns the result as text: a line for a passed test, and the report and its details for a failure or a finding.
+// replay is the command that repeats the run, or empty.
+func (r Result) Text(replay string) (text string) {
+	switch r.Verdict {
+	case Passed:
+		text = r.Line() + "\n"
+	case Skipped:
+		text = "  ... skipped: " + r.Why + "\n"
+	case Untested:
+		text = "  ... could not be tested: " + indent(r.Why) + "\n"
+	}
+	if f := cmp.Or(r.Failure, r.Beyond); f != nil {
+		text += r.Report(replay) + f.Details()
+	}
+	for _, w := range r.Warnings {
+		text += "  Warning:  " + indent(w) + "\n"
+	}
+	return text
+}
+
+// BeyondText returns the report and the details of a finding in a run that has passed. replay is as for Result.Text.
+func (f *Failure) BeyondText(replay string) string {
+	return Result{Beyond: f}.Report(replay) + f.Details()
+}
+
+// Headline returns the first line of the report of a run that has a failure or a finding.
+func (r Result) Headline() string {
+	f, text := r.Failure, "  ... FAILED"
+	if f == nil {
+		f, text = r.Beyond, "  Beyond the course's test, the lab found"
+	}
+	switch message, _, _ := strings.Cut(f.Message, "\n"); {
+	case f.Message != "":
+		return fmt.Sprintf("%s after %.3f s: %s", text, f.At, message)
+	case r.Failure == nil: // the message is withheld by package disclosure
+		return text + " a problem"
+	}
+	return text
+}
+
+// Report returns the test's message, the diagnosis and the lines behind it, for a run that has a failure or a finding.
+func (r Result) Report(replay string) string {
+	f, head := cmp.Or(r.Failure, r.Beyond), []string{r.Headline()}
+	var tail []string
+	add := func(lines *[]string, label, text string) {
+		if text != "" {
+			*lines = append(*lines, fmt.Sprintf("  %-9s %s", label+":", text))
+		}
+	}
+	if d := f.Diagnosis; d != nil {
+		label, rule := cmp.Or(d.Label, "Suspected"), ""
+		if d.Certain {
+			label = f.Label()
+		}
+		if d.Rule != "" {
+			rule = fmt.Sprintf("%s [%s] See %s.", d.Sentence, d.Rule, d.Where)
+		}
+		if !strings.Contains(f.Message, d.Text) {
+			add(&head, label, strings.TrimSpace(d.Text+". "+d.Proof))
+			label = "Rule"
+		}
+		add(&head, label, rule)
+	}
+	if f.Harm == "" && r.Failure == nil && f.Message != "" {
+		head = append(head, margin+"No harm was observed, so this is a suspicion.")
+	} else if !strings.Contains(strings.Join(head, ""), f.Harm) {
+		add(&head, "Harm", f.Harm)
+	}
+	add(&tail, "Replay", f.Replay)
+	if code := f.FirstPlace(); code != nil {
+		tail = append(tail, fmt.Sprintf("  Code: %s:%d, in %s", path.Base(code.File), code.Line, code.Func))
+	} else if f.recording() != nil {
+		add(&tail, "Recorded", "no line was found that explains this.")
+	}
+	add(&tail, "Again", replay)
+	if recorded := f.recording(); recorded != nil {
+		rows := rules.Table(slices.Concat(recorded.Chain, recorded.Waiters))
+		head = append(head, rows[:min(len(rows), maxReport-len(head)-len(tail))]...)
+	}
+	return strings.Join(append(head, tail...), "\n") + "\n"
+}
+
+// Details returns what a report leaves out: the rest of the message, the stacks, the other findings and locks, the last
+// output, and the diagram.
+func (f *Failure) Details() (text string) {
+	section := func(title string, lines ...string) {
+		if body := strings.Join(lines, "\n"); body != "" {
+			text += fmt.Sprintf("  %s:\n    %s\n", title, strings.ReplaceAll(body, "\n", "\n    "))
+		}
+	}
+	_, rest, _ := strings.Cut(strings.TrimSuffix(f.Message, f.Stacks), "\n")
+	section("The message continues", strings.TrimSpace(rest))
+	section("Stacks", strings.TrimSpace(f.Stacks))
+	var others []string
+	for _, other := range f.findings() {
+		if f.Diagnosis == nil || other.Rule != f.Diagnosis.Rule {
+			others = append(others, other.Line())
+		}
+	}
+	section("Other findings, which may or may not have led to the failure", others...)
+	if r := f.recording(); r != nil {
+		section("Locks", rules.Table(r.Locks)...)
+		section("Printed", rules.Table(r.Printed)...)
+	}
+	return text + f.Trace
+}
+
+// indent indents all lines after the first.
+func indent(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "\n"+margin) }

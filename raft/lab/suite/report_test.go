@@ -1,0 +1,24 @@
+package suite
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+func TestReportHasOneDiagnosisAndFitsAScreen(t *testing.T) {
+	long, code := strings.Repeat("detail\n", 50), &rules.Code{File: "raft.go", Line: 7, Func: "ticker"}
+	remarks := slices.Repeat([]rules.Remark{{Code: code}}, 50)
+	f := &Failure{Message: "no leader\n" + long, Stacks: long, Trace: long,
+		Diagnosis: &rules.Finding{Label: "Stalled", Text: "a fact"},
+		Finding:   rules.NewFinding(rules.TimerResetByOld, "1", "a guess"),
+		Timeline:  &rules.Timeline{Recording: &rules.Recording{Code: code, Chain: remarks, Waiters: remarks}}}
+	report := Result{Verdict: Failed, Failure: f}.Report("again")
+	if strings.Count(report, "\n") > maxReport || !strings.Contains(report, "Stalled:  a fact") ||
+		!strings.Contains(report, "Code: raft.go:7") || strings.Contains(report, "a guess") ||
+		!strings.Contains(f.Details(), "a guess") {
+		t.Error(report, f.Details())
+	}
+}
