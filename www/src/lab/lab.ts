@@ -75,6 +75,7 @@ async function main(): Promise<void> {
   const first = await workspace.open(() => void model.builds.build());
   if (first && !editor.readOnly) model.gaps.go(1);
   window.lab = labApi(model, figure);
+  model.debug.changed.on(() => model.debug.active || dropFromLink("test", "seed", "what"));
   window.addEventListener("hashchange", () => void followLink(model, workspace));
   await followLink(model, workspace);
   await model
@@ -106,6 +107,13 @@ function sizedAsset(name: string): SizedAsset {
   return { address: assetUrl(name), size: Number(assetMeta(name).dataset["bytes"]) };
 }
 
+/** Removes fields from the URL fragment, so that a reload does not undo what the student has done since. */
+function dropFromLink(...names: string[]): void {
+  const all = [...linkFields(location.hash)],
+    rest = all.filter(([name]) => !names.includes(name));
+  if (rest.length < all.length) history.replaceState(null, "", `#${rest.map((field) => field.join("=")).join("&")}`);
+}
+
 /** Acts on the URL fragment: loads the files that it contains, and reproduces the run that it names. */
 async function followLink({ files, runs, builds, debug }: Model, workspace: Workspace): Promise<void> {
   const asked = linkFields(location.hash),
@@ -114,11 +122,8 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
   if (asked.has("work")) {
     try {
       const given = await workspace.reader.readText(location.hash);
-      // Remove the files from the URL, so that a reload does not overwrite later edits.
-      const what = asked.get("what");
-      history.replaceState(null, "", run ? `#test=${run}&seed=${seed}${what ? `&what=${what}` : ""}` : "#");
-      if (writeArchive(given) !== files.text)
-        await workspace.replace(given, "before a link was opened", "This code came from a link.");
+      dropFromLink("work");
+      if (writeArchive(given) !== files.text) await workspace.openLink(given);
     } catch (error) {
       workspace.say(`The Raft in the link cannot be opened: ${(error as Error).message}.`);
     }
@@ -128,6 +133,7 @@ async function followLink({ files, runs, builds, debug }: Model, workspace: Work
     return;
   }
   await workspace.goTo(Number(asked.get("gap")), asked.get("part") ?? undefined);
+  dropFromLink("gap", "part");
   const test = runs.find(run);
   if (!test || !Number.isSafeInteger(seed) || seed < 1) return;
   await debug.reproduce(test, seed, true);

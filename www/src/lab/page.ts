@@ -93,6 +93,7 @@ export function drawPage(
       ),
     ),
     workspace.notice,
+    workspace.linkNotice,
     h("safari-note" as "div", { for: "lab" }),
     main,
   );

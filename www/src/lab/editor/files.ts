@@ -50,6 +50,8 @@ export class Files {
   #texts = new Map<string, string>();
   #text: string | undefined;
   #builds = new Map<string, Build>();
+  /** The file that was shown last in each folder. */
+  #lastOpen = new Map<string, string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** `services` lists the folder names that a service can have. */
@@ -83,6 +85,23 @@ export class Files {
     return this.services.filter((folder) => folders.has(folder));
   }
 
+  /** The active service's folder while one of its files is open, and otherwise "". The task and the tests follow it. */
+  get folder(): string {
+    return this.folderOf(this.open) && this.service;
+  }
+
+  /** Returns the folder of the service to which a file belongs, or "" for a file of the Raft. */
+  folderOf(name: string): string {
+    return this.services.find((folder) => name.startsWith(`${folder}/`)) ?? "";
+  }
+
+  /** Shows a file of a service, or of the Raft for "", unless one is open already. */
+  enter(folder: string): void {
+    const names = [...this.#texts.keys()].filter((name) => this.folderOf(name) === folder);
+    if (folder !== this.folder)
+      this.choose(names.find((name) => name === this.#lastOpen.get(folder)) ?? names[0] ?? "");
+  }
+
   /** Returns the files of the Raft, of the service in a folder, and of any other service that it imports. */
   buildOf(service: string): Build {
     let build = this.#builds.get(service);
@@ -95,7 +114,7 @@ export class Files {
     return build;
   }
 
-  /** Makes a service the one that is compiled and tested. */
+  /** Makes a service the one that is compiled and tested, unless a file of another service is open. */
   activate(folder: string): void {
     if (folder === this.service || !this.present.includes(folder)) return;
     this.service = folder;
@@ -111,7 +130,6 @@ export class Files {
     this.readOnly = readOnly;
     this.#texts = new Map(this.loaded.map(({ name, text }) => [name, text]));
     this.open = this.#texts.has(open) ? open : (files[0]?.name ?? "");
-    if (open) this.service = this.present.find((folder) => open.startsWith(`${folder}/`)) ?? this.service;
     this.#update();
     this.replaced.emit();
     this.#change();
@@ -127,9 +145,10 @@ export class Files {
 
   /** Sets all files. Unlike after replace, those that stay keep their cursors and undo histories. */
   update(files: readonly SourceFile[]): void {
-    const at = [...this.#texts.keys()].indexOf(this.open);
+    const renamed = files.find(({ name, text }) => !this.#texts.has(name) && text === this.read(this.open));
+    const sibling = files.find(({ name }) => this.folderOf(name) === this.folderOf(this.open));
     this.#texts = new Map(files.map(({ name, text }) => [name, text]));
-    if (!this.#texts.has(this.open)) this.open = (files[at] ?? files.at(-1))?.name ?? "";
+    if (!this.#texts.has(this.open)) this.open = (renamed ?? sibling ?? files[0])?.name ?? "";
     this.#change();
   }
 
@@ -144,8 +163,9 @@ export class Files {
   /** Shows a file. */
   choose(name: string): void {
     if (name === this.open || !this.#texts.has(name)) return;
+    this.#lastOpen.set(this.folder, this.open);
     this.open = name;
-    this.activate(name.split("/")[0]!);
+    this.activate(this.folderOf(name));
     this.changed.emit();
   }
 
@@ -176,7 +196,8 @@ export class Files {
   #update(): void {
     this.#text = undefined;
     this.#builds.clear();
-    if (!this.present.includes(this.service)) this.service = serviceIn(this.list, this.services);
+    const preferred = [this.folderOf(this.open), this.service].find((folder) => this.present.includes(folder));
+    this.service = preferred ?? serviceIn(this.list, this.services);
   }
 
   #change(): void {

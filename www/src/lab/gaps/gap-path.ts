@@ -32,7 +32,7 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
   const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text, warning);
   const draw = () => {
     const current = gaps.current(),
-      here = current ? gaps.folderOf(current) : files.service,
+      here = files.folder,
       all = gaps.stepsIn(here);
     element.hidden = files.readOnly && !current;
     for (const { folder, tab, score } of parts) {
@@ -67,7 +67,7 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
       say(lesson, `Lesson\u00a0${lessons.indexOf(number) + 1}`);
     }
   };
-  for (const emitter of [files.replaced, files.settled, runs.ended, gaps.changed]) emitter.on(draw);
+  for (const emitter of [files.replaced, runs.changed, gaps.changed]) emitter.on(draw);
   draw();
   return element;
 }

@@ -128,10 +128,12 @@ export class Gaps {
     else this.changed.emit();
   }
 
-  /** Returns the current gap: the one chosen last, or else the first unsolved one. */
-  current(steps = this.steps()): Step | undefined {
+  /** Returns the current gap of the open file's folder: the one chosen last, or else the first unsolved one. */
+  current(all = this.steps()): Step | undefined {
+    const { folder } = this.files;
+    const steps = all.filter((step) => this.folderOf(step) === folder);
     const find = (number?: number) => steps.find((step) => step.number === number);
-    return find(this.#chosen) ?? find(this.#visited[this.files.service]) ?? this.next(steps) ?? steps.at(-1);
+    return find(this.#chosen) ?? find(this.#visited[folder]) ?? this.next(steps) ?? steps.at(-1);
   }
 
   /** Returns the first unsolved gap. */
@@ -168,7 +170,7 @@ export class Gaps {
   }
 
   folderOf({ file }: Pick<Gap, "file">): string {
-    return this.files.services.find((folder) => file.startsWith(`${folder}/`)) ?? "";
+    return this.files.folderOf(file);
   }
 
   /**
@@ -179,9 +181,8 @@ export class Gaps {
       last = steps.find(({ number }) => number === this.#visited[folder]);
     const step = last && !last.done ? last : (this.next(steps) ?? last ?? steps[0]);
     if (step) return this.go(step.number);
-    const inFolder = ({ name }: SourceFile) => this.folderOf({ file: name }) === folder;
-    this.files.choose(this.files.list.find(inFolder)?.name ?? "");
-    this.runs.choose(this.runs.parts.at(folder ? -1 : 0)!);
+    this.files.enter(folder);
+    if (this.runs.part === "") this.runs.choose(this.runs.parts.at(folder ? -1 : 0)!);
   }
 
   /** Runs the cases of every gap that the student has changed. */

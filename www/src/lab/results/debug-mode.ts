@@ -20,7 +20,11 @@ export class DebugMode {
     gaps: Gaps,
     files: Files,
   ) {
-    runs.started.on(() => this.close());
+    runs.pinned = () => this.#requested; // a service's failure can lead into the Raft's code
+    runs.started.on(() => {
+      if (this.active) runs.select(runs.selected); // run the part that is being debugged, whichever file is open
+      this.close();
+    });
     runs.failed.on((test) => {
       // Do not open the debugger if the cases of an unfinished gap explain the failure better, or if the student has
       // edited the code since the run.

@@ -236,7 +236,9 @@ export class TestRunner extends HTMLElement {
    * seeds. */
   #drawNext(passed: boolean): void {
     const { runs, gaps } = this.#model;
-    this.#nextGap = passed ? gaps.next() : undefined;
+    // A service's gaps come after the Raft's last part, even if the student has already looked at them.
+    const raftIsNext = runs.raft.some(({ test }) => test.part === runs.next);
+    this.#nextGap = passed ? gaps.next(raftIsNext ? gaps.stepsIn("") : gaps.steps()) : undefined;
     const all = runs.all.every((test) => test.passedEveryTime);
     const here = this.#nextGap !== undefined && this.#nextGap.number === gaps.current()?.number;
     const service = this.#nextService;

@@ -58,13 +58,14 @@ export class Runs {
   readonly ended = new Emitter();
   /** Emitted with the first failed test, once each test of a batch has run once. */
   readonly failed = new Emitter<TestRuns>();
-  /** The test whose result is shown, or undefined. */
-  selected: TestRuns | undefined;
+  /** Reports whether the selected test stays in view when a file of another folder is opened. */
+  pinned = (): boolean => false;
   /** Filters out the tests that cannot pass yet because of later gaps. */
   due = (tests: readonly TestRuns[]): readonly TestRuns[] => tests;
   /** Emitted when the student asks to see the selected test's result. */
   readonly revealed = new Emitter();
   #files: Files;
+  #selected: TestRuns | undefined;
   /** For each service's folder: the tests of the Raft, followed by the tests of that service. */
   #testsByService: ReadonlyMap<string, readonly TestRuns[]>;
   /** The chosen part, or null if none was chosen. */
@@ -97,12 +98,12 @@ export class Runs {
     this.#files = files;
     this.#builds = builds;
     builds.replacing.on(() => this.stop());
-    let { service } = files;
+    let { service, folder } = files;
     files.changed.on(() => {
-      if (files.service === service) return;
-      ({ service } = files);
-      this.stop();
-      if (this.selected && !this.all.includes(this.selected)) this.selected = undefined;
+      if (files.service === service && files.folder === folder) return;
+      const switched = files.service !== service;
+      ({ service, folder } = files);
+      if (switched) this.stop();
       this.changed.emit();
     });
   }
@@ -115,10 +116,18 @@ export class Runs {
   get parts(): readonly string[] {
     return [...new Set(this.all.map(({ test }) => test.part))];
   }
-  /** The part that is shown, or "" for all parts. */
+  /** The part that is shown, which is one of the open file's folder, or "" for all parts. */
   get part(): string {
-    const { parts } = this;
+    const parts = this.all.filter((runs) => this.#isInView(runs)).map(({ test }) => test.part);
     return this.#part === "" || parts.includes(this.#part ?? "") ? this.#part! : parts[0]!;
+  }
+  /** The test whose result is shown, or undefined. */
+  get selected(): TestRuns | undefined {
+    return this.all.find((runs) => runs === this.#selected && (this.#isInView(runs) || this.pinned()));
+  }
+
+  #isInView(runs: TestRuns): boolean {
+    return this.#part === "" ? this.all.includes(runs) : runs.folder === this.#files.folder;
   }
 
   /** The tests of the chosen part. */
@@ -195,7 +204,7 @@ export class Runs {
       const runs = [...unrestored].find(({ test }) => test.id === kept.shown.test);
       if (runs && unrestored.delete(runs)) runs.restore(kept);
     }
-    this.selected = selected === undefined ? this.chosen.find(({ state }) => state === "failed") : this.find(selected);
+    this.#selected = selected === undefined ? this.chosen.find(({ state }) => state === "failed") : this.find(selected);
     this.changed.emit();
   }
 
@@ -206,8 +215,9 @@ export class Runs {
     this.select(undefined);
   }
 
-  /** Selects a part, or all parts for "". The choice survives a reload. */
+  /** Selects a part, or all parts for "", and shows the code that it tests. The choice survives a reload. */
   choose(part: string): void {
+    this.#files.enter(this.all.find(({ test }) => test.part === part)?.folder ?? this.#files.folder);
     if (part === this.part) return;
     this.#part = part;
     remember(partKey, part);
@@ -216,7 +226,7 @@ export class Runs {
 
   /** Shows the result of a test, or of no test. */
   select(runs: TestRuns | undefined): void {
-    this.selected = runs;
+    this.#selected = runs;
     if (runs && !this.chosen.includes(runs)) this.choose(runs.test.part);
     else this.changed.emit();
   }
@@ -344,7 +354,7 @@ export class Runs {
     const all: Promise<Outcome | undefined>[] = [];
     for (let i = 0; i < times; i++) for (const runs of tests) all.push(this.#enqueue(program, runs, first + i, count));
     const outcomes = (await Promise.all(all)).filter((outcome) => outcome !== undefined);
-    if (!tests.every((runs) => this.all.includes(runs))) return outcomes; // the student has switched to another service
+    if (!tests.every((runs) => this.#isInView(runs))) return outcomes; // the student has gone to another folder
     const failed = tests.find((runs) => runs.failed && !runs.onlyFindings) ?? tests.find((runs) => runs.failed);
     if (failed) this.select(failed);
     else if (!this.selected || !tests.includes(this.selected)) this.select(tests[0]);

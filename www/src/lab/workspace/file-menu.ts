@@ -29,7 +29,11 @@ export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement 
       ({ title, files }) =>
         [title, () => workspace.replace(files, `before ${title}`, "You have started over.")] as const,
     );
-    const services = Object.entries(lab.services).map(([folder, { title }]) => {
+    // A service with gaps is added by its tab.
+    const listed = Object.entries(lab.services).filter(
+      ([folder, { gaps }]) => !gaps.length || files.present.includes(folder),
+    );
+    const services = listed.map(([folder, { title }]) => {
       const verb = files.present.includes(folder) ? "Reset" : "Add";
       return [`${verb} part ${partOf(lab.services, folder)}: ${title}`, () => workspace.startService(folder)] as const;
     });

@@ -1,6 +1,7 @@
 // The workspace stores the student's work in the browser, and keeps its earlier versions.
 
 import { button, download, h, set } from "../../ui/dom";
+import { rememberedInTab, rememberInTab } from "../../client/web-storage";
 import { copy } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
@@ -25,6 +26,9 @@ const saveAfter = 500;
 const retryAfter = 5000;
 /** A notice that only confirms an action disappears after this many milliseconds. */
 const noticeDuration = 8000;
+/** The sessionStorage key that is set until the student dismisses the notice about a link. */
+const linkNoticeKey = "tabraft/link-notice";
+const previousWork = "Your previous work is under File, Earlier versions.";
 export const fileName = "myraft.txtar";
 
 /** The status that `tabraft lab serve` reports for its folder. */
@@ -64,6 +68,13 @@ export class Workspace {
   #introduced = new Set<string>();
   #noticeText = h("span");
   readonly notice = h("p", { class: "notice-line", role: "status", hidden: true }, this.#noticeText);
+  /** A link replaces the work without asking, so neither another notice nor a reload removes this one. */
+  readonly linkNotice = h(
+    "p",
+    { class: "notice-line from-link", role: "status", hidden: !rememberedInTab()[linkNoticeKey] },
+    `This code came from a link. ${previousWork} `,
+    button("Dismiss", () => this.#showLinkNotice(false)),
+  );
 
   constructor(
     readonly model: Model,
@@ -148,8 +159,8 @@ export class Workspace {
     if (!this.#saveTimer && !this.folder) this.#saveTimer = window.setTimeout(() => void this.#persist(), saveAfter);
   }
 
-  /** Replaces all files. The student's previous work, if any, is kept as an earlier version. */
-  async replace(files: readonly SourceFile[], why: string, words: string): Promise<void> {
+  /** Replaces all files. Resolves to true if there was previous work, which is kept as an earlier version. */
+  async replace(files: readonly SourceFile[], why: string, words: string): Promise<boolean> {
     if (files.length === 0) throw new Error("it contains no files");
     let text: string, written: boolean;
     do {
@@ -160,6 +171,19 @@ export class Workspace {
     this.model.runs.clear();
     this.model.gaps.begin();
     this.#sayReplaced(words, written);
+    this.#showLinkNotice(false);
+    return written;
+  }
+
+  async openLink(files: readonly SourceFile[]): Promise<void> {
+    if (!(await this.replace(files, "before a link was opened", "This code came from a link."))) return;
+    this.say("");
+    this.#showLinkNotice(true);
+  }
+
+  #showLinkNotice(shown: boolean): void {
+    this.linkNotice.hidden = !shown;
+    rememberInTab(linkNoticeKey, shown ? "shown" : "");
   }
 
   /** Resumes a service, or goes to one of its gaps. A service that the student does not have yet is added beside the
@@ -262,7 +286,7 @@ export class Workspace {
 
   #sayReplaced(words: string, written: boolean): void {
     this.#replaced = { at: Date.now(), words };
-    this.say(written ? `${words} Your previous work is under File, Earlier versions.` : words, true);
+    this.say(written ? `${words} ${previousWork}` : words, true);
   }
 
   /** Shows a notice. If `passing` is true, the notice disappears after a few seconds. */
@@ -324,10 +348,7 @@ export class Workspace {
       { replaced } = stored;
     if (replaced && replaced.at > (this.#replaced?.at ?? 0)) {
       this.#show({ ...stored, files: merged });
-      this.say(
-        `Another tab has replaced your files. It reported: “${replaced.words}” ` +
-          "Your previous work is under File, Earlier versions.",
-      );
+      this.say(`Another tab has replaced your files. It reported: “${replaced.words}” ${previousWork}`);
     } else {
       files.update(merged);
       if (runs.idle && !debug.active && files.text === writeArchive(stored.files))
