@@ -46,7 +46,7 @@ func stopFirstLeader(t *testing.T, tb interactiveTab) {
 	tb.press("++")
 	waitText(t, tb, "stage-scene [data-caption]", "with votes from", stageTimeout)
 	stageHas(t, tb, "a pause at the election", `!stage.playing && s.servers.some((x) => x.up && x.role === "leader")`)
-	tb.click("stage-scene [data-caption] button")
+	tb.eval(`stage.play()`, nil)
 	stageHas(t, tb, "another leader", `s.servers.some((x) => !x.up) && `+stageLeads)
 	waitTrue(t, tb, "two goals to tick", spreadTimeout, `document.querySelectorAll(".goals [data-done]").length === 2`)
 }
@@ -77,7 +77,7 @@ func TestLearnPage(t *testing.T) {
 	stopFirstLeader(t, tb)
 	waitText(t, tb, ".why", "Not quite", spreadTimeout)
 	waitInSight(t, tb,
-		"cluster-ring .name, cluster-ring .standing, .said, stage-controls button, .why, .goals [data-next]")
+		"cluster-ring .name, cluster-ring .standing, .said, .tasks .primary, .why, .goals [data-next]")
 	tb.view(windowWidth, windowHeight, "light")
 
 	t.Run("back and on again is the same", func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestLearnPage(t *testing.T) {
 		waitText(t, tb, ".quorums", "/5 ✓", spreadTimeout)
 		tb.labPress(".tasks", "Continue")
 		waitText(t, tb, "stage-scene [data-caption]", "five voters", stageTimeout)
-		tb.click("stage-scene [data-caption] button")
+		tb.click("stage-controls .play")
 		for _, label := range []string{"old", "joint", "new"} {
 			waitText(t, tb, "stage-scene cluster-logs", label, spreadTimeout)
 		}
@@ -209,12 +209,13 @@ func TestLearnPage(t *testing.T) {
 }
 
 // Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At
-// each step it shows one picture and one primary button, which leads to its end.
+// each step it shows one picture and one primary button, which is in a phone's window and leads to its end.
 func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
 	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
+	tb.view(390, 664, "light")
 	var ids []int
 	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
 	for i, id := range ids {
@@ -234,8 +235,9 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 		}
 		waitTrue(t, tb, title+" to end", stageTimeout, `(() => {
 			const shown = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
-			const buttons = shown("main .primary, .end:not([data-again]) .next");
+			const buttons = shown("main .primary, .narration button, .end:not([data-again]) .next");
 			if (buttons.length !== 1 || shown("cluster-ring, cluster-logs, .trace").length !== 1) return "not one";
+			if (buttons[0].getBoundingClientRect().bottom > innerHeight) return "below the window";
 			if (buttons[0].matches(".next")) return true;
 			buttons[0].click();
 			return buttons[0].textContent;

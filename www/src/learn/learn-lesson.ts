@@ -156,7 +156,7 @@ export class LearnLesson extends HTMLElement {
     if (reached > this.#reached) {
       // On a small screen the next goal may be out of view. Wait for the step's animation, during which the logs above
       // the goals can grow.
-      const ahead = all ? this.#nextLinks : this.#primary;
+      const ahead = all ? this.#nextLinks : this.#goals[next]!;
       setTimeout(() => ahead.scrollIntoView({ block: "nearest" }), stepTime + 50);
     }
     this.#reached = reached;

@@ -29,6 +29,7 @@ function savedSessionLink(lesson: number): string | undefined {
 function runLessons({ stage, player, opened, hash, help }: Page): void {
   const panel = document.querySelector<LearnLesson>("learn-lesson")!;
   let progress = lessonProgress(),
+    shown = opened,
     number = 0,
     reached = 0;
   const sent = location.hash !== "" && location.hash !== hash; // the teacher has sent the class to another lesson
@@ -64,6 +65,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   const ahead = () => loadAhead(Object.values(progress).filter(({ done }) => done).length);
   const goalsReached = () => stage.goals().filter(({ done }) => done).length;
   const show = (now: Opened) => {
+    shown = now;
     number = now.lesson?.number ?? 0;
     reached = goalsReached();
     const nth = stage.numbers.indexOf(number) + 1;
@@ -110,6 +112,11 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   player.watch(({ moment }) => panel.violated(moment.broken !== null));
   stage.listen(() => {
     panel.markBugs(stage.flaws);
+    if (!stage.opened) return; // until the next lesson is shown, no goal counts
+    if (stage.opened !== shown) {
+      history.replaceState(null, "", stage.opened.hash.replace(/^#?/, "#")); // a script may have opened it
+      show(stage.opened);
+    }
     if (number === 0) return;
     offer();
     const all = panel.goals(stage.goals(), stage.stuck),
@@ -122,15 +129,12 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
   const keep = async (lesson: number) => {
     if (stage.goals().some(({ again, done }) => again && done)) return; // this session lacks the earlier goals
     const scenario = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
-    if (lesson === number) note({ story: scenario });
+    noteLesson(lesson, { story: scenario });
   };
   show(opened);
   void storeForOffline().then(ahead);
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));
-  const follow = () => {
-    number = 0; // until the next lesson is shown, no goal counts
-    void player.open(location.hash, savedSessionLink).then(show);
-  };
-  addEventListener("hashchange", follow);
-  if (sent) follow();
+  const follow = (url: string) => void player.open(new URL(url).hash, savedSessionLink);
+  addEventListener("hashchange", ({ newURL }) => follow(newURL));
+  if (sent) follow(location.href);
 }

@@ -43,8 +43,6 @@ export class Player {
   #shown: Playhead = { at: -1, place: -1 };
   #playing = false;
   #animation: { from: number; to: number; began: number } | undefined;
-  /** The virtual time at which the scenario was opened. */
-  begin = 0;
   #frame = 0;
   /** The last error, until it is shown. */
   trouble = "";
@@ -75,13 +73,11 @@ export class Player {
   async open(hash: string, kept?: (lesson: number) => string | undefined): Promise<Opened> {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
     const left = saved?.hash === hash ? saved : undefined;
-    const opened = await this.stage.open(hash).catch((error: Error) => {
+    const session = (lesson: number) => left?.link ?? (linkFields(hash).has("s") ? undefined : kept?.(lesson));
+    const opened = await this.stage.open(hash, session).catch((error: Error) => {
       this.trouble = error.message;
       return this.stage.open("");
     });
-    this.begin = opened.lesson ? this.stage.lessonBegin : this.stage.now().at;
-    const earlier = left?.link ?? (!linkFields(hash).has("s") && opened.lesson && kept?.(opened.lesson.number));
-    if (earlier) await this.stage.resume(earlier);
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
     void this.saveWhileHidden();
     return opened;
@@ -106,7 +102,7 @@ export class Player {
   /** Starts over from the time at which the scenario was opened. The current history is kept as a branch. */
   async back(): Promise<void> {
     this.stage.pause();
-    this.stage.seek(this.begin);
+    this.stage.seek(this.stage.begin);
     await this.run("play 0s");
     this.stage.play();
   }

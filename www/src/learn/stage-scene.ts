@@ -36,8 +36,6 @@ export class StageScene extends HTMLElement {
   #opener: HTMLElement | undefined;
   /** True if playback must resume when the menu closes. */
   #resume = false;
-  /** True once the user has clicked a server or a message. */
-  #hasPicked = false;
   /** The number of events up to the playhead at the last redraw. */
   #lastPlace = 0;
   /** The last caption and its index in the timeline. The caption is shown until the next important event. */
@@ -63,7 +61,7 @@ export class StageScene extends HTMLElement {
     document.addEventListener("pointerdown", ({ target }) => {
       if (!(target as Element).closest("stage-scene .menu, cluster-ring, cluster-logs button")) this.#close();
     });
-    addEventListener("hashchange", () => this.#close(false)); // another lesson is opening
+    player.stage.listen(() => player.stage.opened ?? this.#close(false)); // another lesson is opening
     this.#ring.addEventListener("click", (event) => {
       if ((event.target as Element).closest("[role=button]") === null) this.#close();
     });
@@ -145,16 +143,14 @@ export class StageScene extends HTMLElement {
     if (kept && lines.length === 0 && !timeline.events.slice(kept.place, place).some(important))
       return say(this.#message, kept.text);
     const words = lines.join(". ") || lastSentence(timeline, place, important);
-    const invite = !this.#hasPicked && words.endsWith("leads") ? ` ${adaptToTouch("Click it.")}` : "";
-    if (stands) say(this.#message, words === "" ? stands : `${words}. ${stands}`);
-    else
-      say(this.#message, words === "" ? adaptToTouch("Click a server, or a message in flight.") : `${words}.${invite}`);
+    // A lesson's primary button names the next action.
+    const invitation = stage.lessonNumber > 0 ? "" : adaptToTouch("Click a server, or a message in flight.");
+    say(this.#message, words === "" ? stands || invitation : `${words}. ${stands}`.trim());
   }
 
   /** Opens the menu of a server or a message. The simulator pauses until the menu is closed. */
   pick(what: Pick, picture = this.firstElementChild): void {
     if (!this.#scene) return;
-    this.#hasPicked = true;
     const same = JSON.stringify(what) === JSON.stringify(this.#picked);
     this.#close();
     if (same) return;

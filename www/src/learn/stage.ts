@@ -95,6 +95,8 @@ export interface Opened {
   lesson: Lesson | null;
   title: string;
   text: string[];
+  /** The URL fragment that opens it. */
+  hash: string;
 }
 
 /** `from` is the index of the first new event. */
@@ -212,9 +214,12 @@ export class Stage {
   stuck = "";
   /** Describes the decisive moment at which the lesson has paused. Empty at all other times. */
   caption = "";
-  /** The lesson's step at the end of the timeline, and the virtual time at which the lesson begins. */
+  /** The lesson's step at the end of the timeline. */
   lessonStep: LessonStep | undefined;
-  lessonBegin = 0;
+  /** What is open, whether the page or a script has opened it. Undefined while something else is being opened. */
+  opened: Opened | undefined;
+  /** The virtual time at which the lesson begins, or at which the scenario was opened. */
+  begin = 0;
   /** Called whenever the playhead moves. */
   onmove = (): void => undefined;
 
@@ -338,8 +343,8 @@ export class Stage {
   /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "story=figure8" for a
    * file of raft/testdata, or a result of link(). "s=" is an empty scenario, and the default is lesson 1. "first=0"
    * or "first=1" says whether the servers are displayed from S0 or from S1; commands and state() always count from
-   * 1. */
-  open(hash: string): Promise<Opened> {
+   * 1. If `saved` returns a result of link() for the lesson's id, that session is resumed. */
+  open(hash: string, saved?: (lesson: number) => string | undefined): Promise<Opened> {
     const what = linkFields(hash);
     const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null,
       own = what.get("s"),
@@ -348,15 +353,26 @@ export class Stage {
     const first = /^[01]/.exec(what.get("first") ?? "")?.[0] ?? defaultFirst(lesson > 0);
     this.pause();
     return this.#enqueue(async () => {
-      this.#first = Number(first);
       // If decoding fails, retry without everything after the first space, because other text may have been pasted
       // after the link.
       const text = own && (await unpack(own).catch(() => unpack(linkFields(hash.split("%20")[0]!).get("s")!)));
-      if (named) await this.#call("story", 0, named);
-      else await this.#call("lesson", lesson, "");
-      if (text) await this.#call("open", 0, text);
-      this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
-      return this.#opened(named);
+      const before = { opened: this.opened, first: this.#first };
+      let { opened } = before;
+      [this.opened, this.#first] = [undefined, Number(first)];
+      try {
+        await this.#call(named ? "story" : "lesson", lesson, named ?? "");
+        opened = this.#describe(named, hash);
+        if (text) await this.#call("open", 0, text);
+        this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
+        if (!this.#lesson) this.begin = this.#at;
+        const session = saved?.(lesson);
+        if (session) await this.#resume(linkFields(session));
+        return (opened = this.#describe(named, hash));
+      } finally {
+        if (opened === before.opened) this.#first = before.first; // there is no such lesson or scenario
+        this.opened = opened;
+        this.#changed(0);
+      }
     });
   }
 
@@ -372,22 +388,19 @@ export class Stage {
     return this.numbers[typed - 1] ?? typed;
   }
 
-  /** Resumes a saved session of the current lesson from a result of link(). */
-  resume(link: string): Promise<void> {
-    const fields = linkFields(link);
-    return this.#enqueue(async () => {
-      await this.#call("open", 0, await unpack(fields.get("s") ?? ""));
-      this.seek(Number.parseFloat(fields.get("at") ?? "Infinity"));
-    });
+  async #resume(session: Map<string, string>): Promise<void> {
+    await this.#call("open", 0, await unpack(session.get("s") ?? ""));
+    this.seek(Number.parseFloat(session.get("at") ?? "Infinity"));
   }
 
   /** Returns the URL fragment for this scenario at this moment. */
   async link(): Promise<string> {
-    const parts = [`s=${await pack(this.#text)}`];
-    if (this.#lesson) parts.unshift(`lesson=${this.#lesson.number}`);
+    // Everything is read before the await, during which another lesson may open.
+    const lesson = this.#lesson ? `lesson=${this.#lesson.number}&` : "",
+      parts: string[] = [];
     if (this.#first !== defaultFirst(this.#lesson !== undefined)) parts.push(`first=${this.#first}`);
     if (this.#at < this.timeline.end) parts.push(`at=${Math.ceil(this.#at * 1000) / 1000}`);
-    return `#${parts.join("&")}`;
+    return [`#${lesson}s=${await pack(this.#text)}`, ...parts].join("&");
   }
 
   async lesson(number: number): Promise<Lesson> {
@@ -447,11 +460,11 @@ export class Stage {
     return () => this.#listeners.delete(listener);
   }
 
-  #opened(named: string | null): Opened {
+  #describe(named: string | null, hash: string): Opened {
     const lesson = this.#lesson ?? null;
-    if (lesson) return { lesson, title: lesson.title, text: lesson.text };
+    if (lesson) return { lesson, hash, title: lesson.title, text: lesson.text };
     const note = this.timeline.events.find((event) => event.kind === "note" && event.by === "test");
-    return { lesson, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
+    return { lesson, hash, title: named ?? "A scenario", text: named && note?.kind === "note" ? [note.text] : [] };
   }
 
   /** Returns the number of events before `at`, which must be the time of the last event before the playhead. */
@@ -511,7 +524,7 @@ export class Stage {
     this.numbers = reply.numbers ?? this.numbers;
     this.lessonStep = reply.step;
     if (reply.lesson) {
-      this.lessonBegin = reply.end;
+      this.begin = reply.end;
       this.#lesson = { ...reply.lesson, goals: reply.lesson.goals.map((goal) => ({ ...goal, done: false })) };
     }
     if (reply.done.length === 0) this.#lesson = undefined;

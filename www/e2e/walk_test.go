@@ -1,0 +1,172 @@
+package e2e
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"tabraft/raft/testkit/must"
+	"tabraft/raft/testkit/tier"
+)
+
+// A walk uses a page's controls and scripting calls in a random order. Its fields are JavaScript that can use
+// walkHelpers.
+type walk struct {
+	// ready is true once the page has loaded.
+	ready string
+	// actions are statements.
+	actions []string
+	// check runs after each action. It returns true, or else what is inconsistent.
+	check string
+	// shown is what a reload must not change.
+	shown string
+}
+
+// walkHelpers needs the random number n.
+const walkHelpers = `
+	const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
+	const text = (selector) => all(selector).map((e) => e.textContent).join(" | ");
+	const pick = (list) => list[n % list.length];
+	const press = (selector, label = "") => pick(all(selector).filter((e) => e.textContent.startsWith(label)))?.click();
+	const pause = () => new Promise((resume) => setTimeout(resume, 10));
+	const follow = (hash) => location.hash === hash || new Promise((done) => {
+		addEventListener("hashchange", done, { once: true });
+		location.hash = hash;
+	});`
+
+// run takes every action once in each round, and reloads the page after it.
+func (w walk) run(t *testing.T, tb *tab, rounds int) {
+	random := rand.New(rand.NewPCG(tier.Seed(t), 0))
+	script := func(n int, body string) string {
+		return fmt.Sprintf("(async (n) => {%s\n%s})(%d)", walkHelpers, body, n)
+	}
+	waitTrue(t, tb, "the page", stageTimeout, w.ready)
+	for range rounds {
+		for _, i := range random.Perm(len(w.actions)) {
+			n := random.IntN(1e6)
+			t.Logf("n = %d: %.80q", n, w.actions[i])
+			tb.eval(script(n, w.actions[i]+"; await pause()"), nil)
+			waitTrue(t, tb, "a consistent page", spreadTimeout, script(0, w.check))
+		}
+		shown, before := script(0, "return JSON.stringify("+w.shown+")"), ""
+		tb.eval(shown, &before)
+		tb.reload()
+		waitTrue(t, tb, "the page", stageTimeout, w.ready)
+		waitFor(t, "the same page after a reload", spreadTimeout, func() error {
+			var after string
+			if err := tb.tryEval(shown, &after); err != nil || after != before {
+				return fmt.Errorf("it was\n%.1500s\nand is\n%.1500s (%v)", before, after, err)
+			}
+			return nil
+		})
+	}
+	for _, m := range tb.messages() {
+		if m.IsException() {
+			t.Error(m.Text)
+		}
+	}
+}
+
+// labWalk keeps the lines that it has written in sessionStorage, to check that none is lost.
+var labWalk = walk{
+	ready: `window.lab !== undefined`,
+	actions: []string{
+		`press(".chapters button")`,
+		`press(".chapters button", "Raft")`,
+		`press(".chapters button", "Database")`,
+		`press(".gaps button")`,
+		`press(".files button")`,
+		`pick(document.querySelectorAll(".files button")).click()`, // as a search or F12 does, into any folder
+		`press(".parts .segments button")`,
+		`press(".test-names button")`,
+		`press(".statements button")`,
+		`await follow(pick(["#gap=2", "#gap=8", "#gap=12", "#part=E", "#part=F"]))`,
+		`const file = pick(lab.files()), line = "// written " + n + "\n";
+		lab.write(file.name, file.text + line);
+		sessionStorage.written = (sessionStorage.written ?? "") + line`,
+		`const tab = text(".chapters [aria-current]").split(" ")[0];
+		press(".file-menu > button");
+		press("[role=menuitem]", "Delete");
+		if (!text(".chapters [aria-current]").startsWith(tab)) throw new Error("deleting has left " + tab);
+		press(".notice-line button", "Undo")`,
+	},
+	check: `
+		document.querySelector("dialog[open]")?.close();
+		const file = text(".files [aria-selected=true]");
+		const [tab, part, task, test] = {
+			kvraft: [/^Database/, /E$/, /^Gap 1[0-5]:/, /4[A-C]$|^$/],
+			shardkv1: [/^Shards/, /F$/, /^Gap (1[6-9]|2\d):/, /5[A-D]$|^$/],
+		}[file.split("/")[0]] ?? [/^Raft/, /[A-D]$/, /^(Gap \d|Part [A-D]):/, /2[A-D]$|^$/];
+		const wrong = [
+			[tab, text(".chapters [aria-current]")], [part, text(".start .run")],
+			[task, text(".path strong, .part-steps h2")], [test, all("lab-test")[0]?.id ?? ""],
+		].find(([wanted, shown]) => !wanted.test(shown));
+		if (wrong) return file + " is open beside “" + wrong[1] + "”";
+		if (!text(".gaps [aria-current]") !== !text(".path strong")) return "the gap is not in the list";
+		return (sessionStorage.written ?? "").split("\n").find((line) => !lab.save().includes(line)) ?? true`,
+	shown: `[text(".files [aria-selected=true], .path strong, .start .run, .part-steps h2, lab-test h2, .from-link"),
+		text(".test-names button"), lab.save()]`,
+}
+
+// The lab's task, tests and selected tab follow from the open file, both with gaps and from the skeleton.
+func TestWalkThroughTheLab(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
+	must.Succeed(t, tb.evalWithin(labRunTimeout, `lab.run("ReElection2A", 1).then(() => 0)`, nil))
+	tb.eval(`void (navigator.clipboard.writeText = async (link) => (sessionStorage.link = link))`, nil)
+	tb.fileMenu("Copy a link")
+	labWalk.run(t, tb, 1)
+
+	tb.fileMenu("the course's empty skeleton")
+	tb.waitFiles("raft.go util.go persister.go")
+	tb.eval(`delete sessionStorage.written`, nil)
+	labWalk.run(t, tb, 2)
+
+	// The notice about a link outlasts other notices and a reload.
+	tb.eval(`delete sessionStorage.written, location.assign(sessionStorage.link)`, nil)
+	tb.waitGaps("1 When to vote")
+	labWalk.run(t, tb, 1)
+	tb.labPress(".from-link:not([hidden])", "Dismiss")
+	waitTrue(t, tb, "the notice to go", spreadTimeout, `document.querySelector(".from-link").hidden`)
+	tb.waitVersion("before a link was opened")
+}
+
+// A lesson's title, goals and picture follow from the open lesson, and a session is saved under its own lesson.
+func TestWalkThroughTheLessons(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	walk{
+		ready: `document.querySelector(".which") !== null`,
+		actions: []string{
+			`await stage.lesson(pick(stage.numbers))`,
+			`await stage.open(pick(["#s=", "story=figure8", "#13", "lesson=999", "s=damaged"])).catch(() => {})`,
+			`await stage.open(await stage.link())`,
+			`await follow(pick(document.querySelectorAll(".lessons a")).hash)`,
+			`location.hash = "#1"; await follow("#" + pick([2, 3, 4]))`,
+			`await stage.lesson(1);
+			await stage.run("play 300ms\ncrash leader");
+			const saved = () => JSON.parse(localStorage["tabraft.learn"] ?? "{}")[1];
+			while (!saved()?.story && !saved()?.done) await pause();
+			await stage.lesson(pick([1, 2]));
+			await pause();
+			if (!saved().story && !saved().done) throw new Error("the session of lesson 1 is lost")`,
+			`await stage.run(pick(["play 200ms", "crash leader", "propose leader x=1", "new 1 2 3"])).catch(() => {})`,
+			`await stage.step(pick([-5, 3])).catch(() => {})`,
+			`press(".tasks .primary")`,
+			`press(".tasks .actions button")`,
+			`press(".choices button")`,
+			`press(".tools .details")`,
+		},
+		check: `
+			await stage.step(0); // waits for the calls before it
+			const nth = stage.numbers.indexOf(stage.lessonNumber), which = text(".which");
+			if (nth < 0 ? which.startsWith("Lesson") : !which.endsWith(stage.lessons[nth])) return which;
+			const goal = text(".goals [data-next]");
+			if (goal !== (stage.goals().find(({ done }) => !done)?.text ?? "")) return "the goal is " + goal;
+			if (all("stage-scene > cluster-" + stage.picture).length !== 1) return "another picture";
+			return Object.entries(JSON.parse(localStorage["tabraft.learn"] ?? "{}"))
+				.find(([id, { story }]) => story && !story.startsWith("#lesson=" + id + "&")) ?? true`,
+		shown: `[document.title, text(".which, .say h1, .tasks legend, .choices [aria-pressed=true]")]`,
+	}.run(t, startBrowser(t, browserOptions{}).open(startServer(t).url+"learn/"), 4)
+}
