@@ -94,8 +94,8 @@ func TestLayout(t *testing.T) {
 	tb.click("tabraft-anew dialog button.danger")
 	r.waitLeader(identityTimeout, 1, tb)
 	r.waitAcked(tb)
-	waitText(t, tb, "tabraft-anew .note", "can be restored", spreadTimeout)
-	look("forced new cluster")
+	waitTrue(t, tb, "no notice, because nothing was set aside", spreadTimeout, `new Promise(requestAnimationFrame)
+		.then(() => tabraft.state().kept.length > 0 && document.querySelector("tabraft-anew .note").hidden)`)
 	back := r.openTab()
 	r.waitLeader(identityTimeout, 2, tb, back)
 	r.waitAcked(back)
@@ -104,6 +104,11 @@ func TestLayout(t *testing.T) {
 			t.Errorf("%s is a member of the new cluster", s.ID)
 		}
 	}
+	tb.front()
+	tb.eval(`document.querySelector("tabraft-anew").askRestore()`, nil)
+	tb.click("tabraft-anew dialog button.danger")
+	waitText(t, tb, "tabraft-anew .note:not([hidden])", "An archive was restored", identityTimeout)
+	look("restored archive")
 }
 
 // wantRingOnPhone fails the test if the texts above the ring push a server off a small phone's first screen.
@@ -149,6 +154,7 @@ func TestPagesAreReadable(t *testing.T) {
 		{"docs/learn/lessons/", "main iframe"},
 		{"docs/reference/javascript/", "main table"},
 		{"embed/", "stage-scene .server"},
+		{"class/", "main[data-empty] .qr"},
 		{"join/", "main form"},
 	} {
 		tb := b.open(s.url + page.address)

@@ -15,11 +15,6 @@ export interface Course {
 export class ClassBoard extends HTMLElement {
   #room!: Classroom;
   #headline = h("h2", { role: "status" });
-  #empty = h(
-    "p",
-    { class: "empty" },
-    "Open the projector, so that students can scan the code. Their progress appears here as they join.",
-  );
   #rows = new Map<string, HTMLTableRowElement>();
   #body = h("tbody");
   #table = h(
@@ -37,14 +32,13 @@ export class ClassBoard extends HTMLElement {
 
   begin(room: Classroom): void {
     this.#room = room;
-    this.append(this.#headline, this.#empty, this.#table, this.#removed, this.#dialog);
+    this.append(this.#headline, this.#table, this.#removed, this.#dialog);
   }
 
   draw(people: readonly Student[], course: Course): void {
     const now = Date.now();
     say(this.#headline, headline(people, now));
     this.#table.hidden = people.length === 0;
-    this.#empty.hidden = people.length > 0;
     this.#rows = new Map(people.map(({ id }) => [id, this.#rows.get(id) ?? h("tr")]));
     for (const person of people) this.#drawRow(this.#rows.get(person.id)!, person, now, course);
     const elements = [...this.#rows.values()];

@@ -19,11 +19,13 @@ export class Invitation {
   readonly element = h(
     "section",
     { class: "panel join", "aria-label": "How students join" },
+    h("h2", {}, "Scan to join this class"),
     this.#code,
     this.#instructions,
     this.#unreachable,
     this.#addresses,
     button("Copy link", () => void this.#copy(), { class: "quiet" }),
+    h("p", { class: "summary" }, "The board and the activities appear when the first student joins."),
   );
 
   /** `changed` is called when the link changes. `report` shows the outcome of a click. */

@@ -10,7 +10,7 @@
 //   activities.ts   lessons, polls and quizzes for the whole class; cluster.ts forms a cluster of all phones
 //   teacher.ts, projector.ts, join.ts   the pages
 
-import { button, h, say } from "../ui/dom";
+import { button, h, say, set } from "../ui/dom";
 import { PageHeader } from "../room/elements/page-header";
 import { openStage } from "../learn/stage";
 import { classPage } from "../room/left-room";
@@ -72,7 +72,7 @@ document.body.append(
   notice,
   h(
     "main",
-    {},
+    { "data-empty": isEmpty() },
     h("div", { class: "side" }, invitation.element, panel.element),
     h("div", { class: "people" }, panel.answers, results.element, board),
   ),
@@ -110,11 +110,16 @@ function drawSoon(): void {
   }, redrawDelay);
 }
 
+function isEmpty(): boolean {
+  return room.people.length + room.removed.length === 0;
+}
+
 function draw(): void {
   const { lessons, lab } = activities;
   const numbers = lessons.map(({ number }) => number),
     tests = lab.tests.map(({ id }) => id);
   board.draw(room.people, { lessons: numbers, gaps: lab.gaps.length, tests });
+  set(document.querySelector("main")!, "data-empty", isEmpty());
   panel.draw();
   results.draw();
   showNotice(

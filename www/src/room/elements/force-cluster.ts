@@ -10,6 +10,8 @@ import { downloadVersion, readVersion } from "./conflict-dialog";
 
 /** The localStorage key for the id of the newest archived server whose notice was dismissed. */
 const key = "tabraft.kept";
+/** The localStorage key for the id of the server that was archived when this browser last restored another one. */
+const displacedKey = "tabraft.displaced";
 
 /** Reasons for archiving that need no notice, because the cluster still has all of the server's data. */
 const reasonsWithoutNotice = new Set(["removed", "copied", "restored", "replaced"]);
@@ -25,7 +27,7 @@ const reasons: Readonly<Record<string, string>> = {
   replaced: "This browser joined another cluster of the room",
   discarded: "Another version of this room was chosen",
   snapshot: "An unknown server may have replaced the data stored here",
-  founded: "A new cluster was forced from this browser",
+  founded: "An archive was restored from this browser",
   copied: "A copy of a server that runs elsewhere was archived",
   restored: "A rolled-back server was archived",
 };
@@ -80,9 +82,11 @@ export class ForceCluster extends HTMLElement {
   }
 
   #draw(state: State): void {
+    // A forced cluster inherits its server's whole log, so nothing is set aside unless an archive was restored.
+    const kept = state.kept.filter(({ id, why }) => why !== "founded" || id === remembered(displacedKey));
     const newest = problemsNeedingArchive.has(state.problem)
-      ? state.kept[0]
-      : state.kept.find(({ why }) => !reasonsWithoutNotice.has(why));
+      ? kept[0]
+      : kept.find(({ why }) => !reasonsWithoutNotice.has(why));
     set(
       this.#note,
       "hidden",
@@ -148,6 +152,7 @@ export class ForceCluster extends HTMLElement {
 
   async #force(): Promise<void> {
     try {
+      if (this.#from !== undefined) remember(displacedKey, live.state!.id);
       await live.api!.found(...(this.#from === undefined ? [] : [this.#from]));
       this.#dialog.close();
     } catch (error) {
