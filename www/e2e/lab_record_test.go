@@ -19,6 +19,25 @@ func askWhy(tb *tab, name string) {
 	tb.eval(editorRoot+`.querySelector('.current [title^="Why is `+name+` "]').click()`, nil)
 }
 
+// wantCalmDebugger checks that a laptop's window shows few controls, enough code, five aligned logs and a variable.
+func wantCalmDebugger(t *testing.T, tb *tab) {
+	t.Helper()
+	waitText(t, tb, ".log-runs", "S4", labBuildTimeout)
+	waitTrue(t, tb, "a calm debugger", spreadTimeout, `(() => {
+		const box = (e) => e.getBoundingClientRect();
+		const seen = (selector, root = document, frame = box(document.body)) => [...root.querySelectorAll(selector)]
+			.filter((e) => e.checkVisibility() && box(e).left >= 0 && box(e).top >= frame.top && box(e).bottom <= frame.bottom);
+		const editor = `+editorRoot+`, logs = seen(".log-runs tbody tr");
+		const n = {
+			controls: new Set(seen("button, a, summary, input").map((e) => e.closest("table") ?? e)).size,
+			lines: seen(".cm-line", editor, box(editor.host)).length,
+			logs: logs.filter((row) => box(row.lastChild).left === box(logs[0].lastChild).left).length,
+			variables: seen(".values tbody tr").length,
+		};
+		return n.controls <= 20 && n.lines >= 26 && n.logs === 5 && n.variables > 0 || JSON.stringify(n);
+	})()`)
+}
+
 // followClearedVote debugs a Raft whose heartbeat handler prints votedFor and then clears it. The Raft's messages do
 // not reveal this bug.
 func followClearedVote(t *testing.T, tb *tab) {
@@ -26,7 +45,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 	// This seed randomizes the order of goroutines, so the smallest disturbance would change the replay.
 	tb.eval(`void lab.run("ReElection2A", 2000001)`, nil)
 	waitText(t, tb, ".chain", "follower.go:89 in acceptLeader changed votedFor from", labBuildTimeout)
-	waitText(t, tb, panel+" > .actions", "Go to acceptLeader, line 89", spreadTimeout)
+	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	waitTrue(t, tb, "the replay to be the same run", spreadTimeout, `lab.failures().every(({ replay }) => !replay)`)
 
 	tb.labPress(".chain", "follower.go:89 in acceptLeader")
@@ -41,7 +60,11 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitCurrentLine(t, tb, "CandidateId:")
 	tb.press("b")
 	tb.press("b")
-	tb.press("n")
+	// The keys that the buttons show work in the editor, and none of them is a character.
+	waitTrue(t, tb, "no advertised key to be a character", spreadTimeout,
+		`[...document.querySelectorAll("main kbd")].every(({ textContent }) => textContent.length > 1)`)
+	tb.eval(editorRoot+`.querySelector(".cm-content").focus()`, nil)
+	tb.shortcut(0, "F10", "F10", 121)
 	waitCurrentLine(t, tb, "rf.votedFor = nobody")
 	tb.eval(editorRoot+`.querySelector(".cm-lineNumbers .cm-activeLineGutter")
 		.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`, nil)
@@ -55,9 +78,9 @@ func followClearedVote(t *testing.T, tb *tab) {
 		.querySelector("[data-acting] button").click()`, nil)
 	waitCurrentLine(t, tb, "rf.currentTerm = term")
 
-	// The end of a log leads to its last change.
-	tb.labPress(panel+" .log-runs", "end")
-	waitText(t, tb, ".current-line h2", "Make, line", spreadTimeout)
+	// The name of a log leads to its last change.
+	tb.labPress(panel+" .log-runs", "S0")
+	waitText(t, tb, ".current-line h2", "S0 in Make", spreadTimeout)
 	tb.press(kb.Escape)
 }
 
@@ -66,6 +89,10 @@ func seeDeadlock(t *testing.T, tb *tab) {
 	const panel = "#test-BasicAgree2B"
 	tb.eval(`void lab.run("BasicAgree2B", 1)`, nil)
 	waitText(t, tb, panel+" .rest", "Deadlock Start holds the lock and calls GetState at raft.go:111", labBuildTimeout)
+	tb.labPress(panel+" .rest", "raft.go:111")
+	waitTrue(t, tb, "the line that the diagnosis names", spreadTimeout,
+		editorRoot+`.querySelector(".cm-activeLine").textContent.includes("leads := rf.GetState()")`)
+	tb.click(".chain summary")
 	waitText(t, tb, ".chain", "waits for the lock that it already holds", spreadTimeout)
 	waitText(t, tb, ".chain", "in ticker has 1 goroutine waiting for the lock", spreadTimeout)
 	wantReadable(t, tb, "lab, deadlock")

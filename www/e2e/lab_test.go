@@ -68,9 +68,10 @@ func TestLabPage(t *testing.T) {
 		waitText(t, tb, panel+" .state", "passed, with a finding", labRunTimeout)
 		waitTrue(t, tb, "only the new code's result to count", spreadTimeout,
 			`document.querySelector(".summary").textContent.startsWith("1 of 1 test passed")`)
-		waitText(t, tb, panel+" .course", "Passes", labRunTimeout)
 		waitText(t, tb, panel+" .course", "Lab check", labRunTimeout)
 		wantReadable(t, tb, "lab, two results")
+		tb.labPress(panel, "← All tests")
+		waitText(t, tb, panel+" .course", "Passes", labRunTimeout)
 	})
 	t.Run("the debugger", func(t *testing.T) {
 		s.patch("election.go", " || rf.currentTerm != args.Term || !reply.VoteGranted", " || !reply.VoteGranted")
@@ -156,8 +157,9 @@ func TestLabPage(t *testing.T) {
 func debugFailure(t *testing.T, tb *tab) {
 	defer tb.close()
 	const (
-		panel = "#test-Figure8Unreliable2C"
-		fault = panel + " .text[data-tag=fault]"
+		panel    = "#test-Figure8Unreliable2C"
+		fault    = panel + " .text[data-tag=fault]"
+		allSteps = `document.querySelector("` + panel + ` .popover input").click()`
 		// inView is true if the headline and the fault are visible and not covered.
 		inView = `["` + panel + ` h3", "` + fault + `"].every((selector) => {
 			const element = document.querySelector(selector), { left, top, bottom } = element.getBoundingClientRect();
@@ -166,14 +168,17 @@ func debugFailure(t *testing.T, tb *tab) {
 	)
 	tb.view(1366, 768, "light")
 	waitText(t, tb, fault, "becomes leader", labBuildTimeout)
+	tb.eval(`document.querySelector(".notice-line").hidden = true`, nil) // only a served folder has this notice
+	wantCalmDebugger(t, tb)
+	tb.press("f") // the recording has selected the step of the line to start at
 	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
 	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
-	tb.click(panel + " .toolbar input") // shows all steps
+	tb.eval(allSteps, nil)
 	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
 	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
-	tb.click(panel + " .toolbar input")
+	tb.eval(allSteps, nil)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,
 		`/^(Still fails|Now passes) /.test(document.querySelector("`+panel+` h3").textContent)`)

@@ -68,7 +68,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	tb.waitInEditor(".cm-line", "// GAP 1: When to vote.…") // the instructions of a solved gap are folded
 	tb.pressCtrlEnter()
 	if r := tb.waitLabTest("ReElection2A"); r.State != "failed" ||
-		!contains(r.Report, "votedFor is for the current term") {
+		!contains(r.Report, "[vote-refused]") {
 		t.Errorf("the test of the next gap %s: %s", r.State, r.Report)
 	}
 	// The result names the broken rule, and links to the gap that is still open.

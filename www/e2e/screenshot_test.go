@@ -45,13 +45,12 @@ func TestScreenshot(t *testing.T) {
 		tb := open(t, "lab/", "lab.files().length > 0")
 		tb.eval(`lab.build().then(() => true)`, nil)
 		tb.savePictures("lab", "")
-		tb.writeFiles("", textbookWith(t, "election.go", "rf.votedFor = args.CandidateId", "_ = args"))
+		tb.writeFiles("", textbookWith(t, "election.go", "lastIndex >= rf.lastIndex()", "lastIndex > rf.lastIndex()"))
 		must.Succeed(t, tb.evalWithin(labBuildTimeout, `(async () => {
 			await lab.build()
 			for (let seed = 1; seed < 50 && (await lab.failures()).length === 0; seed++) await lab.run("ReElection2A", seed)
 		})()`, nil))
-		waitText(t, tb, ".chain", "RequestVote", labBuildTimeout)
-		time.Sleep(10 * time.Second) // the page searches for a shorter failing run
+		waitText(t, tb, ".chain", "Start here", labBuildTimeout)
 		tb.savePictures("failure", "lab")
 	})
 	t.Run("class", func(t *testing.T) {

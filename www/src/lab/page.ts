@@ -62,7 +62,7 @@ export function drawPage(
       "section",
       { class: "write", "aria-label": "Your Raft" },
       gapPath(model, (folder) => void workspace.openService(folder)),
-      chainPane(model.debug.stepper),
+      chainPane(model),
       editor,
       linePane(model.debug.stepper),
       compilerLine(model, editor),

@@ -62,8 +62,8 @@ export class StageHistory extends HTMLElement {
 
   /** Selects the last step up to a time, and unfolds the steps around it if necessary. */
   #follow(track: Track, at: number): void {
-    const { stage, begin } = this.#player;
-    const isSetup = (step: Step) => stage.lessonNumber > 0 && step.at < setupTime && step.at <= begin;
+    const { stage } = this.#player;
+    const isSetup = (step: Step) => stage.lessonNumber > 0 && step.at < setupTime && step.at <= stage.begin;
     const index = Math.max(0, track.steps.filter((step) => step.at <= at).length - 1),
       latest = track.steps[index];
     const step = latest && !isSetup(latest) ? latest : undefined;

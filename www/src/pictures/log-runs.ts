@@ -1,32 +1,41 @@
-// Draws recorded logs as runs of entries with the same term, so that a log of any length fits into one row.
+// Draws recorded logs with one row each. A column is a range of indexes within which no log changes its term, so that
+// logs of any length fit, and line up.
 
 import { button, h } from "../ui/dom";
 import type { Write } from "./recording";
 import { momentOf, tintOf, type Timeline } from "./timeline";
 
-/** The number of runs whose terms are shown. */
-const maxRuns = 3;
+/** The number of columns that are not merged. */
+const maxColumns = 5;
 
-/** Consecutive entries. There is no term if they have several. */
-interface Run {
+type Log = Pick<Write, "runs" | "first">;
+
+interface Range {
   from: number;
   to: number;
-  term?: number;
 }
 
-/** Returns the runs around an index, or else the last ones. All runs before them are merged, and so are those after. */
-export function runsAround(runs: readonly [number, number][], first: number, index = Infinity): Run[] {
-  let next = first;
-  const all = runs.map(([term, length]) => ({ term, from: next, to: (next += length) - 1 }));
-  const start = Math.max(0, Math.min(all.filter(({ to }) => to < index).length - 1, all.length - maxRuns));
-  const merge = (some: Run[]) => (some.length > 1 ? [{ from: some[0]!.from, to: some.at(-1)!.to }] : some);
-  return [...merge(all.slice(0, start)), ...all.slice(start, start + maxRuns), ...merge(all.slice(start + maxRuns))];
+/** Returns a log's runs of entries with the same term. */
+function runsOf({ runs = [], first = 0 }: Log): (Range & { term: number })[] {
+  return runs.map(([term, length]) => ({ term, from: first, to: (first += length) - 1 }));
+}
+
+/** Returns the columns around an index, or else the last ones. All before them are merged, and so are those after. */
+export function columnsAround(logs: readonly Log[], index = Infinity): Range[] {
+  const edges = [...new Set(logs.flatMap(runsOf).flatMap(({ from, to }) => [from, to + 1]))].sort((a, b) => a - b);
+  const all = edges.slice(1).map((end, i) => ({ from: edges[i]!, to: end - 1 }));
+  const start = Math.max(0, Math.min(all.filter(({ to }) => to < index).length - 2, all.length - maxColumns));
+  const merge = (some: Range[]) => (some.length > 1 ? [{ from: some[0]!.from, to: some.at(-1)!.to }] : some);
+  return [
+    ...merge(all.slice(0, start)),
+    ...all.slice(start, start + maxColumns),
+    ...merge(all.slice(start + maxColumns)),
+  ];
 }
 
 /** Returns the write since which a log has had its present term at an index. `history` has the oldest write first. */
 function writeOf(history: readonly Write[], index: number): Write {
-  const termIn = ({ runs = [], first = 0 }: Write) =>
-    runsAround(runs, first, index).find(({ from, to }) => from <= index && index <= to)?.term;
+  const termIn = (log: Log) => runsOf(log).find(({ from, to }) => from <= index && index <= to)?.term;
   let i = history.length - 1;
   while (i > 0 && termIn(history[i - 1]!) === termIn(history[i]!)) i--;
   return history[i]!;
@@ -42,44 +51,47 @@ interface Options {
   onSelect(write: Write, index?: number): void;
 }
 
-/** Returns a table of the servers' roles and logs after the first `place` events of a timeline. */
+/** Returns a table of the servers' logs after the first `place` events of a timeline. */
 export function logTable(timeline: Timeline, place: number, { logs, index, server, onSelect }: Options): HTMLElement {
   const isNumbered = [...logs.values()].every((history) => history.at(-1)?.first !== undefined);
-  const rows = momentOf(timeline, place).servers.flatMap(({ up, cut, role }, i) => {
+  const historyOf = (name: string) =>
+    (logs.get(name) ?? []).map((write) => (isNumbered ? write : { ...write, first: 0 }));
+  const matters = isNumbered ? index : undefined;
+  const columns = columnsAround(
+    timeline.servers.flatMap(({ name }) => historyOf(name).slice(-1)),
+    matters,
+  );
+  const rows = momentOf(timeline, place).servers.flatMap(({ up, cut }, i) => {
     const { name } = timeline.servers[i]!;
-    const history = (logs.get(name) ?? []).map((write) => (isNumbered ? write : { ...write, first: 0 }));
+    const history = historyOf(name);
     const last = history.at(-1);
     if (!last) return [];
-    const cell = ({ from, to, term }: Run) => {
-      const matters = isNumbered && index !== undefined && from <= index && index <= to;
-      const [entry, range] = [matters ? index : to, from === to ? `${from}` : `${from}–${to}`];
-      return button(
-        `${range} ${term === undefined ? "…" : `T${term}`}`,
-        () => onSelect(writeOf(history, entry), entry),
-        {
-          "data-tint": term !== undefined && tintOf(term),
-          "data-matters": matters,
-          title: `Go to the line that added entry ${entry}`,
-        },
-      );
+    const cell = ({ from, to }: Range) => {
+      const run = runsOf(last)
+        .filter((run) => run.from <= to && from <= run.to)
+        .at(-1);
+      if (!run) return "";
+      const fills = run.from <= from && to <= run.to;
+      const entry = matters && from <= matters && matters <= to ? matters : Math.min(to, run.to);
+      return button(fills ? `T${run.term}` : "…", () => onSelect(writeOf(history, entry), entry), {
+        "data-tint": fills && tintOf(run.term),
+        title: `Go to the line that added entry ${entry}`,
+      });
     };
-    const runs = runsAround(last.runs ?? [], last.first ?? 0, index).filter(({ to }) => to > 0 || !isNumbered);
-    const end = button(runs.length > 0 ? "end" : "empty", () => onSelect(last), { title: "Go to the last change" });
+    const label = button(name, () => onSelect(last), { title: "Go to the last change of this log" });
     return h(
       "tr",
       { "aria-current": i === server && "true" },
-      h(
-        "th",
-        { scope: "row" },
-        name,
-        " ",
-        h("small", {}, up ? role : "crashed"),
-        up && cut ? h("div", {}, h("small", {}, "disconnected")) : "",
-      ),
-      h("td", { class: "log" }, ...runs.map(cell), end),
+      h("th", { scope: "row" }, label, h("small", {}, !up ? "crashed" : cut ? "disconnected" : "")),
+      ...columns.map((column) => h("td", {}, cell(column))),
     );
   });
-  const marked = index ? `; this step concerns index ${index}` : "";
-  const caption = isNumbered ? `Logs${marked || " by index"}` : "Logs by position in your slice";
-  return h("table", { class: "log-runs", translate: "no" }, h("caption", {}, caption), h("tbody", {}, ...rows));
+  const ranges = columns.map(({ from, to }) => (from === to ? `${from}` : `${from}–${to}`));
+  const head = [isNumbered ? "log index" : "position in log", ...ranges].map((text) => h("th", { scope: "col" }, text));
+  return h(
+    "table",
+    { class: "log-runs", translate: "no" },
+    h("thead", {}, h("tr", {}, ...head)),
+    h("tbody", {}, ...rows),
+  );
 }

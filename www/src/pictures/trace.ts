@@ -37,8 +37,11 @@ export class Trace {
   #lanes: Lane[] = [];
   #cursor = -1;
 
-  /** onSelect is called with each step that becomes selected, and with its track. */
-  constructor(readonly onSelect: (step: Step, track: Track) => void = () => {}) {
+  /** onSelect is called with each step that becomes selected, and with its track. `caption` heads untitled tracks. */
+  constructor(
+    readonly onSelect: (step: Step, track: Track) => void = () => {},
+    readonly caption = "",
+  ) {
     onKey(this.#list, (event) => this.#onKey(event));
     new ResizeObserver(() => this.#drawGraph()).observe(this.#list);
     new ResizeObserver(() => this.#scrollTo(this.#list.children[this.#cursor])).observe(this.element);
@@ -63,7 +66,7 @@ export class Trace {
   }
 
   /** Moves the selection by a number of rows. */
-  move(by: number): void {
+  #move(by: number): void {
     this.#moveTo(Math.max(0, Math.min(this.#rows.length - 1, this.#cursor + by)));
   }
 
@@ -80,9 +83,9 @@ export class Trace {
     set(this.element, "data-tracks", this.#tracks.length);
     this.#head.replaceChildren(
       h("span", { class: "at" }, "time"),
-      ...this.#tracks.flatMap(({ timeline, title = "" }) => [
+      ...this.#tracks.flatMap(({ timeline, title }) => [
         h("span", { class: "lanes" }, ...this.#lanes.map((lane) => h("b", {}, laneName(timeline, lane)))),
-        h("span", { class: "title" }, title),
+        h("span", { class: title ? "title" : "note" }, title ?? this.caption),
       ]),
     );
     this.#list.replaceChildren(...this.#rows.map((row, i) => this.#renderRow(row, i)));
@@ -182,7 +185,7 @@ export class Trace {
       Home: -Infinity,
     };
     const by = distances[event.key];
-    if (by) this.move(by);
+    if (by) this.#move(by);
     else if (!["Enter", " ", "ArrowRight"].includes(event.key)) return;
     else if (this.#rows[this.#cursor]?.folded) this.#unfold(this.#cursor);
     event.preventDefault();

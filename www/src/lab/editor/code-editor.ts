@@ -308,8 +308,10 @@ export class CodeEditor extends HTMLElement implements Commands {
     const tabOf = (name: string) => {
       const folder = partOf(name) ? `${partOf(name)}/` : "";
       const choose = () => {
+        // The debugger shows only the open file's tab, which unfolds the others.
+        const unfolds = name === this.#open && !!this.closest("[data-debug]") && !this.#tabs.matches(".unfolded");
         this.#files.choose(name);
-        this.#view.focus();
+        if (!this.#tabs.classList.toggle("unfolded", unfolds)) this.#view.focus();
       };
       const tab = button(name.slice(folder.length), choose, { role: "tab", class: "quiet" });
       tab.prepend(h("span", { class: "folder" }, folder));

@@ -32,7 +32,7 @@ const listed: readonly [keys: string, action: string][] = [
   ["F2", "Rename a name in all files"],
   ["Ctrl-G", "Go to a line"],
   ["F8", "Go to the next error"],
-  ["F10, Shift-F10", "In the debugger, step to the next or the previous line"],
+  ["F10, Shift-F10, F11", "In the debugger, step forward, back, or into a call"],
   ["Ctrl-.", "Correct the error in this line"],
   ["Ctrl-F", "Find and replace in this file"],
   ["Ctrl-Shift-F", "Search in all files"],

@@ -124,7 +124,8 @@ export class Gaps {
     this.#visited = {};
     this.#answers = new Map();
     const next = this.next();
-    if (next) this.go(next.number);
+    // A Raft without gaps stays open if the student has only looked at a service.
+    if (next && (next.changed || this.current())) this.go(next.number);
     else this.changed.emit();
   }
 

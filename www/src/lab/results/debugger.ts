@@ -1,9 +1,10 @@
 // The debugger's view of one run: the trace with its toolbar, and the inspector's sections about the selected step.
 // test-panel.ts puts them on the page.
 
-import { button, h, say, set } from "../../ui/dom";
+import { button, h, say } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
 import { logTable } from "../../pictures/log-runs";
+import type { Line } from "../../pictures/recording";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
 import { describeMessage, messageFields } from "../../pictures/step-text";
@@ -18,7 +19,7 @@ import { keyButton, withArrowKeys } from "./controls";
 import { analyze, appliedIndex, compare, type Analysis } from "./evidence";
 import { VariablesPane } from "./variables-pane";
 import type { Position, Stepper } from "./stepper";
-import { histories, type LastWrite } from "./writes";
+import { histories, type Histories, type LastWrite } from "./writes";
 
 /** The number of log indexes that fit into the inspector. */
 const logColumns = 6;
@@ -28,44 +29,33 @@ const allStepsLimit = 1000;
 const sameMoment = 0.02;
 
 export class Debugger {
-  #trace = new Trace((step) => this.#inspect(step));
-  #toFault = keyButton("Go to fault", "F", () => this.goToFault());
+  #trace = new Trace((step) => this.#inspect(step), "as seen in messages");
+  #toFault = button("Go to fault", () => this.goToFault());
   #allSteps = h("input", { type: "checkbox" });
   #allStepsLabel = h("label", {}, this.#allSteps, " All steps");
-  #original = button("", () => this.#switchRun(false));
-  #shorter = button("", () => this.#switchRun(true));
-  #runSwitch = h("div", { class: "runs", role: "group", "aria-label": "Run to show" }, this.#original, this.#shorter);
+  #otherRun = button("", () => this.#switchRun());
+  /** The items for the panel's menu. */
+  readonly menuItems = [this.#toFault, this.#allStepsLabel, this.#otherRun];
   #closeWhatIf = keyButton("Back to the original run", "Esc", () => this.investigation.closeWhatIf());
-  #longer = keyButton("Even later", "W", () => this.askWhatIf(false));
+  #longer = button("Even later", () => this.askWhatIf(false));
   #never = button("Never", () => this.askWhatIf(true), { title: "What if it had never come?" });
   readonly timeline = h(
     "section",
     { class: "timeline", "aria-label": "Trace" },
-    h(
-      "div",
-      { class: "toolbar" },
-      button("↑", () => this.#trace.move(-1), { "aria-label": "Previous step", title: "Previous step" }),
-      button("↓", () => this.#trace.move(1), { "aria-label": "Next step", title: "Next step" }),
-      this.#toFault,
-      this.#closeWhatIf,
-      this.#longer,
-      this.#never,
-      this.#allStepsLabel,
-      this.#runSwitch,
-    ),
+    h("div", { class: "toolbar" }, this.#closeWhatIf, this.#longer, this.#never),
     this.#trace.element,
     legend(),
   );
 
-  #messageTitle = h("h4");
+  #messageTitle = h("summary");
   #messageText = h("p");
   #messageFields = h("code");
-  #askLate = keyButton("What if it had come later?", "W", () => this.askWhatIf(false));
+  #askLate = button("What if it had come later?", () => this.askWhatIf(false));
   #askLost = button("Or never?", () => this.askWhatIf(true), { "aria-label": "What if it had never come?" });
   #whatIfNote = h("p", { class: "note", role: "status" });
   #whatIf = h("div", { class: "actions" }, this.#askLate, this.#askLost);
   #messageSection = h(
-    "section",
+    "details",
     { class: "message" },
     this.#messageTitle,
     this.#messageText,
@@ -89,7 +79,8 @@ export class Debugger {
       this.#replayNote,
       this.#shards.element,
       this.#shardsNote,
-      h("div", { class: "recorded" }, this.#state, this.#variables.element),
+      this.#state,
+      this.#variables.element,
     ),
     this.#messageSection,
   );
@@ -139,13 +130,9 @@ export class Debugger {
     this.#never.hidden = !late;
     this.#longer.hidden = !late || !delays.some((delay) => delay > late);
     this.#allStepsLabel.hidden = !hasProblem(outcome) || other !== undefined;
-    this.#runSwitch.hidden = !shorter || other !== undefined;
-    if (shorter) {
-      say(this.#original, `Fault at ${duration(test.shown!)}`);
-      say(this.#shorter, `Other run: fault at ${duration(shorter.outcome)}`);
-      set(this.#original, "aria-pressed", String(!showsShorter));
-      set(this.#shorter, "aria-pressed", String(showsShorter));
-    }
+    this.#otherRun.hidden = !shorter || other !== undefined;
+    if (shorter)
+      say(this.#otherRun, showsShorter ? "Original run" : `Other run: fault at ${duration(shorter.outcome)}`);
     this.#whatIf.hidden = !offersWhatIf;
     this.#askLate.disabled = this.#askLost.disabled = test.filesChanged;
     const running = whatIf && !whatIf.outcome ? "Running the test again with that change…" : "";
@@ -182,11 +169,11 @@ export class Debugger {
     this.#syncing = this.#stepper.chain.length > 0;
     this.goToFault();
     this.#syncing = false;
-    if (!other && !this.#stepper.position) this.goToStart();
+    if (!other && !this.#stepper.position) this.#goToStart();
   }
 
   /** Shows the line to look at first, and reports whether the recording has one. */
-  goToStart(): boolean {
+  #goToStart(): boolean {
     const { recording, chain } = this.#stepper;
     if (chain.length > 0) this.#stepper.go(recording!.start, recording!.code);
     return chain.length > 0;
@@ -210,8 +197,8 @@ export class Debugger {
     } else if (this.#message && !this.#askLate.disabled) void this.investigation.ask(this.#message.message, lost);
   }
 
-  #switchRun(shorter: boolean): void {
-    this.investigation.showShorter(shorter);
+  #switchRun(): void {
+    this.investigation.showShorter(!this.investigation.showsShorter);
     this.focus();
   }
 
@@ -230,22 +217,43 @@ export class Debugger {
     }
     const request = message?.reply ? message.sentIn.received : message;
     const index = appliedIndex(timeline.events, step) ?? request?.index;
-    const { kind } = this.#drawn[0]!;
-    say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}`);
+    if (!this.#syncing && this.#stepper.recording) {
+      this.#syncing = true;
+      this.#enter(step);
+      this.#syncing = false;
+    }
+    const { line, code } = this.#stepper.position ?? {};
+    const now = step.ran.some((ran) => ran.step === line?.step) ? line : undefined;
+    const after = now ? `, after line ${code!.line}` : "";
+    say(this.#stateTitle, `${timeline.recording ? "Your variables" : "Servers"} at ${seconds(step.at)}${after}`);
     this.#shards.draw(timeline.shards, step.at);
     this.#shardsNote.hidden = this.#shards.element.hidden;
-    this.#variables.draw(timeline, step, kind === undefined);
-    this.#state.replaceChildren(this.#logs(timeline, step, index));
-    if (this.#syncing || !this.#stepper.recording) return;
-    this.#syncing = true;
-    this.#enter(step);
-    this.#syncing = false;
+    // A service's test shows the Raft's state only beside the Raft's code.
+    const withRaft = !this.investigation.test.service || this.model.files.folder === "";
+    const written = histories(timeline, step.end, step.at, now?.id);
+    this.#variables.draw(timeline, step, written, this.#linesConcerned(withRaft), withRaft);
+    this.#state.replaceChildren(withRaft || !timeline.recording ? this.#logs(timeline, step, written, index) : "");
+  }
+
+  /** Returns the lines whose variables matter now, the most important first. */
+  #linesConcerned(withRaft: boolean): Line[] {
+    const stepper = this.#stepper;
+    const now = stepper.position?.line;
+    const chain = stepper.chain.flatMap(({ line }) => stepper.line(line) ?? []);
+    if (!now) return chain;
+    const rest = withRaft ? stepper.linesOf(now.step) : []; // a service's step can apply many unrelated operations
+    return [now, ...chain.filter(({ step }) => step === now.step), ...stepper.callOf(now), ...rest, ...chain];
   }
 
   /** Draws the recorded logs or, if there are none, the state that the messages imply. */
-  #logs(timeline: Timeline, { at, end, lane: server }: Step, index: number | undefined): HTMLElement | string {
+  #logs(
+    timeline: Timeline,
+    { end, lane: server }: Step,
+    written: Histories,
+    index: number | undefined,
+  ): HTMLElement | string {
     const logs = new Map(
-      [...histories(timeline, end, at)].flatMap(([i, history]) => {
+      [...written].flatMap(([i, history]) => {
         const { role, server } = timeline.recording!.variables![i]!;
         return role === "log" ? [[server, history.map(({ write }) => write)] as const] : [];
       }),
@@ -257,16 +265,16 @@ export class Debugger {
     return withArrowKeys(logTable(timeline, end, { logs, index, server, onSelect }));
   }
 
-  /** Moves the stepper to a step's line in the chain, to its first write, or else to its first line. */
+  /** Moves the stepper to a step's line in the chain, to its last write, or else to its first line. */
   #enter(step: Step): void {
     const stepper = this.#stepper;
     const ran = codeOf(step, this.#timeline!);
     const lines = ran.flatMap(({ step }) => stepper.linesOf(step)).map(({ id }) => id);
-    const writes = ran.flatMap(({ writes = [] }) => writes);
+    const writes = ran.flatMap(({ writes = [] }) => writes).reverse();
     const notable = [stepper.recording!.start, ...[...stepper.chain, ...writes].map(({ line }) => line), lines[0]];
     const id = notable.find((id) => lines.includes(id!));
     if (id) stepper.go(id);
-    else if (step !== this.#analysis!.fault || !this.goToStart())
+    else if (step !== this.#analysis!.fault || !this.#goToStart())
       stepper.tell("The recording has no lines for this step.", true);
   }
 
@@ -280,7 +288,7 @@ export class Debugger {
     const step = stepAt(this.#analysis!.steps, place >= 0 ? place : placeAt(this.#timeline, line.at) - 1);
     if (!step || (place < 0 && line.at > end)) return this.#stepper.tell("This line ran outside the trace's time.");
     this.#syncing = true;
-    if (step !== this.#selected) this.#trace.select(step);
+    this.#trace.select(step);
     this.#syncing = false;
   }
 

@@ -1,5 +1,5 @@
-// The CodeMirror extension that shows a recording in the editor: it marks the lines that ran in the current step, and
-// shows their values at the ends of the lines.
+// The CodeMirror extension that shows a recording in the editor: it marks the lines that ran in the current call, and
+// shows their values at the ends of the lines. Those of the current line get a row below it, where all are in view.
 
 import * as cm from "../../../vendor/codemirror.mjs";
 import { h } from "../../ui/dom";
@@ -10,9 +10,13 @@ import type { Stepper } from "./stepper";
 
 const theme = cm.EditorView.theme({
   ".cm-line.ran": { boxShadow: "inset 3px 0 var(--accent)" },
-  ".cm-line.current": { background: "var(--warning-ground)" },
+  ".cm-line.current": { background: "var(--warning-ground)", display: "flow-root" },
   "&:has(.ran) .cm-lineNumbers": { cursor: "pointer" },
-  ".inline-values": { marginLeft: "1ch" },
+  // The values take no space in their line, so they cannot wrap it.
+  ".inline-values": { position: "absolute", marginLeft: "1ch", whiteSpace: "pre" },
+  ".current .inline-values": { position: "static", float: "left", width: "100%", margin: "0", whiteSpace: "normal" },
+  ".current .inline-values > span": { display: "block", maxWidth: "calc(100cqi - 5rem)" },
+  ".current .inline-values > :has(button)::before": { content: '"Ask why:"', font: "12px system-ui, sans-serif" },
   ".value": {
     display: "inline-block",
     margin: "0 0 0 0.5ch",
@@ -23,7 +27,8 @@ const theme = cm.EditorView.theme({
     color: "var(--soft)",
     font: "italic 12px/1.3 var(--mono)",
   },
-  "button.value": { borderColor: "var(--strong-line)", cursor: "pointer" },
+  "button.value": { cursor: "pointer" },
+  ".current button.value": { borderColor: "var(--strong-line)", color: "var(--ink)" },
   "button.value:hover": { textDecoration: "underline" },
   ".value:not([data-kind=read])": { fontWeight: "700" },
 });
@@ -39,19 +44,17 @@ class InlineValues extends cm.WidgetType {
   toDOM(): HTMLElement {
     const values = valueElements(this.stepper, this.values);
     for (const value of values) value.tabIndex = -1;
-    const element = h("span", { class: "inline-values", "aria-hidden": "true" }, ...values);
+    const element = h("span", { class: "inline-values", "aria-hidden": "true" }, h("span", {}, ...values));
     // The editor must not take the focus, or the debugger's keys would be typed into it.
     element.addEventListener("mousedown", (event) => event.preventDefault());
     return element;
   }
 }
 
-/** Returns each statement's last execution in a step up to the current line, or else its first execution after it. */
+/** Returns each statement's last execution in a call up to the current line, or else its first execution after it. */
 function nearest(stepper: Stepper, now: Line): Line[] {
   const bySite = new Map<number, Line>();
-  const isOtherCall = (line: Line) => stepper.site(line).func === stepper.site(now).func && line.caller !== now.caller;
-  for (const line of stepper.linesOf(now.step))
-    if (!isOtherCall(line) && (line.id <= now.id || !bySite.has(line.site))) bySite.set(line.site, line);
+  for (const line of stepper.callOf(now)) if (line.id <= now.id || !bySite.has(line.site)) bySite.set(line.site, line);
   return [...bySite.values()];
 }
 
@@ -79,10 +82,6 @@ export function editorMarks(stepper: Stepper, files: Pick<Files, "resolve">): (n
   let editor: cm.EditorView | undefined;
   // An edit can change the stepper, and CodeMirror does not allow an update within an update.
   stepper.changed.on(() => queueMicrotask(() => editor?.dispatch({ effects: redraw.of(null) })));
-  const key = (action: () => void) => () => {
-    action();
-    return stepper.recording !== undefined;
-  };
   return (name) => {
     const inFile = (file: string) => files.resolve(file) === name;
     const plugin = (view: cm.EditorView) => {
@@ -104,7 +103,6 @@ export function editorMarks(stepper: Stepper, files: Pick<Files, "resolve">): (n
       theme,
       cm.ViewPlugin.define(plugin, { decorations: ({ marks }) => marks }),
       cm.lineNumbers({ domEventHandlers: { mousedown } }),
-      cm.keymap.of([{ key: "F10", run: key(() => stepper.next()), shift: key(() => stepper.previous()) }]),
     ];
   };
 }

@@ -1,11 +1,12 @@
-// The debugger's panes around the editor. The one above lists the lines that led to the failure. The one below
-// describes the current line, and makes its values available to the keyboard and to screen readers.
+// The debugger's panes around the editor. The one above names the line to start at. The one below steps through
+// the lines, and makes the current line's values available to the keyboard and to screen readers.
 
 import { button, h, say } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { functionName, placeText, type Line, type Remark, type Value } from "../../pictures/recording";
 import { seconds } from "../../pictures/timeline";
-import { keyButton, withCode } from "./controls";
+import type { Model } from "../model";
+import { keyButton, withLinks } from "./controls";
 import type { Stepper } from "./stepper";
 
 /** Longer operands and values are shortened to this many characters. */
@@ -23,7 +24,8 @@ function labelOf({ recording }: Stepper, value: Value): string {
 
 /** Returns an element for each distinct value. It is a button if the value came from another line. */
 export function valueElements(stepper: Stepper, values: readonly Value[]): HTMLElement[] {
-  return [...new Map(values.map((value) => [labelOf(stepper, value), value]))].map(([label, value]) => {
+  const telling = values.filter(({ operand }) => !/^\w+\.me$/.test(stepper.recording!.operands![operand]!.text));
+  return [...new Map(telling.map((value) => [labelOf(stepper, value), value]))].map(([label, value]) => {
     const { text, kind = "read" } = stepper.recording!.operands![value.operand]!;
     const attributes = { class: "value", "data-kind": kind, translate: "no" };
     return value.from
@@ -32,49 +34,54 @@ export function valueElements(stepper: Stepper, values: readonly Value[]): HTMLE
   });
 }
 
-/** Returns the list of the lines that led to the failure, and of the goroutines that wait for a lock. */
-export function chainPane(stepper: Stepper): HTMLElement {
+/** Returns the line to start at. It unfolds into all lines behind the diagnosis, and the goroutines that wait. */
+export function chainPane(model: Model): HTMLElement {
+  const { stepper } = model.debug;
   const element = h("section", { class: "chain", "aria-label": "What led to the failure" });
-  const item = ({ at, server, text, code, line }: Remark) =>
+  const sentence = ({ text, code, line }: Pick<Remark, "text" | "code" | "line">, lead = "") => {
+    const link = code && button(placeText(code), () => stepper.go(line, code), { class: "place", translate: "no" });
+    return h("p", {}, lead && h("b", {}, lead), link ?? "", " ", ...withLinks(text, model));
+  };
+  const item = (remark: Remark) =>
     h(
       "li",
-      { "data-line": line ?? false },
-      h("span", { class: "note" }, server && `${seconds(at)}, ${server}`),
-      h(
-        "span",
-        {},
-        code ? button(placeText(code), () => stepper.go(line, code), { translate: "no" }) : "",
-        " ",
-        ...withCode(text),
-      ),
+      {},
+      h("span", { class: "note" }, remark.server && `${seconds(remark.at)}, ${remark.server}`),
+      sentence(remark),
     );
   const list = (title: string, remarks: readonly Remark[] = []) =>
     remarks.length > 0 ? [h("h2", {}, title), h("ol", {}, ...remarks.map(item))] : [];
   let drawn = stepper.recording;
   stepper.changed.on(() => {
-    const { waiters, locks } = stepper.recording ?? {};
-    if (drawn !== stepper.recording)
-      element.replaceChildren(
-        ...list(waiters ? "Who holds the lock" : "What led to the failure", stepper.chain),
-        ...list("Who waits", waiters),
-        ...list(waiters ? "Other locks" : "Locks", locks),
-      );
+    if (drawn === stepper.recording) return;
     drawn = stepper.recording;
-    for (const row of element.querySelectorAll("li"))
-      row.ariaCurrent = String(row.dataset["line"] === String(stepper.position?.line?.id));
+    const { chain = [], waiters, locks, code, start = 0 } = drawn ?? {};
+    const here = chain.filter((remark) => remark.code?.file === code?.file && remark.code?.line === code?.line);
+    const first = here.find(({ line }) => line === start) ?? here[0] ?? (code && { text: "", code, line: start });
+    const more = [...chain, ...(waiters ?? []), ...(locks ?? [])].filter((remark) => remark !== first).length;
+    const all = h(
+      "details",
+      {},
+      h("summary", {}, count(more, "more line")),
+      ...list(waiters ? "Who holds the lock" : "What led to the failure", chain),
+      ...list("Who waits", waiters),
+      ...list(waiters ? "Other locks" : "Locks", locks),
+    );
+    element.replaceChildren(first ? sentence(first, "Start here: ") : "", more > 0 ? all : "");
   });
   return element;
 }
 
 /** Returns the pane about the current line. */
 export function linePane(stepper: Stepper): HTMLElement {
-  const back = keyButton("Back", "B", () => stepper.back());
+  const back = button("Back", () => stepper.back());
   const steps = [
-    keyButton("Previous", "P", () => stepper.previous()),
-    keyButton("Next", "N", () => stepper.next()),
-    keyButton("Into", "I", () => stepper.next(true)),
+    keyButton("Previous", "⇧F10", () => stepper.previous()),
+    keyButton("Next", "F10", () => stepper.next()),
+    keyButton("Into", "F11", () => stepper.next(true)),
   ];
-  const title = h("h2", { tabindex: -1, "aria-live": "polite", translate: "no" });
+  const [place, number] = [h("span"), h("span", { class: "offscreen" })];
+  const title = h("h2", { tabindex: -1, "aria-live": "polite", translate: "no" }, place, number);
   const note = h("p", { class: "note", role: "status" });
   const details = h("div");
   const element = h(
@@ -87,13 +94,13 @@ export function linePane(stepper: Stepper): HTMLElement {
     const { line, code } = stepper.position ?? {};
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
     element.hidden = !stepper.recording;
-    back.disabled = !stepper.canGoBack;
+    back.hidden = !stepper.canGoBack;
     for (const step of steps) step.disabled = !line;
-    const when = line ? `${line.server} at ${seconds(line.at)}, ` : "";
-    say(title, code ? `${when}${functionName(code.func)}, line ${code.line}` : "No line");
+    say(place, code ? `${line?.server ? `${line.server} in ` : ""}${functionName(code.func)}` : "No line");
+    say(number, code ? `, line ${code.line}` : "");
     say(note, stepper.note || (code && !line ? "The recording does not have this line's values." : ""));
     details.replaceChildren(timesRow(stepper), ...(line ? rowsOf(stepper, line) : []));
-    if (focused && (!focused.isConnected || focused.matches(":disabled")))
+    if (focused && (!focused.isConnected || focused.matches(":disabled, [hidden]")))
       (details.querySelector("select") ?? title).focus();
   });
   return element;
@@ -102,13 +109,13 @@ export function linePane(stepper: Stepper): HTMLElement {
 function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
   const row = (label: string, ...items: (HTMLElement | string)[]) =>
     items.length > 0 ? h("p", {}, h("span", { class: "note" }, label), ...items) : "";
-  const link = (id: number | undefined, prefix = "") => {
+  const link = (id: number | undefined) => {
     const to = stepper.line(id);
     if (!to) return [];
     const server = to.server && to.server !== line.server ? ` on ${to.server}` : "";
     const site = stepper.site(to);
     const place = site.func === stepper.site(line).func ? `line ${site.line}` : placeText(site);
-    return [button(`${prefix}${place}${server}`, () => stepper.go(id), { translate: "no" })];
+    return [button(`${place}${server}`, () => stepper.go(id), { class: "place", translate: "no" })];
   };
   const { asked } = stepper.position!;
   const { file, line: number, count: runs } = stepper.site(line);
@@ -116,8 +123,15 @@ function rowsOf(stepper: Stepper, line: Line): (HTMLElement | string)[] {
   return [
     asked ? row("The origin of", h("code", {}, `${asked.name} = ${shorten(asked.value.text)}`)) : "",
     row("Later writes were skipped by", ...(asked?.value.skipped ?? []).flatMap((id) => link(id))),
-    row("Select a value to ask why", ...valueElements(stepper, line.values ?? [])),
-    row("This line", ...link(line.guard, "was allowed by "), ...link(line.caller, "was reached from "), times),
+    row("Allowed by", ...link(line.guard)),
+    row("Called from", ...link(line.caller)),
+    // A mouse has these in the editor. They appear here when they get the focus.
+    h(
+      "div",
+      { class: "offscreen" },
+      row("Ask why", ...valueElements(stepper, line.values ?? [])),
+      row("This line", times),
+    ),
   ];
 }
 

@@ -34,10 +34,16 @@ export class RunDetails {
 
 function findingList(findings: readonly Finding[]): HTMLElement | string {
   if (findings.length === 0) return "";
-  const title = "Other findings, which may or may not have led to this failure";
+  const title = "Other findings";
   const item = ({ at, text, sentence }: Finding) =>
     h("li", {}, at > 0 ? `${seconds(at / 1e6)}: ` : "", sentences(text), h("p", { class: "note" }, sentence));
-  return h("details", {}, h("summary", {}, `${title} (${findings.length})`), h("ul", {}, ...findings.map(item)));
+  return h(
+    "details",
+    {},
+    h("summary", {}, `${title} (${findings.length})`),
+    h("p", { class: "note" }, "They may or may not have led to this failure."),
+    h("ul", {}, ...findings.map(item)),
+  );
 }
 
 function foldedSection(name: string, title: string, content: HTMLElement): HTMLDetailsElement {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runsAround } from "../../pictures/log-runs";
+import { columnsAround } from "../../pictures/log-runs";
 import { Stepper } from "./stepper";
 
 /** Returns a stepper in a run in which line 11 of vote calls last, and line 12 uses the result. */
@@ -47,9 +47,16 @@ test("a value leads to its origin and back, and a missing origin is reported", (
   assert.match(s.note, /not in the recording/);
 });
 
-test("a log is cut to the runs around an index", () => {
-  const runs = [1, 2, 3, 4, 5, 6].map((term): [number, number] => [term, 10]);
-  const around = (index?: number) => runsAround(runs, 1, index).map(({ from, to }) => `${from}-${to}`);
-  assert.deepEqual(around(25), ["1-10", "11-20", "21-30", "31-40", "41-60"]);
-  assert.deepEqual(around(), ["1-30", "31-40", "41-50", "51-60"]);
+test("logs share their columns, which are merged far from an index", () => {
+  const runs = [1, 2, 3, 4, 5, 6, 7, 8].map((term): [number, number] => [term, 10]);
+  const logs = [
+    { runs, first: 1 },
+    { runs: runs.slice(0, 1), first: 36 },
+  ];
+  const around = (index?: number) =>
+    columnsAround(logs, index)
+      .map(({ from, to }) => `${from}-${to}`)
+      .join(" ");
+  assert.equal(around(25), "1-10 11-20 21-30 31-35 36-40 41-80");
+  assert.equal(around(), "1-40 41-45 46-50 51-60 61-70 71-80");
 });

@@ -48,6 +48,11 @@ export class Stepper {
     return this.#lines.filter((line) => line.step === step);
   }
 
+  /** Returns the lines that ran in the same call and step as a line. */
+  callOf(line: Line): Line[] {
+    return this.linesOf(line.step).filter((other) => this.#inSameCall(other, line));
+  }
+
   /** Goes to an execution, or to `code` if the recording does not have that execution. */
   go(id: number | undefined, code?: Code, asked?: Position["asked"]): void {
     const line = this.line(id);
@@ -55,6 +60,14 @@ export class Stepper {
     if (!code) return this.tell("That line is not in the recording, which keeps the lines nearest to the failure.");
     if (this.position && (!line || line !== this.position.line)) this.#history.push(this.position);
     this.#set({ line, code, asked });
+  }
+
+  /** Goes to a line's execution in the chain, or else to its last one. Reports whether the recording has any. */
+  goToLine(inFile: (file: string) => boolean, number: number): boolean {
+    const times = this.#lines.filter((line) => this.site(line).line === number && inFile(this.site(line).file));
+    const line = times.find(({ id }) => this.chain.some((remark) => remark.line === id)) ?? times.at(-1);
+    if (line) this.go(line.id);
+    return line !== undefined;
   }
 
   /** Goes to the line that produced a value. */

@@ -1,7 +1,7 @@
 // <lab-test> shows the result of one test. It is a summary, except in debug mode (debug-mode.ts), where it takes
 // the whole column and adds the trace and the inspector (debugger.ts).
 
-import { button, drawOnce, h, say, set } from "../../ui/dom";
+import { button, drawOnce, h, popover, say, set } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
 import { functionName } from "../../pictures/recording";
 import type { Gap } from "../gaps/gaps";
@@ -10,7 +10,7 @@ import type { Investigation } from "../run/investigation";
 import { hasProblem, isClean, type Outcome } from "../run/program";
 import type { TestRuns } from "../run/test-runs";
 import { writeVariant } from "../run/variant";
-import { keyButton, withCode } from "./controls";
+import { keyButton, withLinks } from "./controls";
 import { Debugger } from "./debugger";
 import { changedMessage } from "./evidence";
 import { RunDetails } from "./run-details";
@@ -32,15 +32,16 @@ export class TestPanel extends HTMLElement {
   #gap: Gap | undefined;
 
   #back = keyButton("← All tests", "Esc", () => this.#model.debug.close());
-  #name = h("h2");
+  #name = h("h2", { tabindex: -1 });
   #state = h("span", { class: "state" });
   #time = h("span", { class: "time" });
   #nextFailure = button("", () => this.#showNextFailure(), { class: "quiet" });
-  #rerun = button("", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
+  #rerunSeed = h("span");
+  #rerun = button("Run again", () => this.#runAgain(), { class: "again", title: "The same seed gives the same run" });
   #link = button("Copy link", () => this.#copyLink(), {
-    class: "link",
     title: "A link that opens your code at this run",
   });
+  #menu = popover("More", this.#link);
   #headline = h("h3", { tabindex: -1, "aria-live": "polite" });
   #reason = h("p");
   #rule = h("p", { class: "rule" });
@@ -57,7 +58,7 @@ export class TestPanel extends HTMLElement {
   #note = h("span", { class: "note", role: "status" });
   #actions = h("div", { class: "actions" }, this.#goToCode, this.#debug, this.#hint, this.#blame, this.#note);
   #hints = h("ol", { class: "hints", "aria-label": "Hints", "aria-live": "polite" });
-  #inspector = h("aside", { class: "inspector", "aria-label": "Inspector" }, this.#hints);
+  #inspector = h("aside", { class: "inspector", "aria-label": "Inspector" });
 
   init(model: Model, test: TestRuns): void {
     [this.#model, this.#test] = [model, test];
@@ -66,6 +67,7 @@ export class TestPanel extends HTMLElement {
     this.#seeds = new SeedField(test, (seed) => void model.runs.repeat(test, seed));
     const { id, name, part, title } = test.test;
     this.#name.title = title;
+    this.#rerun.append(this.#rerunSeed);
     this.id = `test-${id}`;
     this.setAttribute("role", "region");
     this.setAttribute("aria-label", `${name} ${part}`);
@@ -80,10 +82,10 @@ export class TestPanel extends HTMLElement {
         this.#state,
         this.#time,
         this.#nextFailure,
-        h("div", { class: "actions" }, run, this.#rerun, this.#link),
+        h("div", { class: "actions" }, run, this.#rerun, this.#menu),
       ),
       this.#seeds.element,
-      h("div", { class: "verdict" }, this.#headline, this.#explanation),
+      h("div", { class: "verdict" }, this.#headline, this.#explanation, this.#hints),
       this.#actions,
       this.#inspector,
     );
@@ -93,15 +95,16 @@ export class TestPanel extends HTMLElement {
 
   override focus(): void {
     if (this.#debugging && this.#test.shown?.story) this.#debugger!.focus();
-    else this.#headline.focus();
+    else (this.#headline.offsetParent ? this.#headline : this.#name).focus();
   }
 
   /** Handles a keyboard shortcut of debug mode, and reports whether the key is such a shortcut. */
-  shortcut(key: string): boolean {
+  shortcut(key: string, shift: boolean): boolean {
     if (key === "Escape" && this.#investigation.whatIf) this.#investigation.closeWhatIf();
     else if (key === "Escape") this.#model.debug.close();
-    else if (key === "n" || key === "i") this.#model.debug.stepper.next(key === "i");
-    else if (key === "p") this.#model.debug.stepper.previous();
+    else if (key === "p" || (key === "F10" && shift)) this.#model.debug.stepper.previous();
+    else if (key === "n" || key === "F10") this.#model.debug.stepper.next();
+    else if (key === "i" || key === "F11") this.#model.debug.stepper.next(true);
     else if (key === "b") this.#model.debug.stepper.back();
     else if (key === "w") this.#debugger?.askWhatIf(false);
     else if (key === "f") this.#debugger?.goToFault();
@@ -129,16 +132,17 @@ export class TestPanel extends HTMLElement {
     this.#gap = state === "failed" ? this.#model.gaps.blamed(this.#test) : undefined;
     const outcome = debugging ? this.#investigation.current?.outcome : shown;
     this.#drawHeader(debugging);
-    this.#drawActions(debugging);
     this.#inspector.hidden = !outcome;
     if (outcome) this.#details.draw(outcome);
     if (debugging && !this.#debugger) {
       this.#debugger = new Debugger(this.#investigation, this.#model);
+      this.#link.before(...this.#debugger.menuItems);
       this.#inspector.before(this.#debugger.timeline);
       this.#details.findings.before(this.#debugger.inspector);
     }
     // The text comes first, because its height decides how far the trace must scroll.
     this.#drawVerdict(outcome, debugging);
+    this.#drawActions(debugging);
     if (debugging) this.#debugger!.draw();
     if (!this.hidden) this.#seeds.draw(); // there can be a thousand squares
     this.#investigate(debugging);
@@ -179,9 +183,10 @@ export class TestPanel extends HTMLElement {
     const other = debugging && this.#investigation.showsShorter ? this.#investigation.shorter?.variant : undefined;
     const { id, name } = this.#test.test;
     say(this.#name, other ? `${other.test === id ? name : "A short scenario"}, seed ${other.seed}` : name);
-    say(this.#rerun, `Run ${other ? `${name} ` : ""}again with seed ${seed}`);
+    say(this.#rerunSeed, ` with seed ${seed}`);
     this.#rerun.hidden = seed === 0;
     this.#link.hidden = seed === 0 || filesChanged; // the changed files would give another run
+    this.#menu.hidden = this.#link.hidden && !debugging;
   }
 
   #drawVerdict(outcome: Outcome | undefined, debugging: boolean): void {
@@ -192,9 +197,9 @@ export class TestPanel extends HTMLElement {
     const [headline, reason] = answer
       ? whatIfVerdict(outcome!, answer, change!, analysis && changedMessage(analysis, change!))
       : this.#verdict(outcome, debugging);
-    say(this.#headline, headline);
+    drawOnce(this.#headline, headline, () => withLinks(headline, this.#model));
     set(this.#headline, "data-answer", hasProblem(answer) ? "failed" : (answer?.verdict ?? false));
-    say(this.#reason, reason);
+    drawOnce(this.#reason, reason, () => withLinks(reason, this.#model));
     this.#drawExplanation(hasProblem(outcome) && !answer ? outcome : undefined);
   }
 
@@ -203,9 +208,9 @@ export class TestPanel extends HTMLElement {
     const { diagnosis, finding, kind, blame = "" } = failure ?? {};
     // A recorded deadlock lists the same goroutines in the inspector.
     const stacks = failure && isAboutLock(failure) ? "" : (failure?.stacks?.trim() ?? "");
-    drawOnce(this.#stacks, stacks, () => (stacks ? [stackSection(stacks)] : []));
+    drawOnce(this.#stacks, stacks, () => (stacks ? [stackSection(stacks, this.#model)] : []));
     const results = failure ? resultsOf(failure, this.#test.shown) : [];
-    drawOnce(this.#results, results, () => results.map(resultLine));
+    drawOnce(this.#results, results, () => results.map((result) => resultLine(result, this.#model)));
     const isRaft = this.#test.service && finding?.certain && !finding.service;
     say(this.#blameText, isRaft ? "The fault is in your Raft, not in the service." : blame);
     // For a service, the rule of the gap at fault is more informative than the rule of an uncertain finding.
@@ -234,9 +239,10 @@ export class TestPanel extends HTMLElement {
     const gap = this.#gap;
     const passed = isClean(shown);
     this.#actions.hidden = !passed && !hasProblem(shown);
-    this.#goToCode.hidden = passed || (!gap && !shown?.code);
-    this.#goToCode.className = debugging ? "primary" : "";
-    if (gap) say(this.#goToCode, `Go to gap ${gap.number}: ${gap.title}`);
+    // The debugger opens at the line, and links to it above the editor.
+    const isLinked = debugging && !filesChanged && shown?.story?.recording?.code !== undefined;
+    this.#goToCode.hidden = passed || (!gap && (isLinked || !shown?.code));
+    if (gap) say(this.#goToCode, `Go to gap ${gap.number}${debugging ? "" : `: ${gap.title}`}`);
     else if (shown?.code) say(this.#goToCode, `Go to ${functionName(shown.code.func)}, line ${shown.code.line}`);
     say(this.#debug, passed ? "What happened?" : "Debug this run");
     // The debugger needs a timeline, which the run either has already or gets by being repeated. Repeating does not
@@ -248,6 +254,9 @@ export class TestPanel extends HTMLElement {
     this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
     while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
     this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));
+    this.#hints.hidden = gap !== undefined;
+    this.#rule.hidden = debugging && hints === 0 && this.#rule.textContent !== ""; // it comes with the first hint
+    if (this.#rule.hidden) this.#hint.hidden = false;
     const undecided = this.#test.service && hasProblem(shown) && !shown?.finding?.certain && shown?.blame === undefined;
     const unfilled = gap !== undefined && this.#model.gaps.isOpen(gap);
     this.#blame.hidden = !undecided || unfilled || searching || filesChanged || !isOpen("everything");
@@ -274,8 +283,6 @@ export class TestPanel extends HTMLElement {
 
   #goToFault(): void {
     const { gaps, files, debug } = this.#model;
-    if (!this.#gap && this.#debugging && this.#debugger?.goToStart())
-      return document.querySelector(".current-line")?.scrollIntoView({ block: "nearest" }); // on a phone
     if (!this.#gap) return files.show(this.#test.shown!.code!);
     const { number } = this.#gap;
     debug.close(); // the gap's cases take the debugger's place
@@ -292,16 +299,16 @@ export class TestPanel extends HTMLElement {
   }
 }
 
-function stackSection(stacks: string): HTMLElement {
+function stackSection(stacks: string, model: Model): HTMLElement {
   return h(
     "details",
     { open: stacks.split("\n").length <= shortStack },
     h("summary", {}, "Stack"),
-    h("pre", { tabindex: 0, role: "region", "aria-label": "Stack", translate: "no" }, stacks),
+    h("pre", { tabindex: 0, role: "region", "aria-label": "Stack", translate: "no" }, ...withLinks(stacks, model)),
   );
 }
 
-function resultLine({ source, label, headline, detail }: Result): HTMLElement {
-  const text = [headline && h("strong", {}, headline, " "), ...withCode(detail)];
+function resultLine({ source, label, headline, detail }: Result, model: Model): HTMLElement {
+  const text = [headline && h("strong", {}, ...withLinks(headline, model), " "), ...withLinks(detail, model)];
   return h("p", {}, source ? h("strong", {}, source, " ") : "", h("b", { "data-result": label }, label), " ", ...text);
 }

@@ -126,9 +126,10 @@ export class TestRunner extends HTMLElement {
     for (const event of [noted, "storage"]) addEventListener(event, draw); // the teacher may have disclosed more
     model.gaps.changed.on(draw);
     onKey(document, (event) => {
-      if (!debug.active || isTyping() || event.ctrlKey || event.metaKey || event.altKey) return;
+      const isForEditor = isTyping() && !/^F\d+$/.test(event.key);
+      if (!debug.active || isForEditor || event.ctrlKey || event.metaKey || event.altKey) return;
       const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
-      if (panels.get(runs.selected!)?.shortcut(key)) event.preventDefault();
+      if (panels.get(runs.selected!)?.shortcut(key, event.shiftKey)) event.preventDefault();
     });
     runs.revealed.on(() => panels.get(runs.selected!)!.focus());
     files.settled.on(() => runs.changed.emit()); // the results are now outdated

@@ -1,22 +1,20 @@
-// The debugger's view of the student's own variables after one step. Each value, and each element of a slice or a map,
+// The debugger's view of the student's own variables after one line. Each value, and each element of a slice or a map,
 // links to the step that last wrote it.
 
 import { button, h } from "../../ui/dom";
-import { placeText, type Variable } from "../../pictures/recording";
+import { placeText, type Line, type Recording, type Variable } from "../../pictures/recording";
 import { laneName, type Step } from "../../pictures/steps";
 import { seconds, type Timeline } from "../../pictures/timeline";
 import { withArrowKeys } from "./controls";
-import { histories, lastChange, parse, type LastWrite } from "./writes";
+import { lastChange, parse, type Histories, type LastWrite } from "./writes";
 
 /**
  * The width of a table row and the minimum width of a button, in characters, for a mouse and for a touch screen. If a
  * variable's values do not fit into one row, each value gets its own row.
  */
-const mouseWidths = { row: 42, button: 3.3 },
+const mouseWidths = { row: 66, button: 3.3 },
   touchWidths = { row: 33, button: 7 };
 const touch = matchMedia("(max-width: 760px), (pointer: coarse)");
-
-const helpText = "Select a value to see the line that last changed it.";
 
 /** A variable on one server or, if `key` is set, one entry of a map. */
 interface Value {
@@ -29,8 +27,8 @@ interface Value {
 
 export class VariablesPane {
   readonly element = h("div", { class: "values", translate: "no" });
-  /** Whether each type's table is open, for the tables that the student has toggled. */
-  #open = new Map<string, boolean>();
+  #others = h("div");
+  #fold = h("details", {}, h("summary", {}, "Other variables"), this.#others);
   #redraw = (): void => undefined;
 
   /** onSelect receives the name of the selected variable or element, such as "matchIndex[2] on S1". */
@@ -38,11 +36,12 @@ export class VariablesPane {
     touch.addEventListener("change", () => this.#redraw());
   }
 
-  /** Draws one table for each recorded type. In a service's test, the Raft's table is folded unless the Raft is at
-   * fault. */
-  draw(timeline: Timeline, step: Step, raftAtFault: boolean): void {
-    this.#redraw = () => this.draw(timeline, step, raftAtFault);
-    const written = histories(timeline, step.end, step.at);
+  /**
+   * Draws the variables that some lines read or write, in the order of the lines, and folds the others. The Raft's are
+   * among the others unless `withRaft` is true.
+   */
+  draw(timeline: Timeline, step: Step, written: Histories, lines: readonly Line[], withRaft: boolean): void {
+    this.#redraw = () => this.draw(timeline, step, written, lines, withRaft);
     const varying = new Set(
       timeline.recording?.variables?.flatMap(({ role, name }) => (role === "constant" ? [] : name)),
     );
@@ -55,23 +54,17 @@ export class VariablesPane {
       if (entries.length === 0) return [{ variable, name: variable.name, text, history }];
       return entries.map(([key, text]) => ({ variable, name: elementName(variable, key), key, text, history }));
     });
-    const types = [...groupBy(values, ({ variable }) => variable.type)];
-    const isRaft = ([, [first]]: [string, Value[]]) => first!.variable.ofRaft === true;
-    const isOwn = ([, all]: [string, Value[]]) => all.some(({ variable }) => !variable.server.includes(" of "));
-    types.sort((a, b) => Number(isRaft(a)) - Number(isRaft(b)) || Number(isOwn(b)) - Number(isOwn(a)));
-    this.element.replaceChildren(
-      ...types.map((entry) => {
-        const [type, all] = entry;
+    const candidates = values.filter(({ variable }) => withRaft || !variable.ofRaft);
+    const used = timeline.recording ? usedBy(lines, candidates, timeline.recording) : [];
+    const first = used.length > 0 ? used : candidates;
+    const tables = (some: Value[]) =>
+      [...groupBy(some, ({ variable }) => variable.type)].map(([type, all], _, types) => {
         const table = withArrowKeys(this.#table(timeline, step, all));
-        if (types.length === 1) return table;
-        const open = this.#open.get(type) ?? (!isRaft(entry) || raftAtFault);
-        const summary = h("summary", {}, type);
-        const details = h("details", { open }, summary, table);
-        summary.addEventListener("click", () => this.#open.set(type, !details.open));
-        return details;
-      }),
-      types.length > 0 ? h("p", { class: "note", translate: "yes" }, helpText) : "",
-    );
+        if (types.length > 1) table.prepend(h("caption", {}, type));
+        return table;
+      });
+    this.#others.replaceChildren(...tables(values.filter((value) => !first.includes(value))));
+    this.element.replaceChildren(...tables(first), first.length < values.length ? this.#fold : "");
   }
 
   #table(timeline: Timeline, step: Step, values: readonly Value[]): HTMLElement {
@@ -90,8 +83,10 @@ export class VariablesPane {
       const line = (same: Value[]) => {
         const everywhere = same.length === servers.length && servers.length > 1;
         const label = everywhere ? "all" : serverList(same, servers, timeline.recording?.group);
-        return h("div", {}, h("b", {}, label, " "), this.#value(timeline, step, same, acting));
+        const acts = same.some(({ variable }) => variable.server === acting);
+        return h("div", { "data-acting": acts }, h("b", {}, label, " "), this.#value(timeline, step, same, acting));
       };
+      all.sort((a, b) => Number(b.variable.server === acting) - Number(a.variable.server === acting));
       const cells = fits
         ? columns.map((server) => {
             const its = all.filter(({ variable }) => variable.server === server);
@@ -155,6 +150,22 @@ export class VariablesPane {
     const head = omitted > 0 ? `[${omitted} more` : "[";
     return h("span", { class: "elements" }, shrunk ? whole(head) : head, ...buttons, "]");
   }
+}
+
+/**
+ * Returns the values that some lines name, in the order of the lines. Of a map, those are the entries whose keys occur
+ * in the lines, and of the clients' variables, those of the clients that ran the lines.
+ */
+function usedBy(lines: readonly Line[], values: readonly Value[], { operands }: Recording): Value[] {
+  const read = lines.flatMap((line) => line.values ?? []);
+  const fields = [...new Set(read.flatMap(({ operand }) => operands![operand]!.text.match(/(?<=\.)\w+/g) ?? []))];
+  const keys = new Set(read.map(({ text }) => text));
+  const isOtherClient = (server: string) => /^C\d/.test(server) && !lines.some((line) => line.server === server);
+  const concerned = values.filter(({ variable, key }) => !isOtherClient(variable.server) && (!key || keys.has(key)));
+  const named = fields.flatMap((field) =>
+    concerned.filter(({ variable }) => variable.name.split(".").at(-1) === field),
+  );
+  return [...new Set([...named, ...concerned.filter(({ key }) => key)])];
 }
 
 function isField(key: string): boolean {

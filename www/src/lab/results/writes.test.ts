@@ -27,6 +27,12 @@ function changedAt(values: string[], key: string, cut = false): string {
   return `${write.at}${orEarlier ? " or earlier" : ""}`;
 }
 
+test("a variable has its value at the current line, not at the end of the step", () => {
+  const writes = [4, 7, 9].map((line) => ({ at: 0, variable: 0, value: `from ${line}`, site: 0, line }));
+  const timeline = { events: [{ kind: "ran", at: 0, writes }] } as unknown as Timeline;
+  assert.equal(histories(timeline, 1, 0, 7).get(0)!.at(-1)!.write.value, "from 7");
+});
+
 test("an element leads to its own last change, not to that of its slice or map", () => {
   const matchIndex = ["[0 0 0]", "[0 0 3]", "[0 2 3]", "[0 0 3]"];
   assert.deepEqual(

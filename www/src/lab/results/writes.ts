@@ -12,6 +12,9 @@ export interface LastWrite {
   orEarlier?: boolean;
 }
 
+/** The writes of each variable, by its index in the recording. */
+export type Histories = Map<number, LastWrite[]>;
+
 /** A slice, an array, a map or a struct. */
 export interface Collection {
   isList: boolean;
@@ -23,14 +26,14 @@ export interface Collection {
 
 /**
  * Returns each variable's writes, oldest first, up to a point in the timeline. That point is given both as a number of
- * events (`place`) and as a time (`at`).
+ * events (`place`) and as a time (`at`). Writes after the execution `line` are left out, too.
  */
-export function histories({ events, recording }: Timeline, place: number, at: number): Map<number, LastWrite[]> {
+export function histories({ events, recording }: Timeline, place: number, at: number, line = Infinity): Histories {
   const all = new Map<number, LastWrite[]>();
   const add = (one: LastWrite) => all.get(one.write.variable)?.push(one) ?? all.set(one.write.variable, [one]);
   for (const write of recording?.writes ?? []) if (write.at <= at) add({ write });
   for (const [i, event] of events.slice(0, place).entries())
-    if (event.kind === "ran") for (const write of event.writes ?? []) add({ write, place: i });
+    if (event.kind === "ran") for (const write of event.writes ?? []) if (write.line <= line) add({ write, place: i });
   return all;
 }
 
