@@ -146,8 +146,9 @@ export function popover(label: Child, ...children: Child[]): HTMLDetailsElement 
   document.addEventListener("click", ({ target }) => {
     if (!element.contains(target as Node) || (target as Element).closest("a, button")) element.open = false;
   });
-  onKey(element, ({ key }) => {
-    if (key !== "Escape") return;
+  onKey(element, (event) => {
+    if (event.key !== "Escape" || !element.open) return;
+    event.stopPropagation(); // Escape would also close what contains the panel
     element.open = false;
     summary.focus();
   });
