@@ -159,17 +159,11 @@ func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	if run.external.Explain(f, g.observer, kind); stuck > 0 && f.Finding != nil || !f.ExplainByService(why) {
 		why = nil
 	}
+	var only *rules.Observer
 	if g.name == "" {
-		f.AddClients(g.observer, symptom.Ops, symptom.Verdict, why)
-		return
+		only = g.observer
 	}
-	if why != nil && !run.Shards && why.Server >= 0 { // the timeline numbers the servers within their group
-		why = new(*why)
-		if why.Server -= g.firstServer; why.Server < 0 || why.Server >= len(g.servers) {
-			why.Server = -1
-		}
-	}
-	f.AddClients(nil, symptom.Ops, symptom.Verdict, why)
+	f.AddClients(only, symptom.Ops, symptom.Verdict, why)
 }
 
 // shardKV returns the record of a sharded service until 2024, or nil for any other service. The caller holds Run.mu.

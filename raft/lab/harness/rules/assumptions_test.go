@@ -92,44 +92,6 @@ func TestNoFindingIsCertainAfterAnUnknownRPC(t *testing.T) {
 	})
 }
 
-// commitIndex is volatile, so a restarted server need not apply the entries that it knew to be committed.
-func TestCommitsOfAnEarlierIncarnationNeedNotBeApplied(t *testing.T) {
-	inScenario(t, func(t *testing.T, p *scenario) {
-		p.elect(0, 1)
-		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}, LeaderCommit: 1}, &appendReply{1, true})
-		p.Applied(0, 1, 1, 101)
-		p.ServerCrashed(1)
-		p.ServerStarted(1, 2, 0)
-		time.Sleep(time.Second)
-		if e := p.Explain(NoAgreement); e.Finding != nil && e.Finding.Rule == NothingApplied {
-			t.Errorf("%+v", e.Finding)
-		}
-	})
-}
-
-func TestUnappliedCommitPointsAtTheMessageThatRevealedIt(t *testing.T) {
-	for _, stuck := range []int{0, 1} { // the server that stops applying: first the leader, then a follower
-		inScenario(t, func(t *testing.T, p *scenario) {
-			p.elect(0, 1)
-			p.start(0, 1, 1)
-			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
-			want := []uint64{messageID(p.call, true), messageID(p.call+1, false)}[stuck]
-			for i := range 20 {
-				heartbeat := appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, LeaderCommit: 1}
-				if p.rpc(0, 1, "AppendEntries", heartbeat, &appendReply{1, true}); i == 0 {
-					p.Applied(1-stuck, 1, 1, 101)
-				}
-				p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1, LeaderCommit: 1}, &appendReply{1, true})
-				time.Sleep(100 * time.Millisecond)
-			}
-			events := p.Explain(NoAgreement).Timeline.Events
-			if last := events[len(events)-1]; last["rule"] != string(NothingApplied) || last["decisive"] != want {
-				t.Errorf("server %d: %v; want message %d", stuck, last, want)
-			}
-		})
-	}
-}
-
 // The timeline ends with the finding, which refers to the events that prove it.
 func TestTimelineProvesTheFinding(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {

@@ -161,8 +161,6 @@ var CommitNotSent = define("commit-index-not-sent", ruleInfo{
 	source:    "Figure 2, AppendEntries: leaderCommit (5.3)",
 	hint1:     "How do followers learn which entries are committed?",
 	hint2:     "Look at leaderCommit in the requests in the diagram.",
-	explains:  ranks{NoAgreement: 9},
-	evidence:  []evidenceFunc{atSameServer((*event).isApply)},
 })
 
 // The rules about applying entries, and about Start.
@@ -205,10 +203,6 @@ var NothingApplied = define("committed-not-applied", ruleInfo{
 	source:    "Figure 2, All servers (5.3)",
 	hint1:     "Has commitIndex reached this entry? If so, what wakes up the goroutine that applies it?",
 	hint2:     "Look at every line that advances commitIndex.",
-	explains:  ranks{NoAgreement: 20},
-	trigger: func(e *event) bool {
-		return e.is(handled, appendEntries) && e.args.commit > 0 || e.is(replied, appendEntries)
-	},
 })
 
 var EntryWithoutStart = define("entry-without-start", ruleInfo{

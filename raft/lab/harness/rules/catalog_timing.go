@@ -1,16 +1,13 @@
 package rules
 
-// The rules about election timers.
+// The rules about election timers. Messages cannot show what a timer did, so they have no checker. Their codes remain
+// valid, and progress.go uses some of their hints.
 
 var TimerNotReset = define("timer-not-reset", ruleInfo{
 	statement: "AppendEntries from the current leader resets the election timer, even if it has no entries.",
 	source:    "Figure 2, Followers (5.2)",
 	hint1:     "This server had just heard from the leader. Why did it start an election?",
 	hint2:     "A heartbeat comes from the leader too, and so does a request that you reject because of prevLogIndex.",
-	explains:  ranks{NoLeader: 9, NoAgreement: 17, BadState: 4, Unstable: 2, TooManyRPCs: 3, Timeout: 7},
-	evidence: []evidenceFunc{atSameServer(func(e *event) bool {
-		return e.is(handled, appendEntries) && e.reply.yes
-	})},
 })
 
 var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
@@ -18,10 +15,6 @@ var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
 	source:    "Figure 2, Followers (5.2)",
 	hint1:     "This server has just voted. Does it give that candidate time to win?",
 	hint2:     "Look at the code in RequestVote that grants the vote.",
-	explains:  ranks{NoLeader: 10, NoAgreement: 18, BadState: 6, Unstable: 4},
-	evidence: []evidenceFunc{atSameServer(func(e *event) bool {
-		return e.is(handled, requestVote) && e.reply.yes
-	})},
 })
 
 var TimerResetByOld = define("timer-reset-by-stale-append", ruleInfo{
@@ -29,8 +22,6 @@ var TimerResetByOld = define("timer-reset-by-stale-append", ruleInfo{
 	source:    "Figure 2, Followers: AppendEntries RPC from current leader (5.2)",
 	hint1:     "A deposed leader keeps this server from starting an election. Which line allows that?",
 	hint2:     "Reset the timer after the term check, not before it.",
-	explains:  ranks{NoLeader: 7, NoAgreement: 15},
-	trigger:   func(e *event) bool { return e.is(handled, appendEntries) },
 })
 
 var TimerResetByRefused = define("timer-reset-by-refused-vote", ruleInfo{
@@ -38,8 +29,6 @@ var TimerResetByRefused = define("timer-reset-by-refused-vote", ruleInfo{
 	source:    "Figure 2, Followers: granting vote to candidate (5.2)",
 	hint1:     "A candidate that cannot win keeps asking for votes. Can any other server ever start an election?",
 	hint2:     "Look at where RequestVote resets the timer.",
-	explains:  ranks{NoLeader: 6, NoAgreement: 14},
-	trigger:   func(e *event) bool { return e.is(handled, requestVote) && !e.reply.yes },
 })
 
 var CandidateStays = define("candidate-ignores-leader", ruleInfo{
@@ -47,8 +36,6 @@ var CandidateStays = define("candidate-ignores-leader", ruleInfo{
 	source:    "Figure 2, Candidates: if AppendEntries RPC received from new leader: convert to follower (5.2)",
 	hint1:     "This server has lost the election. How does it find out?",
 	hint2:     "What does AppendEntries do if the receiver is a candidate in the same term?",
-	explains:  ranks{NoLeader: 3, NoAgreement: 4, BadState: 4, Unstable: 2, TooManyRPCs: 3, Timeout: 5},
-	evidence:  []evidenceFunc{atSameServer(func(e *event) bool { return e.is(handled, appendEntries) })},
 })
 
 var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
@@ -56,8 +43,6 @@ var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
 	source:    "section 5.6; at ten heartbeats per second, the paper's 150 to 300 ms are too short",
 	hint1:     "How many heartbeats fit into your shortest election timeout?",
 	hint2:     "The network may drop two heartbeats in a row.",
-	explains:  ranks{NoLeader: 4, NoAgreement: 12, BadState: 5, Unstable: 3, TooManyRPCs: 4, Timeout: 6},
-	evidence:  []evidenceFunc{atSameServer((*event).resetsTimer)},
 })
 
 var SameTimeouts = define("timeouts-not-randomized", ruleInfo{
@@ -65,10 +50,6 @@ var SameTimeouts = define("timeouts-not-randomized", ruleInfo{
 	source:    "section 5.2",
 	hint1:     "Two servers keep starting elections at the same moment. What should make them differ?",
 	hint2:     "Do you choose the random timeout once, or again for each election?",
-	explains:  ranks{NoLeader: 5, NoAgreement: 13, Unstable: 5, Timeout: 5},
-	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		return e.is(sent, requestVote) && e.server != trigger.server && e.args.term == trigger.args.term
-	}},
 })
 
 var NeverCampaigns = define("never-campaigns", ruleInfo{
@@ -76,8 +57,6 @@ var NeverCampaigns = define("never-campaigns", ruleInfo{
 	source:    "Figure 2, Followers (5.2)",
 	hint1:     "How does your server notice that it has heard nothing for a while?",
 	hint2:     "Print a line each time your timer checks the clock.",
-	explains:  ranks{NoLeader: 11, NoAgreement: 22},
-	trigger:   (*event).resetsTimer,
 })
 
 // The rules about heartbeats and about how a leader finds the entries that a follower lacks.
@@ -85,13 +64,9 @@ var NeverCampaigns = define("never-campaigns", ruleInfo{
 var NoHeartbeats = define("no-heartbeats", ruleInfo{
 	statement: "A leader sends AppendEntries to all servers as soon as it is elected, and repeats them while idle " +
 		"to prevent election timeouts.",
-	source:   "Figure 2, Leaders (5.2)",
-	hint1:    "How long does a follower wait before it starts an election?",
-	hint2:    "Look at what a leader does right after its election, and when it has nothing to replicate.",
-	explains: ranks{NoLeader: 8, NoAgreement: 16, BadState: 3, Unstable: 1, TooManyRPCs: 2, Timeout: 2},
-	evidence: []evidenceFunc{func(trigger, e *event) bool {
-		return e.is(sent, appendEntries) && e.peer == trigger.server
-	}},
+	source: "Figure 2, Leaders (5.2)",
+	hint1:  "How long does a follower wait before it starts an election?",
+	hint2:  "Look at what a leader does right after its election, and when it has nothing to replicate.",
 })
 
 var TooManyHeartbeats = define("too-many-heartbeats", ruleInfo{

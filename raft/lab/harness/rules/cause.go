@@ -137,24 +137,17 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 	return true
 }
 
-// guesses lists the rules whose findings are inferred from timing, or from something that did not happen. They are
+// guesses lists the rules whose findings are inferred from something that did not happen. They are
 // never a diagnosis, because progress.go finds the missing step itself.
-var guesses = []Rule{TimerNotReset, TimerNotResetByVote, TimerResetByOld, TimerResetByRefused, CandidateStays,
-	TimeoutTooShort, SameTimeouts, NeverCampaigns, NoHeartbeats, SlowBackup, NoBackup, VoteRefused, NotElected,
-	AppendRefused, NotCommitted, CommitNotSent, NothingApplied, NotRestored}
+var guesses = []Rule{SlowBackup, NoBackup, VoteRefused, NotElected, AppendRefused, NotCommitted, NotRestored}
 
-// diagnose returns the one fact that a report states about a failure: the rule that was broken, or the first step of
-// progress that did not happen. It returns nil if there is neither.
-func (o *Observer) diagnose(kind Kind) *Finding {
-	isStall := slices.Contains(stalls, kind)
+// brokenRule is like cause, but returns only a finding that can be a diagnosis.
+func (o *Observer) brokenRule(kind Kind) *Finding {
 	if f := o.cause(kind, func(f Finding) bool {
-		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule) && !(isStall && f.Rule == ResendsMatched) &&
-			(f.Certain || kind != Panicked)
+		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule) && (f.Certain || kind != Panicked) &&
+			!(slices.Contains(stalls, kind) && f.Rule == ResendsMatched)
 	}); f != nil {
 		return new(*f)
-	}
-	if isStall {
-		return o.firstMissingStep(kind)
 	}
 	return nil
 }
@@ -205,15 +198,13 @@ func (o *Observer) isPlausible(f Finding) bool {
 // findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
 // marked as Unrelated, and come last.
 func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) {
-	// A leader need not back up over entries that the follower should have.
-	blamesFollower := cause != nil && (cause.Rule == AppendRefused || slices.Contains(losesEntries, cause.Rule))
 	for _, unrelated := range []bool{false, true} {
 		listed := 0
 		for _, f := range o.findings {
 			sameRule := func(other Finding) bool { return other.Rule == f.Rule }
 			f.Unrelated = !o.isConnected(f, kind)
 			if f.Unrelated == unrelated && listed < maxAlso && (cause == nil || !sameRule(*cause)) &&
-				!slices.ContainsFunc(all, sameRule) && !(blamesFollower && f.Rule == NoBackup) &&
+				!slices.ContainsFunc(all, sameRule) &&
 				(f.Certain || !unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
 				all, listed = append(all, f), listed+1
 			}

@@ -95,17 +95,6 @@ func TestCauseOfAStallIsRecent(t *testing.T) {
 	})
 }
 
-func TestCommitIndexMayStartBelowZero(t *testing.T) {
-	inScenario(t, func(t *testing.T, p *scenario) {
-		p.elect(0, 1)
-		time.Sleep(time.Second)
-		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, LeaderCommit: -1}, &appendReply{1, true})
-		if got := causeOf(p.Explain(NoAgreement)); got == CommitNotSent {
-			t.Error("a leader that has applied nothing is said to hide a commit")
-		}
-	})
-}
-
 func TestTermThatWasNeverAdoptedDidNotDecrease(t *testing.T) {
 	for replyTerm, want := range map[int]Rule{1: TermNotAdopted, 5: TermWentBack} {
 		inScenario(t, func(t *testing.T, p *scenario) {

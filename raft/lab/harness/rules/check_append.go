@@ -19,9 +19,9 @@ type appendChecker struct {
 	awaiting, rejected [][]*call
 	newestSentAt       []time.Duration // by follower: the latest send time of any request that it has received
 
-	heartbeatsSucceed                     bool // some heartbeat was answered positively
-	candidatesReportLogs                  bool // some RequestVote has described a log with entries
-	rejectedAsCandidate, rejectedMatching int
+	heartbeatsSucceed    bool // some heartbeat was answered positively
+	candidatesReportLogs bool // some RequestVote has described a log with entries
+	rejectedMatching     int
 }
 
 func (k *appendChecker) onRestart(s *server) {
@@ -163,9 +163,6 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	if c.index > 0 && s.log.has(prev) {
 		s.proven = newer(s.proven, prev)
 	}
-	if commit := min(c.commit, c.index+c.count); commit > s.knownCommit && (c.count > 0 || s.log.has(prev)) {
-		s.knownCommit, s.knownCommitAt = commit, k.now
-	}
 	if c.count == 0 { // some Rafts skip the log check for heartbeats, so this reply promises nothing
 		s.log.truncateStale(c.index, c.term, k.now)
 		if c.index < s.log.lastIndex() {
@@ -230,12 +227,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 // countUnjustified counts a rejection by s of a request from the current leader that matches the log of s, and reports
 // a suspected cause after maxRejections of them.
 func (k *appendChecker) countUnjustified(c *call, s *server) {
-	if c.term == s.campaignTerm && s.electedTerm < c.term {
-		if k.rejectedAsCandidate++; k.rejectedAsCandidate >= maxRejections {
-			k.suspect(CandidateStays, assumeNothing, s.id,
-				"rejected AppendEntries from server %d, the leader of term %d; it was a candidate in that term", c.from, c.term)
-		}
-	} else if c.count > 0 && !k.mayHaveLost(s, c.index) {
+	if c.count > 0 && !k.mayHaveLost(s, c.index) {
 		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
 			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d with "+
 				"prevLogIndex %d and prevLogTerm %d; it had reported that entry, or the index is 0", c.from, c.index, c.logTerm)

@@ -19,10 +19,7 @@ type commitState struct {
 	received int  // the highest leaderCommit that the server has received
 	diverged bool // the server's service has rejected a command or snapshot, and ignores the Raft's log
 	// The remaining fields apply while the server is leader.
-	committable   int // the last index that the leader may commit by counting replicas
-	committableAt time.Duration
-	announced     int // the highest leaderCommit that the leader has sent
-	firstUnsaved  int // the first index that Start returned and that is not persisted yet, or 0
+	firstUnsaved int // the first index that Start returned and that is not persisted yet, or 0
 	// oldTermCommits holds OldTermCommit findings that are delayed until virtual time advances. If the leader meanwhile
 	// commits an entry of its own term without a majority, that violation is reported instead.
 	oldTermCommits []Finding
@@ -32,12 +29,7 @@ type commitState struct {
 type firstApply struct{ server, term int }
 
 func (k *commitChecker) onRestart(s *server) {
-	k.states[s.id] = commitState{announced: k.states[s.id].announced}
-}
-
-// onNewLeader is called when s sends its first request as leader of a term.
-func (k *commitChecker) onNewLeader(s *server) {
-	k.states[s.id].committable, k.states[s.id].announced = 0, 0
+	k.states[s.id] = commitState{}
 }
 
 // onStart records the result of a successful Start.
@@ -76,26 +68,8 @@ func (k *commitChecker) onDelivered(c *call, s *server, lastCommand any) {
 	}
 }
 
-// onSent finds leaders whose AppendEntries have a stale leaderCommit.
-func (k *commitChecker) onSent(c *call, s *server) {
-	if !c.hasCommit {
-		return
-	}
-	state := &k.states[s.id]
-	state.announced = max(state.announced, c.commit) // a retry may carry an older leaderCommit
-	if age := k.now - s.appliedAt; state.announced < s.lastApplied && age > reactionTime {
-		k.suspect(CommitNotSent, assumeIndexes, s.id,
-			"sent the stale leaderCommit %d; as leader of term %d, it had applied index %d %s earlier",
-			c.commit, c.term, s.lastApplied, millis(age))
-	}
-}
-
 // onReply updates how far the leader s may commit after a reply to AppendEntries or InstallSnapshot.
 func (k *commitChecker) onReply(c *call, s *server) {
-	state := &k.states[s.id]
-	if index := s.majorityIndex(c.term, true, false); index > state.committable && c.term == s.leaderTerm {
-		state.committable, state.committableAt = index, k.now
-	}
 	index := s.majorityIndex(c.term, true, true)
 	if index == math.MaxInt && c.term < s.leaderTerm {
 		index = s.log.lastIndexUpTo(c.term) // a delayed reply says nothing about later terms
@@ -271,41 +245,4 @@ func (k *commitChecker) checkConflictKept(s *server, index int) {
 		k.suspect(ConflictKept, assumeNothing, s.id, "and server %d applied different commands at index %d; "+
 			"both had acknowledged an entry from term %d there", other.id, index, id.term)
 	}
-}
-
-// onFailure finds servers that do not apply committed entries, and leaders that do not commit replicated ones.
-func (k *commitChecker) onFailure() {
-	for _, s := range k.servers {
-		known := max(s.knownCommit, k.states[s.id].announced)
-		if s.up && known > s.lastApplied && k.now-s.knownCommitAt > reactionTime {
-			k.reportNotApplied(s, known)
-		}
-	}
-	for _, s := range k.servers {
-		state := k.states[s.id]
-		if s.up && s.leaderTerm > 0 && s.leaderTerm == s.term && state.committable > max(state.announced, s.lastApplied) &&
-			s.log.termAt(state.committable) == s.leaderTerm && k.now-state.committableAt > reactionTime {
-			k.suspect(NotCommitted, assumeIndexes|assumeAcks, s.id, "has not applied index %d as leader of term %d; "+
-				"a majority acknowledged it at %s, but it has applied only %d and sent leaderCommit %d",
-				state.committable, s.leaderTerm, seconds(state.committableAt), s.lastApplied, state.announced)
-		}
-	}
-}
-
-// reportNotApplied reports that s has not applied a committed index. The evidence is the message from which s learned
-// of the commit, because later messages told s nothing new.
-func (k *commitChecker) reportNotApplied(s *server, index int) {
-	f := k.draft(NothingApplied, assumeIndexes, s.id,
-		"has not applied index %d; it sent or accepted a leaderCommit that covers it, but stopped at index %d",
-		index, s.lastApplied)
-	learnedAt := s.knownCommitAt
-	if index > s.knownCommit { // s is the leader
-		learnedAt = k.states[s.id].committableAt
-	}
-	learned := func(e *event) bool { return int(e.server) == s.id && e.at == learnedAt && e.isDelivery() }
-	if i := k.events.lastBefore(k.events.next, learned); i >= 0 {
-		f.position = i + 1
-	}
-	f.provable = false
-	k.add(f)
 }

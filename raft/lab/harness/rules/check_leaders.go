@@ -39,11 +39,10 @@ type candidate struct {
 	elections   int // how many elections the server has started
 	claimedTerm int // the highest term in which the server claimed to be leader
 	election    election
-	won         voteMajority // the last election in which the server got a majority
+	won         termAt // the last election in which the server got a majority
 
 	startedAt   time.Duration // when the server started its last election
 	lastGranted bool          // the last reply in that election granted the vote
-	ignoredWin  voteMajority  // an election that the server won without ever becoming leader
 }
 
 // An election records the votes that a server had received when it first acted as leader of a term.
@@ -58,17 +57,9 @@ type election struct {
 	justWon           bool // the server won the previous term just before it asked for votes in this term
 }
 
-// A voteMajority records when, and in which term, a candidate had received votes from a majority.
-type voteMajority struct {
-	termAt
-	position int // the number of events at that time
-	votes    int
-	denied   bool // the server later said that it was not leader
-}
-
 func (k *leaderChecker) onRestart(s *server) {
 	old := k.candidates[s.id]
-	k.candidates[s.id] = candidate{startedAt: old.startedAt, lastGranted: old.lastGranted, ignoredWin: old.ignoredWin}
+	k.candidates[s.id] = candidate{startedAt: old.startedAt, lastGranted: old.lastGranted}
 }
 
 // onRequestVote checks a RequestVote that s sends. It reports whether the request starts a new election.
@@ -138,7 +129,7 @@ func (k *leaderChecker) onVoteReply(c *call, s *server) {
 	s.tallies[c.term] = t
 	term := s.campaignTerm
 	if c.reply.yes && k.isMajority(s.votesIn(term)) && s.heard.term == term && cand.won.term < term {
-		cand.won = voteMajority{termAt: termAt{term, k.now}, position: k.events.next, votes: s.votesIn(term)}
+		cand.won = termAt{term, k.now}
 	}
 }
 
@@ -297,13 +288,6 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 	}
 }
 
-// onNotLeader is called when GetState or Start says that s is not leader.
-func (k *leaderChecker) onNotLeader(s *server) {
-	if won := &k.candidates[s.id].won; s.heard.term == won.term && k.now-won.at > maxTakeOverTime {
-		won.denied = true
-	}
-}
-
 // minRefusals is the number of commands that leaders must refuse before Start counts as not implemented.
 const minRefusals = 20
 
@@ -315,27 +299,10 @@ func (k *leaderChecker) onStart(s *server, accepted bool) {
 	}
 }
 
-// onTermOver is called when s can no longer become leader of its term.
-func (k *leaderChecker) onTermOver(s *server) {
-	if cand := &k.candidates[s.id]; cand.won.denied && cand.won.term > s.electedTerm {
-		cand.ignoredWin = cand.won
-	}
-}
-
-// onFailure finds candidates that had a majority but never became leader, and a Start that refuses every command.
+// onFailure finds a Start that refuses every command.
 func (k *leaderChecker) onFailure() {
 	if !k.hasAccepted && len(k.refusedBy) == minRefusals {
 		k.suspect(StartUnwritten, assumeNothing, k.refusedBy[minRefusals-1],
 			"was the leader, but its Start refused every command")
-	}
-	for _, s := range k.servers {
-		k.onTermOver(s)
-		if v := k.candidates[s.id].ignoredWin; v.term > 0 && k.refuted&assumeVotes == 0 {
-			f := k.draft(NotElected, assumeNothing, s.id,
-				"did not become leader of term %d; it had %d of %d votes, including its own",
-				v.term, v.votes, len(k.servers))
-			f.At, f.position = v.at, v.position
-			k.add(f)
-		}
 	}
 }

@@ -130,7 +130,7 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 		s.votes[c.term], s.lastVoted = vote{c.from, s.incarnation, k.now, c.reply.term}, c.term
 		k.leaderChecker.checkOwnVote(s, c.term)
 	}
-	s.timer.resetByVote(c)
+	s.timer.reset(c.deliveredAt, byVote)
 }
 
 func (k *voteChecker) checkVoteSaved(c *call, s *server) {

@@ -36,7 +36,6 @@ type cluster struct {
 	diagnosis    *Finding // of that failure, or nil
 	covered      map[CoveragePoint]bool
 
-	lastStart     event                 // the last command that Start accepted
 	termBegan     map[int]time.Duration // when a term was first seen
 	termForgotten bool                  // some server has restarted in an earlier term
 	// contestedSince is set if servers applied different commands at an index. It is the time at which the earliest

@@ -1,13 +1,11 @@
 package rules
 
 import (
-	"bytes"
 	"encoding/json"
 	"path"
 	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -103,21 +101,6 @@ func (s stack) studentFrames() (own []Code) {
 		}
 	}
 	return own
-}
-
-// goStatement returns the go statement that started the current goroutine, or nil if it is not in the student's code.
-func goStatement() *Code {
-	trace := make([]byte, 16<<10)
-	_, created, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte("\ncreated by "))
-	function, location, _ := strings.Cut(string(created), "\n")
-	function, _, _ = strings.Cut(function, " in goroutine ")
-	location, _, _ = strings.Cut(strings.TrimSpace(location), " ")
-	colon := strings.LastIndexByte(location, ':')
-	if colon < 0 {
-		return nil
-	}
-	line, _ := strconv.Atoi(location[colon+1:])
-	return studentCode(function, location[:colon], line)
 }
 
 // Variables are the fields of a student's server as text, in declaration order.

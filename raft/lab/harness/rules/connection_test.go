@@ -60,24 +60,12 @@ func TestProblemUnderTheLastLeaderExplainsNoStallWithoutALeader(t *testing.T) {
 				p.observe(func() { p.suspect(rule, assumeNothing, 1, "did it again") })
 			}
 			for _, kind := range []Kind{NoLeader, NoAgreement} {
-				// NeverCampaigns is ongoing, so it may be a cause.
-				if e := p.Explain(kind); slices.Contains(possibleCauses(e), rule) && rule != NeverCampaigns {
+				if e := p.Explain(kind); slices.Contains(possibleCauses(e), rule) {
 					t.Errorf("%q is explained by %s", kind, rule)
 				}
 			}
 		})
 	}
-}
-
-func TestWastedMajorityIsReportedWhenItOccurred(t *testing.T) {
-	inScenario(t, func(t *testing.T, p *scenario) {
-		p.elect(0, 1)
-		time.Sleep(time.Second)
-		p.GetStateReturned(0, 1, 1, false)
-		if f := p.Explain(NoLeader).Finding; f == nil || f.Rule != NotElected || f.At >= time.Second {
-			t.Errorf("%+v", f)
-		}
-	})
 }
 
 func TestOldTermInARefusalShowsNothingUntilItIsRepeated(t *testing.T) {
@@ -105,24 +93,6 @@ func TestLoserThatIncreasesItsTermHasAdoptedNoWrongTerm(t *testing.T) {
 			}
 			if _, found := p.occurred[TermNotAdopted]; found != accused {
 				t.Errorf("it was a candidate: %v, accused: %v", campaigned, found)
-			}
-		})
-	}
-}
-
-func TestRetryOfAnOldRequestHidesNoCommit(t *testing.T) {
-	for announced, accused := range map[int]bool{0: true, 1: false} {
-		inScenario(t, func(t *testing.T, p *scenario) {
-			p.elect(0, 1)
-			p.start(0, 1, 1)
-			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
-			p.Applied(0, 1, 1, 101)
-			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, LeaderCommit: announced},
-				&appendReply{1, true})
-			time.Sleep(time.Second)
-			p.rpc(0, 2, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-			if _, found := p.occurred[CommitNotSent]; found != accused {
-				t.Errorf("it announced %d, accused: %v", announced, found)
 			}
 		})
 	}

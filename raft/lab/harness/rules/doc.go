@@ -50,7 +50,7 @@
 //	check_append.go          followers and their logs
 //	check_backtracking.go    how leaders move nextIndex
 //	check_commit.go          committing and applying
-//	check_timing.go          election timeouts and heartbeats
+//	check_timing.go          the rate of heartbeats
 //	check_coverage.go        records which situations the Raft handled correctly
 //
 //	diagram.go               a run as text

@@ -59,11 +59,6 @@ func (e *event) isHeartbeat() bool {
 	return e.args.kind == appendEntries && e.args.count == 0 && !e.reply.no
 }
 
-// resetsTimer reports whether the event must reset the server's election timer.
-func (e *event) resetsTimer() bool {
-	return e.kind == restarted || e.kind == handled && e.reply.yes || e.is(sent, requestVote)
-}
-
 // appendsEntries reports whether the server appended to its log, as a follower or in Start.
 func (e *event) appendsEntries() bool {
 	return e.is(handled, appendEntries) && e.reply.yes && e.args.count > 0 || e.kind == started

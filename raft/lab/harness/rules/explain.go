@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,9 +23,9 @@ type Explanation struct {
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
 func (o *Observer) Explain(kind Kind) Explanation {
+	var stall *Finding
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
-		o.timing.checkOverdueElections()
 		o.leaderChecker.onFailure()
 		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
 		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
@@ -34,7 +35,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		if kind == TooManyBytes {
 			o.backtrack.onTooManyBytes()
 		}
-		o.commitChecker.onFailure()
+		stall = o.firstMissingStep(kind)
 		o.timing.checkLastHeartbeats()
 	})
 	o.mu.Lock()
@@ -43,7 +44,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		slices.ContainsFunc(o.findings, func(f Finding) bool { return f.Rule == TwoLeadersInTerm }) {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
-	o.failure, o.diagnosis = kind, o.diagnose(kind)
+	o.failure, o.diagnosis = kind, cmp.Or(o.brokenRule(kind), stall)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && r.builder.lock != nil {
@@ -107,12 +108,11 @@ func (o *Observer) Unresponsive() string {
 
 // codeOf returns the location in the student's code that caused a finding. Depending on the evidence, that is
 //
-//   - for a reply that was sent, the line where the handler persisted its state, or else its first line;
+//   - for a reply that was sent, the handler;
 //   - for a reply that arrived, the call that received it;
-//   - for a save, the call to Save;
-//   - for a request, the go statement that started its goroutine.
+//   - for a save, the call to Save.
 //
-// There is none for an applied entry, because a channel does not reveal its sender.
+// There is none for a request or an applied entry, because only a recording shows which lines prepared them.
 func (o *Observer) codeOf(f *Finding) *Code {
 	for _, position := range slices.Backward(f.evidence) {
 		if position < o.events.first() {
@@ -121,30 +121,11 @@ func (o *Observer) codeOf(f *Finding) *Code {
 		e := o.events.at(position)
 		switch frames := e.code.studentFrames(); {
 		case int(e.server) != f.Server || len(frames) == 0 || e.kind == sent:
-		case e.kind == saved:
+		case e.kind == saved || e.kind == handled:
 			return &frames[0]
-		case e.kind == handled:
-			return o.saveInHandler(frames[0], position)
 		default:
 			return &frames[len(frames)-1]
 		}
 	}
-	return f.goStatement
-}
-
-// saveInHandler returns the line at which an RPC handler persisted its state. position is the event in which the
-// handler returned. If the handler did not persist, saveInHandler returns the handler's own location.
-func (o *Observer) saveInHandler(handler Code, position int) *Code {
-	returned := o.events.at(position)
-	i := o.events.lastBefore(position, func(e *event) bool {
-		return e.server == returned.server && (e.kind == saved || e.kind == handled)
-	})
-	if i >= 0 && o.events.at(i).at == returned.at {
-		for _, frame := range o.events.at(i).code.studentFrames() {
-			if frame.Func == handler.Func {
-				return &frame
-			}
-		}
-	}
-	return &handler
+	return nil
 }

@@ -57,13 +57,12 @@ type Finding struct {
 	// Written is the value of the Put or Append that a service mishandled, by which a recording finds that request.
 	Written string `json:"-"`
 
-	ask         query // finds the lines of a stall
-	provable    bool  // the finding becomes certain when its assumptions are confirmed
-	assumes     assumptions
-	position    int   // the number of events at the time of the finding
-	firstSeen   int   // position of the first finding for this rule
-	evidence    []int // positions of the events that demonstrate the finding; the trigger is last
-	goStatement *Code // where the offending goroutine was started, if the trigger is a request
+	ask       query // finds the lines of a stall
+	provable  bool  // the finding becomes certain when its assumptions are confirmed
+	assumes   assumptions
+	position  int   // the number of events at the time of the finding
+	firstSeen int   // position of the first finding for this rule
+	evidence  []int // positions of the events that demonstrate the finding; the trigger is last
 }
 
 func newFinding(rule Rule, at time.Duration, server int, text string) Finding {
@@ -107,10 +106,9 @@ const (
 
 // A reporter collects the findings of a run.
 type reporter struct {
-	now          time.Duration // the time of the event being processed
-	events       eventLog
-	group        string // see Config.Name
-	recordStacks bool
+	now    time.Duration // the time of the event being processed
+	events eventLog
+	group  string // see Config.Name
 
 	confirmed, refuted assumptions
 	findings           []Finding // in the order in which the rules were first violated
@@ -228,9 +226,6 @@ func (r *reporter) findEvidence(f *Finding) {
 		return
 	}
 	trigger := log.at(position)
-	if r.recordStacks && trigger.kind == sent && position == log.next-1 && int(trigger.server) == f.Server {
-		f.goStatement = goStatement() // the offending goroutine is the one running now
-	}
 	if term := trigger.leaderTerm(); term > 0 && info.atTermStart {
 		leads := func(e *event) bool { return e.server == trigger.server && e.leaderTerm() == term }
 		for earlier := position; earlier >= 0; earlier = log.lastBefore(earlier, leads) {

@@ -39,7 +39,7 @@ func New(cfg Config) *Observer {
 	c := &cluster{
 		cfg: cfg, leaders: map[int]int{}, termBegan: map[int]time.Duration{}, covered: map[CoveragePoint]bool{},
 	}
-	c.group, c.recordStacks, c.events.digest = cfg.Name, cfg.RecordStacks, 14695981039346656037
+	c.group, c.events.digest = cfg.Name, 14695981039346656037
 	c.occurred = map[Rule]occurrences{}
 	for id := range n {
 		c.servers = append(c.servers, newServer(id, n))
@@ -144,7 +144,6 @@ func (o *Observer) onTermReceived(s *server, term int) {
 		if _, known := o.termBegan[term]; !known {
 			o.termBegan[term] = o.now
 		}
-		o.leaderChecker.onTermOver(s)
 		s.heard = termAt{term, o.now}
 	}
 }

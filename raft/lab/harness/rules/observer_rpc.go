@@ -99,7 +99,7 @@ func (o *Observer) onElection(c *call, s *server) {
 		s.possible.ownTerms[c.term] = true
 	}
 	if s.heard.term < c.term {
-		o.timing.onElection(c, s)
+		o.timing.onElection(s)
 	} else { // the request may have been delayed until after s heard of the term, so its timing says nothing
 		s.timer.maybeResetAt = o.now
 	}
@@ -117,15 +117,11 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	if c.term >= s.leaderTerm {
 		s.timer.reset(o.now, byLeadership)
 	}
-	if c.term > s.leaderTerm {
-		o.commitChecker.onNewLeader(s)
-	}
 	o.leaderChecker.onAppendSent(c, s)
 	s.possible.ownTerms[c.term] = true
 	o.onTermAdopted(s, c.term)
 	o.backtrack.onSent(c, s)
 	if c.kind == installSnapshot {
-		o.timing.onSent(c)
 		return
 	}
 	o.appendChecker.onSent(c)
@@ -133,7 +129,6 @@ func (o *Observer) onLeaderRequest(c *call, s *server) {
 	if isBlank := c.count == 0 && c.index == o.events.indexShift && c.rawTerm == 0; c.hasLog && !isBlank {
 		o.appendChecker.checkClaim(c, c.logPosition())
 	}
-	o.commitChecker.onSent(c, s)
 }
 
 func (o *Observer) onDelivered(c *call, s *server, args any) {

@@ -55,7 +55,7 @@ func (o *Observer) SetConnected(id int, isConnected bool) {
 			kind = connected
 		}
 		o.record(id, -1, event{kind: kind})
-		o.servers[id].connected, o.servers[id].connectedAt = isConnected, o.now
+		o.servers[id].connected = isConnected
 	})
 }
 
@@ -101,7 +101,6 @@ func (o *Observer) GetStateReturned(id, incarnation, term int, isLeader bool) {
 			o.leaderChecker.onLeaderClaim(s, term)
 		} else {
 			o.coverage.onNotLeader(s, term)
-			o.leaderChecker.onNotLeader(s)
 		}
 		o.onTermAdopted(s, term)
 		s.statedTerm = max(s.statedTerm, term)
@@ -119,7 +118,6 @@ func (o *Observer) StartReturned(
 		term += o.events.termShift
 		if isLeader {
 			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
-			o.lastStart = *o.events.at(o.events.next - 1)
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
 		o.leaderChecker.onStart(s, isLeader)
@@ -135,8 +133,6 @@ func (o *Observer) StartReturned(
 		case !s.isRunning(incarnation):
 		case isLeader:
 			o.onCommandAccepted(s, entryID{index, term}, calledAt)
-		default:
-			o.leaderChecker.onNotLeader(s)
 		}
 	})
 }

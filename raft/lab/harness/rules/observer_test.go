@@ -298,24 +298,6 @@ func TestDoubleVoteExplainsTwoLeaders(t *testing.T) {
 	})
 }
 
-// A candidate receives a heartbeat from the leader of its term, and still starts the next election.
-func TestCandidateIgnoresLeader(t *testing.T) {
-	inScenario(t, func(t *testing.T, p *scenario) {
-		for i := range 3 {
-			p.SetConnected(i, true)
-		}
-		time.Sleep(time.Second)
-		p.rpc(0, 2, "RequestVote", voteArgs{1, 0, 0, 0}, &voteReply{1, true})
-		p.rpc(1, 2, "RequestVote", voteArgs{1, 1, 0, 0}, &voteReply{1, false})
-		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-		time.Sleep(minTimeout / 2)
-		p.rpc(1, 2, "RequestVote", voteArgs{2, 1, 0, 0}, &voteReply{2, true})
-		if f := p.Explain(NoLeader).Finding; f == nil || f.Rule != CandidateStays {
-			t.Errorf("%+v", f)
-		}
-	})
-}
-
 // Many consecutive applied entries take one row of the diagram.
 func TestManyAppliedEntriesAreOneRow(t *testing.T) {
 	inScenario(t, func(t *testing.T, p *scenario) {

@@ -25,17 +25,16 @@ type progress struct {
 	ends            map[int]time.Duration // caches endOfTerm
 }
 
-// firstMissingStep returns the diagnosis of a stall, or nil if every step happened.
+// firstMissingStep returns the diagnosis of a stall, or nil if every step happened or the failure is no stall.
 func (c *cluster) firstMissingStep(kind Kind) *Finding {
+	if !slices.Contains(stalls, kind) && kind != TooManyRPCs {
+		return nil
+	}
 	p := &progress{cluster: c, history: c.events.forDisplay(), ends: map[int]time.Duration{}}
 	for i, e := range p.history {
 		if i == 0 || slices.Contains([]eventKind{crashed, restarted, connected, disconnected}, e.kind) {
 			p.recent, p.since = p.history[i:], e.at
 		}
-	}
-	if c.lastStart.kind == started && len(p.recent) == maxEvents && c.lastStart.at < p.since {
-		p.recent[0] = c.lastStart // a flood of messages has displaced it
-		p.recent[0].at, p.recent[0].term = p.since, c.lastStart.term-c.events.termShift
 	}
 	for _, s := range c.servers {
 		if s.up && s.connected {
@@ -52,14 +51,14 @@ func (c *cluster) firstMissingStep(kind Kind) *Finding {
 	switch {
 	case leads == nil:
 		return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign())
-	case kind == Unstable:
+	case kind == Unstable || kind == TooManyRPCs:
 		return cmp.Or(p.stepDown(), p.stayLeader())
 	case kind == NoLeader && p.now-leads.at < settleTime:
 		return cmp.Or(p.reportOffice(leads), p.stayLeader())
 	case p.now-leads.at > settleTime && p.servers[leads.server].heard.term > p.servers[leads.server].electedTerm:
 		return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign())
 	}
-	return cmp.Or(p.stepDown(), p.replicate(kind), p.stayLeader(), p.acceptCommand(kind, leads))
+	return cmp.Or(p.stepDown(), p.passOnTerm(), p.replicate(kind), p.stayLeader(), p.acceptCommand(kind, leads))
 }
 
 func actsAsLeader(e *event) bool { return e.leaderTerm() > 0 && !e.is(sent, preVote) }
@@ -103,6 +102,11 @@ func (p *progress) stalled(server int8, e *event, ask query, format string, args
 	return f
 }
 
+func (f *Finding) withHints(of Rule) *Finding {
+	f.Hints = of.Hints()
+	return f
+}
+
 // quote describes an AppendEntries by its fields, as they were sent.
 func (p *progress) quote(e *event) string {
 	text := fmt.Sprintf("prevLogIndex %d, %d entries", e.args.index-p.events.indexShift, e.args.count)
@@ -136,7 +140,8 @@ func (p *progress) campaign() *Finding {
 	for _, id := range p.reachable {
 		e := cmp.Or(p.last(func(e *event) bool { return e.server == id && asks(e) }), &event{at: p.since})
 		if (e.kind != sent || p.now-e.at > settleTime) && !p.servers[id].lastState.isLeader {
-			return p.stalled(id, nil, notCampaigning, "has asked no other server for a vote since %s", seconds(e.at))
+			return p.stalled(id, nil, notCampaigning, "has asked no other server for a vote since %s",
+				seconds(e.at)).withHints(NeverCampaigns)
 		}
 	}
 	e := p.last(asks)
@@ -185,6 +190,9 @@ func (p *progress) takeOffice() (f *Finding) {
 				"votes of %d of the %d other servers", e.args.term, n, len(p.servers)-1)
 		}
 	}
+	if f != nil { // the page finds the gap at fault by the rule
+		p.suspect(NotElected, assumeNothing, f.Server, "received a majority of votes, but did not act as leader")
+	}
 	return f
 }
 
@@ -199,17 +207,32 @@ func (p *progress) reportOffice(leads *event) *Finding {
 
 // stepDown finds a leader that goes on after a message with a higher term.
 func (p *progress) stepDown() *Finding {
-	for _, id := range p.reachable {
-		leads := p.last(func(e *event) bool { return e.server == id && actsAsLeader(e) && p.now-e.at < settleTime })
-		if e := p.last(func(e *event) bool {
-			return leads != nil && e.server == id && e.isDelivery() && e.args.kind.inPaper() &&
-				e.receivedTerm() > leads.leaderTerm() && e.at < leads.at-reactionTime
-		}); e != nil {
-			return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but still acted as "+
-				"leader of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), leads.leaderTerm(), seconds(leads.at))
-		}
+	leads := p.last(func(e *event) bool { return actsAsLeader(e) && e.at > p.endOfTerm(e.leaderTerm())+reactionTime })
+	if leads == nil || p.now-leads.at > settleTime {
+		return nil
+	}
+	id, term := leads.server, leads.leaderTerm()
+	if e := p.last(func(e *event) bool {
+		return e.server == id && e.isDelivery() && e.args.kind.inPaper() && e.receivedTerm() > term &&
+			e.at < leads.at-longWait
+	}); e != nil {
+		return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but still acted as leader "+
+			"of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), term, seconds(leads.at))
 	}
 	return nil
+}
+
+// passOnTerm finds a server that keeps a higher term from a deposed leader.
+func (p *progress) passOnTerm() *Finding {
+	e := p.last(func(e *event) bool {
+		return e.is(handled, appendEntries) && e.reply.term <= e.args.term && p.now-e.at < reactionTime &&
+			p.servers[e.server].term > e.args.term+p.events.termShift && p.servers[e.server].termSince < e.at-settleTime
+	})
+	if e == nil {
+		return nil
+	}
+	return p.stalled(e.server, e, func(q *chainBuilder) { q.addField(e, termField) }, "answered AppendEntries of term "+
+		"%d from server %d without a higher term, although it had seen one", e.args.term, e.peer)
 }
 
 // stayLeader finds the last election that was started against a reachable leader.
@@ -238,13 +261,14 @@ func (p *progress) deposed(leads, election *event) *Finding {
 			term, term+1)
 	case heard != nil && election.at-heard.at < 2*minTimeout:
 		return p.stalled(id, heard, timedOut(election), "asked for votes in term %d, %s after it had answered %v from "+
-			"server %d, the leader of term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer, term)
+			"server %d, the leader of term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer,
+			term).withHints(TimerNotReset)
 	case election.at-last.at < 2*minTimeout: // the network has lost the heartbeats
 		return nil
 	}
 	return p.stalled(leader, last, notSending(election.at), "had become leader of term %d, but sent server %d no "+
 		"AppendEntries between %s and %s, when that server asked for votes",
-		term, id, seconds(last.at), seconds(election.at))
+		term, id, seconds(last.at), seconds(election.at)).withHints(NoHeartbeats)
 }
 
 // acceptCommand examines the results of Start, if the messages lack no step.
@@ -257,8 +281,9 @@ func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 			"has returned true since %s", leads.leaderTerm(), seconds(p.since))
 	}
 	for _, id := range p.reachable {
-		if p.last(func(e *event) bool {
-			return e.kind == applied && e.server == id && e.index == start.index && e.label == start.label
+		if p.servers[id].lastApplied >= start.index && p.last(func(e *event) bool {
+			return e.server == id && (e.kind == snapshotApplied ||
+				e.kind == applied && e.index == start.index && e.label == start.label)
 		}) == nil {
 			return p.stalled(start.server, start, misplaced, "returned index %d from Start at %s, but server %d has not "+
 				"applied that command at that index", start.index, seconds(start.at), id)
@@ -268,11 +293,11 @@ func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 }
 
 // replicate follows the last entry whose leader had the time to commit it. A service calls Start and receives the
-// entries unobserved, so there the steps go from the first request to the commit.
+// entries unobserved, and a flood of messages displaces the call, so a request stands for it then.
 func (p *progress) replicate(kind Kind) *Finding {
 	start := p.last(func(e *event) bool {
-		return (e.kind == started || kind == Stalled && e.kind == sent && e.args.count > 0) &&
-			p.endOfTerm(e.leaderTerm())-e.at >= min(reactionTime, p.now-p.since)
+		isKnown := e.kind == started || (kind == Stalled || len(p.recent) == maxEvents) && e.kind == sent && e.args.count > 0
+		return isKnown && p.endOfTerm(e.leaderTerm())-e.at > min(reactionTime, (p.now-p.since)/2)
 	})
 	if start == nil {
 		return nil
@@ -289,7 +314,8 @@ func (p *progress) replicate(kind Kind) *Finding {
 		} else if e != nil {
 			accepted[id] = e
 		} else if f := p.sendEntries(start, id, index); f != nil && p.servers[id].lastApplied < index &&
-			p.servers[id].acked.olderThan(entryID{index + max(0, p.events.indexShift), start.leaderTerm() + p.events.termShift}) {
+			p.servers[id].acked.olderThan(entryID{index + max(0, p.events.indexShift),
+				start.leaderTerm() + p.events.termShift}) {
 			return f
 		}
 	}
@@ -307,18 +333,22 @@ func (p *progress) replicate(kind Kind) *Finding {
 		return p.stalled(leader, ack, notApplied(index), "has not announced index %d as committed; %s accepted that "+
 			"entry, but its last AppendEntries had %s", index, plural(len(accepted), "follower"), p.quote(last))
 	case p.servers[leader].lastApplied < index:
+		if last.args.commit < index {
+			p.suspect(NotCommitted, assumeNothing, int(leader), "last sent a leaderCommit below index %d", index)
+		}
 		return p.stalled(leader, ack, notApplied(index), "has not applied index %d; it was leader of term %d, and %s "+
-			"had accepted its AppendEntries up to that index", index, start.term, plural(len(accepted), "follower"))
+			"had accepted its AppendEntries up to that index", index, start.leaderTerm(), plural(len(accepted), "follower"))
 	}
 	for _, id := range p.reachable {
 		switch e := accepted[id]; {
 		case e == nil || p.servers[id].lastApplied >= index:
 		case e.args.hasCommit && e.args.commit < index:
 			return p.stalled(leader, e, notAnnounced, "applied index %d, but server %d did not; the last AppendEntries "+
-				"up to that index that it accepted in term %d had %s", index, id, start.term, p.quote(e))
+				"up to that index that it accepted in term %d had %s", index, id, start.leaderTerm(),
+				p.quote(e)).withHints(CommitNotSent)
 		default:
 			return p.stalled(id, e, notApplied(index), "has not applied index %d; at %s it accepted AppendEntries "+
-				"with %s", index, seconds(e.at), p.quote(e))
+				"with %s", index, seconds(e.at), p.quote(e)).withHints(NothingApplied)
 		}
 	}
 	return nil
@@ -336,7 +366,9 @@ func (p *progress) lastIndexIn(e *event) int {
 func (p *progress) sendEntries(start *event, follower int8, index int) *Finding {
 	leader, term := start.server, start.leaderTerm()
 	since := func(e *event) bool { return e.args.kind != requestVote && e.args.term == term && e.at >= start.at }
-	request := p.last(func(e *event) bool { return e.kind == sent && e.server == leader && e.peer == follower && since(e) })
+	request := p.last(func(e *event) bool {
+		return e.kind == sent && e.server == leader && e.peer == follower && since(e)
+	})
 	answers := func(e *event) bool {
 		return e.kind == handled && e.server == follower && e.peer == leader && since(e) && e.at < p.endOfTerm(term) &&
 			(e.args.kind != installSnapshot || e.args.index > 0)

@@ -142,7 +142,8 @@ func (q *chainBuilder) follow(queue []*record.Value) {
 			continue
 		}
 		queue = append(queue, v.Inputs()...)
-		if inner := behind(v); inner != nil && inner.Ref.Execution().IsDecision() && !isArithmetic(e) {
+		if inner := behind(v); inner != nil && inner.Ref.Execution().IsDecision() && !isArithmetic(e) &&
+			!isRoutine(inner.Ref.Execution()) {
 			q.addCondition(inner)
 			queue = append(queue, decisive(inner)...)
 		}
@@ -155,7 +156,8 @@ func (q *chainBuilder) follow(queue []*record.Value) {
 			if text != "len 0" || len(source.Inputs()) > 0 { // not a mere declaration
 				q.addStatement(from)
 			}
-		case !source.IsWrite() && source.Text != "" && source.Kind != "address" && (source.Kind != record.Var || v.Kind != record.Call):
+		case !source.IsWrite() && source.Text != "" && source.Kind != "address" &&
+			(source.Kind != record.Var || v.Kind != record.Call):
 			q.add(from.Line, fmt.Sprintf("`%s` was %s", source.Text, brief(q.recorded.TextOf(source)))).Code.Line = source.Line
 		}
 	}
@@ -281,7 +283,7 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 	}
 	skips := blocker(ran, target)
 	for _, line := range slices.Backward(ran) {
-		if skips != nil && skips.InFunction(target) != nil && skips.Func != line.Func {
+		if skips != nil && skips.InFunction(target) != nil && (skips.Func != line.Func || r == logVar) {
 			continue
 		}
 		if line.IsDecision() && line.Result(0).Data == true && q.dependsOn(line.Result(0), r) && line.Seq > w.Seq {

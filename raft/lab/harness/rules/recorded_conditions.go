@@ -107,7 +107,9 @@ func decisive(v *record.Value) (all []*record.Value) {
 // behind returns the condition that gave a helper's result, a local flag or a local counter its value, or nil.
 func behind(v *record.Value) *record.Value {
 	_, isFlag := v.Data.(bool)
-	if _, isCount := v.Data.(int); !isFlag && (!isCount || v.Kind != record.Var || !v.IsLocal()) || v.Variable != nil || serverOf(v.Origin()) != serverOf(v.Ref) {
+	_, isCount := v.Data.(int)
+	if !isFlag && (!isCount || v.Kind != record.Var || !v.IsLocal()) || v.Variable != nil ||
+		serverOf(v.Origin()) != serverOf(v.Ref) {
 		return nil
 	}
 	origin := v.Origin()

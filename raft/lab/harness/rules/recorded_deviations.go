@@ -12,8 +12,8 @@ import (
 )
 
 // A deviation is a write that Figure 2 rules out, or an event after which a variable lacks the value that Figure 2
-// prescribes. Correct Rafts deviate in harmless ways, so a deviation is never a finding. It only selects among the lines
-// on which a failure depends, and its remarks state what was recorded.
+// prescribes. Correct Rafts deviate in harmless ways, so a deviation is never a finding. It only selects among the
+// lines on which a failure depends, and its remarks state what was recorded.
 
 // companions lists, for a variable, the others that usually change along with it.
 var companions = map[role][]role{
@@ -92,7 +92,8 @@ func (q *chainBuilder) unmet(r role, w *record.Write) (first *event) {
 	id, settled := int8(q.idOf(q.offender)), map[int8]bool{}
 	for i := len(q.history) - 1; i >= 0; i-- {
 		e, element := &q.history[i], int8(0)
-		if e.server != id || e.mark.Step == nil || e.mark.Step.Last.Execution() == nil || startOf(e) > q.before {
+		if e.server != id || e.mark.Step == nil || !slices.ContainsFunc(e.mark.Step.Executions(),
+			func(line *record.Execution) bool { return line.Seq <= q.before && line.Values() != nil }) {
 			continue
 		}
 		if isPerPeer(w.Variable) {
@@ -112,9 +113,6 @@ func (q *chainBuilder) unmet(r role, w *record.Write) (first *event) {
 	}
 	return first
 }
-
-// startOf returns the sequence number at which an event's step began. The step's last line must still be kept.
-func startOf(e *event) int { return e.mark.Step.Executions()[0].Seq }
 
 // valuesAfter returns the values that a variable had as a result of an event. A request may leave some time after it
 // was prepared, and a reply may be handled by another goroutine.
@@ -221,7 +219,9 @@ func (q *chainBuilder) lostInRestart(r role) bool {
 	if i < 0 || !slices.Contains([]role{termVar, voteVar, logVar, snapshotVar}, r) {
 		return false
 	}
-	old := slices.IndexFunc(writes, func(w *record.Write) bool { return w.Seq < writes[i].Seq && w.Step != writes[i].Step })
+	old := slices.IndexFunc(writes, func(w *record.Write) bool {
+		return w.Seq < writes[i].Seq && w.Step != writes[i].Step
+	})
 	return old >= 0 && writes[old].Size != writes[i].Size
 }
 

@@ -88,7 +88,7 @@ func lastResult(q *chainBuilder) {
 
 func waitingHandler(q *chainBuilder) {
 	if line := q.recorded.OldestHandler(); line.Stack != nil {
-		q.add(line, "has been waiting here since")
+		q.add(line, "got as far as this line")
 	}
 }
 
@@ -303,8 +303,8 @@ func timedOut(election *event) query {
 	return func(q *chainBuilder) {
 		ran := q.ranFor(q.event)
 		if !slices.ContainsFunc(ran, func(e *record.Execution) bool { return q.resetsTimer(e.Site) }) {
-			q.addEnd(q.event.mark.Step, "")
 			q.addBlocker(ran, q.resetsTimer)
+			q.addEnd(q.event.mark.Step, "")
 		}
 		q.event = election
 		campaigned(q)
@@ -372,8 +372,8 @@ func notApplied(index int) query {
 	}
 }
 
-// whyIdle is like whyNot, for work that a loop should have done after a write, which may be nil. If no condition skipped
-// the work, then the loop has ended, was not woken, or was never started.
+// whyIdle is like whyNot, for work that a loop should have done after a write, which may be nil. If no condition
+// skipped the work, then the loop has ended, was not woken, or was never started.
 func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *record.Write) {
 	leads := leadingTo(target)
 	loops := map[string]bool{}

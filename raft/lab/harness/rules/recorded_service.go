@@ -84,7 +84,7 @@ func (q *chainBuilder) addHandling(server *record.Server, written string) {
 	}
 }
 
-// linesOfRequest returns the executions from the first that has a request's value until that line takes the next request.
+// linesOfRequest returns the executions from the first that has a request's value until that line takes another.
 func linesOfRequest(ran []*record.Execution, written string) []*record.Execution {
 	first := slices.IndexFunc(ran, func(e *record.Execution) bool { return hasRequest(e, written) })
 	if first < 0 {

@@ -15,7 +15,6 @@ type server struct {
 	up          bool
 	startedAt   time.Duration
 	connected   bool
-	connectedAt time.Duration
 	handling    map[*call]bool // requests that have been delivered but not answered
 
 	log      knownLog
@@ -51,7 +50,7 @@ type durable struct {
 	verified    entryID
 	commitLimit int // the last index that the server may treat as committed
 
-	appliedAt, knownCommitAt time.Duration // when lastApplied and knownCommit last changed
+	appliedAt time.Duration // when lastApplied last changed
 }
 
 // volatile holds the facts about a server that are reset when it restarts.
@@ -86,8 +85,6 @@ type volatile struct {
 	// request whose entries end before the server's log does. A buggy follower truncates its log after such a request.
 	shortOfAcked, shortOfLog *call
 
-	// knownCommit is the highest index that is in the server's log and that the server knows to be committed.
-	knownCommit int
 	lastApplied int
 }
 

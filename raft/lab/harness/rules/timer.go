@@ -18,8 +18,7 @@ const (
 type electionTimer struct {
 	resetAt      time.Duration // the last time at which Raft required a reset
 	cause        resetCause
-	term         int           // byAppend, byVote: the term of the request
-	request      *call         // byAppend: the request
+	term         int           // byAppend: the term of the request
 	idleSince    time.Duration // byAppend: the start of the current run of resets by heartbeats alone
 	maybeResetAt time.Duration // the time of the last event that resets the timer in some Rafts only
 
@@ -33,16 +32,11 @@ func (t *electionTimer) reset(now time.Duration, cause resetCause) {
 	*t = electionTimer{resetAt: now, cause: cause, maybeResetAt: t.maybeResetAt}
 }
 
-func (t *electionTimer) resetByVote(c *call) {
-	t.reset(c.deliveredAt, byVote)
-	t.term = c.term
-}
-
 func (t *electionTimer) resetByAppend(c *call) {
 	idleSince := t.idleSince
 	if t.cause != byAppend || c.count > 0 {
 		idleSince = c.deliveredAt
 	}
 	t.reset(c.deliveredAt, byAppend)
-	t.request, t.term, t.idleSince = c, c.term, idleSince
+	t.term, t.idleSince = c.term, idleSince
 }

@@ -78,9 +78,7 @@ func (p *Package) Blame(ctx context.Context, program string, failed Result, o Op
 }
 
 // Explain is like Blame, for a failure of a checkout's own test. That test cannot run on another Raft, so Explain runs
-// the lab's version of the test instead, and returns nil unless that version fails in the same way. If the original
-// failure has no diagnosis, as happens in the tests of package rsm, the Blame's text begins with the report of
-// the lab's version.
+// the lab's version of the test instead, and returns nil unless that version fails in the same way.
 func (p *Package) Explain(ctx context.Context, program string, failed Result, o Options) (*runner.Blame, error) {
 	o.Run, o.Seed, o.Count, o.Done = "^Test"+regexp.QuoteMeta(failed.Test)+"$", failed.Seed, explainRuns, nil
 	report, err := Run(ctx, program, o)
@@ -91,13 +89,7 @@ func (p *Package) Explain(ctx context.Context, program string, failed Result, o 
 	if i < 0 {
 		return nil, nil
 	}
-	own := report.Results[i]
-	b, err := p.Blame(ctx, program, own, o)
-	if failed.Failure.Diagnosis == nil && own.Failure.Diagnosis != nil {
-		b = cmp.Or(b, &runner.Blame{Test: failed.Test, Fault: runner.Service})
-		b.Text = "the lab's own version of this test also fails:\n" + own.Report("") + b.Text
-	}
-	return b, err
+	return p.Blame(ctx, program, report.Results[i], o)
 }
 
 // BlameFromReport returns a Blame if the failure's report alone proves which component is at fault, and otherwise nil.

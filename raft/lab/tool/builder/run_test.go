@@ -70,7 +70,8 @@ func TestInterruptedRunKeepsItsResults(t *testing.T) {
 	if len(r.Results) != 1 || r.Passed() {
 		t.Fatalf("%+v", r)
 	}
-	if text := r.Table(); !strings.Contains(text, "1 of 1") || !strings.Contains(text, "Stopped after 1 of 300 runs: interrupted") {
+	if text := r.Table(); !strings.Contains(text, "1 of 1") ||
+		!strings.Contains(text, "Stopped after 1 of 300 runs: interrupted") {
 		t.Error(text)
 	}
 }

@@ -14,9 +14,9 @@ import (
 )
 
 // recorded is like build, but the program records the Raft's variables.
-func recorded(t *testing.T, files sample.Files) func(test string) builder.Result {
+func recorded(t *testing.T, files sample.Files, folder string) func(test string) builder.Result {
 	t.Helper()
-	p, err := open(t, files, "raft")
+	p, err := open(t, files, folder)
 	must.Succeed(t, err)
 	p.Recorded = true
 	program := &checkout.Program{Path: toolchain.Executable(t.TempDir(), "tests"), Dir: t.TempDir()}
@@ -55,6 +55,8 @@ func (rf *Raft) peek() {
 	rf.mu.RUnlock()
 }
 
+var drops = in("Drops")
+
 func linger() { time.Sleep(2 * time.Second) }
 
 func (rf *Raft) callAndWait(term int) {
@@ -88,6 +90,9 @@ func buggyCourse(t *testing.T) sample.Files {
 			c.chosen[m.CommandIndex], c`,
 		"time.Sleep(heartbeatInterval)", `time.Sleep(heartbeatInterval); if in("Waits") { rf.callAndWait(term) }`,
 		"reply *AppendEntriesReply) {", "reply *AppendEntriesReply) { if args.LeaderCommit < 0 { linger() }",
+		"rf.role = Candidate", `if !in("Draft") { rf.role = Candidate }`,
+		"rf.commitIndex = commit", `if !in("Ignores") && !in("Draft") { rf.commitIndex = commit }`,
+		appends, `if drops { return }; `+appends,
 		"func Make(", "func MakeRaft(", "= Make(", "= MakeRaft(",
 		"\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo rf.pause()\n",
 		"rf.advanceCommit() // alone", "rf.misbehave(); rf.advanceCommit() // alone",
@@ -109,6 +114,9 @@ func TestLeaks(t *testing.T) { begin(t, ""); time.Sleep(time.Second); t.Fatal("s
 func TestRefuses(t *testing.T) { begin(t, ""); time.Sleep(5 * time.Second); t.Fatal("expected one leader") }
 func TestOverlooks(t *testing.T) { begin(t, "").agree(1) }
 func TestSorts(t *testing.T) { begin(t, "").agree(1) }
+func TestIgnores(t *testing.T) { begin(t, "").agree(1) }
+func TestDrops(t *testing.T) { begin(t, "").agree(1) }
+func TestDraft(t *testing.T) { begin(t, "").agree(1) }
 func TestSkips(t *testing.T) { TestPersistAll1C(t) }
 func TestWaits(t *testing.T) { begin(t, ""); time.Sleep(3 * time.Second); t.Fatal("term changed") }
 func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason") }`
@@ -117,7 +125,7 @@ func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason")
 
 func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	tier.Lab(t)
-	run := recorded(t, buggyCourse(t))
+	run := recorded(t, buggyCourse(t), "raft")
 	want(t, run("Panics"), suite.Failed, "Code: habits.go:10, in (*Raft).misbehave")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
 	r := run("GivesUp")
@@ -130,10 +138,34 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	r = run("Overlooks")
 	want(t, r, suite.Failed, "`prev > 0` was true (1 > 0)", "in (*Raft).AppendEntries")
 	want(t, run("Sorts"), suite.Failed, "in (*Raft).advanceCommit", " to [1 1 1]")
+	want(t, run("Ignores"), suite.Failed, "has not applied index 1", "commitIndex stayed 0", "in (*Raft).AppendEntries")
+	want(t, run("Drops"), suite.Failed, "log stayed [t0]", "in (*Raft).merge")
+	want(t, run("Draft"), suite.Failed, "did not act as leader", "role stayed Follower", "in (*Raft).startElection")
 	want(t, run("Skips"), suite.Failed, "changed lastApplied from 0 to 1")
 	want(t, run("Waits"), suite.Failed, "in (*Raft).heartbeats", "in callAndWait")
 	text := run(restart).Text("")
 	if _, after, _ := strings.Cut(text, "persister.Save("); !strings.Contains(after, "did not save it in that step") {
 		t.Errorf("the save does not precede the write that it lacks:\n%s", text)
+	}
+}
+
+func TestRecordingNamesTheLineOfACheckoutsService(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "op.Number > kv.last[op.Client] {",
+		"op.Number > kv.last[op.Client] && op.Number != 2 {")
+	files["src/kvraft/course_test.go"] = strings.NewReplacer(`want += "x"`, `want += "y"`,
+		"< 3*time.Second", `< time.Minute && want < "yyy"`,
+		`ck.Append("key", "x")`, `time.Sleep(time.Millisecond); ck.Append("key", "("+want+")")`,
+	).Replace(files["src/kvraft/course_test.go"])
+	want(t, recorded(t, files, "kvraft")("BusyClient"), suite.Failed, "in (*KVServer).apply", "built the request")
+}
+
+func TestSavesThatTheLabCannotSeeAreNotCalledMissing(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "").Replace(t, "rf.persister.Save(buf.Bytes(), rf.snapshot)", "keep(rf.persister, buf.Bytes())")
+	files["src/raft/keep.go"] = `package raft
+func keep(p *Persister, state []byte) { p.mu.Lock(); p.raftstate = state; p.mu.Unlock() }`
+	if r := build(t, files, "raft")(restart); r.Verdict != suite.Passed || r.Beyond != nil {
+		t.Error(r.Text(""))
 	}
 }

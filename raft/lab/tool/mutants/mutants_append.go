@@ -104,7 +104,7 @@ var appendMutants = []Mutant{
 		Test: "Rejoin2B", Rule: rules.CommitUnchecked},
 	{Name: "heartbeat-without-commit", Belief: "A heartbeat does not update commitIndex.",
 		Patches: []Patch{{"follower.go", "> rf.commitIndex {", "> rf.commitIndex && len(entries) > 0 {"}},
-		Test:    "BasicAgree2B", Rule: rules.NothingApplied},
+		Test:    "BasicAgree2B", WantText: "has not applied index"},
 	{Name: "acknowledged-before-appended", Belief: "A successful reply only means that the request arrived.",
 		Patches: []Patch{{"follower.go", "reply.XIndex = rf.lastIndex() + 1", "reply.Success = true"}},
 		Test:    "FailAgree2B", Rule: rules.LogNotChecked},

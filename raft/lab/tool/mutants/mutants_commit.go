@@ -38,5 +38,5 @@ var commitMutants = []Mutant{
 		Test:    "FailAgree2B", Rule: rules.CommitWithoutMajority, Also: []rules.Rule{rules.NoBackup}},
 	{Name: "commit-index-not-sent", Belief: "Each server determines its own commitIndex.",
 		Patches: []Patch{{"leader.go", "		LeaderCommit: rf.commitIndex,\n", ""}},
-		Test:    "BasicAgree2B", Rule: rules.CommitNotSent},
+		Test:    "BasicAgree2B", WantText: "leaderCommit 0"},
 }

@@ -29,7 +29,7 @@ const (
 	wanted, wantedNamed = 40, 30
 	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
 	// the rule.
-	wantedOpen = 97
+	wantedOpen = 82
 	// sampleSeeds is the number of seeds in TestSample.
 	sampleSeeds = 3
 	// slow names a test that takes too long to run with many seeds. No mutant depends on it to be detected.
@@ -140,7 +140,7 @@ func TestSample(t *testing.T) {
 			seeds = 1
 		}
 		o := m.judge(run(t, programs[m.Name], only(m.Test), seeds))
-		if o.caught == 0 || o.named == 0 || o.opens < o.named {
+		if o.caught == 0 || o.named == 0 || m.Rule != "" && o.opens < o.named {
 			t.Errorf("%s: caught %d times of %d, named %d times, and opened %d times where it was broken: %s\n%s",
 				m.Name, o.caught, o.runs, o.named, o.opens, o.whyNotOpened, o.report)
 		}
@@ -247,7 +247,7 @@ func TestSome(t *testing.T) {
 		}
 		for test, results := range byTest {
 			o := m.judge(results)
-			t.Logf("%s in %s: caught %d of %d, named %d: %s", m.Name, test, o.caught, o.runs, o.named, o.report)
+			t.Logf("in %s: %s", test, m.row(o).line())
 		}
 		if m.Test != "" {
 			t.Log(m.firstPlace(t, recorded))

@@ -17,7 +17,7 @@ var timerMutants = []Mutant{
 		reply.Term = rf.currentTerm`, `rf.resetElectionTimer()
 	if !rf.acceptLeader(args.Term) {
 		reply.XIndex = args.PrevLogIndex + 1`}},
-		Test: "Rejoin2B", Rule: rules.TimerResetByOld},
+		Test: "Rejoin2B", WantText: "without a higher term"},
 	{Name: "timer-reset-by-refused-vote",
 		Belief: "Any RequestVote resets the timer, and a fixed timeout per server prevents split votes.",
 		Patches: []Patch{
@@ -31,31 +31,31 @@ var timerMutants = []Mutant{
 	"time"
 )`, `import "time"`},
 		},
-		Test: "Persist22C", Rule: rules.TimerResetByRefused},
+		Test: "Persist22C", WantText: "has asked no other server"},
 	{Name: "candidate-ignores-leader",
 		Belief: "A candidate rejects AppendEntries while it waits for votes.",
 		Patches: append(narrowTimeouts[:1:1], Patch{"follower.go", "if term < rf.currentTerm {",
 			"if term < rf.currentTerm || term == rf.currentTerm && rf.role == Candidate {"},
 			Patch{"election.go", "if rf.role != Leader && ", "if rf.role == Follower && "}),
-		Test: "FailNoAgree2B", Rule: rules.CandidateStays, Also: []rules.Rule{rules.NeverCampaigns}},
+		Test: "FailNoAgree2B", WantText: "rejected AppendEntries", Also: []rules.Rule{rules.AppendRefused}},
 	{Name: "timer-not-reset-by-append",
 		Belief:  "The timer is reset only when an election starts or a vote is granted.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""}),
-		Test:    "InitialElection2A", Rule: rules.TimerNotReset},
+		Test:    "InitialElection2A", WantText: "after it had answered AppendEntries"},
 	{Name: "timer-not-reset-by-heartbeat", Belief: "Only an AppendEntries with entries resets the timer.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", "	rf.resetElectionTimer()\n", ""},
 			Patch{"follower.go", "rf.merge(prev+1, entries)", `if len(entries) > 0 {
 		rf.resetElectionTimer()
 	}
 	rf.merge(prev+1, entries)`}),
-		Test: "InitialElection2A", Rule: rules.TimerNotReset},
+		Test: "InitialElection2A", WantText: "after it had answered AppendEntries"},
 	{Name: "timer-reset-only-on-role-change", Belief: "The timer is reset only when a server becomes a follower.",
 		Patches: append(ShortTimeouts[:1:1], Patch{"follower.go", `rf.role = Follower
 	rf.resetElectionTimer()`, `if rf.role != Follower {
 		rf.role = Follower
 		rf.resetElectionTimer()
 	}`}),
-		Test: "InitialElection2A", Rule: rules.TimerNotReset},
+		Test: "InitialElection2A", WantText: "after it had answered AppendEntries"},
 	{Name: "timer-stopped-by-first-leader", Belief: "Once there is a leader, no election is needed.",
 		Patches: []Patch{
 			{"follower.go", "rf.resetElectionTimer()",
@@ -64,20 +64,20 @@ var timerMutants = []Mutant{
 
 import "time"`},
 		},
-		Test: "ReElection2A", Rule: rules.NeverCampaigns},
+		Test: "ReElection2A", WantText: "has asked no other server"},
 	{Name: "timeout-below-heartbeat", Belief: "The shorter the election timeout, the faster the failover.",
 		Patches: []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 			`electionTimeoutMin   = 50 * time.Millisecond
 	electionTimeoutRange = 40 * time.Millisecond`}},
-		Test: "Figure8Unreliable2C", Rule: rules.TimeoutTooShort},
+		Test: "Figure8Unreliable2C", WantText: "asked for votes"},
 	{Name: "timeout-near-heartbeat",
 		Belief: "The election timeout only needs to be slightly above the heartbeat interval.",
 		Patches: []Patch{{"election.go", `electionTimeoutMin   = 700 * time.Millisecond
 	electionTimeoutRange = 500 * time.Millisecond`,
 			`electionTimeoutMin   = 80 * time.Millisecond
 	electionTimeoutRange = 70 * time.Millisecond`}},
-		Test: "InitialElection2A", Rule: rules.TimeoutTooShort},
+		Test: "InitialElection2A", WantText: "asked for votes"},
 	{Name: "fixed-election-timeout", Belief: "The election timeout is a constant.",
 		Patches: []Patch{
 			{"election.go", `timeout := electionTimeoutMin + time.Duration(rand.Int63n(int64(electionTimeoutRange)))
@@ -89,15 +89,15 @@ import "time"`},
 )`, `import "time"`},
 			{"election.go", "	electionTimeoutRange = 500 * time.Millisecond\n", ""},
 		},
-		Test: "SnapshotInstallUnreliable2D", Rule: rules.SameTimeouts},
+		Test: "SnapshotInstallUnreliable2D", WantText: "asked for votes"},
 	{Name: "no-idle-heartbeats", Belief: "A leader without new entries has nothing to send.",
 		Patches: []Patch{{"leader.go", "if peer != rf.me {",
 			"if peer != rf.me && rf.nextIndex[peer] <= rf.lastIndex() {"}},
-		Test: "ConcurrentStarts2B", Rule: rules.NoHeartbeats},
+		Test: "ConcurrentStarts2B", WantText: "no AppendEntries between"},
 	{Name: "slow-heartbeats", Belief: "One heartbeat a second is plenty.",
 		Patches: []Patch{{"leader.go", "const heartbeatInterval = 100 * time.Millisecond",
 			"const heartbeatInterval = time.Second"}},
-		Test: "SnapshotInstall2D", Rule: rules.NoHeartbeats},
+		Test: "SnapshotInstall2D", WantText: "no AppendEntries between"},
 	{Name: "too-many-heartbeats", Belief: "More heartbeats are always safer.",
 		Patches: []Patch{{"leader.go", "const heartbeatInterval = 100 * time.Millisecond",
 			"const heartbeatInterval = 10 * time.Millisecond"}},

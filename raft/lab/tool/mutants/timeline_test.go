@@ -3,7 +3,6 @@ package mutants
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/rules"
@@ -15,8 +14,7 @@ var violatingEvents = map[rules.Rule]string{
 	rules.DoubleVote: "(answers|asks) RequestVote", rules.VoteNotSaved: "answers RequestVote",
 	rules.StaleLogVote: "answers RequestVote",
 	rules.OldTermVote:  "answers RequestVote", rules.VoteRefused: "answers RequestVote",
-	rules.TimerResetByRefused: "answers RequestVote",
-	rules.TermNotAdopted:      "(answers|asks) RequestVote|follows", rules.ElectionInOldTerm: "asks RequestVote",
+	rules.TermNotAdopted: "(answers|asks) RequestVote|follows", rules.ElectionInOldTerm: "asks RequestVote",
 	rules.ElectedWithoutMajority: "leads|Start", rules.VotesOfOtherTerms: "leads|Start",
 	rules.VoteCountedTwice: "leads|Start", rules.StaysLeader: "leads|Start|asks AppendEntries",
 
@@ -24,21 +22,15 @@ var violatingEvents = map[rules.Rule]string{
 	rules.LogNotChecked:      "answers AppendEntries|accepts|follows",
 	rules.HeartbeatTruncates: "answers AppendEntries|asks RequestVote",
 	rules.OldAppendTruncates: "answers AppendEntries|asks RequestVote",
-	rules.TimerResetByOld:    "answers AppendEntries|accepts",
 	rules.LogMisstated:       "asks",
 
 	rules.TermNotSaved: "asks|answers|accepts|follows",
 	rules.LogNotSaved:  "(asks RequestVote|answers AppendEntries|applies)",
 	rules.SnapshotLost: "starts|applies", rules.LogNotCompacted: "saves",
 
-	rules.TimerNotReset: "asks RequestVote", rules.TimerNotResetByVote: "asks RequestVote",
-	rules.TimeoutTooShort: "asks RequestVote",
-	rules.SameTimeouts:    "asks RequestVote", rules.NoHeartbeats: "asks RequestVote",
-	rules.NeverCampaigns: "accepts|follows|starts|answers",
-
-	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries", rules.CommitNotSent: "sends|asks AppendEntries",
-	rules.ResendsMatched: "asks",
-	rules.SlowBackup:     "receives AppendEntries", rules.NoBackup: "receives AppendEntries",
+	rules.TooManyHeartbeats: "sends|leads|asks AppendEntries",
+	rules.ResendsMatched:    "asks",
+	rules.SlowBackup:        "receives AppendEntries", rules.NoBackup: "receives AppendEntries",
 	rules.NotCommitted: "receives",
 
 	rules.OldTermCommit: "applies", rules.CommitWithoutMajority: "applies", rules.AppliedUncommitted: "applies",
@@ -46,12 +38,8 @@ var violatingEvents = map[rules.Rule]string{
 	rules.ConflictKept:    "applies", rules.AppliedTwice: "applies", rules.AppliedGap: "applies",
 	rules.SnapshotRollback: "applies",
 	rules.SnapshotContent:  "applies", rules.AppliedNotRestored: "applies", rules.StartIndex: "applies",
-	rules.NothingApplied: "accepts|answers AppendEntries|receives",
 	rules.StartUnwritten: "Start",
 }
-
-// seenAtOtherServer lists the rules whose violation shows at a different server than the offending one.
-var seenAtOtherServer = []rules.Rule{rules.NoHeartbeats}
 
 // checkOpeningEvent returns "" if the page of a failed run opens at the violating event on the offending server, and an
 // error message otherwise. Rules about locks have no such event, so their timeline ends at the deadlock.
@@ -78,8 +66,7 @@ func checkOpeningEvent(rule rules.Rule, timeline *rules.Timeline) string {
 	}
 	what, server := describeEvent(timeline, int(proof[len(proof)-1].(float64)))
 	offender, _ := last["server"].(float64)
-	if !regexp.MustCompile("^("+want+")").MatchString(what) ||
-		server != int(offender) && !slices.Contains(seenAtOtherServer, rule) {
+	if !regexp.MustCompile("^("+want+")").MatchString(what) || server != int(offender) {
 		return fmt.Sprintf("it opens where server %d %s; server %v broke the rule", server, what, last["server"])
 	}
 	return ""

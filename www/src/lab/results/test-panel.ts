@@ -250,7 +250,7 @@ export class TestPanel extends HTMLElement {
     const recordable = shown?.story !== undefined || passed || (shown?.report === "" && shown.seed !== 0);
     this.#debug.hidden = debugging || !isOpen("diagram") || !recordable;
     set(this, "data-debuggable", !this.#debug.hidden);
-    const allHints = shown?.finding?.hints ?? [];
+    const allHints = (shown?.diagnosis?.hints.length ? shown.diagnosis : shown?.finding)?.hints ?? [];
     this.#hint.hidden = hints >= allHints.length || gap !== undefined; // a gap has its own hints
     while (this.#hints.childElementCount > hints) this.#hints.lastElementChild!.remove();
     this.#hints.append(...allHints.slice(this.#hints.childElementCount, hints).map((hint) => h("li", {}, hint)));

@@ -93,8 +93,8 @@ func (l *analysis) lostWrite(write, read int) *rules.Finding {
 	if other >= 0 {
 		rule = AppliedBySome
 	}
-	f := newFinding(rule, z.Return, id, "", "server %d answered %v without the value of %v; that write is in the log at %s",
-		id, z, o, indexes(entries))
+	f := newFinding(rule, z.Return, id, "",
+		"server %d answered %v without the value of %v; that write is in the log at %s", id, z, o, indexes(entries))
 	f.Written, f.Label = o.Value, "Observed"
 	return f
 }
