@@ -88,7 +88,7 @@ func (r Result) Report(replay string) string {
 	if code := f.FirstPlace(); code != nil {
 		tail = append(tail, fmt.Sprintf("  Code: %s:%d, in %s", path.Base(code.File), code.Line, code.Func))
 	} else if f.recording() != nil {
-		add(&tail, "Recorded", "no line was found that explains this.")
+		add(&tail, "Recorded", "the lab found no line that explains this.")
 	}
 	add(&tail, "Again", replay)
 	if recorded := f.recording(); recorded != nil {

@@ -118,6 +118,12 @@ func (e *Execution) Values() (all []*Value) {
 	return all
 }
 
+// IsComplete reports whether all values of e and of the later executions are still kept.
+func (e *Execution) IsComplete() bool {
+	oldest := values.at(values.last - maxKept + 1)
+	return oldest == nil || oldest.Ref.ID < e.ID
+}
+
 // find returns the last value whose operand matches, or nil. e may be nil.
 func (e *Execution) find(matches func(*Operand) bool) *Value {
 	if e == nil {

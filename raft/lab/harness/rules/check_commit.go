@@ -209,7 +209,7 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 			index, previous)
 	case kind == ApplyOrder && index > 1 && restored == 0 && previous == 0 && s.storage.snapshotIndex > 0:
 		report(SnapshotLost, "resumed at index %d after a restart, but its service found no snapshot; "+
-			"the snapshot up to index %d was not passed to Save as the second argument", index, s.storage.snapshotIndex)
+			"its last Save did not have the snapshot up to index %d", index, s.storage.snapshotIndex)
 	case kind == ApplyDiffers:
 		k.findContestedSince(index)
 		k.checkConflictKept(s, index)

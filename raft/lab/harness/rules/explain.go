@@ -45,6 +45,9 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		kind = TwoLeaders // explain the two leaders, whichever rule was violated first
 	}
 	o.failure, o.diagnosis = kind, cmp.Or(o.brokenRule(kind), stall)
+	if lost := o.brokenRule(LostCommand); o.diagnosis == nil && kind == NoAgreement && lost != nil && lost.Certain {
+		o.diagnosis = lost // every step happened, so the test waits for an entry that is gone
+	}
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && r.builder.lock != nil {

@@ -133,6 +133,8 @@ func (o *Observer) StartReturned(
 		case !s.isRunning(incarnation):
 		case isLeader:
 			o.onCommandAccepted(s, entryID{index, term}, calledAt)
+		default:
+			s.refusedAt = o.now
 		}
 	})
 }

@@ -45,7 +45,7 @@ func (c *cluster) firstMissingStep(kind Kind) *Finding {
 		return nil
 	}
 	if f := p.answer(); f != nil || p.last(func(e *event) bool { return e.is(sent, unknownRPC) }) != nil {
-		return f // an unknown kind of message may take the place of any step
+		return cmp.Or(f, p.acceptLeader(kind)) // an unknown kind of message may take the place of any other step
 	}
 	leads := p.last(actsAsLeader)
 	switch {
@@ -58,7 +58,8 @@ func (c *cluster) firstMissingStep(kind Kind) *Finding {
 	case p.now-leads.at > settleTime && p.servers[leads.server].heard.term > p.servers[leads.server].electedTerm:
 		return cmp.Or(p.takeOffice(), p.grantVote(), p.campaign())
 	}
-	return cmp.Or(p.stepDown(), p.passOnTerm(), p.replicate(kind), p.stayLeader(), p.acceptCommand(kind, leads))
+	return cmp.Or(p.stepDown(), p.passOnTerm(), p.replicate(kind), p.acceptLeader(kind), p.stayLeader(),
+		p.acceptCommand(kind, leads))
 }
 
 func actsAsLeader(e *event) bool { return e.leaderTerm() > 0 && !e.is(sent, preVote) }
@@ -235,6 +236,19 @@ func (p *progress) passOnTerm() *Finding {
 		"%d from server %d without a higher term, although it had seen one", e.args.term, e.peer)
 }
 
+// acceptLeader finds followers that reject every request, so that no leader may last long enough for replicate.
+func (p *progress) acceptLeader(kind Kind) *Finding {
+	e := p.last(func(e *event) bool {
+		return e.is(handled, appendEntries) && e.reply.no && e.at < p.endOfTerm(e.args.term)
+	})
+	if kind != NoAgreement || e == nil || !e.args.hasLog ||
+		p.last(func(e *event) bool { return e.is(handled, appendEntries) && e.reply.yes }) != nil {
+		return nil
+	}
+	return p.stalled(e.server, e, rejected, "has accepted no AppendEntries since %s; at %s it rejected one with %s",
+		seconds(p.since), seconds(e.at), p.quote(e))
+}
+
 // stayLeader finds the last election that was started against a reachable leader.
 func (p *progress) stayLeader() (f *Finding) {
 	var leads *event
@@ -274,11 +288,12 @@ func (p *progress) deposed(leads, election *event) *Finding {
 // acceptCommand examines the results of Start, if the messages lack no step.
 func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 	start := p.last(func(e *event) bool { return e.kind == started })
-	if kind != NoAgreement || len(p.recent) == maxEvents {
+	if s := p.servers[leads.server]; start == nil && s.refusedAt > s.leaderSince && s.heard.term == s.leaderTerm {
+		return p.stalled(leads.server, leads, resultOf("Start"), "had become leader of term %d, but its Start returned "+
+			"false at %s", leads.leaderTerm(), seconds(s.refusedAt))
+	}
+	if kind != NoAgreement || start == nil {
 		return nil
-	} else if start == nil {
-		return p.stalled(leads.server, leads, resultOf("Start"), "acted as leader of term %d, but no call of its Start "+
-			"has returned true since %s", leads.leaderTerm(), seconds(p.since))
 	}
 	for _, id := range p.reachable {
 		if p.servers[id].lastApplied >= start.index && p.last(func(e *event) bool {
@@ -292,11 +307,14 @@ func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 	return nil
 }
 
-// replicate follows the last entry whose leader had the time to commit it. A service calls Start and receives the
-// entries unobserved, and a flood of messages displaces the call, so a request stands for it then.
+// replicate follows the last entry whose leader had the time to commit it. If Start was not observed recently, as
+// with a service or after a flood of messages, a request stands for it.
 func (p *progress) replicate(kind Kind) *Finding {
+	hasStart := p.last(func(e *event) bool { return e.kind == started }) != nil
 	start := p.last(func(e *event) bool {
-		isKnown := e.kind == started || (kind == Stalled || len(p.recent) == maxEvents) && e.kind == sent && e.args.count > 0
+		own := entryID{p.lastIndexIn(e), e.args.term + p.events.termShift}
+		isKnown := e.kind == started || !hasStart && e.is(sent, appendEntries) &&
+			(own == p.servers[e.server].lastAppended || e.args.count > 0 && (kind == Stalled || len(p.recent) == maxEvents))
 		return isKnown && p.endOfTerm(e.leaderTerm())-e.at > min(reactionTime, (p.now-p.since)/2)
 	})
 	if start == nil {
@@ -388,6 +406,6 @@ func (p *progress) sendEntries(start *event, follower int8, index int) *Finding 
 		return p.stalled(leader, e, sentField(entriesField), "did not replicate index %d to server %d in term %d; at %s "+
 			"that server accepted its AppendEntries with %s", index, follower, term, seconds(e.at), p.quote(e))
 	}
-	return p.stalled(follower, e, rejected, "has not accepted index %d from server %d, the leader of term %d; at %s it "+
-		"rejected AppendEntries with %s", index, leader, term, seconds(e.at), p.quote(e))
+	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d, the leader of term %d, at %s, and "+
+		"has not accepted index %d in that term since; the request had %s", leader, term, seconds(e.at), index, p.quote(e))
 }

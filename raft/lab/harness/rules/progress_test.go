@@ -25,11 +25,14 @@ func TestEveryStallHasItsFirstMissingStep(t *testing.T) {
 	}{
 		{"server 0 has asked no other server for a vote", vote(1, false)},
 		{"server 1 did not grant server 0 its vote in term 1", vote(2, true)},
-		{"server 0 did not act as leader of term 2", send(appendArgs{}, true)},
-		{"no call of its Start has returned true", func(p *scenario) { p.start(0, 1, 2) }},
+		{"server 0 did not act as leader of term 2", func(p *scenario) {
+			send(appendArgs{}, true)(p)
+			p.StartReturned(0, 1, 0, 101, -1, 2, false, p.Now(), 0)
+		}},
+		{"its Start returned false", func(p *scenario) { p.start(0, 1, 2) }},
 		{"has sent server 1 no AppendEntries", send(appendArgs{}, true)},
 		{"server 0 did not replicate index 1 to server 1", send(appendArgs{Entries: []entry{{2}}}, false)},
-		{"server 1 has not accepted index 1", send(appendArgs{Entries: []entry{{2}}}, true)},
+		{"server 1 rejected AppendEntries from server 0", send(appendArgs{Entries: []entry{{2}}}, true)},
 		{"server 0 has not applied index 1", apply(0)},
 		{"1 entry, leaderCommit 0", send(appendArgs{PrevLogIndex: 1, PrevLogTerm: 2, LeaderCommit: 1}, true)},
 		{"server 1 has not applied index 1", apply(1)},

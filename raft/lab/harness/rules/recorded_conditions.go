@@ -109,7 +109,7 @@ func behind(v *record.Value) *record.Value {
 	_, isFlag := v.Data.(bool)
 	_, isCount := v.Data.(int)
 	if !isFlag && (!isCount || v.Kind != record.Var || !v.IsLocal()) || v.Variable != nil ||
-		serverOf(v.Origin()) != serverOf(v.Ref) {
+		v.Name == "killed" || serverOf(v.Origin()) != serverOf(v.Ref) {
 		return nil
 	}
 	origin := v.Origin()

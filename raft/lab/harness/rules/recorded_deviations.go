@@ -92,8 +92,10 @@ func (q *chainBuilder) unmet(r role, w *record.Write) (first *event) {
 	id, settled := int8(q.idOf(q.offender)), map[int8]bool{}
 	for i := len(q.history) - 1; i >= 0; i-- {
 		e, element := &q.history[i], int8(0)
-		if e.server != id || e.mark.Step == nil || !slices.ContainsFunc(e.mark.Step.Executions(),
-			func(line *record.Execution) bool { return line.Seq <= q.before && line.Values() != nil }) {
+		if e.server != id || e.mark.Step == nil {
+			continue
+		}
+		if ran := e.mark.Step.Executions(); len(ran) == 0 || ran[0].Seq > q.before || !ran[0].IsComplete() {
 			continue
 		}
 		if isPerPeer(w.Variable) {

@@ -34,7 +34,7 @@ func queriesOf(rule Rule) []query {
 	case LogNotSaved:
 		return []query{misstatedLog, notPersisted(logVar)}
 	case SnapshotLost:
-		return []query{lastRun(saves)}
+		return []query{emptySinceRestart, lastRun(saves)}
 	case LogNotCompacted:
 		return []query{resultOf("Snapshot"), lastRun(saves)}
 	case LogMisstated:
@@ -454,10 +454,10 @@ func notPersisted(r role) query {
 		}
 		if restart >= 0 {
 			ran, restores := writes[restart].Step.Executions(), func(s *record.Site) bool {
-				return s.InFunction(calls("Decode")) != nil && assigns(q.roles[r])(s)
+				return restoring(s) && assigns(q.roles[r])(s)
 			}
 			if !q.addBlocker(ran, restores) && record.Sites(restores) == nil {
-				lastRun(func(s *record.Site) bool { return s.InFunction(calls("Decode")) != nil })(q)
+				lastRun(restoring)(q)
 			}
 			q.addWrite(writes[restart])
 			q.addUncalled(restores)
@@ -466,6 +466,18 @@ func notPersisted(r role) query {
 		q.addWrite(named(q.offender, q.roles[r]).Before(q.before))
 	}
 }
+
+// emptySinceRestart asks for the code that restores the state, if the last save passed a variable that it left empty.
+func emptySinceRestart(q *chainBuilder) {
+	for _, v := range q.lastRan(func(e *record.Execution) bool { return saves(e.Site) }).Values() {
+		if w := v.Variable.Before(v.Ref.Execution().Seq); w != nil && w.Size == 0 && isInMake(w) && w.Previous != nil {
+			lastRun(restoring)(q)
+		}
+	}
+}
+
+// restoring selects the statements of the function that decodes the saved state.
+func restoring(s *record.Site) bool { return s.InFunction(calls("Decode")) != nil }
 
 // saves selects the calls of the Persister's methods that save.
 func saves(s *record.Site) bool {

@@ -74,7 +74,8 @@ type volatile struct {
 
 	leaderTerm  int // the highest term in which the server sent AppendEntries or InstallSnapshot
 	leaderSince time.Duration
-	match       []int // by follower: the last index acknowledged in leaderTerm
+	refusedAt   time.Duration // when Start last returned false
+	match       []int         // by follower: the last index acknowledged in leaderTerm
 
 	// acked holds the last index that the server acknowledged, and the term of the leader that received the
 	// acknowledgment. The server must accept the entries that this leader sends next.
