@@ -37,9 +37,13 @@ func (f *Failure) recording() *rules.Recording {
 }
 
 // FirstPlace returns the line to look at first, or nil. It is the recording's line if there is one, and otherwise Code.
+// If the recording has failed, only the line of a panic or of an endless loop is certain.
 func (f *Failure) FirstPlace() *rules.Code {
 	if r := f.recording(); r != nil && r.Code != nil {
 		return r.Code
+	}
+	if f.Replay != "" && f.Kind != rules.Panicked && f.Kind != "" && f.Loop == nil { // a crash has no kind
+		return nil
 	}
 	return f.Code
 }

@@ -141,7 +141,7 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 	default:
 		s, l := structOf(e.mark.Message.Value().Data)
 		text := q.recorded.TextOf(&record.Value{Data: s.Field(position(l)).Interface()})
-		r := q.add(line.Line, fmt.Sprintf("made %s %s in the message to S%d", fieldName(e, position), text, e.peer))
+		r := q.add(line.Line, fmt.Sprintf("the message to S%d had %s %s", e.peer, fieldName(e, position), text))
 		if r.only, r.isPlace = v, v == nil; v != nil && v.Line > 0 {
 			r.Code.Line = v.Line
 		}

@@ -46,7 +46,8 @@ func (q *chainBuilder) statementText(e *record.Execution) string {
 	}
 	text := "reached `" + e.Text + "`"
 	for _, v := range e.Values() {
-		if value := q.recorded.TextOf(v); v.IsWrite() && v.Kind != record.Param && isShown(v, value) {
+		if value := q.recorded.TextOf(v); v.IsWrite() && v.Kind != record.Param && isShown(v, value) &&
+			!calls("copy")(e.Site) {
 			text = fmt.Sprintf("set `%s` to %s", v.Text, shorten(value, maxValue))
 		}
 	}
