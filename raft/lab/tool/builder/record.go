@@ -56,12 +56,14 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 			again.Failure, again.Beyond = nil, again.Failure
 		}
 		switch g := cmp.Or(again.Failure, again.Beyond); {
+		case again.Verdict == suite.Untested:
+			why = "the lab had to stop the replay"
 		case g == nil || (again.Failure == nil) != (r.Failure == nil):
 		case r.Failure == nil && f.Finding != nil && !g.Names(f.Finding.Rule):
 		case g.Timeline == nil:
 			why = "the lab could not observe the replay's servers"
-		case g.Timeline.Recording == nil: // the replay failed later than the first run
-			until = g.Timeline.Until
+		case g.Timeline.Recording == nil: // the replay may have failed later than the first run
+			why, until = "the recording ended before the replay did", g.Timeline.Until
 		default:
 			if g.Harm == "" && strings.HasPrefix(f.Harm, suite.InAimedRun) {
 				g.Harm = f.Harm
