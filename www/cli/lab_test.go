@@ -39,7 +39,8 @@ func TestLabNewAndRun(t *testing.T) {
 		t.Fatal(status, errs)
 	}
 	if status, out, errs := lab(t, "run", "-run", "2A|BasicAgree", dir); status != exitFailed ||
-		strings.Count(out, "What happened at the end") != 1 || strings.Count(out, "The same rule as in") != 3 {
+		strings.Count(out, "Stalled:") != 1 || strings.Contains(out, "What happened") ||
+		!strings.Contains(out, "Explaining InitialElection") || !strings.Contains(out, "ticker\n  Again:") {
 		t.Error(status, out, errs)
 	}
 	textbook := filepath.Join("..", "..", "raft", "lab", "textbook")
