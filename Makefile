@@ -62,7 +62,7 @@ test-js: ## the packages that run in pages again, under GOOS=js in Node
 	$(DEV)
 test-browser: ## the complete site in Chromium, Firefox and WebKit
 	$(DEV)
-test-nightly: ## hours of searches and slow tests; GROUP=servers, repeat, mutants, lab, browsers or benchmarks
+test-nightly: ## searches and slow tests; GROUP=servers, guards, repeat, mutants, lab, browsers or benchmarks
 	$(DEV)
 lint: ## gofmt, go mod tidy, go vet (also for macOS and Windows), staticcheck, Prettier, TypeScript, ESLint and actionlint
 	$(DEV)
@@ -79,7 +79,7 @@ sim: ## simulate the core under random faults, on all cores; SEEDS=2000 STEPS=20
 		-seeds $(or $(SEEDS),2000) -steps $(or $(STEPS),20000) -first $(or $(FIRST),1)
 model: ## explore every state of small clusters; takes minutes and 3 GB; RUN=name selects models
 	$(DEV)
-mutate: ## remove the core's checks one at a time, and see whether a test fails; RUN=pattern selects mutants
+mutate: ## remove the checks that protect data one at a time, and see whether a test fails; RUN=pattern selects mutants
 	@$(GO) run ./raft/internal/mutation -run '$(or $(RUN),.)'
 lab-broken: ## test every Raft and service with a bug, and the correct ones; UPDATE=-update writes the table
 	$(DEV)

@@ -22,6 +22,7 @@ jobs:
       matrix:
         include:
           - { name: servers, command: make test-nightly GROUP=servers }
+          - { name: guards, command: make test-nightly GROUP=guards }
           - { name: repeat, command: make test-nightly GROUP=repeat }
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: lab, command: make test-nightly GROUP=lab }

@@ -23,7 +23,8 @@ type group struct {
 
 var groups = []group{
 	// This group also runs the gate's tests of its packages, with the fresh seed and in their long forms.
-	{"servers", func(t test) bool { return native("fast", "long", "nightly")(t) && !isOfLab(t) }, searchServers},
+	{"servers", func(t test) bool { return native("fast", "long", "nightly")(t) && !isOfLab(t) }, thenMake("sim")},
+	{"guards", func(t test) bool { return path.Dir(t.file) == "raft/internal/mutation" }, thenMake("mutate")},
 	{"repeat", func(t test) bool { return t.tier == "fast" && slices.Contains(clusterPackages, path.Dir(t.file)) },
 		runRepeatedly},
 	{"mutants", func(t test) bool { return t.tier == "nightly" && isOfMutants(t) }, runUncached},
@@ -70,11 +71,14 @@ func runRepeatedly(r *testRun, tests []test) error {
 	return r.goTest(r.shell, tests, "-count="+setting("ROUNDS", "12"))
 }
 
-func searchServers(r *testRun, tests []test) error {
-	if err := runUncached(r, tests); err != nil || r.pattern+r.folder != "" {
-		return err
+// thenMake returns a function that runs tests and then, unless RUN or PKG has narrowed them, a target of the Makefile.
+func thenMake(target string) func(*testRun, []test) error {
+	return func(r *testRun, tests []test) error {
+		if err := runUncached(r, tests); err != nil || r.pattern+r.folder != "" {
+			return err
+		}
+		return r.with("FIRST="+r.seed+"0000").check("make", target)
 	}
-	return errors.Join(r.check("make", "sim", "FIRST="+r.seed+"0000"), r.check("make", "mutate"))
 }
 
 func searchBrowsers(r *testRun, tests []test) error {

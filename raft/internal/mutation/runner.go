@@ -188,8 +188,9 @@ func (l *runner) build(ctx context.Context, i int, m mutant) (bin, overlay strin
 	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
 	pkg, _, _ := strings.Cut(m.test, ".")
+	// Compiling takes longer than the tests, and a third less without inlining.
 	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-p=1", "-vet=off", "-ldflags=-s -w", "-overlay="+overlay,
-		"-o="+bin, "./raft/"+pkg)
+		"-gcflags=-l -dwarf=false", "-o="+bin, "./raft/"+pkg)
 	cmd.Dir = l.tree.root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", "", fmt.Errorf("%q does not compile: %w\n%s", m.name, err, out)
