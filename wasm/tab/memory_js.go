@@ -7,7 +7,6 @@ import (
 	"tabraft/raft/node/wal"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/internal/mesh"
 	"tabraft/wasm/tab/view"
@@ -35,8 +34,7 @@ func (p *Page) openInMemory(observer func(view.Event)) (s *Server, room client.R
 		return nil, room, err
 	}
 	s, err = NewServer(Config{
-		Room: room, Page: p.Base, Kind: signaling.KindTab, Store: memoryStore{log},
-		Clock:       browser.NewClock(bridge.Clocks),
+		Room: room, Page: p.Base, Kind: signaling.KindTab, Store: memoryStore{log}, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: true, Settings: p.Settings, Logger: browser.Log{},
 		Guest: p.Fragment != "", Quorum: p.Quorum,
 		Observer: observer, WantsMessages: p.WantsMessages,

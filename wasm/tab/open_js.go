@@ -12,7 +12,6 @@ import (
 	"tabraft/raft/node"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/internal/mesh"
@@ -97,7 +96,7 @@ func (p *Page) openRoom() (*disk.Disk, Config, error) {
 	}
 	return d, Config{
 		Room: room, Signal: p.Signal, Page: p.Base, Guest: !known.Made || known.Class, Name: name,
-		Kind: signaling.KindTab, Clock: browser.NewClock(bridge.Clocks),
+		Kind: signaling.KindTab, Clock: browser.NewClock(),
 		Broadcaster: mesh.Browser{}, NoWebRTC: !mesh.HasWebRTC(), Settings: p.Settings, Logger: browser.Log{},
 		Offline: isOffline, Device: device,
 	}, err

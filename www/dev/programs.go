@@ -56,7 +56,7 @@ func wasmProgram(name, pkg string) *artifact {
 			if err != nil {
 				return err
 			}
-			return js.run("go", "build", "-tags=bridge", "-ldflags=-s -w", "-o", out, pkg)
+			return js.run("go", "build", "-ldflags=-s -w", "-o", out, pkg)
 		},
 	}
 }

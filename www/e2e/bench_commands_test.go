@@ -48,10 +48,10 @@ const barePage = `<!doctype html><title>bare</title><script type="module">
 </script>`
 
 // startBarePages starts a cluster of three tabs with barePage.
-func startBarePages(t *testing.T, options openOptions) (leader *tab, followers []*tab) {
+func startBarePages(t *testing.T) (leader *tab, followers []*tab) {
 	r := startRoom(t, browserOptions{})
 	address := startProxy(t, r.server, barePage, false)
-	r.openTab = func() *tab { return r.openWith(address, options) }
+	r.openTab = func() *tab { return r.open(address) }
 	tabs := r.openTabs(3)
 	leader = r.waitCluster(3, tabs...)
 	return leader, except(tabs, leader)
@@ -59,7 +59,7 @@ func startBarePages(t *testing.T, options openOptions) (leader *tab, followers [
 
 // measureBarePage measures commands in three pages that only call join().
 func measureBarePage(t *testing.T, record func(figure, float64)) {
-	leader, followers := startBarePages(t, openOptions{})
+	leader, followers := startBarePages(t)
 	cold, warm, perSecond := leader.loadCommits()
 	record(figure{bareWrite, "ms", plainWrite}, warm.P50)
 	record(figure{bareWrite + ", p99", "ms", plainWrite + ", p99"}, warm.P99)

@@ -32,7 +32,6 @@ const programAlone = `<!doctype html><title>program</title><script type="module"
 	const worker = new Worker(URL.createObjectURL(new Blob([await (await fetch(%q)).text(), ` +
 	`"onmessage = async ({data}) => {" +
 		"const go = new Go(); go.exit = () => {}; ` +
-	`go.importObject.bridge = new Proxy({}, {get: () => () => {}}); ` +
 	`await go.run(await WebAssembly.instantiate(data, go.importObject)); postMessage(0); }"])));
 	worker.onmessage = () => { window.ended = performance.now(); };
 	worker.postMessage(await program);

@@ -24,7 +24,6 @@ func TestBench(t *testing.T) {
 	t.Run("commands", func(t *testing.T) {
 		compareBuilds(t, measureWithoutRaft, measureBarePage, measureFirstPage).print()
 	})
-	t.Run("calls", func(t *testing.T) { compareBuilds(t, measureCalls).print() })
 	t.Run("failover", func(t *testing.T) { compareBuilds(t, measureNewFailover, measureFailovers).print() })
 	t.Run("idle", benchIdle)
 	t.Run("lesson", func(t *testing.T) { compareBuilds(t, measureLesson).print() })

@@ -18,7 +18,6 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/cdproto/storage"
 	"github.com/chromedp/chromedp"
-	esbuild "github.com/evanw/esbuild/pkg/api"
 
 	"tabraft/raft/testkit/must"
 )
@@ -31,7 +30,6 @@ const goTestTimeout = 4 * time.Minute
 // stored data.
 const goTestPage = `<!doctype html><title>go test</title>
 <script src="wasm_exec.js"></script>
-<script src="bridge.js"></script>
 <script>
 ` + goTestRun + `
 window.runInWorker = (args) => new Promise((resolve) => {
@@ -42,7 +40,7 @@ window.runInWorker = (args) => new Promise((resolve) => {
 </script>`
 
 const goTestWorker = `
-importScripts("wasm_exec.js", "bridge.js");
+importScripts("wasm_exec.js");
 self.e2eOutput = (text) => postMessage(["output", text]);
 self.e2eClearData = (text) => postMessage(["clear", text]);
 ` + goTestRun + `
@@ -56,7 +54,8 @@ self.runTests = async (args) => {
   let code = 0;
   go.argv = args;
   go.exit = (c) => { code = c; };
-  await go.run(await bridge.instantiate(await WebAssembly.compileStreaming(fetch("test.wasm")), go));
+  const {instance} = await WebAssembly.instantiateStreaming(fetch("test.wasm"), go.importObject);
+  await go.run(instance);
   return code;
 };`
 
@@ -105,15 +104,6 @@ func runGoTest(t *testing.T, where, packagePath string, quota float64, arguments
 		fmt.Fprint(w, goTestWorker)
 	})
 	serveFile(mux, "/wasm_exec.js", filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
-	bridge := esbuild.Build(esbuild.BuildOptions{EntryPoints: []string{"../src/client/bridge.ts"},
-		Format: esbuild.FormatIIFE, GlobalName: "bridge"})
-	if len(bridge.Errors) > 0 {
-		t.Fatal(bridge.Errors[0].Text)
-	}
-	mux.HandleFunc("/bridge.js", func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "text/javascript")
-		w.Write(bridge.OutputFiles[0].Contents)
-	})
 	serveFile(mux, "/test.wasm", binary)
 	site := httptest.NewServer(mux)
 	defer site.Close()

@@ -16,7 +16,6 @@ import (
 	"tabraft/raft/lab/harness/room"
 	"tabraft/signaling"
 	"tabraft/signaling/client"
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/internal/disk"
 	"tabraft/wasm/internal/mesh"
@@ -107,7 +106,7 @@ func (t *tab) open() error {
 		// An extra seat connects only to tabs of this browser, which saves the page a WebRTC connection for each pair
 		// of servers.
 		NoWebRTC: t.page.Extra || !mesh.HasWebRTC(),
-		Clock:    browser.NewClock(bridge.Clocks), Logger: browser.Log{},
+		Clock:    browser.NewClock(), Logger: browser.Log{},
 	})
 	t.room = NewRoom(t.roomConfig())
 	if t.page.Extra {

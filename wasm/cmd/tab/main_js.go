@@ -5,7 +5,7 @@ import (
 	"syscall/js"
 
 	"tabraft/raft"
-	"tabraft/wasm/internal/bridge"
+	"tabraft/wasm/internal/browser"
 	"tabraft/wasm/tab"
 	"tabraft/wasm/tab/view"
 )
@@ -21,12 +21,7 @@ func main() {
 		host.Call("tell", string(text))
 		return
 	}
-	var port bridge.Object
-	p := newPage(func(text []byte) {
-		if err := port.Send(text); err != nil {
-			panic(err) // ends the program, so that the page rejects its pending calls
-		}
-	})
+	p := newPage(func(text string) { host.Call("tell", text) })
 	from.Request = func(kind string, data any) { p.event(kind, data) }
 	from.WantsMessages = func() bool { return p.wants("message") }
 	p.hidden = from.Hidden
@@ -36,6 +31,6 @@ func main() {
 		server, room, err := from.Open(p.observe)
 		p.open(server, tab.FailedState(room, err))
 	}
-	port = bridge.Page(host, func(batch []byte) { p.handleBatch(string(batch)) })
+	host.Call("up", browser.Func(func(batch js.Value) { p.handleBatch(batch.String()) }))
 	p.run()
 }

@@ -15,7 +15,7 @@ import (
 // page is the server's end of the connection to its page; www/src/client/client.ts is the other end. Both send JSON
 // batches, because each message has a high fixed cost.
 type page struct {
-	post  func(text []byte)
+	post  func(text string)
 	flush chan struct{}
 	// server is nil if tab.Open could not start a server. The field failed then holds the reason.
 	server *tab.Server
@@ -76,7 +76,7 @@ const (
 // an animation frame.
 const changesGap = 12 * time.Millisecond
 
-func newPage(post func([]byte)) *page {
+func newPage(post func(string)) *page {
 	return &page{post: post, flush: make(chan struct{}, 1), wanted: map[string]bool{}, changed: true, urgent: true,
 		watches: watches{byID: map[uint64]*watch{}}}
 }
@@ -174,7 +174,7 @@ func (p *page) send(out batch) {
 		return
 	}
 	p.encoded = out.appendTo(p.encoded[:0])
-	p.post(p.encoded)
+	p.post(string(p.encoded))
 }
 
 // followWait schedules another update for a hidden page that waits, because time alone changes whether that helps.

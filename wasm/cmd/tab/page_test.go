@@ -47,9 +47,9 @@ func open(t *testing.T) (*page, <-chan batch) {
 
 // newTestPage returns a page that sends its messages to a channel.
 func newTestPage(t *testing.T, messages chan<- batch) *page {
-	return newPage(func(text []byte) {
+	return newPage(func(text string) {
 		var m batch
-		if err := json.Unmarshal(text, &m); err != nil {
+		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Error(err)
 		}
 		messages <- m

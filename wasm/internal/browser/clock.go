@@ -27,23 +27,24 @@ const (
 //
 // A timer that was set before a sleep fires late by the duration of the sleep.
 type Clock struct {
-	read func() (mono, wall time.Duration)
-	mu   sync.Mutex
-	up   uptime
+	start time.Time
+	mu    sync.Mutex
+	up    uptime
 }
 
-// NewClock returns a clock that starts at 0. read reads the browser's two clocks. Timers are punctual only in a Worker,
-// because browsers throttle the timers of a hidden page.
-func NewClock(read func() (mono, wall time.Duration)) *Clock {
-	mono, wall := read()
-	return &Clock{read: read, up: uptime{mono: mono, wall: wall}}
+// NewClock returns a clock that starts at 0. Its timers are punctual only in a Worker, because browsers throttle the
+// timers of a hidden page.
+func NewClock() *Clock {
+	now := time.Now()
+	return &Clock{start: now, up: uptime{wall: time.Duration(now.UnixNano())}}
 }
 
 // Now implements node.Clock.
 func (c *Clock) Now() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.up.advance(c.read())
+	t := time.Now()
+	return c.up.advance(t.Sub(c.start), time.Duration(t.UnixNano()))
 }
 
 // Timer implements node.Clock.
@@ -59,9 +60,7 @@ type timer struct {
 
 func (t *timer) Reset(at time.Duration) {
 	t.Stop()
-	// Go's runtime rounds the same monotonic clock to about 250 ns, and the timer must not fire early.
-	delay := at - t.clock.Now()
-	t.pending.Store(time.AfterFunc(max(delay, delay+time.Microsecond), t.fire)) // max, because the sum can overflow
+	t.pending.Store(time.AfterFunc(at-t.clock.Now(), t.fire))
 }
 
 func (t *timer) Stop() {

@@ -51,13 +51,12 @@ func TestUptimeNeverGoesBack(t *testing.T) {
 
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		start := time.Now()
-		c := NewClock(func() (mono, wall time.Duration) { return time.Minute + time.Since(start), time.Since(start) })
+		c := NewClock()
 		fired := make(chan time.Duration, 1)
 		timer := c.Timer(func() { fired <- c.Now() })
 		timer.Reset(c.Now() + time.Hour)
 		timer.Reset(c.Now() + time.Second)
-		if at := <-fired; at != time.Second+time.Microsecond {
+		if at := <-fired; at != time.Second {
 			t.Errorf("it fired after %v", at)
 		}
 		timer.Reset(c.Now() + time.Second)

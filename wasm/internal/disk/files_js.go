@@ -9,7 +9,6 @@ import (
 
 	"tabraft/raft"
 	"tabraft/raft/node/wal"
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 )
 
@@ -78,7 +77,7 @@ func (d *Disk) openFile(name string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &file{disk: d, name: name, handle: handle, bytes: bridge.File(handle)}, nil
+	return &file{disk: d, name: name, handle: handle, at: js.Global().Get("Object").New()}, nil
 }
 
 func (d *Disk) deleteFiles(id raft.ID) error {
@@ -95,8 +94,8 @@ func (d *Disk) deleteFiles(id raft.ID) error {
 type file struct {
 	disk   *Disk
 	name   string
-	handle js.Value      // the FileSystemSyncAccessHandle
-	bytes  bridge.Object // the same handle, for reading and writing
+	handle js.Value // the FileSystemSyncAccessHandle
+	at     js.Value // a reusable options object that holds the offset
 }
 
 // try runs a file operation, unless the site's data has been deleted. After a deletion, writes would succeed silently,
@@ -116,43 +115,46 @@ func (f *file) Size() (size int64, err error) {
 }
 
 func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
-	return f.transfer(f.bytes.Read, b, offset, io.EOF)
+	err = f.try(func() {
+		for n < len(b) {
+			f.at.Set("at", float64(offset)+float64(n))
+			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
+			got := f.handle.Call("read", part, f.at).Int()
+			if got == 0 {
+				return
+			}
+			n += js.CopyBytesToGo(b[n:n+got], part)
+		}
+	})
+	if err == nil && n < len(b) {
+		err = io.EOF
+	}
+	return n, err
 }
 
 func (f *file) WriteAt(b []byte, offset int64) (n int, err error) {
-	return f.transfer(f.bytes.Write, b, offset, ErrQuota)
-}
-
-// transfer reads or writes all of b. It returns the error short if the browser stops early.
-func (f *file) transfer(do func([]byte, int64) (int, error), b []byte, offset int64, short error) (n int, err error) {
-	if f.disk.broken != nil { // see try
-		return 0, f.disk.broken
-	}
-	for n < len(b) {
-		done, err := do(b[n:], offset+int64(n))
-		if err != nil {
-			return n, translate(err)
+	err = f.try(func() {
+		for n < len(b) {
+			f.at.Set("at", float64(offset)+float64(n))
+			part := browser.Scratch(min(browser.MaxScratch, len(b)-n))
+			size := js.CopyBytesToJS(part, b[n:])
+			wrote := f.handle.Call("write", part, f.at).Int()
+			n += wrote
+			if wrote < size {
+				return
+			}
 		}
-		if done <= 0 {
-			return n, short
-		}
-		n += done
+	})
+	if err == nil && n < len(b) {
+		err = ErrQuota
 	}
-	return n, nil
+	return n, err
 }
 
 func (f *file) Truncate(size int64) error {
 	return f.try(func() { f.handle.Call("truncate", float64(size)) })
 }
 
-func (f *file) Sync() error {
-	if f.disk.broken != nil { // see try
-		return f.disk.broken
-	}
-	return translate(f.bytes.Flush())
-}
+func (f *file) Sync() error { return f.try(func() { f.handle.Call("flush") }) }
 
-func (f *file) Close() error {
-	f.bytes.Release()
-	return f.try(func() { f.handle.Call("close") })
-}
+func (f *file) Close() error { return f.try(func() { f.handle.Call("close") }) }

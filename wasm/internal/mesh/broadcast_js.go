@@ -4,7 +4,6 @@ import (
 	"errors"
 	"syscall/js"
 
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 )
 
@@ -21,21 +20,27 @@ func (Browser) Open(name string, receive func(message []byte)) (Channel, error) 
 	if err := browser.Try(func() { b.channel = constructor.New(name) }); err != nil {
 		return nil, err
 	}
-	b.messages = bridge.Channel(b.channel, maxMessage, receive)
+	b.off = browser.On(b.channel, "onmessage", func(event js.Value) {
+		receive(browser.Bytes(event.Get("data"),
+			maxMessage))
+	})
 	return b, nil
 }
 
 // broadcast is one BroadcastChannel.
 type broadcast struct {
-	channel  js.Value
-	messages bridge.Object
+	channel js.Value
+	off     func()
 }
 
-// Post implements Channel.
-func (b *broadcast) Post(message []byte) error { return b.messages.Send(message) }
+// Post implements Channel. It copies the message into a new array, because postMessage would clone the whole buffer
+// behind a view.
+func (b *broadcast) Post(message []byte) error {
+	return browser.Try(func() { b.channel.Call("postMessage", browser.Array(message)) })
+}
 
 func (b *broadcast) Close() <-chan struct{} {
-	b.messages.Release()
+	b.off()
 	b.channel.Call("close")
 	return nil
 }

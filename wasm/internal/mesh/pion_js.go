@@ -7,7 +7,6 @@ import (
 	"github.com/pion/webrtc/v3"
 
 	"tabraft/signaling"
-	"tabraft/wasm/internal/bridge"
 	"tabraft/wasm/internal/browser"
 )
 
@@ -24,12 +23,11 @@ func HasWebRTC() bool { return js.Global().Get("RTCPeerConnection").Type() == js
 
 // browserConnection implements Connection.
 type browserConnection struct {
-	pc                 js.Value
-	ordered, unordered bridge.Object
-	local              js.Value        // made by Describe, for Start
-	open               context.Context // canceled when the connection is closed
-	close              func()
-	off                []func() // each removes an event handler
+	pc, dc, unordered js.Value
+	local             js.Value        // made by Describe, for Start
+	open              context.Context // canceled when the connection is closed
+	close             func()
+	off               []func() // each removes an event handler
 }
 
 func newConnection(servers []signaling.ICEServer, _ bool, r Callbacks) (_ Connection, err error) {
@@ -43,25 +41,23 @@ func newConnection(servers []signaling.ICEServer, _ bool, r Callbacks) (_ Connec
 		return nil, err
 	}
 	c := &browserConnection{pc: made.JSValue()}
-	var ordered, unordered js.Value
 	err = browser.Try(func() {
-		ordered = c.pc.Call("createDataChannel", channelLabel, map[string]any{"negotiated": true, "id": 0})
-		unordered = c.pc.Call("createDataChannel", unorderedLabel,
+		c.dc = c.pc.Call("createDataChannel", channelLabel, map[string]any{"negotiated": true, "id": 0})
+		c.unordered = c.pc.Call("createDataChannel", unorderedLabel,
 			map[string]any{"negotiated": true, "id": 1, "ordered": false})
-		ordered.Set("binaryType", "arraybuffer")
-		unordered.Set("binaryType", "arraybuffer")
+		c.dc.Set("binaryType", "arraybuffer")
+		c.unordered.Set("binaryType", "arraybuffer")
 	})
 	if err != nil {
 		return nil, err
 	}
 	c.open, c.close = context.WithCancel(context.Background())
-	c.ordered = bridge.Channel(ordered, maxMessage, r.Received)
-	c.unordered = bridge.Channel(unordered, maxMessage, r.Received)
+	received := func(event js.Value) { r.Received(browser.Bytes(event.Get("data"), maxMessage)) }
 	c.off = []func(){
-		browser.On(ordered, "onopen", func(js.Value) { r.Opened() }),
-		browser.On(ordered, "onclose", func(js.Value) { r.Ended() }),
-		c.ordered.Release,
-		c.unordered.Release,
+		browser.On(c.dc, "onopen", func(js.Value) { r.Opened() }),
+		browser.On(c.dc, "onclose", func(js.Value) { r.Ended() }),
+		browser.On(c.dc, "onmessage", received),
+		browser.On(c.unordered, "onmessage", received),
 		browser.On(c.pc, "onicecandidate", func(event js.Value) {
 			if candidate := event.Get("candidate"); candidate.Truthy() {
 				r.Candidate(candidate.Get("candidate").String())
@@ -116,9 +112,15 @@ func (c *browserConnection) await(method string, args ...any) (result js.Value, 
 }
 
 // Post implements Channel.
-func (c *browserConnection) Post(message []byte) error { return c.ordered.Send(message) }
+func (c *browserConnection) Post(message []byte) error { return post(c.dc, message) }
 
-func (c *browserConnection) PostUnordered(message []byte) error { return c.unordered.Send(message) }
+func (c *browserConnection) PostUnordered(message []byte) error { return post(c.unordered, message) }
+
+func post(channel js.Value, message []byte) error {
+	array := browser.Scratch(len(message))
+	js.CopyBytesToJS(array, message)
+	return browser.Try(func() { channel.Call("send", array) })
+}
 
 // Close implements Channel. It completes synchronously.
 func (c *browserConnection) Close() <-chan struct{} {

@@ -4,11 +4,8 @@
 export interface GoRuntime {
   importObject: WebAssembly.Imports;
   exit: (code: number) => void;
-  exited: boolean;
-  /** The program's memory. The view is replaced when the memory grows. */
-  mem: DataView<ArrayBuffer>;
   run(instance: WebAssembly.Instance): Promise<void>;
-  /** Runs the program until all its goroutines are blocked. */
+  /** Every call from JavaScript to Go goes through this function. */
   _resume: () => void;
   /** Timers of the program that have not fired. */
   _scheduledTimeouts: Map<number, number>;

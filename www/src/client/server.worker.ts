@@ -8,7 +8,6 @@ import {
   type ConnectionEvent,
   type ConnectionRequest,
 } from "./peer-connection";
-import { instantiate } from "./bridge";
 import { runGo, type GoRuntime } from "./go";
 import { keepOutput } from "./output";
 import * as runs from "./incarnations";
@@ -67,7 +66,7 @@ async function run({ program, page, connects }: StartMessage): Promise<void> {
       for (const message of early.splice(0)) receive(message);
     },
   };
-  await runGo(go, await instantiate(program, go));
+  await runGo(go, await WebAssembly.instantiate(program, go.importObject));
   receive = () => {};
   post({ ended: `exit code ${code}\n${output.lastWords().join("\n")}`.trim() });
 }

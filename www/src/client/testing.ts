@@ -4,7 +4,6 @@
 import { readFile } from "node:fs/promises";
 import { clearTimeout, setImmediate, setTimeout } from "node:timers"; // fake timers replace only the global ones
 import type { Tabraft } from "./api";
-import { instantiate, type World } from "./bridge";
 import { Client } from "./client";
 import { runGo, type GoRuntime } from "./go";
 import { failure } from "./store";
@@ -196,10 +195,10 @@ async function startMember(module: WebAssembly.Module, network: Network, fragmen
         hear = take;
       },
     },
-  } as object as World & { Go: new () => GoRuntime };
+  } as object as { Go: new () => GoRuntime };
   new Function("globalThis", `with (globalThis) { ${RUNTIME} }`)(world);
   const go = new world.Go(),
-    instance = await instantiate(module, go, world);
+    instance = await WebAssembly.instantiate(module, go.importObject);
   client.open((calls) => later(() => hear(calls)));
   await new Promise<void>((resolve, reject) => {
     client.on("state", () => resolve());
