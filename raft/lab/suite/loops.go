@@ -102,8 +102,7 @@ type Loop struct {
 // Message returns advice about the loop. where describes its location.
 func (l Loop) Message(where string) string {
 	return fmt.Sprintf("server %s has been in %s for %.0f s without waiting for anything. "+
-		"If the loop there should run only once, write if in place of for. "+
-		"If it waits for something, put time.Sleep(10 * time.Millisecond) into it: "+
+		"If the loop there waits for something, put time.Sleep(10 * time.Millisecond) into it: "+
 		"time passes for the others only while a server waits", l.Server, where, l.Still)
 }
 

@@ -69,8 +69,7 @@ func answer(row func() string) (a Answer, ok bool) {
 		case Missing:
 			ok = false
 		case endless:
-			a, ok = abortedAnswer("hangs", panicLocation(),
-				"this loop never ends. If it should run only once, use if instead of for"), true
+			a, ok = abortedAnswer("hangs", panicLocation(), "this loop never ends"), true
 		default:
 			text, _, _ := strings.Cut(fmt.Sprint(v), "\n")
 			why := "your code panics: " + strings.TrimPrefix(text, "runtime error: ")

@@ -301,8 +301,7 @@ export class Program {
           finish(
             `stopped after ${limit / 1000} s without progress: ` +
               `${room ? "this computer is overloaded, or " : ""}a loop never ends. ` +
-              "If it should run only once, use if instead of for. If it waits for something, " +
-              "add time.Sleep(10 * time.Millisecond) to its body",
+              "If it waits for something, add time.Sleep(10 * time.Millisecond) to its body",
           );
         } else if (!room && ran > runLimit) finish(`stopped after ${runLimit / 1000} s of real time`);
       }, watchdogInterval);
