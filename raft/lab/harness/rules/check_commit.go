@@ -171,8 +171,8 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		k.violation(CommitWithoutMajority, assumeIndexes, leader, "sent server %d a leaderCommit that covers index %d; "+
 			"the replies to it in term %d had shown no majority beyond index %d", s.id, index, s.heard.term, s.knows.commit)
 	case !s.mayBeLeader():
-		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d as a follower; "+
-			"no message it received can show a commit beyond index %d", index, s.knows.commit)
+		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d; "+
+			"since it started, it had received no leaderCommit that covers that index", index)
 	case term != unknownTerm && term < s.leaderTerm && s.majorityMayHave(entryID{index, term}):
 		f := k.draft(OldTermCommit, assumeIndexes, s.id, "applied index %d, which is from term %d; "+
 			"no majority had acknowledged an entry from its own term %d", index, term, s.leaderTerm)

@@ -202,7 +202,7 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
 	if e.previousTerm > 0 && e.campaignTerm != term { // only suspected, because some followers forward entries
 		k.suspect(StaysLeader, assumeVotes, s.id, "acted as leader of term %d without an election; "+
-			"it was leader of term %d", term, e.previousTerm)
+			"it had acted as leader of term %d", term, e.previousTerm)
 	}
 	k.checkOwnVote(s, term)
 }
@@ -217,7 +217,7 @@ func (k *leaderChecker) checkOwnVote(s *server, term int) {
 	}
 	changedAt := s.storage.changedAt
 	if k.cfg.Persistence && !k.isInitial(term) && (changedAt < 0 || k.before(changedAt, s.lastSeenBelow(term))) {
-		k.violation(TermNotSaved, assumeVotes, s.id, "became leader of term %d without persisting the term or its own vote; "+
+		k.violation(TermNotSaved, assumeVotes, s.id, "acted as leader of term %d without persisting its term or vote; "+
 			"its saved state has not changed since an earlier term", term)
 	}
 	if v, voted := s.votes[term]; voted {
@@ -272,7 +272,7 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 			"acted as leader of term %d without ever asking for votes", e.term)
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
 		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without an election; "+
-			"it was leader of term %d", e.term, e.previousTerm)
+			"it had acted as leader of term %d", e.term, e.previousTerm)
 	case e.justWon && e.campaignTerm == e.term:
 		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
 			"it had just won term %d, and then increased its term", e.term, e.term-1)
@@ -303,6 +303,6 @@ func (k *leaderChecker) onStart(s *server, accepted bool) {
 func (k *leaderChecker) onFailure() {
 	if !k.hasAccepted && len(k.refusedBy) == minRefusals {
 		k.suspect(StartUnwritten, assumeNothing, k.refusedBy[minRefusals-1],
-			"was the leader, but its Start refused every command")
+			"acted as leader, but its Start refused every command")
 	}
 }

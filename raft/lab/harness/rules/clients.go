@@ -184,7 +184,7 @@ func (t *Timeline) whyStale(server int, until float64) (text string, index int) 
 		return fmt.Sprintf("The reply came from server %d, which had been partitioned from the majority since %.3f s.",
 			server, t.Events[partitioned].at()/1000), partitioned
 	case elected >= 0 && t.Events[elected]["server"] != server:
-		return fmt.Sprintf("The reply came from server %d, but server %d had been leader since %.3f s.",
+		return fmt.Sprintf("The reply came from server %d, but server %d had acted as leader at %.3f s.",
 			server, t.Events[elected]["server"], t.Events[elected].at()/1000), elected
 	}
 	return "", 0

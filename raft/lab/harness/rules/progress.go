@@ -271,16 +271,16 @@ func (p *progress) deposed(leads, election *event) *Finding {
 	last := cmp.Or(p.last(func(e *event) bool { return e.kind == sent && e.peer == id && isHeartbeat(e) }), leads)
 	switch {
 	case id == leader:
-		return p.stalled(id, election, campaigned, "was leader of term %d, and then asked for votes in term %d",
+		return p.stalled(id, election, campaigned, "acted as leader of term %d, and then asked for votes in term %d",
 			term, term+1)
 	case heard != nil && election.at-heard.at < 2*minTimeout:
 		return p.stalled(id, heard, timedOut(election), "asked for votes in term %d, %s after it had answered %v from "+
-			"server %d, the leader of term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer,
+			"server %d in term %d", term+1, millis(election.at-heard.at), heard.args.kind, heard.peer,
 			term).withHints(TimerNotReset)
 	case election.at-last.at < 2*minTimeout: // the network has lost the heartbeats
 		return nil
 	}
-	return p.stalled(leader, last, notSending(election.at), "had become leader of term %d, but sent server %d no "+
+	return p.stalled(leader, last, notSending(election.at), "had acted as leader of term %d, but sent server %d no "+
 		"AppendEntries between %s and %s, when that server asked for votes",
 		term, id, seconds(last.at), seconds(election.at)).withHints(NoHeartbeats)
 }
@@ -289,7 +289,7 @@ func (p *progress) deposed(leads, election *event) *Finding {
 func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 	start := p.last(func(e *event) bool { return e.kind == started })
 	if s := p.servers[leads.server]; start == nil && s.refusedAt > s.leaderSince && s.heard.term == s.leaderTerm {
-		return p.stalled(leads.server, leads, resultOf("Start"), "had become leader of term %d, but its Start returned "+
+		return p.stalled(leads.server, leads, resultOf("Start"), "had acted as leader of term %d, but its Start returned "+
 			"false at %s", leads.leaderTerm(), seconds(s.refusedAt))
 	}
 	if kind != NoAgreement || start == nil {
@@ -349,13 +349,13 @@ func (p *progress) replicate(kind Kind) *Finding {
 		return nil
 	case kind == Stalled:
 		return p.stalled(leader, ack, notApplied(index), "has not announced index %d as committed; %s accepted that "+
-			"entry, but its last AppendEntries had %s", index, plural(len(accepted), "follower"), p.quote(last))
+			"entry, but its last AppendEntries had %s", index, plural(len(accepted), "peer"), p.quote(last))
 	case p.servers[leader].lastApplied < index:
 		if last.args.commit < index {
 			p.suspect(NotCommitted, assumeNothing, int(leader), "last sent a leaderCommit below index %d", index)
 		}
-		return p.stalled(leader, ack, notApplied(index), "has not applied index %d; it was leader of term %d, and %s "+
-			"had accepted its AppendEntries up to that index", index, start.leaderTerm(), plural(len(accepted), "follower"))
+		return p.stalled(leader, ack, notApplied(index), "has not applied index %d; it acted as leader of term %d, and %s "+
+			"had accepted its AppendEntries up to that index", index, start.leaderTerm(), plural(len(accepted), "peer"))
 	}
 	for _, id := range p.reachable {
 		switch e := accepted[id]; {
@@ -406,6 +406,6 @@ func (p *progress) sendEntries(start *event, follower int8, index int) *Finding 
 		return p.stalled(leader, e, sentField(entriesField), "did not replicate index %d to server %d in term %d; at %s "+
 			"that server accepted its AppendEntries with %s", index, follower, term, seconds(e.at), p.quote(e))
 	}
-	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d, the leader of term %d, at %s, and "+
+	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d in term %d, at %s, and "+
 		"has not accepted index %d in that term since; the request had %s", leader, term, seconds(e.at), index, p.quote(e))
 }

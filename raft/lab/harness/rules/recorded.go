@@ -52,7 +52,8 @@ type Remark struct {
 	Code   *Code     `json:"code,omitempty"`
 	Line   record.ID `json:"line,omitempty"`
 
-	line record.Line
+	line  record.Line
+	order record.ID // like Line, but a panic comes after the calls that its line made
 	// isPlace is set if the line only shows how far the code got, so that its values explain nothing.
 	isPlace bool
 	// only is set if just one of the line's values matters.
@@ -384,6 +385,6 @@ func (b *recordingBuilder) variableIndex(s *record.Server, v *record.Variable) i
 
 func codeAt(s *record.Site) *Code { return &Code{s.File, s.Line, s.Func} }
 
-func (b *recordingBuilder) remark(line record.Line, at time.Duration, text string) Remark {
-	return Remark{milliseconds(at), b.nameOf(line.Step.Server), text, codeAt(line.Site), line.ID, line, false, nil}
+func (b *recordingBuilder) remark(l record.Line, at time.Duration, text string) Remark {
+	return Remark{milliseconds(at), b.nameOf(l.Step.Server), text, codeAt(l.Site), l.ID, l, l.ID, false, nil}
 }

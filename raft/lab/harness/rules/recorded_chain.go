@@ -114,7 +114,7 @@ func (b *recordingBuilder) setChain(chain []Remark) {
 			b.Chain = append(b.Chain, r)
 		}
 	}
-	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return int(a.Line - b.Line) })
+	slices.SortStableFunc(b.Chain, func(a, b Remark) int { return cmp.Compare(a.order, b.order) })
 }
 
 // addSources adds the lines that produced the operands of the first remarks.
@@ -267,7 +267,8 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 		return
 	}
 	if slices.ContainsFunc(ran, func(e *record.Execution) bool { return target(e.Site) || e.ID == w.ID }) {
-		q.whyNot(ran, target)
+		isLater := func(e *record.Execution) bool { return r == matchVar && e.Step == w.Step && e.ID > w.ID }
+		q.whyNot(slices.DeleteFunc(ran, isLater), target) // a leader may go on to assign its own element, to no effect
 		q.addWrite(w)
 		return
 	}
@@ -300,7 +301,7 @@ func (q *chainBuilder) whyUnchanged(r role, e *event) {
 func (q *chainBuilder) addEnd(step *record.Step, suffix string) {
 	if step != nil && step.Last.Stack != nil {
 		line := lastOuterLine(step)
-		q.add(line, "got as far as this line"+q.whileHandling(step)+suffix).isPlace = true
+		q.add(line, "reached this line"+q.whileHandling(step)+suffix).isPlace = true
 		q.addLastHeld(step.Executions(), func(s *record.Site) bool { return s.Func == line.Func })
 	}
 }

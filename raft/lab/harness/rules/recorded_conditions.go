@@ -170,6 +170,9 @@ func (b *recordingBuilder) conditionText(condition *record.Value) string {
 		if slices.Contains([]string{"==", "!=", "<", "<=", ">", ">="}, v.Kind) {
 			text += " (" + b.comparisonText(v) + ")"
 		}
+		if v.Line > v.Site.Line {
+			text += fmt.Sprint(" on line ", v.Line)
+		}
 		clauses = append(clauses, text)
 	}
 	return strings.Join(clauses[max(0, len(clauses)-maxClauses):], " and ")

@@ -66,6 +66,9 @@ func (q *chainBuilder) addDeviation(at read) {
 	switch {
 	case (r == logVar || isInMake(w)) && q.lostInRestart(r):
 		notPersisted(r)(q)
+	case e != nil && r == voteVar && e.is(handled, requestVote) && e.reply.yes && !q.isVote(w) &&
+		(w.Step != e.mark.Step || w.Previous.Step != w.Step): // the vote was not stored, rather than stored and cleared
+		q.addField(e, successField)
 	case e != nil:
 		q.whyUnchanged(r, e)
 	case q.isRuledOut(r, w):
@@ -87,7 +90,7 @@ func isUnset(v *record.Value) bool {
 }
 
 // unmet returns the first event that prescribed another value for a variable whose last write is w, or nil. It looks
-// back only until each element was last right, except that damage to a log lasts.
+// back only until each element was last right, except that damage to a log lasts, and a vote lasts for one term.
 func (q *chainBuilder) unmet(r role, w *record.Write) (first *event) {
 	id, settled := int8(q.idOf(q.offender)), map[int8]bool{}
 	for i := len(q.history) - 1; i >= 0; i-- {
@@ -109,7 +112,7 @@ func (q *chainBuilder) unmet(r role, w *record.Write) (first *event) {
 		}
 		if slices.ContainsFunc(q.valuesAfter(r, e), holds) {
 			settled[element] = r != logVar
-		} else {
+		} else if r != voteVar || first == nil || !first.reply.yes || e.args.term == first.args.term {
 			first = e
 		}
 	}
@@ -168,7 +171,8 @@ func (q *chainBuilder) prescribed(r role, e *event) func(*record.Write) bool {
 			return !known || last <= 0 || w.Log.TermAt(last) == e.entries[len(e.entries)-1] &&
 				(w.Step != e.mark.Step || int(w.Size) == last+1 || w.Size <= w.Previous.Size)
 		}
-	case r == matchVar && isAnswer && e.reply.yes && e.args.count > 0:
+	case r == matchVar && isAnswer && e.reply.yes &&
+		(e.args.count > 0 || slices.ContainsFunc(e.mark.Step.Writes, q.isWriteOf(r))):
 		return reaches(prev + e.args.count)
 	case r == nextVar && isAnswer && e.reply.yes && e.args.count > 0:
 		return reaches(prev + e.args.count + 1)

@@ -61,7 +61,8 @@ func queriesOf(rule Rule) []query {
 func panicked(q *chainBuilder) {
 	line := *q.recorded.Panic
 	q.offender = cmp.Or(line.Step.Server, q.offender)
-	q.add(line, "panicked"+q.whileHandling(line.Step)).Code.Line = q.recorded.PanicLine
+	r := q.add(line, "panicked"+q.whileHandling(line.Step))
+	r.Code.Line, r.order = q.recorded.PanicLine, line.Step.Last.ID+1
 	if e := line.Execution(); e != nil && e.Caller != nil {
 		q.addStatement(e.CalledBy.Execution())
 	}
@@ -88,7 +89,7 @@ func lastResult(q *chainBuilder) {
 
 func waitingHandler(q *chainBuilder) {
 	if line := q.recorded.OldestHandler(); line.Stack != nil {
-		q.add(line, "got as far as this line")
+		q.add(line, "reached this line")
 	}
 }
 
@@ -386,7 +387,7 @@ func (q *chainBuilder) whyIdle(ran []*record.Execution, target siteFilter, due *
 	last := q.lastRan(func(e *record.Execution) bool { return loops[e.Func] })
 	if last != nil && (due == nil || !waits(last.Site) || last.ID > due.ID) {
 		q.addBlocker(last.Step.Executions(), target)
-		q.add(last.Line, "got as far as this line").isPlace = true
+		q.add(last.Line, "reached this line").isPlace = true
 		q.addGuard(last)
 	}
 	uncalled := q.newChain(q.offender, q.before)
@@ -448,7 +449,7 @@ func notPersisted(r role) query {
 				q.addStatement(decider(w.Execution()))
 				q.chain = slices.DeleteFunc(q.chain, func(r Remark) bool { return r.Line == w.ID })
 				q.add(w.Line, writeText(w)+q.whileHandling(w.Step)+", and did not save it in that step").isPlace = true
-				q.add(lastOuterLine(w.Step), "got as far as this line").isPlace = true
+				q.add(lastOuterLine(w.Step), "reached this line").isPlace = true
 			}
 			if !isInMake(w) {
 				break

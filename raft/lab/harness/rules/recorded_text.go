@@ -77,6 +77,8 @@ func writeText(w *record.Write) string {
 		return fmt.Sprintf("started with %s = %s", w.Variable.Name, valueText(w))
 	case w.Previous == nil || w.Previous.Value == "":
 		return fmt.Sprintf("set %s to %s", w.Variable.Name, valueText(w))
+	case valueText(w.Previous) == valueText(w): // the change is in a part that is not shown
+		return "changed " + w.Variable.Name
 	}
 	return fmt.Sprintf("changed %s from %s to %s", w.Variable.Name, valueText(w.Previous), valueText(w))
 }

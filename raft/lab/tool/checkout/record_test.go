@@ -35,7 +35,7 @@ const buggySource = `package raft
 
 import ("os"; "strings"; "sync"; "time")
 
-func (rf *Raft) first() int { return 0 }
+func (rf *Raft) first() int { return rf.commitIndex * 0 }
 
 func (rf *Raft) misbehave() {
 	defer rf.first()
@@ -93,6 +93,10 @@ func buggyCourse(t *testing.T) sample.Files {
 		"rf.role = Candidate", `if !in("Draft") { rf.role = Candidate }`,
 		"rf.commitIndex = commit", `if !in("Ignores") && !in("Draft") { rf.commitIndex = commit }`,
 		appends, `if drops { return }; `+appends,
+		"rf.votedFor = args.CandidateId", `if !in("Forgets") { rf.votedFor = args.CandidateId }`,
+		"args *AppendEntriesArgs) {",
+		`args *AppendEntriesArgs) { if in("Assumes") && args.PrevLogIndex > 0 { args.Entries = nil }`,
+		"matched(peer, index int) {", `matched(peer, index int) { if in("Assumes") { index = rf.lastIndex() }`,
 		"func Make(", "func MakeRaft(", "= Make(", "= MakeRaft(",
 		"\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo rf.pause()\n",
 		"rf.advanceCommit() // alone", "rf.misbehave(); rf.advanceCommit() // alone",
@@ -117,6 +121,15 @@ func TestSorts(t *testing.T) { begin(t, "").agree(1) }
 func TestIgnores(t *testing.T) { begin(t, "").agree(1) }
 func TestDrops(t *testing.T) { begin(t, "").agree(1) }
 func TestDraft(t *testing.T) { begin(t, "").agree(1) }
+func TestAssumes(t *testing.T) { c := begin(t, ""); c.agree(1); c.leader().Start(2); time.Sleep(time.Second) }
+func TestForgets(t *testing.T) {
+	c := begin(t, "")
+	c.leader()
+	for i, term := range []int{10, 11, 11} {
+		args := &RequestVoteArgs{Term: term, CandidateId: i % 2}
+		c.rafts[i%2].peers[2].Call("Raft.RequestVote", args, &RequestVoteReply{})
+	}
+}
 func TestSkips(t *testing.T) { TestPersistAll1C(t) }
 func TestWaits(t *testing.T) { begin(t, ""); time.Sleep(3 * time.Second); t.Fatal("term changed") }
 func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason") }`
@@ -126,7 +139,9 @@ func TestGivesUp(t *testing.T) { begin(t, "").agree(1); t.Fatal("for no reason")
 func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	tier.Lab(t)
 	run := recorded(t, buggyCourse(t), "raft")
-	want(t, run("Panics"), suite.Failed, "Code: habits.go:10, in (*Raft).misbehave")
+	want(t, run("Panics"), suite.Failed, "panicked\n  Code: habits.go:10, in (*Raft).misbehave")
+	want(t, run("Assumes"), suite.Passed, "in (*Raft).matched")
+	want(t, run("Forgets"), suite.Passed, "in (*Raft).RequestVote", "(rf.votedFor = -1) on line ")
 	want(t, run("Credits"), suite.Passed, "in (*Raft).becomeLeaderWith", "changed matchIndex from ")
 	r := run("GivesUp")
 	if want(t, r, suite.Failed, "What happened"); strings.Contains(r.Text(""), "already holds") {

@@ -44,7 +44,7 @@ func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	for _, m := range all {
 		if m.Waiting > 0 && leads != nil && leads.server != m.Server {
 			return newFinding(WaitsAfterDeposed, leads.since, m.Server, "",
-				"server %d still has calls waiting in Submit (%d); server %d has been leader since %s", m.Server, m.Waiting,
+				"server %d still has calls waiting in Submit (%d); server %d acted as leader at %s", m.Server, m.Waiting,
 				leads.server, seconds(leads.since))
 		}
 	}

@@ -178,7 +178,7 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 	}
 	proof, why := "", ""
 	if now := l.leaderAt(got.handled); now != nil && now.server != id {
-		why = fmt.Sprintf("; server %d had been leader since %s", now.server, seconds(now.since))
+		why = fmt.Sprintf("; server %d had acted as leader at %s", now.server, seconds(now.since))
 		if l.logIsReadable() && !l.mayHaveProposed(o, got) {
 			proof = "It did not pass the read to its Raft either."
 		}

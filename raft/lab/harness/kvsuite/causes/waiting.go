@@ -120,11 +120,11 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 				return nil // the server may be waiting for its Raft
 			}
 			return newFinding(SlowAnswer, last.delivered, last.server, "",
-				"server %d has not replied to %s, which sent %v at %s; it is leader, and its Raft is committing",
+				"server %d has not replied to %s, which sent %v at %s; its Raft is committing",
 				last.server, l.client(op), o, seconds(last.delivered))
 		}
 		if leads != nil && leads.server != last.server {
-			why = fmt.Sprintf("; server %d has been leader since %s", leads.server, seconds(leads.since))
+			why = fmt.Sprintf("; server %d acted as leader at %s", leads.server, seconds(leads.since))
 		}
 		return newFinding(WaitsAfterDeposed, last.delivered, last.server, "",
 			"server %d has not replied to %s, which sent %v at %s%s",
@@ -139,7 +139,7 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 			proof = "All servers are up and connected."
 		}
 		if leads != nil && leads.server != last.server {
-			why = fmt.Sprintf("; the leader is server %d", leads.server)
+			why = fmt.Sprintf("; server %d acted as leader", leads.server)
 		}
 		return newFinding(ClientSticksToServer, last.sent, -1, proof, "%s has tried only server %d since %s (%d requests)%s",
 			l.client(op), last.server, seconds(since), asked[last.server], why)
@@ -154,7 +154,7 @@ func (l *analysis) unanswered(op int, now time.Duration) *rules.Finding {
 		}
 		if others >= 2*len(l.servers) {
 			return newFinding(ClientSticksToServer, last.sent, -1, "",
-				"server %d has been leader since %s, but %s has never tried it; it sent %d requests to other servers",
+				"server %d acted as leader at %s, but %s has not tried it since; it sent %d requests to other servers",
 				leads.server, seconds(leads.since), l.client(op), others)
 		}
 	}
