@@ -250,9 +250,10 @@ export class Gaps {
     return this.cases(gap).find(({ right }) => right === false);
   }
 
-  /** The first gap that fails one of its cases, if any. */
+  /** The first gap that fails one of its cases, if any. A service's gap does not count beside the Raft's files. */
   get wrong(): Gap | undefined {
-    return this.#list.gaps.find((gap) => !this.#isSolved(gap) && this.#failingCase(gap));
+    const gaps = this.#list.gaps.filter((gap) => ["", this.files.folder].includes(this.folderOf(gap)));
+    return gaps.find((gap) => !this.#isSolved(gap) && this.#failingCase(gap));
   }
 
   /** The one-line verdict while a gap fails its cases, or "". It takes precedence over any tests that pass. */
