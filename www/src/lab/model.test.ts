@@ -291,6 +291,9 @@ test("a service's gap is not blamed for a failed test of the Raft", async () => 
   await settle();
   const blamed = (test: string) => model.gaps.blamed(model.runs.find(test)!)?.number;
   assert.deepEqual([blamed("Basic4A"), blamed("First")], [3, undefined]);
+  assert.equal(model.gaps.verdict, "Gap 3: 1 of 1 cases fails.");
+  model.files.enter("");
+  assert.equal(model.gaps.verdict, "");
 });
 
 test("a panic is attributed to the gap that contains it", async () => {
