@@ -54,6 +54,8 @@ func (o *Observer) Explain(kind Kind) Explanation {
 		e.Diagnosis = r.builder.lock
 	} else if d := e.Diagnosis; d != nil && d.Rule != "" {
 		e.Trace, e.Code = o.diagram(d), o.codeOf(d)
+	} else if d != nil {
+		e.Code = d.code
 	}
 	e.Also = o.secondaryFindings(main, kind)
 	return e

@@ -58,6 +58,7 @@ type Finding struct {
 	Written string `json:"-"`
 
 	ask       query // finds the lines of a stall
+	code      *Code // the handler that did not take a step of progress, if the messages show it
 	provable  bool  // the finding becomes certain when its assumptions are confirmed
 	assumes   assumptions
 	position  int   // the number of events at the time of the finding

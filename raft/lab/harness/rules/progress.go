@@ -172,8 +172,12 @@ func (p *progress) grantVote() *Finding {
 	if e == nil {
 		return nil
 	}
-	return p.stalled(e.server, e, refused, "did not grant server %d its vote in term %d; it had not granted that vote "+
+	f := p.stalled(e.server, e, refused, "did not grant server %d its vote in term %d; it had not granted that vote "+
 		"to another server", e.peer, e.args.term)
+	if frames := e.code.studentFrames(); len(frames) > 0 {
+		f.code = &frames[0]
+	}
+	return f
 }
 
 func (p *progress) takeOffice() (f *Finding) {
