@@ -99,7 +99,7 @@ func TestLearnPage(t *testing.T) {
 		var link string
 		tb.eval(`stage.link()`, &link)
 		friend := b.open(s.url + "learn/" + link)
-		waitText(t, friend, ".which", "Lesson 1", spreadTimeout) // this text appears when the whole link is loaded
+		waitText(t, friend, ".which", "Lesson 1", loadTimeout) // this text appears when the whole link is loaded
 		if is, was := friend.stageState(), tb.stageState(); is != was {
 			t.Errorf("the friend sees\n%s\ninstead of\n%s", is, was)
 		}
@@ -178,21 +178,33 @@ func TestLearnPage(t *testing.T) {
 		waitTrue(t, tb, "the 13th lesson, of number 11, to be kept", spreadTimeout,
 			`Boolean(JSON.parse(localStorage.getItem("tabraft.learn"))[11]?.story)`)
 		tb.reload()
-		waitText(t, tb, ".goals [data-next]", "Start over", spreadTimeout)
+		waitText(t, tb, ".goals [data-next]", "Start over", loadTimeout)
 	})
 	t.Run("a story goes on where it was when its tab was discarded", func(t *testing.T) {
 		tb.eval("stage.pause(), stage.run(`cut 2\nplay 100ms`).then(() => stage.step(-3))", nil)
 		was := tb.stageState()
-		tb = tb.discard(`"tabraft/story" in sessionStorage`)
-		waitText(t, tb, ".which", "Lesson 13", spreadTimeout)
+		tb = tb.discard(`"link" in JSON.parse(sessionStorage["tabraft/story"])`)
+		waitText(t, tb, ".which", "Lesson 13", loadTimeout)
 		if is := tb.stageState(); is != was {
 			t.Errorf("it was\n%s\nand is\n%s", was, is)
 		}
 	})
+	t.Run("a pause outlasts a reload", func(t *testing.T) {
+		tb.eval(`stage.lesson(3).then(() => stage.pause())`, nil)
+		was := tb.stageState()
+		tb.reload()
+		waitText(t, tb, ".which", "Lesson 3", loadTimeout)
+		stageHas(t, tb, "the pause", fmt.Sprintf(`!stage.playing && JSON.stringify(s) === %q`, was))
+	})
 	t.Run("a damaged link opens the first lesson, and says so", func(t *testing.T) {
-		tb.eval(`void (location.hash = "s=damaged!")`, nil)
-		waitText(t, tb, "stage-scene .said", "This link is damaged", spreadTimeout)
-		waitText(t, tb, ".which", "Lesson 1", spreadTimeout)
+		// The sentence gives way to the next after a few seconds, so the page keeps all of them.
+		tb.eval(`((line) => {
+			window.said = "";
+			new MutationObserver(() => (said += line.textContent)).observe(line, { childList: true, subtree: true });
+			location.hash = "s=damaged!";
+		})(document.querySelector("stage-scene .said"))`, nil)
+		waitTrue(t, tb, "the reason", spreadTimeout, `said.includes("This link is damaged") || said`)
+		waitText(t, tb, ".which", "Lesson 1 of", spreadTimeout)
 	})
 	t.Run("it opens without a network", func(t *testing.T) {
 		waitStored(t, tb, "")
@@ -216,6 +228,7 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
 	waitText(t, tb, ".which", "Lesson 1 ", stageTimeout)
 	tb.view(390, 664, "light")
+	tb.eval(`window.navigations = 0, navigation.addEventListener("currententrychange", () => navigations++)`, nil)
 	var ids []int
 	tb.eval(`stage.speed = 2, stage.numbers`, &ids)
 	for i, id := range ids {
@@ -246,4 +259,6 @@ func TestEveryLessonOpensAndPlays(t *testing.T) {
 			tb.eval(`document.querySelector(".end .next").click()`, nil)
 		}
 	}
+	// Chromium ignores a page's navigations after 200 in 10 s, so with more this test would fail on a fast machine.
+	waitTrue(t, tb, "fewer than 200 navigations", time.Second, `navigations < 200 || navigations`)
 }

@@ -11,7 +11,7 @@ import { LearnLesson } from "./learn-lesson";
 import { loadAhead } from "./load-ahead";
 import { showStartFailure, startPage, type Page } from "./page";
 import { share } from "./share";
-import type { Opened } from "./stage";
+import type { Opened, Stage } from "./stage";
 import { StageRules } from "./stage-rules";
 
 applyTheme();
@@ -24,6 +24,14 @@ startPage(savedSessionLink).then(runLessons, showStartFailure);
 /** Returns the link to the saved session of a partly completed lesson. */
 function savedSessionLink(lesson: number): string | undefined {
   return lessonProgress()[lesson]?.story;
+}
+
+/** Puts what is open into the URL, where a lesson goes by its position. */
+function showAddress({ numbers }: Stage, { hash, lesson }: Opened): void {
+  if (lesson && !linkFields(hash).has("s")) hash = hash.replace(/lesson=\d+/i, `${numbers.indexOf(lesson.number) + 1}`);
+  hash = hash.replace(/^#/, "");
+  // Browsers limit the rate of navigations, and count even those that change nothing.
+  if (hash !== location.hash.slice(1)) history.replaceState(null, "", `#${hash}`);
 }
 
 function runLessons({ stage, player, opened, hash, help }: Page): void {
@@ -69,15 +77,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     number = now.lesson?.number ?? 0;
     reached = goalsReached();
     const nth = stage.numbers.indexOf(number) + 1;
-    if (number > 0) {
-      noteWork(`lesson ${number}`);
-      // Show the lesson's position in the URL, unless a teacher has changed the URL meanwhile.
-      const { hash } = location,
-        fields = linkFields(hash);
-      if (!fields.has("s") && stage.lessonIn(fields) === number) {
-        history.replaceState(null, "", hash.replace(/lesson=\d+/i, String(nth)));
-      }
-    }
+    if (number > 0) noteWork(`lesson ${number}`);
     document.title = `${now.title} · tabraft`;
     say(which, number > 0 ? `Lesson ${nth} of ${links.length}: ${now.title}` : now.title);
     panel.show(now, {
@@ -85,7 +85,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
       last: stage.numbers.length,
       guess: progress[number]?.guess,
       done: progress[number]?.done === true,
-      gap: Number.parseInt(linkFields(location.hash).get("gap") ?? "", 10) || 0,
+      gap: Number.parseInt(linkFields(now.hash).get("gap") ?? "", 10) || 0,
       realTabs: at(`?lesson=${number}`),
       guessed: (guess) => note({ guess }),
       run: (commands) => void player.run(commands),
@@ -114,7 +114,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     panel.markBugs(stage.flaws);
     if (!stage.opened) return; // until the next lesson is shown, no goal counts
     if (stage.opened !== shown) {
-      history.replaceState(null, "", stage.opened.hash.replace(/^#?/, "#")); // a script may have opened it
+      showAddress(stage, stage.opened); // a script may have opened it
       show(stage.opened);
     }
     if (number === 0) return;
@@ -131,6 +131,7 @@ function runLessons({ stage, player, opened, hash, help }: Page): void {
     const scenario = reached > 0 ? (await stage.link()).replace(/&at=.*/, "") : undefined;
     noteLesson(lesson, { story: scenario });
   };
+  if (opened.hash === location.hash) showAddress(stage, opened);
   show(opened);
   void storeForOffline().then(ahead);
   addEventListener(noted, () => panel.guessed(lessonProgress()[number]?.guess));

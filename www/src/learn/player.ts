@@ -31,7 +31,7 @@ const longestStep = 400;
  */
 interface SavedSession {
   hash: string;
-  link: string;
+  link?: string;
   playing: boolean;
 }
 const sessionKey = "tabraft/story";
@@ -85,10 +85,12 @@ export class Player {
 
   /** Saves the session if the tab is hidden, and otherwise deletes the saved session. */
   async saveWhileHidden(): Promise<void> {
-    const link = document.hidden ? await this.stage.link() : "",
-      { playing } = this.stage;
-    if (document.hidden !== (link !== "")) return; // the visibility changed meanwhile
-    rememberInTab(sessionKey, link && JSON.stringify({ hash: location.hash, link, playing } satisfies SavedSession));
+    const { playing, stands, caption } = this.stage,
+      { hash } = location;
+    const save = (session: SavedSession) => rememberInTab(sessionKey, document.hidden ? JSON.stringify(session) : "");
+    // A reload does not wait for the link. It keeps only the student's pause, and not the lesson's own.
+    save({ hash, playing: playing || stands !== "" || caption !== "" });
+    if (document.hidden) save({ hash, playing, link: await this.stage.link() });
   }
 
   /** Starts playback. If the lesson is waiting for an action, it shows a message that names the action instead. */
