@@ -83,7 +83,7 @@ func TestReleasedLab(t *testing.T) {
 
 	for name, shows := range map[string][2]string{
 		"lab, whole work":        {"tabraft-header", ""},
-		"lab, a test and a seed": {"#test-InitialElection2A", "seed 7"},
+		"lab, a test and a seed": {"[data-debug] #test-InitialElection2A h3", "one leader"},
 		"lesson":                 {".which", "Lesson 3"},
 		"story":                  {".which", "figure8"},
 		"story of one's own":     {".which", "A scenario"},
@@ -94,12 +94,13 @@ func TestReleasedLab(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tb := b.open(s.link(links[name]))
 			defer tb.close()
-			if strings.HasPrefix(shows[0], "#test-") {
-				waitFor(t, "the test of the link", loadTimeout, func() error {
-					return tb.tryEval(fmt.Sprintf(`document.querySelector("%s .more").open = true`, shows[0]), nil)
-				})
-			}
 			waitText(t, tb, shows[0], shows[1], loadTimeout)
+			if name == "lab, a test and a seed" {
+				// Unlike the stored result, the link's run has a report.
+				if r := tb.waitLabTest("InitialElection2A"); r.Again != "Run again with seed 7" || r.Report == "" {
+					t.Errorf("the link has run %+v", r)
+				}
+			}
 			if !strings.HasPrefix(name, "lab, ") {
 				return
 			}
