@@ -29,6 +29,7 @@ func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
 	p.write("Room.jsx", strings.ReplaceAll(shared[1].Code, "http://localhost:8080/", signaling.url))
 	p.write("main.jsx", strings.Replace(own[len(own)-1], "</Room>", "<Probe /></Room>", 1)+`
 		import { deleteRoom } from "tabraft"
+		window.alert = (text) => { document.querySelector("main").replaceChildren("alert: " + text) } // or it would hang
 		function Probe() { Object.assign(window, { deleteRoom, tabraft: useRoom().cluster }) }`)
 	page = p.develop("vite")
 	signaling.stop()

@@ -29,6 +29,8 @@ type call struct {
 	local func(p *page, a arguments)
 	// blocks is set if the call waits for storage or other servers. All other calls are executed in order.
 	blocks bool
+	// replaces is set if the call can succeed by ending this server in favor of a new one: see page.request.
+	replaces bool
 	// needsID is set if the call fails without arguments.ID.
 	needsID bool
 }
@@ -284,14 +286,14 @@ var controls = map[string]call{
 	//
 	// When the histories meet, the one that loses no write joins the other. Otherwise they report a conflict. The
 	// promise resolves when the new cluster is starting.
-	"found": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
+	"found": {blocks: true, replaces: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return nil, s.ForceNewCluster(a.ID)
 	}},
 	// choose(id?: string): Promise<void>
 	//
 	// Resolves a conflict for the whole room: keeps the history `id` of state().conflicts, or by default this page's.
 	// The devices that had another one archive it for a week.
-	"choose": {blocks: true, do: func(s *tab.Server, a arguments) (any, error) {
+	"choose": {blocks: true, replaces: true, do: func(s *tab.Server, a arguments) (any, error) {
 		return nil, s.Choose(a.ID)
 	}},
 	// read(id: string): Promise<Record<string, string>>

@@ -4,8 +4,10 @@ package main
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/wasm/tab"
@@ -65,6 +67,38 @@ func TestCalls(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The server ends some time before such a call notices that it has succeeded.
+func TestCallThatReplacesTheServerIsAnsweredFirst(t *testing.T) {
+	for _, name := range []string{"choose", "found"} {
+		synctest.Test(t, func(t *testing.T) {
+			p, messages := open(t)
+			slow := controls[name]
+			defer func(c call) { controls[name] = c }(slow)
+			slow.do = func(*tab.Server, arguments) (any, error) {
+				p.request("again", nil)
+				time.Sleep(time.Second)
+				return nil, nil
+			}
+			controls[name] = slow
+			p.execute(1, name, []string{"{}", "", ""})
+			time.Sleep(2 * time.Second)
+			var order []string
+			for len(messages) > 0 {
+				m := <-messages
+				if len(m.Answers) > 0 {
+					order = append(order, "answer")
+				}
+				if slices.ContainsFunc(m.Events, func(e event) bool { return e.Kind == "again" }) {
+					order = append(order, "again")
+				}
+			}
+			if !slices.Equal(order, []string{"answer", "again"}) {
+				t.Errorf("%s: the page received %q", name, order)
+			}
+		})
+	}
 }
 
 // Calls that concern only the page work without a server.

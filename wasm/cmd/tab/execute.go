@@ -73,9 +73,16 @@ func (p *page) execute(id uint64, name string, texts []string) {
 		}
 		p.answerCall(id, result, err)
 	}
-	if c.blocks {
+	switch {
+	case c.replaces:
+		p.countReplacing(+1)
+		go func() {
+			defer p.countReplacing(-1)
+			p.invoke(c, texts[0], settle)
+		}()
+	case c.blocks:
 		go p.invoke(c, texts[0], settle)
-	} else {
+	default:
 		p.invoke(c, texts[0], settle)
 	}
 }

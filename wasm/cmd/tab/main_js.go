@@ -22,7 +22,7 @@ func main() {
 		return
 	}
 	p := newPage(func(text string) { host.Call("tell", text) })
-	from.Request = func(kind string, data any) { p.event(kind, data) }
+	from.Request = p.request
 	from.WantsMessages = func() bool { return p.wants("message") }
 	p.hidden = from.Hidden
 	if p.isExtra = from.Extra != raft.None; p.isExtra {

@@ -33,6 +33,8 @@ type page struct {
 	messages  []event         // "message" events, which are batched for messagesGap
 	roles     []event         // "role" events, which wait for the state update that reflects them
 	wanted    map[string]bool // frequent events that the page listens to
+	replacing int             // the unanswered calls that have call.replaces set
+	again     bool            // a request for a new server waits for those calls
 	term      uint64
 	leader    raft.ID
 	hidden    bool
@@ -108,6 +110,9 @@ func (p *page) run() {
 	p.timer = time.AfterFunc(updateIdle, p.wake)
 	for range p.flush {
 		p.mu.Lock()
+		if p.again && p.replacing == 0 {
+			p.again, p.out.Events = false, append(p.out.Events, event{"again", nil})
+		}
 		out, urgent := p.out, p.urgent
 		update := p.updateDue() // resets urgent
 		p.out = batch{}
@@ -302,6 +307,26 @@ func (p *page) setHidden(hidden bool) {
 func (p *page) event(kind string, data any) {
 	p.mu.Lock()
 	p.out.Events = append(p.out.Events, event{kind, data})
+	p.mu.Unlock()
+	p.wake()
+}
+
+// request implements tab.Page.Request. When the page starts a new server, it rejects the old one's unanswered calls. So
+// that request waits for the answer to the call that caused it.
+func (p *page) request(kind string, data any) {
+	if kind != "again" {
+		p.event(kind, data)
+		return
+	}
+	p.mu.Lock()
+	p.again = true
+	p.mu.Unlock()
+	p.wake()
+}
+
+func (p *page) countReplacing(delta int) {
+	p.mu.Lock()
+	p.replacing += delta
 	p.mu.Unlock()
 	p.wake()
 }

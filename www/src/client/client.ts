@@ -158,7 +158,6 @@ export class Client implements Tabraft {
       if (this.#replacements.update(batch.state)) this.#watches.replace(this.#replacements.last!);
     }
     if (batch.map) this.#watches.receive(batch.map);
-    for (const { kind, data } of batch.events ?? []) this.#emit(kind, data);
     for (const answer of batch.answers ?? []) {
       if (answer.more || this.#parts.has(answer.id)) {
         answer.result = Object.assign(this.#parts.get(answer.id) ?? {}, answer.result);
@@ -170,6 +169,8 @@ export class Client implements Tabraft {
       }
       this.#requests.answer(answer.id, answer.code === undefined ? answer : failure(answer.code, answer.message ?? ""));
     }
+    // Events come last, because "again" rejects the calls that are still pending. Listeners run before promises anyway.
+    for (const { kind, data } of batch.events ?? []) this.#emit(kind, data);
   }
 
   /** Marks the server as stopped, and rejects all pending and future calls. Pending ones may have taken effect. */

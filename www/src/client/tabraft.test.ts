@@ -182,6 +182,14 @@ test("a server that cannot continue is replaced", () => {
   page.dispatchEvent(new Event("pagehide"));
 });
 
+test("the last answers of a replaced server count", async () => {
+  const client = setUp();
+  const [chosen, written] = [client.choose(), client.put("k", "v")];
+  IdleWorker.all[0]!.tell({ events: [{ kind: "again", data: null }], answers: [{ id: 1 }] });
+  await Promise.all([chosen, assert.rejects(written, { code: "stopped" })]);
+  page.dispatchEvent(new Event("pagehide"));
+});
+
 test("the page runs the servers of closed tabs until other tabs take them over", () => {
   setUp();
   const [own] = IdleWorker.all;
