@@ -13,6 +13,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
 
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
@@ -147,6 +148,13 @@ func TestManualOffline(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	tb := startBrowser(t, browserOptions{}).open(s.url + "docs/")
+	// A page that loads while the worker activates begins without it. So does one after a hard reload.
+	waitStored(t, tb, "")
+	tb.eval("window.isOld = true", nil)
+	yes := true
+	mustCall(tb, page.Reload, page.ReloadParams{IgnoreCache: &yes})
+	waitTrue(t, tb, "the worker", loadTimeout, "!window.isOld && navigator.serviceWorker.controller !== null")
+
 	visited := [][3]string{
 		{"lab/bugs/", ".panel", "Run 1"},
 		{"lab/exam/", ".run", "The servers now"},

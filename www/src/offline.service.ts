@@ -60,6 +60,8 @@ worker.addEventListener("message", (event) => {
   // After a failure (no network, no space, a deployment in progress) the previous version remains stored.
   storing = storing.then(() => store(event.data)).catch(() => {});
   event.waitUntil(storing);
+  // A page that was still loading during the activation has not been claimed. Before the activation, this call fails.
+  event.waitUntil(worker.clients.claim().catch(() => {}));
 });
 worker.addEventListener("fetch", (event) => {
   const { request } = event,
