@@ -13,7 +13,6 @@ type contender struct {
 	name    string // shown in tables; if several contenders share a name, only the fastest is shown
 	program string
 	variant string
-	wasm    bool
 	base    string // the commit that it is built from, or "" for this tree
 }
 
@@ -119,20 +118,11 @@ func bestOfEach(samples []*sample) []*sample {
 		switch {
 		case at < 0:
 			kept = append(kept, s)
-		case s.ok() && (!kept[at].ok() || s.beats(kept[at])):
+		case s.ok() && (!kept[at].ok() || s.median().OpsPerSecond() > kept[at].median().OpsPerSecond()):
 			kept[at] = s
 		}
 	}
 	return kept
-}
-
-// beats reports whether s is a better result than other: by throughput in the node benchmark, which measures latency,
-// and otherwise by time per operation.
-func (s *sample) beats(other *sample) bool {
-	if s.median().P50 > 0 {
-		return s.median().OpsPerSecond() > other.median().OpsPerSecond()
-	}
-	return s.time() < other.time()
 }
 
 // find returns the sample of the named contender, or nil if that contender has no results.

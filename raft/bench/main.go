@@ -1,13 +1,11 @@
-// The program bench compares tabraft's core and servers with etcd's raft and hashicorp/raft, side
+// The program bench compares tabraft's servers with etcd's raft and hashicorp/raft, side
 // by side in one run. `make bench-core` runs it.
 //
 // Each contender is a program in its own folder here. Rivals have their own modules, so the tabraft module depends on
 // none of them. The programs are built and started once. Then they take turns, round by round, for a fraction of a
 // second each. So background load on the machine affects all of them alike. Package load describes what is measured and
-// checked. The parts "commits", "snapshots" and "large" run each server in its own process: see server.go. The part
-// "large" runs only if the flag -only names it. With -base, builds of other commits take turns, too: see base.go.
-//
-// The output consists of tables, and of machine-readable lines of the form `name ours theirs ratio`.
+// checked. The part "commits" runs each server in its own process: see server.go. With -base, builds of other commits
+// take turns, too: see base.go.
 package main
 
 import (
@@ -37,19 +35,14 @@ type part struct {
 var parts = []part{
 	{"core", benchCore},
 	{"node", benchNode},
-	{"growth", benchGrowth},
-	{"wasm", benchWasm},
 	{"commits", benchCommits},
-	{"snapshots", benchSnapshots},
-	{"large", benchLarge},
 }
 
 func main() {
 	var o options
 	var only, bases string
 	flag.BoolVar(&o.short, "short", false, "a rough run of about a minute")
-	flag.StringVar(&only, "only", "",
-		"only these parts, separated by commas: core, node, growth, wasm, commits, snapshots, large (needs 16 GB of memory)")
+	flag.StringVar(&only, "only", "", "only these parts, separated by commas: core, node, commits")
 	flag.StringVar(&bases, "base", "", "also measure tabraft as of these `commits`, separated by commas")
 	flag.StringVar(&o.cpuprofile, "cpuprofile", "",
 		"also write CPU profiles of our part: `prefix` is continued with the case and .prof")
@@ -79,7 +72,7 @@ func run(o options) error {
 	}
 	defer s.close()
 	for _, p := range parts {
-		if !slices.Contains(o.only, p.name) && (len(o.only) > 0 || p.name == "large") {
+		if len(o.only) > 0 && !slices.Contains(o.only, p.name) {
 			continue
 		}
 		if err := p.run(s); err != nil {

@@ -8,15 +8,12 @@ import (
 
 // node.go: benchmarks whole servers with their own goroutines, in one process.
 
-// nodeContenders are the configurations in the node benchmark. The first two etcd drivers share a name, so only the
-// faster one is compared with tabraft. The remaining contenders are shown for information.
+// nodeContenders are the configurations in the node benchmark. The two etcd drivers share a name, so only the
+// faster one is compared with tabraft.
 var nodeContenders = []contender{
 	ours,
 	{name: "etcd 3.6 RawNode", program: "etcd36", variant: "sync"},
 	{name: "etcd 3.6 RawNode", program: "etcd36", variant: "async"},
-	{name: "etcd 3.6 RawNode, encoded", program: "etcd36", variant: "encoded"},
-	{name: "hashicorp 1.8", program: "hashicorp", variant: "default"},
-	{name: "hashicorp 1.8", program: "hashicorp", variant: "batched"},
 }
 
 const (
@@ -59,38 +56,13 @@ func benchNode(s *session) error {
 			}
 			rows = append(rows, row)
 		}
-		s.judgeNode(c, all[i])
+		s.addSpeed("node/"+c.name, "etcd 3.6 RawNode", all[i], load.Result.OpsPerSecond)
 		if err := s.profile(fmt.Sprintf("node-%d", c.request.Outstanding), c.request); err != nil {
 			return err
 		}
 	}
-	table("Clusters of 3 servers with goroutines in one process, 100 B, memory as storage. \"Encoded\" and tabraft "+
-		"turn messages\n"+
-		"into bytes and back, as a network would have it; the others hand over pointers. CPU/op is the processor time "+
-		"of the\n"+
-		"whole process, with the load; it suffers least from what else the machine does.", rows)
+	table("Clusters of 3 servers with goroutines in one process, 100 B, memory as storage. tabraft encodes its\n"+
+		"messages, as for a network; etcd hands over pointers. CPU/op is the processor time of the whole process,\n"+
+		"with the load; it suffers least from what else the machine does.", rows)
 	return nil
-}
-
-func (s *session) judgeNode(c testCase, samples []*sample) {
-	first := find(samples, ours.name)
-	if first == nil {
-		return
-	}
-	s.addSpeed("node/"+c.name, "etcd 3.6 RawNode", samples, load.Result.OpsPerSecond)
-	us := first.median().OpsPerSecond()
-	names := []string{"etcd36-rawnode", "etcd36-encoded", "hashicorp"}
-	for i, k := range []string{"etcd 3.6 RawNode", "etcd 3.6 RawNode, encoded", "hashicorp 1.8"} {
-		if rival := find(samples, k); rival != nil {
-			s.addRatio("node/"+c.name+"/"+names[i], us, rival.median().OpsPerSecond())
-		}
-	}
-	if rival := find(samples, "etcd 3.6 RawNode"); rival != nil {
-		them := rival.median().OpsPerSecond()
-		s.addRatio("node/"+c.name+"/cpu-ns", first.time(), rival.time())
-		s.addRatio("node/"+c.name+"/p99-ns", float64(first.p99()), float64(rival.p99()))
-		s.addGoal(us >= 2*them, "node/%s: %.2fx etcd 3.6's best driver, to be 2x", c.name, us/them)
-		s.addGoal(first.p99() <= rival.p99(), "node/%s: p99 %s, etcd 3.6's best driver %s",
-			c.name, duration(first.p99()), duration(rival.p99()))
-	}
 }

@@ -51,7 +51,7 @@ func (s *session) startCluster(program string) *processCluster {
 		c.addAddress()
 	}
 	for id := 1; id <= 3; id++ {
-		p := c.launch(id, false)
+		p := c.launch(id)
 		p.request(replica.Request{Op: replica.Start, Config: p.config})
 	}
 	for end := time.Now().Add(time.Minute); c.leader == nil && c.err == nil; time.Sleep(20 * time.Millisecond) {
@@ -85,9 +85,9 @@ func (c *processCluster) addAddress() {
 }
 
 // launch starts a process, whose server waits for replica.Start.
-func (c *processCluster) launch(id int, join bool) *process {
+func (c *processCluster) launch(id int) *process {
 	p := &process{cluster: c, cmd: exec.Command(c.program), config: replica.Config{
-		ID: id, Servers: c.addresses, Join: join, Dir: filepath.Join(c.dir, fmt.Sprint(id)),
+		ID: id, Servers: c.addresses, Dir: filepath.Join(c.dir, fmt.Sprint(id)),
 		Certificate: filepath.Join(c.dir, "cert.pem"), Key: filepath.Join(c.dir, "key.pem"),
 	}}
 	p.cmd.Stderr = os.Stderr
@@ -121,26 +121,13 @@ func (p *process) request(req replica.Request) (res replica.Result) {
 	return res
 }
 
-// settle waits until all servers have the leader's state, and returns the Await request for that state.
-func (c *processCluster) settle() replica.Request {
+// settle waits until all servers have the leader's state.
+func (c *processCluster) settle() {
 	state := c.leader.request(replica.Request{Op: replica.Status})
 	await := replica.Request{Op: replica.Await, Bytes: state.Bytes, Sum: state.Sum}
 	for _, p := range c.servers {
 		p.request(await)
 	}
-	return await
-}
-
-// join adds a fourth server, and returns the time that it took to catch up, and its peak memory.
-func (c *processCluster) join() (time.Duration, uint64) {
-	await := c.settle()
-	c.addAddress()
-	p := c.launch(4, true)
-	began := time.Now()
-	p.request(replica.Request{Op: replica.Start, Config: p.config})
-	c.leader.request(replica.Request{Op: replica.Admit, Config: p.config})
-	memory := p.request(await).PeakMemory
-	return time.Since(began), memory
 }
 
 // close ends the processes, removes their files, and returns the first error.

@@ -8,44 +8,10 @@ import (
 	"time"
 )
 
-// line is a machine-readable comparison of tabraft's figure with another library's figure.
-type line struct {
-	name         string
-	ours, theirs float64
-}
-
-// goal is a line of the report that states a performance target and the measured result.
-type goal struct {
-	text string
-	met  bool
-}
-
-// addRatio adds a comparison of two figures.
-func (s *session) addRatio(name string, ours, theirs float64) {
-	s.lines = append(s.lines, line{name, ours, theirs})
-}
-
-// addGoal records a performance target for the report, and whether it was met.
-func (s *session) addGoal(met bool, format string, args ...any) {
-	s.goals = append(s.goals, goal{fmt.Sprintf(format, args...), met})
-}
-
-// report prints machine-readable ratios, then goals and failures.
+// report prints the ratios, then regressions and failures.
 func (s *session) report() {
 	if len(s.speeds) > 0 {
 		table("Speed: the median of the rounds' ratios, and its spread (see package ratio).", s.speedRows())
-	}
-	fmt.Printf("\nname ours theirs ratio\n")
-	for _, l := range s.lines {
-		fmt.Printf("%s %.4g %.4g %.3g\n", l.name, l.ours, l.theirs, l.ours/l.theirs)
-	}
-	fmt.Println("\nGoals:")
-	for _, g := range s.goals {
-		word := "MISSED"
-		if g.met {
-			word = "met   "
-		}
-		fmt.Println(" ", word, g.text)
 	}
 	for _, text := range s.regressions() {
 		fmt.Println("  SLOWER", text)

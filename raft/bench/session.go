@@ -26,8 +26,6 @@ type session struct {
 	running  map[string]*program
 	modfiles map[string]string // keyed by base commit
 	speeds   []speed
-	lines    []line
-	goals    []goal
 	failures []string
 }
 
@@ -68,7 +66,7 @@ type program struct {
 // request sends a request to a contender's program, and returns the result. It builds and starts the program if
 // necessary.
 func (s *session) request(k contender, req load.Request) (load.Result, error) {
-	key := fmt.Sprint(k.program, k.wasm, k.base)
+	key := k.program + " " + k.base
 	p := s.running[key]
 	if p == nil {
 		var err error
@@ -93,9 +91,6 @@ func (s *session) build(k contender) (string, error) {
 	if k.base != "" {
 		build.Args = append(build.Args, "-mod=mod", "-modfile", s.modfiles[k.base])
 	}
-	if k.wasm {
-		build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
-	}
 	if text, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building %s for %s: %w\n%s", k.program, k.name, err, text)
 	}
@@ -107,15 +102,7 @@ func (s *session) start(k contender) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := []string{out}
-	if k.wasm {
-		wrapper, err := wasmWrapper()
-		if err != nil {
-			return nil, err
-		}
-		run = []string{wrapper, out}
-	}
-	cmd := exec.Command(run[0], run[1:]...)
+	cmd := exec.Command(out)
 	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
 	if err != nil {
@@ -131,12 +118,6 @@ func (s *session) start(k contender) (*program, error) {
 	p := &program{cmd: cmd, in: in, answers: make(chan load.Result, 1)}
 	go p.read(answers)
 	return p, nil
-}
-
-// wasmWrapper returns the script that runs a program for GOOS=js in Node.
-func wasmWrapper() (string, error) {
-	root, err := exec.Command("go", "env", "GOROOT").Output()
-	return filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "go_js_wasm_exec"), err
 }
 
 func (p *program) read(r io.Reader) {

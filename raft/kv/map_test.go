@@ -288,20 +288,6 @@ func TestReadsWhileApplying(t *testing.T) {
 	wg.Wait()
 }
 
-func BenchmarkApply(b *testing.B) {
-	w := newWorld(b)
-	s := w.open()
-	value := strings.Repeat("v", 100)
-	b.ReportAllocs()
-	for b.Loop() {
-		c := Command{Op: Put, Key: "colour", Value: value}
-		s.Stamp(&c)
-		w.index++
-		w.m.Apply(w.index, encode(b, c))
-		s.Answered(c.Seq)
-	}
-}
-
 // Hidden keys are in the snapshot, but not in Entries.
 func TestHiddenKeysAreNotInEntries(t *testing.T) {
 	w := newWorld(t)

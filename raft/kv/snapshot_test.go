@@ -239,29 +239,3 @@ func allocates(f func(), bound uint64) bool {
 	}
 	return true
 }
-
-// BenchmarkSnapshot uses maps at 10% and at nearly 100% of MaxMap.
-func BenchmarkSnapshot(b *testing.B) {
-	value := strings.Repeat("v", 100)
-	for _, bytes := range []int{MaxMap / 10, MaxMap} {
-		m := NewMap()
-		for i := 0; m.bytes < bytes-1000; i++ {
-			m.set(fmt.Sprintf("key-%d", i), value)
-		}
-		snapshot := m.Snapshot()
-		b.Run(fmt.Sprintf("take/%d", m.Len()), func(b *testing.B) {
-			b.SetBytes(int64(len(snapshot)))
-			b.ReportAllocs()
-			for b.Loop() {
-				m.Snapshot()
-			}
-		})
-		b.Run(fmt.Sprintf("restore/%d", m.Len()), func(b *testing.B) {
-			b.SetBytes(int64(len(snapshot)))
-			b.ReportAllocs()
-			for b.Loop() {
-				must.Succeed(b, m.Restore(snapshot))
-			}
-		})
-	}
-}

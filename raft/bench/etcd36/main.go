@@ -3,16 +3,10 @@
 // The settings are those that the library's authors recommend for throughput: messages of up to 1 MiB, and 256 of them
 // in flight. (etcd's server has 512 KiB and 512. Values from 64 to 4096 made no difference here.) Pre-vote and quorum
 // check are on, as in etcd's server. Storage is the library's MemoryStorage, which is compacted periodically. Variants
-// of the core benchmark:
+// of the loop in server.go:
 //
 //	sync    Ready, then Advance
 //	async   AsyncStorageWrites, with the storage messages handled immediately
-//	window1 sync with one message in flight for each follower, see core.go
-//
-// Variants of the node benchmark:
-//
-//	sync, async  a loop around RawNode, see server.go
-//	encoded      like sync, but messages are marshaled and unmarshaled
 package main
 
 import (
@@ -32,11 +26,7 @@ const (
 )
 
 func main() {
-	load.Serve(map[string]load.Bench{
-		"core":   load.CoreBench(openCore),
-		"growth": load.GrowthBench(openCore),
-		"node":   load.ClusterBench(openCluster),
-	})
+	load.Serve(map[string]load.Bench{"node": load.ClusterBench(openCluster)})
 }
 
 // newNode returns a server of a cluster. It starts from a snapshot with the members, as the documentation of
@@ -64,11 +54,9 @@ func newNode(id, servers int, variant string) (*raft.RawNode, *raft.MemoryStorag
 		Logger:          silent{},
 	}
 	switch variant {
-	case "", "sync", "encoded":
+	case "", "sync":
 	case "async":
 		c.AsyncStorageWrites = true
-	case "window1":
-		c.MaxInflightMsgs = 1
 	default:
 		return nil, nil, fmt.Errorf("there is no variant %q", variant)
 	}

@@ -14,7 +14,7 @@ import (
 // server.go: the best loop around a RawNode that we could write. Each server is one goroutine with one mailbox, which
 // it drains in batches. All proposals of a batch become one MsgProp, so each follower gets them in one message. A
 // Ready's messages to the same receiver are delivered with one acquisition of that receiver's lock. Messages are passed
-// as pointers. Only the variant "encoded" marshals and unmarshals them, as a network would require.
+// as pointers, without the encoding that a network would require.
 //
 // These alternatives were slower or no faster: a channel of messages for each server, one Propose for each command, a
 // separate goroutine for appending or applying (with in-memory storage, goroutine switching costs more than it saves),
@@ -40,7 +40,6 @@ type server struct {
 	storage *raft.MemoryStorage
 	machine *load.Machine
 	async   bool
-	encoded bool
 	out     [][]pb.Message // the outgoing messages of the current Ready, indexed by receiver ID
 	propose []pb.Entry     // buffer for the entries of a MsgProp
 	applied uint64
@@ -55,7 +54,6 @@ type server struct {
 type mailbox struct {
 	mu       sync.Mutex
 	messages []pb.Message
-	frames   [][]byte
 	commands [][]byte
 	ticks    int
 	stop     bool
@@ -71,8 +69,8 @@ func openCluster(variant string, machines []*load.Machine, answers *load.Answers
 			return nil, err
 		}
 		c.all = append(c.all, &server{cluster: c, id: uint64(i + 1), node: node, storage: storage, machine: m,
-			async: variant == "async", encoded: variant == "encoded",
-			out: make([][]pb.Message, len(machines)+1), leads: make(chan struct{}), done: make(chan struct{}),
+			async: variant == "async",
+			out:   make([][]pb.Message, len(machines)+1), leads: make(chan struct{}), done: make(chan struct{}),
 			mailbox: mailbox{wake: make(chan struct{}, 1), ticker: time.NewTicker(tick)}})
 	}
 	if err := c.all[0].node.Campaign(); err != nil {
@@ -143,13 +141,12 @@ func (s *server) countTicks() {
 func (s *server) run() {
 	defer close(s.done)
 	var messages []pb.Message
-	var frames, commands [][]byte
+	var commands [][]byte
 	for {
 		<-s.wake
 		s.cluster.answers.Yield()
 		s.mu.Lock()
 		messages, s.messages = s.messages, messages[:0]
-		frames, s.frames = s.frames, frames[:0]
 		commands, s.commands = s.commands, commands[:0]
 		ticks, stop := s.ticks, s.stop
 		s.ticks = 0
@@ -157,30 +154,20 @@ func (s *server) run() {
 		if stop {
 			return
 		}
-		if s.err = s.round(messages, frames, commands, ticks); s.err != nil {
+		if s.err = s.round(messages, commands, ticks); s.err != nil {
 			s.cluster.answers.Fail(s.err)
 			return
 		}
 		clear(messages)
-		clear(frames)
 	}
 }
 
-func (s *server) round(messages []pb.Message, frames, commands [][]byte, ticks int) error {
+func (s *server) round(messages []pb.Message, commands [][]byte, ticks int) error {
 	for range ticks {
 		s.node.Tick()
 	}
 	for i := range messages {
 		if err := s.node.Step(messages[i]); err != nil {
-			return err
-		}
-	}
-	for _, b := range frames {
-		var m pb.Message
-		if err := m.Unmarshal(b); err != nil {
-			return err
-		}
-		if err := s.node.Step(m); err != nil {
 			return err
 		}
 	}
@@ -210,9 +197,7 @@ func (s *server) carryOut(rd raft.Ready) error {
 		for i := range rd.Messages {
 			s.queueMessage(&rd.Messages[i])
 		}
-		if err := s.flush(); err != nil {
-			return err
-		}
+		s.flush()
 		if err := s.apply(rd.CommittedEntries); err != nil {
 			return err
 		}
@@ -236,9 +221,7 @@ func (s *server) carryOut(rd raft.Ready) error {
 			s.queueMessage(m)
 		}
 	}
-	if err := s.flush(); err != nil {
-		return err
-	}
+	s.flush()
 	if apply == nil {
 		return nil
 	}
@@ -273,30 +256,19 @@ func (s *server) save(hard pb.HardState, entries []pb.Entry) error {
 func (s *server) queueMessage(m *pb.Message) { s.out[m.To] = append(s.out[m.To], *m) }
 
 // flush delivers the messages that queueMessage has gathered.
-func (s *server) flush() error {
+func (s *server) flush() {
 	for to, ms := range s.out {
 		if len(ms) == 0 {
 			continue
 		}
 		dst := s.cluster.all[to-1]
-		if s.encoded {
-			for i := range ms {
-				b, err := ms[i].Marshal()
-				if err != nil {
-					return err
-				}
-				dst.put(func() { dst.frames = append(dst.frames, b) })
-			}
-		} else {
-			dst.mu.Lock()
-			dst.messages = append(dst.messages, ms...)
-			dst.mu.Unlock()
-			dst.signal()
-		}
+		dst.mu.Lock()
+		dst.messages = append(dst.messages, ms...)
+		dst.mu.Unlock()
+		dst.signal()
 		clear(ms)
 		s.out[to] = ms[:0]
 	}
-	return nil
 }
 
 func (s *server) apply(entries []pb.Entry) error {

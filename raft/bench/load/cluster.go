@@ -18,12 +18,6 @@ type Cluster interface {
 	Close() error
 }
 
-// Settler is a Cluster that must be driven until all servers have caught up. Settle is called repeatedly after the last
-// command.
-type Settler interface {
-	Settle() error
-}
-
 // OpenCluster starts a cluster with one server for each machine. It returns when server 0 leads.
 type OpenCluster func(variant string, machines []*Machine, answers *Answers) (Cluster, error)
 
@@ -128,7 +122,7 @@ func ClusterBench(open OpenCluster) Bench {
 		}
 		res, err := g.measure(req)
 		if err == nil {
-			err = settle(g.cluster, machines, g.proposed)
+			err = settle(machines, g.proposed)
 		}
 		if closed := g.cluster.Close(); err == nil {
 			err = closed
@@ -226,7 +220,7 @@ func (g *generator) drain() error {
 }
 
 // settle waits until every server has applied all commands.
-func settle(cluster Cluster, machines []*Machine, commands uint64) error {
+func settle(machines []*Machine, commands uint64) error {
 	for deadline := time.Now().Add(settleTime); ; time.Sleep(time.Millisecond) {
 		behind := 0
 		for _, m := range machines {
@@ -236,11 +230,6 @@ func settle(cluster Cluster, machines []*Machine, commands uint64) error {
 		}
 		if behind == 0 {
 			return nil
-		}
-		if s, ok := cluster.(Settler); ok {
-			if err := s.Settle(); err != nil {
-				return err
-			}
 		}
 		if time.Now().After(deadline) {
 			return fmt.Errorf("%d servers have not applied the %d commands after %v", behind, commands, settleTime)

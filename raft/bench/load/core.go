@@ -1,22 +1,15 @@
 package load
 
 import (
-	"errors"
 	"fmt"
-	"runtime"
 	"time"
 )
-
-// ErrNoBatch means that the implementation cannot propose several commands in one call.
-var ErrNoBatch = errors.New("there is no call for many commands")
 
 // Core is a cluster of an implementation's consensus code, without goroutines: messages are delivered by function
 // calls, and storage is in memory. Server 0 is the leader once OpenCore returns.
 type Core interface {
 	// Propose makes the leader append a command.
 	Propose(command []byte) error
-	// ProposeBatch proposes many commands in one call, or returns ErrNoBatch.
-	ProposeBatch(commands [][]byte) error
 	// Deliver processes the servers' output and delivers their messages, until nothing is left to do. Then the leader
 	// has applied all proposed commands. If everywhere is set, all servers have applied them.
 	Deliver(everywhere bool) error
@@ -25,7 +18,7 @@ type Core interface {
 }
 
 // OpenCore starts a cluster in which server i applies commands to machines[i].
-type OpenCore func(variant string, machines []*Machine) (Core, error)
+type OpenCore func(machines []*Machine) (Core, error)
 
 const (
 	// compactEvery is the number of commands after which the log is compacted.
@@ -75,34 +68,13 @@ func CoreBench(open OpenCore) Bench {
 	}
 }
 
-// GrowthBench returns the benchmark with a long log. It runs CoreBench on a log that already has Request.Prefill
-// commands, and also measures the memory that the cluster occupies at the end.
-func GrowthBench(open OpenCore) Bench {
-	return func(req Request) (Result, error) {
-		runtime.GC()
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		var kept Core
-		res, err := CoreBench(func(variant string, machines []*Machine) (Core, error) {
-			c, err := open(variant, machines)
-			kept = c
-			return c, err
-		})(req)
-		runtime.GC()
-		runtime.ReadMemStats(&after)
-		runtime.KeepAlive(kept)
-		res.HeapBytes = max(after.HeapAlloc, before.HeapAlloc) - before.HeapAlloc
-		return res, err
-	}
-}
-
 func newCoreRun(req Request, open OpenCore) (*coreRun, error) {
 	r := &coreRun{req: req, machines: newMachines(req.Servers), commands: make([][]byte, ring)}
 	for i := range r.commands {
 		r.commands[i] = command(uint64(i), req.Size)
 	}
 	var err error
-	r.cluster, err = open(req.Variant, r.machines)
+	r.cluster, err = open(r.machines)
 	return r, err
 }
 
@@ -116,14 +88,6 @@ func newMachines(n int) []*Machine {
 
 // warmUp fills the log and the caches.
 func (r *coreRun) warmUp() error {
-	asked := r.req.Load
-	if r.req.Prefill > 0 {
-		r.req.Load = LoadSeparate
-		if _, err := r.loop(r.req.Prefill, 0); err != nil {
-			return err
-		}
-		r.req.Load = asked
-	}
 	_, err := r.loop(r.req.Ops/5, time.Duration(r.req.Millis)*time.Millisecond/5)
 	return err
 }
@@ -146,7 +110,7 @@ func (r *coreRun) loop(ops int, limit time.Duration) (int, error) {
 		if err := r.round(); err != nil {
 			return int(done), err
 		}
-		if !r.req.Keep && r.proposed-r.compacted >= compactEvery {
+		if r.proposed-r.compacted >= compactEvery {
 			r.compacted = r.proposed
 			if err := r.cluster.Deliver(true); err != nil {
 				return int(done), err
@@ -170,14 +134,6 @@ func (r *coreRun) round() error {
 			if err := r.cluster.Propose(r.next()); err != nil {
 				return err
 			}
-		}
-	case LoadBatch:
-		at := r.proposed % ring // ring is a multiple of Batch
-		for range Batch {
-			r.next()
-		}
-		if err := r.cluster.ProposeBatch(r.commands[at : at+Batch]); err != nil {
-			return err
 		}
 	default:
 		return fmt.Errorf("there is no load %q", r.req.Load)
@@ -217,16 +173,13 @@ func (r *coreRun) check() error {
 
 // VerifyCore runs every load of the core benchmark briefly. It returns an error if a counted command was not committed.
 // It is for tests.
-func VerifyCore(open OpenCore, variant string) error {
+func VerifyCore(open OpenCore) error {
 	bench := CoreBench(open)
 	for _, servers := range []int{1, 3, 5} {
-		for _, load := range []string{LoadOne, LoadAnswered, LoadSeparate, LoadBatch} {
+		for _, load := range []string{LoadOne, LoadAnswered, LoadSeparate} {
 			const ops = compactEvery + 2*Batch // enough to compact at least once
-			req := Request{Variant: variant, Load: load, Servers: servers, Size: 100, Ops: ops}
+			req := Request{Load: load, Servers: servers, Size: 100, Ops: ops}
 			res, err := bench(req)
-			if errors.Is(err, ErrNoBatch) {
-				continue
-			}
 			if err != nil {
 				return fmt.Errorf("%d servers, load %s: %w", servers, load, err)
 			}

@@ -33,12 +33,6 @@ func smallest(bucket int) uint64 {
 	return uint64(bucket-shift<<subBits) << shift
 }
 
-func (h *histogram) merge(other *histogram) {
-	for i, n := range other.count {
-		h.count[i] += n
-	}
-}
-
 func (h *histogram) total() int {
 	n := 0
 	for _, c := range h.count {

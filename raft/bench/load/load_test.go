@@ -22,14 +22,6 @@ func (f *fake) Propose(command []byte) error {
 	return nil
 }
 
-func (f *fake) ProposeBatch(commands [][]byte) error {
-	if f.fault == "no batch" {
-		return ErrNoBatch
-	}
-	f.waiting = append(f.waiting, commands...)
-	return nil
-}
-
 func (f *fake) Deliver(bool) error {
 	f.n++
 	for i, m := range f.machines {
@@ -55,19 +47,17 @@ func (f *fake) Deliver(bool) error {
 func (f *fake) Compact() error { return nil }
 
 func opener(fault string) OpenCore {
-	return func(_ string, machines []*Machine) (Core, error) {
+	return func(machines []*Machine) (Core, error) {
 		return &fake{machines: machines, fault: fault}, nil
 	}
 }
 
 func TestVerifyCoreFindsFaults(t *testing.T) {
-	for _, fault := range []string{"", "no batch"} {
-		if err := VerifyCore(opener(fault), ""); err != nil {
-			t.Errorf("%q: %v", fault, err)
-		}
+	if err := VerifyCore(opener("")); err != nil {
+		t.Error(err)
 	}
 	for _, fault := range []string{"lost", "twice", "other"} {
-		if err := VerifyCore(opener(fault), ""); err == nil {
+		if err := VerifyCore(opener(fault)); err == nil {
 			t.Errorf("%q was not noticed", fault)
 		}
 	}
@@ -137,15 +127,16 @@ func TestHistogram(t *testing.T) {
 			t.Fatalf("%d is in the bucket from %d to %d", v, low, high)
 		}
 	}
-	var h, other histogram
+	var h histogram
 	for i := range 1000 {
 		h.add(time.Duration(i) * time.Microsecond)
-		other.add(time.Second)
 	}
 	if p := h.percentile(0.5); p < 480*time.Microsecond || p > 510*time.Microsecond {
 		t.Errorf("p50 %v", p)
 	}
-	h.merge(&other)
+	for range 1000 {
+		h.add(time.Second)
+	}
 	if p := h.percentile(0.99); h.total() != 2000 || p < 950*time.Millisecond || p > time.Second {
 		t.Errorf("%d, p99 %v", h.total(), p)
 	}

@@ -33,9 +33,6 @@ func (m *Machine) Apply(command []byte) {
 	m.sum = addToSum(m.sum, Number(command))
 }
 
-// Applied returns how many commands were applied. Only the server's own goroutine may call it.
-func (m *Machine) Applied() uint64 { return m.count }
-
 // Publish makes the current count visible to other goroutines. A server calls it after a series of calls of Apply.
 func (m *Machine) Publish() { m.published.Store(m.count) }
 

@@ -12,7 +12,7 @@ import (
 
 // Request asks a contender's program for one benchmark run.
 type Request struct {
-	// Bench is a name that the program passed to Serve: core, node or growth.
+	// Bench is a name that the program passed to Serve: core or node.
 	Bench string
 	// Variant selects a configuration of the implementation. Each program defines its own variants. Empty means the
 	// program's default.
@@ -27,11 +27,6 @@ type Request struct {
 	// the run ends after Ops commands.
 	Millis int `json:",omitempty"`
 	Ops    int `json:",omitempty"`
-	// Keep turns log compaction off. Otherwise applied entries are dropped periodically, as in a server that takes
-	// snapshots.
-	Keep bool `json:",omitempty"`
-	// Prefill is how many commands are in the log before the measuring starts.
-	Prefill int `json:",omitempty"`
 	// Profile is a file for the CPU profile of the run, and AllocProfile a file for its
 	// allocations. Empty means no profile.
 	Profile, AllocProfile string `json:",omitempty"`
@@ -48,11 +43,9 @@ const (
 	// LoadSeparate proposes Batch commands with one call for each, and then delivers messages until
 	// every server has applied them all.
 	LoadSeparate = "separate"
-	// LoadBatch proposes Batch commands with a single call, if the implementation has such a call.
-	LoadBatch = "batch"
 )
 
-// Batch is how many commands LoadSeparate and LoadBatch propose at once.
+// Batch is how many commands LoadSeparate proposes at once.
 const Batch = 64
 
 // Result answers a Request.
@@ -68,9 +61,6 @@ type Result struct {
 	AllocBytes uint64 `json:",omitempty"`
 	// P50 and P99 are percentiles of the commit latency, in nanoseconds (node benchmark).
 	P50, P99 int64 `json:",omitempty"`
-	// HeapBytes is the memory that the cluster occupied at the end, after a garbage collection
-	// (growth benchmark).
-	HeapBytes uint64 `json:",omitempty"`
 	// Error is the reason if there is no result.
 	Error string `json:",omitempty"`
 }

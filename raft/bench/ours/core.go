@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -20,7 +19,6 @@ import (
 type core struct {
 	servers []*coreServer
 	now     time.Duration
-	discard bool
 }
 
 type coreServer struct {
@@ -39,13 +37,9 @@ var limits = raft.Config{
 	MaxInflightBytes:    64 << 20,
 }
 
-// openCore starts a cluster of cores. In the variant "discard" the storage keeps nothing, so memory holds each log only
-// once, as in the other libraries, whose log is their storage.
-func openCore(variant string, machines []*load.Machine) (load.Core, error) {
-	if variant != "" && variant != "discard" {
-		return nil, fmt.Errorf("there is no variant %q", variant)
-	}
-	c := &core{discard: variant == "discard"}
+// openCore starts a cluster of cores.
+func openCore(machines []*load.Machine) (load.Core, error) {
+	c := &core{}
 	for i, m := range machines {
 		cfg := limits
 		cfg.ID, cfg.Rand = raft.ID(i+1), rand.New(rand.NewPCG(uint64(i), 1))
@@ -80,9 +74,6 @@ func (c *core) Propose(command []byte) error {
 	_, _, err := leader.core.Propose(c.now, command)
 	return err
 }
-
-// ProposeBatch is not needed: Ready puts all waiting proposals into one message.
-func (c *core) ProposeBatch([][]byte) error { return load.ErrNoBatch }
 
 func (c *core) Deliver(everywhere bool) error {
 	if err := c.settle(); err != nil || !everywhere {
@@ -142,9 +133,7 @@ func (c *core) carryOut(s *coreServer, rd *raft.Ready) error {
 		}
 	}
 	if rd.Save != nil {
-		if !c.discard {
-			s.store.save(rd.Save)
-		}
+		s.store.save(rd.Save)
 		s.dirty = true
 		if err := s.core.Saved(c.now, rd.Save.Seq); err != nil {
 			return err
@@ -160,7 +149,7 @@ func (c *core) carryOut(s *coreServer, rd *raft.Ready) error {
 	return nil
 }
 
-// Compact takes an empty snapshot on every server, as the rivals do. The cost of a real snapshot
+// Compact takes an empty snapshot on every server. The cost of a real snapshot
 // depends on the state machine.
 func (c *core) Compact() error {
 	for _, s := range c.servers {

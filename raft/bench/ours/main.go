@@ -6,8 +6,7 @@ import "tabraft/raft/bench/load"
 
 func main() {
 	load.Serve(map[string]load.Bench{
-		"core":   load.CoreBench(openCore),
-		"growth": load.GrowthBench(openCore),
-		"node":   load.ClusterBench(openServers),
+		"core": load.CoreBench(openCore),
+		"node": load.ClusterBench(openServers),
 	})
 }

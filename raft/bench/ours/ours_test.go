@@ -9,10 +9,8 @@ import (
 )
 
 func TestCoreCommitsWhatItCounts(t *testing.T) {
-	for _, variant := range []string{"", "discard"} {
-		if err := load.VerifyCore(openCore, variant); err != nil {
-			t.Errorf("%q: %v", variant, err)
-		}
+	if err := load.VerifyCore(openCore); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -24,7 +22,7 @@ func TestClusterCommitsWhatItCounts(t *testing.T) {
 
 // After a run with a compaction, each server can restart from its store.
 func TestRestartFromStore(t *testing.T) {
-	opened, err := openCore("", []*load.Machine{{}, {}, {}})
+	opened, err := openCore([]*load.Machine{{}, {}, {}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // server.go: servers of package node, each with its own goroutine. The transport puts encoded
 // frames into the receiver's inbox. A node encodes and decodes every message, as for a network.
-// Most rivals here do not.
+// etcd's driver does not.
 
 const (
 	clusterID    = 77

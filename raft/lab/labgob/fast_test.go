@@ -250,33 +250,3 @@ func TestMixedStream(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkEncodeLog(b *testing.B) {
-	type entry struct {
-		Term    int
-		Command any
-	}
-	log := make([]entry, 1000)
-	for i := range log {
-		log[i] = entry{i / 10, rand.Int()}
-	}
-	b.Run("labgob", func(b *testing.B) {
-		for b.Loop() {
-			NewEncoder(&bytes.Buffer{}).Encode(log)
-		}
-	})
-	for i := range log {
-		log[i].Command = inner{i}
-	}
-	Register(inner{})
-	b.Run("structs", func(b *testing.B) {
-		for b.Loop() {
-			NewEncoder(&bytes.Buffer{}).Encode(log)
-		}
-	})
-	b.Run("gob", func(b *testing.B) {
-		for b.Loop() {
-			gob.NewEncoder(&bytes.Buffer{}).Encode(log)
-		}
-	})
-}

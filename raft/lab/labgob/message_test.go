@@ -81,17 +81,3 @@ func FuzzUnmarshal(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkUnmarshal(b *testing.B) {
-	data, _ := Marshal(messages()[2])
-	b.Run("kept", func(b *testing.B) {
-		for b.Loop() {
-			Unmarshal(data, &message{})
-		}
-	})
-	b.Run("fresh", func(b *testing.B) {
-		for b.Loop() {
-			NewDecoder(newReader(data)).Decode(&message{})
-		}
-	})
-}

@@ -422,21 +422,6 @@ func TestServiceOfWrapped(t *testing.T) {
 	}
 }
 
-func BenchmarkCall(b *testing.B) {
-	n := NewNetwork(Config{})
-	s := MakeServer()
-	s.AddService(MakeService(&Junk{}))
-	n.AddServer("server", s)
-	end := n.MakeEnd("end")
-	n.Connect("end", "server")
-	n.Enable("end", true)
-	b.ReportAllocs()
-	for b.Loop() {
-		var reply JunkReply
-		end.Call("Junk.Value", JunkArgs{1}, &reply)
-	}
-}
-
 // A Change delays or drops one message, and does not affect the timing of any other call.
 func TestChanges(t *testing.T) {
 	times := func(changes ...Change) (all []time.Duration) {

@@ -319,36 +319,3 @@ func TestMetaSurvivesCrashesAndSnapshots(t *testing.T) {
 		}
 	}
 }
-
-// The time and memory needed to open a log are linear in the number of entries.
-func BenchmarkOpen(b *testing.B) {
-	for _, n := range []uint64{100_000, 1_000_000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			path := b.TempDir()
-			dir := openDir(b, path)
-			l := open(b, dir)
-			const each = 10_000
-			for first := uint64(1); first < n; first += each {
-				s := nthSave(first)
-				s.Entries = make([]raft.Entry, each)
-				for i := range s.Entries {
-					s.Entries[i] = raft.Entry{Index: first + uint64(i), Term: first, Data: make([]byte, 50)}
-				}
-				if err := saveNow(l, s); err != nil {
-					b.Fatal(err)
-				}
-			}
-			l.Close()
-			dir.Close()
-			b.ReportAllocs()
-			for b.Loop() {
-				dir := openDir(b, path)
-				if got := lastIndex(stored(b, dir)); got != n {
-					b.Fatalf("%d entries", got)
-				}
-				dir.Close()
-			}
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(n), "ns/entry")
-		})
-	}
-}

@@ -243,24 +243,3 @@ func TestCompletedSavesSurviveAKill(t *testing.T) {
 		d.Close()
 	}
 }
-
-func BenchmarkSave(b *testing.B) {
-	for _, outstanding := range []int{1, 64} {
-		b.Run(fmt.Sprintf("outstanding=%d", outstanding), func(b *testing.B) {
-			l := open(b, openDir(b, b.TempDir()))
-			slots := make(chan struct{}, outstanding)
-			s := raft.Save{HardState: raft.HardState{Term: 1}, Entries: []raft.Entry{{Term: 1, Data: make([]byte, 100)}}}
-			b.ReportAllocs()
-			for b.Loop() {
-				slots <- struct{}{}
-				s.Entries[0].Index++
-				l.Save(&s, func(err error) {
-					if err != nil {
-						b.Error(err)
-					}
-					<-slots
-				})
-			}
-		})
-	}
-}

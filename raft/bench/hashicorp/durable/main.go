@@ -54,15 +54,12 @@ func open(cfg replica.Config, state *replica.State) (replica.Server, error) {
 	settings := raft.DefaultConfig()
 	settings.LocalID, settings.Logger = serverID(cfg.ID), quiet
 	settings.BatchApplyCh, settings.MaxAppendEntries = true, maxEntries
-	if !cfg.Join {
-		var members raft.Configuration
-		for i, address := range cfg.Servers {
-			members.Servers = append(members.Servers, raft.Server{ID: serverID(i + 1), Address: raft.ServerAddress(address)})
-		}
-		err := raft.BootstrapCluster(settings, cache, log, snapshots, transport, members)
-		if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-			return nil, err
-		}
+	var members raft.Configuration
+	for i, address := range cfg.Servers {
+		members.Servers = append(members.Servers, raft.Server{ID: serverID(i + 1), Address: raft.ServerAddress(address)})
+	}
+	if err := raft.BootstrapCluster(settings, cache, log, snapshots, transport, members); err != nil {
+		return nil, err
 	}
 	r, err := raft.NewRaft(settings, machine{state}, cache, log, snapshots, transport)
 	return contender{r}, err
@@ -73,15 +70,7 @@ func serverID(id int) raft.ServerID { return raft.ServerID(fmt.Sprint(id)) }
 type contender struct{ raft *raft.Raft }
 
 func (c contender) Propose(command []byte) error { return c.raft.Apply(command, 0).Error() }
-func (c contender) Snapshot() error              { return c.raft.Snapshot().Error() }
-
-func (c contender) Admit(id int, address string) error {
-	return c.raft.AddVoter(serverID(id), raft.ServerAddress(address), 0, 0).Error()
-}
-
-func (c contender) Status() (leads bool, term uint64) {
-	return c.raft.State() == raft.Leader, c.raft.CurrentTerm()
-}
+func (c contender) Leads() bool                  { return c.raft.State() == raft.Leader }
 
 // streamLayer is a raft.StreamLayer with mutual TLS.
 type streamLayer struct {

@@ -15,7 +15,7 @@ import (
 func main() {
 	replica.Serve(func(cfg replica.Config, state *replica.State) (replica.Server, error) {
 		s, err := server.Start(server.Config{
-			ID: uint64(cfg.ID), Servers: cfg.Servers, Join: cfg.Join, Dir: cfg.Dir,
+			ID: uint64(cfg.ID), Servers: cfg.Servers, Dir: cfg.Dir,
 			Certificate: cfg.Certificate, Key: cfg.Key, Machine: machine{state}, Logger: node.NoLog{},
 		})
 		return contender{s}, err
@@ -29,18 +29,7 @@ func (c contender) Propose(command []byte) error {
 	return err
 }
 
-func (c contender) Snapshot() error {
-	_, err := c.server.Snapshot(context.Background())
-	return err
-}
-
-// Admit does nothing, because a new server asks to join.
-func (contender) Admit(int, string) error { return nil }
-
-func (c contender) Status() (leads bool, term uint64) {
-	st := c.server.Status()
-	return st.Role == raft.Leader, st.Term
-}
+func (c contender) Leads() bool { return c.server.Status().Role == raft.Leader }
 
 // machine is a node.Streamer.
 type machine struct{ state *replica.State }
