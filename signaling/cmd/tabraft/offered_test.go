@@ -12,14 +12,17 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"tabraft/raft/lab/tool/builder"
 	"tabraft/raft/testkit/doctest"
 	"tabraft/raft/testkit/must"
 	"tabraft/raft/testkit/tier"
+	"tabraft/signaling"
 	"tabraft/www/cli"
 )
 
@@ -45,9 +48,11 @@ func TestOfferedNamesStay(t *testing.T) {
 			now["go "+dir+": "+line] = true
 		}
 	}
-	for _, line := range slices.Concat(pageCalls(t), flagsOf(t), pages(t)) {
+	for _, line := range slices.Concat(pageCalls(t), flagsOf(t), pages(t), metricNames(t), exitStatuses(t)) {
 		now[line] = true
 	}
+	addJSONFields(now, "lab run", "", reflect.TypeFor[builder.Report]())
+	addJSONFields(now, "/healthz", "", reflect.TypeFor[signaling.Health]())
 	for _, line := range exported(t, "raft/lab/suite") { // users may call only this package's function Test
 		if strings.HasPrefix(line, "func Test(") {
 			now["go raft/lab/suite: "+line] = true
