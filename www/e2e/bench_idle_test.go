@@ -39,18 +39,16 @@ func (r idleRoom) String() string {
 type idleCost struct {
 	wakeUps              float64 // per second
 	pagesCPU, browserCPU float64 // in percent of a core
-	firstCommit          float64 // in milliseconds
 }
 
 func benchIdle(t *testing.T) {
-	rooms := []idleRoom{{1, true}, {3, true}, {1, false}, {3, false}}
+	rooms := []idleRoom{{1, true}, {3, true}}
 	compareBuilds(t, func(t *testing.T, record func(figure, float64)) {
 		for i, cost := range measureIdle(t, rooms...) {
 			r := rooms[i]
 			record(figure{name: r.String() + ": wake-ups", unit: "per second"}, cost.wakeUps)
 			record(figure{name: r.String() + ": CPU time of the pages", unit: "%"}, cost.pagesCPU)
 			record(figure{name: r.String() + ": CPU time of the browser", unit: "%"}, cost.browserCPU)
-			record(figure{name: r.String() + ": first commit afterwards", unit: "ms"}, cost.firstCommit)
 		}
 	}).print()
 }
@@ -88,17 +86,12 @@ func measureIdle(t *testing.T, rooms ...idleRoom) (costs []idleCost) {
 		}
 		costs = append(costs, cost)
 	}
-	for i, r := range opened {
-		r.leader.eval(`(async (began) => (await tabraft.put("k", "v"), performance.now() - began))(performance.now())`,
-			&costs[i].firstCommit)
-	}
 	return costs
 }
 
 // A hiddenRoom is an idleRoom that is open.
 type hiddenRoom struct {
 	browser       int // its process
-	leader        *tab
 	tabs, workers []*tab
 }
 
@@ -119,7 +112,7 @@ func (r idleRoom) open(t *testing.T) hiddenRoom {
 		workers = append(workers, worker)
 	}
 	w.show(room.open(blank), tabs)
-	return hiddenRoom{w.main(), leader, tabs, workers}
+	return hiddenRoom{w.main(), tabs, workers}
 }
 
 func (r hiddenRoom) wakeUps() (sum float64) {

@@ -18,9 +18,8 @@ import (
 )
 
 // watchFirstCommit runs before the page's scripts. It sets window.ended to the time from navigation to the first
-// acknowledged write, and window.shown to the time of the first state.
+// acknowledged write.
 const watchFirstCommit = `addEventListener("tabraft", async () => {
-	window.shown = performance.now();
 	await tabraft.put("color", "green");
 	window.ended = performance.now();
 }, {once: true})`
@@ -49,8 +48,6 @@ const joinPage = `<!doctype html><title>join</title><script type="module">
 func measureStart(t *testing.T, record func(figure, float64)) {
 	s := startServer(t)
 	alone := fmt.Sprintf(programAlone, assetOf(t, s, "wasm"), assetOf(t, s, "exec"))
-	_, _, brotli := tabProgram(t, s)
-	record(figure{name: "tab.wasm with Brotli", unit: "MB"}, brotli)
 	for _, c := range []struct {
 		name               string
 		cached, slow, weak bool
@@ -78,22 +75,19 @@ func measureStart(t *testing.T, record func(figure, float64)) {
 			}
 			return tb
 		}
-		read := func(tb *tab, name string) (ms float64) {
-			tb.eval(name, &ms)
+		read := func(tb *tab) (ms float64) {
+			tb.eval("ended", &ms)
 			return ms
 		}
 		baseline := "program alone, " + c.name
 		tb := visit(alone)
-		record(figure{name: baseline, unit: "ms"}, read(tb, "ended"))
+		record(figure{name: baseline, unit: "ms"}, read(tb))
 		tb.browser.kill()
 		tb = visit(joinPage)
-		record(figure{"first commit with join(), " + c.name, "ms", baseline}, read(tb, "ended"))
+		record(figure{"first commit with join(), " + c.name, "ms", baseline}, read(tb))
 		tb.browser.kill()
 		tb = visit("")
-		if c.cached {
-			record(figure{"stored state in the first page, cached", "ms", baseline}, read(tb, "shown"))
-		}
-		record(figure{"first commit in the first page, " + c.name, "ms", baseline}, read(tb, "ended"))
+		record(figure{"first commit in the first page, " + c.name, "ms", baseline}, read(tb))
 		tb.browser.kill()
 	}
 }

@@ -86,7 +86,7 @@ func newMachines(n int) []*Machine {
 	return machines
 }
 
-// warmUp fills the log and the caches.
+// warmUp fills the caches.
 func (r *coreRun) warmUp() error {
 	_, err := r.loop(r.req.Ops/5, time.Duration(r.req.Millis)*time.Millisecond/5)
 	return err

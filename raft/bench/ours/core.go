@@ -29,7 +29,7 @@ type coreServer struct {
 	dirty   bool // the server has had an input since the last Ready
 }
 
-// limits gives the core the same flow control limits as the other libraries: 1 MiB per message and 256 messages in
+// limits gives the core the same flow control limits as etcd's driver: 1 MiB per message and 256 messages in
 // flight.
 var limits = raft.Config{
 	MaxAppendBytes:      1 << 20,
