@@ -218,7 +218,7 @@ func (p *peerCalls) readCall(name string, arguments []json.RawMessage) (kv.Comma
 	form, known := callForms[name]
 	if !known {
 		return kv.Command{}, invalidCall(fmt.Sprintf("there is no call %q; there are put, get, cas, delete, "+
-			"updateAll, putWhileOpen, lock, unlock, entries, watch and state", name))
+			"updateAll, putWhileOpen, lock, unlock, entries, watch, state, read and choose", name))
 	}
 	var options struct{ WhileOpen bool }
 	if name == "cas" {
