@@ -15,7 +15,6 @@ import (
 )
 
 var (
-	tableRow  = regexp.MustCompile(`(?m)^\|.*`)
 	codeBlock = regexp.MustCompile("(?ms)^```.*?^```$")
 	link      = regexp.MustCompile(`\]\(([^)#\s]*)#?([^)\s]*)\)`)
 	heading   = regexp.MustCompile(`(?m)^#+ (.*)`)
@@ -23,10 +22,9 @@ var (
 
 func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// The word limit is for text that is read from start to end. It excludes examples (code blocks), tables, generated
-// reference pages and bare markup.
+// The word limit counts prose and tables. It excludes examples (code blocks), generated pages and bare markup.
 func TestDocumentationIsShort(t *testing.T) {
-	const limit = 24_000
+	const limit = 26_120
 	total := 0
 	for _, file := range doctest.Files(t) {
 		text := prose(t, file)
@@ -34,7 +32,7 @@ func TestDocumentationIsShort(t *testing.T) {
 			continue
 		}
 		words := 0
-		for word := range strings.FieldsSeq(tableRow.ReplaceAllString(text, "")) {
+		for word := range strings.FieldsSeq(text) {
 			if strings.ContainsFunc(word, alphanumeric) {
 				words++
 			}
