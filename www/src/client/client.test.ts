@@ -233,6 +233,17 @@ test("putWhileOpen() stops retrying after another write to the key, or a permane
   await refused;
 });
 
+test("a retry of putWhileOpen() does not overtake a later cas() with whileOpen", async (t) => {
+  const { client, answer, second, updates } = setUpWithTimers(t);
+  client.putWhileOpen("seat", "old").catch(() => {});
+  await answer({ code: "no-leader", message: "not now" });
+  const seat = client.cas("seat", null, "new", { whileOpen: true });
+  await answer({ index: 3, term: 1 });
+  await seat;
+  await second();
+  assert.deepEqual(updates().at(-1)?.writes, { seat: "new" });
+});
+
 test("putWhileOpen() stays uncertain although its retry was not executed", async (t) => {
   const { client, answer, second } = setUpWithTimers(t);
   const ended = assert.rejects(client.putWhileOpen("here", "yes"), { code: "uncertain" });

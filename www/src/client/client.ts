@@ -223,6 +223,7 @@ export class Client implements Tabraft {
     if (!whileOpen) return this.#write(old == null ? "create" : "cas", key, value, old ?? "");
     const [name, text] = [toText(key), toText(value)],
       checks = { [name]: old == null ? null : toText(old) };
+    this.#retrying.delete(name);
     return { ...(await this.#update({ checks, writes: { [name]: text }, whileOpen: true })), value: text };
   }
   delete(key: unknown) {
