@@ -32,7 +32,8 @@ var groups = []group{
 		return t.tier == "nightly" && isOfLab(t) && !isOfMutants(t) || slices.Contains(longLabTests, t.name)
 	}, runUncached},
 	{"browsers", func(t test) bool {
-		return inBrowser("nightly")(t) && !isBenchmark(t) || t.name == "TestSoak" || t.module == deployModule
+		return inBrowser("nightly")(t) && !isBenchmark(t) || slices.Contains(browserSearches, t.name) ||
+			t.module == deployModule
 	}, searchBrowsers},
 	{"benchmarks", func(t test) bool { return t.tier == "nightly" && isBenchmark(t) }, compareSpeed},
 }
@@ -46,6 +47,8 @@ var (
 	}
 	// longLabTests are the tests of the lab tier that check more in the nightly tier.
 	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
+	// browserSearches are the other browser tests whose course depends on the seed.
+	browserSearches = []string{"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons"}
 	// browserBenchmarks are the browser tests that assert speed or cost, so they need an idle machine.
 	browserBenchmarks = []string{
 		"TestTabsAreNoSlowerThanBase", "TestLongHidden", "TestLongIdle", "TestHiddenPagesRarelyWake",
