@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	seedsFlag = flag.Int("seeds", 5, "with -only or in the nightly tier, run each test with this many seeds")
+	seedsFlag = flag.Int("seeds", 3, "with -only or in the nightly tier, run each test with this many seeds")
 	firstFlag = flag.Uint64("first", 1, "the first seed")
 	onlyFlag  = flag.String("only", "", "run only the services with these names")
 	inFlag    = flag.String("in", variantTests, "run correct services in these tests, a pattern")

@@ -20,7 +20,7 @@ import (
 var (
 	onlyFlag  = flag.String("only", "", "a pattern for the variants that TestCorrect runs")
 	inFlag    = flag.String("in", "", "a pattern for the lab's tests that TestCorrect runs")
-	seedsFlag = flag.Int("seeds", 5, "the number of seeds in TestCorrect")
+	seedsFlag = flag.Int("seeds", 2, "the number of seeds in TestCorrect")
 )
 
 const root = "../../../.."

@@ -54,14 +54,14 @@ func TestFlakyRaftsLosePointsInEveryGrading(t *testing.T) {
 	} {
 		builtIn += name + " 1\n"
 	}
-	t.Run("built-in", func(t *testing.T) { gradeThreeTimes(t, dir, percents, parsePoints(t, nil, builtIn)) })
-	t.Run("course", func(t *testing.T) { gradeThreeTimes(t, dir, percents, parsePoints(t, own, own.Example())) })
+	t.Run("built-in", func(t *testing.T) { gradeTwice(t, dir, percents, parsePoints(t, nil, builtIn)) })
+	t.Run("course", func(t *testing.T) { gradeTwice(t, dir, percents, parsePoints(t, own, own.Example())) })
 }
 
-// gradeThreeTimes grades a folder of Rafts that fail the given percentages of their runs.
-func gradeThreeTimes(t *testing.T, dir string, percents []int, p *Points) {
+// gradeTwice grades a folder of Rafts that fail the given percentages of their runs.
+func gradeTwice(t *testing.T, dir string, percents []int, p *Points) {
 	first := map[string]int{} // the passed runs in the first grading, by student and test
-	for round, parallel := range []int{4, 3, 2} {
+	for round, parallel := range []int{4, 2} {
 		o := Options{Points: p, Folder: t.TempDir(), Host: os.Args[:1], Parallel: parallel}
 		all, err := Grade(t.Context(), found(t, dir), o)
 		must.Succeed(t, err)

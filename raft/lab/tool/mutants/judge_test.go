@@ -48,10 +48,11 @@ func TestFindingsDoNotDecideTheCoursesVerdict(t *testing.T) {
 // Each mutant is reported, either as a failure of the course's test or as a finding.
 func TestEveryMutantIsAFailureOrAFinding(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 	programs, counts := buildMutants(t, All()), map[string]int{}
 	for _, m := range All() {
 		as := ""
-		for seed := uint64(1); as == "" && seed <= DefaultSeeds; seed++ {
+		for seed := uint64(1); as == "" && seed <= 5*DefaultSeeds; seed++ {
 			o := builder.Options{Run: only(m.Test), Seed: seed, Count: 1, Parallel: 1, Judge: true}
 			report, err := builder.Run(t.Context(), programs[m.Name], o)
 			must.Succeed(t, err)

@@ -71,6 +71,7 @@ func TestSampleLeadsToItsBugsInEachStyle(t *testing.T) {
 // A style changes the run of a seed, and some bugs show in several ways, so a few mutants lead elsewhere.
 func TestMutantsLeadToTheirBugsInAnyStyle(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 	const wantedLeads, wantedSame = 55, 80 // percent
 	some := slices.DeleteFunc(All(), func(m Mutant) bool { return !regexp.MustCompile(*bugFlag).MatchString(m.Name) })
 	leads, same := countLeads(t, some, [][]string{allStyles})

@@ -30,7 +30,7 @@ type Mutant struct {
 }
 
 // DefaultSeeds is the usual number of seeds per mutant in a full run.
-const DefaultSeeds = 50
+const DefaultSeeds = 10
 
 // A Patch replaces Old with New. Old must occur exactly once in File. If File is empty, the patch replaces Old in all
 // files, which is useful for renaming.

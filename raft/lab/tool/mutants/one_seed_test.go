@@ -32,6 +32,7 @@ const emptyKillSuffix = "-and-lives-on"
 // as satisfied.
 func TestOneSeed(t *testing.T) {
 	tier.Nightly(t)
+	t.Parallel()
 	var mutants []Mutant
 	for _, m := range All() {
 		mutants = append(mutants, m.withEmptyKill())

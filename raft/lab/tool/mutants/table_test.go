@@ -158,9 +158,9 @@ func readTable(text string) (table, error) {
 	return t, nil
 }
 
-// tolerance is the number of runs out of fifty whose result may differ, because the seed does not fully determine
-// goroutine scheduling.
-const tolerance = 10
+// tolerance is the number of runs out of DefaultSeeds whose result may differ, because the seed does not fully
+// determine goroutine scheduling.
+const tolerance = 2
 
 // differences compares a table with an earlier one, which may have another number of runs.
 func (t table) differences(want table) []string {
