@@ -217,6 +217,14 @@ func TestAdmissionIsNotBeforeTheLeadersCommit(t *testing.T) {
 			t.Errorf("admitted at %v", at)
 		}
 	})
+	// A leader sends no commitIndex beyond what it knows the follower to have.
+	withLoneServer(t, Recovery{}, func(t *testing.T, s *loneServer) {
+		s.hear(recovery.Report{Mine: recovery.Durable{Commit: 3, CommitTerm: 2}})
+		s.receive(raft.Message{Type: raft.AppendEntries, Term: 2, LogIndex: 2, LogTerm: 2, Commit: 2})
+		if at := s.firstReport().Admitted; at.Index != 3 {
+			t.Errorf("after a report, admitted at %v", at)
+		}
+	})
 }
 
 func TestJoiningServerOutlastsAnEarlierRemovalOfItsID(t *testing.T) {

@@ -181,6 +181,7 @@ var scriptedMutants = []struct {
 	}},
 	{"node.TestAdmissionIsNotBeforeTheLeadersCommit", []patch{
 		{"a copy ties with its original", nodeRecovery, "max(v.CommitIndex, n.heardCommit)", "v.CommitIndex"},
+		{"a reported commit does not break the tie", nodeRecovery, "report.Mine.Commit)", "0)"},
 	}},
 	{"node.TestJoiningServerOutlastsAnEarlierRemovalOfItsID", []patch{
 		{"an earlier removal stops a joining server", nodeRecovery, "return !r.history.Joining && ", "return "},

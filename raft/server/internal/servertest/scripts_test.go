@@ -248,6 +248,22 @@ func TestCopyAtAnUnlistedAddressDisplacesNoMember(t *testing.T) {
 	})
 }
 
+// An original without an admission looks like a replacement, so only a running copy keeps it out.
+func TestDirectoryThatMovesDuringItsRecoveryTakesOver(t *testing.T) {
+	script(t, 3, func(c *cluster) {
+		s := c.find(1)
+		c.mayDamage(s)
+		c.crash(s, false)
+		c.wipe(s)
+		old := c.twinOf(s)
+		s.dir, old.dir = old.dir, s.dir
+		c.start(old)
+		c.start(s)
+		c.mustKeepID(s, old)
+		c.settle()
+	})
+}
+
 func TestRestartOrChownKeepsTheAdmission(t *testing.T) {
 	script(t, 3, func(c *cluster) {
 		s := c.find(1)
