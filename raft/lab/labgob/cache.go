@@ -20,17 +20,18 @@ const (
 
 // A sliceCache holds the encodings of recently encoded slices of one type, in order of last use.
 type sliceCache struct {
-	slice reflect.Type
+	slice    reflect.Type
+	pointers bool // the elements are pointers
 
 	mu  sync.Mutex
 	all []*cachedSlice
 }
 
-// A cachedSlice is the encoding of a slice. The elements hold only immutable numbers, strings and commands, so two
-// elements are equal if their bytes in memory are equal.
+// A cachedSlice is the encoding of a slice. Its values hold only immutable numbers, strings and commands, so two
+// values are equal if their bytes in memory are equal.
 type cachedSlice struct {
-	array       uintptr       // the address of the elements; only a hint, because they may have changed
-	copied      reflect.Value // a copy of the elements, which also keeps their commands from being freed
+	key         string        // the bytes of one element, which a copy of the slice has too; only a hint
+	copied      reflect.Value // a copy of the values, which also keeps their commands from being freed
 	encoded     []byte
 	section            // the section that encoded belongs to
 	typesBefore int    // the number of types that the stream had described before this slice
@@ -72,13 +73,21 @@ func (p *cachedSlice) attach(in *section) bool {
 	return false
 }
 
-// take removes and returns the cached slice for an address. It returns false if no slice at that address is cached.
-func (r *sliceCache) take(array uintptr) (*cachedSlice, bool) {
-	r.mu.Lock()
+// lock locks the cache. Virtual time counts calls of Lock to detect busy waits, and seeds were published before slices
+// of pointers had a cache. TryLock is not counted, so those seeds keep their runs.
+func (r *sliceCache) lock() {
+	if !r.pointers || !r.mu.TryLock() {
+		r.mu.Lock()
+	}
+}
+
+// take removes and returns the cached slice with a key. It returns a new one and false if there is none.
+func (r *sliceCache) take(key []byte) (*cachedSlice, bool) {
+	r.lock()
 	defer r.mu.Unlock()
-	i := slices.IndexFunc(r.all, func(p *cachedSlice) bool { return p.array == array })
+	i := slices.IndexFunc(r.all, func(p *cachedSlice) bool { return p.key == string(key) })
 	if i < 0 {
-		return &cachedSlice{array: array}, false
+		return &cachedSlice{key: string(key)}, false
 	}
 	p := r.all[i]
 	r.all = slices.Delete(r.all, i, i+1)
@@ -86,7 +95,7 @@ func (r *sliceCache) take(array uintptr) (*cachedSlice, bool) {
 }
 
 func (r *sliceCache) put(p *cachedSlice) {
-	r.mu.Lock()
+	r.lock()
 	defer r.mu.Unlock()
 	if len(r.all) == maxCachedSlices {
 		r.all = slices.Delete(r.all, 0, 1)
@@ -98,7 +107,7 @@ func (r *sliceCache) put(p *cachedSlice) {
 // encodes a single element.
 func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) ([]byte, bool) {
 	v := reflect.NewAt(r.slice, at).Elem()
-	p, again := r.take(v.Pointer())
+	p, again := r.take(elementBytes(v.UnsafePointer(), minCached-1, minCached, elem.size))
 	if !again { // do not cache yet, because most slices are encoded only once
 		r.put(p)
 		return elem.writeAll(b, v.UnsafePointer(), v.Len(), in)
@@ -108,8 +117,12 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 	}
 	same := 0
 	if p.attach(in) {
-		both := min(p.copied.Len(), v.Len())
-		same = min(p.firstMutable, equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size))
+		both := min(p.copied.Len(), v.Len(), p.firstMutable)
+		if r.pointers {
+			same = equalTargets(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.elem.size)
+		} else {
+			same = equalElements(p.copied.UnsafePointer(), v.UnsafePointer(), both, elem.size)
+		}
 	}
 	p.truncate(same)
 	for i := same; i < v.Len(); i++ {
@@ -127,6 +140,11 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 		p.marks = append(p.marks, m)
 	}
 	p.copied = reflect.AppendSlice(p.copied.Slice(0, same), v.Slice(same, v.Len()))
+	for i := same; r.pointers && i < v.Len(); i++ { // a value can change behind its pointer
+		own := reflect.New(r.slice.Elem().Elem())
+		own.Elem().Set(v.Index(i).Elem())
+		p.copied.Index(i).Set(own)
+	}
 	if p.stream != nil {
 		for _, end := range p.ends {
 			in.ends = append(in.ends, len(b)+end)
@@ -134,15 +152,30 @@ func (r *sliceCache) write(b []byte, at unsafe.Pointer, elem *op, in *section) (
 		in.sent = append(in.sent, p.sent[p.typesBefore:]...)
 		in.types, in.mutable = append(in.types, p.types...), in.mutable || p.mutable
 	}
+	b = append(b, p.encoded...) // before put, after which another goroutine may change p
 	r.put(p)
-	return append(b, p.encoded...), true
+	return b, true
+}
+
+// elementBytes returns the memory of a range of an array's elements.
+func elementBytes(array unsafe.Pointer, from, to int, size uintptr) []byte {
+	return unsafe.Slice((*byte)(unsafe.Add(array, uintptr(from)*size)), uintptr(to-from)*size)
+}
+
+// equalTargets is like equalElements for two arrays of pointers, and compares the values that they point to.
+func equalTargets(cached, current unsafe.Pointer, n int, size uintptr) int {
+	old := unsafe.Slice((**byte)(cached), n)
+	for i, p := range unsafe.Slice((**byte)(current), n) {
+		if p == nil || unsafe.String(p, size) != unsafe.String(old[i], size) {
+			return i
+		}
+	}
+	return n
 }
 
 // equalElements returns the length of the common prefix of two arrays with n elements of the given size.
 func equalElements(a, b unsafe.Pointer, n int, size uintptr) int {
-	part := func(array unsafe.Pointer, from, to int) []byte {
-		return unsafe.Slice((*byte)(unsafe.Add(array, uintptr(from)*size)), uintptr(to-from)*size)
-	}
+	part := func(array unsafe.Pointer, from, to int) []byte { return elementBytes(array, from, to, size) }
 	if n == 0 || bytes.Equal(part(a, 0, n), part(b, 0, n)) {
 		return n
 	}

@@ -36,7 +36,7 @@ type op struct {
 	// fixed is set if a value's own bytes in memory determine its encoding. That holds if the type has neither slices
 	// nor pointers, and gob sends all of its fields.
 	fixed bool
-	cache *sliceCache // for a slice whose elements are fixed: the cached encodings
+	cache *sliceCache // for a slice of fixed values, or of pointers to them: the cached encodings
 }
 
 type opKind uint8
@@ -148,6 +148,8 @@ func compile(t reflect.Type, within map[reflect.Type]bool) (op, bool) {
 		o.kind, o.elem = opSlice, &elem
 		if elem.fixed {
 			o.cache = &sliceCache{slice: reflect.SliceOf(t.Elem())}
+		} else if ok && elem.kind == opPointer && elem.elem.fixed {
+			o.cache = &sliceCache{slice: t, pointers: true}
 		}
 		return o, ok
 	case reflect.Pointer:

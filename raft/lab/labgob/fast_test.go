@@ -7,6 +7,7 @@ import (
 	randv1 "math/rand"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 	"testing/quick"
 
@@ -228,6 +229,12 @@ func TestChangedLog(t *testing.T) {
 		}
 		shared[0]++
 		sameAsGob(t, log, struct{ Log []logEntry }{log})
+		sameAsGob(t, slices.Clone(log))
+		pointers := make([]*logEntry, len(log)) // the same pointers as before, to entries that may have changed
+		for i := range log {
+			pointers[i] = &log[i]
+		}
+		sameAsGob(t, pointers)
 		if t.Failed() {
 			return
 		}
