@@ -25,7 +25,6 @@ var (
 // takeMaxRow removes the row of maximum grades from the students' rows, and returns it, or nil. Its label stands in the
 // place of a student's name. Max is also a name, so the error asks for the maximum if that row could be either.
 func (t *table) takeMaxRow(submitted []string) ([]string, error) {
-	isMax := func(text string) bool { return strings.EqualFold(text, "max") }
 	i := slices.IndexFunc(t.people, func(row int) bool {
 		return slices.ContainsFunc(t.labels(row), maxRowLabel.MatchString)
 	})
@@ -41,10 +40,17 @@ func (t *table) takeMaxRow(submitted []string) ([]string, error) {
 		others := slices.Delete(slices.Clone(t.people), i, i+1)
 		isNamedMax := func(row int) bool { return slices.ContainsFunc(t.labels(row), isMax) }
 		hasOneLabel := func(row int) bool { return len(t.labels(row)) == 1 }
+		row := t.values(t.people[i])
+		higher := t.countHigher(row, t.target)
+		stated, _, _ := t.findScale(nil)
 		switch {
 		case slices.ContainsFunc(submitted, isMax) && !slices.ContainsFunc(others, isNamedMax):
 			return nil, nil
-		case i > 0 && slices.ContainsFunc(others, hasOneLabel) && t.isExceeded(t.people[i]):
+		case t.hasOnlyMaxima(row), higher == 0 && !slices.ContainsFunc(others, hasOneLabel):
+		case stated == parseDecimal(row[t.target]): // the scale is the same either way
+		case stated > 0, 2*higher > len(others): // bonus points do not put most of a class above the maximum
+			return nil, nil
+		default:
 			return nil, errors.New("its row Max may be a student or the maximum grades: give the maximum with -max")
 		}
 	}
@@ -65,19 +71,29 @@ func (t *table) labels(row int) (texts []string) {
 	return slices.DeleteFunc(texts, func(cell string) bool { return !strings.ContainsFunc(cell, unicode.IsLetter) })
 }
 
-// isExceeded reports whether a student has a higher number than a row, in any column.
-func (t *table) isExceeded(row int) bool {
-	own := t.values(row)
-	return slices.ContainsFunc(t.people, func(other int) bool {
+// countHigher returns how many students have a higher number in a column than a row has.
+func (t *table) countHigher(row []string, at int) (n int) {
+	for _, other := range t.people {
 		values := t.values(other)
-		for at, cell := range own {
-			if cell != "" && parseDecimal(values[at]) > parseDecimal(cell) {
-				return !slices.ContainsFunc(values, sumLabel.MatchString)
-			}
+		if parseDecimal(values[at]) > parseDecimal(row[at]) && !slices.ContainsFunc(values, sumLabel.MatchString) {
+			n++
 		}
-		return false
-	})
+	}
+	return n
 }
+
+// hasOnlyMaxima reports whether each filled cell of a row, apart from the label Max, is its column's highest number.
+func (t *table) hasOnlyMaxima(row []string) bool {
+	for at, cell := range row {
+		if cell != "" && !isMax(cell) && !thousandOrOne.MatchString(cell) &&
+			(parseDecimal(cell) <= 0 || t.countHigher(row, at) > 0) {
+			return false
+		}
+	}
+	return true
+}
+
+func isMax(text string) bool { return strings.EqualFold(text, "max") }
 
 // showsPercent reports whether a row's grade is shown as a percentage. That is never so in a platform's export, because
 // platforms accept only plain numbers.

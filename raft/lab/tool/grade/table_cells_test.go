@@ -20,6 +20,7 @@ func TestOtherCellsChangeNeitherScaleNorMatches(t *testing.T) {
 	random := tier.Rand(t)
 	for _, c := range []struct{ column, table string }{
 		{"Lab 3", "Login,Lab 2,Lab 3,Notes\nMax,?,40,?\nann,?,,?\nbo,?,,?\ncy,?,12,?\n"},
+		{"Lab 3", "Name,Lab 2,Lab 3 (out of 40),Notes\nMax,?,40,?\nann,?,,?\nbo,?,,?\ncy,?,12,?\n"},
 		{"Lab 3", "Lab 2,Name,Lab 3\n?,ann,\n?,Max,\n?,bo,\n?,cy,12\n?,Maximum,40\n"},
 		{"Lab 3", "Name,Login,Partner,Lab 3\nann,a,?,\nbo,b,?,\nMax,m,?,12\nMax,,?,40\n"},
 		{"Lab 3", "Name,Notes,Lab 3 (out of 40)\nann,?,\nbo,?,\ncy,?,12\n"},
@@ -44,6 +45,9 @@ func TestOtherCellsChangeNeitherScaleNorMatches(t *testing.T) {
 		_, want := fill(func(string) string { return "" })
 		for range 100 {
 			table, got := fill(func(string) string { return cells[random.IntN(len(cells))] })
+			if strings.HasPrefix(table, "Login") && strings.Contains(got, "Max may be a student") {
+				continue // in a list with only names, the same cells could be those of a student
+			}
 			if got != want || !strings.HasPrefix(got, "2 of at most 40,") {
 				t.Errorf("%s\ngives %s\nwant  %s", table, got, want)
 				break
@@ -62,6 +66,29 @@ func TestRowThatMayBeAStudentCalledMax(t *testing.T) {
 		f, err := FillTable([]byte(table), TableOptions{Column: "Lab 3", Max: most}, marks(t, class))
 		if must.Succeed(t, err); !strings.Contains(string(f.Table), "Ann,41,25\nMax,30,10") {
 			t.Errorf("%s", f.Table)
+		}
+	}
+}
+
+func TestStudentCalledMaxSetsNoScaleInAnyRow(t *testing.T) {
+	for _, c := range []struct{ title, max, others, want string }{
+		{"Lab 3", "Max,30,10", "Ann,41, Bo,20,", "-max"},
+		{"Lab 3", "Max,,10", "Ann,, Bo,,12", "-max"},
+		{"Lab 3", "Max,late,10", "Ann,, Bo,,", "-max"},
+		{"Lab 3", "Max,,10", "Ann,, Bo,,12 Cy,,30", "Ann,,25\n"},
+		{"Lab 3 (out of 100)", "Max,30,10", "Ann,41, Bo,20,", "Ann,41,50\n"},
+	} {
+		for at := range len(strings.Fields(c.others)) + 1 {
+			rows := slices.Insert(strings.Fields(c.others), at, c.max)
+			table := "Name,Lab 2," + c.title + "\n" + strings.Join(rows, "\n") + "\n"
+			f, err := FillTable([]byte(table), TableOptions{Column: "Lab 3"}, marks(t, "Ann, , 25"))
+			got := fmt.Sprint(err)
+			if err == nil {
+				got = string(f.Table)
+			}
+			if !strings.Contains(got, c.want) {
+				t.Errorf("%sgives %s\nwant %s", table, got, c.want)
+			}
 		}
 	}
 }
