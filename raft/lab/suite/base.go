@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"runtime/debug"
 	"runtime/pprof"
 	"strconv"
@@ -26,9 +27,6 @@ const (
 	// their random numbers with the clock, so they must not all read the same time.
 	startSpread = time.Millisecond
 
-	// MaxRPCs is the number of RPCs at which a test is stopped. With a good Raft, the busiest test
-	// makes about 10,000.
-	MaxRPCs = 1_000_000
 	// maxWarnings is the maximum number of warnings of a test.
 	maxWarnings = 20
 )
@@ -38,6 +36,7 @@ const (
 // bubble may use it.
 type Base struct {
 	Case
+	meter        Meter
 	subject      Subject
 	n            int
 	seed         uint64
@@ -64,7 +63,8 @@ type Base struct {
 	testerLabels context.Context
 	serverLabels []context.Context
 
-	opened atomic.Bool // set once the network and the observer exist, and the servers have started
+	opened   atomic.Bool // set once the network and the observer exist, and the servers have started
+	detached atomic.Bool // set at the very end: RPCs and saves are no longer observed
 
 	coursePassed, inExtraSteps atomic.Bool
 	// In a run of mode Complete, hasFinding is set when the first finding occurs, and finding is set once its
@@ -190,16 +190,34 @@ func (l *Base) open() {
 // observe is called at each step of each RPC. It labels a handler's goroutine with the server's name. Goroutines that
 // the handler starts inherit the label.
 func (l *Base) observe(e labrpc.Event) {
+	if l.detached.Load() {
+		return
+	}
 	if e.Step == labrpc.Delivered {
 		if to := l.subject.ServerOf(e.End); to >= 0 {
 			pprof.SetGoroutineLabels(l.serverLabels[to])
 		}
 	}
+	if e.Step == labrpc.Sent {
+		l.meter.Add(RPCs, 1)
+	}
+	l.meter.Add(SentBytes, e.Bytes)
 	record.RPC(e)
 	if l.onRPC != nil {
 		l.onRPC(e)
 	}
 	l.subject.Observe(e)
+}
+
+// CountSave counts a save of a Persister, and reports whether observers may still be told of it. Beyond a limit
+// it ends the calling goroutine, because saves take no virtual time, so the next tick may be far away.
+func (l *Base) CountSave(state, snapshot []byte) bool {
+	l.meter.AddSave(state, snapshot)
+	if excess := l.meter.Excess(); excess != "" {
+		l.fail(rules.TooMuchWork, excess)
+		runtime.Goexit()
+	}
+	return !l.detached.Load()
 }
 
 // Now returns the time since the test began. Any goroutine may call it.

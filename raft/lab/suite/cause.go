@@ -54,7 +54,8 @@ func (f *Failure) ExplainBy(found *Failure) {
 	f.Harm = cmp.Or(f.Harm, found.Harm)
 	switch {
 	case found.Finding == nil:
-	case f.Finding != nil && f.Finding.Rule == found.Finding.Rule:
+	case f.Finding != nil && f.Finding.Rule == found.Finding.Rule,
+		f.Kind == rules.TooMuchWork: // the test was cut short, so the finding is all that is known
 		if f.Finding, f.Diagnosis = found.Finding, found.Diagnosis; f.Stacks == "" { // a panic keeps its lines
 			f.Code, f.Trace, f.Timeline = found.Code, found.Trace, found.Timeline
 		}

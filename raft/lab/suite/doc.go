@@ -13,7 +13,7 @@
 //
 // A test runs in a bubble of testing/synctest, where time jumps ahead whenever all goroutines are blocked. Computation
 // takes no virtual time, so a client could do unlimited work. To bound it, a server takes 50 µs per RPC, a client of
-// the churn tests takes 5 ms per command, and a test with more than MaxRPCs is stopped. Even a reliable network delays
+// the churn tests takes 5 ms per command, and a Meter stops a test that does too much. Even a reliable network delays
 // requests and replies by up to half a millisecond. The seed chooses these delays.
 //
 // The clock of testing/synctest differs from a real one in two ways. It does not advance until all goroutines are
@@ -68,7 +68,7 @@
 //	lab.go server.go service.go
 //	                one run: the servers, and the service above each
 //	base.go api.go  what every run needs, also in package kvsuite: randomness, failures, calls into student code
-//	run.go bubble.go watchdog.go loopcheck.go stacks.go panic.go crash.go
+//	run.go bubble.go work.go watchdog.go loopcheck.go stacks.go panic.go crash.go
 //	                control of a run: virtual time, deadlocks, endless loops, panics
 //	recorded.go     the replay of an instrumented program: see package record
 //	suite.go gotest.go patched.go result.go

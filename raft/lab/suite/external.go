@@ -9,13 +9,20 @@ import (
 )
 
 // An External provides the suite's watchdog and stack analysis to a run of a course's own test. See package probe.
-type External struct{ l *Base }
+type External struct {
+	*Meter
+	l *Base
+}
 
 // NewExternal prepares the process for one run. It must be called outside the run's bubble.
-func NewExternal(test string, seed uint64) External {
+func NewExternal(test string, seed uint64, real bool) External {
 	prepare()
 	setDelays(seed, test)
-	return External{newBase(Case{Name: test, Service: true}, seed, false)}
+	l := newBase(Case{Name: test, Service: true}, seed, false)
+	if !real {
+		l.meter.limit(test)
+	}
+	return External{&l.meter, l}
 }
 
 // Begin labels the calling goroutine as the tester's, and starts a goroutine that calls each() at every tick of virtual

@@ -55,6 +55,10 @@ func (l *Base) supervise(over chan struct{}) {
 		case <-time.After(tick):
 		}
 		l.ticks.Add(1)
+		if excess := l.meter.Excess(); excess != "" {
+			l.fail(rules.TooMuchWork, excess)
+			return
+		}
 		if !l.opened.Load() {
 			if c := l.slowCall(); c != nil {
 				l.failBlocked(c)
@@ -70,9 +74,6 @@ func (l *Base) supervise(over chan struct{}) {
 		case l.hasFailed():
 		case c != nil:
 			l.failBlocked(c)
-		case l.net.GetTotalCount() > MaxRPCs:
-			l.fail(rules.TooManyRPCs, fmt.Sprintf("more than %d RPCs in %.1f s: the test was stopped", MaxRPCs,
-				l.Now().Seconds()))
 		case l.Now() > TestLimit+callLimit:
 			l.failWaiting(rules.Timeout, fmt.Sprintf("the test has taken longer than %v", TestLimit))
 		}
@@ -147,11 +148,16 @@ func (l *Base) close() {
 		}()
 	}
 	l.net.Cleanup()
-	for waited := time.Duration(0); waited < exitLimit; waited += tick {
+	for waited := time.Duration(0); waited < exitLimit && l.meter.Excess() == ""; waited += tick {
 		time.Sleep(tick)
 		l.ticks.Add(1)
 	}
-	close(l.stop)
+	if close(l.stop); l.meter.Excess() == "" {
+		time.Sleep(tick)
+	}
+	// Virtual time ends with this function. A goroutine that the runtime has put to sleep for a busy wait must not be
+	// left holding an observer's lock, which the result needs.
+	l.detached.Store(true)
 	time.Sleep(tick)
 }
 

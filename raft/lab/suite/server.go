@@ -47,7 +47,9 @@ type saveReporter struct {
 }
 
 func (d saveReporter) Save(raftstate, snapshot []byte) {
-	d.l.observer.Saved(d.server, d.number, raftstate, snapshot)
+	if d.l.CountSave(raftstate, snapshot) {
+		d.l.observer.Saved(d.server, d.number, raftstate, snapshot)
+	}
 }
 
 // launch starts a new incarnation of a stopped server, with new network ends, a copy of the saved state, a service, and

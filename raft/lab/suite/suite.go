@@ -162,6 +162,9 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 		c.Servers, c.Unreliable, c.body, c.extra = aimedServers, false, aim, nil
 	}
 	l := newBase(c, seed, o.Real)
+	if !o.Real {
+		l.meter.limit(c.ID())
+	}
 	l.subject = lab.Subject(l)
 	l.changes, l.onRPC, l.mode, l.onFinding = o.Changes, o.onRPC, o.Mode, o.OnFinding
 	l.past, l.lines, l.keepTimeline = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story

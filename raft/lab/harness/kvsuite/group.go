@@ -72,6 +72,9 @@ type disk struct {
 }
 
 func (d disk) Save(raftstate, snapshot []byte) {
+	if !d.g.l.CountSave(raftstate, snapshot) {
+		return
+	}
 	d.g.observer.Saved(d.of.id, d.incarnation, raftstate, snapshot)
 	if int64(d.incarnation) == d.of.currentNumber.Load() {
 		d.g.calls.SnapshotSaved(d.g.l.Now(), d.of.id, snapshot)

@@ -38,6 +38,7 @@ type network struct {
 	disabled   map[any]bool
 	unreliable bool
 	calls      uint64
+	metered    int64         // the result of bytes at the last tick
 	arrival    time.Duration // the arrival time of the last message
 
 	operations int
@@ -116,6 +117,7 @@ type Call struct {
 func Send(end any, method string, args any) *Call {
 	run.mu.Lock()
 	run.net.calls++
+	run.external.Add(suite.RPCs, 1)
 	c := &Call{link: run.cluster.links[end], end: end, event: labrpc.Event{Call: run.net.calls, Method: method}}
 	if from := c.link.from; from != nil {
 		c.event.End = labrpc.Link{From: from.id, To: c.link.to, Life: from.number}

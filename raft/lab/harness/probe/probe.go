@@ -64,6 +64,8 @@ type Run struct {
 	began    time.Time
 	out      output
 
+	overworked sync.Once
+
 	mu       sync.Mutex
 	deadline time.Duration  // on the clock of external.Elapsed
 	failure  *suite.Failure // the first failure
@@ -85,7 +87,7 @@ func Begin(s Settings) *Run {
 	run = r
 	os.Args = []string{os.Args[0], "-test.v", "-test.run=^Test" + regexp.QuoteMeta(r.Test) + "$"}
 	r.Lines = r.Lines || runtime.GOARCH != "wasm"
-	r.external = suite.NewExternal(r.Test, r.Seed)
+	r.external = suite.NewExternal(r.Test, r.Seed, r.Real)
 	rules.SetTesterFiles(s.Tester)
 	// The host ends this process on Ctrl-C. This call also creates Go's signal channels outside the synctest bubble,
 	// before the tester of 2025 subscribes to the same signal inside the bubble.
@@ -129,12 +131,23 @@ func (r *Run) Start() {
 	r.began = time.Now()
 	r.external.Begin(func() {
 		r.mu.Lock()
+		sent := r.net.bytes()
+		r.external.Add(suite.SentBytes, int(max(0, sent-r.net.metered))) // a new network starts at 0
+		r.net.metered = sent
 		late := r.external.Elapsed() > r.deadline
 		r.mu.Unlock()
+		r.checkWork()
 		if late {
 			r.finish(suite.Failed, r.external.Hangs(fmt.Sprintf("the test has not ended after %.0f s", r.Limit.Seconds())))
 		}
 	})
+}
+
+// checkWork ends a run that has exceeded a limit of suite.Meter. Further callers wait while the first explains it.
+func (r *Run) checkWork() {
+	if excess := r.external.Excess(); excess != "" {
+		r.overworked.Do(func() { r.finish(suite.Failed, &suite.Failure{Kind: rules.TooMuchWork, Message: excess}) })
+	}
 }
 
 // TooSlow is the Result.Why of a run that was abandoned because virtual time passed more slowly than real time.

@@ -262,6 +262,8 @@ func DeleteServer(name any) {
 
 // Saved is called after a Persister has saved.
 func Saved(persister any, state, snapshot []byte) {
+	run.external.AddSave(state, snapshot)
+	run.checkWork()
 	if l := running(persister); l != nil {
 		run.mu.Lock()
 		l.group.servers[l.id].saved = len(state) > 0
@@ -316,6 +318,8 @@ func (l *incarnation) tookSnapshot(index int) {
 
 // Applied is called when the tester has received an ApplyMsg, in the form of any year.
 func Applied(applyCh, message any) {
+	run.external.Add(suite.Applies, 1)
+	run.checkWork()
 	l, m := running(applyCh), reflect.Indirect(reflect.ValueOf(message))
 	if l == nil || m.Kind() != reflect.Struct {
 		return

@@ -22,6 +22,7 @@ const (
 	Unstable         Kind = "the term keeps changing"
 	TooManyRPCs      Kind = "too many RPCs"
 	TooManyBytes     Kind = "too many bytes in RPCs"
+	TooMuchWork      Kind = "too much work"
 	LogTooLarge      Kind = "the saved state is too large"
 	Timeout          Kind = "it took too long"
 	Blocked          Kind = "a call did not return"

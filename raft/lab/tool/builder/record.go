@@ -37,6 +37,9 @@ func (replay Replay) Record(ctx context.Context, r Result) Result {
 	if f == nil || f.Running { // an endless loop never reaches the end of a replay
 		return r
 	}
+	if f.Kind == rules.TooMuchWork && f.Finding == nil { // a replay would be slow, and have no event to explain
+		return r
+	}
 	why := "the replays of this seed did not fail in the same way"
 	until := cmp.Or(f.Timeline, &rules.Timeline{}).Until
 	for range maxReplays {

@@ -269,7 +269,7 @@ func TestSubmissions(t *testing.T) {
 	all, err := Grade(t.Context(), submissions[:endless], o)
 	must.Succeed(t, err)
 	quick := o
-	quick.Limit = 3 * time.Second
+	quick.Limit = 10 * time.Second
 	last, err := Grade(t.Context(), submissions[endless:], quick)
 	must.Succeed(t, err)
 	all = append(all, last...)

@@ -97,7 +97,7 @@ func TestEndlessLoopDoesNotBlockOtherSubmissions(t *testing.T) {
 	defer stop()
 	all, _ := Grade(ctx, submissions, Options{
 		Points: &Points{Runs: 1, Reliable: 1, ByTest: map[string]float64{"InitialElection2A": 1}},
-		Folder: t.TempDir(), Host: os.Args[:1], Parallel: 2, Limit: time.Hour, OnGraded: func(*Scorecard) { stop() },
+		Folder: t.TempDir(), Host: os.Args[:1], Parallel: 2, Limit: 4 * time.Hour, OnGraded: func(*Scorecard) { stop() },
 	})
 	if all[0] != nil || all[1] == nil || all[1].Points != 1 {
 		t.Errorf("%+v, %+v", all[0], all[1])

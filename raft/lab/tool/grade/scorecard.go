@@ -49,7 +49,7 @@ type Test struct {
 	Beyond *builder.Result `json:"beyond,omitempty"`
 	// Untested is set if the lab or the sandbox could not run the test, and gives the reason.
 	Untested string `json:"untested,omitempty"`
-	// NearDeadline is set if a run nearly timed out, and Hung if one was killed in an endless loop. See runs.go.
+	// NearDeadline is set if a run nearly timed out, and Hung if one looped or worked without end. See runs.go.
 	NearDeadline bool `json:"close,omitempty"`
 	Hung         bool `json:"hung,omitempty"`
 	// Compared is set once compareClocks has examined the test, and Confirmed if it then failed in real time too.

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/builder"
@@ -31,17 +32,17 @@ type worker struct {
 	host     *host     // nil if the next run needs a new process
 }
 
-// timeouts counts the runs of a submission that were killed, for each of the two time limits. Every kill halves that
-// limit, down to an eighth, because a bug that hangs one test usually hangs many.
+// timeouts counts the runs of a submission that were killed, for each of the two time limits. The first few kills
+// each halve that limit, because a bug that hangs one test usually hangs many.
 type timeouts struct{ stalled, overlong atomic.Int32 }
 
 // limits returns the CPU time that the next run may use between two heartbeats, and in total.
 func (w *worker) limits() (stall, total time.Duration) {
-	stall = w.Limit / 9
+	stall = w.Limit / 30
 	if w.Points != nil && w.Points.Service != "" { // a linearizability check sends no heartbeats
-		stall = w.Limit / 3
+		stall *= 3
 	}
-	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 3)
+	return stall >> min(w.timeouts.stalled.Load(), 3), w.Limit >> min(w.timeouts.overlong.Load(), 5)
 }
 
 // runTest runs a test with consecutive seeds as long as needsRun asks for more.
@@ -55,6 +56,7 @@ func (w *worker) runTest(ctx context.Context, t *Test, needsRun func(*Test) bool
 				w.locate(ctx, r)
 			}
 			t.add(r)
+			t.Hung = t.Hung || r.Failure != nil && r.Failure.Kind == rules.TooMuchWork
 		case !errors.As(err, &noResult):
 			return err
 		case !noResult.hung: // a faster computer, or one with more memory, might have finished the run
@@ -138,7 +140,7 @@ func (w *worker) request(ctx context.Context, o runner.Request) (answer []byte, 
 		if errors.Is(err, errOverlong) {
 			w.timeouts.overlong.Add(1)
 			return nil, &noResultError{why: fmt.Sprintf(
-				"the run was stopped after %v of CPU time: the Raft computes, sends or logs far too much", total)}
+				"the run was stopped after %v of CPU time: the Raft computes or logs far too much", total)}
 		}
 		if !errors.Is(err, errNoHeartbeat) {
 			return nil, err

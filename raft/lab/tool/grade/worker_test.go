@@ -16,7 +16,7 @@ import (
 func TestBusyComputerFailsNoSubmission(t *testing.T) {
 	points := &Points{Runs: 1}
 	w := scriptedWorker(t, points, "read order\nsleep 0.5\necho '{\"verdict\":\"passed\"}'\nread order\n")
-	w.Limit = 900 * time.Millisecond
+	w.Limit = 3 * time.Second
 	done := &Test{ID: "InitialElection2A"}
 	if err := w.runTest(t.Context(), done, points.needsRun); err != nil || done.Passed != 1 {
 		t.Errorf("%+v, %v; want a run that passed", done, err)

@@ -104,8 +104,8 @@ export function isClean(run: Outcome | undefined): boolean {
 export const silenceLimit = 10_000;
 /** Like silenceLimit, but for a room's server, which competes with other tabs for the CPU. */
 const roomSilenceLimit = 40_000;
-/** A run is stopped after this many milliseconds in any case. */
-export const runLimit = 120_000;
+/** A run is stopped after this many milliseconds in any case. A Raft that never rests reaches a count first. */
+export const runLimit = 600_000;
 /** Reports are truncated to this many characters. */
 const maxReport = 200_000;
 

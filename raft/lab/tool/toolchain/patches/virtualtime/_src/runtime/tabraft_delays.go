@@ -1,4 +1,4 @@
-// Callbacks that let package suite delay goroutines. The hooks are in 6-delays.patch.
+// Variables that let package suite delay and count goroutines. The hooks are in 6-delays.patch and 8-work.patch.
 
 package runtime
 
@@ -9,6 +9,12 @@ var onGo func(pc uintptr, function string, body func()) func()
 
 //go:linkname onLock tabraft.onLock
 var onLock func(pc uintptr, function string)
+
+//go:linkname bubbleGoroutines tabraft.bubbleGoroutines
+var bubbleGoroutines int64
+
+//go:linkname bubbleWakeups tabraft.bubbleWakeups
+var bubbleWakeups int64
 
 // maySleep reports whether the caller is a user goroutine in a bubble that holds no runtime lock.
 func maySleep() bool {

@@ -1,0 +1,106 @@
+package suite
+
+import (
+	"fmt"
+	"strings"
+	_ "unsafe" // for go:linkname
+
+	"tabraft/raft/lab/harness/rules"
+)
+
+// Computation takes no virtual time, so a Raft that never rests could keep a run busy for hours. This file limits the
+// work of a run by counts, which unlike CPU time do not depend on the computer.
+
+// A Work is something that a run counts.
+type Work int
+
+const (
+	RPCs Work = iota
+	SentBytes
+	Saves
+	SavedBytes
+	Applies
+	goroutines
+	wakeups
+)
+
+// workLimits has the limits of an ordinary Raft test. The grading reference compares them with correct Rafts.
+var workLimits = [...]struct {
+	most     int64
+	exceeded string
+}{
+	RPCs:       {100_000, "sent more than %d RPCs"},
+	SentBytes:  {200e6, "sent more than %d bytes in RPCs"},
+	Saves:      {500_000, "persisted their state more than %d times"},
+	SavedBytes: {4e9, "persisted more than %d bytes"},
+	Applies:    {200_000, "sent more than %d messages on applyCh"},
+	goroutines: {50_000, "had more than %d goroutines at once"},
+	wakeups:    {10e6, "started or woke goroutines more than %d times"},
+}
+
+// workFactor returns the multiple of workLimits that a test allows.
+func workFactor(test string) int64 {
+	switch _, unknown := Find(test); {
+	case unknown != nil: // a service's test, or a teacher's own
+		return 10
+	case strings.Contains(test, "Churn"), strings.Contains(test, "Figure8"):
+		return 5
+	}
+	return 1
+}
+
+// The runtime of package toolchain maintains these counts. Go's own runtime does not.
+var (
+	//go:linkname bubbleGoroutines tabraft.bubbleGoroutines
+	bubbleGoroutines int64
+	//go:linkname bubbleWakeups tabraft.bubbleWakeups
+	bubbleWakeups int64
+)
+
+// A Meter counts the work of a run. It is not synchronized, for the same reasons as delayState. On all cores, a lost
+// update only postpones a limit.
+type Meter struct {
+	factor int64 // 0 in real time, which limits the work by itself
+	counts [len(workLimits)]int64
+}
+
+// limit turns the limits on. It must be called after setDelays.
+//
+//go:norace
+func (m *Meter) limit(test string) {
+	m.factor, bubbleGoroutines, bubbleWakeups = workFactor(test), 0, 0
+	delay := onGo
+	onGo = func(pc uintptr, function string, body func()) func() {
+		if m.Excess() != "" && rules.IsStudentCall(pc, function) {
+			select {} // a loop of go statements would keep virtual time from reaching the next tick
+		}
+		if delay == nil {
+			return body
+		}
+		return delay(pc, function, body)
+	}
+}
+
+// Add counts work. Any goroutine may call it.
+//
+//go:norace
+func (m *Meter) Add(w Work, n int) { m.counts[w] += int64(n) }
+
+// AddSave counts a save of a Persister.
+func (m *Meter) AddSave(state, snapshot []byte) {
+	m.Add(Saves, 1)
+	m.Add(SavedBytes, len(state)+len(snapshot))
+}
+
+// Excess returns the failure message of a run that has exceeded a limit, or "".
+//
+//go:norace
+func (m *Meter) Excess() string {
+	m.counts[goroutines], m.counts[wakeups] = bubbleGoroutines, bubbleWakeups
+	for w, count := range m.counts {
+		if most := m.factor * workLimits[w].most; most > 0 && count > most {
+			return fmt.Sprintf("the test was stopped, because the servers "+workLimits[w].exceeded, most)
+		}
+	}
+	return ""
+}
