@@ -18,7 +18,7 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 	status, out, errs := lab(t, "run", "-seed", "1", "-run", "1[AC]", dir)
 	for _, want := range []string{"Checking an election\n  good\n", "All 2 runs passed", "the checkout's own tests",
 		"Beyond the course's tests", "Suspected:", "in RequestVote", "changed votedFor from -1 to ",
-		"and did not save it in that step"} {
+		"and no Save followed in that step"} {
 		if status != exitOK || !strings.Contains(out, want) {
 			t.Fatalf("status %d, and no %q in\n%s%s", status, want, out, errs)
 		}

@@ -36,9 +36,7 @@ func (l *Base) CallBlocking(server int, what string, f func()) {
 
 // CallAsClient calls the student's code on behalf of a client, without a time limit.
 func (l *Base) CallAsClient(client int, what string, f func()) {
-	who := fmt.Sprintf("client %d", client)
-	l.callAs(l.label(who), who, what, f)
-	l.check()
+	l.CallAs(fmt.Sprintf("client %d", client), what, f)
 }
 
 // AddServers registers more servers, which get the next free numbers. It must be called before they start. The names

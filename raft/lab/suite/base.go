@@ -273,13 +273,17 @@ func recoverStopped() {
 
 // fail records why the test failed. Only the first call has an effect.
 func (l *Base) fail(kind rules.Kind, message string) {
+	l.failWith(&Failure{Kind: kind, Message: message})
+}
+
+func (l *Base) failWith(f *Failure) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failure != nil || l.ended {
 		return
 	}
-	l.failure = &Failure{Kind: kind, Message: message, At: l.Now().Seconds()}
-	l.course = l.courseVerdict(kind)
+	l.failure, f.At = f, l.Now().Seconds()
+	l.course = l.courseVerdict(f.Kind)
 	l.observer.Stop()
 	record.Stop()
 	close(l.failed)

@@ -15,12 +15,11 @@ import (
 	"testing/synctest"
 )
 
-// inBubble runs f in virtual time. It reports whether all goroutines that f started have exited; those that are blocked
-// forever are abandoned.
+// inBubble runs f in virtual time. Goroutines that f started and that are blocked forever are abandoned.
 //
 // t is the running test, to which testing/synctest attributes failures and data races. It is nil in programs without
 // tests.
-func inBubble(t *testing.T, f func()) (clean bool) {
+func inBubble(t *testing.T, f func()) {
 	if t == nil {
 		t = new(testing.T)
 	}
@@ -29,11 +28,9 @@ func inBubble(t *testing.T, f func()) (clean bool) {
 			if err, ok := v.(error); !ok || !strings.HasPrefix(err.Error(), "deadlock: ") {
 				panic(v)
 			}
-			clean = false
 		}
 	}()
 	synctest.Test(t, func(*testing.T) { f() })
-	return true
 }
 
 // markBubble records the number of the caller's synctest bubble, by which the run's goroutines are recognized in stack

@@ -18,10 +18,7 @@ import (
 func (l *Base) explainRaft(f *Failure, watch *rules.Observer, kind rules.Kind) {
 	waited := slices.Contains([]rules.Kind{rules.NoLeader, rules.NoAgreement, rules.Timeout, rules.Stalled}, kind)
 	if server := watch.Unresponsive(); waited && server != "" && f.Stacks == "" {
-		here := l.stacks().ofServer(server)
-		if why, finding, at := here.explainLock(); why != "" {
-			f.Stacks, f.Finding, f.Code = here.ofLockers().studentsText(), finding, at.code()
-		}
+		f.addLock(l.stacks().ofServer(server))
 	}
 	e := watch.Explain(kind)
 	if f.Finding != nil { // the stacks suggest a rule about locks, of which the messages show only consequences
@@ -35,15 +32,23 @@ func (l *Base) explainRaft(f *Failure, watch *rules.Observer, kind rules.Kind) {
 	f.takeExplanation(e)
 }
 
+// addLock adds the lock that goroutines wait for, if there is one. It returns a clause for the message, or "".
+func (f *Failure) addLock(s stacks) string {
+	why, finding, at := s.explainLock()
+	if why == "" {
+		return ""
+	}
+	f.Stacks, f.Finding, f.Code = s.ofLockers().studentsText(), finding, at.code()
+	return ": " + why
+}
+
 // observation returns a diagnosis with a finding's text, which is a fact, but without its rule, which is a guess.
 func observation(label string, f *rules.Finding) *rules.Finding {
 	return &rules.Finding{Label: label, Text: f.Text, At: f.At, Server: f.Server, Hints: f.Hints}
 }
 
 func (f *Failure) takeExplanation(e rules.Explanation) {
-	if f.Finding == nil && e.Finding != nil {
-		f.Finding = new(*e.Finding) // a copy, because the observer may continue
-	}
+	f.Finding = cmp.Or(f.Finding, e.Finding)
 	f.Diagnosis, f.Code, f.Also, f.Trace, f.Timeline = e.Diagnosis, cmp.Or(f.Code, e.Code), e.Also, e.Trace, e.Timeline
 }
 
@@ -96,13 +101,12 @@ func (f *Failure) ExplainByService(why *rules.Finding) bool {
 }
 
 // AddClients adds a service's clients to a failure, and with them the lines of the service and the Clerk. why is the
-// diagnosis that ExplainByService has accepted, or nil. group is nil if there are several. The result is that of
-// Timeline.AddClientOps.
+// diagnosis that ExplainByService has accepted, or nil. group is nil if there are several.
 func (f *Failure) AddClients(
 	group *rules.Observer, ops []linearizability.Op, verdict linearizability.Verdict, why *rules.Finding,
-) string {
+) {
 	if f.Timeline == nil {
-		return ""
+		return
 	}
 	if f.Finding != nil && why == nil {
 		verdict = linearizability.Verdict{} // the timeline ends with the Raft's violation
@@ -122,7 +126,7 @@ func (f *Failure) AddClients(
 		f.Diagnosis = &rules.Finding{Label: "Stalled", Server: -1, Hints: []string{},
 			Text: fmt.Sprintf("client %d has not returned from %v, which it called at %.3f s", op.Client, op, op.Call.Seconds())}
 	}
-	return f.Timeline.AddClientOps(ops, verdict, why)
+	f.Timeline.AddClientOps(ops, verdict, why)
 }
 
 // AddHarm records a safety violation that followed f, the first finding of a run. If the observer attributes the

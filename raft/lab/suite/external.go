@@ -63,10 +63,7 @@ func (g External) Elapsed() time.Duration { return g.l.roughElapsed() }
 // lock's likely holder.
 func (g External) Hangs(message string) *Failure {
 	f, s := &Failure{Kind: rules.Timeout, Message: message}, g.l.stacks()
-	if why, finding, at := s.explainLock(); why != "" {
-		f.Message += ": " + why
-		f.Stacks, f.Finding, f.Code = s.ofLockers().studentsText(), finding, at.code()
-	} else {
+	if f.Message += f.addLock(s); f.Finding == nil {
 		// A service's goroutines also carry the label "tester", so omit those that the student's code started.
 		f.Stacks = s.ofServer("tester").text(func(g goroutine) bool {
 			return !slices.ContainsFunc(g.studentFrames(), func(f frame) bool { return f.creator })

@@ -44,22 +44,7 @@ func (w *loopWatchdog) check() {
 	all := w.lab.stacks()
 	// The program has a single thread, so no other goroutine can be running.
 	w.running.sample(slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool { return g.state != "running" }))
-	w.keepOutermostLine(all)
 	if still > SpinLimit {
 		w.found(w.lab.loopFailure(w.running.found(), all, still))
-	}
-}
-
-// keepOutermostLine records the smallest line number at which the looping function was sampled. That line belongs to
-// the outermost loop, because nested loops begin on later lines.
-func (w *loopWatchdog) keepOutermostLine(s stacks) {
-	for _, g := range s {
-		at, calls := w.running.seen[g.id], g.calls()
-		if at == nil || len(at.calls) == 0 || len(at.calls) > len(calls) {
-			continue
-		}
-		if last := len(at.calls) - 1; calls[last].line() < at.calls[last].line() {
-			at.calls[last] = calls[last]
-		}
 	}
 }

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -66,11 +67,15 @@ func (g goroutine) calls() []frame {
 	return calls
 }
 
-// commonPrefix returns the longest common prefix of two call stacks.
+// commonPrefix returns the longest common prefix of two call stacks, with the smaller line number of each call. That
+// line belongs to the outermost loop, because nested loops begin on later lines.
 func commonPrefix(a, b []frame) []frame {
 	for i := range a {
 		if i == len(b) || a[i].function != b[i].function {
 			return a[:i]
+		}
+		if b[i].line() < a[i].line() {
+			a[i] = b[i]
 		}
 	}
 	return a
@@ -112,7 +117,7 @@ func (l *Base) loopFailure(at *loop, s stacks, still time.Duration) *Failure {
 	message := fmt.Sprintf("a goroutine has been running for %v without waiting for anything: a loop that never ends?",
 		still.Round(time.Second))
 	f := l.stuckFailure(rules.Spin, true, message)
-	f.Stacks = s.runningText()
+	f.Stacks = cmp.Or(s.text(goroutine.running), s.studentsText())
 	if at == nil {
 		return f
 	}

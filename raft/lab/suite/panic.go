@@ -2,7 +2,6 @@ package suite
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"tabraft/raft/lab/harness/record"
@@ -22,15 +21,8 @@ func (l *Base) panicked(who, what string, v any, stack []byte) {
 	}
 	g.server = who
 	record.Panicked()
-	if server, err := strconv.Atoi(who); err == nil {
-		l.observer.Panicked(server, what)
-	}
-	l.fail(rules.Panicked, fmt.Sprintf("%s panicked in %s: %v, at %s", g.who(), what, v, g.where()))
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.failure != nil && l.failure.Stacks == "" {
-		l.failure.Stacks, l.failure.Code = stacks{g}.studentsText(), g.code()
-	}
+	l.failWith(&Failure{Kind: rules.Panicked, Stacks: stacks{g}.studentsText(), Code: g.code(),
+		Message: fmt.Sprintf("%s panicked in %s: %v, at %s", g.who(), what, v, g.where())})
 }
 
 // labFailed is the kind of failure that leads to the verdict Untested.

@@ -48,6 +48,8 @@ func (r Result) Headline() string {
 		f, text = r.Beyond, "  Beyond the course's test, the lab found"
 	}
 	switch message, _, _ := strings.Cut(f.Message, "\n"); {
+	case f.Message != "" && f.Kind == "" && f.At == 0: // the time of a crash is unknown
+		return text + ": " + message
 	case f.Message != "":
 		return fmt.Sprintf("%s after %.3f s: %s", text, f.At, message)
 	case r.Failure == nil: // the message is withheld by package disclosure
@@ -98,8 +100,8 @@ func (r Result) Report(replay string) string {
 	return strings.Join(append(head, tail...), "\n") + "\n"
 }
 
-// Details returns what a report leaves out: the rest of the message, the stacks, the other findings and locks, the last
-// output, and the diagram.
+// Details returns what a report leaves out: the rest of the message, the stacks, the other findings and locks, and the
+// diagram.
 func (f *Failure) Details() (text string) {
 	section := func(title string, lines ...string) {
 		if body := strings.Join(lines, "\n"); body != "" {
@@ -118,7 +120,6 @@ func (f *Failure) Details() (text string) {
 	section("Other findings, which may or may not have led to the failure", others...)
 	if r := f.recording(); r != nil {
 		section("Locks", rules.Table(r.Locks)...)
-		section("Printed", rules.Table(r.Printed)...)
 	}
 	return text + f.Trace
 }

@@ -13,7 +13,7 @@ func TestReportHasOneDiagnosisAndFitsAScreen(t *testing.T) {
 	remarks := slices.Repeat([]rules.Remark{{Code: code}}, 50)
 	f := &Failure{Message: "no leader\n" + long, Stacks: long, Trace: long,
 		Diagnosis: &rules.Finding{Label: "Stalled", Text: "a fact"},
-		Finding:   rules.NewFinding(rules.TimerResetByOld, "1", "a guess"),
+		Finding:   rules.NewFinding(rules.SlowBackup, "1", "a guess"),
 		Timeline:  &rules.Timeline{Recording: &rules.Recording{Code: code, Chain: remarks, Waiters: remarks}}}
 	report := Result{Verdict: Failed, Failure: f}.Report("again")
 	if strings.Count(report, "\n") > maxReport || !strings.Contains(report, "Stalled:  a fact") ||

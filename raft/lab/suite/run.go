@@ -86,39 +86,23 @@ func (l *Base) failBlocked(c *studentCall) {
 	message := fmt.Sprintf("%s of server %s has not returned for %v",
 		c.what, name, time.Since(c.since).Round(time.Second))
 	here := l.stacks().ofServer(name)
-	why, finding, at := here.explainLock()
-	switch {
-	case why != "":
-		message += ": " + why
-		here = here.ofLockers()
-	case c.what == "Start":
-		finding = rules.NewFinding(rules.StartWaits, name, message)
+	f := &Failure{Kind: rules.Blocked, Stacks: here.studentsText()}
+	if c.what == "Start" {
+		f.Finding = rules.NewFinding(rules.StartWaits, name, message)
 	}
-	l.fail(rules.Blocked, message)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.failure.Kind == rules.Blocked {
-		l.failure.Stacks, l.failure.Finding, l.failure.Code = here.studentsText(), finding, at.code()
-	}
+	f.Message = message + f.addLock(here)
+	l.failWith(f)
 }
 
 // failWaiting fails the test because an expected reply or event did not arrive. In a service's test, the report shows
 // the goroutines that are still waiting for a lock one tick later.
 func (l *Base) failWaiting(kind rules.Kind, message string) {
-	why, finding, at := "", (*rules.Finding)(nil), goroutine{}
+	f := &Failure{Kind: kind, Message: message}
 	if first, _, _ := l.stacks().explainLock(); first != "" && l.Service {
 		time.Sleep(tick)
-		why, finding, at = l.stacks().explainLock()
+		f.Message += f.addLock(l.stacks())
 	}
-	if why != "" {
-		message += ": " + why
-	}
-	l.fail(kind, message)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if why != "" && l.failure.Message == message {
-		l.failure.Stacks, l.failure.Finding, l.failure.Code = l.stacks().ofLockers().studentsText(), finding, at.code()
-	}
+	l.failWith(f)
 }
 
 func (l *Base) hasFailed() bool {

@@ -133,6 +133,15 @@ func (g goroutine) studentFrames() []frame {
 	return own
 }
 
+// StudentCalls returns the lines of the student's code in a goroutine's stack trace, the innermost first.
+func StudentCalls(trace string) (calls []*rules.Code) {
+	g, _, _ := parseGoroutine(trace)
+	for _, f := range g.studentFrames() {
+		calls = append(calls, f.code())
+	}
+	return calls
+}
+
 // has reports whether a function is on the stack.
 func (g goroutine) has(function string) bool {
 	return slices.ContainsFunc(g.frames, func(f frame) bool { return strings.HasSuffix(f.function, function) })
@@ -234,14 +243,6 @@ func (g goroutine) who() string {
 
 // studentsText formats the goroutines that run the student's code. Identical stacks are shown once, with their count.
 func (s stacks) studentsText() string { return s.text(func(goroutine) bool { return true }) }
-
-// runningText shows only the running goroutines, if there are any.
-func (s stacks) runningText() string {
-	if t := s.text(goroutine.running); t != "" {
-		return t
-	}
-	return s.studentsText()
-}
 
 func (s stacks) text(wanted func(goroutine) bool) string {
 	count := map[string]int{}

@@ -53,9 +53,8 @@ type Options struct {
 	Clock func() time.Duration
 	// Out, if not nil, gets the course's lines and reports as text.
 	Out io.Writer
-	// Before and After, if not nil, are called around each run of a test.
-	Before func(c Case, seed uint64)
-	After  func(Result)
+	// After, if not nil, is called after each run of a test.
+	After func(Result)
 	// OnFinding, if not nil, is called as soon as a run in mode Complete has its first finding, with the result that
 	// the run would have if it ended there. This preserves the finding if the process crashes later.
 	OnFinding func(Result)
@@ -147,9 +146,6 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 	setGODEBUG(!o.Real && AnyOrder(seed) && runtime.GOMAXPROCS(0) == 1, orderSeed(seed, c.Name))
 	seedGlobal(mixSeed(seed, c.Name))
 	setDelays(seed, c.Name)
-	if o.Before != nil {
-		o.Before(c, seed)
-	}
 	if !c.Service {
 		c.Year = o.Year
 	}

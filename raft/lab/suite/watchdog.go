@@ -91,10 +91,7 @@ func (l *Base) roughElapsed() time.Duration { return time.Duration(l.ticks.Load(
 
 // deadlock returns the failure of a run in which goroutines wait for locks and no goroutine runs.
 func (l *Base) deadlock(s stacks) *Failure {
-	why, finding, at := s.explainLock()
-	f := l.stuckFailure(rules.Deadlock, false, "deadlock: "+
-		cmp.Or(why, "goroutines wait for the network, or for locks that are never released"))
-	f.Stacks = s.ofLockers().studentsText()
-	f.Finding, f.Code = finding, at.code()
+	f := l.stuckFailure(rules.Deadlock, false, "deadlock")
+	f.Message += cmp.Or(f.addLock(s), ": goroutines wait for the network, or for locks that are never released")
 	return f
 }

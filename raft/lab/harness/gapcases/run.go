@@ -1,12 +1,10 @@
 package gapcases
 
 import (
-	"cmp"
 	"fmt"
-	"path"
 	"runtime"
+	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,6 +12,7 @@ import (
 
 	"tabraft/raft/lab/harness/loopcheck"
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/suite"
 )
 
 const (
@@ -69,36 +68,24 @@ func answer(row func() string) (a Answer, ok bool) {
 		case Missing:
 			ok = false
 		case endless:
-			a, ok = abortedAnswer("hangs", panicLocation(), "this loop never ends"), true
+			a, ok = abortedAnswer("hangs", locate(string(debug.Stack())), "this loop never ends"), true
 		default:
 			text, _, _ := strings.Cut(fmt.Sprint(v), "\n")
 			why := "your code panics: " + strings.TrimPrefix(text, "runtime error: ")
-			a, ok = abortedAnswer("panics", panicLocation(), why), true
+			a, ok = abortedAnswer("panics", locate(string(debug.Stack())), why), true
 		}
 	}()
 	return Answer{You: row()}, true
 }
 
-// panicLocation returns the line of the student's code at which the current panic occurred. If the stack includes a
-// function with a gap, the line is in that function, because the innermost function may be code that the student did
-// not write.
-func panicLocation() *rules.Code {
-	var inner *rules.Code
-	calls := make([]uintptr, 64)
-	frames := runtime.CallersFrames(calls[:runtime.Callers(0, calls)])
-	for {
-		frame, more := frames.Next()
-		if isStudents(frame.Function) {
-			code := codeOf(frame.Function, frame.File, frame.Line)
-			if hasGap(code.Func) {
-				return code
-			}
-			inner = cmp.Or(inner, code)
-		}
-		if !more {
-			return inner
-		}
+// locate returns a goroutine's line in the student's code, or nil. If its stack trace includes a function with a gap,
+// the line is in that function, because the innermost function may be code that the student did not write.
+func locate(trace string) *rules.Code {
+	calls := suite.StudentCalls(trace)
+	if len(calls) == 0 {
+		return nil
 	}
+	return calls[max(0, slices.IndexFunc(calls, func(call *rules.Code) bool { return hasGap(call.Func) }))]
 }
 
 // abortedAnswer returns the Answer for code that panicked or hung.
@@ -109,11 +96,7 @@ func abortedAnswer(you string, code *rules.Code, why string) Answer {
 	return Answer{You: you, Code: code, Why: why + "."}
 }
 
-// explainHang explains why a case is blocked, from a goroutine dump. The dump has two lines for each frame:
-//
-//	goroutine 12 [chan send (nil chan), synctest bubble 3]:
-//	myraft/kvraft.(*KVServer).apply(0x14000112000, ...)
-//		myraft/kvraft/server.go:159 +0x1c
+// explainHang explains why a case is blocked, from a goroutine dump.
 func explainHang() Answer {
 	buf := make([]byte, maxStack)
 	for text := range strings.SplitSeq(string(buf[:runtime.Stack(buf, true)]), "\n\n") {
@@ -127,23 +110,8 @@ func explainHang() Answer {
 		case strings.Contains(lines[0], "Mutex"):
 			why = "your code waits for a lock that it already holds"
 		}
-		var inner *rules.Code
-		for i := 1; i+1 < len(lines); i += 2 {
-			function := lines[i][:max(0, strings.LastIndexByte(lines[i], '('))]
-			if !isStudents(function) {
-				continue
-			}
-			place, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " +0x")
-			file, line, _ := strings.Cut(path.Base(place), ":")
-			number, _ := strconv.Atoi(line)
-			code := codeOf(function, file, number)
-			if hasGap(code.Func) {
-				return abortedAnswer("hangs", code, why)
-			}
-			inner = cmp.Or(inner, code)
-		}
-		if inner != nil {
-			return abortedAnswer("hangs", inner, why)
+		if code := locate(text); code != nil {
+			return abortedAnswer("hangs", code, why)
 		}
 	}
 	return abortedAnswer("hangs", nil, "Your code returned without releasing the lock")
@@ -157,13 +125,4 @@ func hasGap(function string) bool {
 		}
 	}
 	return false
-}
-
-func isStudents(function string) bool {
-	return function != "" && !strings.Contains(function, "/lab/harness/gapcases.") && rules.IsStudentCode(function)
-}
-
-func codeOf(function, file string, line int) *rules.Code {
-	_, name, _ := strings.Cut(path.Base(function), ".")
-	return &rules.Code{File: path.Base(file), Line: line, Func: name}
 }

@@ -159,7 +159,6 @@ func (g *group) split(sides []int) {
 		if alone := 2*size[s.side] <= len(g.servers); alone != s.inMinority {
 			s.inMinority = alone
 			g.observer.SetConnected(s.id, !alone)
-			g.calls.SetPartitioned(g.l.Now(), s.id, alone)
 		}
 	}
 	g.updateLinks()

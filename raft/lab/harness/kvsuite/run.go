@@ -227,9 +227,7 @@ func (l *testRun) Report(r *suite.Result) {
 	if l.shards == nil {
 		only = l.group().observer
 	}
-	if cause := f.AddClients(only, ops, *verdict, why); cause != "" {
-		f.Message += " " + cause
-	}
+	f.AddClients(only, ops, *verdict, why)
 	l.addShards(f.Timeline)
 	f.Trace = formatCounterexample(ops, *verdict) + f.Trace
 }

@@ -134,9 +134,6 @@ func (s *shardRun) restart(gid tester.Tgid) {
 	g := s.of(gid)
 	if _, snapshot := g.largest(); snapshot > 0 {
 		s.requests.GroupRestored(s.Now(), g.id)
-		if s.shardKV != nil {
-			s.shardKV.Restarts[g.id] = s.Now()
-		}
 	}
 	g.startAll()
 }

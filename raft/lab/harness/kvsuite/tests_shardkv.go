@@ -41,8 +41,7 @@ func newShardKV(l *testRun, groups, keys int) *shardRun {
 	}
 	l.calls = causes.NewRecorder(l.Servers + groups*perGroup)
 	s.shardKV = &shardKV{s: s, ShardKV: &causes.ShardKV{Recorder: l.calls, Shard: shardKVShard,
-		Restarts: map[int]time.Duration{},
-		Group:    func(server int) int { group, _ := s.groupIn(server); return group }}}
+		Group: func(server int) int { group, _ := s.groupIn(server); return group }}}
 	s.sck = s.controller()
 	s.readNewConfigs()
 	for range groups {
@@ -117,7 +116,7 @@ func (s *shardRun) readNewConfigs() {
 				owners[shard] = int(gid)
 			}
 		})
-		s.shardKV.Owners, s.shardKV.Since = append(s.shardKV.Owners, owners), append(s.shardKV.Since, s.Now())
+		s.shardKV.Owners = append(s.shardKV.Owners, owners)
 	}
 }
 

@@ -101,8 +101,9 @@ func TestStaleReadIsExplained(t *testing.T) {
 		t.Fatalf("%d runs: %+v", len(report.Results), f)
 	}
 	t.Log(f.Message)
-	if !regexp.MustCompile(`^Client \d+ (read|found) .* after .*\. The reply came from server \d, `).MatchString(f.Message) {
-		t.Errorf("the message is %q", f.Message)
+	if !regexp.MustCompile(`^Client \d+ (read|found) .* after `).MatchString(f.Message) ||
+		f.Diagnosis == nil || !strings.Contains(f.Diagnosis.Text, "server 4") {
+		t.Errorf("the message is %q, and the diagnosis %+v", f.Message, f.Diagnosis)
 	}
 	last := f.Timeline.Events[len(f.Timeline.Events)-1]
 	proof, _ := last["proof"].([]int)

@@ -78,9 +78,16 @@ func (g *group) onViolation(found rules.Finding) {
 // groups, the diagram shows the group at fault or, if that is unknown, the group that was called last.
 func (r *Run) explain(f *suite.Failure) {
 	r.mu.Lock()
-	last, g, service, found := r.cluster.applied, r.cluster.lastCalled, r.cluster.service, r.cluster.violation
+	g, service, found := r.cluster.lastCalled, r.cluster.service, r.cluster.violation
 	if g == nil && len(r.cluster.all) > 0 {
 		g = r.cluster.all[len(r.cluster.all)-1] // a test may start several clusters in turn
+	}
+	last := r.cluster.applied
+	if m := regexp.MustCompile(`server[= ](\d+)`).FindStringSubmatch(f.Message); m != nil && g != nil {
+		// Another server may have applied an entry while the tester checked this server's.
+		if id, _ := strconv.Atoi(m[1]); id < len(g.servers) && g.servers[id].current != nil {
+			last = g.servers[id].current.applied
+		}
 	}
 	r.mu.Unlock()
 	// After a restart, only the tester knows which snapshot had been saved.
@@ -111,6 +118,9 @@ func (s *service) symptom(f *suite.Failure) causes.Symptom {
 	run.mu.Lock()
 	incomplete := s.incomplete
 	run.mu.Unlock()
+	for i, op := range symptom.Ops { // a single server's Append returns the old value, which may explain a failed test
+		symptom.Ops[i].Finds = run.Single && f.Message != "" && op.Kind == linearizability.Append && op.Got != ""
+	}
 	if f.Kind != rules.Panicked && !incomplete { // a panic leaves an operation without a result
 		symptom.Verdict = linearizability.Check(symptom.Ops)
 	}
@@ -124,7 +134,7 @@ func (s *service) symptom(f *suite.Failure) causes.Symptom {
 }
 
 // explain is the part of Run.explain for a service. g is the group to draw if no group is at fault, or nil if the
-// service has no Raft.
+// servers are not observed.
 func (s *service) explain(f *suite.Failure, symptom causes.Symptom, g *group) {
 	if len(symptom.Verdict.Ops) > 0 {
 		f.Harm = symptom.Verdict.Text

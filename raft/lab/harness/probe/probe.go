@@ -44,6 +44,8 @@ type Settings struct {
 	Watched, Saves bool
 	// Service is set if the tests are those of a service, not of the Raft itself.
 	Service bool
+	// Single is set if the service has no Raft, and the RPCs to its only server are hooked.
+	Single bool
 	// Shards is set if the service has shards that a controller moves, as since 2025.
 	Shards bool
 }

@@ -61,7 +61,7 @@ type server struct {
 type incarnation struct {
 	group      *group
 	id, number int
-	applied    int
+	applied    applyEvent // the last one
 	crashed    bool
 }
 
@@ -126,7 +126,7 @@ func Make(args ...any) (made func(raft any)) {
 	if len(snapshot) == 0 { // the server has not saved its snapshot
 		s.snapshot = 0
 	}
-	s.current, l.applied = l, s.snapshot
+	s.current, l.applied.index = l, s.snapshot
 	for to, end := range ends {
 		c.links[end] = link{l, to}
 	}
@@ -144,7 +144,7 @@ func Make(args ...any) (made func(raft any)) {
 	if g := l.group; g.recordsLog() {
 		g.service.calls.ServerStarted(now(), me, snapshot)
 	} else if g.service != nil && len(snapshot) > 0 {
-		g.service.restored(g.id)
+		g.service.moves.GroupRestored(now(), g.id)
 	}
 	s.label()
 	return func(raft any) {
@@ -347,5 +347,6 @@ func Applied(applyCh, message any) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	c := &run.cluster
-	c.applied, c.commits, l.applied = applyEvent{l, index, l.applied}, max(c.commits, index), index
+	l.applied = applyEvent{l, index, l.applied.index}
+	c.applied, c.commits = l.applied, max(c.commits, index)
 }

@@ -5,17 +5,16 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-	"time"
 	"unsafe"
 
 	"tabraft/raft/lab/harness/kvsuite/causes"
+	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/linearizability"
 )
 
-// A service records the clients of a key/value service, for the rules of package causes. For a service without Raft,
-// the field servers is empty and only the history is recorded. Run.mu guards the maps and slices; the recorders have
-// their own locks.
+// A service records the clients of a key/value service, for the rules of package causes. Without the hooks for its
+// servers, only the history is recorded. Run.mu guards the maps and slices; the recorders have their own locks.
 type service struct {
 	history *linearizability.Recorder
 	calls   *causes.Recorder
@@ -33,8 +32,7 @@ type service struct {
 
 func newService(servers int) *service {
 	return &service{history: linearizability.NewRecorder(now), calls: causes.NewRecorder(servers),
-		moves: causes.NewShards(), configs: causes.ShardKV{Restarts: map[int]time.Duration{}},
-		clients: map[any]*client{}, groupOf: map[int]*group{}}
+		moves: causes.NewShards(), clients: map[any]*client{}, groupOf: map[int]*group{}}
 }
 
 type client struct {
@@ -85,7 +83,13 @@ func Operation(clerk any, method string, args ...any) (returned func(results ...
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	if c := &run.cluster; c.service == nil && c.incarnations == 0 && !strings.Contains(run.Test, "Mem") {
-		c.service = newService(0) // a single server, except in the memory tests, which a history would distort
+		c.service = newService(1) // a single server, except in the memory tests, which a history would distort
+		if run.Single {
+			g := &group{service: c.service, servers: []server{{label: run.external.Server("0")}},
+				observer: rules.New(rules.Config{Servers: 1, StartTime: run.began})}
+			g.observer.ServerStarted(0, 1, 0)
+			c.service.servers, c.lastCalled = []*group{g}, g
+		}
 	}
 	s, key := run.cluster.service, addressOf(clerk)
 	if s == nil {
@@ -173,7 +177,9 @@ func (c *cluster) newClientCall(server any) clientCall {
 		return clientCall{op: -1, to: call.to}
 	}
 	call.client = call.clients[goroutineLabels()]
-	if call.to != nil {
+	if run.Single {
+		call.to = call.servers[0]
+	} else if call.to != nil {
 		call.server = call.to.serverNamed(server)
 	}
 	if call.client != nil && call.isForData() {
@@ -196,7 +202,9 @@ func (c clientCall) step(e labrpc.Event) {
 		id = int64(c.client.id)
 	}
 	if c.isForData() {
-		group = c.to.id
+		if group = c.to.id; run.Single { // its many replies have long values, and the rules need only the error
+			e.Reply = struct{ Err string }{fmt.Sprint(fieldOf(reflect.ValueOf(e.Reply), "Err"))}
+		}
 		c.calls.ClientRPC(now(), id, c.to.firstServer+c.server, e)
 		if e.Step == labrpc.Replied && c.op >= 0 {
 			c.history.AnsweredBy(c.op, c.server+1) // a later reply overwrites an earlier one
@@ -210,14 +218,6 @@ func (c clientCall) step(e labrpc.Event) {
 	if found := c.moves.ClientRPC(now(), id, group, c.server, e); found != nil && run.Shards {
 		c.to.onViolation(*found)
 	}
-}
-
-// restored records that a server of a sharded service's group starts from a snapshot.
-func (s *service) restored(group int) {
-	s.moves.GroupRestored(now(), group)
-	run.mu.Lock()
-	defer run.mu.Unlock()
-	s.configs.Restarts[group] = now()
 }
 
 // readConfiguration records the next configuration if it appears in a reply of the shard controller. It applies to the
@@ -236,13 +236,13 @@ func (s *service) readConfiguration(reply any) {
 		return
 	}
 	if o.Owners == nil {
-		o.Owners, o.Since = [][]int{make([]int, shards.Len())}, []time.Duration{0}
+		o.Owners = [][]int{make([]int, shards.Len())}
 	}
 	owners := make([]int, shards.Len())
 	for shard := range owners {
 		owners[shard] = int(shards.Index(shard).Int())
 	}
-	o.Owners, o.Since = append(o.Owners, owners), append(o.Since, now())
+	o.Owners = append(o.Owners, owners)
 }
 
 // fieldOf returns a field of a struct or of a pointer to one, or the zero Value.

@@ -18,6 +18,7 @@ type Site struct {
 	Text     string
 	Position int
 	Operands []*Operand
+	Function []Site // all sites of Func, starting with its head
 	// Count is how often the site has run.
 	Count int
 	// Sends is set if the site sends on a channel. InGetter is set if the enclosing function only returns a value.
@@ -26,7 +27,6 @@ type Site struct {
 	writes, starts, isCondition bool
 	roots                       []*Operand // the operands without a parent
 	branches                    []branch
-	function                    []Site // all sites of Func
 	// signals is set if the site locks a mutex that is used as a semaphore: the goroutine that held the mutex locked it
 	// again, and another goroutine then unlocked it.
 	signals bool
@@ -55,9 +55,9 @@ func (d Decision) Skips(s *Site) bool {
 
 // InFunction returns the matching sites of the enclosing declaration.
 func (s *Site) InFunction(matches func(*Site) bool) (found []*Site) {
-	for i := range s.function {
-		if matches(&s.function[i]) {
-			found = append(found, &s.function[i])
+	for i := range s.Function {
+		if matches(&s.Function[i]) {
+			found = append(found, &s.Function[i])
 		}
 	}
 	return found
@@ -106,7 +106,7 @@ func NewFile(name, sites, operands string) *File {
 			end++
 		}
 		for i := first; i < end; i++ {
-			f.sites[i].function = f.sites[first:end]
+			f.sites[i].Function = f.sites[first:end]
 		}
 	}
 	f.readOperands(operands)

@@ -241,19 +241,9 @@ var StartUnwritten = define("start-not-implemented", ruleInfo{
 	hint1:     "Is Start still the stub from the skeleton? Part A works without it, but part B does not.",
 	hint2:     "What must Start do on the leader, and what on the other servers?",
 	certain:   true,
-	explains:  ranks{NoAgreement: 30},
 })
 
 // The rules about restarts and snapshots.
-
-var NotRestored = define("state-not-restored", ruleInfo{
-	statement: "After a restart, Make decodes the same values that were persisted, in the same order.",
-	source:    "Figure 2, State: persistent",
-	hint1:     "Which values does Make decode, and which were encoded?",
-	hint2:     "Compare the lines that encode with the lines that decode.",
-	explains:  ranks{Panicked: 1},
-	trigger:   func(e *event) bool { return e.kind == saved },
-})
 
 var AppliedNotRestored = define("lastapplied-not-restored", ruleInfo{
 	statement: "After a restart, a server resumes applying after the last index of its snapshot.",

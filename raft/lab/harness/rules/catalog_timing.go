@@ -1,55 +1,13 @@
 package rules
 
-// The rules about election timers. Messages cannot show what a timer did, so they have no checker. Their codes remain
-// valid, and progress.go uses some of their hints.
+// The rules about election timers. Messages cannot show what a timer did, so they have no checker. progress.go uses
+// their hints.
 
 var TimerNotReset = define("timer-not-reset", ruleInfo{
 	statement: "AppendEntries from the current leader resets the election timer, even if it has no entries.",
 	source:    "Figure 2, Followers (5.2)",
 	hint1:     "This server had just heard from the leader. Why did it start an election?",
 	hint2:     "A heartbeat comes from the leader too, and so does a request that you reject because of prevLogIndex.",
-})
-
-var TimerNotResetByVote = define("timer-not-reset-by-vote", ruleInfo{
-	statement: "Granting a vote resets the election timer.",
-	source:    "Figure 2, Followers (5.2)",
-	hint1:     "This server has just voted. Does it give that candidate time to win?",
-	hint2:     "Look at the code in RequestVote that grants the vote.",
-})
-
-var TimerResetByOld = define("timer-reset-by-stale-append", ruleInfo{
-	statement: "AppendEntries resets the election timer only if it comes from the current leader.",
-	source:    "Figure 2, Followers: AppendEntries RPC from current leader (5.2)",
-	hint1:     "A deposed leader keeps this server from starting an election. Which line allows that?",
-	hint2:     "Reset the timer after the term check, not before it.",
-})
-
-var TimerResetByRefused = define("timer-reset-by-refused-vote", ruleInfo{
-	statement: "RequestVote resets the election timer only if the vote is granted.",
-	source:    "Figure 2, Followers: granting vote to candidate (5.2)",
-	hint1:     "A candidate that cannot win keeps asking for votes. Can any other server ever start an election?",
-	hint2:     "Look at where RequestVote resets the timer.",
-})
-
-var CandidateStays = define("candidate-ignores-leader", ruleInfo{
-	statement: "A candidate that receives AppendEntries from the leader of its term becomes a follower.",
-	source:    "Figure 2, Candidates: if AppendEntries RPC received from new leader: convert to follower (5.2)",
-	hint1:     "This server has lost the election. How does it find out?",
-	hint2:     "What does AppendEntries do if the receiver is a candidate in the same term?",
-})
-
-var TimeoutTooShort = define("election-timeout-too-short", ruleInfo{
-	statement: "The election timeout is several times longer than the heartbeat interval.",
-	source:    "section 5.6; at ten heartbeats per second, the paper's 150 to 300 ms are too short",
-	hint1:     "How many heartbeats fit into your shortest election timeout?",
-	hint2:     "The network may drop two heartbeats in a row.",
-})
-
-var SameTimeouts = define("timeouts-not-randomized", ruleInfo{
-	statement: "Each election timeout is chosen at random, so that split votes do not repeat.",
-	source:    "section 5.2",
-	hint1:     "Two servers keep starting elections at the same moment. What should make them differ?",
-	hint2:     "Do you choose the random timeout once, or again for each election?",
 })
 
 var NeverCampaigns = define("never-campaigns", ruleInfo{

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -69,17 +70,13 @@ func (o *Observer) mattersSince(f Finding, kind Kind) time.Duration {
 	if kind == Panicked || f.Certain {
 		return since
 	}
-	// When a cluster stalls, a suspected violation that had stopped before the stall began cannot be its cause. If the
-	// cluster stalls under a stable leader, only violations of the election rules are ruled out like this, because
-	// earlier damage to a log persists.
-	if led := o.lastLed(); o.now-led > settleTime {
-		if led > 0 && catalog[f.Rule].explains[NoLeader] == 0 {
-			return math.MaxInt64 // the rule does not explain why no new leader was elected
-		}
-		return max(since, led)
-	}
-	if elected, stable := o.stableLeaderSince(); stable && catalog[f.Rule].explains[NoLeader] > 0 {
-		return max(since, elected)
+	// A suspected violation of an election rule explains a stall only while it goes on. Damage to a log persists, but
+	// does not explain why no new leader was elected.
+	switch led := o.lastLed(); {
+	case catalog[f.Rule].explains[NoLeader] > 0:
+		return max(since, min(led, o.now-settleTime))
+	case led > 0 && o.now-led > settleTime:
+		return math.MaxInt64
 	}
 	return since
 }
@@ -92,22 +89,6 @@ func (c *cluster) lastLed() time.Duration {
 	}
 	slices.Sort(contacts)
 	return contacts[(len(contacts)-1)/2]
-}
-
-// stableLeaderSince returns when the current leader took office, and whether a majority has followed it for settleTime.
-func (o *Observer) stableLeaderSince() (time.Duration, bool) {
-	for _, leader := range o.servers {
-		followers := 0
-		for _, s := range o.servers {
-			if s.up && s.heard.term == leader.leaderTerm && o.now-s.lastContact < settleTime {
-				followers++
-			}
-		}
-		if leader.up && leader.leaderTerm > 0 && leader.heard.term == leader.leaderTerm && o.isMajority(followers) {
-			return leader.leaderSince, o.now-leader.leaderSince > settleTime
-		}
-	}
-	return 0, false
 }
 
 // hadEffect reports whether the run contains the event that makes a violation of the rule harmful, such as a restart.
@@ -139,27 +120,24 @@ func (o *Observer) hadEffect(rule Rule, kind Kind) bool {
 
 // guesses lists the rules whose findings are inferred from something that did not happen. They are
 // never a diagnosis, because progress.go finds the missing step itself.
-var guesses = []Rule{SlowBackup, NoBackup, VoteRefused, NotElected, AppendRefused, NotCommitted, NotRestored}
+var guesses = []Rule{SlowBackup, NoBackup, VoteRefused, NotElected, AppendRefused, NotCommitted}
 
 // brokenRule is like cause, but returns only a finding that can be a diagnosis.
 func (o *Observer) brokenRule(kind Kind) *Finding {
-	if f := o.cause(kind, func(f Finding) bool {
+	return o.cause(kind, func(f Finding) bool {
 		return o.isPlausible(f) && !slices.Contains(guesses, f.Rule) && (f.Certain || kind != Panicked) &&
 			!(slices.Contains(stalls, kind) && f.Rule == ResendsMatched)
-	}); f != nil {
-		return new(*f)
-	}
-	return nil
+	})
 }
 
 // cause selects the finding that best explains a failure, among the findings that are connected to that failure. In
 // order of preference, it returns the root cause of the first certain finding, the suspected cause with the best rank,
 // or a violation whose assumptions are unconfirmed.
-// It considers only the eligible findings.
+// It considers only the eligible findings, and returns a copy, because the observer may continue.
 func (o *Observer) cause(kind Kind, isEligible func(Finding) bool) *Finding {
 	first := func(matches func(Finding) bool) *Finding {
 		if i := slices.IndexFunc(o.findings, func(f Finding) bool { return isEligible(f) && matches(f) }); i >= 0 {
-			return &o.findings[i]
+			return new(o.findings[i])
 		}
 		return nil
 	}
@@ -174,17 +152,14 @@ func (o *Observer) cause(kind Kind, isEligible func(Finding) bool) *Finding {
 	if best != nil {
 		return best
 	}
-	for i, f := range o.findings {
+	for _, f := range o.findings {
 		rank := catalog[f.Rule].explains[kind]
 		if rank > 0 && isEligible(f) && o.isConnected(f, kind) &&
 			(best == nil || rank < catalog[best.Rule].explains[kind]) {
-			best = &o.findings[i]
+			best = &f
 		}
 	}
-	if best != nil {
-		return best
-	}
-	return first(func(f Finding) bool { return f.provable && o.isConnected(f, kind) })
+	return cmp.Or(best, first(func(f Finding) bool { return f.provable && o.isConnected(f, kind) }))
 }
 
 // isPlausible reports whether a finding may be shown, which requires its assumptions to be confirmed. assumeVotes is
@@ -196,18 +171,14 @@ func (o *Observer) isPlausible(f Finding) bool {
 
 // secondaryFindings returns the findings to list in addition to cause, which may be nil. It includes the certain
 // findings, and the suspected causes that are connected to the failure. Certain findings without such a connection are
-// marked as Unrelated, and come last.
+// marked as Unrelated.
 func (o *Observer) secondaryFindings(cause *Finding, kind Kind) (all []Finding) {
-	for _, unrelated := range []bool{false, true} {
-		listed := 0
-		for _, f := range o.findings {
-			sameRule := func(other Finding) bool { return other.Rule == f.Rule }
-			f.Unrelated = !o.isConnected(f, kind)
-			if f.Unrelated == unrelated && listed < maxAlso && (cause == nil || !sameRule(*cause)) &&
-				!slices.ContainsFunc(all, sameRule) &&
-				(f.Certain || !unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
-				all, listed = append(all, f), listed+1
-			}
+	for _, f := range o.findings {
+		sameRule := func(other Finding) bool { return other.Rule == f.Rule }
+		f.Unrelated = !o.isConnected(f, kind)
+		if (cause == nil || !sameRule(*cause)) && !slices.ContainsFunc(all, sameRule) &&
+			(f.Certain || !f.Unrelated && catalog[f.Rule].explains[kind] > 0 && o.isPlausible(f)) {
+			all = append(all, f)
 		}
 	}
 	return all

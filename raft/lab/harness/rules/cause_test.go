@@ -17,24 +17,6 @@ func causeOf(e Explanation) Rule {
 	return e.Finding.Rule
 }
 
-func TestStartThatRefusesEverythingExplainsNoAgreement(t *testing.T) {
-	for _, everAccepts := range []bool{false, true} {
-		inScenario(t, func(t *testing.T, p *scenario) {
-			p.elect(0, 1)
-			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
-			for range minRefusals {
-				p.StartReturned(0, 1, 0, 100, -1, -1, false, 0, 0)
-			}
-			if everAccepts {
-				p.start(0, 1, 1)
-			}
-			if cause := causeOf(p.Explain(NoAgreement)); (cause == StartUnwritten) == everAccepts {
-				t.Errorf("accepted: %v; the cause is %q", everAccepts, cause)
-			}
-		})
-	}
-}
-
 func TestUnsavedStateExplainsNothingWithoutARestart(t *testing.T) {
 	for _, rule := range []Rule{VoteNotSaved, TermNotSaved, LogNotSaved} {
 		inScenario(t, func(t *testing.T, p *scenario) {
@@ -131,22 +113,18 @@ func TestWinnerThatIncreasesItsTermHasNotCountedOldVotes(t *testing.T) {
 	})
 }
 
-func TestRejectionIsJustifiedIfTheFollowerMayHaveTruncatedItsLog(t *testing.T) {
-	for delayed, accused := range map[bool]bool{false: true, true: false} {
-		inScenario(t, func(t *testing.T, p *scenario) {
-			p.elect(0, 1)
-			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}, {1}, {1}}}, &appendReply{1, true})
-			if delayed {
-				p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1, Entries: []entry{{1}}}, &appendReply{1, true})
-			}
-			for range maxRejections {
-				p.rpc(0, 1, "AppendEntries",
-					appendArgs{Term: 1, PrevLogIndex: 2, PrevLogTerm: 1, Entries: []entry{{1}}},
-					&appendReply{1, false})
-			}
-			if got := causeOf(p.Explain(NoAgreement)); (got == AppendRefused) != accused {
-				t.Errorf("after a delayed request: %v, the cause is %q", delayed, got)
-			}
-		})
-	}
+// Some Rafts increase their term when they win, so their two leaders of a term were both elected in the term before.
+func TestDoubleVoteExplainsTwoWinnersThatIncreaseTheirTerms(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.confirmed = 0 // no election of such a Raft confirms the meaning of its votes
+		for _, id := range []int{0, 2} {
+			p.save(id)
+			p.rpc(id, 1, "RequestVote", voteArgs{1, id, 0, 0}, &voteReply{1, true})
+			time.Sleep(100 * time.Millisecond)
+			p.GetStateReturned(id, 1, 2, true)
+		}
+		if d := p.Explain(TwoLeaders).Diagnosis; d == nil || d.Rule != DoubleVote {
+			t.Errorf("the diagnosis is %+v", d)
+		}
+	})
 }

@@ -2,13 +2,8 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 	"time"
 )
-
-// maxRejections is the number of unjustified rejections of AppendEntries at which a finding is reported. A few are
-// normal, because some Rafts reject entries that they already have.
-const maxRejections = 3
 
 // An appendChecker checks how followers handle AppendEntries, and whether RPCs describe their sender's log correctly.
 type appendChecker struct {
@@ -21,7 +16,6 @@ type appendChecker struct {
 
 	heartbeatsSucceed    bool // some heartbeat was answered positively
 	candidatesReportLogs bool // some RequestVote has described a log with entries
-	rejectedMatching     int
 }
 
 func (k *appendChecker) onRestart(s *server) {
@@ -40,8 +34,8 @@ func (k *appendChecker) checkClaim(c *call, id entryID) {
 		report = k.violation
 	}
 	report(LogMisstated, assumeIndexes, s.id,
-		"sent %v of term %d that names an entry of term %d at index %d; it never accepted such an entry",
-		c.kind, c.term, id.term, id.index)
+		"sent %v of term %d that names an entry of term %d at index %d; it had acknowledged no such entry",
+		c.kind, c.term, id.term, id.index-c.shift)
 }
 
 // onElection compares the log that a candidate reports with the entries it has acknowledged, and updates the model.
@@ -64,9 +58,8 @@ func (k *appendChecker) onElection(c *call, s *server) {
 		default:
 			cause = truncationCauses[rule]
 		}
-		k.violation(rule, assumeAll, s.id, "asked for votes with lastLogIndex %d and lastLogTerm %d%s; "+
-			"it had acknowledged index %d of term %d",
-			c.index-k.events.indexShift, c.rawTerm, cause, promised.index, promised.term)
+		k.violation(rule, assumeAll, s.id, "asked for votes with %s%s; it had acknowledged or reported index %d of term %d",
+			c.logFields(), cause, promised.index, promised.term)
 	}
 	s.log.set(c.logPosition(), false, k.now)
 	s.log.truncateFrom(c.index+1, k.now)
@@ -147,8 +140,8 @@ func (k *appendChecker) checkAcceptance(c *call, s *server) {
 	prev := c.logPosition()
 	// A follower need not compare entries that it has already applied.
 	if c.index > max(s.possible.compacted, s.lastApplied) && !s.mayHave(prev) && k.servers[c.from].mayHave(prev) {
-		text := fmt.Sprintf("accepted AppendEntries from server %d with prevLogIndex %d and prevLogTerm %d; "+
-			"it had never accepted such an entry", c.from, c.index, c.logTerm)
+		text := fmt.Sprintf("accepted AppendEntries from server %d with %s; it had never accepted such an entry",
+			c.from, c.logFields())
 		if c.count > 0 {
 			k.deferViolation(c, LogNotChecked, "%s", text)
 		} else {
@@ -205,9 +198,6 @@ func (k *appendChecker) acknowledge(c *call, s *server) {
 // the same term. Correct Rafts may reject overlapping requests, overtaken requests, or all heartbeats.
 func (k *appendChecker) checkRejection(c *call, s *server) {
 	current := c.term >= s.term && c.reply.term <= c.term && !k.hasSnapshots
-	if current && (c.index <= 0 || s.log.has(c.logPosition())) {
-		k.countUnjustified(c, s)
-	}
 	if !s.log.has(c.logPosition()) && c.term >= s.term {
 		s.log.truncateFrom(c.index, k.now) // the follower may delete the conflicting entries
 	}
@@ -221,26 +211,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 	}
 	k.deferViolation(c, rule, "rejected AppendEntries from server %d with prevLogIndex %d%s; "+
 		"it had acknowledged that index at %s in the same term %d",
-		c.from, c.index, truncationCauses[rule], seconds(s.ackedAt), c.term)
-}
-
-// countUnjustified counts a rejection by s of a request from the current leader that matches the log of s, and reports
-// a suspected cause after maxRejections of them.
-func (k *appendChecker) countUnjustified(c *call, s *server) {
-	if c.count > 0 && !k.mayHaveLost(s, c.index) {
-		if k.rejectedMatching++; k.rejectedMatching >= maxRejections {
-			k.suspect(AppendRefused, assumeIndexes, s.id, "rejected AppendEntries from server %d with "+
-				"prevLogIndex %d and prevLogTerm %d; it had reported that entry, or the index is 0", c.from, c.index, c.logTerm)
-		}
-	}
-}
-
-// mayHaveLost reports whether s may have wrongly deleted the entry at an index, in which case s is right to reject a
-// request that follows that entry.
-func (k *appendChecker) mayHaveLost(s *server, index int) bool {
-	return index > 0 && (s.shortOfLog != nil && s.shortOfLog.index+s.shortOfLog.count < index ||
-		slices.ContainsFunc(losesEntries,
-			func(rule Rule) bool { return rule != LogNotSaved && k.occurred[rule].last > 0 }))
+		c.from, c.index-c.shift, truncationCauses[rule], seconds(s.ackedAt), c.term)
 }
 
 // deferViolation attaches a violation to a call instead of reporting it, because some Rafts put the real outcome of a
@@ -288,18 +259,6 @@ func (k *appendChecker) onSent(c *call) {
 		}
 	} else if c.index == end && old.reply.no {
 		k.refute(assumeAcks)
-	}
-}
-
-// onPanic is called when s has panicked. It reports a suspected missing bounds check if s was handling an AppendEntries
-// whose entry at prevLogIndex s never had.
-func (k *appendChecker) onPanic(s *server) {
-	for c := range s.handling {
-		if p := &s.possible; c.kind == appendEntries && c.hasLog && !p.entries[c.logPosition()] &&
-			c.index > p.compacted && !p.ownTerms[c.logTerm] {
-			k.suspect(LogNotChecked, assumeIndexes, s.id, "panicked in AppendEntries from server %d; "+
-				"it never had an entry at prevLogIndex %d with prevLogTerm %d", c.from, c.index, c.logTerm)
-		}
 	}
 }
 

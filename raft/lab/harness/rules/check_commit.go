@@ -9,15 +9,16 @@ import (
 // A commitChecker checks which entries servers commit and apply.
 type commitChecker struct {
 	*cluster
-	states       []commitState
-	startResults map[any][]entryID  // by command
-	firstApplied map[int]firstApply // by index
+	states           []commitState
+	startResults     map[any][]entryID  // by command
+	firstApplied     map[int]firstApply // by index
+	hasOtherCommands bool               // Start has accepted a command that is neither an int nor a string
 }
 
 // A commitState is a commitChecker's state for one server.
 type commitState struct {
-	received int  // the highest leaderCommit that the server has received
-	diverged bool // the server's service has rejected a command or snapshot, and ignores the Raft's log
+	received *call // the first request with the highest leaderCommit that the server has received
+	diverged bool  // the server's service has rejected a command or snapshot, and ignores the Raft's log
 	// The remaining fields apply while the server is leader.
 	firstUnsaved int // the first index that Start returned and that is not persisted yet, or 0
 	// oldTermCommits holds OldTermCommit findings that are delayed until virtual time advances. If the leader meanwhile
@@ -34,6 +35,7 @@ func (k *commitChecker) onRestart(s *server) {
 
 // onStart records the result of a successful Start.
 func (k *commitChecker) onStart(cmd any, id entryID) {
+	k.hasOtherCommands = k.hasOtherCommands || !isTestCommand(cmd)
 	if isTestCommand(cmd) && len(k.startResults) < maxCommands {
 		k.startResults[cmd] = append(k.startResults[cmd], id)
 	}
@@ -57,20 +59,24 @@ func (k *commitChecker) resultsOf(cmd any) []entryID {
 
 // onDelivered is called when AppendEntries reaches s. It confirms or refutes assumeIndexes, by comparing the index of
 // the request's last command with the index that Start returned for that command.
-func (k *commitChecker) onDelivered(c *call, s *server, lastCommand any) {
-	if results := k.resultsOf(lastCommand); slices.Contains(results, c.lastEntry()) {
+func (k *commitChecker) onDelivered(c *call, s *server, commands []any) {
+	var results []entryID
+	if len(commands) > 0 {
+		results = k.resultsOf(commands[len(commands)-1])
+	}
+	if slices.Contains(results, c.lastEntry()) {
 		k.confirm(assumeIndexes)
 	} else if len(results) > 0 {
 		k.refute(assumeIndexes)
 	}
-	if c.hasCommit {
-		k.states[s.id].received = max(k.states[s.id].received, c.commit)
+	if state := &k.states[s.id]; c.hasCommit && (state.received == nil || c.commit > state.received.commit) {
+		state.received = c
 	}
 }
 
 // onReply updates how far the leader s may commit after a reply to AppendEntries or InstallSnapshot.
 func (k *commitChecker) onReply(c *call, s *server) {
-	index := s.majorityIndex(c.term, true, true)
+	index := s.majorityIndex(c.term, true)
 	if index == math.MaxInt && c.term < s.leaderTerm {
 		index = s.log.lastIndexUpTo(c.term) // a delayed reply says nothing about later terms
 	} else if index == math.MaxInt {
@@ -108,9 +114,9 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 	} else {
 		k.reportUncommitted(s, index)
 	}
-	if !isTestCommand(cmd) {
+	if !isTestCommand(cmd) && !k.hasOtherCommands {
 		k.suspect(EntryWithoutStart, assumeNothing, s.id,
-			"applied %s at index %d; it was never passed to Start", Brief(cmd), index)
+			"applied %s at index %d; the lab saw no Start accept it", Brief(cmd), index)
 	}
 	ids := k.resultsOf(cmd)
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id entryID) bool { return id.index == index }) {
@@ -127,7 +133,7 @@ func (k *commitChecker) onApplied(s *server, index int, cmd any) {
 // the index.
 func (k *commitChecker) checkCommitted(s *server, index int) {
 	if unsaved := k.states[s.id].firstUnsaved; k.cfg.Persistence && 0 < unsaved && unsaved <= index &&
-		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false, true) {
+		s.leaderTerm > 0 && s.leaderTerm >= s.term && index > s.majorityIndex(s.leaderTerm, false) {
 		k.violation(LogNotSaved, assumeIndexes, s.id, "applied index %d before it persisted that entry; "+
 			"as leader of term %d, its saved state has not changed since Start returned index %d",
 			index, s.leaderTerm, unsaved)
@@ -146,8 +152,7 @@ func (k *commitChecker) checkCommitted(s *server, index int) {
 	}
 	if index > limit {
 		k.violation(CommitUnchecked, assumeIndexes|assumeAcks, s.id,
-			"applied index %d, which may not match the leader's entry; "+
-				"AppendEntries has verified its log only up to index %d", index, limit)
+			"applied index %d; it had accepted no AppendEntries that both reaches that index and commits it", index)
 	}
 }
 
@@ -155,27 +160,21 @@ func (k *commitChecker) checkCommitted(s *server, index int) {
 // was violated, and by which server.
 func (k *commitChecker) reportUncommitted(s *server, index int) {
 	state, term := &k.states[s.id], s.log.termAt(index)
-	switch {
-	case !s.mayBeLeader() && state.received >= index:
-		leader, known := k.leaders[s.heard.term]
-		if !known {
-			leader = s.id
+	const reason = "; no majority had acknowledged an entry of its term %d at or after that index"
+	switch c := state.received; {
+	case !s.mayBeLeader() && c != nil && c.commit >= index:
+		rule := CommitWithoutMajority
+		if term != unknownTerm && term < c.term && k.servers[c.from].majorityMayHave(entryID{index, term}) {
+			rule = OldTermCommit
 		}
-		if known && term != unknownTerm && term < s.heard.term &&
-			k.servers[leader].majorityMayHave(entryID{index, term}) {
-			k.violation(OldTermCommit, assumeIndexes, leader,
-				"sent server %d a leaderCommit that covers index %d from term %d; "+
-					"no majority had acknowledged an entry from its own term %d", s.id, index, term, s.heard.term)
-			return
-		}
-		k.violation(CommitWithoutMajority, assumeIndexes, leader, "sent server %d a leaderCommit that covers index %d; "+
-			"the replies to it in term %d had shown no majority beyond index %d", s.id, index, s.heard.term, s.knows.commit)
+		k.violation(rule, assumeIndexes, c.from, "sent server %d a leaderCommit that covers index %d"+reason,
+			s.id, index, c.term)
 	case !s.mayBeLeader():
 		k.violation(AppliedUncommitted, assumeIndexes, s.id, "applied index %d; "+
 			"since it started, it had received no leaderCommit that covers that index", index)
 	case term != unknownTerm && term < s.leaderTerm && s.majorityMayHave(entryID{index, term}):
-		f := k.draft(OldTermCommit, assumeIndexes, s.id, "applied index %d, which is from term %d; "+
-			"no majority had acknowledged an entry from its own term %d", index, term, s.leaderTerm)
+		f := k.draft(OldTermCommit, assumeIndexes, s.id, "applied index %d, which is from term %d"+reason,
+			index, term, s.leaderTerm)
 		if s.log.termAt(s.log.lastIndex()) == s.leaderTerm {
 			state.oldTermCommits = append(state.oldTermCommits, f)
 		} else {
@@ -183,8 +182,8 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		}
 	default:
 		state.oldTermCommits = nil
-		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "applied index %d without a majority; "+
-			"the replies to it in term %d had shown no majority beyond index %d", index, s.leaderTerm, s.knows.commit)
+		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "applied index %d without a majority"+reason,
+			index, s.leaderTerm)
 	}
 }
 
@@ -221,7 +220,7 @@ func (k *commitChecker) onBadApply(s *server, kind Kind, index, previous int) {
 	case index <= previous && index > 0:
 		report(AppliedTwice, "applied index %d again; it had already applied index %d", index, previous)
 	default:
-		report(AppliedGap, "applied index %d out of order; the last index it had applied was %d", index, previous)
+		report(AppliedGap, "applied index %d out of order; its service was at index %d", index, previous)
 	}
 }
 
@@ -243,6 +242,6 @@ func (k *commitChecker) checkConflictKept(s *server, index int) {
 	if known && !k.hasSnapshots && other != s && s.log.has(id) && s.possible.entries[id] && other.possible.entries[id] &&
 		(s.possible.hasConflict(id) || other.possible.hasConflict(id)) {
 		k.suspect(ConflictKept, assumeNothing, s.id, "and server %d applied different commands at index %d; "+
-			"both had acknowledged an entry from term %d there", other.id, index, id.term)
+			"both had received or created an entry from term %d there", other.id, index, id.term)
 	}
 }

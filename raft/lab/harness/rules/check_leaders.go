@@ -26,10 +26,6 @@ type leaderChecker struct {
 	// hadTwoLeaders is set if two servers have acted as leaders of one term, each with a majority. hadUnelectedLeader
 	// is set if two servers have acted as leaders of one term, and at least one of them lacked a majority.
 	hadTwoLeaders, hadUnelectedLeader bool
-	// hasAccepted is set once any Start has accepted a command. Until then, each time that a leader's Start refuses a
-	// command, the leader's ID is appended to refusedBy, up to minRefusals times.
-	hasAccepted bool
-	refusedBy   []int
 }
 
 // A candidate is a leaderChecker's state for one server.
@@ -54,7 +50,7 @@ type election struct {
 	lastGranted       bool
 	campaignTerm      int  // the last term in which the server had asked for votes
 	previousTerm      int  // the last term in which the server had acted as leader
-	justWon           bool // the server won the previous term just before it asked for votes in this term
+	justWon           bool // the server had just won the previous term, and moved on to this one by itself
 }
 
 func (k *leaderChecker) onRestart(s *server) {
@@ -71,23 +67,23 @@ func (k *leaderChecker) onRequestVote(c *call, s *server) bool {
 	}
 	if !s.campaigned[c.term] && c.term < s.term && k.before(s.termSince, k.now-maxSendDelay) {
 		if r := s.staleReply; r.term > 0 && r.term == c.term-1 && r.at >= s.termSince {
-			k.violation(TermWentBack, assumeVotes, s.id, "started an election for term %d; "+
+			k.violation(TermWentBack, assumeVotes, s.id, "asked for votes in term %d; "+
 				"it had seen term %d by %s, and received a delayed reply with term %d at %s",
 				c.term, s.term, seconds(s.termSince), r.term, seconds(r.at))
 		} else if v, voted := s.votes[s.term]; voted && 0 < v.replyTerm && v.replyTerm < s.term {
 			k.violation(TermNotAdopted, assumeVotes, s.id,
-				"started an election for term %d; it had voted for server %d in term %d at %s, but replied with term %d",
+				"asked for votes in term %d; it had voted for server %d in term %d at %s, but replied with term %d",
 				c.term, v.candidate, s.term, seconds(v.at), v.replyTerm)
 		}
-		if !k.reportNotAdopted(s, c.term, "started an election for") {
+		if !k.reportNotAdopted(s, c.term, "asked for votes in") {
 			k.violation(TermWentBack, assumeVotes, s.id,
-				"started an election for term %d; it had seen term %d by %s",
+				"asked for votes in term %d; it had seen term %d by %s",
 				c.term, s.term, seconds(s.termSince))
 		}
 	}
 	if age := k.now - k.candidates[s.id].startedAt; c.term == s.campaignTerm && age > maxRetryTime {
 		k.suspect(ElectionInOldTerm, assumeNothing, s.id,
-			"asked for votes in term %d again; it had started that election %.1f s earlier", c.term, age.Seconds())
+			"asked for votes in term %d again; it had first done so %.1f s earlier", c.term, age.Seconds())
 	}
 	return c.term > s.campaignTerm
 }
@@ -100,7 +96,7 @@ func (k *leaderChecker) onElection(c *call, s *server) {
 		if k.cfg.Persistence && c.term <= s.termAtRestart && !resumes {
 			s.forgotTerm, k.termForgotten = true, true
 			k.suspect(TermNotSaved, assumeNothing, s.id,
-				"started an election for term %d after a restart; it had already reached term %d before the restart",
+				"asked for votes in term %d after a restart; it had seen term %d before the restart",
 				c.term, s.termAtRestart)
 		}
 		cand.firstTerm = c.term
@@ -173,9 +169,15 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 		cand.election, s.electedTerm = e, term
 		return
 	}
+	justWon := cand.won.term == term-1 && cand.won.term > s.electedTerm
+	if s.campaignTerm == term {
+		justWon = justWon && k.now-cand.won.at < 10*MaxDelay
+	} else { // its first heartbeat may come much later, and after that of a rival
+		justWon = justWon && (s.heard.term < term || s.heardLeader.term == term)
+	}
 	for _, other := range k.servers {
 		rival, led := k.elected[voteRequest{term, other.id}]
-		if led && k.isMajority(min(rival.votes, s.votesIn(term))) {
+		if led && (k.isMajority(min(rival.votes, s.votesIn(term))) || rival.justWon && justWon) {
 			k.hadTwoLeaders = true
 		} else if led {
 			k.hadUnelectedLeader = true
@@ -193,15 +195,14 @@ func (k *leaderChecker) actsAsLeader(s *server, term int) {
 	e := election{
 		term: term, incarnation: s.incarnation, replies: len(s.tallies[term].replied) + 1, votes: s.votesIn(term),
 		votesOfAllTerms: len(voters) + 1, duplicate: s.tallies[term].duplicate, lastGranted: cand.lastGranted,
-		campaignTerm: s.campaignTerm, previousTerm: s.electedTerm,
-		justWon: cand.won.term == term-1 && cand.won.term > s.electedTerm && k.now-cand.won.at < 10*MaxDelay,
+		campaignTerm: s.campaignTerm, previousTerm: s.electedTerm, justWon: justWon,
 	}
 	if !k.isMajority(e.replies) {
 		e.votesOfAllTerms = max(e.votesOfAllTerms, total) // the candidate may never reset its vote count
 	}
 	cand.election, s.electedTerm, k.elected[voteRequest{term, s.id}] = e, term, e
-	if e.previousTerm > 0 && e.campaignTerm != term { // only suspected, because some followers forward entries
-		k.suspect(StaysLeader, assumeVotes, s.id, "acted as leader of term %d without an election; "+
+	if e.previousTerm > 0 && !s.campaigned[term] { // only suspected, because some followers forward entries
+		k.suspect(StaysLeader, assumeVotes, s.id, "acted as leader of term %d without asking for votes in it; "+
 			"it had acted as leader of term %d", term, e.previousTerm)
 	}
 	k.checkOwnVote(s, term)
@@ -240,8 +241,8 @@ func (k *leaderChecker) reportNotAdopted(s *server, term int, action string) boo
 	if s.statedTerm > term {
 		return false
 	}
-	k.violation(TermNotAdopted, assumeVotes, s.id, "%s term %d; it had accepted a request of term %d at %s, "+
-		"but has not used that term itself", action, term, s.term, seconds(s.termSince))
+	k.violation(TermNotAdopted, assumeVotes, s.id, "%s term %d; it had seen term %d by %s",
+		action, term, s.term, seconds(s.termSince))
 	return true
 }
 
@@ -269,15 +270,15 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 	switch {
 	case e.campaignTerm == 0 && k.isInitial(e.term):
 		k.suspect(ElectedWithoutMajority, assumeNothing, s.id,
-			"acted as leader of term %d without ever asking for votes", e.term)
+			"acted as leader of term %d before it had sent RequestVote", e.term)
 	case e.previousTerm > 0 && e.campaignTerm <= e.previousTerm:
-		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without an election; "+
+		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without asking for votes in it; "+
 			"it had acted as leader of term %d", e.term, e.previousTerm)
-	case e.justWon && e.campaignTerm == e.term:
+	case e.justWon:
 		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
-			"it had just won term %d, and then increased its term", e.term, e.term-1)
+			"it had received a majority of the votes of term %d", e.term, e.term-1)
 	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
-		report(ElectedWithoutMajority, "with only %d of %d votes, including its own; it had received a refusal")
+		report(ElectedWithoutMajority, "with only %d of %d votes, including its own; the last reply had granted none")
 	case e.duplicate:
 		report(VoteCountedTwice, "with only %d of %d votes, including its own; one vote had reached it twice")
 	case k.isMajority(e.votesOfAllTerms):
@@ -285,24 +286,5 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 			"with only %d of %d votes, including its own; it had also campaigned in another term")
 	default:
 		report(ElectedWithoutMajority, "without a majority; it had %d of %d votes, including its own")
-	}
-}
-
-// minRefusals is the number of commands that leaders must refuse before Start counts as not implemented.
-const minRefusals = 20
-
-// onStart is called with each result of Start.
-func (k *leaderChecker) onStart(s *server, accepted bool) {
-	k.hasAccepted = k.hasAccepted || accepted
-	if !k.hasAccepted && s.electedTerm > 0 && s.electedTerm == s.heard.term && len(k.refusedBy) < minRefusals {
-		k.refusedBy = append(k.refusedBy, s.id)
-	}
-}
-
-// onFailure finds a Start that refuses every command.
-func (k *leaderChecker) onFailure() {
-	if !k.hasAccepted && len(k.refusedBy) == minRefusals {
-		k.suspect(StartUnwritten, assumeNothing, k.refusedBy[minRefusals-1],
-			"acted as leader, but its Start refused every command")
 	}
 }

@@ -32,20 +32,12 @@ func (k *timingChecker) onSent(c *call) {
 	if c.count > 0 {
 		return
 	}
-	if age := k.now - link.windowStart; age >= time.Second {
-		if age < 2*time.Second {
-			k.checkHeartbeatRate(c.from, c.to)
-		}
+	if k.now-link.windowStart >= time.Second {
 		link.windowStart, link.heartbeats = k.now, 0
 	}
-	link.heartbeats++
-}
-
-func (k *timingChecker) checkHeartbeatRate(from, to int) {
-	if link := k.links[from][to]; link.heartbeats > maxHeartbeats {
-		k.suspect(TooManyHeartbeats, assumeNothing, from,
-			"sent %d heartbeats to server %d in %.1f s; the limit is ten per second",
-			link.heartbeats, to, (k.now - link.windowStart).Seconds())
+	if link.heartbeats++; link.heartbeats == maxHeartbeats+1 {
+		k.suspect(TooManyHeartbeats, assumeNothing, c.from, "sent %d heartbeats to server %d in %s",
+			link.heartbeats, c.to, millis(k.now-link.windowStart))
 	}
 }
 
@@ -59,15 +51,4 @@ func (k *timingChecker) onElection(s *server) {
 		k.shortest = min(k.shortest, waited)
 	}
 	s.timer.reset(k.now, byElection)
-}
-
-// checkLastHeartbeats checks the heartbeat rates in the last, incomplete second of a run.
-func (k *timingChecker) checkLastHeartbeats() {
-	for from, row := range k.links {
-		for to, link := range row {
-			if k.now-link.windowStart <= time.Second {
-				k.checkHeartbeatRate(from, to)
-			}
-		}
-	}
 }

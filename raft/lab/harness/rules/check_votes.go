@@ -44,7 +44,7 @@ func (k *voteChecker) onGetState(s *server, term int) {
 	} else if term < s.termAtRestart && k.cfg.Persistence && k.now-s.startedAt > restoreTime {
 		s.forgotTerm, k.termForgotten = true, true
 		k.suspect(TermNotSaved, assumeNothing, s.id,
-			"restarted in term %d; it had already reached term %d before the restart",
+			"was in term %d after a restart; it had seen term %d before the restart",
 			term, s.termAtRestart)
 	}
 	if term < s.term && k.before(s.termSince, k.now) {
@@ -67,7 +67,7 @@ func (k *voteChecker) checkReplyTerm(c *call, s *server) {
 	if c.reply.term == c.term+1 && c.term == s.heard.term && c.term > s.campaignTerm {
 		if k.inventedTerms++; k.inventedTerms >= maxInventedTerms {
 			k.suspect(TermNotAdopted, assumeNothing, s.id,
-				"replied to a request of term %d with term %d; no server has started an election in that term",
+				"replied to a request of term %d with term %d; it had neither received that term nor asked for votes in it",
 				c.term, c.reply.term)
 		}
 	}
@@ -96,7 +96,7 @@ func (k *voteChecker) checkSecondVote(c *call, s *server, first vote) {
 	rule, detail := DoubleVote, ""
 	switch {
 	case first.incarnation != s.incarnation && s.forgotTerm:
-		rule, detail = TermNotSaved, ", and then restarted in an earlier term"
+		rule, detail = TermNotSaved, ", before a restart"
 	case first.incarnation != s.incarnation:
 		rule, detail = VoteNotSaved, ", before a restart"
 	case c.reply.term > 0 && c.reply.term < c.term:
@@ -119,8 +119,8 @@ func (k *voteChecker) checkGrant(c *call, s *server) {
 		c.logPosition().olderThan(own) && !s.proven.olderThan(own) {
 		k.forStaleLogs[voteRequest{c.term, c.from}] = true
 		k.violation(StaleLogVote, assumeAll, s.id, "voted in term %d for server %d, which reported an older log; "+
-			"the request ended at index %d of term %d, but the voter had acknowledged index %d of term %d",
-			c.term, c.from, c.index, c.logTerm, own.index, own.term)
+			"the request had %s, but the voter had acknowledged or reported index %d of term %d",
+			c.term, c.from, c.logFields(), own.index, own.term)
 	}
 	if k.cfg.Persistence && c.from != s.id {
 		k.checkVoteSaved(c, s)
@@ -173,7 +173,7 @@ func (k *voteChecker) checkRefusal(c *call, s *server) {
 			"refused to vote for server %d in term %d; it replied with term %d", c.from, c.term, c.reply.term)
 	default:
 		k.suspect(VoteRefused, assumeNothing, s.id,
-			"refused to vote for server %d in term %d; it had not voted in that term, "+
-				"and it had received no entry newer than the one in the request", c.from, c.term)
+			"refused to vote for server %d in term %d; it had granted and requested no vote in that term, "+
+				"and it had accepted no entry newer than the one in the request", c.from, c.term)
 	}
 }

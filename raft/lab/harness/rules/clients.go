@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,8 +30,8 @@ func (n Note) event(part string) mergedEvent {
 
 // AddClientOps adds the operations of a service's clients to the timeline. If the history is not linearizable, it adds
 // only the operations on the affected key, and ends the timeline with that violation. cause, if not nil, is the
-// service's bug, and becomes a note. The result is a sentence about the server that gave the wrong reply, or "".
-func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizability.Verdict, cause *Finding) string {
+// service's bug, and becomes a note.
+func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizability.Verdict, cause *Finding) {
 	violated := len(verdict.Ops) > 0
 	if n := len(t.Events); violated && n > 0 && t.Events[n-1]["kind"] == "broken" {
 		t.Events = t.Events[:n-1]
@@ -55,6 +54,8 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 	}
 	if i := slices.IndexFunc(ops, func(op linearizability.Op) bool { return op.Return == 0 }); i >= 0 && !violated {
 		t.Recording.explainClerk(t.Events, ops[i].Client)
+	} else if len(ops) > 0 && len(t.Servers) == 1 { // without a Raft, only the server or the Clerk can be at fault
+		t.Recording.explainClerk(t.Events, ops[cmp.Or(verdict.Last, len(ops)-1)].Client)
 	}
 	proof := t.merge(added)
 	if !violated {
@@ -62,20 +63,12 @@ func (t *Timeline) AddClientOps(ops []linearizability.Op, verdict linearizabilit
 			t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(cause.Server),
 				"rule": string(cause.Rule), "text": cause.Text, "proof": proof})
 		}
-		return ""
+		return
 	}
-	last, explanation := ops[verdict.Last], ""
-	if last.Server > 0 {
-		var index int
-		if explanation, index = t.whyStale(last.Server-1, milliseconds(last.Return)); explanation != "" {
-			proof = append(proof, index)
-			slices.Sort(proof)
-		}
-	}
+	last := ops[verdict.Last]
 	t.End = max(t.End, milliseconds(last.Return))
 	t.Events = append(t.Events, TimelineEvent{"at": t.End, "kind": "broken", "server": serverOrNil(last.Server - 1),
-		"rule": NotLinearizable, "text": strings.TrimSpace(verdict.Text + " " + explanation), "proof": proof})
-	return explanation
+		"rule": NotLinearizable, "text": verdict.Text, "proof": proof})
 }
 
 // columnOf returns the index of a Note's Actor among the timeline's servers, and adds it if necessary.
@@ -152,40 +145,4 @@ func (t *Timeline) merge(added []mergedEvent) (proof []int) {
 		}
 	}
 	return proof
-}
-
-// whyStale explains why a server had stale state at the given time: it was partitioned, or another server was leader.
-// It also returns the index of the event that shows this. The text is empty if there is no such event.
-func (t *Timeline) whyStale(server int, until float64) (text string, index int) {
-	terms := map[int]int{}
-	partitioned, elected, leaderTerm := -1, -1, 0 // partitioned and elected are indexes of events
-	for i, e := range t.Events {
-		if e.at() > until {
-			break
-		}
-		id, ok := e["server"].(int)
-		if e["kind"] != "server" || !ok {
-			continue
-		}
-		if term, ok := e["term"].(int); ok {
-			terms[id] = term
-		}
-		if id == server && e["cut"] == true {
-			partitioned = i
-		} else if id == server && e["cut"] == false {
-			partitioned = -1
-		}
-		if e["role"] == "leader" && (elected < 0 || terms[id] > leaderTerm) {
-			elected, leaderTerm = i, terms[id]
-		}
-	}
-	switch {
-	case partitioned >= 0:
-		return fmt.Sprintf("The reply came from server %d, which had been partitioned from the majority since %.3f s.",
-			server, t.Events[partitioned].at()/1000), partitioned
-	case elected >= 0 && t.Events[elected]["server"] != server:
-		return fmt.Sprintf("The reply came from server %d, but server %d had acted as leader at %.3f s.",
-			server, t.Events[elected]["server"], t.Events[elected].at()/1000), elected
-	}
-	return "", 0
 }

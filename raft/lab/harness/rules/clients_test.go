@@ -37,29 +37,13 @@ func TestTimelineIncludesClientOperations(t *testing.T) {
 		7.0, "asked", "get x",
 		8.0, "server", nil,
 		9.0, "answered", "1",
-		9.0, "broken", "Client 2 read x=1 after client 1 had written x=2. The reply came from server 0, which had " +
-			"been partitioned from the majority since 0.008 s.",
+		9.0, "broken", "Client 2 read x=1 after client 1 had written x=2.",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
-	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{0, 2, 3, 4, 5, 6, 7}) {
+	if proof := s.Events[len(s.Events)-1]["proof"]; !reflect.DeepEqual(proof, []int{0, 2, 3, 4, 5, 7}) {
 		t.Errorf("the proof is %v", proof)
-	}
-}
-
-// A deposed leader that has adopted the new term is not mistaken for the leader of that term.
-func TestNewLeaderIsNotBlamed(t *testing.T) {
-	s := &Timeline{Events: []TimelineEvent{
-		{"at": 1.0, "kind": "server", "server": 0, "role": "leader", "term": 1},
-		{"at": 2.0, "kind": "server", "server": 0, "role": "follower", "term": 2},
-		{"at": 3.0, "kind": "server", "server": 1, "role": "leader", "term": 2},
-	}}
-	if text, _ := s.whyStale(1, 4); text != "" {
-		t.Error(text)
-	}
-	if text, place := s.whyStale(0, 4); place != 2 || text == "" {
-		t.Errorf("%q, event %d", text, place)
 	}
 }
 

@@ -23,7 +23,7 @@ var (
 	labPackages = []string{
 		"suite.", "labrpc.", "labgob.", "tester.", "service/rpc.", "service/kvtest.",
 		"harness/rules.", "harness/exam.", "harness/room.", "harness/runner.", "harness/loopcheck.", "harness/probe.",
-		"harness/record.",
+		"harness/record.", "harness/gapcases.",
 		"harness/kvsuite.", "harness/kvsuite/causes.", "harness/sharded.", "harness/sharded/causes.", "harness/shardcases.",
 	}
 	standardPackages = []string{

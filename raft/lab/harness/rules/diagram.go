@@ -34,7 +34,7 @@ func (e *event) text() string {
 		if e.flag {
 			return fmt.Sprintf("leads T%d", e.term)
 		}
-		return fmt.Sprintf("follows T%d", e.term)
+		return fmt.Sprintf("not leader T%d", e.term)
 	case saved:
 		if e.flag {
 			return fmt.Sprintf("saves %d bytes, snapshot", e.index)
@@ -51,7 +51,9 @@ var eventLabels = map[eventKind]string{
 }
 
 func (e *event) rpcText() string {
-	switch a := e.args; {
+	a := e.args
+	a.index, a.commit = a.index-a.shift, a.commit-a.shift
+	switch {
 	case e.is(sent, requestVote) && a.hasLog:
 		return fmt.Sprintf("T%d vote? %d:T%d", a.term, a.index, a.rawTerm)
 	case e.is(sent, appendEntries) && a.hasLog:

@@ -150,9 +150,14 @@ func (l *eventLog) lastBefore(position int, matches func(*event) bool) int {
 func (l *eventLog) shift(r *request) {
 	if !l.shiftsKnown && r.kind.inPaper() {
 		l.shiftsKnown, l.indexShift, l.termShift = true, -r.index, max(0, 1-r.term)
+		for i, e := range l.ring {
+			if e.kind == stateSeen || e.kind == started {
+				l.ring[i].term += l.termShift
+			}
+		}
 	}
 	r.term, r.commit, r.index = r.term+l.termShift, r.commit+l.indexShift, r.index+l.indexShift
-	r.rawTerm, r.logTerm = r.logTerm, r.logTerm+l.termShift
+	r.shift, r.rawTerm, r.logTerm = l.indexShift, r.logTerm, r.logTerm+l.termShift
 	if r.index <= 0 {
 		r.logTerm = 0 // for an empty log, some Rafts send 0 and others -1
 	}

@@ -44,6 +44,7 @@ func TestEarlierElectionIsNoEvidenceOfAStaleVote(t *testing.T) {
 		p.elect(0, 1)
 		p.GetStateReturned(0, 1, 1, true)
 		p.rpc(0, 1, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{2, true})
+		p.rpc(0, 2, "RequestVote", voteArgs{2, 0, 0, 0}, &voteReply{3, false})
 		p.GetStateReturned(0, 1, 3, true)
 		f := p.Explain(RuleBroken).Finding
 		if f == nil || f.Rule != VotesOfOtherTerms || len(f.evidence) != 2 || p.events.at(f.evidence[0]).args.term != 2 {

@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// maxAlso is the maximum number of secondary findings in an Explanation, and also that of unrelated ones.
-const maxAlso = 3
-
 // An Explanation holds an Observer's findings about a failed test, and the events that led to the failure.
 type Explanation struct {
 	// Diagnosis is the fact that reports state. Finding is the likeliest rule, which may be a guess.
@@ -23,20 +20,16 @@ type Explanation struct {
 
 // Explain explains a failure by a finding that is connected to it, if there is one: see cause.go.
 func (o *Observer) Explain(kind Kind) Explanation {
-	var stall *Finding
+	var stall, unfinished *Finding
 	o.checkAtEnd(func() {
 		o.appendChecker.onFailure(slices.Collect(maps.Values(o.inFlight)))
-		o.leaderChecker.onFailure()
 		isLargest := func(e *event) bool { return e.kind == saved && e.index >= o.largestSave }
 		if i := o.events.lastBefore(o.events.next, isLargest); kind == LogTooLarge && i >= 0 {
 			o.suspect(LogNotCompacted, assumeNothing, int(o.events.at(i).server), "persisted %d bytes of Raft state",
 				o.largestSave)
 		}
-		if kind == TooManyBytes {
-			o.backtrack.onTooManyBytes()
-		}
-		stall = o.firstMissingStep(kind)
-		o.timing.checkLastHeartbeats()
+		p := o.newProgress()
+		stall, unfinished = p.firstMissingStep(kind), p.unfinished(kind)
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -48,6 +41,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	if lost := o.brokenRule(LostCommand); o.diagnosis == nil && kind == NoAgreement && lost != nil && lost.Certain {
 		o.diagnosis = lost // every step happened, so the test waits for an entry that is gone
 	}
+	o.diagnosis = cmp.Or(o.diagnosis, unfinished)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
 	if r := e.Timeline.Recording; r != nil && r.builder.lock != nil {

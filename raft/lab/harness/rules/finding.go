@@ -82,7 +82,13 @@ func NewFinding(rule Rule, server, text string) *Finding {
 }
 
 // Line formats the finding as one line.
-func (f Finding) Line() string { return fmt.Sprintf("%s: %s [%s]", seconds(f.At), f.Text, f.Rule) }
+func (f Finding) Line() string {
+	line := fmt.Sprintf("%s [%s]", f.Text, f.Rule)
+	if f.At == 0 { // the time is unknown
+		return line
+	}
+	return seconds(f.At) + ": " + line
+}
 
 // IsHarm reports whether the finding is itself a safety violation, independent of how messages are decoded.
 func (f Finding) IsHarm() bool {
@@ -136,7 +142,7 @@ func (r *reporter) suspect(rule Rule, assumes assumptions, server int, format st
 	r.add(f)
 }
 
-var termInText = regexp.MustCompile(`([tT]erm )(-?\d+)`)
+var termInText = regexp.MustCompile(`(\bterm )(-?\d+)`)
 
 // draft returns a violation without adding it, for checkers that need a later event to decide.
 func (r *reporter) draft(rule Rule, assumes assumptions, server int, format string, args ...any) Finding {

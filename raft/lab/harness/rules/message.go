@@ -33,6 +33,7 @@ type request struct {
 	index   int  // lastLogIndex, prevLogIndex or lastIncludedIndex
 	logTerm int  // the term of the entry at index
 	rawTerm int  // logTerm as it was sent, for display
+	shift   int  // what eventLog.shift has added to index and commit
 	hasLog  bool // index and logTerm were found
 	bare    bool // the request has no fields for them yet, as is usual in part A
 
@@ -45,6 +46,12 @@ type request struct {
 	// variant is a hash of a RequestVote's method name and unrecognized fields. If a Raft sends RequestVote with two
 	// different hashes, one of the two forms may not be a real vote request, but for example a pre-vote.
 	variant uint64
+}
+
+// logFields quotes the index and the term with which a request describes its sender's log, as they were sent.
+func (r request) logFields() string {
+	name := [...]string{requestVote: "lastLog", appendEntries: "prevLog", installSnapshot: "lastIncluded"}[r.kind]
+	return fmt.Sprintf("%sIndex %d and %[1]sTerm %[3]d", name, r.index-r.shift, r.rawTerm)
 }
 
 // readRequest classifies an RPC and decodes its arguments, except for the entries.
@@ -104,8 +111,8 @@ func Summarize(method string, args any) (term, entries int) {
 	return r.term, r.count
 }
 
-// readEntries returns the terms of the entries in an AppendEntries, and the last command.
-func readEntries(args any) (terms []int, last any) {
+// readEntries returns the terms of the entries in an AppendEntries, and their commands if it finds them.
+func readEntries(args any) (terms []int, commands []any) {
 	v, l := structOf(args)
 	if l == nil || l.entries < 0 {
 		return nil, nil
@@ -115,12 +122,12 @@ func readEntries(args any) (terms []int, last any) {
 	for i := range terms {
 		if e := reflect.Indirect(list.Index(i)); e.IsValid() {
 			terms[i] = intField(e, l.entryTerm)
-			if i == len(terms)-1 && l.entryCommand >= 0 {
-				last = e.Field(l.entryCommand).Interface()
+			if l.entryCommand >= 0 {
+				commands = append(commands, e.Field(l.entryCommand).Interface())
 			}
 		}
 	}
-	return terms, last
+	return terms, commands
 }
 
 // Entries is a decoded AppendEntries request, with the indexes and terms that the student's Raft uses.
@@ -135,23 +142,15 @@ type Entries struct {
 // ReadEntries decodes an AppendEntries request. It returns false for other RPCs and for entries that it cannot decode.
 func ReadEntries(method string, args any) (Entries, bool) {
 	r := readRequest(method, args)
-	v, l := structOf(args)
-	if r.kind != appendEntries || !r.hasLog || r.opaque || l.entryCommand < 0 {
+	if r.kind != appendEntries || !r.hasLog || r.opaque {
 		return Entries{}, false
 	}
 	e := Entries{Term: r.term, PrevIndex: r.index, PrevTerm: r.logTerm, Commit: -1}
 	if r.hasCommit {
 		e.Commit = r.commit
 	}
-	for i, list := 0, v.Field(l.entries); i < list.Len(); i++ {
-		entry := reflect.Indirect(list.Index(i))
-		if !entry.IsValid() {
-			return Entries{}, false
-		}
-		e.Terms = append(e.Terms, intField(entry, l.entryTerm))
-		e.Commands = append(e.Commands, entry.Field(l.entryCommand).Interface())
-	}
-	return e, true
+	e.Terms, e.Commands = readEntries(args)
+	return e, len(e.Commands) == r.count
 }
 
 // A reply holds the decoded result of an RPC. If all fields of the student's reply are zero, the fields yes and no are

@@ -52,9 +52,7 @@ func New(cfg Config) *Observer {
 	o.appendChecker = &appendChecker{
 		cluster: c, awaiting: matrix[*call](n), rejected: matrix[*call](n), newestSentAt: make([]time.Duration, n),
 	}
-	o.backtrack = &backtrackChecker{
-		cluster: c, appendChecker: o.appendChecker, searches: matrix[backtrack](n), resends: make([]int, n),
-	}
+	o.backtrack = &backtrackChecker{cluster: c, appendChecker: o.appendChecker, searches: matrix[backtrack](n)}
 	o.commitChecker = &commitChecker{
 		cluster: c, states: make([]commitState, n), startResults: map[any][]entryID{},
 		firstApplied: map[int]firstApply{},

@@ -144,12 +144,12 @@ func (o *Observer) onDelivered(c *call, s *server, args any) {
 			s.voteRequestAt[key] = o.now
 		}
 	case appendEntries:
-		var lastCommand any
-		c.entries, lastCommand = readEntries(args)
+		var commands []any
+		c.entries, commands = readEntries(args)
 		for i := range c.entries {
 			c.entries[i] += o.events.termShift
 		}
-		o.commitChecker.onDelivered(c, s, lastCommand)
+		o.commitChecker.onDelivered(c, s, commands)
 		o.appendChecker.onDelivered(c, s)
 	case installSnapshot:
 		o.hasSnapshots = true

@@ -118,18 +118,19 @@ func (o *Observer) StartReturned(
 		term += o.events.termShift
 		if isLeader {
 			o.record(id, -1, event{kind: started, index: index, term: term, label: o.events.names.name(cmd), code: stack{pc}})
+			o.lastStart = *o.events.at(o.events.next - 1)
 			o.commitChecker.onStart(cmd, entryID{index, term})
 		}
-		o.leaderChecker.onStart(s, isLeader)
 		if took > maxStartTime {
 			o.suspect(StartWaits, assumeNothing, id,
-				"took %v to return from Start; Start must not wait for the command to be committed",
+				"took %v to return from Start",
 				took.Round(time.Millisecond))
 		}
 		switch {
 		case isLeader && index < 0:
 			o.violation(StartUnwritten, assumeNothing, id,
-				"accepted a command without giving it an index; Start returned (%d, %d, true)", index, term)
+				"accepted a command without giving it an index; Start returned (%d, %d, true)",
+				index, term-o.events.termShift)
 		case !s.isRunning(incarnation):
 		case isLeader:
 			o.onCommandAccepted(s, entryID{index, term}, calledAt)
@@ -142,7 +143,7 @@ func (o *Observer) StartReturned(
 func (o *Observer) onCommandAccepted(s *server, entry entryID, calledAt time.Duration) {
 	if entry.term <= 0 && s.campaignTerm == 0 {
 		o.suspect(ElectedWithoutMajority, assumeNothing, s.id,
-			"accepted a command as leader of term %d; it never asked for votes",
+			"accepted a command as leader of term %d; it had sent no RequestVote since it started",
 			entry.term)
 	}
 	o.leaderChecker.onLeaderClaim(s, entry.term)
@@ -202,20 +203,6 @@ func (o *Observer) SnapshotTaken(id, index int) {
 // previous is the last index that the server had applied before.
 func (o *Observer) BadApply(id int, kind Kind, index, previous int) {
 	o.checkAtEnd(func() { o.commitChecker.onBadApply(o.servers[id], kind, index, previous) })
-}
-
-// Panicked records that a server has panicked in a function that the lab called, such as "Make" or "Raft.RequestVote".
-func (o *Observer) Panicked(id int, function string) {
-	if id < 0 || id >= o.cfg.Servers {
-		return
-	}
-	o.observe(func() {
-		if s := o.servers[id]; function != "Make" {
-			o.appendChecker.onPanic(s)
-		} else if s.storage.changedAt >= 0 {
-			o.suspect(NotRestored, assumeNothing, id, "panicked in Make while restarting from its persisted state")
-		}
-	})
 }
 
 // Note adds an annotation from the student's Raft to the timeline. server is -1 if the note names no server.

@@ -25,11 +25,7 @@ type progress struct {
 	ends            map[int]time.Duration // caches endOfTerm
 }
 
-// firstMissingStep returns the diagnosis of a stall, or nil if every step happened or the failure is no stall.
-func (c *cluster) firstMissingStep(kind Kind) *Finding {
-	if !slices.Contains(stalls, kind) && kind != TooManyRPCs {
-		return nil
-	}
+func (c *cluster) newProgress() *progress {
 	p := &progress{cluster: c, history: c.events.forDisplay(), ends: map[int]time.Duration{}}
 	for i, e := range p.history {
 		if i == 0 || slices.Contains([]eventKind{crashed, restarted, connected, disconnected}, e.kind) {
@@ -41,7 +37,15 @@ func (c *cluster) firstMissingStep(kind Kind) *Finding {
 			p.reachable = append(p.reachable, int8(s.id))
 		}
 	}
-	if !c.isMajority(len(p.reachable)) || p.now-p.since < reactionTime && len(p.recent) < maxEvents {
+	return p
+}
+
+// firstMissingStep returns the diagnosis of a stall, or nil if the messages show no missing step or there is no stall.
+func (p *progress) firstMissingStep(kind Kind) *Finding {
+	if !slices.Contains(stalls, kind) && kind != TooManyRPCs {
+		return nil
+	}
+	if !p.isMajority(len(p.reachable)) || p.now-p.since < reactionTime && len(p.recent) < maxEvents {
 		return nil
 	}
 	if f := p.answer(); f != nil || p.last(func(e *event) bool { return e.is(sent, unknownRPC) }) != nil {
@@ -60,6 +64,45 @@ func (c *cluster) firstMissingStep(kind Kind) *Finding {
 	}
 	return cmp.Or(p.stepDown(), p.passOnTerm(), p.replicate(kind), p.acceptLeader(kind), p.stayLeader(),
 		p.acceptCommand(kind, leads))
+}
+
+// unfinished diagnoses a stall in which no single step is missing, because an election has interrupted the steps or
+// the replies cannot be decoded. It needs only the results of Start and the applied indexes.
+func (p *progress) unfinished(kind Kind) *Finding {
+	start, election := &p.lastStart, p.last(func(e *event) bool { return e.is(sent, requestVote) })
+	if election != nil && (kind == NoLeader || kind == Unstable || kind == NoAgreement && start.kind != started) {
+		return p.interrupted(election, "")
+	}
+	behind := slices.DeleteFunc(slices.Clone(p.reachable), func(id int8) bool {
+		return p.servers[id].lastApplied >= start.index
+	})
+	if kind != NoAgreement || len(behind) == 0 {
+		return nil
+	}
+	id, term := behind[max(0, slices.Index(behind, start.server))], start.term-p.events.termShift
+	text := fmt.Sprintf("has not applied index %d, which Start had returned on server %d in term %d",
+		start.index, start.server, term)
+	if election != nil && election.server != start.server && election.args.term >= term &&
+		p.servers[start.server].heard.term > start.term {
+		return p.interrupted(election, fmt.Sprintf("; server %d %s", id, text))
+	}
+	if e := p.last(func(e *event) bool { return e.server == id && e.isDelivery() && e.args.count > 0 }); e != nil {
+		return p.stalled(id, e, notApplied(start.index), "%s; its last exchange of entries, with server %d, had %s",
+			text, e.peer, p.quote(e))
+	}
+	return p.stalled(start.server, start, notSending(p.now), "accepted a command; server %d %s", id, text)
+}
+
+// interrupted describes an election, with the request that should have postponed it if there is one.
+func (p *progress) interrupted(election *event, suffix string) *Finding {
+	id, term := election.server, election.args.term
+	if e := p.last(func(e *event) bool {
+		return e.server == id && e.kind == handled && e.reply.yes && e.at <= election.at && e.args.term < term
+	}); e != nil && election.at-e.at < minTimeout {
+		return p.stalled(id, e, timedOut(election), "asked for votes in term %d, %s after it had accepted %v from "+
+			"server %d%s", term, millis(election.at-e.at), e.args.kind, e.peer, suffix)
+	}
+	return p.stalled(id, election, campaigned, "asked for votes in term %d at %s%s", term, seconds(election.at), suffix)
 }
 
 func actsAsLeader(e *event) bool { return e.leaderTerm() > 0 && !e.is(sent, preVote) }
@@ -149,8 +192,9 @@ func (p *progress) campaign() *Finding {
 	if e == nil {
 		return nil
 	}
+	heartbeat := cmp.Or(p.last(func(e *event) bool { return e.is(sent, appendEntries) }), &event{at: p.since})
 	return p.stalled(e.server, e, campaigned, "asked for votes in term %d, but no connected server has sent "+
-		"AppendEntries since %s", e.args.term, seconds(cmp.Or(p.last(actsAsLeader), &event{at: p.since}).at))
+		"AppendEntries since %s", e.args.term, seconds(heartbeat.at))
 }
 
 // grantVote finds a refusal that neither the term, an earlier vote nor the logs account for.
@@ -284,8 +328,9 @@ func (p *progress) deposed(leads, election *event) *Finding {
 	case election.at-last.at < 2*minTimeout: // the network has lost the heartbeats
 		return nil
 	}
-	return p.stalled(leader, last, notSending(election.at), "had acted as leader of term %d, but sent server %d no "+
-		"AppendEntries between %s and %s, when that server asked for votes",
+	return p.stalled(leader, last, notSending(election.at),
+		"had acted as leader of term %d, but in that term sent server %d no "+
+			"AppendEntries between %s and %s, when that server asked for votes",
 		term, id, seconds(last.at), seconds(election.at)).withHints(NoHeartbeats)
 }
 
@@ -294,7 +339,7 @@ func (p *progress) acceptCommand(kind Kind, leads *event) *Finding {
 	start := p.last(func(e *event) bool { return e.kind == started })
 	if s := p.servers[leads.server]; start == nil && s.refusedAt > s.leaderSince && s.heard.term == s.leaderTerm {
 		return p.stalled(leads.server, leads, resultOf("Start"), "had acted as leader of term %d, but its Start returned "+
-			"false at %s", leads.leaderTerm(), seconds(s.refusedAt))
+			"false at %s", leads.leaderTerm(), seconds(s.refusedAt)).withHints(StartUnwritten)
 	}
 	if kind != NoAgreement || start == nil {
 		return nil
@@ -352,7 +397,7 @@ func (p *progress) replicate(kind Kind) *Finding {
 	case last == nil || kind == Stalled && last.args.commit >= index:
 		return nil
 	case kind == Stalled:
-		return p.stalled(leader, ack, notApplied(index), "has not announced index %d as committed; %s accepted that "+
+		return p.stalled(leader, ack, notApplied(index), "sent index %d, and %s accepted that "+
 			"entry, but its last AppendEntries had %s", index, plural(len(accepted), "peer"), p.quote(last))
 	case p.servers[leader].lastApplied < index:
 		if last.args.commit < index {
@@ -409,6 +454,9 @@ func (p *progress) sendEntries(start *event, follower int8, index int) *Finding 
 	case e.reply.yes:
 		return p.stalled(leader, e, sentField(entriesField), "did not replicate index %d to server %d in term %d; at %s "+
 			"that server accepted its AppendEntries with %s", index, follower, term, seconds(e.at), p.quote(e))
+	}
+	if e.args.index <= 0 || p.servers[follower].log.has(entryID{e.args.index, e.args.logTerm + p.events.termShift}) {
+		p.suspect(AppendRefused, assumeIndexes, int(follower), "rejected AppendEntries with %s", e.args.logFields())
 	}
 	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d in term %d, at %s, and "+
 		"has not accepted index %d in that term since; the request had %s", leader, term, seconds(e.at), index, p.quote(e))

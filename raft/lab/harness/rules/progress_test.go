@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -55,6 +56,55 @@ func TestEveryStallHasItsFirstMissingStep(t *testing.T) {
 				t.Errorf("a complete agreement has the diagnosis %q", d.Text)
 			case taken < len(steps) && (d == nil || !strings.Contains(d.Text, steps[taken].missing)):
 				t.Errorf("want %q, got %+v", steps[taken].missing, d)
+			}
+		})
+	}
+}
+
+// Whatever happens after Start, a command that some server has not applied gets a diagnosis.
+func TestEveryUnappliedCommandHasADiagnosis(t *testing.T) {
+	type opaqueReply struct{ Term, Outcome int }
+	args := &appendArgs{Term: 1, Entries: []entry{{1}}}
+	events := []func(*scenario){
+		func(p *scenario) { p.rpc(0, 1, "AppendEntries", args, &opaqueReply{1, 2}) },
+		func(p *scenario) { p.rpc(0, 2, "AppendEntries", args, &appendReply{1, true}) },
+		func(p *scenario) { p.rpc(0, 1, "Gossip", &struct{ News int }{}, &appendReply{}) },
+		func(p *scenario) { p.elect(2, 5) },
+		func(p *scenario) {
+			for range maxEvents {
+				p.save(1)
+			}
+		},
+		func(p *scenario) { time.Sleep(2 * time.Second) },
+	}
+	for subset := range 1 << len(events) {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			for id := range 3 {
+				p.SetConnected(id, true)
+			}
+			p.elect(0, 1)
+			p.start(0, 1, 1)
+			for i, happen := range events {
+				if subset>>i&1 == 1 {
+					happen(p)
+				}
+			}
+			if p.Stop(); p.Explain(NoAgreement).Diagnosis == nil {
+				t.Errorf("no diagnosis after the events %06b", subset)
+			}
+		})
+	}
+}
+
+// The model shifts indexes and terms by those of the first request, but a report quotes what was sent.
+func TestFindingsQuoteFieldsAsTheyWereSent(t *testing.T) {
+	for _, first := range []voteArgs{{1, 0, 0, 0}, {0, 0, 0, 0}, {1, 0, -1, -1}, {1, 0, 1, 0}} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.rpc(0, 1, "RequestVote", first, &voteReply{first.Term, true})
+			p.rpc(0, 1, "AppendEntries", appendArgs{Term: 3, PrevLogIndex: 7, PrevLogTerm: 3}, &appendReply{3, true})
+			if text := fmt.Sprint(p.findings) + p.Trace(); !strings.Contains(text, "prevLogIndex 7 and prevLogTerm 3") ||
+				!strings.Contains(text, fmt.Sprintf("vote? %d:", first.LastLogIndex)) {
+				t.Errorf("after %v: %s", first, text)
 			}
 		})
 	}

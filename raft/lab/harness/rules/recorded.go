@@ -24,9 +24,6 @@ type Recording struct {
 	Waiters []Remark `json:"waiters,omitempty"`
 	// Locks describes the other contended locks. For each lock, it lists the holder and then the waiting goroutines.
 	Locks []Remark `json:"locks,omitempty"`
-	// Printed has the last lines of output.
-	Printed []Remark `json:"printed,omitempty"`
-
 	// End is the time up to which RecordedSite.Count counts.
 	End float64 `json:"end"`
 	// Group is the name of the group that the timeline shows, if the test has several groups.
@@ -94,8 +91,6 @@ type RecordedWrite struct {
 const (
 	// endOfRun is a sequence number after all others.
 	endOfRun = math.MaxInt
-	// maxPrinted is the number of printed lines in Recording.Printed.
-	maxPrinted = 12
 	// maxRan is the maximum number of "ran" events in a timeline. The latest ones are kept.
 	maxRan = 4 * maxShown
 	// maxEarlierWrites limits the writes per variable in Recording.Writes. It applies to a service's variables, and to
@@ -244,16 +239,12 @@ func (b *recordingBuilder) stepsSince(start int) (steps []*record.Step) {
 	return steps[max(0, len(steps)-maxRan):]
 }
 
-// addWrites fills in Writes and Printed. The parameter steps lists the steps that become events.
+// addWrites fills in Writes. The parameter steps lists the steps that become events.
 func (b *recordingBuilder) addWrites(steps []*record.Step) {
 	inEvents := map[*record.Step]bool{}
 	for _, s := range steps {
 		inEvents[s] = true
-		for _, line := range s.Printed {
-			b.Printed = append(b.Printed, Remark{At: milliseconds(s.At), Server: b.nameOf(s.Server), Text: line})
-		}
 	}
-	b.Printed = b.Printed[max(0, len(b.Printed)-maxPrinted):]
 	for _, s := range b.recorded.SortedServers() {
 		inGroup := b.laneOf(s) >= 0
 		for _, v := range s.Variables {

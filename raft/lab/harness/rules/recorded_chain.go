@@ -320,7 +320,7 @@ func (q *chainBuilder) addLastHeld(ran []*record.Execution, selected siteFilter)
 func (q *chainBuilder) addUncalled(target siteFilter) *record.Site {
 	leads := leadingTo(target)
 	for _, s := range record.Sites(func(s *record.Site) bool { _, ok := leads[s]; return ok }) {
-		head := s.InFunction(func(*record.Site) bool { return true })[0]
+		head := &s.Function[0]
 		if head.Count == 0 && record.Sites(calls(s.Name())) == nil && !calledFromOutside.MatchString(head.Name()) {
 			q.add(record.Line{Stack: &record.Stack{Site: head}, Step: &record.Step{}}, "never ran")
 			return head
@@ -369,7 +369,7 @@ func isArithmetic(e *record.Execution) bool {
 func decider(e *record.Execution) *record.Execution {
 	const maxSites = 3 // including the function's head
 	if call := e.CalledBy.Execution(); e.Caller != nil && call != nil && e.LocalGuard() == nil &&
-		len(e.InFunction(func(*record.Site) bool { return true })) <= maxSites {
+		len(e.Function) <= maxSites {
 		return call
 	}
 	return e

@@ -24,15 +24,6 @@ var companions = map[role][]role{
 // firstDeviation returns the remarks about the earliest deviation behind the answer, or nil.
 func (q *chainBuilder) firstDeviation() (first *chainBuilder) {
 	const maxReads = 24
-	if e := lastEvent(q.history, func(e *event) bool { return e.kind == sent && e.peer == e.server }); e != nil {
-		for _, guard := range guardsOf(e.mark.Message.Execution()) {
-			if compares(guard, "me") { // the Raft means to leave itself out
-				first = q.newChain(guard.Step.Server, guard.Seq)
-				first.add(guard.Line, fmt.Sprintf("%s, and it sent %v to itself", q.statementText(guard), e.args.kind))
-				return first
-			}
-		}
-	}
 	for _, r := range q.reads[:min(maxReads, len(q.reads))] {
 		if q.idOf(r.server) < 0 {
 			continue
@@ -75,7 +66,7 @@ func (q *chainBuilder) addDeviation(at read) {
 		for q.isRuledOut(r, w.Previous) && !isInMake(w.Previous) && !isInMake(w) && r != voteVar {
 			w = w.Previous
 		}
-		if elected := q.writes(stateVar); r == nextVar && isInMake(w) && len(elected) > 0 {
+		if elected := q.writes(stateVar); r == nextVar && isInMake(w) && len(elected) > 0 && elected[0].Seq > w.Seq {
 			q.add(elected[0].Line, fmt.Sprintf("%s, but %s stayed %s", writeText(elected[0]), w.Variable.Name, w.Value))
 		}
 		q.whyWritten(w)

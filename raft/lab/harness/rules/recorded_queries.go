@@ -137,7 +137,7 @@ func (q *chainBuilder) addField(e *event, position func(*layout) int) {
 	source := fieldOf(e, position)
 	switch v, line := source.Value(), source.Execution(); {
 	case line == nil:
-	case v != nil && v.Kind == record.Param:
+	case v != nil && v.Kind == record.Param && e.kind == handled:
 		q.addEnd(e.mark.Step, ", and did not set "+fieldName(e, position))
 	default:
 		s, l := structOf(e.mark.Message.Value().Data)
@@ -299,7 +299,7 @@ func campaigned(q *chainBuilder) {
 	q.addGuard(q.event.mark.Message.Execution(), stateVar)
 }
 
-// timedOut asks why the event, a leader's request, did not prevent an election.
+// timedOut asks why the event, an accepted request, did not prevent an election.
 func timedOut(election *event) query {
 	return func(q *chainBuilder) {
 		ran := q.ranFor(q.event)
@@ -448,7 +448,7 @@ func notPersisted(r role) query {
 				}
 				q.addStatement(decider(w.Execution()))
 				q.chain = slices.DeleteFunc(q.chain, func(r Remark) bool { return r.Line == w.ID })
-				q.add(w.Line, writeText(w)+q.whileHandling(w.Step)+", and did not save it in that step").isPlace = true
+				q.add(w.Line, writeText(w)+q.whileHandling(w.Step)+", and no Save followed in that step").isPlace = true
 				q.add(lastOuterLine(w.Step), "reached this line").isPlace = true
 			}
 			if !isInMake(w) {

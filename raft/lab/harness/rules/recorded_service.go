@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -22,13 +23,15 @@ func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
 	})
 }
 
-// explainClerk fills an empty chain with the leader's last reply, and the last step of a client that is still waiting.
+// explainClerk fills an empty chain with the leader's last reply, and the last step of a client.
 func (r *Recording) explainClerk(events []TimelineEvent, client int) {
 	if r != nil && r.Code == nil {
 		r.replaceChain(events, func(q *chainBuilder) {
 			// The other servers are right to turn the client away.
 			if leads := lastEvent(q.history, func(e *event) bool { return e.is(replied, appendEntries) }); leads != nil {
 				q.addLastStep(func(s *record.Step) bool { return s.Server == leads.mark.Step.Server && s.Origin == nil })
+			} else if len(q.servers) == 1 {
+				q.addLastStep(func(s *record.Step) bool { return s.Server == q.server(0) })
 			}
 			q.addLastStep(func(s *record.Step) bool { return q.laneOf(s.Server) == firstClientLane+client })
 		})
@@ -110,8 +113,12 @@ func (q *chainBuilder) addRequest(written string) {
 }
 
 func hasRequest(e *record.Execution, written string) bool {
-	return written != "" &&
-		slices.ContainsFunc(e.Values(), func(v *record.Value) bool { return holds(reflect.ValueOf(v.Data), written) })
+	return written != "" && slices.ContainsFunc(e.Values(), func(v *record.Value) bool {
+		if v.Kind == record.Param { // a handler gets a pointer, whose source is a copy of the request
+			v = cmp.Or(v.Source().Value(), v)
+		}
+		return holds(reflect.ValueOf(v.Data), written)
+	})
 }
 
 // holds reports whether v or one of its fields is a string. It follows no pointers, whose targets may have changed.

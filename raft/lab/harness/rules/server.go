@@ -248,13 +248,13 @@ func (s *server) outgoingKnowledge() knowledge {
 }
 
 // majorityIndex returns the highest index that a majority may have received from the leader s in a term. If withOwn is
-// set, the leader counts toward the majority. If withLater is set, servers with entries from a later term count too,
+// set, the leader counts toward the majority. Servers with entries from a later term count too,
 // because they may have had all of this leader's entries before.
-func (s *server) majorityIndex(term int, withOwn, withLater bool) int {
+func (s *server) majorityIndex(term int, withOwn bool) int {
 	has := make([]int, len(s.knows.newest))
 	for id, entry := range s.knows.newest {
 		switch {
-		case id == s.id && withOwn || id != s.id && entry.term > term && withLater:
+		case id == s.id && withOwn || id != s.id && entry.term > term:
 			has[id] = math.MaxInt
 		case id != s.id && entry.term == term:
 			has[id] = entry.index

@@ -136,16 +136,15 @@ func (c *cluster) inferTimeline(events []event, f *Finding, limit int, recorded 
 // else the last delivery at the offending server. It also returns the index of the event that sent the RPC's request.
 // The delivery is nil if that event is no longer kept.
 func decisiveDelivery(f *Finding, events []event, evidence []int) (delivery *event, request int) {
-	isDelivery := func(i int) bool { return events[i].kind == handled || events[i].kind == replied }
 	for _, i := range evidence {
-		if isDelivery(i) {
+		if events[i].isDelivery() {
 			delivery = &events[i]
 		}
 	}
 	// Fall back to the offending server's last delivery, except for LogMisstated, which no earlier message causes.
 	if delivery == nil && len(evidence) > 0 && f.Rule != LogMisstated {
 		for i := slices.Max(evidence); i >= 0 && delivery == nil; i-- {
-			if isDelivery(i) && int(events[i].server) == f.Server {
+			if events[i].isDelivery() && int(events[i].server) == f.Server {
 				delivery = &events[i]
 			}
 		}

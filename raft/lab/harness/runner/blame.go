@@ -62,9 +62,9 @@ func (c Comparison) Blame() *Blame {
 func blameFromReport(failure *suite.Failure) (Fault, string) {
 	switch f := failure.Finding; {
 	case (f == nil || !f.Service) && strings.Contains(failure.Message, " panicked in Raft."):
-		return Raft, "The fault is in your Raft: one of its RPC handlers panicked."
+		return Raft, "Look at your Raft first: one of its RPC handlers panicked."
 	case (f == nil || !f.Service) && onlyInRaft(panicStack(failure)):
-		return Raft, "The fault is in your Raft: one of its goroutines panicked."
+		return Raft, "Look at your Raft first: one of its goroutines panicked."
 	case f == nil || !f.Certain:
 		return "", ""
 	case f.Rule.IsForService():

@@ -37,7 +37,7 @@ func ofOlder() []Service {
 		maps.Copy(last, s.Last)
 		*s = Shard{Phase: Serving, Data: maps.Clone(args.State.Data), Last: last}
 `},
-		}, "Concurrent1", lost, causes.RejectedMarkedDone),
+		}, "Concurrent1", lost, causes.WithoutData),
 		bug("shard-client-new-id-per-retry", "Each RPC needs its own sequence number.",
 			patch(client, "			var reply Reply\n", `			var reply Reply
 			if w, ok := args.(*PutAppendArgs); ok {

@@ -40,7 +40,7 @@ type Service struct {
 	Test string
 	// Kinds lists the ways in which the test may fail, the usual one first.
 	Kinds []rules.Kind
-	// Rule is the rule that the report must name.
+	// Rule is the rule that the report must name, or "" if the messages show none.
 	Rule rules.Rule
 }
 

@@ -80,6 +80,8 @@ func TestServices(t *testing.T) {
 				if f.Finding.Rule == s.Rule {
 					right++
 				}
+			} else if s.Rule == "" {
+				right++
 			}
 			t.Logf("%s, seed %d: %s\n\t%s", s.Name, r.Seed, f.Message, said)
 		}

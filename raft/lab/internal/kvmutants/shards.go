@@ -55,12 +55,12 @@ func ofShards() []Service {
 		bug("second-install-replaces-the-shard", "The copy that arrives last is the newest.", []mutants.Patch{
 			{File: group, Old: "	if num > s.num {\n", New: "	if num >= s.num {\n"},
 			{File: controller, Old: "sck.Query().Num >= cfg.Num", New: "cfg.Num < 0"}, // a stale controller continues
-		}, "PartitionRecoveryReliableClerks5C", lost, causes.InstallAgain),
+		}, "PartitionRecoveryReliableClerks5C", lost, ""),
 		bug("delete-needs-a-higher-number", "Each request has a higher configuration number.",
 			patch(group, "	if num != s.num || s.serves {\n",
 				"	if num <= s.num || s.serves {\n"), "DeleteBasic5A", stays, causes.NotDeleted),
 		bug("delete-keeps-the-data", "A frozen shard need not be deleted.",
-			patch(group, "	s.data = nil\n", "	s.serves = false\n"), "DeleteBasic5A", stays, causes.NotDeleted),
+			patch(group, "	s.data = nil\n", "	s.serves = false\n"), "DeleteBasic5A", stays, ""),
 		bug("controller-never-deletes", "Memory is cheap.",
 			patch(controller, "		if gid != cfg.Shards[shard] {\n",
 				"		if gid != cfg.Shards[shard] && gid < 0 {\n"), "DeleteBasic5A", stays, causes.NotDeleted),
@@ -72,7 +72,7 @@ func ofShards() []Service {
 		// Controllers.
 		bug("controller-treats-errmaybe-as-failure", "ErrMaybe means that another controller won.",
 			patch(controller, "next.String() != cfg.String()",
-				"next.Num > 0"), "ManyJoinLeaveUnreliable5A", config, causes.MaybeTreatedAsFailure),
+				"next.Num > 0"), "ManyJoinLeaveUnreliable5A", config, ""),
 		bug("controller-treats-errmaybe-as-success", "ErrMaybe means that the Put succeeded.", []mutants.Patch{
 			{File: controller, Old: "next.String() != cfg.String()", New: "next.Num < 0"},
 			{File: controller, Old: " || next.Num != old.Num", New: ""},
@@ -101,7 +101,7 @@ func ofShards() []Service {
 
 		// How clients find a shard.
 		bug("client-waits-for-a-group-that-left", "Its leader will be back.",
-			patch(groupClient, "	rounds = 5\n", "	rounds = 1 << 40\n"), "JoinLeaveBasic5A", waits, causes.AsksDepartedGroup),
+			patch(groupClient, "	rounds = 5\n", "	rounds = 1 << 40\n"), "JoinLeaveBasic5A", waits, causes.ConfigNotReread),
 		bug("group-client-hides-errwronggroup", "Another server of the group may have the shard.", []mutants.Patch{
 			{File: groupClient, Old: "	rounds = 5\n", New: "	rounds = 1 << 40\n"},
 			{File: groupClient, Old: "*failed != rpc.ErrWrongLeader {",

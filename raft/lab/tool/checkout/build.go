@@ -126,6 +126,7 @@ func (p *Package) settings(placedHooks map[string]bool) probe.Settings {
 		Shards:  submission.ServiceIn(p.checkout, p.Folder) == course.Shards,
 		Watched: !slices.ContainsFunc(requiredHooks, func(hook string) bool { return !placedHooks[hook] }),
 	}
+	s.Single = !p.hasRaft() && placedHooks["request"] && placedHooks["handler"]
 	if p.hasDaemons() {
 		s.Tester = append(s.Tester, path.Join(p.module, socketsFolder, "sockrpc.go"))
 	}

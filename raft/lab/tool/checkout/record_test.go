@@ -159,7 +159,7 @@ func TestRecordingNamesTheLinesAtFault(t *testing.T) {
 	want(t, run("Skips"), suite.Failed, "changed lastApplied from 0 to 1")
 	want(t, run("Waits"), suite.Failed, "in (*Raft).heartbeats", "in callAndWait")
 	text := run(restart).Text("")
-	if _, after, _ := strings.Cut(text, "persister.Save("); !strings.Contains(after, "did not save it in that step") {
+	if _, after, _ := strings.Cut(text, "persister.Save("); !strings.Contains(after, "no Save followed in that step") {
 		t.Errorf("the save does not precede the write that it lacks:\n%s", text)
 	}
 }
@@ -181,6 +181,64 @@ func TestSavesThatTheLabCannotSeeAreNotCalledMissing(t *testing.T) {
 	files["src/raft/keep.go"] = `package raft
 func keep(p *Persister, state []byte) { p.mu.Lock(); p.raftstate = state; p.mu.Unlock() }`
 	if r := build(t, files, "raft")(restart); r.Verdict != suite.Passed || r.Beyond != nil {
+		t.Error(r.Text(""))
+	}
+}
+
+const singleServer = `package kvsrv
+
+import "example.edu/ds/labrpc"
+
+type Args struct { Key, Value string; Number int }
+type Reply struct { Value string }
+type KVServer struct { data map[string]string }
+
+func (kv *KVServer) Get(args *Args, reply *Reply) { reply.Value = kv.data[args.Key] }
+func (kv *KVServer) Put(args *Args, reply *Reply) {
+	if args.Number != 2 {
+		kv.data[args.Key] = args.Value
+	}
+}
+
+type Clerk struct { server *labrpc.ClientEnd; number int }
+
+func (ck *Clerk) Get(key string) string {
+	var reply Reply
+	ck.server.Call("KVServer.Get", &Args{Key: key}, &reply)
+	return reply.Value
+}
+func (ck *Clerk) Put(key, value string) {
+	ck.number++
+	ck.server.Call("KVServer.Put", &Args{key, value, ck.number}, &Reply{})
+}
+`
+
+const singleServerTests = `package kvsrv
+
+import ("testing"; "time"; "example.edu/ds/labrpc")
+
+func put(values ...string) string {
+	net := labrpc.MakeNetwork()
+	ck := &Clerk{server: net.MakeEnd("end")}
+	net.Connect("end", 0)
+	net.Enable("end", true)
+	net.AddServer(0, &labrpc.Service{"KVServer": &KVServer{map[string]string{}}})
+	for _, value := range values { ck.Put("key", value); time.Sleep(time.Millisecond) }
+	return ck.Get("key")
+}
+func TestLost(t *testing.T) { t.Fatal(put("first", "second")) }
+func TestOther(t *testing.T) { t.Fatal(put("first")) }
+func TestRight(t *testing.T) { put("first") }
+`
+
+func TestRecordingNamesTheLineOfAServiceWithoutRaft(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "")
+	files["src/kvsrv/server.go"], files["src/kvsrv/course_test.go"] = singleServer, singleServerTests
+	run := recorded(t, files, "kvsrv")
+	want(t, run("Lost"), suite.Failed, "Observed:", "`args.Number != 2` was false", "in (*KVServer).Put")
+	want(t, run("Other"), suite.Failed, "in (*KVServer).Get")
+	if r := run("Right"); r.Verdict != suite.Passed || r.Beyond != nil {
 		t.Error(r.Text(""))
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/kvsuite"
-	"tabraft/raft/lab/harness/kvsuite/causes"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/suite"
 	"tabraft/raft/lab/tool/gaps"
@@ -148,9 +147,7 @@ func makePackages(folder string) error {
 	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
 		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
-		if !causes.IsShardRule(rule) { // the page's base program has no shard tests
-			info.Rules[rule], _ = rule.Statement()
-		}
+		info.Rules[rule], _ = rule.Statement()
 	}
 	packages := newContainer()
 	for _, path := range paths {

@@ -103,13 +103,13 @@ var refuseAnswers = []answer{
 		reply.XIndex = rf.lastIndex() + 1
 		return
 	}
-`, "", "FailAgree2B", violates(rules.LogNotChecked)},
+`, "", "FailAgree2B", violates(crash)},
 	{"prev-one-past-the-end", "prev may be the index of the next entry.",
-		"prev > rf.lastIndex()", "prev > rf.lastIndex()+1", "Rejoin2B", violates(rules.LogNotChecked)},
+		"prev > rf.lastIndex()", "prev > rf.lastIndex()+1", "Rejoin2B", violates(crash)},
 	{"prev-at-the-end-refused", "prev must be below the last index.",
 		"prev > rf.lastIndex()", "prev >= rf.lastIndex()", "BasicAgree2B", violates(rules.AppendRefused)},
 	{"prev-before-the-end-refused", "Entries are only ever appended at the end.",
-		"prev > rf.lastIndex()", "prev < rf.lastIndex()", "FailAgree2B", violates(rules.LogNotChecked)},
+		"prev > rf.lastIndex()", "prev < rf.lastIndex()", "FailAgree2B", violates(crash)},
 	{"prev-term-not-compared", "It is enough to compare indexes.",
 		"rf.termAt(prev) != prevTerm", "prevTerm < 0", "Rejoin2B", violates(rules.LogNotChecked)},
 	{"prev-term-equal-refused", "Equal terms conflict.",
@@ -187,7 +187,7 @@ var saveAnswers = []answer{
 		"rf.currentTerm, rf.votedFor", "rf.votedFor, rf.currentTerm", "Persist12C",
 		violates(rules.TermNotSaved, rules.VoteNotSaved)},
 	{"three-values-saved", "There is no snapshot yet.",
-		"rf.snapshotIndex, ", "", "Persist12C", violates(rules.NotRestored)},
+		"rf.snapshotIndex, ", "", "Persist12C", violates(crash)},
 	{"nothing-saved", "Save is called below.",
 		"[]any{rf.currentTerm, rf.votedFor, rf.snapshotIndex, rf.log}", "[]any{}", "Persist12C",
 		violates(rules.TermNotSaved, rules.VoteNotSaved, rules.LogNotSaved)},
@@ -226,9 +226,9 @@ var serviceAnswers = [][]answer{
 	{ // Find the leader
 		{"next-does-not-wrap", "The next server is the current index plus one.",
 			"(ck.leader + 1) % len(ck.servers)", "ck.leader + 1", "Basic3A",
-			violates(causes.ServerIndexOutOfRange)},
+			violates(crash)},
 		{"next-goes-backward", "The direction does not matter.", "(ck.leader + 1) %", "(ck.leader - 1) %", "Basic3A",
-			violates(causes.ServerIndexOutOfRange)},
+			violates(crash)},
 		{"next-is-the-same", "The server will reply eventually.",
 			"(ck.leader + 1) %", "ck.leader %", "ManyPartitionsManyClients3A",
 			violates(causes.ClientSticksToServer)},

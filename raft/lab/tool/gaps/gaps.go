@@ -173,7 +173,7 @@ what happens without it.`,
 order, with labgob.NewEncoder(&buf). The third is snapshotIndex,
 where the log begins.`,
 			Test:  "Persist12C",
-			Rules: []rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved, rules.NotRestored},
+			Rules: []rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved},
 			Hint:  "Create one encoder and call its Encode method four times. readPersist, below, does the reverse.",
 		},
 		{

@@ -229,7 +229,7 @@ func named(r builder.Result) rules.Rule {
 	if f := r.Failure.Finding; f != nil {
 		return f.Rule
 	}
-	if strings.Contains(r.Failure.Message, "panic: ") {
+	if r.Failure.Kind == rules.Panicked || strings.Contains(r.Failure.Message, "panic: ") {
 		return crash
 	}
 	return ""

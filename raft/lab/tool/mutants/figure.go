@@ -23,7 +23,7 @@ type CoverageTest struct {
 func Figure2() []Statement {
 	return []Statement{
 		{"State", "Persist currentTerm, votedFor, the log and its first index before you reply.",
-			[]rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved, rules.NotRestored},
+			[]rules.Rule{rules.VoteNotSaved, rules.TermNotSaved, rules.LogNotSaved},
 			[]CoverageTest{{rules.SavesVote, "Persist12C"}, {rules.SavesEntries, "Persist12C"}, {rules.RemembersTerm,
 				"Persist12C"},
 				{rules.RemembersVote, "Persist12C"}, {rules.RemembersLog, "Persist22C"}}},
@@ -41,7 +41,7 @@ func Figure2() []Statement {
 		{"AppendEntries", "Reject a request with a stale term.", []rules.Rule{rules.OldAppendAccepted},
 			[]CoverageTest{{rules.RefusesOldAppend, "Rejoin2B"}}},
 		{"AppendEntries", "Reject the request if your log has no entry at prevLogIndex with term prevLogTerm.",
-			[]rules.Rule{rules.LogNotChecked, rules.AppendRefused, rules.CandidateStays},
+			[]rules.Rule{rules.LogNotChecked, rules.AppendRefused},
 			[]CoverageTest{{rules.RefusesGap, "FailAgree2B"}, {rules.RefusesOtherTerm, "Rejoin2B"}}},
 		{"AppendEntries", "Delete a conflicting entry and all entries after it, but nothing else.",
 			[]rules.Rule{rules.ConflictKept, rules.HeartbeatTruncates, rules.OldAppendTruncates, rules.LogWentBack,
@@ -65,8 +65,7 @@ func Figure2() []Statement {
 
 		{"Followers", "Start an election if the election timeout elapses without AppendEntries from the leader or a " +
 			"granted vote.",
-			[]rules.Rule{rules.NeverCampaigns, rules.TimerResetByOld, rules.TimerResetByRefused, rules.TimerNotReset,
-				rules.TimerNotResetByVote},
+			[]rules.Rule{rules.NeverCampaigns, rules.TimerNotReset},
 			[]CoverageTest{{rules.CampaignsAfterTimeout, "ReElection2A"}, {rules.WaitsWhileLeaderIsUp, "InitialElection2A"},
 				{rules.RefusedVoteKeepsTimer, "ManyElections2A"},
 				{rules.OldAppendKeepsTimer, "Backup2B"}}},

@@ -57,7 +57,7 @@ var appendMutants = []Mutant{
 		return
 	}
 `, ""}},
-		Test: "FailAgree2B", Rule: rules.LogNotChecked},
+		Test: "FailAgree2B", WantText: "panicked in Raft.AppendEntries"},
 	{Name: "conflicts-kept", Belief: "An entry is skipped if the log already has that index.",
 		Patches: []Patch{{"follower.go", "if rf.termAt(index) == entry.Term {", "if entry.Term > 0 {"}},
 		Test:    "Rejoin2B", Rule: rules.ConflictKept},

@@ -96,23 +96,19 @@ func (l *analysis) logIsReadable() bool {
 	return false
 }
 
-// previousWriteIsLogged reports whether the client's last write of the same kind before op, if there is one, can be
-// recognized in the log. If it cannot, the absence of op from the log proves nothing, because some services log an
-// Append as the whole new value.
-func (l *analysis) previousWriteIsLogged(op int) bool {
-	for i, o := range slices.Backward(l.ops[:op]) {
-		if o.Client == l.ops[op].Client && o.Kind == l.ops[op].Kind && o.Value != "" {
-			return len(l.committedOf(i)) > 0
-		}
-	}
-	return true
-}
-
 // newFinding returns a finding, which is marked as certain if proof is not empty. server is -1 if no single server is
 // at fault.
 func newFinding(rule rules.Rule, at time.Duration, server int, proof, format string, args ...any) *rules.Finding {
 	f := rules.NewFinding(rule, strconv.Itoa(server), fmt.Sprintf(format, args...))
 	f.At, f.Certain, f.Proof = at, proof != "", proof
+	return f
+}
+
+// observed returns a fact that several bugs can cause. Reports show its label instead of its rule, which only
+// supplies the hints.
+func observed(label string, rule rules.Rule, at time.Duration, server int, format string, args ...any) *rules.Finding {
+	f := newFinding(rule, at, server, "", format, args...)
+	f.Label = label
 	return f
 }
 

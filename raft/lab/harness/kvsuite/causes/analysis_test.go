@@ -2,29 +2,18 @@ package causes
 
 import (
 	"testing"
-	"time"
 
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/linearizability"
 )
 
-func TestWriteIsMissingFromTheLogOnlyIfItWouldBeRecognized(t *testing.T) {
-	type command struct{ Key, Value string }
-	for second, missing := range map[string]bool{"b": true, "ab": false} { // "ab" is the key's whole new value
-		r := NewRecorder(3)
-		var ops []linearizability.Op
-		for i, value := range []string{"a", "b", "c"} {
-			ops = append(ops, linearizability.Op{Kind: linearizability.Append, Key: "k", Value: value,
-				Call: time.Duration(i) * time.Second})
-		}
-		for i, value := range []string{"a", second} {
-			id := entryID{i + 1, 1}
-			r.entries[id] = &entry{entryID: id, before: r.commit, command: command{"k", value}, sent: ops[i].Call}
-			r.commit = id
-		}
-		if f := r.analyze(ops).acknowledgedEarly(2, &call{heard: 2}); (f != nil) != missing {
-			t.Errorf("the log has %q: %+v", second, f)
+// Some services log an Append as the whole new value, so the absence of a write from the log proves nothing.
+func TestWriteThatReachedAMajorityIsNotCalledUncommitted(t *testing.T) {
+	l := NewRecorder(3).analyze([]linearizability.Op{{Kind: linearizability.Append, Key: "k", Value: "a"}})
+	for heard, accused := range []bool{true, false, false} {
+		if f := l.acknowledgedEarly(0, &call{heard: heard}); (f != nil) != accused {
+			t.Errorf("it heard from %d servers: %+v", heard, f)
 		}
 	}
 }

@@ -31,9 +31,9 @@ func TestReleasedRuleCodesStayInJSON(t *testing.T) {
 }
 
 func TestReportsShowUniqueRuleNames(t *testing.T) {
-	const want = "[errmaybe-treated-as-failure]"
-	f := rules.NewFinding(MaybeTreatedAsFailure, "0", "")
-	if f.Rule != "maybe-taken-for-no" || !strings.Contains(f.Line(), want) {
+	const want = "[errmaybe-treated-as-success]"
+	f := rules.NewFinding(MaybeTreatedAsSuccess, "0", "")
+	if f.Rule != "maybe-taken-for-success" || !strings.Contains(f.Line(), want) {
 		t.Errorf("the code is %s, and the report is:\n%s", string(f.Rule), f.Line())
 	}
 	for _, a := range rules.All() {

@@ -55,19 +55,21 @@ func (r *Recorder) Explain(s Symptom) *rules.Finding {
 	if r.RaftKind(s) == rules.Stalled {
 		return nil
 	}
-	switch s.Kind {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch l := r.analyze(s.Ops); s.Kind {
 	case rules.Contradiction:
-		return r.Contradiction(s.Ops, s.Verdict)
+		return l.contradiction(s.Verdict)
 	case WrongAnswer:
-		return r.Versions(s.Ops)
+		return l.versions()
 	case Minority:
-		return r.WithoutMajority(s.Ops)
+		return l.withoutMajority()
 	case NoAnswer, rules.Timeout:
-		return r.Unanswered(s.Ops, s.At)
+		return l.unanswered(s.At)
 	case TooSlow:
-		return r.Slow(s.Ops)
+		return l.slow()
 	case rules.LogTooLarge:
-		return r.MissingSnapshot()
+		return l.missingSnapshot()
 	case rules.Panicked:
 		return Panicked(s.Message)
 	}

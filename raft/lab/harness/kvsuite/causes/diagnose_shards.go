@@ -6,6 +6,7 @@ import (
 	"cmp"
 
 	"tabraft/raft/lab/harness/rules"
+	"tabraft/raft/lab/service/shardkv1/shardcfg"
 )
 
 // RaftKind is like Recorder.RaftKind, for groups of the given number of servers. The result group is the ID of a group
@@ -36,31 +37,39 @@ func (r *Shards) cause(s Symptom) *rules.Finding {
 	if s.Kind == rules.Panicked {
 		return Panicked(s.Message)
 	}
-	if why := cmp.Or(r.CheckStore(), r.ConflictingConfigs()); why != nil {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	why := r.checkStore()
+	for shard := range shardcfg.NShards {
+		why = cmp.Or(why, r.conflictingConfigs(shard, ""))
+	}
+	if why != nil {
 		return why
 	}
 	switch s.Kind {
 	case rules.Contradiction:
-		return r.Contradiction(s.Ops, s.Verdict)
+		return r.contradiction(s.Ops, s.Verdict)
 	case NoAnswer, TooSlow, rules.Timeout:
-		return r.Unanswered(s.Ops, s.At)
+		return cmp.Or(r.unanswered(s.Ops, s.At), r.unfinishedMove(ChangeUnfinished, freeze, install, remove))
 	case WrongConfig:
-		return r.Unchanged(s.At)
+		return r.unfinishedMove(ChangeUnfinished, freeze, install)
 	case StaysLarge:
-		return r.Undeleted()
+		return r.unfinishedMove(NotDeleted, remove)
 	}
 	return nil
 }
 
 // Explain returns the violation that explains a symptom of the sharded service until 2024, or nil.
 func (r *ShardKV) Explain(s Symptom) *rules.Finding {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	switch s.Kind {
 	case rules.Panicked:
 		return Panicked(s.Message)
 	case rules.Contradiction:
-		return r.Contradiction(s.Ops, s.Verdict)
+		return r.contradiction(s.Ops, s.Verdict)
 	case NoAnswer, TooSlow, rules.Timeout:
-		return r.Unanswered(s.Ops, s.At)
+		return r.unanswered(s.Ops, s.At)
 	}
 	return nil
 }

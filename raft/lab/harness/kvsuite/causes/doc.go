@@ -4,6 +4,7 @@
 // A finding is certain if no correct service can behave like that on any Raft, for example if a client treats a
 // rejection as a result. Otherwise the Raft may be at fault: a server may lack a write because its Raft never delivered
 // it. Such findings are shown with "Suspected", and package builder then repeats the test on another Raft.
+// A fact that several bugs can cause is labeled "Observed" or "Stalled", and reports do not name a rule for it.
 //
 // The log is reconstructed from the arguments of AppendEntries. If a Raft encodes its entries in an unknown way, the
 // rules that need the log report nothing.
@@ -20,7 +21,7 @@
 //	versions.go    rules for versioned Puts
 //	waiting.go     replies that are late or missing
 //	machines.go    replicated state machines
-//	panics.go      panics with a common cause
+//	panics.go      a type that is not registered
 //
 //	shards.go      records the requests of a sharded service, and checks who serves a shard
 //	moves.go       how shards move, and how clients find them

@@ -1,11 +1,9 @@
 package causes
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"tabraft/raft/lab/harness/rules"
@@ -30,25 +28,14 @@ var DuplicateExecuted = rules.Define("duplicate-executed",
 	"A request that is in the log twice is executed only once.",
 	"section 8 of the paper: a command whose serial number has already been executed is not executed again",
 	"The client retried, so this request is in the log twice. Where do you detect the duplicate?",
-	"Compare with the client's last sequence number when you apply a command, not when it arrives.")
+	"Compare with the client's last sequence number when you apply a command, not when it arrives. "+
+		"Do those numbers survive a snapshot?")
 
 var NewRequestSkipped = rules.Define("new-request-skipped",
 	"Every new request is executed.",
 	"section 8 of the paper: only duplicates are skipped",
-	"This request is in the log, but its effect is missing. Which condition skipped it?",
-	"Sequence numbers of different clients are unrelated, and they may have gaps.")
-
-var DedupTableNotInSnapshot = rules.Define("dedup-table-not-in-snapshot",
-	"A snapshot contains all of the service's state, including the deduplication table.",
-	"section 8 of the paper: the state machine tracks the latest serial number for each client",
-	"A server starts from a snapshot. How does it know which requests the snapshot already includes?",
-	"Store each client's last sequence number in the snapshot, along with the data.")
-
-var AppendAtEnd = rules.Define("wrong-append-result",
-	"Append adds its argument to the end of the existing value.",
-	"the lab's requirements",
-	"What was the value before, and what is it after the Append?",
-	"Look at the line that changes the data.")
+	"This request was acknowledged, but its effect is missing. Which line skipped it, or overwrote it?",
+	"Followers execute commands and snapshots too. Each client has its own sequence numbers, which may have gaps.")
 
 // attempts describes the lost replies and the log entries of a write.
 func (l *analysis) attempts(write int) (notes []rules.Note) {
@@ -68,52 +55,27 @@ func (l *analysis) attempts(write int) (notes []rules.Note) {
 	return notes
 }
 
-// executedTwice explains why a write took effect twice. read is the operation that observed the duplicate.
+// executedTwice describes a write whose value a read has returned twice.
 func (l *analysis) executedTwice(write, read int) *rules.Finding {
-	f := l.duplicateCause(write, read)
-	if f != nil {
-		f.Notes, f.Written = l.attempts(write), l.ops[write].Value
+	o, z, entries := &l.ops[write], &l.ops[read], l.committedOf(write)
+	f := cmp.Or(l.retryWithoutID(write), newFinding(DuplicateExecuted, z.Return, z.Server-1, "",
+		"%s read the value of %v more than once", l.client(read), o))
+	if f.Rule == DuplicateExecuted && len(entries) > 1 {
+		f = newFinding(f.Rule, cmp.Or(entries[1].replicatedAt, entries[1].sent), f.Server, "That is wrong with any Raft.",
+			"%s; it is in the log at %s", f.Text, indexes(entries))
 	}
+	f.Notes, f.Written = l.attempts(write), o.Value
 	return f
-}
-
-func (l *analysis) duplicateCause(write, read int) *rules.Finding {
-	o, calls, entries, id := &l.ops[write], l.delivered(write), l.committedOf(write), l.ops[read].Server-1
-	if len(calls) > 1 {
-		if f := l.retryWithoutID(write, calls); f != nil {
-			return f
-		}
-	}
-	if id < 0 {
-		return nil
-	}
-	at := l.ops[read].Return
-	// Another server may have executed the write twice, and then sent the result to this server in a snapshot.
-	for i := range l.servers {
-		server := (id + i) % len(l.servers)
-		for _, snapshot := range [][]byte{l.servers[server].initialSnapshot, l.servers[server].installedSnapshot} {
-			if bytes.Count(snapshot, []byte(o.Value)) == 1 && l.detectsOtherDuplicates(write) {
-				return newFinding(DedupTableNotInSnapshot, at, server, "", "server %d executed %v again after loading a "+
-					"snapshot that includes it; it does detect other duplicates", server, o)
-			}
-		}
-	}
-	switch {
-	case len(entries) > 1:
-		return newFinding(DuplicateExecuted, cmp.Or(entries[1].replicatedAt, entries[1].sent), id,
-			"That is wrong with any Raft.",
-			"server %d executed %v more than once; it is in the log at %s", id, o, indexes(entries))
-	case len(calls) > 1:
-		return newFinding(DuplicateExecuted, calls[1].delivered, id, "",
-			"server %d executed %v twice; the client sent it %d times", id, o, len(calls))
-	}
-	return newFinding(DuplicateExecuted, at, id, "", "server %d executed %v twice; the client sent it only once", id, o)
 }
 
 // retryWithoutID finds a retry that servers cannot recognize as a duplicate, because the request has no fields that
 // stay the same in all attempts and also distinguish it from other requests.
-func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
+func (l *analysis) retryWithoutID(op int) *rules.Finding {
 	o := &l.ops[op]
+	calls := slices.DeleteFunc(l.delivered(op), func(c *call) bool { return !isCommandOf(leaves(c.args), o) })
+	if len(calls) < 2 {
+		return nil
+	}
 	first := identity(calls[0].args, o)
 	stays := first
 	for _, c := range calls[1:] {
@@ -125,13 +87,10 @@ func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 			len(common(stays, identity(l.callsOf[other][0].args, p))) < len(stays) {
 			continue
 		}
-		was, is := "no sequence number", ""
-		if now := identity(calls[1].args, o); len(first) > 0 {
-			was, is = describe(without(first, stays)), describe(without(now, stays))
-		}
+		was, is := describe(without(first, stays)), describe(without(identity(calls[1].args, o), stays))
 		if is == "" {
 			return newFinding(RetryWithNewID, calls[1].sent, -1, "Servers can only see the request.",
-				"%s retried %v; nothing in the request marks it as a retry", l.client(op), o)
+				"%s retried %v; the lab found no ID in its attempts that %v did not have too", l.client(op), o, p)
 		}
 		return newFinding(RetryWithNewID, calls[1].sent, -1, "Servers can only see the request.",
 			"%s sent %v with %s, and retried it with %s", l.client(op), o, was, is)
@@ -141,22 +100,6 @@ func (l *analysis) retryWithoutID(op int, calls []*call) *rules.Finding {
 
 func without(all, some []leaf) []leaf {
 	return slices.DeleteFunc(slices.Clone(all), func(l leaf) bool { return slices.Contains(some, l) })
-}
-
-// detectsOtherDuplicates reports whether some other append was in the log twice but took effect only once.
-func (l *analysis) detectsOtherDuplicates(except int) bool {
-	for op := range l.ops {
-		o := &l.ops[op]
-		if op == except || o.Kind != linearizability.Append || len(l.delivered(op)) < 2 || len(l.committedOf(op)) < 2 {
-			continue
-		}
-		if slices.ContainsFunc(l.ops, func(g linearizability.Op) bool {
-			return g.Kind == linearizability.Get && g.Key == o.Key && g.Call > o.Return && strings.Count(g.Got, o.Value) == 1
-		}) {
-			return true
-		}
-	}
-	return false
 }
 
 // duplicateIDs finds another client that uses the same request ID as the client of an operation. It reports nothing
@@ -186,47 +129,6 @@ func (l *analysis) duplicateIDs(op int) *rules.Finding {
 			return newFinding(DuplicateClientIDs, c.sent, -1, "Servers can only see the requests.",
 				"%s and %s both sent a request with %s; the requests were %v and %v",
 				l.client(c.op), l.client(other), name, &l.ops[c.op], &l.ops[other])
-		}
-	}
-	return nil
-}
-
-// misplacedAppend finds an Append that did not add its value at the end.
-func (l *analysis) misplacedAppend(read int) *rules.Finding {
-	z := &l.ops[read]
-	if z.Kind != linearizability.Get || z.Server == 0 {
-		return nil
-	}
-	var added []int // the appends that the read observed
-	longer := false // an earlier read returned a longer value
-	for op := range l.ops {
-		switch o := &l.ops[op]; {
-		case o.Kind == linearizability.Put && o.Key == z.Key && o.Return > 0 && o.Return < z.Call:
-			added, longer = nil, false // a new value begins
-		case o.Key != z.Key || o.Call > z.Return:
-		case o.Kind == linearizability.Append && o.Value != "" && strings.Contains(z.Got, o.Value):
-			added = append(added, op)
-		case o.Kind == linearizability.Get && o.Return > 0:
-			longer = longer || len(o.Got) > len(z.Got)
-		}
-	}
-	for i := 1; i < len(added); i++ {
-		a, b := &l.ops[added[i-1]], &l.ops[added[i]]
-		if a.Client == b.Client && a.Return > 0 && a.Return < b.Call && a.Value != b.Value &&
-			strings.Index(z.Got, b.Value) < strings.Index(z.Got, a.Value) {
-			return newFinding(AppendAtEnd, b.Return, z.Server-1, "",
-				"server %d put the value of %v in front of the earlier %v", z.Server-1, b, a)
-		}
-	}
-	if len(added) != 1 || longer || z.Got != l.ops[added[0]].Value {
-		return nil
-	}
-	o := &l.ops[added[0]]
-	for op := range added[0] {
-		if was := &l.ops[op]; was.Kind == linearizability.Append && was.Key == z.Key && was.Value != "" &&
-			was.Client == o.Client && was.Err == linearizability.OK && was.Return > 0 {
-			return newFinding(AppendAtEnd, o.Return, z.Server-1, "",
-				"server %d replaced the value instead of appending in %v; the earlier %v is gone", z.Server-1, o, was)
 		}
 	}
 	return nil

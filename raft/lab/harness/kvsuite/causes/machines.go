@@ -37,13 +37,13 @@ func (r *Recorder) Machines(all []Machine, now time.Duration) *rules.Finding {
 	for _, m := range all {
 		if last > 0 && m.Done > last {
 			return newFinding(OnceForEachEntry, now, m.Server, "",
-				"server %d has called DoOp %d times since it started; the log has only %d commands", m.Server, m.Done, last)
+				"server %d has called DoOp %d times since it started; no entry beyond index %d was sent", m.Server, m.Done, last)
 		}
 	}
 	leads := r.leaderAt(now)
 	for _, m := range all {
 		if m.Waiting > 0 && leads != nil && leads.server != m.Server {
-			return newFinding(WaitsAfterDeposed, leads.since, m.Server, "",
+			return observed("Stalled", WaitsAfterDeposed, leads.since, m.Server,
 				"server %d still has calls waiting in Submit (%d); server %d acted as leader at %s", m.Server, m.Waiting,
 				leads.server, seconds(leads.since))
 		}

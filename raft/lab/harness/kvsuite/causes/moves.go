@@ -37,60 +37,28 @@ var WrongStateInstalled = define("wrong-state-installed",
 	"What does your controller do when FreezeShard returns ErrWrongGroup?",
 	"Follow the shard's bytes from FreezeShard to InstallShard.")
 
-var InstallAgain = define("install-not-idempotent",
-	"InstallShard takes effect only once per configuration, because clients may have written since the first call.",
-	"Another controller finishes the change and installs the same shard again. What happens to the new values?",
-	"Compare args.Num with the number of the shard's last move.")
-
-var OldMove = define("stale-config-accepted",
-	"A group rejects a move whose configuration is older than the newest one it has seen for that shard.",
-	"A controller was partitioned and comes back late. What is it still allowed to change?",
-	"Each group must remember the highest Num. Is it also in the snapshot?")
-
-var AsksDepartedGroup = define("retries-departed-group",
-	"A client that gets no reply from a group reads the configuration again.",
-	"The group has left and has been shut down. When does your client notice?",
-	"Does the group client's retry loop ever end if no server replies?")
-
 var ConfigNotReread = define("config-not-refreshed",
-	"After ErrWrongGroup, a client reads the configuration again.",
+	"After ErrWrongGroup, or if a group does not reply, a client reads the configuration again.",
 	"The shard has moved. How does the client find out where it is?",
-	"Does the group client pass ErrWrongGroup on to the client that calls it?")
+	"Does the group client pass ErrWrongGroup on? Does its retry loop end if no server replies?")
 
 var ChangeUnfinished = define("config-change-incomplete",
 	"Every configuration change is completed, either by its own controller or by the next one.",
 	"A shard is frozen, and its controller has stopped. How does the next one know where the shard should go?",
 	"Store the next configuration before the first shard moves, and have InitController check for it.")
 
-var PublishedLate = define("config-published-late",
-	"A new configuration is published as soon as all of its shards are installed.",
-	"The new group has the shard. What is your controller still waiting for?",
-	"Does DeleteShard come before or after the new configuration is stored?")
-
 var PublishedEarly = define("config-published-early",
 	"A new configuration is published only after all of its shards have been installed.",
 	"Clients already use the new configuration. Does the new group have the shard yet?",
 	"Move all shards first, and only then store the configuration as the current one.")
-
-var MoveRefused = define("migration-rejected",
-	"A group executes FreezeShard, InstallShard and DeleteShard for the newest configuration, in that order.",
-	"All three requests of a move have the same Num. Which comparison rejects the last one?",
-	"A request is stale only if its Num is lower than the shard's.")
-
-var MaybeTreatedAsFailure = define("errmaybe-treated-as-failure",
-	"After ErrMaybe, a controller checks whose configuration is in the store.",
-	"Put returned ErrMaybe. Is your configuration in the store or not?",
-	"Look at every place where the controller writes to the store.")
 
 var NotDeleted = define("moved-shard-not-deleted",
 	"A group deletes a shard's data after the shard has moved to another group.",
 	"The new group has the shard now. Who tells the old group to delete its copy?",
 	"Look at what DoOp does for DeleteShard, and at what is in the snapshot afterwards.")
 
-// CheckStore returns a finding if the history of the configuration store is not linearizable, and otherwise nil.
-func (r *Shards) CheckStore() *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// checkStore returns a finding if the history of the configuration store is not linearizable, and otherwise nil.
+func (r *Shards) checkStore() *rules.Finding {
 	errs := map[string]linearizability.Err{"OK": linearizability.OK, "ErrNoKey": linearizability.NoKey,
 		"ErrVersion": linearizability.WrongVersion}
 	var ops []linearizability.Op
@@ -115,18 +83,7 @@ func (r *Shards) CheckStore() *rules.Finding {
 		last.String(), last.Answer())
 }
 
-// ConflictingConfigs finds a shard that was installed in two groups for the same configuration number.
-func (r *Shards) ConflictingConfigs() *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, shard := range r.shards() {
-		if f := r.conflictingConfigs(shard, ""); f != nil {
-			return f
-		}
-	}
-	return nil
-}
-
+// conflictingConfigs finds a shard that was installed in two groups for the same configuration number.
 func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 	first := map[int]*request{}
 	for _, i := range r.moves[shard] {
@@ -144,21 +101,8 @@ func (r *Shards) conflictingConfigs(shard int, proof string) *rules.Finding {
 	return nil
 }
 
-// shards returns the shards that have moved.
-func (r *Shards) shards() []int {
-	var all []int
-	for shard := range shardcfg.NShards {
-		if len(r.moves[shard]) > 0 {
-			all = append(all, shard)
-		}
-	}
-	return all
-}
-
-// Contradiction explains a history that is not linearizable.
-func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// contradiction explains a history that is not linearizable.
+func (r *Shards) contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	if len(verdict.Ops) == 0 {
 		return nil
 	}
@@ -166,7 +110,7 @@ func (r *Shards) Contradiction(ops []linearizability.Op, verdict linearizability
 	shard := int(shardcfg.Key2Shard(last.Key))
 	moves := slices.DeleteFunc(slices.Clone(r.moves[shard]),
 		func(q *request) bool { return !q.ok() || q.delivered > last.Return })
-	return cmp.Or(r.lostStateInMove(moves), r.staleInstall(moves), r.missingMaybe(ops, verdict))
+	return cmp.Or(r.lostStateInMove(moves), r.missingMaybe(ops, verdict))
 }
 
 // lostStateInMove finds a repeated FreezeShard that returned less state than the first, or an InstallShard with less
@@ -180,7 +124,7 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 			if q.method == freeze && q.group == before.group && q.size < before.size {
 				return newFinding(FreezeAgain, q.handled, -1, "",
 					"group %d returned only %d bytes when it froze shard %d "+
-						"again for configuration %d; the first freeze returned %d",
+						"again for configuration %d; an earlier freeze returned %d",
 					q.group, q.size, q.shard, q.num, before.size)
 			}
 			if q.method == install && q.size < before.size {
@@ -194,40 +138,6 @@ func (r *Shards) lostStateInMove(moves []*request) *rules.Finding {
 	return nil
 }
 
-// staleInstall finds an InstallShard that a group executed but should have ignored. Either the request was a duplicate
-// and clients had written since the original, or the group had already seen a newer configuration.
-func (r *Shards) staleInstall(moves []*request) *rules.Finding {
-	for i, q := range moves {
-		if q.method != install {
-			continue
-		}
-		for _, before := range moves[:i] {
-			if before.group != q.group || before.handled > q.delivered || before.delivered < r.groupStarts[q.group] {
-				continue
-			}
-			if before.num > q.num {
-				return newFinding(OldMove, q.handled, -1, "",
-					"group %d installed shard %d for the stale configuration %d; it had already seen configuration %d",
-					q.group, q.shard, q.num, before.num)
-			}
-			if before.method == install && before.num == q.num && r.written(before, q) {
-				return newFinding(InstallAgain, q.handled, -1, "",
-					"group %d installed shard %d for configuration %d a second "+
-						"time; clients had written to it in between", q.group, q.shard, q.num)
-			}
-		}
-	}
-	return nil
-}
-
-// written reports whether a client has written to a shard between two moves.
-func (r *Shards) written(from, to *request) bool {
-	return slices.ContainsFunc(r.requests, func(p *request) bool {
-		return p.method == put && p.ok() && p.group == from.group && p.shard == from.shard &&
-			p.handled > from.delivered && p.delivered < to.handled
-	})
-}
-
 // missingMaybe finds a Put that returned ErrVersion although one of its attempts was executed.
 func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
 	for _, i := range verdict.Ops {
@@ -236,10 +146,9 @@ func (r *Shards) missingMaybe(ops []linearizability.Op, verdict linearizability.
 			continue
 		}
 		for _, q := range r.requests {
-			if q.method == put && q.ok() && q.key == o.Key && q.value == o.Value && q.group > 0 {
+			if q.method == put && q.ok() && q.key == o.Key && q.value == o.Value && q.version == o.Version && q.group > 0 {
 				return newFinding(MaybeNotReturned, o.Return, -1, "The group had replied OK to it.",
-					"%s returned ErrVersion for %v; group %d had executed it, but the reply was lost",
-					r.names[q.clerk], o, q.group)
+					"client %d returned ErrVersion for %v, which group %d had received", o.Client, o, q.group)
 			}
 		}
 	}
@@ -258,54 +167,34 @@ func (r *Shards) BlockedGroup(now time.Duration) int {
 	return 0
 }
 
-// Unanswered explains why clients or controllers are still waiting.
-func (r *Shards) Unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, o := range ops {
-		if o.Return == 0 && now-o.Call > longWait {
-			if f := r.shardNotFound(fmt.Sprintf("client %d", o.Client), int(shardcfg.Key2Shard(o.Key)), o.Call, now); f != nil {
-				return f
-			}
-		}
+// unanswered returns the step that a waiting client lacks: reading the configuration, or the arrival of its shard.
+func (r *Shards) unanswered(ops []linearizability.Op, now time.Duration) *rules.Finding {
+	op := waiting(ops, now)
+	if op < 0 {
+		return nil
 	}
-	return r.rejectedMove(now)
-}
-
-// shardNotFound explains why a client cannot find a shard.
-func (r *Shards) shardNotFound(client string, shard int, since, now time.Duration) *rules.Finding {
-	read := since // when the client last read the configuration
+	client, shard := fmt.Sprintf("client %d", ops[op].Client), int(shardcfg.Key2Shard(ops[op].Key))
+	read := ops[op].Call // when the client last read the configuration
 	var asked []*request
 	for _, q := range r.requests {
-		if r.names[q.clerk] != client || q.sent < since {
-			continue
-		}
-		if q.group == 0 {
+		switch {
+		case r.names[q.clerk] != client || q.sent < read:
+		case q.group == 0:
 			read, asked = q.sent, nil
-		} else if q.shard == shard {
+		default:
 			asked = append(asked, q)
 		}
 	}
-	if len(asked) > 2 && now-read > longWait {
-		last := asked[len(asked)-1]
-		for _, q := range slices.Backward(asked) {
-			if q.err == "ErrWrongGroup" {
-				return newFinding(ConfigNotReread, q.handled, -1, "",
-					"%s got ErrWrongGroup from group %d for shard %d, but has not "+
-						"read the configuration since; it has retried %d times", client, q.group, shard, len(asked))
-			}
-		}
-		return newFinding(AsksDepartedGroup, last.sent, -1, "", "%s keeps asking group %d for shard %d without reading the "+
-			"configuration; since %s, %d requests have gone unanswered",
-			client, last.group, shard, seconds(read), len(asked))
+	if n := len(asked); n > 2 && now-read > longWait {
+		return observed("Stalled", ConfigNotReread, asked[n-1].sent, -1, "%s waits for shard %d, but has not read the "+
+			"configuration since %s; it has sent %d requests, the last to group %d",
+			client, shard, seconds(read), n, asked[n-1].group)
 	}
-	if q := r.lastRefusal(client, shard); q != nil && q.sent >= since && r.neverArrived(shard, q.group) {
-		return newFinding(PublishedEarly, q.handled, -1, "",
-			"%s waits for shard %d, which never arrived in group %d; the "+
-				"configuration that sends clients there was published before the shard had moved",
-			client, shard, q.group)
+	if q := r.lastRefusal(client, shard); q != nil && q.sent >= ops[op].Call && r.neverArrived(shard, q.group) {
+		return observed("Stalled", PublishedEarly, q.handled, -1, "%s waits for shard %d, which group %d rejects; "+
+			"no InstallShard has made that group its latest owner", client, shard, q.group)
 	}
-	return r.shardUnavailable(shard, now)
+	return nil
 }
 
 // LastAsked returns the group that received the last request of an operation, or 0.
@@ -398,139 +287,16 @@ func (r *Shards) Leaderless(now time.Duration, servers int) int {
 	return 0
 }
 
-// shardUnavailable explains why the group to which clients are sent does not serve a shard.
-func (r *Shards) shardUnavailable(shard int, now time.Duration) *rules.Finding {
-	var frozen, installed, deletes *request
-	for _, q := range r.moves[shard] {
-		switch {
-		case q.method == freeze && q.ok() && (frozen == nil || q.num > frozen.num):
-			frozen, installed, deletes = q, nil, nil
-		case frozen != nil && q.num == frozen.num && q.method == install && q.ok():
-			installed = q
-		case frozen != nil && q.num == frozen.num && q.method == remove:
-			deletes = q
-		}
-	}
-	switch {
-	case len(r.moves[shard]) == 0 && slices.ContainsFunc(r.requests, func(q *request) bool {
-		return q.group == int(shardcfg.Gid1) && q.shard == shard && q.err == "ErrWrongGroup"
-	}):
-		return newFinding(UnassignedShardServed, now, -1, "",
-			"shard %d has never moved, but group %d rejects it; the first group must start with all shards",
-			shard, shardcfg.Gid1)
-	case frozen == nil:
-		return nil
-	case installed == nil:
-		return newFinding(ChangeUnfinished, frozen.handled, -1, "",
-			"shard %d is in no group; group %d froze it for configuration %d, and no group has installed it",
-			shard, frozen.group, frozen.num)
-	case deletes != nil && !deletes.ok() && now-installed.handled > longWait:
-		return newFinding(PublishedLate, installed.handled, -1, "",
-			"group %d has had shard %d since %s, but clients do not know; %s is still waiting for DeleteShard in group %d",
-			installed.group, shard,
-			seconds(installed.handled), r.names[deletes.clerk], deletes.group)
-	}
-	return newFinding(ChangeUnfinished, installed.handled, -1, "",
-		"group %d has had shard %d since %s, but clients do not look for it there",
-		installed.group, shard, seconds(installed.handled))
-}
-
-// rejectedMove finds a controller that keeps retrying a move that a group rejects.
-func (r *Shards) rejectedMove(now time.Duration) *rules.Finding {
-	const often = 5
-	refused := map[request]int{}
-	for _, q := range slices.Backward(r.requests) {
-		if now-q.sent > 5*longWait {
-			break
-		}
-		if q.group == 0 || q.method == get || q.method == put || !q.refused() {
-			continue
-		}
-		what := request{clerk: q.clerk, group: q.group, method: q.method, shard: q.shard, num: q.num}
-		if refused[what]++; refused[what] == often {
-			return newFinding(MoveRefused, q.handled, -1, "",
-				"group %d rejects %s of shard %d for configuration %d; %s keeps retrying it", q.group, q.method, q.shard, q.num,
-				r.names[q.clerk])
-		}
-	}
-	return nil
-}
-
-// Unchanged explains why a configuration change did not take effect.
-func (r *Shards) Unchanged(now time.Duration) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for i, q := range r.requests {
-		if q.group > 0 || q.method != put || !q.ok() || !q.lost || !strings.HasPrefix(r.names[q.clerk], "controller") {
-			continue
-		}
-		for _, next := range r.requests[i+1:] {
-			if next.clerk == q.clerk && next.group == 0 && next.method == put &&
-				next.err == "ErrVersion" && next.value == q.value && !r.movesAfter(next) {
-				return newFinding(MaybeTreatedAsFailure, next.handled, -1, "",
-					"%s gave up although its configuration was stored; "+
-						"the first reply was lost, and the retry got ErrVersion", r.names[q.clerk])
+// unfinishedMove returns the first of some steps that has not succeeded in a shard's latest move, or nil.
+func (r *Shards) unfinishedMove(rule rules.Rule, steps ...method) *rules.Finding {
+	for _, step := range steps {
+		for _, shard := range slices.Sorted(maps.Keys(r.moves)) {
+			began := slices.MaxFunc(r.moves[shard], func(a, b *request) int { return a.num - b.num })
+			succeeded := func(q *request) bool { return q.method == step && q.num == began.num && q.ok() }
+			if began.method == freeze && !slices.ContainsFunc(r.moves[shard], succeeded) {
+				return observed("Stalled", rule, began.sent, -1, "no %s of shard %d for configuration %d has got the "+
+					"reply OK; its move from group %d began at %s", step, shard, began.num, began.group, seconds(began.sent))
 			}
-		}
-	}
-	for _, shard := range r.shards() {
-		if f := r.shardUnavailable(shard, now); f != nil && f.Rule == ChangeUnfinished &&
-			strings.Contains(f.Text, "is in no group") {
-			return f
-		}
-	}
-	for _, q := range r.requests {
-		if (q.method == freeze || q.method == install) && !q.ok() && !r.wasCompleted(q) {
-			return newFinding(ChangeUnfinished, q.sent, -1, "",
-				"%s sent group %d %s of shard %d for configuration %d, but no controller has completed that move",
-				r.names[q.clerk], q.group, q.method, q.shard, q.num)
-		}
-	}
-	return r.rejectedMove(now)
-}
-
-// wasCompleted reports whether any controller has completed the same step of a shard's move as q, for the same
-// configuration or a later one.
-func (r *Shards) wasCompleted(q *request) bool {
-	return slices.ContainsFunc(r.moves[q.shard], func(p *request) bool {
-		return p.ok() && p.method == q.method && p.num >= q.num
-	})
-}
-
-// movesAfter reports whether the sender of a request moved any shard afterwards.
-func (r *Shards) movesAfter(q *request) bool {
-	return slices.ContainsFunc(r.requests, func(p *request) bool {
-		return p.clerk == q.clerk && p.sent >= q.handled && (p.method == freeze || p.method == install)
-	})
-}
-
-// Undeleted explains why a group still has the data of shards that have moved away.
-func (r *Shards) Undeleted() *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, shard := range r.shards() {
-		var frozen, deleted *request
-		for _, q := range r.moves[shard] {
-			if q.method == freeze && q.ok() {
-				frozen, deleted = q, nil
-			} else if q.method == remove && q.handled > 0 {
-				deleted = q
-			}
-		}
-		switch {
-		case frozen == nil:
-		case deleted == nil:
-			return newFinding(NotDeleted, frozen.handled, -1, "",
-				"group %d froze shard %d for configuration %d, but never received DeleteShard for it", frozen.group, shard,
-				frozen.num)
-		case deleted.ok():
-			return newFinding(NotDeleted, deleted.handled, -1, "",
-				"group %d replied OK to DeleteShard of shard %d for configuration %d, but still has the data", deleted.group,
-				shard, deleted.num)
-		default:
-			return newFinding(NotDeleted, deleted.handled, -1, "", "group %d rejected DeleteShard of shard %d for "+
-				"configuration %d (%s); it had frozen the shard for that configuration", deleted.group, shard, deleted.num,
-				deleted.err)
 		}
 	}
 	return nil

@@ -1,11 +1,9 @@
 package causes
 
 import (
-	"bytes"
 	"math/bits"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -65,15 +63,11 @@ type leader struct {
 
 // A server is the observed state of a server's current incarnation.
 type server struct {
-	heard         []time.Duration // by peer: when its last message arrived
-	partitionedAt time.Duration   // when the server was cut off from the majority, or 0 if it is connected
-	startedAt     time.Duration
-	// initialSnapshot is the snapshot from which the server started, and installedSnapshot the last snapshot that it
-	// received from a leader.
-	initialSnapshot, installedSnapshot []byte
-	lastSnapshot                       []byte          // the last snapshot saved
-	snapshotDroppedAt                  time.Duration   // when a save first omitted the snapshot, or 0; survives restarts
-	installs                           map[uint64]bool // the InstallSnapshot RPCs being handled, by RPC number
+	heard             []time.Duration // by peer: when its last message arrived
+	startedAt         time.Duration
+	initialSnapshot   []byte        // the snapshot from which the server started
+	hasSnapshot       bool          // the server has started from a snapshot, or has saved one since
+	snapshotDroppedAt time.Duration // when a save first omitted the snapshot, or 0; survives restarts
 }
 
 // NewRecorder returns a Recorder for a group with the given number of servers.
@@ -101,17 +95,7 @@ func (r *Recorder) ServerStarted(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
-	*s = server{heard: s.heard, partitionedAt: s.partitionedAt, startedAt: now, initialSnapshot: snapshot,
-		lastSnapshot: snapshot, snapshotDroppedAt: s.snapshotDroppedAt, installs: map[uint64]bool{}}
-}
-
-// SetPartitioned records whether a server is partitioned from the majority.
-func (r *Recorder) SetPartitioned(now time.Duration, id int, cut bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.servers[id].partitionedAt = 0; cut {
-		r.servers[id].partitionedAt = now
-	}
+	s.startedAt, s.initialSnapshot, s.hasSnapshot = now, snapshot, len(snapshot) > 0
 }
 
 // SnapshotSaved records the snapshot that a server's Raft passes to Save.
@@ -119,16 +103,10 @@ func (r *Recorder) SnapshotSaved(now time.Duration, id int, snapshot []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.servers[id]
-	if len(snapshot) == 0 && len(s.lastSnapshot) > 0 && s.snapshotDroppedAt == 0 {
+	if len(snapshot) == 0 && s.hasSnapshot && s.snapshotDroppedAt == 0 {
 		s.snapshotDroppedAt = now
 	}
-	if len(snapshot) == 0 || bytes.Equal(s.lastSnapshot, snapshot) {
-		return
-	}
-	s.lastSnapshot = bytes.Clone(snapshot)
-	if len(s.installs) > 0 {
-		s.installedSnapshot = s.lastSnapshot
-	}
+	s.hasSnapshot = s.hasSnapshot || len(snapshot) > 0
 }
 
 // ClientRPC records a step of a client's RPC.
@@ -169,7 +147,6 @@ func (r *Recorder) ClientRPC(now time.Duration, clerk int64, to int, e labrpc.Ev
 func (r *Recorder) ServerRPC(now time.Duration, e labrpc.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	installs := strings.Contains(strings.ToLower(e.Method), "snapshot")
 	switch to := r.servers[e.To]; e.Step {
 	case labrpc.Sent:
 		if sent, ok := rules.ReadEntries(e.Method, e.Args); ok {
@@ -177,17 +154,10 @@ func (r *Recorder) ServerRPC(now time.Duration, e labrpc.Event) {
 		}
 	case labrpc.Delivered:
 		to.heard[e.From] = now
-		if installs {
-			to.installs[e.Call] = true
-		}
 		for _, p := range r.sending[e.Call] {
 			if got := r.entries[p].got; got[e.To] == 0 {
 				got[e.To] = now
 			}
-		}
-	case labrpc.Handled:
-		if installs {
-			delete(to.installs, e.Call)
 		}
 	case labrpc.Replied:
 		r.servers[e.From].heard[e.To] = now

@@ -1,9 +1,6 @@
 package causes
 
 import (
-	"fmt"
-	"slices"
-
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/linearizability"
 )
@@ -34,43 +31,19 @@ func (l *analysis) returnedWithoutResult(op int) *rules.Finding {
 	}
 	calls := l.callsOf[op]
 	if len(calls) == 0 {
-		return newFinding(NoRequestSent, o.Return, -1, "The client sent no RPC.",
-			"%s returned from %v without contacting any server", l.client(op), o)
+		return newFinding(NoRequestSent, o.Return, -1, "Only the servers have the current values.",
+			"%s returned from %v without sending a request for it", l.client(op), o)
 	}
-	why := ""
-	for _, c := range slices.Backward(calls) {
-		if c.returned == 0 || c.returned > o.Return {
-			continue
-		}
-		if c.lossReason == 0 {
-			return newFinding(RejectionTreatedAsResult, o.Return, -1, "No server sent any other reply to this request.",
-				"%s treated a rejection by server %d (%s) as the result of %v", l.client(op), c.server, rejectionText(c), o)
-		}
-		why = fmt.Sprintf(" (%v)", c.lossReason)
-		break
+	if last := calls[len(calls)-1]; last.lossReason == 0 && 0 < last.returned && last.returned <= o.Return {
+		return newFinding(RejectionTreatedAsResult, o.Return, -1, "It had received no result.",
+			"%s returned from %v after the reply {%s}", l.client(op), o, describe(leaves(last.reply)))
 	}
-	return newFinding(TimeoutTreatedAsResult, o.Return, -1, "No server replied to this request.",
-		"%s returned from %v without receiving a reply%s", l.client(op), o, why)
+	return newFinding(TimeoutTreatedAsResult, o.Return, -1, "It had received no result.",
+		"%s returned from %v without a reply to its last request", l.client(op), o)
 }
 
-// rejectionText returns the error with which a server rejected a call.
-func rejectionText(c *call) string {
-	for _, l := range leaves(c.reply) {
-		if outcomeOf(struct{ Err string }{l.text}) == refused {
-			return l.text
-		}
-	}
-	return "wrong leader"
-}
-
-// anyReturnedWithoutResult applies returnedWithoutResult to the operations in first, and then to all operations. It
-// returns the first finding.
-func (l *analysis) anyReturnedWithoutResult(first []int) *rules.Finding {
-	for _, op := range first {
-		if f := l.returnedWithoutResult(op); f != nil {
-			return f
-		}
-	}
+// anyReturnedWithoutResult returns the first finding of returnedWithoutResult, or nil.
+func (l *analysis) anyReturnedWithoutResult() *rules.Finding {
 	for op := range l.ops {
 		if f := l.returnedWithoutResult(op); f != nil {
 			return f

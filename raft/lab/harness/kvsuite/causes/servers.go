@@ -2,6 +2,7 @@ package causes
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,93 +30,60 @@ var WrongCommandResult = rules.Define("result-of-wrong-command",
 	"A different command was first proposed at this index. Which handler was waiting for it?",
 	"Compare the applied command, or its term, with the one that you passed to Start.")
 
-var AppliedBySome = rules.Define("not-applied-on-all-servers",
-	"Every server executes every command, followers included.",
-	"section 2 of the paper: replicated state machines",
-	"This server is leader now. What did it do with the commands while it was a follower?",
-	"Look at every path on which the loop that reads applyCh can skip a command.")
-
 var SnapshotNotRead = rules.Define("snapshot-not-restored",
 	"A server that restarts restores its state from its snapshot.",
 	"section 7 of the paper: the log contains only the entries after the snapshot",
 	"How does this server recover the commands that are no longer in the log?",
 	"Read persister.ReadSnapshot() before you call raft.Make.")
 
-var LeadersSnapshotIgnored = rules.Define("installed-snapshot-ignored",
-	"A snapshot that arrives on applyCh replaces the service's state.",
-	"Figure 13, InstallSnapshot 8 (7)",
-	"This server fell behind, and the leader sent it a snapshot. What happened to that snapshot?",
-	"Look at how the loop that reads applyCh handles a message with SnapshotValid set.")
-
 // lostWrite explains why a read lacks an acknowledged write.
 func (l *analysis) lostWrite(write, read int) *rules.Finding {
-	o, ack := &l.ops[write], l.answer(write)
-	if ack == nil {
-		return l.returnedWithoutResult(write)
+	o, z, ack, got := &l.ops[write], &l.ops[read], l.answer(write), l.answer(read)
+	if ack == nil || got == nil {
+		return nil
 	}
-	entries := l.committedBefore(write, ack)
-	if len(entries) == 0 {
-		return l.acknowledgedEarly(write, ack)
-	}
-	z, got := &l.ops[read], l.answer(read)
-	if got == nil {
-		return l.returnedWithoutResult(read)
+	if f := l.acknowledgedEarly(write, ack); f != nil {
+		return f
 	}
 	if f := l.readWithoutMajority(read, got); f != nil && f.Certain {
 		return f
 	}
-	if len(l.committedBefore(read, got)) == 0 {
-		if f := l.wrongCommand(read, got); f != nil {
-			return f
-		}
-	}
-	if f := l.duplicateIDs(write); f != nil {
+	if f := cmp.Or(l.wrongCommand(read, got), l.duplicateIDs(write)); f != nil {
 		return f
 	}
-	id, s, text := got.server, l.servers[got.server], []byte(o.Value)
+	id, s := got.server, l.servers[got.server]
 	if s.snapshotDroppedAt > 0 {
 		return newFinding(rules.SnapshotLost, s.snapshotDroppedAt, id, "",
 			"the Raft of server %d saved its state without the snapshot that it had saved before", id)
 	}
-	if bytes.Contains(s.initialSnapshot, text) {
-		return newFinding(SnapshotNotRead, s.startedAt, id, "",
-			"server %d restarted with a snapshot that includes %v, but lacked that write at %s", id, o, seconds(z.Return))
+	f := observed("Observed", NewRequestSkipped, z.Return, id,
+		"%s read from server %d without getting the value of %v, which server %d had answered",
+		l.client(read), id, o, ack.server)
+	if bytes.Contains(s.initialSnapshot, []byte(o.Value)) {
+		return observed(f.Label, SnapshotNotRead, s.startedAt, id,
+			"%s; server %d restarted at %s with a snapshot that contains that value", f.Text, id, seconds(s.startedAt))
 	}
-	if bytes.Contains(s.installedSnapshot, text) {
-		return newFinding(LeadersSnapshotIgnored, z.Return, id, "",
-			"server %d received a snapshot from the leader that includes %v, but lacked that write later", id, o)
-	}
-	other := l.serverWithWrite(write, id)
-	if ack.server != id {
-		other = ack.server // this server acknowledged the write
-	}
-	rule := NewRequestSkipped
-	if other >= 0 {
-		rule = AppliedBySome
-	}
-	f := newFinding(rule, z.Return, id, "",
-		"server %d answered %v without the value of %v; that write is in the log at %s", id, z, o, indexes(entries))
-	f.Written, f.Label = o.Value, "Observed"
+	f.Written = o.Value
 	return f
 }
 
-// serverWithWrite returns a server whose reply to a read included the write, or -1. It ignores the server except.
-func (l *analysis) serverWithWrite(write, except int) int {
-	o := &l.ops[write]
-	for _, g := range l.ops {
-		if g.Kind == linearizability.Get && g.Key == o.Key && g.Return > o.Call && g.Server > 0 && g.Server-1 != except &&
-			strings.Contains(g.Got, o.Value) {
-			return g.Server - 1
-		}
+// acknowledgedEarly finds a write that was acknowledged although it was not committed.
+func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
+	if f := l.wrongCommand(write, ack); f != nil {
+		return f
 	}
-	return -1
+	// Without a readable log, blame the server only if there was no retry. A correct server may answer a retry from its
+	// deduplication table, without contacting a majority.
+	if l.majority(ack.heard+1) || l.wasCommitted(write, ack) || !l.logIsReadable() && len(l.delivered(write)) > 1 {
+		return nil
+	}
+	return l.answeredAlone(RepliedBeforeCommit, ack, "")
 }
 
-// committedBefore returns the committed entries of an operation that the replying server already had when it sent the
-// reply ack.
-func (l *analysis) committedBefore(op int, ack *call) []*entry {
-	return slices.DeleteFunc(l.committedOf(op), func(e *entry) bool {
-		return e.got[ack.server] > ack.handled || e.sent > ack.handled
+// wasCommitted reports whether the server that sent the reply ack may have had a committed entry of the operation.
+func (l *analysis) wasCommitted(op int, ack *call) bool {
+	return slices.ContainsFunc(l.committedOf(op), func(e *entry) bool {
+		return max(e.got[ack.server], e.sent) <= ack.handled
 	})
 }
 
@@ -124,14 +92,13 @@ func (l *analysis) committedBefore(op int, ack *call) []*entry {
 func (l *analysis) wrongCommand(op int, ack *call) *rules.Finding {
 	id := ack.server
 	for p, e := range l.entries {
-		if e.from != id || e.sent > ack.handled || !l.belongsTo(e, op) {
+		if e.from != id || e.sent > ack.handled || !l.belongsTo(e, op) || l.wasCommitted(op, ack) {
 			continue
 		}
 		for _, at := range l.log {
 			if at.index == p.index && at.entryID != p && at.got[id] > 0 && at.got[id] <= ack.handled {
 				return newFinding(WrongCommandResult, ack.handled, id, "",
-					"server %d acknowledged %v when a different "+
-						"command was applied at its index %d; the leader of term %d had replaced it",
+					"server %d answered %v, which it had proposed for index %d; an entry of term %d was committed there",
 					id, &l.ops[op], p.index, at.term)
 			}
 		}
@@ -139,35 +106,12 @@ func (l *analysis) wrongCommand(op int, ack *call) *rules.Finding {
 	return nil
 }
 
-// acknowledgedEarly explains why a write was acknowledged although it was not committed.
-func (l *analysis) acknowledgedEarly(write int, ack *call) *rules.Finding {
-	o, id := &l.ops[write], ack.server
-	if f := l.wrongCommand(write, ack); f != nil {
-		return f
-	}
-	readable := l.logIsReadable()
-	// Without a readable log, blame the server only if there was no retry. A correct server may answer a retry from its
-	// deduplication table, without contacting a majority.
-	if !l.majority(ack.heard+1) && (readable || len(l.delivered(write)) == 1) {
-		return newFinding(RepliedBeforeCommit, ack.handled, id, "", "server %d acknowledged %v after %s%s",
-			id, o, millis(ack.handled-ack.delivered), peersHeardClause(ack))
-	}
-	if readable && l.previousWriteIsLogged(write) {
-		return newFinding(RepliedBeforeCommit, ack.handled, id, "",
-			"server %d acknowledged %v, which is not in the log",
-			id, o)
-	}
-	return nil
-}
-
 func millis(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
 
-// peersHeardClause returns a clause that says how many other servers a server heard from during a call.
-func peersHeardClause(c *call) string {
-	if c.heard == 0 {
-		return " without hearing from any other server"
-	}
-	return fmt.Sprintf("; it had heard from only %d of the other servers", c.heard)
+// answeredAlone describes a call that a server answered without hearing from a majority.
+func (l *analysis) answeredAlone(rule rules.Rule, c *call, proof string) *rules.Finding {
+	return newFinding(rule, c.handled, c.server, proof, "server %d answered %v after %s; in that time it heard from "+
+		"%d of the other servers", c.server, &l.ops[c.op], millis(c.handled-c.delivered), c.heard)
 }
 
 // readWithoutMajority finds a read that a server answered without hearing from a majority.
@@ -176,17 +120,12 @@ func (l *analysis) readWithoutMajority(read int, got *call) *rules.Finding {
 	if o.Kind != linearizability.Get || l.majority(got.heard+1) || len(l.servers) == 1 {
 		return nil
 	}
-	proof, why := "", ""
-	if now := l.leaderAt(got.handled); now != nil && now.server != id {
-		why = fmt.Sprintf("; server %d had acted as leader at %s", now.server, seconds(now.since))
-		if l.logIsReadable() && !l.mayHaveProposed(o, got) {
-			proof = "It did not pass the read to its Raft either."
-		}
-	} else if cut := l.servers[id].partitionedAt; cut > 0 && cut < got.delivered {
-		why = "; it had been partitioned from the majority since " + seconds(cut)
+	proof := ""
+	if now := l.leaderAt(got.handled); now != nil && now.server != id && l.logIsReadable() && !l.mayHaveProposed(o, got) {
+		proof = fmt.Sprintf("It sent no entry for the read, and server %d had acted as leader at %s.",
+			now.server, seconds(now.since))
 	}
-	return newFinding(ReadWithoutMajority, got.handled, id, proof, "server %d answered %v after %s%s%s",
-		id, o, millis(got.handled-got.delivered), peersHeardClause(got), why)
+	return l.answeredAlone(ReadWithoutMajority, got, proof)
 }
 
 // mayHaveProposed reports whether a server may have passed a read to its Raft, in which case the Raft could be at
@@ -203,13 +142,11 @@ func (l *analysis) mayHaveProposed(o *linearizability.Op, got *call) bool {
 	return false
 }
 
-// WithoutMajority explains the last operation that a server answered without hearing from a majority.
-func (r *Recorder) WithoutMajority(ops []linearizability.Op) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	l, last := r.analyze(ops), -1
-	for op := range ops {
-		if c := l.answer(op); c != nil && !l.majority(c.heard+1) && (last < 0 || ops[op].Return > ops[last].Return) {
+// withoutMajority explains the last operation that a server answered without hearing from a majority.
+func (l *analysis) withoutMajority() *rules.Finding {
+	last := -1
+	for op := range l.ops {
+		if c := l.answer(op); c != nil && !l.majority(c.heard+1) && (last < 0 || l.ops[op].Return > l.ops[last].Return) {
 			last = op
 		}
 	}
@@ -217,38 +154,40 @@ func (r *Recorder) WithoutMajority(ops []linearizability.Op) *rules.Finding {
 		return nil
 	}
 	c := l.answer(last)
-	if f := l.readWithoutMajority(last, c); f != nil {
-		return f
-	}
-	return newFinding(RepliedBeforeCommit, c.handled, c.server, "", "server %d acknowledged %v after %s%s",
-		c.server, ops[last],
-		millis(c.handled-c.delivered), peersHeardClause(c))
+	return cmp.Or(l.readWithoutMajority(last, c), l.answeredAlone(RepliedBeforeCommit, c, ""))
 }
 
-// Contradiction explains a history that is not linearizable.
-func (r *Recorder) Contradiction(ops []linearizability.Op, verdict linearizability.Verdict) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	l := r.analyze(ops)
-	if f := l.anyReturnedWithoutResult(verdict.Ops); f != nil {
+// contradiction explains a history that is not linearizable.
+func (l *analysis) contradiction(verdict linearizability.Verdict) *rules.Finding {
+	if f := l.anyReturnedWithoutResult(); f != nil {
 		return f
 	}
 	last := verdict.Last
-	if ops[last].Kind != linearizability.Get || ops[last].GotVersion > 0 {
+	switch z := &l.ops[last]; {
+	case z.Finds && z.Value != "" && strings.Count(z.Got, z.Value) >= l.appendCount(last):
+		f := observed("Observed", DuplicateExecuted, z.Return, 0, "%v returned an old value that already contains it", z)
+		f.Notes, f.Written = l.attempts(last), z.Value
+		return cmp.Or(l.retryWithoutID(last), f)
+	case z.Kind != linearizability.Get && !z.Finds || z.GotVersion > 0:
 		return l.versionConflict(last, verdict.Ops)
 	}
-	for op := range ops {
-		if o := &ops[op]; o.Key == ops[last].Key && o.Kind == linearizability.Append && o.Value != "" &&
-			o.Call < ops[last].Return && strings.Count(ops[last].Got, o.Value) > l.appendCount(op) {
-			return l.executedTwice(op, last)
+	return l.wrongValue(verdict, l.executedTwice, l.lostWrite)
+}
+
+// wrongValue finds the write that the last read of a counterexample has twice or lacks, and has it described.
+func (l *analysis) wrongValue(
+	v linearizability.Verdict, twice, lost func(write, read int) *rules.Finding,
+) *rules.Finding {
+	z := &l.ops[v.Last]
+	for op := range l.ops {
+		if o := &l.ops[op]; o.Key == z.Key && o.Kind == linearizability.Append && o.Value != "" &&
+			o.Call < z.Return && strings.Count(z.Got, o.Value) > l.appendCount(op) {
+			return twice(op, v.Last)
 		}
 	}
-	if f := l.misplacedAppend(last); f != nil {
-		return f
-	}
-	for i := len(verdict.Ops) - 1; i >= 0; i-- {
-		if op := verdict.Ops[i]; op != last && l.misses(last, op) {
-			return l.lostWrite(op, last)
+	for _, op := range slices.Backward(v.Ops) {
+		if op != v.Last && l.misses(v.Last, op) {
+			return lost(op, v.Last)
 		}
 	}
 	return nil

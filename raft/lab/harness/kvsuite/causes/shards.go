@@ -17,17 +17,10 @@ import (
 	"tabraft/raft/lab/service/shardkv1/shardcfg"
 )
 
-var shardRules = map[rules.Rule]bool{}
-
 // define adds a rule for sharded services.
 func define(name, sentence, hint1, hint2 string) rules.Rule {
-	rule := rules.Define(name, sentence, "the lab's requirements for shards", hint1, hint2)
-	shardRules[rule] = true
-	return rule
+	return rules.Define(name, sentence, "the lab's requirements for shards", hint1, hint2)
 }
-
-// IsShardRule reports whether a rule applies only to sharded services.
-func IsShardRule(rule rules.Rule) bool { return shardRules[rule] }
 
 var TwoGroups = define("shard-in-two-groups",
 	"At most one group serves a shard at any time.",
@@ -255,8 +248,8 @@ func (r *Shards) checkServed(q *request) *rules.Finding {
 	const proof = "The shard has not been installed in this group since then."
 	switch {
 	case len(installs) == 0 && q.group != int(shardcfg.Gid1):
-		return newFinding(UnassignedShardServed, q.handled, -1, "No InstallShard for this shard has reached the group.",
-			"group %d served shard %d (%s %s: %s), which it never received", q.group, q.shard, q.method, q.key, q.err)
+		return newFinding(UnassignedShardServed, q.handled, -1, "The group has accepted no InstallShard for it.",
+			"group %d served shard %d (%s %s: %s), which it did not start with", q.group, q.shard, q.method, q.key, q.err)
 	case frozen != nil && r.restarts[q.group] > frozen.handled:
 		return newFinding(ShardStateNotInSnapshot, q.handled, -1, proof,
 			"shard %d was served by group %d after a restart from a snapshot; the group had frozen it for configuration %d",

@@ -48,8 +48,8 @@ func assumedSuccess(ops []linearizability.Op, client int) *rules.Finding {
 	for i := range slices.Backward(ops) {
 		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion {
 			if o.Err == linearizability.Maybe {
-				return newFinding(MaybeTreatedAsSuccess, o.Return, -1, "The client sent no request after that.",
-					"client %d got ErrMaybe for %v, and continued as if it had succeeded", client, o)
+				return newFinding(MaybeTreatedAsSuccess, o.Return, -1, "That was its last operation.",
+					"client %d got ErrMaybe for %v, and its Acquire returned", client, o)
 			}
 			return nil
 		} else if o.Client == client {
@@ -75,8 +75,8 @@ func (l *analysis) versionConflict(last int, ops []int) *rules.Finding {
 			return l.bothSucceeded(op, last)
 		case z.Kind == linearizability.Get && z.Got == o.Value && z.GotVersion == o.Version:
 			return newFinding(VersionNotRaised, o.Return, z.Server-1, "",
-				"server %d executed %v, but the key still has version %d", z.Server-1, o, o.Version)
-		case z.Kind == linearizability.Get && z.GotVersion <= o.Version && o.Return < z.Call:
+				"%v returned OK, but client %d read that value with version %d", o, z.Client, o.Version)
+		case z.Kind == linearizability.Get && z.GotVersion <= o.Version && l.misses(last, op):
 			return l.lostWrite(op, last)
 		}
 	}
@@ -85,87 +85,74 @@ func (l *analysis) versionConflict(last int, ops []int) *rules.Finding {
 
 // bothSucceeded explains why two Puts with the same version both returned OK.
 func (l *analysis) bothSucceeded(a, b int) *rules.Finding {
-	if l.ops[a].Return > l.ops[b].Return {
-		a, b = b, a
-	}
 	first, second := l.answer(a), l.answer(b)
 	if first == nil || second == nil {
 		return nil
 	}
-	if len(l.servers) > 1 {
-		for _, op := range []int{a, b} {
-			if len(l.committedOf(op)) == 0 && l.logIsReadable() {
-				return l.acknowledgedEarly(op, l.answer(op))
-			}
-		}
+	if f := cmp.Or(l.acknowledgedEarly(a, first), l.acknowledgedEarly(b, second)); f != nil {
+		return f
 	}
 	proof := ""
 	if len(l.servers) == 1 {
-		proof = "There is only one server, and it was not restarted."
+		proof = "There is only one server."
 	}
-	return newFinding(VersionNotCompared, second.handled, second.server, proof, "server %d executed %v after %v",
-		second.server, l.ops[b], l.ops[a])
+	return newFinding(VersionNotCompared, max(first.handled, second.handled), second.server, proof,
+		"both %v and %v returned OK",
+		l.ops[a], l.ops[b])
 }
 
 // missingMaybe finds a Put that returned ErrVersion although one of its attempts was executed.
 func (l *analysis) missingMaybe() *rules.Finding {
 	for op := range l.ops {
 		o := &l.ops[op]
-		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion &&
-			o.Err != linearizability.NoKey || len(l.callsOf[op]) < 2 {
+		if o.Kind != linearizability.PutVersion || o.Err != linearizability.WrongVersion || len(l.callsOf[op]) < 2 {
 			continue
 		}
 		for _, c := range l.callsOf[op] {
 			if c.handled > 0 && c.lossReason != 0 && outcomeOf(c.reply) == executed {
-				return newFinding(MaybeNotReturned, o.Return, -1, "The server had replied OK to it.",
-					"%s returned ErrVersion for %v; server %d had executed it, but the reply was lost", l.client(op), o, c.server)
+				return newFinding(MaybeNotReturned, o.Return, -1, "That reply was OK.",
+					"%s returned ErrVersion for %v; a reply of server %d was lost", l.client(op), o, c.server)
 			}
 		}
 		for _, g := range l.ops {
 			if g.Kind == linearizability.Get && g.Key == o.Key && g.Got == o.Value && g.GotVersion == o.Version+1 &&
 				g.Return > o.Call {
-				return newFinding(MaybeNotReturned, o.Return, -1, "A client has read the value that it wrote.",
-					"%s returned ErrVersion for %v; one of its %d attempts was executed", l.client(op), o, len(l.callsOf[op]))
+				return newFinding(MaybeNotReturned, o.Return, -1, "A client has read that value with the next version.",
+					"%s returned ErrVersion for %v, after %d requests", l.client(op), o, len(l.callsOf[op]))
 			}
 		}
 	}
 	return nil
 }
 
-// Versions explains a result that does not follow the lab's specification of versions.
-func (r *Recorder) Versions(ops []linearizability.Op) *rules.Finding {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	l := r.analyze(ops)
-	if f := l.anyReturnedWithoutResult(nil); f != nil {
-		return f
-	}
-	if f := l.missingMaybe(); f != nil {
+// versions explains a result that does not follow the lab's specification of versions.
+func (l *analysis) versions() *rules.Finding {
+	if f := cmp.Or(l.anyReturnedWithoutResult(), l.missingMaybe()); f != nil {
 		return f
 	}
 	alone := "" // stays empty if the service has a Raft, which could be at fault instead
 	if len(l.servers) == 1 {
-		alone = "No other client was running."
+		alone = "There is only one server."
 	}
 	versions := map[string]uint64{} // the expected versions
-	for op := range ops {
-		o := &ops[op]
+	for op := range l.ops {
+		o := &l.ops[op]
 		c := l.answer(op)
-		if c == nil || op > 0 && o.Call < ops[op-1].Return {
+		if c == nil || o.Err == linearizability.Maybe || op > 0 && o.Call < l.ops[op-1].Return {
 			return nil // only a sequential history has predictable results
 		}
 		now := versions[o.Key]
 		switch {
 		case o.Kind == linearizability.Get && o.GotVersion < now:
 			return newFinding(VersionNotRaised, c.handled, c.server, alone,
-				"server %d reported that key %s has version %d after %d Puts", c.server, o.Key, o.GotVersion, now)
+				"%s read key %s with version %d after %d successful Puts", l.client(op), o.Key, o.GotVersion, now)
 		case o.Kind == linearizability.PutVersion && now == 0 && o.Version > 0 && o.Err != linearizability.NoKey:
 			return newFinding(NewKeyVersion, c.handled, c.server, alone,
-				"server %d answered %v with %s; the key does not exist", c.server, o, o.Answer())
+				"%v returned %s; no Put of that key had succeeded", o, o.Answer())
 		case o.Kind == linearizability.PutVersion && o.Err == linearizability.OK && o.Version != now:
-			return newFinding(VersionNotCompared, c.handled, c.server, alone, "server %d executed %v; the key has version %d",
-				c.server, o, now)
-		case o.Kind == linearizability.PutVersion && (o.Err == linearizability.OK || o.Err == linearizability.Maybe):
+			return newFinding(VersionNotCompared, c.handled, c.server, alone,
+				"%v returned OK after %d successful Puts of that key", o, now)
+		case o.Kind == linearizability.PutVersion && o.Err == linearizability.OK:
 			versions[o.Key]++
 		}
 	}
