@@ -278,13 +278,13 @@ func (k *leaderChecker) checkElection(s *server, e election) {
 		k.violation(StaysLeader, assumes, s.id, "acted as leader of term %d without a majority; "+
 			"it had received a majority of the votes of term %d", e.term, e.term-1)
 	case e.campaignTerm == e.term && k.isMajority(e.replies) && !e.lastGranted:
-		report(ElectedWithoutMajority, "with only %d of %d votes, including its own; the last reply had granted none")
+		report(ElectedWithoutMajority, "with at most %d of %d votes, counting itself; the last reply had granted none")
 	case e.duplicate:
-		report(VoteCountedTwice, "with only %d of %d votes, including its own; one vote had reached it twice")
+		report(VoteCountedTwice, "with at most %d of %d votes, counting itself; one vote had reached it twice")
 	case k.isMajority(e.votesOfAllTerms):
 		report(VotesOfOtherTerms,
-			"with only %d of %d votes, including its own; it had also campaigned in another term")
+			"with at most %d of %d votes, counting itself; it had also campaigned in another term")
 	default:
-		report(ElectedWithoutMajority, "without a majority; it had %d of %d votes, including its own")
+		report(ElectedWithoutMajority, "without a majority; it had at most %d of %d votes, counting itself")
 	}
 }

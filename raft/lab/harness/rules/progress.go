@@ -265,7 +265,7 @@ func (p *progress) stepDown() *Finding {
 		return e.server == id && e.isDelivery() && e.args.kind.inPaper() && e.receivedTerm() > term &&
 			e.at < leads.at-longWait
 	}); e != nil {
-		return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but still acted as leader "+
+		return p.stalled(id, e, handling(termVar), "received term %d from server %d at %s, but acted as leader "+
 			"of term %d at %s", e.receivedTerm(), e.peer, seconds(e.at), term, seconds(leads.at))
 	}
 	return nil

@@ -42,7 +42,7 @@ func (b *recordingBuilder) holderOf(lock record.Blockage) []Remark {
 	}
 	took := b.remark(taken, lock.Since, "took the lock")
 	if lock.Returned {
-		return []Remark{took, b.remark(now, now.Step.At, "returned without unlocking it")}
+		return []Remark{took, b.remark(now, now.Step.At, exitOf(now)+" without unlocking it")}
 	}
 	text := "is blocked here while it holds the lock"
 	if lock.Twice {
@@ -66,13 +66,21 @@ func summaryOf(lock record.Blockage, code *Code) string {
 	text := fmt.Sprintf("%s holds the lock while it is blocked at %s", function, line)
 	switch again := shortName(lock.Holder.Func); {
 	case lock.Returned:
-		text = fmt.Sprintf("%s returned at %s without unlocking", function, line)
+		text = fmt.Sprintf("%s %s at %s without unlocking", function, exitOf(lock.Holder), line)
 	case lock.Twice && again != function:
 		text = fmt.Sprintf("%s holds the lock and calls %s at %s, which locks it again", function, again, line)
 	case lock.Twice:
 		text = fmt.Sprintf("%s takes a lock at %s that it already holds", function, line)
 	}
 	return fmt.Sprintf("%s; server %s has held that lock since %s", text, lock.Server.Name, seconds(lock.Since))
+}
+
+// exitOf says how a function was left at its last line. A panic that the student's code recovers is not recorded.
+func exitOf(last record.Line) string {
+	if strings.HasPrefix(last.Text, "return") {
+		return "returned"
+	}
+	return "ended or panicked"
 }
 
 func callerOf(line record.Line) record.Line {

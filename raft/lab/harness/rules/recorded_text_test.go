@@ -41,3 +41,13 @@ func TestNoFindingAssertsARole(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAReturnStatementIsCalledAReturn(t *testing.T) {
+	for text, returned := range map[string]bool{"return": true, "return n": true, "n := rf.log[i]": false} {
+		line := record.Line{Stack: &record.Stack{Site: &record.Site{Text: text}}}
+		got := summaryOf(record.Blockage{Server: &record.Server{}, Holder: line, Returned: true}, &Code{})
+		if strings.Contains(got, "returned") != returned {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}
