@@ -127,7 +127,7 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 		Lab: f.lab, Version: version(), Disclosure: f.disclose, Download: f.download,
 	}
 	if f.results != "" {
-		ctx, stop := context.WithDeadline(ctx, began.Add(f.time*9/10))
+		ctx, stop := context.WithDeadline(ctx, began.Add(f.gradingTime()))
 		defer stop()
 		summary, err := grade.GradeOne(ctx, dir, f.results, o)
 		fmt.Fprintln(printable{stdout}, summary) // printed, because Classroom 50's format has no field for the summary
@@ -168,6 +168,9 @@ func (f *gradeFlags) run(ctx context.Context, dir string, stdout, stderr io.Writ
 
 var reportPage = func(data any) ([]byte, error) { return www.Site().Standalone("lab/report/", data) }
 
+// gradingTime returns the part of -time after which grading stops, so that the platform still gets the results.
+func (f *gradeFlags) gradingTime() time.Duration { return f.time * 9 / 10 }
+
 func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text []byte, stdout io.Writer) error {
 	autograder := grade.Autograder{
 		Program: program, Points: text, Course: points.Course, Runs: f.count, Limit: f.time,
@@ -180,10 +183,13 @@ func (f *gradeFlags) writeGradescope(program string, points *grade.Points, text 
 		return err
 	}
 	_, cpu := points.Schedule()
-	fmt.Fprintf(stdout, "A typical submission takes roughly %s on Gradescope's half CPU, and gets %s. "+
-		"If time runs out, the score is marked as provisional: raise the CPUs or the timeout in Gradescope, "+
-		"and pass it here: -time 40m.\n",
-		roughly(2*cpu), roughly(f.time))
+	fmt.Fprintf(stdout, "A slow correct submission takes roughly %s on Gradescope's default half CPU. ", roughly(2*cpu))
+	if 2*cpu > f.gradingTime() {
+		fmt.Fprintf(stdout, "With %s, its score would be provisional: in Gradescope, choose at least 1 CPU and a "+
+			"timeout of 40 min, and pass -time 40m here.\n", roughly(f.time))
+	} else {
+		fmt.Fprintf(stdout, "Set Gradescope's timeout to at least %s; 1 CPU or more adds a margin.\n", roughly(f.time))
+	}
 	if autograder.Lab == "" {
 		fmt.Fprintln(stdout, "The results have no links to the browser lab; -lab names a site that students can reach.")
 	}

@@ -168,7 +168,7 @@ func (c *gradedClass) printRuns() {
 		fmt.Fprintf(c.out, "  After a failure, a test runs until its points are settled, at most %d times.\n", p.Runs)
 	}
 	cores := min(c.options.Parallel, runtime.GOMAXPROCS(0))
-	fmt.Fprintf(c.out, "Time: roughly %s of CPU time per submission, so %s on %s.\n", roughly(cpu),
+	fmt.Fprintf(c.out, "Time: roughly %s of CPU time for a slow submission, so up to %s on %s.\n", roughly(cpu),
 		roughly(cpu*time.Duration(len(c.submissions))/time.Duration(cores)), countWithNoun(cores, "core"))
 }
 

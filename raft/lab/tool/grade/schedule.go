@@ -16,7 +16,7 @@ type Group struct {
 	Tests []string
 }
 
-// Schedule returns the tests by their number of runs, fewest first, and the rough CPU time of a correct submission.
+// Schedule returns the tests by their number of runs, fewest first, and the CPU time of a slow correct submission.
 func (p *Points) Schedule() (groups []Group, cpu time.Duration) {
 	cpu = buildTime
 	for _, t := range p.tests(nil) {
@@ -28,24 +28,24 @@ func (p *Points) Schedule() (groups []Group, cpu time.Duration) {
 			groups = slices.Insert(groups, i, Group{Runs: t.Runs})
 		}
 		groups[i].Tests = append(groups[i].Tests, t.Name)
-		cpu += time.Duration(t.Runs) * p.typicalRun(t)
+		cpu += time.Duration(t.Runs) * p.slowRun(t)
 	}
 	return groups, cpu
 }
 
 // buildTime is the typical CPU time for compiling a submission to WebAssembly, and from there to native code.
-const buildTime = 10 * time.Second
+const buildTime = 20 * time.Second
 
-// typicalRun returns the typical CPU time of one run of a test.
-func (p *Points) typicalRun(t *Test) time.Duration {
+// slowRun returns the mean CPU time of a test's runs. For a Raft, it covers the slowest one in the manual's benchmarks.
+func (p *Points) slowRun(t *Test) time.Duration {
 	_, unknown := suite.Find(t.ID)
 	switch {
 	case p.Service != "":
 		return 2 * time.Second
 	case strings.Contains(t.ID, "Churn"), strings.Contains(t.ID, "Figure8Unreliable"):
-		return 2500 * time.Millisecond
+		return 20 * time.Second
 	case unknown != nil, t.part >= 'C':
-		return 300 * time.Millisecond
+		return 1300 * time.Millisecond
 	}
-	return 100 * time.Millisecond
+	return 500 * time.Millisecond
 }
