@@ -146,7 +146,9 @@ func (p *pageAPI) labRow(test string) (labRow, error) {
 	err := p.tryEval(fmt.Sprintf(`(() => {
 		const row = document.getElementById("test-%s");
 		const text = (selector) => row.querySelector(selector)?.textContent ?? "";
-		return {Digest: row.dataset.digest ?? "", State: row.dataset.state, Rate: text(".rate"), Line: text(".line"),
+		// While a run waits for the compiler, the row still has the previous result.
+		const State = document.querySelector(".summary").textContent.startsWith("Compiling") ? "waiting" : row.dataset.state;
+		return {Digest: row.dataset.digest ?? "", State, Rate: text(".rate"), Line: text(".line"),
 			Report: text(".report pre"), Output: text(".output pre"),
 			Again: [...row.querySelectorAll("button")].find((b) => b.textContent.startsWith("Run again"))?.textContent ?? ""};
 	})()`, test), &r)

@@ -64,6 +64,7 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 	}
 	tb.labPress("#test-InitialElection2A", "What happened?")
 	waitText(t, tb, "#test-InitialElection2A .trace", "requests votes for term 1", labRunTimeout)
+	waitText(t, tb, "#test-InitialElection2A h4", "Your variables", labBuildTimeout) // the recording changes the rows
 	waitFor(t, "a step with a delivered message", spreadTimeout, func() error {
 		tb.press(kb.ArrowDown)
 		return tb.tryEval(`if (document.querySelector("#test-InitialElection2A .message").hidden) throw new Error("not yet")`, nil)

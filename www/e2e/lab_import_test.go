@@ -34,7 +34,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	tb.labPress(".problems", "Replace with ASCII")
 	var problems string
 	const build = `lab.build().then((problems) => problems.map(({ message }) => message).join())`
-	if tb.eval(build, &problems); problems != "" {
+	if must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems)); problems != "" {
 		t.Errorf("the fixed code has the problems %s", problems)
 	}
 
@@ -63,7 +63,7 @@ func TestLabHandlesCommonEditingHabits(t *testing.T) {
 	waitTrue(t, tb, "the service to stay beside the new Raft", loadTimeout, hasService)
 	tb.labPress(".notice-line", "Remove them")
 	waitTrue(t, tb, "the service to be removed", loadTimeout, "!"+hasService)
-	if tb.eval(build, &problems); problems != "" {
+	if must.Succeed(t, tb.evalWithin(labBuildTimeout, build, &problems)); problems != "" {
 		t.Errorf("the course's raft.go has the problems %s", problems)
 	}
 }

@@ -99,6 +99,7 @@ func revertBreakingChange(t *testing.T, tb *tab) {
 	delete(textbook, "persister.go")
 	tb.writeFiles("", map[string]string{"util.go": editedHeader})
 	tb.writeFiles("", textbook, "package textbook", "package raft")
+	tb.labEnter("First seed", 1)
 	tb.labPress(".controls", "Run part A")
 	waitText(t, tb, ".summary", "3 of 3 tests passed.", labBuildTimeout)
 	tb.waitVersion("when part A passed")

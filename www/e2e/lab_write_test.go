@@ -26,6 +26,7 @@ func TestFirstGapInThePage(t *testing.T) {
 	origin, _, _ := strings.Cut(site, "/class/")
 	b.quota(origin, 4*smallQuota) // replaced data counts against the quota for a while
 	tb := b.openLab(site)
+	tb.labEnter("First seed", 1)
 	tb.eval(`(() => {
 		const state = document.querySelector(".build");
 		window.said = [];
@@ -43,9 +44,8 @@ func TestFirstGapInThePage(t *testing.T) {
 	}
 	var said string
 	tb.eval(`said.join(" | ")`, &said)
-	// If the compiler finishes loading during typing, it first rejects the incomplete line.
-	results := len(regexp.MustCompile(`Compiling… \| (Compiled in|\d+ compile error)`).FindAllString(said, -1))
-	if !contains(said, "Compiling… | Compiled in ") || strings.Count(said, "Compiling…") != results {
+	// If the compiler finishes loading during typing, its verdict on the incomplete line can come in between.
+	if !regexp.MustCompile(`Compiling… \| (.* \| )?Compiled in `).MatchString(said) {
 		t.Errorf("until the tests began, the page said: %s", said)
 	}
 	waitText(t, tb, ".summary", "Gap 1: ", labRunTimeout) // the summary shows only the gap, although the test passes
@@ -206,7 +206,8 @@ func bringCheckout(t *testing.T, tb *tab) {
 	waitText(t, tb, ".notice-line", "This is homework.zip. Your previous work is under File, Earlier versions.",
 		loadTimeout)
 	var found string
-	tb.eval(`lab.build().then((problems) => lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found)
+	must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.build().then((problems) =>
+		lab.files().map(({ name }) => name).join(" ") + ": " + problems.map(({ message }) => message).join())`, &found))
 	if found != "color_darwin.go color_linux.go old.go persister.go raft.go: " {
 		t.Errorf("the page has %s", found)
 	}
