@@ -93,6 +93,7 @@ type mergedEvent struct {
 }
 
 // clientEvents returns the calls and returns of the operations, for a timeline that starts at the given time.
+// Evidence, and the calls that are pending then, can precede it.
 func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, start float64) (events []mergedEvent) {
 	evidence := slices.Clone(verdict.Ops)
 	for i, op := range ops { // add any duplicated append, because the counterexample has only the read
@@ -102,19 +103,16 @@ func clientEvents(ops []linearizability.Op, verdict linearizability.Verdict, sta
 		}
 	}
 	for i, op := range ops {
-		isEvidence, start := slices.Contains(evidence, i), start
-		if isEvidence {
-			start = 0 // evidence keeps its real times, even if they precede the start of the timeline
-		}
+		isEvidence := slices.Contains(evidence, i)
 		unrelated := len(verdict.Ops) > 0 && (op.Key != ops[verdict.Last].Key || op.Call > ops[verdict.Last].Return)
 		if !isEvidence && (unrelated || op.Return > 0 && milliseconds(op.Return) < start) {
 			continue
 		}
 		events = append(events, mergedEvent{TimelineEvent{"kind": "asked", "operation": i, "text": op.String(),
-			"at": max(milliseconds(op.Call), start), "client": op.Client}, isEvidence, -1})
+			"at": milliseconds(op.Call), "client": op.Client}, isEvidence, -1})
 		if op.Return > 0 {
 			events = append(events, mergedEvent{TimelineEvent{"kind": "answered", "operation": i, "text": op.Answer(),
-				"at": max(milliseconds(op.Return), start)}, isEvidence && op.Return <= ops[verdict.Last].Return, -1})
+				"at": milliseconds(op.Return)}, isEvidence && op.Return <= ops[verdict.Last].Return, -1})
 		}
 	}
 	return events

@@ -47,6 +47,14 @@ func TestTimelineIncludesClientOperations(t *testing.T) {
 	}
 }
 
+func TestCallBeforeTheTimelineKeepsItsTime(t *testing.T) {
+	s := &Timeline{End: 9, Events: []TimelineEvent{{"at": 8.0, "kind": "note"}}}
+	s.AddClientOps([]linearizability.Op{{Call: 2 * time.Millisecond}}, linearizability.Verdict{}, nil)
+	if e := s.Events[0]; e["kind"] != "asked" || e.at() != 2 {
+		t.Errorf("the events are %v", s.Events)
+	}
+}
+
 // The event that violated a service's rule is inserted as a note, and the final "broken" event refers to that note as
 // its proof.
 func TestServiceViolationIsInTimeline(t *testing.T) {
