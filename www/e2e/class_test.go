@@ -148,6 +148,11 @@ func TestClass(t *testing.T) {
 	s := startServer(t)
 	b := startBrowser(t, browserOptions{})
 	teacher, link := b.openClass(s.url)
+	teacher.labPress("tabraft-header", "Limit help") // before anybody has joined
+	teacher.eval(`((menu) => { menu.value = "seed"; menu.dispatchEvent(new Event("change", { bubbles: true })); })(
+		document.querySelector(".disclosure select"))`, nil)
+	wantReadable(t, teacher, "class, limits")
+	teacher.labPress(".disclosure", "✕")
 	scans, types := b.openAs(link), b.openAs(s.url+"join/")
 	letters := waitText(t, teacher, ".letters", " ", spreadTimeout)
 	waitFor(t, "the page for the code", loadTimeout, func() error {
@@ -158,6 +163,8 @@ func TestClass(t *testing.T) {
 		return len(p) == 2 && p[0].Here &&
 			p[1].Here && p[0].Lesson == 1
 	})
+
+	waitTrue(t, scans, "the limit on help", spreadTimeout, `/tells.*seed/.test(Object.values(localStorage))`)
 
 	stageHas(t, scans, "a first leader", stageLeads)
 	scans.eval(firstLesson, nil)

@@ -154,7 +154,7 @@ func TestPagesAreReadable(t *testing.T) {
 		{"docs/learn/lessons/", "main iframe"},
 		{"docs/reference/javascript/", "main table"},
 		{"embed/", "stage-scene .server"},
-		{"class/", "main[data-empty] .qr"},
+		{"class/", "main[data-empty] .letters"},
 		{"join/", "main form"},
 	} {
 		tb := b.open(s.url + page.address)

@@ -3,7 +3,6 @@
 import { button, drawOnce, h, popover, say, set } from "../ui/dom";
 import { commonLesson, preloadText, mistakeText, type Poll } from "./board";
 import type { Activities } from "./activities";
-import { DisclosurePanel } from "./disclosure-panel";
 
 export class ActivitiesPanel {
   #activities: Activities;
@@ -22,7 +21,6 @@ export class ActivitiesPanel {
   readonly answers = h("section", { class: "panel answers", "aria-label": "Poll results", hidden: true });
   #readiness = h("p", { class: "summary", role: "status" });
   #mistakes = h("ul", { class: "wrong", "aria-label": "Common mistakes" });
-  #disclosure: DisclosurePanel;
   readonly element: HTMLElement;
 
   constructor(
@@ -31,7 +29,6 @@ export class ActivitiesPanel {
     readonly showRun: (rule: string) => void,
   ) {
     this.#activities = activities;
-    this.#disclosure = new DisclosurePanel(activities);
     this.element = h(
       "section",
       { class: "panel activities", "aria-label": "Class activities" },
@@ -51,7 +48,6 @@ export class ActivitiesPanel {
       ),
       this.#readiness,
       this.#mistakes,
-      this.#disclosure.element,
     );
   }
 
@@ -70,7 +66,6 @@ export class ActivitiesPanel {
     this.#startQuiz.hidden = this.#activities.timeLeft > 0;
     this.#endQuiz.hidden = !this.#startQuiz.hidden;
     say(this.#readiness, preloadText(room.people));
-    this.#disclosure.draw();
     say(this.#pause, paused ? "Resume" : "Pause");
     set(this.#pause, "aria-pressed", String(paused));
     say(this.#poll, room.broadcastValue("ask") ? "Show the answer" : question ? "Close the poll" : "Start a poll");

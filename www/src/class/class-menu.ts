@@ -1,7 +1,9 @@
-// The Class menu: saves and opens class files, and switches between the classes stored in this browser.
+// The Class menu: limits help, saves and opens class files, and switches between the classes in this browser.
 
 import { button, download, h, popover } from "../ui/dom";
 import { count } from "../ui/labels";
+import type { Activities } from "./activities";
+import { showDisclosure } from "./disclosure-dialog";
 import { progressCsv } from "./board";
 import type { Classroom } from "./classroom";
 import {
@@ -21,11 +23,16 @@ import { formatCode } from "./crypto";
 const deleteWarning = "Delete this class with all names and progress? Only a saved file can restore it.";
 
 /** Returns the menu and its hidden file input. `report` shows the outcome of an action. */
-export function classMenu(room: Classroom, report: (text: string) => void): { menu: HTMLElement; pick: HTMLElement } {
+export function classMenu(
+  activities: Activities,
+  report: (text: string) => void,
+): { menu: HTMLElement; pick: HTMLElement } {
+  const { room } = activities;
   const pick = h("input", { type: "file", accept: ".json,.txt", hidden: true });
   const fileName = () => `class-${room.code}-${new Date().toISOString().slice(0, 10)}`;
   const menu = popover(
     "Class",
+    button("Limit help with failed tests…", () => showDisclosure(activities)),
     button("Save as a file", () => {
       download(`${fileName()}.json`, writeClass(room.stored), "application/json");
       report("Saved. The file opens this class on any computer. It contains the private key, so do not share it.");

@@ -2,7 +2,7 @@
 
 import { toLink } from "../ui/bytes";
 import { copy } from "../ui/clipboard";
-import { addressParts, button, h, say } from "../ui/dom";
+import { addressParts, button, drawOnce, h } from "../ui/dom";
 import { qrCode } from "../ui/qr";
 import { at, shareableLinks } from "../ui/site";
 import type { Classroom } from "./classroom";
@@ -11,7 +11,12 @@ import { formatCode } from "./crypto";
 export class Invitation {
   #code = h("div", { class: "code" });
   #instructions = h("p", { class: "typed" });
-  #unreachable = h("p", { class: "unreachable", role: "status", hidden: true });
+  #unreachable = h(
+    "p",
+    { class: "unreachable", role: "status", hidden: true },
+    "Phones cannot reach this address. Connect this computer to their network, or open this page with " +
+      `the computer's IP address instead of ${location.hostname}.`,
+  );
   #addresses = h("select", { "aria-label": "Address" });
   #localLink: string;
   /** The join link, with an address that other devices can reach. */
@@ -19,12 +24,12 @@ export class Invitation {
   readonly element = h(
     "section",
     { class: "panel join", "aria-label": "How students join" },
-    h("h2", {}, "Scan to join this class"),
+    h("h2", {}, "Invite your students"),
+    this.#unreachable,
     this.#code,
     this.#instructions,
-    this.#unreachable,
     this.#addresses,
-    button("Copy link", () => void this.#copy(), { class: "quiet" }),
+    button("Copy link", () => void this.#copy()),
     h("p", { class: "summary" }, "The board and the activities appear when the first student joins."),
   );
 
@@ -56,12 +61,12 @@ export class Invitation {
     this.#code.replaceChildren(qrCode(link, "QR code to join the class"));
     const { address } = this,
       href = `${new URL(link).protocol}//${address}`;
-    this.#instructions.replaceChildren(
-      "or open ",
+    drawOnce(this.#instructions, [link, this.#code.hidden], () => [
+      this.#code.hidden ? "On this computer, open " : "Scan, or open ",
       h("a", { href, target: "_blank", translate: "no" }, ...addressParts(address)),
       " and type ",
       h("strong", { class: "letters", translate: "no" }, formatCode(this.room.code)),
-    );
+    ]);
     this.changed();
   }
 
@@ -71,12 +76,8 @@ export class Invitation {
     this.#addresses.replaceChildren(...links.map((one) => h("option", { value: one }, new URL(one).host)));
     this.#addresses.hidden = links.length < 2;
     this.#unreachable.hidden = links.length > 0;
-    say(
-      this.#unreachable,
-      "Phones cannot reach this address. Connect this computer to their network, or open this page with " +
-        `the computer's IP address instead of ${location.hostname}.`,
-    );
-    if (!links.includes(this.link)) this.#show(links[0] ?? this.link);
+    this.#code.hidden = links.length === 0;
+    this.#show(links.includes(this.link) ? this.link : (links[0] ?? this.#localLink));
     this.#addresses.value = this.link;
   }
 }

@@ -52,7 +52,7 @@ let drawTimer = 0,
 const invitation = new Invitation(room, drawSoon, showNotice);
 const panel = new ActivitiesPanel(activities, () => void formCluster(room, showNotice), showRun);
 const results = new QuizPanel(activities);
-const { menu, pick } = classMenu(room, showNotice);
+const { menu, pick } = classMenu(activities, showNotice);
 
 document.body.append(
   h(
