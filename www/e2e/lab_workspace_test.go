@@ -43,7 +43,7 @@ func TestLabFromTheSkeleton(t *testing.T) {
 	t.Parallel()
 	tb := startBrowser(t, browserOptions{}).openLab(staticFiles(t))
 	tb.eval(`void (navigator.storage.persist = async () => (window.asked = true))`, nil)
-	tb.fileMenu("the course's empty skeleton")
+	tb.labPress(".path", "Use the skeleton")
 	const skeleton = "raft.go util.go persister.go"
 	tb.waitFiles(skeleton)
 	waitTrue(t, tb, "the request for persistent storage", loadTimeout, `window.asked === true`)

@@ -279,17 +279,32 @@ test("a gap that passes its cases is not blamed for a failed test", async () => 
   assert.deepEqual([model.gaps.steps()[0]!.done, model.gaps.suspect(model.runs.brokenRules[0]!)], [true, undefined]);
 });
 
-test("a service's gap is not blamed for a failed test of the Raft", async () => {
-  const { model } = setUp(({ rows }) => (rows ? [{ gap: 3, rows: [{ you: "no" }] }] : failed("other")), undefined, [
-    ...help,
-    { ...help[0]!, gap: 3 },
-  ]);
+test("all tests of the Raft can be run while a service has gaps left", () => {
+  const { files, gaps, runs } = setUp().model;
+  assert.equal(runs.complete, undefined);
+  files.replace([{ name: "raft.go", text: "package raft\n" }, ...lab.services.kvraft.files]);
+  gaps.go(3);
+  assert.equal(runs.complete, runs.all);
+  files.enter("");
+  assert.equal(runs.complete, runs.raft);
+});
+
+test("a service's gap is not blamed for what the Raft may have caused", async () => {
+  const { model } = setUp(
+    ({ rows, test }) =>
+      rows ? [{ gap: 3, rows: [{ you: "no" }] }] : test === "Third2B" ? { verdict: "passed" } : failed("other"),
+    undefined,
+    [...help, { ...help[0]!, gap: 3 }],
+  );
   const { name, text } = lab.services.kvraft.files[0]!;
   model.files.write(name, text.replace("return", "retry()"));
   model.gaps.go(3);
   await model.runs.runPart();
   await settle();
   const blamed = (test: string) => model.gaps.blamed(model.runs.find(test)!)?.number;
+  assert.equal(blamed("Basic4A"), undefined);
+  await model.runs.run(model.runs.find("Third")!);
+  model.gaps.go(3);
   assert.deepEqual([blamed("Basic4A"), blamed("First")], [3, undefined]);
   assert.equal(model.gaps.verdict, "Gap 3: 1 of 1 cases fails.");
   model.files.enter("");

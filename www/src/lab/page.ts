@@ -61,7 +61,7 @@ export function drawPage(
     h(
       "section",
       { class: "write", "aria-label": "Your Raft" },
-      gapPath(model, (folder) => void workspace.openService(folder)),
+      gapPath(workspace),
       chainPane(model),
       editor,
       linePane(model.debug.stepper),
@@ -127,9 +127,10 @@ export function drawPage(
 /** Switches the layout between the normal view (editor and tests) and the debugger. */
 function followDebugMode(main: HTMLElement, editor: CodeEditor, { debug, runs }: Model): void {
   const draw = () => {
-    const closed = main.hasAttribute("data-debug") && !debug.active;
+    if (main.hasAttribute("data-debug") === debug.active) return;
     set(main, "data-debug", debug.active);
-    if (closed) editor.focus();
+    if (debug.active) scrollTo(0, 0);
+    else editor.focus();
   };
   for (const emitter of [debug.changed, runs.changed]) emitter.on(draw);
 }

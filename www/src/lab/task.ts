@@ -31,10 +31,9 @@ export function task({ gaps, runs, files }: Model, figure: Figure2Checklist, run
   const draw = () => {
     const part = gaps.current() ? "" : runs.part;
     drawOnce(steps, part, () => stepsOf(part));
-    const shown = steps.hasChildNodes(),
-      unpassed = runs.raft.filter((test) => !test.passedEveryTime);
+    const shown = steps.hasChildNodes();
     // When all tests pass, the banner for that makes the offer.
-    offer.hidden = unpassed.length === 0 || unpassed.some(({ test }) => test.part === "B");
+    offer.hidden = !runs.replicates || runs.raft.every((test) => test.passedEveryTime);
     element.hidden = !shown && offer.hidden;
     if (shown !== element.contains(figure.element)) {
       (shown ? element : home).append(figure.element);

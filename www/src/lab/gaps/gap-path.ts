@@ -5,17 +5,14 @@ import { button, drawOnce, h, say, set } from "../../ui/dom";
 import { count } from "../../ui/labels";
 import { lessonOfGap, lessons } from "../../ui/progress";
 import { at } from "../../ui/site";
-import type { Model } from "../model";
+import type { Workspace } from "../workspace/workspace";
 import { showIntroduction } from "./introduction";
 import { guidedServices } from "./services";
 
-/**
- * Builds the navigation. The callback `openService` opens the service in a folder, and first adds its files if the
- * student does not have them yet.
- */
-export function gapPath({ gaps, files, runs }: Model, openService: (folder: string) => void): HTMLElement {
+export function gapPath(workspace: Workspace): HTMLElement {
+  const { gaps, files, runs } = workspace.model;
   const parts = [{ folder: "", title: "Raft" }, ...guidedServices(gaps.lab.services)].map(({ folder, title }) => {
-    const tab = button(title, () => (folder ? openService(folder) : gaps.resume("")));
+    const tab = button(title, () => (folder ? void workspace.openService(folder) : gaps.resume("")));
     return { folder, tab, score: tab.appendChild(h("small")) };
   });
   const steps = h("ol", { class: "gaps", "aria-label": "Gaps to fill" });
@@ -23,13 +20,18 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
     task = h("span"),
     lesson = h("a", { target: "_blank", rel: "noopener", title: "The lesson about this rule" }),
     introduction = button("Introduction", () => showIntroduction(files.service), { class: "link" });
+  const skeleton = button("Use the skeleton", () => void workspace.startOver(1), {
+    class: "skeleton",
+    title: "Write all of Raft yourself, from the course's empty skeleton",
+  });
   const unfinished = h("span"),
-    toRaft = button("Finish your Raft", () => gaps.resume(""), { class: "link" }),
+    toRaft = button("Go to your Raft", () => gaps.resume(""), { class: "link" }),
     warning = h("p", { class: "warning" }, unfinished, " ", toRaft);
   const tabs = h("nav", { class: "chapters segments", "aria-label": "Parts of the lab" });
   tabs.append(...parts.map(({ tab }) => tab));
   const text = h("p", {}, title, " ", task, " ", lesson, " ", introduction);
-  const element = h("section", { class: "path", "aria-label": "Your task" }, h("div", {}, tabs, steps), text, warning);
+  const row = h("div", {}, tabs, steps, skeleton);
+  const element = h("section", { class: "path", "aria-label": "Your task" }, row, text, warning);
   const draw = () => {
     const current = gaps.current(),
       here = files.folder,
@@ -53,9 +55,11 @@ export function gapPath({ gaps, files, runs }: Model, openService: (folder: stri
       set(step, "data-done", done);
     });
     text.hidden = !current;
-    const unsolved = here ? gaps.stepsIn("").filter(({ done }) => !done).length : 0;
-    warning.hidden = unsolved === 0;
-    say(unfinished, `These tests can fail because your Raft has ${count(unsolved, "unsolved gap")}.`);
+    const unsolved = gaps.stepsIn("").filter(({ done }) => !done).length;
+    warning.hidden = here === "" || (unsolved === 0 && runs.replicates);
+    const lack = unsolved > 0 ? count(unsolved, "unsolved gap") : "not passed part B yet";
+    say(unfinished, `These tests can fail because your Raft has ${lack}.`);
+    skeleton.hidden = files.readOnly || here !== "" || !current || unsolved < all.length;
     if (!current) return;
     say(title, `Gap ${current.number}: ${current.title}.`);
     say(task, current.rule);

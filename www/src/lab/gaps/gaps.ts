@@ -309,11 +309,11 @@ export class Gaps {
    * Returns the gap to blame for a failed test: a gap that fails one of its cases, or contains the panic or the blocked
    * call, or can violate the reported rule.
    */
-  blamed({ test, shown, broken }: Pick<TestRuns, "test" | "shown" | "broken">): Gap | undefined {
+  blamed({ test, shown, broken, service }: TestRuns): Gap | undefined {
     const { wrong } = this,
       enclosing = shown?.code && !shown.finding?.certain && this.#list.at(shown.code);
-    const isOfRaft = this.runs.raft.some((runs) => runs.test === test);
-    if (wrong && !(isOfRaft && this.folderOf(wrong))) return wrong; // Raft tests run no service code
+    // Raft tests run no service code, and any service fails on a Raft that does not replicate.
+    if (wrong && (!this.folderOf(wrong) || (service && this.runs.replicates))) return wrong;
     if (enclosing && !(this.#hasCases(enclosing) && this.#isSolved(enclosing))) return enclosing;
     return broken ? this.suspect({ test: test.name, rule: broken }) : undefined;
   }

@@ -34,7 +34,7 @@ export class TestRunner extends HTMLElement {
     title: "Ctrl-Enter",
     "aria-keyshortcuts": "Control+Enter",
   });
-  #runAll = button("", () => void this.#model.runs.runAll(1));
+  #runAll = button("", () => void this.#model.runs.runAll(1, this.#model.runs.complete));
   #stop = button("Stop", () => this.#model.runs.stop(), { class: "danger" });
   #summary = h("p", { class: "summary", role: "status" });
   #next = button("", () => this.#goToNext(), { class: "next" });
@@ -75,7 +75,6 @@ export class TestRunner extends HTMLElement {
         panels.set(test, panel);
         tests.append(panel);
       }
-      say(this.#runAll, `All ${runs.all.length}`);
     };
     let shown: readonly TestRuns[] = [];
     let debugged: object | undefined;
@@ -116,7 +115,6 @@ export class TestRunner extends HTMLElement {
         current?.revealCode();
         current?.focus();
       }
-      set(this, "data-result", runs.selected?.state ?? false);
       this.#draw();
     };
     setInterval(() => {
@@ -134,10 +132,6 @@ export class TestRunner extends HTMLElement {
     runs.revealed.on(() => panels.get(runs.selected!)!.focus());
     files.settled.on(() => runs.changed.emit()); // the results are now outdated
     draw();
-  }
-
-  #addService(): void {
-    this.dispatchEvent(new CustomEvent("addservice"));
   }
 
   #buildSeedSettings(): HTMLElement {
@@ -199,13 +193,14 @@ export class TestRunner extends HTMLElement {
 
   #draw(): void {
     const { runs } = this.#model,
-      { part, chosen, idle, planned, done, compiling } = runs,
+      { part, chosen, idle, planned, done, compiling, complete } = runs,
       refused = !compiling && this.#model.builds.notRunReason;
     say(this.#run, part === "" ? "Run all parts" : `Run part ${part}`);
     say(this.#repeatPart, part === "" ? "Repeat all parts" : `Repeat part ${part}`);
     say(this.#repeatTest, `Repeat ${runs.selected?.test.name}`);
     this.#repeatTest.hidden = !runs.selected;
-    this.#runAll.hidden = part === "" || !idle || runs.due(runs.all).length < runs.all.length;
+    say(this.#runAll, complete ? `All ${complete.length}` : "");
+    this.#runAll.hidden = part === "" || !idle || !complete;
     this.#stop.hidden = idle;
     let text = this.#summaryText();
     const { wrong } = this.#model.gaps;
@@ -268,7 +263,7 @@ export class TestRunner extends HTMLElement {
     const { runs, gaps } = this.#model;
     if (this.#nextGap) gaps.go(this.#nextGap.number);
     else if (runs.all.every((test) => test.passedEveryTime)) {
-      if (this.#nextService) this.#addService();
+      if (this.#nextService) this.dispatchEvent(new CustomEvent("addservice"));
       else void runs.many(runs.all);
     } else if (runs.next) runs.choose(runs.next);
     else void runs.runAll(1);

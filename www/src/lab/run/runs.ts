@@ -135,6 +135,15 @@ export class Runs {
     const { part } = this;
     return this.all.filter(({ test }) => part === "" || test.part === part);
   }
+  /** The tests that "All" runs. While a service has gaps left, they are the Raft's, beside the Raft's files. */
+  get complete(): readonly TestRuns[] | undefined {
+    const due = this.due(this.all);
+    return [this.all, ...(this.#files.folder ? [] : [this.raft])].find((all) => all.every((one) => due.includes(one)));
+  }
+  /** True once the Raft has passed part B, without which no service works. */
+  get replicates(): boolean {
+    return this.raft.every(({ test, passedEveryTime }) => test.part !== "B" || passedEveryTime);
+  }
   get idle(): boolean {
     return this.#queue.idle;
   }
@@ -250,10 +259,10 @@ export class Runs {
     return program ? this.#run(this.due(this.chosen), 1) : [];
   }
 
-  /** Runs every test of every part `times` times. */
-  runAll(times: number): Promise<Outcome[]> {
+  /** Shows all parts, and runs their tests `times` times. */
+  runAll(times: number, tests = this.all): Promise<Outcome[]> {
     this.choose("");
-    return this.#run(this.all, times);
+    return this.#run(tests, times);
   }
 
   /** Runs these tests with many seeds. */

@@ -25,10 +25,7 @@ export function fileMenu(workspace: Workspace, importer: Importer): HTMLElement 
       ...link,
       "Earlier versions…": () => showVersions(workspace),
     };
-    const starts = lab.starts.map(
-      ({ title, files }) =>
-        [title, () => workspace.replace(files, `before ${title}`, "You have started over.")] as const,
-    );
+    const starts = lab.starts.map(({ title }, i) => [title, () => workspace.startOver(i)] as const);
     // A service with gaps is added by its tab.
     const listed = Object.entries(lab.services).filter(
       ([folder, { gaps }]) => !gaps.length || files.present.includes(folder),

@@ -175,6 +175,12 @@ export class Workspace {
     return written;
   }
 
+  /** Replaces all files by one of the lab's starts: 0 is the Raft with gaps, and 1 the skeleton. */
+  async startOver(start: number): Promise<void> {
+    const { title, files } = this.lab.starts[start]!;
+    await this.replace(files, `before ${title}`, "You have started over.");
+  }
+
   async openLink(files: readonly SourceFile[]): Promise<void> {
     if (!(await this.replace(files, "before a link was opened", "This code came from a link."))) return;
     this.say("");
