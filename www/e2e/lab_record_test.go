@@ -52,7 +52,11 @@ func followClearedVote(t *testing.T, tb *tab) {
 	waitText(t, tb, panel+" [aria-selected=true] samp", "forgets ", spreadTimeout)
 	waitText(t, tb, panel+" .values [data-acting] [data-changed]", "-1", spreadTimeout)
 	waitCurrentLine(t, tb, "rf.votedFor ← -1")
-	tb.press("p")
+	const names = `[...document.querySelectorAll("` + panel + ` .values tbody th")].map((e) => e.textContent).join()`
+	tb.eval("window.names = "+names, nil)
+	tb.press("pp")
+	waitTrue(t, tb, "the variables to keep their order", spreadTimeout, "names === "+names)
+	tb.press("n")
 	waitCurrentLine(t, tb, "say(rf.votedFor)")
 	askWhy(tb, "rf.votedFor")
 	waitCurrentLine(t, tb, "rf.votedFor = args.CandidateId")
@@ -77,10 +81,7 @@ func followClearedVote(t *testing.T, tb *tab) {
 		.find((row) => row.firstChild.textContent === "currentTerm")
 		.querySelector("[data-acting] button").click()`, nil)
 	waitCurrentLine(t, tb, "rf.currentTerm = term")
-
-	// The name of a log leads to its last change.
-	tb.labPress(panel+" .log-runs", "S0")
-	waitText(t, tb, ".current-line h2", "S0 in Make", spreadTimeout)
+	waitTrue(t, tb, "no picture of empty logs", spreadTimeout, `!document.querySelector("`+panel+` .log-runs")`)
 	tb.press(kb.Escape)
 }
 

@@ -170,14 +170,15 @@ func debugFailure(t *testing.T, tb *tab) {
 	waitText(t, tb, fault, "becomes leader", labBuildTimeout)
 	tb.eval(`document.querySelector(".notice-line").hidden = true`, nil) // only a served folder has this notice
 	wantCalmDebugger(t, tb)
-	tb.press("f") // the recording has selected the step of the line to start at
 	waitTrue(t, tb, "the fault to be in view", spreadTimeout, inView)
-	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
+	tb.labPress(panel+" .log-runs", "S0") // the name of a log leads to its last change
+	waitCurrentLine(t, tb, "rf.log")
 	tb.eval(allSteps, nil)
 	tb.eval(`document.querySelector("`+panel+` .trace").scrollTop = 0`, nil)
 	waitTrue(t, tb, "the fault to be out of view", spreadTimeout, "!"+inView)
 	tb.press("f")
 	waitTrue(t, tb, "the way back to the fault", spreadTimeout, inView)
+	waitText(t, tb, panel+" .message", "The decisive message", spreadTimeout)
 	tb.eval(allSteps, nil)
 	tb.press("w")
 	waitTrue(t, tb, "the answer to What if", labRunTimeout,

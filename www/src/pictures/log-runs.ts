@@ -20,6 +20,14 @@ function runsOf({ runs = [], first = 0 }: Log): (Range & { term: number })[] {
   return runs.map(([term, length]) => ({ term, from: first, to: (first += length) - 1 }));
 }
 
+function isDummy({ to, term }: Range & { term: number }): boolean {
+  return to === 0 && term <= 0;
+}
+
+export function hasEntries(log: Log): boolean {
+  return !runsOf(log).every(isDummy);
+}
+
 /** Returns the columns around an index, or else the last ones. All before them are merged, and so are those after. */
 export function columnsAround(logs: readonly Log[], index = Infinity): Range[] {
   const edges = [...new Set(logs.flatMap(runsOf).flatMap(({ from, to }) => [from, to + 1]))].sort((a, b) => a - b);
@@ -73,10 +81,14 @@ export function logTable(timeline: Timeline, place: number, { logs, index, serve
       if (!run) return "";
       const fills = run.from <= from && to <= run.to;
       const entry = matters && from <= matters && matters <= to ? matters : Math.min(to, run.to);
-      return button(fills ? `T${run.term}` : "…", () => onSelect(writeOf(history, entry), entry), {
-        "data-tint": fills && tintOf(run.term),
-        title: `Go to the line that added entry ${entry}`,
-      });
+      return button(
+        !fills ? "…" : isDummy(run) ? "dummy" : `T${run.term}`,
+        () => onSelect(writeOf(history, entry), entry),
+        {
+          "data-tint": fills && !isDummy(run) && tintOf(run.term),
+          title: `Go to the line that added entry ${entry}`,
+        },
+      );
     };
     const label = button(name, () => onSelect(last), { title: "Go to the last change of this log" });
     return h(

@@ -125,15 +125,16 @@ function sending(timeline: Timeline, step: Step): string {
   const [first] = requests;
   if (!first) return "";
   const lost = requests.every((message) => message.lost) ? " (never delivered)" : "";
-  if (first.type === "RequestPreVote") return `asks who would vote for it in term ${first.term}${lost}`;
-  if (first.type === "RequestVote") {
-    const log = first.index ? `, log up to index ${first.index} of term ${first.indexTerm}` : "";
-    return `requests votes for term ${first.term}${first.index === 0 ? ", with an empty log" : log}${lost}`;
-  }
-  const payloads = new Set(requests.map(payload));
   const receivers = [...new Set(requests.map(({ to }) => to))].sort((a, b) => a - b);
   const everyone = receivers.length > 1 && receivers.length === timeline.servers.length - 1;
   const to = everyone ? "all" : receivers.map((server) => serverName(timeline, server)).join(", ");
+  if (first.type === "RequestPreVote") return `asks who would vote for it in term ${first.term}${lost}`;
+  if (first.type === "RequestVote") {
+    const log = first.index ? `, log up to index ${first.index} of term ${first.indexTerm}` : "";
+    const votes = everyone ? "votes" : receivers.length > 1 ? `the votes of ${to}` : `${to}'s vote`;
+    return `requests ${votes} for term ${first.term}${first.index === 0 ? ", with an empty log" : log}${lost}`;
+  }
+  const payloads = new Set(requests.map(payload));
   return `sends ${payloads.size > 1 ? "entries" : payload(first)} to ${to}${lost}`;
 }
 

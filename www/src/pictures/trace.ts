@@ -36,6 +36,8 @@ export class Trace {
   #rows: Row[] = [];
   #lanes: Lane[] = [];
   #cursor = -1;
+  /** The row that stays in view when the trace is resized. */
+  #anchor: Element | undefined;
 
   /** onSelect is called with each step that becomes selected, and with its track. `caption` heads untitled tracks. */
   constructor(
@@ -44,7 +46,7 @@ export class Trace {
   ) {
     onKey(this.#list, (event) => this.#onKey(event));
     new ResizeObserver(() => this.#drawGraph()).observe(this.#list);
-    new ResizeObserver(() => this.#scrollTo(this.#list.children[this.#cursor])).observe(this.element);
+    new ResizeObserver(() => this.#scrollTo(this.#anchor)).observe(this.element);
   }
 
   /** Shows the tracks, and selects a step if one is given. */
@@ -63,6 +65,11 @@ export class Trace {
       this.#render();
     }
     this.#moveTo(this.#rows.findIndex(({ slots }) => slots[0]!.includes(step)));
+  }
+
+  /** Scrolls to an unfolded step, without selecting it. */
+  reveal(step: Step): void {
+    this.#scrollTo(this.#list.children[this.#rows.findIndex(({ slots }) => slots[0]!.includes(step))]);
   }
 
   /** Moves the selection by a number of rows. */
@@ -158,7 +165,8 @@ export class Trace {
 
   /** Scrolls the trace, but never the page, until a row and its neighbors are in view. */
   #scrollTo(row: Element | undefined): void {
-    if (!row) return;
+    this.#anchor = row;
+    if (!row?.isConnected) return;
     const view = this.element.getBoundingClientRect();
     const { top, bottom, height } = row.getBoundingClientRect();
     const margin = Math.min(height, scrollMargin);

@@ -213,7 +213,7 @@ export class CodeEditor extends HTMLElement implements Commands {
     this.#drawTabs();
     const { head } = this.#view.state.selection.main;
     this.#view.scrollDOM.scrollTop = 0;
-    if (head > 0) this.#reveal(head);
+    if (head > 0) this.#reveal(head, true);
   }
 
   #show({ line, column = 1, length = 0, quiet }: Position): void {
@@ -221,18 +221,20 @@ export class CodeEditor extends HTMLElement implements Commands {
     const at = this.#view.state.doc.line(Math.min(line, this.#view.state.doc.lines));
     const anchor = Math.min(at.from + column - 1, at.to);
     this.#view.dispatch({ selection: { anchor, head: Math.min(anchor + length, at.to) } });
-    this.#reveal(anchor);
+    this.#reveal(anchor, quiet);
     if (!quiet) this.#view.focus();
   }
 
   /**
    * Scrolls to an offset. CodeMirror only estimates the height of lines that it has not rendered, so this method
-   * scrolls a second time in the next frame.
+   * scrolls a second time in the next frame. On a phone, the page scrolls too, unless `keepsPage` is true.
    */
-  #reveal(at: number): void {
+  #reveal(at: number, keepsPage = false): void {
     const reveal = () => {
-      if (at <= this.#view.state.doc.length)
-        this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
+      const { state, scrollDOM } = this.#view;
+      if (at > state.doc.length) return;
+      if (keepsPage) scrollDOM.scrollTop = this.#view.lineBlockAt(at).bottom - scrollDOM.clientHeight / 2;
+      else this.#view.dispatch({ effects: cm.EditorView.scrollIntoView(at, { y: "center" }) });
     };
     reveal();
     requestAnimationFrame(reveal);

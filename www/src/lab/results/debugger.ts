@@ -3,7 +3,7 @@
 
 import { button, h, say } from "../../ui/dom";
 import { isOpen } from "../../ui/disclosure";
-import { logTable } from "../../pictures/log-runs";
+import { hasEntries, logTable } from "../../pictures/log-runs";
 import type { Line } from "../../pictures/recording";
 import { ShardBand } from "../../pictures/shard-band";
 import { stateTable } from "../../pictures/state-table";
@@ -144,7 +144,7 @@ export class Debugger {
     // The recorded line numbers are valid only for the files as they were in the run.
     const recording = test.filesChanged ? undefined : outcome?.story?.recording;
     const isLoaded = recording === this.#stepper.recording;
-    this.#stepper.load(recording, recording?.chain);
+    this.#stepper.load(recording);
     const isSameRun = outcome === this.#drawn[0] && other === this.#drawn[1];
     if (!outcome || (isSameRun && outcome.story === this.#timeline && (isLoaded || !recording))) return;
     const moved = isSameRun && !other && this.#selected !== this.#analysis?.fault ? this.#selected : undefined;
@@ -170,6 +170,7 @@ export class Debugger {
     this.goToFault();
     this.#syncing = false;
     if (!other && !this.#stepper.position) this.#goToStart();
+    if (!other && analysis.fault) this.#trace.reveal(analysis.fault); // the line to start at can be far from it
   }
 
   /** Shows the line to look at first, and reports whether the recording has one. */
@@ -235,14 +236,17 @@ export class Debugger {
     this.#state.replaceChildren(withRaft || !timeline.recording ? this.#logs(timeline, step, written, index) : "");
   }
 
-  /** Returns the lines whose variables matter now, the most important first. */
+  /** Returns the lines whose variables matter now, the most important first. Stepping does not change their order. */
   #linesConcerned(withRaft: boolean): Line[] {
     const stepper = this.#stepper;
     const now = stepper.position?.line;
-    const chain = stepper.chain.flatMap(({ line }) => stepper.line(line) ?? []);
+    const chain = [stepper.recording?.start, ...stepper.chain.map(({ line }) => line)].flatMap(
+      (id) => stepper.line(id) ?? [],
+    );
     if (!now) return chain;
-    const rest = withRaft ? stepper.linesOf(now.step) : []; // a service's step can apply many unrelated operations
-    return [now, ...chain.filter(({ step }) => step === now.step), ...stepper.callOf(now), ...rest, ...chain];
+    // A service's step can apply many unrelated operations.
+    const rest = withRaft ? stepper.linesOf(now.step) : stepper.callOf(now);
+    return [...chain.filter(({ step }) => step === now.step), ...rest, ...chain];
   }
 
   /** Draws the recorded logs or, if there are none, the state that the messages imply. */
@@ -259,7 +263,7 @@ export class Debugger {
       }),
     );
     if (!timeline.recording) return stateTable(timeline, end, { columns: logColumns, index, server });
-    if (logs.size === 0) return "";
+    if (![...logs.values()].flat().some(hasEntries)) return "";
     const onSelect = (write: LastWrite["write"], entry?: number) =>
       this.#goToWrite({ write, orEarlier: entry !== undefined && write.cut === true }, `entry ${entry}`);
     return withArrowKeys(logTable(timeline, end, { logs, index, server, onSelect }));
@@ -296,7 +300,7 @@ export class Debugger {
     if (orEarlier) this.#stepper.tell(`The last change of ${name} was at ${seconds(write.at)} or earlier.`);
     else this.#stepper.go(write.line, this.#stepper.recording?.sites?.[write.site]);
     this.focus();
-    // On a phone, the code is far below the variables.
+    // On a phone, the code is above the variables.
     document.querySelector(".current-line")?.scrollIntoView({ block: "nearest" });
   }
 }

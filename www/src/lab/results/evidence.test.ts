@@ -54,12 +54,12 @@ function lines(tracks: Track[]): string[] {
 test("a failure shows its evidence, and folds heartbeats and uninvolved servers", () => {
   const track = analyze(doubleVote);
   assert.deepEqual(lines([track]), [
-    "S0 requests votes for term 1",
+    "S0 requests S2's vote for term 1",
     "Evidence S2 votes for S0 in term 1",
     "(7)",
     "S2 crashes",
     "S2 restarts",
-    "S1 requests votes for term 1",
+    "S1 requests S2's vote for term 1",
     "Fault S2 votes for S1 in term 1",
   ]);
   assert.deepEqual([lanesOf(rowsOf([track])), track.decisive?.message], [[0, 1, 2], 8]);
@@ -79,7 +79,7 @@ test("a what-if run shares the time axis with the original, and its answer comes
   const change = { call: 4, late: 4e8 };
   const tracks = compare(doubleVote, later, change);
   assert.deepEqual(lines(tracks).slice(-5), [
-    "S1 requests votes for term 1 | S1 requests votes for term 1",
+    "S1 requests S2's vote for term 1 | S1 requests S2's vote for term 1",
     "Fault S2 votes for S1 in term 1 | ",
     " | Late S2 votes for S1 in term 1",
     " | S1 receives S2's vote for term 1",

@@ -29,9 +29,10 @@ export class Stepper {
   #history: Position[] = [];
 
   /** Starts over with another recording, or with none. */
-  load(recording?: Recording, chain: readonly Remark[] = []): void {
+  load(recording?: Recording): void {
     if (recording === this.recording) return;
-    [this.recording, this.chain, this.#lines, this.#history] = [recording, chain, recording?.lines ?? [], []];
+    const { chain = [], lines = [] } = recording ?? {};
+    [this.recording, this.chain, this.#lines, this.#history] = [recording, chain, lines, []];
     this.#byID = new Map(this.#lines.map((line) => [line.id, line]));
     this.#set(undefined);
   }

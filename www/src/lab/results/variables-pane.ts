@@ -105,7 +105,11 @@ export class VariablesPane {
           ];
       return h("tr", {}, h("th", { scope: "row" }, name), ...cells);
     });
-    const headings = columns.map((name) => h("th", { scope: "col", "data-acting": name === acting }, name));
+    const headings = columns.map((name, i) => {
+      const { up, cut } = step.states[i] ?? { up: true };
+      const state = h("small", {}, !up ? " crashed" : cut ? " disconnected" : "");
+      return h("th", { scope: "col", "data-acting": name === acting }, name, state);
+    });
     return h(
       "table",
       {},
