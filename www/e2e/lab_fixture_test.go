@@ -261,7 +261,7 @@ func (p *pageAPI) runLabTest(test string) labRow {
 func (p *pageAPI) waitLabTest(test string) labRow {
 	p.t.Helper()
 	var r labRow
-	waitFor(p.t, test+" to end", labRunTimeout, func() (err error) {
+	waitFor(p.t, test+" to end", labBuildTimeout, func() (err error) {
 		if r, err = p.labRow(test); err == nil && r.State != "passed" && r.State != "failed" {
 			err = fmt.Errorf("it is %s", r.State)
 		}

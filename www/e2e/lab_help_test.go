@@ -69,10 +69,11 @@ func TestLabPageHelpsWithCommonMistakes(t *testing.T) {
 		tb.press(kb.ArrowDown)
 		return tb.tryEval(`if (document.querySelector("#test-InitialElection2A .message").hidden) throw new Error("not yet")`, nil)
 	})
+	waitText(t, tb, "#test-InitialElection2A .values", "votedFor", labRunTimeout)
 	tb.labPress("#test-InitialElection2A .message", "Or never?")
 	waitText(t, tb, "#test-InitialElection2A h3", "Still passes if", labRunTimeout)
 	tb.press(kb.Escape)
-	waitText(t, tb, "#test-InitialElection2A .values", "votedFor", labRunTimeout)
+	waitText(t, tb, "#test-InitialElection2A h3", "Your Raft passes", labRunTimeout)
 	tb.press(kb.Escape)
 	insertLines(t, tb)
 
