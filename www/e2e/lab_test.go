@@ -187,6 +187,10 @@ func debugFailure(t *testing.T, tb *tab) {
 	wantReadable(t, tb, "lab, what if") // also finds texts that overlap or lack contrast
 	tb.press(kb.Escape)
 	wantReadable(t, tb, "lab, debugger")
+	tb.view(390, 664, "light")
+	tb.eval(`scrollTo(0, 0)`, nil)
+	tb.press("f")
+	waitInSight(t, tb, panel+" h3, code-editor .code")
 	tb.press(kb.Escape)
 	waitText(t, tb, ".summary", "of 1 test passed", spreadTimeout)
 }
