@@ -31,8 +31,8 @@ export class Stepper {
   /** Starts over with another recording, or with none. */
   load(recording?: Recording): void {
     if (recording === this.recording) return;
-    const { chain = [], lines = [] } = recording ?? {};
-    [this.recording, this.chain, this.#lines, this.#history] = [recording, chain, lines, []];
+    const { chain, lines } = recording ?? {};
+    [this.recording, this.chain, this.#lines, this.#history] = [recording, chain ?? [], lines ?? [], []];
     this.#byID = new Map(this.#lines.map((line) => [line.id, line]));
     this.#set(undefined);
   }
