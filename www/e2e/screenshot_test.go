@@ -43,7 +43,10 @@ func TestScreenshot(t *testing.T) {
 	})
 	t.Run("lab", func(t *testing.T) {
 		tb := open(t, "lab/", "lab.files().length > 0")
-		tb.eval(`lab.build().then(() => true)`, nil)
+		tb.view(1280, 720, "light")
+		waitTrue(t, tb, "the simulation", loadTimeout, `!!document.querySelector(".expected iframe").contentWindow.stage`)
+		must.Succeed(t, tb.evalWithin(labBuildTimeout, `lab.write("log.go",
+			lab.files().find(({ name }) => name === "log.go").text + "\n"), lab.build()`, nil)) // loads the compiler
 		tb.savePictures("lab", "")
 		tb.writeFiles("", textbookWith(t, "election.go", "lastIndex >= rf.lastIndex()", "lastIndex > rf.lastIndex()"))
 		must.Succeed(t, tb.evalWithin(labBuildTimeout, `(async () => {
