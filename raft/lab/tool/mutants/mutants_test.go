@@ -29,7 +29,7 @@ const (
 	wanted, wantedNamed = 40, 30
 	// wantedOpen is the minimum number of bugs for which the page must open at the event that broke
 	// the rule.
-	wantedOpen = 82
+	wantedOpen = 90
 	// sampleSeeds is the number of seeds in TestSample.
 	sampleSeeds = 3
 	// slow names a test that takes too long to run with many seeds. No mutant depends on it to be detected.
