@@ -136,6 +136,13 @@ func TestSlowElectionAndJoin(t *testing.T) {
 				leader.SetSettings(view.Settings{})
 				leader.Leave()
 				left := without(servers, leader)
+				for _, s := range left {
+					w.await("each tab to show a candidate", func() bool {
+						return slices.ContainsFunc(left, func(other *testServer) bool {
+							return strings.HasSuffix(string(memberOf(s, other).Role), "candidate")
+						})
+					})
+				}
 				w.awaitLeader(left...)
 				took := time.Since(start)
 				t.Logf("an election of %v", took)
