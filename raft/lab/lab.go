@@ -52,7 +52,6 @@ package lab
 
 import (
 	"embed"
-	"errors"
 	"io/fs"
 	"path"
 	"reflect"
@@ -108,22 +107,33 @@ func Text(files embed.FS, name string) (string, error) {
 	return strings.ReplaceAll(string(text), `"`+module, `"tabraft/`), err
 }
 
+// Texts returns the Text of each source file below a folder, by its path in that folder.
+func Texts(from embed.FS, folder string) map[string]string {
+	files := map[string]string{}
+	_ = fs.WalkDir(from, folder, func(name string, _ fs.DirEntry, _ error) error { // embedded files are always readable
+		if (path.Ext(name) == ".go" || path.Ext(name) == ".patch") && !strings.Contains(name, "/testdata/") {
+			files[strings.TrimPrefix(name, folder+"/")], _ = Text(from, name)
+		}
+		return nil
+	})
+	return files
+}
+
 // Library returns the source files that a student's module needs to build without this repository, by their paths in
 // the module tabraft. withProbe adds the package that is linked into a course's own tests.
-func Library(withProbe bool) (map[string]string, error) {
+func Library(withProbe bool) map[string]string {
 	files := map[string]string{}
-	add := func(folder string, from embed.FS) error {
-		return fs.WalkDir(from, ".", func(name string, _ fs.DirEntry, err error) error {
-			isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-			if err == nil && (path.Ext(name) == ".go" || path.Ext(name) == ".patch") && !isTest {
-				files[folder+name], err = Text(from, name)
+	add := func(folder string, from embed.FS) {
+		for name, text := range Texts(from, ".") {
+			if !strings.HasSuffix(name, "_test.go") {
+				files[folder+name] = text
 			}
-			return err
-		})
+		}
 	}
-	err := errors.Join(add("raft/lab/", library), add("raft/linearizability/", linearizability.Source))
+	add("raft/lab/", library)
+	add("raft/linearizability/", linearizability.Source)
 	if withProbe {
-		err = errors.Join(err, add("raft/lab/", probe))
+		add("raft/lab/", probe)
 	}
-	return files, err
+	return files
 }

@@ -208,7 +208,7 @@ func main() {
 	ctx := context.Background()
 	changed, err := toolchain.ForRafts(ctx, ".", os.Args[1])
 	if err == nil {
-		build, _ := changed.Command(ctx, "build", "-o", os.Args[2], "./native")
+		build := changed.Command(ctx, "build", "-o", os.Args[2], "./native")
 		build.Env = append(build.Env, "GOOS=js", "GOARCH=wasm")
 		_, err = toolchain.Output(ctx, build)
 	}

@@ -36,20 +36,14 @@ const (
 // bubble may use it.
 type Base struct {
 	Case
-	meter        Meter
-	subject      Subject
-	n            int
-	seed         uint64
-	real         bool
-	id           string // labels the goroutines of this run
-	began        time.Time
-	past         time.Duration // see Options
-	mode         Mode          // see Options
-	lines        bool          // see Options
-	keepTimeline bool          // see Options.Story
-	changes      []labrpc.Change
-	onRPC        func(labrpc.Event) // see Options
-	onFinding    func(Result)
+	meter   Meter
+	subject Subject
+	n       int
+	seed    uint64
+	real    bool
+	id      string // labels the goroutines of this run
+	began   time.Time
+	options Options
 
 	net            *labrpc.Network
 	observer       *rules.Observer
@@ -169,7 +163,7 @@ func (l *Base) open() {
 	l.began = time.Now()
 	cfg := labrpc.Config{
 		Seed:     l.randUint64(),
-		Changes:  l.changes,
+		Changes:  l.options.Changes,
 		Observe:  l.observe,
 		Complain: func(err error) { l.Warnf("%v", err) },
 		Panicked: l.handlerPanicked,
@@ -182,7 +176,8 @@ func (l *Base) open() {
 	l.observerConfig = rules.Config{
 		Servers: l.n, StartTime: l.began, Virtual: !l.real,
 		Persistence: l.Service || l.Part >= 'C',
-		OnViolation: func(f rules.Finding) { l.ruleBroken(nil, f) }, KeepAfterViolation: l.past > 0, RecordStacks: l.lines,
+		OnViolation: func(f rules.Finding) { l.ruleBroken(nil, f) }, KeepAfterViolation: l.options.Past > 0,
+		RecordStacks: l.options.Lines || runtime.GOARCH != "wasm",
 	}
 	l.observer = rules.New(l.observerConfig)
 }
@@ -203,8 +198,8 @@ func (l *Base) observe(e labrpc.Event) {
 	}
 	l.meter.Add(SentBytes, e.Bytes)
 	record.RPC(e)
-	if l.onRPC != nil {
-		l.onRPC(e)
+	if l.options.onRPC != nil {
+		l.options.onRPC(e)
 	}
 	l.subject.Observe(e)
 }

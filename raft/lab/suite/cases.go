@@ -142,12 +142,9 @@ func SelectFrom(cases []Case, pattern string) ([]Case, error) {
 	if err != nil {
 		return nil, fmt.Errorf("suite: invalid test pattern: %w", err)
 	}
-	var chosen []Case
-	for _, c := range cases {
-		if slices.ContainsFunc(c.functions(), re.MatchString) {
-			chosen = append(chosen, c)
-		}
-	}
+	chosen := slices.DeleteFunc(slices.Clone(cases), func(c Case) bool {
+		return !slices.ContainsFunc(c.functions(), re.MatchString)
+	})
 	if len(chosen) == 0 {
 		return nil, fmt.Errorf("suite: no test matches %q; there are %s", pattern, listTests(cases))
 	}

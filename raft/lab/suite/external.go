@@ -50,7 +50,7 @@ func (g External) Server(name string) (mark func()) {
 func (g External) AsTester() { g.l.setLabels() }
 
 // Watchdog blocks until virtual time stops advancing or RealLimit has passed. It must be called outside the bubble.
-func (g External) Watchdog() *Failure { return g.l.watchdog(nil, RealLimit, SpinLimit) }
+func (g External) Watchdog() *Failure { return g.l.watchdog(nil, SpinLimit) }
 
 // ProcessorTime returns how much processor time the process has used.
 func (External) ProcessorTime() time.Duration { return processorTime() }

@@ -120,7 +120,7 @@ func (f *Failure) FindHarm() {
 // runsExtraSteps reports whether the lab's extra steps should run after the course's steps. They are skipped once the
 // run has a finding.
 func (l *Base) runsExtraSteps() bool {
-	return l.mode == StopAtFinding || l.mode == Complete && !l.hasFinding.Load()
+	return l.options.Mode == StopAtFinding || l.options.Mode == Complete && !l.hasFinding.Load()
 }
 
 // ExtraSteps runs steps that the course's test does not have, in the middle of a test.
@@ -135,8 +135,8 @@ func (l *Base) ExtraSteps(steps func()) {
 // Violation reports a finding. The mode decides whether it ends the run. Any goroutine may call it.
 func (l *Base) Violation(text string) {
 	switch {
-	case l.mode == CourseOnly:
-	case l.mode == Complete && !l.coursePassed.Load():
+	case l.options.Mode == CourseOnly:
+	case l.options.Mode == Complete && !l.coursePassed.Load():
 		l.recordFinding(text)
 	default:
 		l.fail(rules.RuleBroken, text)
@@ -145,17 +145,17 @@ func (l *Base) Violation(text string) {
 
 // ruleBroken handles a certain finding of an observer.
 func (l *Base) ruleBroken(observer *rules.Observer, f rules.Finding) {
-	if l.mode == CourseOnly || l.mode == Aimed && !f.IsHarm() {
+	if l.options.Mode == CourseOnly || l.options.Mode == Aimed && !f.IsHarm() {
 		return
 	}
 	l.ExplainWith(observer)
 	if f.IsHarm() {
 		l.harm.CompareAndSwap(nil, &f.Text)
 	}
-	if l.past == 0 {
+	if l.options.Past == 0 {
 		l.Violation(f.Text)
 	} else {
-		time.AfterFunc(l.past, func() { l.Violation(f.Text) })
+		time.AfterFunc(l.options.Past, func() { l.Violation(f.Text) })
 	}
 }
 
@@ -172,8 +172,8 @@ func (l *Base) recordFinding(text string) {
 	go func() { // in a new goroutine, because the caller may hold the subject's locks
 		l.explain(&r)
 		l.finding.Store(r.Failure)
-		if l.onFinding != nil {
-			l.onFinding(r)
+		if l.options.OnFinding != nil {
+			l.options.OnFinding(r)
 		}
 	}()
 }

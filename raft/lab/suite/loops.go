@@ -58,12 +58,8 @@ func (l *loopFinder) sample(s stacks) {
 
 // calls returns the calls of the student's functions, the outermost first.
 func (g goroutine) calls() []frame {
-	var calls []frame
-	for _, f := range g.studentFrames() {
-		if !f.creator {
-			calls = append([]frame{f}, calls...)
-		}
-	}
+	calls := slices.DeleteFunc(g.studentFrames(), func(f frame) bool { return f.creator })
+	slices.Reverse(calls)
 	return calls
 }
 

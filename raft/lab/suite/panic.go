@@ -89,9 +89,7 @@ const maxCrashText = 1 << 20
 // ExplainCrash finds the panic or fatal error in the standard error of a test program: the server, the test and the
 // location. It returns false if there is none.
 func ExplainCrash(stderr string) (Crash, bool) {
-	if len(stderr) > maxCrashText {
-		stderr = stderr[len(stderr)-maxCrashText:]
-	}
+	stderr = stderr[max(0, len(stderr)-maxCrashText):]
 	for _, prefix := range []string{"panic: ", "fatal error: "} {
 		i := strings.Index("\n"+stderr, "\n"+prefix)
 		if i < 0 {

@@ -48,11 +48,8 @@ func runChild(function string, seed uint64, r *Result) error {
 	if err != nil {
 		return err
 	}
-	test, err := changed.Command(context.Background(), "test", "-vet=off", "-count=1", "-timeout=0", "-run=^"+function+"$",
+	test := changed.Command(context.Background(), "test", "-vet=off", "-count=1", "-timeout=0", "-run=^"+function+"$",
 		".", "-seed", fmt.Sprint(seed))
-	if err != nil {
-		return err
-	}
 	file := filepath.Join(temp, "result.json")
 	test.Env = append(test.Env, resultFileEnv+"="+file)
 	output, _ := test.CombinedOutput() // ignore the exit status, because the result file also reports a failed test

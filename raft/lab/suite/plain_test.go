@@ -55,9 +55,7 @@ func buildPlain(name string, env ...string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if cmd, err = changed.Command(ctx, "build", "-o", path, "./testdata/plain"); err != nil {
-			return "", err
-		}
+		cmd = changed.Command(ctx, "build", "-o", path, "./testdata/plain")
 	}
 	cmd.Env = append(cmd.Env, env...)
 	_, err = toolchain.Output(ctx, cmd)

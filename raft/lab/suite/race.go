@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -32,9 +33,7 @@ func ExplainRace(stderr string) *Failure {
 		for _, frame := range own[:min(len(own), maxFramesShown)] {
 			f.Stacks += fmt.Sprintf("    %s\n", frame)
 		}
-		if f.Code == nil {
-			f.Code = g.code()
-		}
+		f.Code = cmp.Or(f.Code, g.code())
 	}
 	f.Message = "data race between " + strings.Join(accesses, " and ")
 	return f

@@ -212,7 +212,7 @@ func (l *Base) result(stuck *Failure) Result {
 		r.Verdict = Failed
 	}
 	l.explain(&r)
-	if l.mode != Complete {
+	if l.options.Mode != Complete {
 		return r
 	}
 	if found := l.finding.Load(); found != nil {

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"testing"
@@ -121,7 +122,7 @@ func (l *Base) close() {
 	if l.net == nil {
 		return
 	}
-	if l.keepTimeline && !l.hasFailed() {
+	if l.options.Story && !l.hasFailed() {
 		l.recordTimeline()
 	}
 	for _, kill := range kills {
@@ -146,7 +147,7 @@ func (l *Base) close() {
 }
 
 // run runs the test and returns the result. t may be nil.
-func (l *Base) run(t *testing.T, realLimit, spinLimit time.Duration) Result {
+func (l *Base) run(t *testing.T) Result {
 	begun := time.Now()
 	done := make(chan struct{})
 	go func() {
@@ -158,7 +159,7 @@ func (l *Base) run(t *testing.T, realLimit, spinLimit time.Duration) Result {
 		}
 		inBubble(t, l.main)
 	}()
-	stuck := l.watchdog(done, realLimit, spinLimit)
+	stuck := l.watchdog(done, cmp.Or(l.options.SpinLimit, SpinLimit))
 	r := l.result(stuck)
 	r.RealSeconds = time.Since(begun).Seconds()
 	return r

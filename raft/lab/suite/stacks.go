@@ -124,13 +124,9 @@ func parseFrame(function, place string) frame {
 
 // studentFrames returns the frames of the student's code, the innermost first.
 func (g goroutine) studentFrames() []frame {
-	var own []frame
-	for _, f := range g.frames {
-		if rules.IsStudentCode(f.function) && !f.tester {
-			own = append(own, f)
-		}
-	}
-	return own
+	return slices.DeleteFunc(slices.Clone(g.frames), func(f frame) bool {
+		return f.tester || !rules.IsStudentCode(f.function)
+	})
 }
 
 // StudentCalls returns the lines of the student's code in a goroutine's stack trace, the innermost first.
@@ -357,16 +353,14 @@ func callsWithLock(g goroutine, lockers stacks) bool {
 	if !g.has("labrpc.(*ClientEnd).Call") {
 		return false
 	}
-	own := slices.DeleteFunc(g.studentFrames(), func(f frame) bool { return f.creator })
+	own := g.calls()
 	if len(own) > 2 {
 		return true
 	}
 	for _, f := range own {
 		for _, l := range lockers {
-			for _, at := range l.studentFrames() {
-				if at.function == f.function && !at.creator && at.line() < f.line() {
-					return true
-				}
+			if slices.ContainsFunc(l.calls(), func(at frame) bool { return at.function == f.function && at.line() < f.line() }) {
+				return true
 			}
 		}
 	}
@@ -391,20 +385,11 @@ func (f frame) line() int {
 // ofLockers returns all goroutines of the servers in which some goroutine is waiting for a lock. The waiting goroutines
 // come first.
 func (s stacks) ofLockers() stacks {
-	var first, rest stacks
-	servers := map[string]bool{}
-	for _, g := range s {
-		servers[g.server] = servers[g.server] || g.locking()
-	}
-	for _, g := range s {
-		switch {
-		case g.locking():
-			first = append(first, g)
-		case servers[g.server]:
-			rest = append(rest, g)
-		}
-	}
-	return append(first, rest...)
+	lockers := slices.DeleteFunc(slices.Clone(s), func(g goroutine) bool { return !g.locking() })
+	others := slices.DeleteFunc(slices.Clone(s), func(g goroutine) bool {
+		return g.locking() || !slices.ContainsFunc(lockers, func(l goroutine) bool { return l.server == g.server })
+	})
+	return append(lockers, others...)
 }
 
 // ofServer returns the goroutines of one server.
@@ -414,12 +399,7 @@ func (s stacks) ofServer(name string) stacks {
 
 // leakedGoroutines returns a warning that lists the student's goroutines that outlive Kill, or "".
 func (l *Base) leakedGoroutines() string {
-	var left stacks
-	for _, g := range l.stacks() {
-		if len(g.studentFrames()) > 0 {
-			left = append(left, g)
-		}
-	}
+	left := slices.DeleteFunc(l.stacks(), func(g goroutine) bool { return len(g.studentFrames()) == 0 })
 	if len(left) == 0 {
 		return ""
 	}

@@ -1,11 +1,11 @@
 package suite
 
 import (
-	"cmp"
 	"io"
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -42,8 +42,6 @@ type Options struct {
 	Lines bool
 	// Story includes the timeline in the result of a passed run.
 	Story bool
-	// RealLimit is the maximum duration of a test in real time; 0 means the constant RealLimit.
-	RealLimit time.Duration
 	// SpinLimit is how long, in real time, a goroutine may run without letting
 	// virtual time pass; 0 means the constant SpinLimit.
 	SpinLimit time.Duration
@@ -58,8 +56,6 @@ type Options struct {
 	// OnFinding, if not nil, is called as soon as a run in mode Complete has its first finding, with the result that
 	// the run would have if it ended there. This preserves the finding if the process crashes later.
 	OnFinding func(Result)
-	// KeepGoing reports whether to continue after a failed test. nil means always.
-	KeepGoing func(Result) bool
 	// onRPC, if not nil, receives each step of each RPC.
 	onRPC func(labrpc.Event)
 }
@@ -75,12 +71,8 @@ type Report struct {
 
 // Passed reports whether every test that ran has passed.
 func (r Report) Passed() bool {
-	for _, res := range r.Results {
-		if res.Verdict == Failed || res.Verdict == Untested {
-			return false
-		}
-	}
-	return r.Aborted == ""
+	return r.Aborted == "" &&
+		!slices.ContainsFunc(r.Results, func(r Result) bool { return r.Verdict == Failed || r.Verdict == Untested })
 }
 
 // RandomSeed returns a random seed that is short enough to type. If the environment variable TABRAFT_TEST_SEED is set,
@@ -117,7 +109,7 @@ func Run(o Options) (Report, error) {
 				o.After(r)
 			}
 			report.Results = append(report.Results, r)
-			if r.Verdict == Failed && (r.Failure.Running || o.KeepGoing != nil && !o.KeepGoing(r)) {
+			if r.Verdict == Failed && r.Failure.Running {
 				report.Aborted = r.Test + " failed"
 				return report, nil
 			}
@@ -162,11 +154,10 @@ func (o *Options) runOnce(t *testing.T, c Case, lab Lab, seed uint64) Result {
 		l.meter.limit(c.ID())
 	}
 	l.subject = lab.Subject(l)
-	l.changes, l.onRPC, l.mode, l.onFinding = o.Changes, o.onRPC, o.Mode, o.OnFinding
-	l.past, l.lines, l.keepTimeline = o.Past, o.Lines || runtime.GOARCH != "wasm", o.Story
+	l.options = *o
 	if o.Clock != nil {
 		stop := watchLoops(l, o.Clock, func(f *Failure) { o.After(l.result(f)) })
 		defer stop()
 	}
-	return l.run(t, cmp.Or(o.RealLimit, RealLimit), cmp.Or(o.SpinLimit, SpinLimit))
+	return l.run(t)
 }

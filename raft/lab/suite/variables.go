@@ -1,10 +1,11 @@
 package suite
 
 import (
+	"encoding/json"
 	"reflect"
+	"strings"
 
 	"tabraft/raft/lab/harness/record"
-	"tabraft/raft/lab/harness/rules"
 )
 
 const (
@@ -14,20 +15,22 @@ const (
 	maxValue     = 120
 )
 
-// VariablesOf returns the data fields of a student's Raft or service. It omits a service's Raft.
-func VariablesOf(raft any) rules.Variables {
+// VariablesOf returns the data fields of a student's Raft or service, as a JSON object of texts in declaration order.
+// It omits a service's Raft.
+func VariablesOf(raft any) json.RawMessage {
 	v := reflect.Indirect(reflect.ValueOf(raft))
 	if v.Kind() != reflect.Struct {
 		return nil
 	}
-	var vs rules.Variables
-	for i := 0; i < v.NumField() && len(vs) < maxVariables; i++ {
+	var members []string
+	for i := 0; i < v.NumField() && len(members) < maxVariables; i++ {
 		if text, ok := record.Text(v.Field(i)); ok {
 			if r := []rune(text); len(r) > maxValue {
 				text = string(r[:maxValue-1]) + "…"
 			}
-			vs = append(vs, rules.Variable{Name: v.Type().Field(i).Name, Value: text})
+			value, _ := json.Marshal(text) // encoding a string cannot fail
+			members = append(members, `"`+v.Type().Field(i).Name+`":`+string(value))
 		}
 	}
-	return vs
+	return json.RawMessage("{" + strings.Join(members, ",") + "}")
 }

@@ -1,7 +1,9 @@
 package suite
 
 import (
+	"encoding/json"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +12,7 @@ import (
 	"tabraft/raft/lab/labrpc"
 	"tabraft/raft/lab/raftapi"
 	"tabraft/raft/lab/tester"
+	"tabraft/raft/testkit/must"
 )
 
 func TestVariablesOfReturnsDataFields(t *testing.T) {
@@ -43,8 +46,12 @@ func TestVariablesOfReturnsDataFields(t *testing.T) {
 	}
 	raft.leads.Store(true)
 	text := ""
-	for _, v := range VariablesOf(raft) {
-		text += fmt.Sprintf("%s=%s\n", v.Name, v.Value)
+	members := json.NewDecoder(strings.NewReader(string(VariablesOf(raft))))
+	for members.Token(); members.More(); {
+		name, _ := members.Token()
+		value, err := members.Token()
+		must.Succeed(t, err)
+		text += fmt.Sprintf("%s=%s\n", name, value)
 	}
 	want := `dead=0
 role="leader"

@@ -23,7 +23,7 @@ const (
 	// spinSamples is the number of samples in which student code must be running before a loop is reported. One sample
 	// is too few, because on a slow computer the lab's own check of a history may stop virtual time for long.
 	spinSamples = 5
-	// RealLimit is the default limit for a test in real time.
+	// RealLimit is the limit for a test in real time.
 	RealLimit = 10 * time.Minute
 )
 
@@ -35,7 +35,7 @@ func spins(still, cpuTime, limit time.Duration) bool { return still > limit && c
 
 // watchdog waits for the end of a run, in real time. It returns nil if the run ends, and otherwise the reason for
 // abandoning it. Under GOOS=js it runs only while all goroutines are blocked, so a page must also time out its Worker.
-func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration) *Failure {
+func (l *Base) watchdog(done <-chan struct{}, spinLimit time.Duration) *Failure {
 	every := time.NewTicker(watchEvery)
 	defer every.Stop()
 	begun := time.Now()
@@ -47,9 +47,9 @@ func (l *Base) watchdog(done <-chan struct{}, realLimit, spinLimit time.Duration
 			return nil
 		case <-every.C:
 		}
-		if time.Since(begun) > realLimit {
+		if time.Since(begun) > RealLimit {
 			return l.stuckFailure(rules.Timeout, false,
-				fmt.Sprintf("the test was stopped after %v of real time", realLimit))
+				fmt.Sprintf("the test was stopped after %v of real time", RealLimit))
 		}
 		if t := l.ticks.Load(); t != last {
 			last, since, cpuTime, lastStill = t, time.Now(), processorTime(), ""

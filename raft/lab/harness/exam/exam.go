@@ -170,10 +170,7 @@ type choice struct {
 func question(place int, text, why string, choices ...choice) (Question, bool) {
 	q := Question{Text: text, Why: why, Right: -1, place: place}
 	for _, c := range choices {
-		if slices.Contains(q.Choices, c.text) {
-			return q, false
-		}
-		if c.right && q.Right >= 0 {
+		if slices.Contains(q.Choices, c.text) || c.right && q.Right >= 0 {
 			return q, false
 		}
 		if c.right {

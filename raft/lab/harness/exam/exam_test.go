@@ -55,7 +55,7 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 		for _, s := range end {
 			for i := applied; i < s.applied; i++ {
 				for id, leader := range before {
-					if leader.leads && leader.term == s.log[i].term {
+					if leader.leads && leader.term == s.log[i].Term {
 						return fmt.Sprintf("Only that of S%d", id)
 					}
 				}
@@ -86,7 +86,7 @@ var expectedAnswers = map[string]func(t *testing.T, s *rules.Timeline, q Questio
 		fmt.Sscanf(q.Text, "Entry %d ", &index)
 		end := newRun(s).before[len(s.Events)]
 		first := slices.IndexFunc(end, func(s server) bool { return s.applied >= index })
-		return end[first].log[index-1].text
+		return end[first].log[index-1].Text
 	},
 	"line that sends": func(t *testing.T, _ *rules.Timeline, q Question) string {
 		text, err := os.ReadFile(filepath.Join("../../textbook", regexp.MustCompile(`\w+\.go`).FindString(q.Text)))

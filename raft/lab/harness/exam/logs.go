@@ -37,7 +37,7 @@ func terms(log []entry) string {
 	}
 	var all []string
 	for _, e := range log {
-		all = append(all, fmt.Sprint(e.term))
+		all = append(all, fmt.Sprint(e.Term))
 	}
 	return "[" + strings.Join(all, " ") + "]"
 }
@@ -160,19 +160,19 @@ func askAppliedCommand(r *run) (all []Question) {
 				continue
 			}
 			for id, s := range r.before[i] {
-				if len(s.log) < index || s.log[index-1] == wins || s.log[index-1].text == "" || wins.text == "" {
+				if len(s.log) < index || s.log[index-1] == wins || s.log[index-1].Text == "" || wins.Text == "" {
 					continue
 				}
 				loses := s.log[index-1]
 				text := fmt.Sprintf("Entry %d is command %s on %s, but command %s on %s. "+
 					"Which command do the servers apply at index %d?",
-					index, loses.text, name(id), wins.text, r.holders(i, index, wins), index)
+					index, loses.Text, name(id), wins.Text, r.holders(i, index, wins), index)
 				why := fmt.Sprintf("A majority has %s from the latest term, %d, so every later leader has it too.",
-					wins.text, wins.term)
-				q, ok := question(i, text, why, choice{min(wins.text, loses.text), wins.text < loses.text},
-					choice{max(wins.text, loses.text), wins.text > loses.text},
+					wins.Text, wins.Term)
+				q, ok := question(i, text, why, choice{min(wins.Text, loses.Text), wins.Text < loses.Text},
+					choice{max(wins.Text, loses.Text), wins.Text > loses.Text},
 					choice{"Both, one after the other", false}, choice{"Neither of them", false})
-				if ok && wins.term == highestTerm(r.before[i]) {
+				if ok && wins.Term == highestTerm(r.before[i]) {
 					all, asked[index] = append(all, q), true
 					break
 				}

@@ -24,7 +24,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 		m, s := lastMessage(t, q)
 		vote, lastTerm := s.fields["votedFor"], 0
 		if len(s.log) > 0 {
-			lastTerm = s.log[len(s.log)-1].term
+			lastTerm = s.log[len(s.log)-1].Term
 		}
 		switch {
 		case s.term() > number(m, "term"):
@@ -43,7 +43,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			return "No: it is already in a later term."
 		case len(s.log) < index:
 			return "No: its log ends before prevLogIndex."
-		case index > 0 && s.log[index-1].term != number(m, "indexTerm"):
+		case index > 0 && s.log[index-1].Term != number(m, "indexTerm"):
 			return "No: its entry at prevLogIndex has another term."
 		}
 		return "Yes."
@@ -84,7 +84,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			match = append(match, numbersIn(found[1])...)
 		}
 		slices.Sort(match)
-		if n := match[len(q.Timeline.Servers)/2]; n > 0 && leader.log[n-1].term == leader.term() {
+		if n := match[len(q.Timeline.Servers)/2]; n > 0 && leader.log[n-1].Term == leader.term() {
 			return fmt.Sprint(n)
 		}
 		return "nothing"
@@ -95,7 +95,7 @@ var solvers = map[string]func(t *testing.T, q Question) string{
 			if len(s.log) < index {
 				continue
 			}
-			command := s.log[index-1].text
+			command := s.log[index-1].Text
 			if copies[command]++; copies[command] > len(q.Timeline.Servers)/2 {
 				return command
 			}
@@ -127,7 +127,7 @@ func replayDiagram(q Question) []drawnServer {
 		case "log":
 			s.log = s.log[:number(e, "from")-1]
 			for _, added := range e["entries"].([]rules.TimelineEntry) {
-				s.log = append(s.log, entry{added.Term, added.Text})
+				s.log = append(s.log, entry{Term: added.Term, Text: added.Text})
 			}
 		}
 	}

@@ -13,10 +13,7 @@ type run struct {
 	before [][]server // indexed by event; the extra last element is the final state
 }
 
-type entry struct {
-	term int
-	text string
-}
+type entry = rules.TimelineEntry
 
 // A server is the state of one server, as the question's picture shows it.
 type server struct {
@@ -70,7 +67,8 @@ func (r *run) step(now []server, i int) {
 	case "log":
 		s, from := &now[number(e, "server")], number(e, "from")
 		s.log = slices.Clone(s.log[:min(from-1, len(s.log))])
-		s.log = append(s.log, r.entries(i)...)
+		added, _ := e["entries"].([]entry)
+		s.log = append(s.log, added...)
 	}
 }
 
@@ -79,7 +77,7 @@ func (s *server) last() (index, term int) {
 	if len(s.log) == 0 {
 		return 0, 0
 	}
-	return len(s.log), s.log[len(s.log)-1].term
+	return len(s.log), s.log[len(s.log)-1].Term
 }
 
 // termAt returns the term of an entry. It returns 0 for index 0.
@@ -87,7 +85,7 @@ func (s *server) termAt(index int) int {
 	if index == 0 {
 		return 0
 	}
-	return s.log[index-1].term
+	return s.log[index-1].Term
 }
 
 // timelineUntil returns the timeline of the run's events before index place. For readability it omits accepted
@@ -115,16 +113,6 @@ func (r *run) timelineUntil(place int) *rules.Timeline {
 		timeline.End, _ = e["at"].(float64)
 	}
 	return timeline
-}
-
-// entries returns the entries of a "log" event.
-func (r *run) entries(i int) []entry {
-	var all []entry
-	given, _ := r.Events[i]["entries"].([]rules.TimelineEntry)
-	for _, e := range given {
-		all = append(all, entry{e.Term, e.Text})
-	}
-	return all
 }
 
 // number returns an integer field of an event, or 0.

@@ -147,7 +147,7 @@ func (r *run) commits(leader, from int) bool {
 	for _, now := range r.before[from:] {
 		for _, s := range now {
 			for i := index; i < min(s.applied, len(s.log)); i++ {
-				if s.log[i].term == term {
+				if s.log[i].Term == term {
 					return true
 				}
 			}

@@ -1,6 +1,7 @@
 package gapcases
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -92,9 +93,7 @@ func variable[T any](s server, name string) *T {
 
 // server starts a Raft server in the given state.
 func (p *program) server(given state) server {
-	if given.size == 0 {
-		given.size = 3
-	}
+	given.size = cmp.Or(given.size, 3)
 	s := p.start(given.size, tester.MakePersister())
 	s.setState(given)
 	return s

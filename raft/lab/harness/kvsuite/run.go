@@ -3,6 +3,7 @@ package kvsuite
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -200,10 +201,7 @@ func (l *testRun) Report(r *suite.Result) {
 	if r.Failure == nil && r.Timeline == nil {
 		return
 	}
-	ops, verdict := l.history.Ops(), l.verdict.Load()
-	if verdict == nil {
-		verdict = &linearizability.Verdict{OK: true}
-	}
+	ops, verdict := l.history.Ops(), cmp.Or(l.verdict.Load(), &linearizability.Verdict{OK: true})
 	if r.Timeline != nil {
 		r.Timeline.AddClientOps(ops, *verdict, nil)
 		l.addShards(r.Timeline)
@@ -355,10 +353,7 @@ func (l *testRun) oldestPending() string {
 func (l *testRun) verify() {
 	reader := l.client(l.clients)
 	l.mu.Lock()
-	var keys []string
-	for key := range l.written {
-		keys = append(keys, key)
-	}
+	keys := slices.Collect(maps.Keys(l.written))
 	l.mu.Unlock()
 	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
 	var reads sync.WaitGroup

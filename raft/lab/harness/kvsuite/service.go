@@ -153,13 +153,13 @@ func adapt(name string, fn any, given []reflect.Type) (function, error) {
 		return f, fmt.Errorf("%s is a %T, not a function", name, fn)
 	}
 	t := f.fn.Type()
-	used := make([]bool, len(given))
 	for i := range t.NumIn() {
 		place := -1
 		for j, have := range given {
 			_, saves := new(tester.Persister).As(t.In(i))
-			if !used[j] && (have.AssignableTo(t.In(i)) || saves && have == reflect.TypeFor[*tester.Persister]()) {
-				place, used[j] = j, true
+			if !slices.Contains(f.takes, j) &&
+				(have.AssignableTo(t.In(i)) || saves && have == reflect.TypeFor[*tester.Persister]()) {
+				place = j
 				break
 			}
 		}

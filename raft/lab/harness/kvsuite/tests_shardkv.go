@@ -5,6 +5,7 @@ package kvsuite
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -329,12 +330,9 @@ var scriptSteps = map[string]func(s *shardRun, n []int){
 	},
 	"own": func(s *shardRun, n []int) {
 		cfg, all := s.sck.query(), s.keys
-		s.keys = nil
-		for _, k := range all {
-			if cfg.Shards[shardKVShard(k)] == tester.Tgid(n[0]) {
-				s.keys = append(s.keys, k)
-			}
-		}
+		s.keys = slices.DeleteFunc(slices.Clone(all), func(k string) bool {
+			return cfg.Shards[shardKVShard(k)] != tester.Tgid(n[0])
+		})
 	},
 	"old": func(s *shardRun, _ []int) {
 		s.shardKV.staleClients = s.readers()

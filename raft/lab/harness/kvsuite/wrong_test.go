@@ -91,14 +91,14 @@ func TestStaleReadIsExplained(t *testing.T) {
 		return wrongClerk{kvraft.MakeClerk(clnt, servers), reader.Get}
 	}
 	lab := kvsuite.Lab{{Kind: course.KVRaft1, Year: 2025, Start: start, Clerk: clerk}}
-	report, err := suite.Run(suite.Options{
-		Make: lab, Run: "^TestBasic4B$", Seed: 1, Count: 20, // in some runs the last server is the leader
-		KeepGoing: func(suite.Result) bool { return false },
-	})
-	must.Succeed(t, err)
-	f := report.Results[len(report.Results)-1].Failure
+	var f *suite.Failure
+	for seed := uint64(1); seed <= 20 && f == nil; seed++ { // in some runs the last server is the leader
+		report, err := suite.Run(suite.Options{Make: lab, Run: "^TestBasic4B$", Seed: seed})
+		must.Succeed(t, err)
+		f = report.Results[0].Failure
+	}
 	if f == nil || f.Kind != kvsuite.Contradiction || f.Timeline == nil {
-		t.Fatalf("%d runs: %+v", len(report.Results), f)
+		t.Fatalf("%+v", f)
 	}
 	t.Log(f.Message)
 	if !regexp.MustCompile(`^Client \d+ (read|found) .* after `).MatchString(f.Message) ||

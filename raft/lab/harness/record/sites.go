@@ -116,14 +116,8 @@ func NewFile(name, sites, operands string) *File {
 
 // Sites returns the matching sites, whether they ran or not. It leaves out the packages in which nothing ran.
 func Sites(matches func(*Site) bool) (found []*Site) {
-	var used []string
 	for _, f := range files {
-		if f.entered {
-			used = append(used, f.folder)
-		}
-	}
-	for _, f := range files {
-		if !slices.Contains(used, f.folder) {
+		if !slices.ContainsFunc(files, func(other *File) bool { return other.entered && other.folder == f.folder }) {
 			continue
 		}
 		for i := range f.sites {

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/fnv"
@@ -72,9 +73,7 @@ func (s *stateMachine) apply(m raftapi.ApplyMsg) {
 }
 
 func (s *stateMachine) complain(format string, args ...any) {
-	if s.problem == "" {
-		s.problem = fmt.Sprintf(format, args...)
-	}
+	s.problem = cmp.Or(s.problem, fmt.Sprintf(format, args...))
 }
 
 // restore loads the snapshot that the server had persisted before a restart.

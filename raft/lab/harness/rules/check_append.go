@@ -1,7 +1,9 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -205,10 +207,7 @@ func (k *appendChecker) checkRejection(c *call, s *server) {
 		k.isNeutral(c) {
 		return
 	}
-	rule := truncationRule(s.shortOfAcked)
-	if rule == "" {
-		rule = AcknowledgedLost
-	}
+	rule := cmp.Or(truncationRule(s.shortOfAcked), AcknowledgedLost)
 	k.deferViolation(c, rule, "rejected AppendEntries from server %d with prevLogIndex %d%s; "+
 		"it had acknowledged that index at %s in the same term %d",
 		c.from, c.index-c.shift, truncationCauses[rule], seconds(s.ackedAt), c.term)
@@ -264,10 +263,7 @@ func (k *appendChecker) onSent(c *call) {
 
 // onFailure reports the violations that are still deferred as suspected causes.
 func (k *appendChecker) onFailure(inFlight []*call) {
-	for _, row := range k.awaiting {
-		inFlight = append(inFlight, row...)
-	}
-	for _, c := range inFlight {
+	for _, c := range append(inFlight, slices.Concat(k.awaiting...)...) {
 		for i := 0; c != nil && i < len(c.deferred); i++ {
 			f := c.deferred[i]
 			f.provable = false

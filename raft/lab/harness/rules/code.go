@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"encoding/json"
 	"path"
 	"regexp"
 	"runtime"
@@ -72,50 +71,18 @@ func IsStudentCall(pc uintptr, function string) bool {
 	return !IsTesterFile(file)
 }
 
-// studentCode returns the location of a stack frame, or nil if the frame is not in the student's code.
-func studentCode(function, file string, line int) *Code {
-	if !IsStudentCode(function) || IsTesterFile(file) {
-		return nil
-	}
-	_, name, _ := strings.Cut(path.Base(function), ".")
-	return &Code{file, line, name}
-}
-
 // A stack holds the program counters of the calls that led to an event, innermost first.
 type stack []uintptr
-
-// callers returns the stack of the current goroutine.
-func callers() stack {
-	const maxDepth = 32
-	calls := make(stack, maxDepth)
-	return calls[:runtime.Callers(2, calls)]
-}
 
 // studentFrames returns the frames that are in the student's code.
 func (s stack) studentFrames() (own []Code) {
 	for frames, more := runtime.CallersFrames(s), len(s) > 0; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
-		if code := studentCode(frame.Function, frame.File, frame.Line); frame.PC != 0 && code != nil {
-			own = append(own, *code)
+		if frame.PC != 0 && IsStudentCode(frame.Function) && !IsTesterFile(frame.File) {
+			_, name, _ := strings.Cut(path.Base(frame.Function), ".")
+			own = append(own, Code{frame.File, frame.Line, name})
 		}
 	}
 	return own
-}
-
-// Variables are the fields of a student's server as text, in declaration order.
-type Variables []Variable
-
-// A Variable is one field of a student's server.
-type Variable struct{ Name, Value string }
-
-// MarshalJSON encodes the variables as an object that keeps their order.
-func (vs Variables) MarshalJSON() ([]byte, error) {
-	var members []string
-	for _, v := range vs {
-		name, _ := json.Marshal(v.Name) // encoding a string cannot fail
-		value, _ := json.Marshal(v.Value)
-		members = append(members, string(name)+":"+string(value))
-	}
-	return []byte("{" + strings.Join(members, ",") + "}"), nil
 }

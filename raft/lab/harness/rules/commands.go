@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -65,10 +66,7 @@ func (n *commandNames) legend(names []string) Legend {
 // lines formats the legend for a terminal, in the order in which the names were assigned.
 func (l Legend) lines(width int) (lines []string) {
 	for _, name := range slices.SortedFunc(maps.Keys(l), func(a, b string) int {
-		if len(a) != len(b) {
-			return len(a) - len(b)
-		}
-		return strings.Compare(a, b)
+		return cmp.Or(len(a)-len(b), strings.Compare(a, b))
 	}) {
 		item := name + " = " + l[name]
 		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(item)+2 <= width {

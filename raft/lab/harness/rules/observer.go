@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -128,7 +129,9 @@ func (o *Observer) callers() stack {
 	if !o.cfg.RecordStacks {
 		return nil
 	}
-	return callers()
+	const maxDepth = 32
+	calls := make(stack, maxDepth)
+	return calls[:runtime.Callers(1, calls)]
 }
 
 // onTermReceived records that a message with the given term has reached s.

@@ -151,15 +151,12 @@ func assignsLike(read *record.Operand) siteFilter {
 
 // dependsOn reports whether a condition read a variable, also in a helper.
 func (b *recordingBuilder) dependsOn(condition *record.Value, r role) bool {
-	for _, v := range flowInto(condition) {
-		if v.Variable != nil && v.Variable.Name == b.roles[r] {
-			return true
-		}
-	}
-	return slices.ContainsFunc(decisive(condition), func(v *record.Value) bool {
-		inner := behind(v)
-		return inner != nil && b.dependsOn(inner, r)
-	})
+	reads := func(v *record.Value) bool { return v.Variable != nil && v.Variable.Name == b.roles[r] }
+	return slices.ContainsFunc(flowInto(condition), reads) ||
+		slices.ContainsFunc(decisive(condition), func(v *record.Value) bool {
+			inner := behind(v)
+			return inner != nil && b.dependsOn(inner, r)
+		})
 }
 
 // conditionText describes how a condition was decided, as in "`a > b` was false (3 > 3)".

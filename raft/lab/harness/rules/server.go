@@ -220,11 +220,7 @@ func (s *server) mayAccept(c *call) {
 
 // verifiedIfAccepted returns the value that s.verified has once the server has accepted request c.
 func (s *server) verifiedIfAccepted(c *call) entryID {
-	end := entryID{c.index + len(c.entries), c.term}
-	if s.verified.term >= c.term {
-		return newer(s.verified, end)
-	}
-	return end
+	return newer(s.verified, entryID{c.index + len(c.entries), c.term})
 }
 
 // savedSinceRequest reports whether the persistent state has changed since the arrival of c, or of any request that the

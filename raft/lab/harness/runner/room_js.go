@@ -51,10 +51,7 @@ func serveSeat(seat Seat, makeRaft any, services []suite.Lab, channel js.Value) 
 				p.post("digest", string(text))
 			}
 		},
-		Variables: func(student any) json.RawMessage {
-			text, _ := json.Marshal(suite.VariablesOf(student)) // encoding strings cannot fail
-			return text
-		},
+		Variables: suite.VariablesOf,
 	})
 	if err != nil {
 		return err

@@ -174,27 +174,19 @@ var interfaceEdits = map[string][]string{
 
 // textbookFor returns the files of the textbook's Raft as a package raft with the interface of a year.
 func textbookFor(year course.Year) (map[string]string, error) {
-	persister, err := lab.Text(lab.Skeleton, "skeleton/persister.go")
-	if err != nil {
-		return nil, err
-	}
-	files, changes := map[string]string{"persister.go": persister}, interfaceEdits[year.Labs().Interface]
+	files, changes := lab.Texts(lab.Textbook, "textbook"), interfaceEdits[year.Labs().Interface]
 	changed := 0
-	err = fs.WalkDir(lab.Textbook, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := lab.Text(lab.Textbook, name)
+	for name, text := range files {
 		text = strings.Replace(text, "package textbook\n", "package raft\n", 1)
 		for i := 0; i < len(changes); i += 2 {
 			changed += strings.Count(text, changes[i])
 			text = strings.Replace(text, changes[i], changes[i+1], 1)
 		}
-		files[path.Base(name)] = text
-		return err
-	})
-	if err == nil && changed != len(changes)/2 {
-		err = errors.New("the textbook has changed: update interfaceEdits")
+		files[name] = text
 	}
-	return files, err
+	if changed != len(changes)/2 {
+		return nil, errors.New("the textbook has changed: update interfaceEdits")
+	}
+	files["persister.go"] = lab.Texts(lab.Skeleton, "skeleton")["persister.go"]
+	return files, nil
 }

@@ -21,6 +21,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"tabraft/raft/lab/harness/course"
@@ -35,8 +36,8 @@ import (
 type Package struct {
 	// Dir is the package's folder or its archive. Root is the folder of its module.
 	Dir, Root string
-	// Import is the package's import path. Name is the name in its package clause.
-	Import, Name string
+	// Import is the package's import path.
+	Import string
 	// Work describes how the package was imported if it is tested as a copy. It is nil if the package is tested in
 	// place.
 	Work *submission.Work
@@ -86,7 +87,7 @@ func inPlace(ctx context.Context, dir string) (*Package, error) {
 		return nil, fmt.Errorf("%s is in a module without the lab's packages; "+
 			"create one with `tabraft lab new FOLDER` and put your files into it", dir)
 	}
-	return &Package{Dir: p.Dir, Root: p.Module.Dir, Import: p.ImportPath, Name: p.Name}, nil
+	return &Package{Dir: p.Dir, Root: p.Module.Dir, Import: p.ImportPath}, nil
 }
 
 // Year returns the course year that the package was written for, or 0 if it is unknown.
@@ -227,10 +228,7 @@ func (p *Package) build(ctx context.Context, out string, overlay map[string]stri
 			return err
 		}
 	}
-	build, err := changed.Command(ctx, "build", append(args, "./"+folder)...)
-	if err != nil {
-		return err
-	}
+	build := changed.Command(ctx, "build", append(args, "./"+folder)...)
 	if p.Offline { // modules that match GONOPROXY or GOPRIVATE would be fetched despite GOPROXY=off
 		build.Env = append(build.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
@@ -269,27 +267,13 @@ func CanBuild(ctx context.Context, target string) error {
 
 // buildError returns the output of the go command as a BuildError.
 func buildError(said string) *BuildError {
-	var lines []string
-	for line := range strings.Lines(said) {
-		// Drop package headers and the lines that go test adds.
-		if !strings.HasPrefix(line, "# ") && !strings.HasPrefix(line, "FAIL") {
-			lines = append(lines, line)
-		}
-	}
-	return &BuildError{strings.TrimSpace(strings.Join(lines, ""))}
+	// Drop package headers and the lines that go test adds.
+	return &BuildError{strings.TrimSpace(regexp.MustCompile(`(?m)^(# |FAIL).*\n?`).ReplaceAllString(said, ""))}
 }
 
 // moduleName makes a module's name from the name of a folder.
 func moduleName(dir string) string {
-	name := strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' || r == '_':
-			return r
-		case r >= 'A' && r <= 'Z':
-			return r + ('a' - 'A')
-		}
-		return -1
-	}, path.Base(filepath.ToSlash(dir)))
+	name := regexp.MustCompile(`[^a-z0-9_-]`).ReplaceAllString(strings.ToLower(filepath.Base(dir)), "")
 	if name == "" || name == "tabraft" {
 		return "myraft"
 	}

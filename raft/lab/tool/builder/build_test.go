@@ -37,7 +37,7 @@ func TestNewModuleBuildsAndRuns(t *testing.T) {
 	must.Succeed(t, New(dir))
 	p, err := Open(t.Context(), dir)
 	must.Succeed(t, err)
-	if p.Import != "myraft" || p.Name != "raft" {
+	if p.Import != "myraft" {
 		t.Fatalf("%+v", p)
 	}
 	program := filepath.Join(t.TempDir(), "program")
@@ -109,8 +109,8 @@ func TestArchive(t *testing.T) {
 	must.Succeed(t, err)
 	defer q.Close()
 	again, err := Files(one)
-	if err != nil || !maps.Equal(again, files) || !strings.Contains(string(text), "-- raft.go --") || strings.Contains(string(text), "_test.go --") || q.Name != "textbook" {
-		t.Errorf("%v, %q:\n%.500s", err, q.Name, text)
+	if err != nil || !maps.Equal(again, files) || !strings.Contains(string(text), "-- raft.go --") || strings.Contains(string(text), "_test.go --") || q.Work.Package != "textbook" {
+		t.Errorf("%v, %q:\n%.500s", err, q.Work.Package, text)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestOpenCopiesFoldersThatGoCannotTest(t *testing.T) {
 			continue
 		}
 		p.Close()
-		if p.Name != "raft" || p.Import != "mine" || p.copied != c.copied {
+		if p.Import != "mine" || p.copied != c.copied {
 			t.Errorf("%s: %+v", name, p)
 		}
 		if c.file == "go.mod" && !strings.Contains(strings.Join(p.Work.Advice, " "), "cannot read your go.mod") {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/gapcases"
@@ -20,16 +21,14 @@ func (p *Package) gapHooks() string {
 	}
 	names, _ := fs.Glob(files, path.Join(folder, "*.go"))
 	var texts []string
-	gaps := false
 	for _, name := range names {
 		text, err := fs.ReadFile(files, name)
 		if err != nil || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		texts = append(texts, string(text))
-		gaps = gaps || strings.Contains(string(text), gapcases.Mark)
 	}
-	if !gaps {
+	if !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, gapcases.Mark) }) {
 		return ""
 	}
 	return gapcases.File("", texts...)

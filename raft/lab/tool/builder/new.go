@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"go/format"
 	"io/fs"
+	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,8 +33,7 @@ var ErrNotEmpty = errors.New("the folder is not empty")
 // lab's packages, so it builds without this repository and without a network.
 func New(dir string) error {
 	return create(dir, func(string) (module, error) {
-		files, err := skeleton("raft")
-		return module{files: files}, err
+		return module{files: lab.Texts(lab.Skeleton, "skeleton")}, nil
 	})
 }
 
@@ -57,16 +56,15 @@ func NewFrom(ctx context.Context, dir, from string) (*submission.Work, error) {
 			m.addTests(parts, (&Package{Dir: from}).Year())
 			return m, nil
 		}
-		tests, err := skeleton(work.Package)
 		if own := m.files[testFile]; own != "" {
 			m.files["own_"+testFile] = own
 		}
-		m.files[testFile] = tests[testFile]
+		m.files[testFile] = submission.Rename(lab.Texts(lab.Skeleton, "skeleton")[testFile], work.Package)
 		if year := (&Package{Dir: from}).Year(); year != 0 {
 			m.files[testFile] += fmt.Sprintf("\n// Use the tests and the result lines of this course year.\n"+
 				"func init() { suite.TestsOf(%d) }\n", int(year))
 		}
-		return m, err
+		return m, nil
 	})
 	if err != nil {
 		return nil, err
@@ -167,20 +165,6 @@ func dryRun(ctx context.Context, dir string, flags ...string) (output string, er
 // testFile is the name of the skeleton's file with the test functions.
 const testFile = "raft_test.go"
 
-// skeleton returns the skeleton's files, with the given package name.
-func skeleton(name string) (map[string]string, error) {
-	files := map[string]string{}
-	err := fs.WalkDir(lab.Skeleton, ".", func(at string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := lab.Text(lab.Skeleton, at)
-		files[path.Base(at)] = submission.Rename(text, name)
-		return err
-	})
-	return files, err
-}
-
 // A module holds the files of a student's module, without the lab's packages.
 type module struct {
 	embedded map[string]string // the files that go:embed lines name
@@ -230,11 +214,8 @@ func (m module) write(dir, name string) error {
 	if m.sum != "" {
 		files["go.sum"] = m.sum
 	}
-	for _, more := range []map[string]string{m.embedded, m.files} {
-		for name, text := range more {
-			files[name] = text
-		}
-	}
+	maps.Copy(files, m.embedded)
+	maps.Copy(files, m.files)
 	return toolchain.WriteFiles(dir, files)
 }
 
@@ -250,10 +231,7 @@ func inWorkspace(dir string) bool {
 
 // writeLibrary writes the lab's packages into dir. They are a separate module.
 func writeLibrary(dir string) error {
-	files, err := lab.Library(false)
-	if err != nil {
-		return err
-	}
+	files := lab.Library(false)
 	files["go.mod"] = "module tabraft\n\ngo 1.26\n"
 	files["README"] = "These are the packages of tabraft's lab that go test uses.\n" +
 		"Do not edit them: tabraft lab run and the grader use their own copies.\n"

@@ -176,7 +176,7 @@ func (p *Package) refresh() error {
 	for name, text := range m.files {
 		m.files[name] = keepLines(name, text, m.work.Version)
 	}
-	p.Name, p.Work = m.work.Package, m.work
+	p.Work = m.work
 	return m.write(p.Root, p.Import)
 }
 

@@ -244,38 +244,31 @@ func (r *Report) Table() string {
 	}
 	fmt.Fprintf(&b, "%-*s %13s  %8s  %12s  %s\n", width, "test", "passed", "findings", "slowest", "shortest failing run")
 	for _, c := range r.cases {
-		passed, runs, findings, skipped, slowest := 0, 0, 0, "", 0.0
-		var worst, untested *Result
-		for i := range r.Results {
-			x := &r.Results[i]
-			if x.Test != c.ID() {
-				continue
-			}
-			runs++
+		runs := &Report{Results: slices.DeleteFunc(slices.Clone(r.Results), func(x Result) bool { return x.Test != c.ID() })}
+		findings, skipped, slowest := 0, "", 0.0
+		var untested *Result
+		for _, x := range runs.Results {
 			if x.Beyond != nil {
 				findings++
 			}
 			slowest = max(slowest, x.RealSeconds)
-			switch {
-			case x.Verdict == suite.Passed:
-				passed++
-			case x.Verdict == suite.Skipped:
+			switch x.Verdict {
+			case suite.Skipped:
 				skipped = x.Why
-			case x.Verdict == suite.Untested:
-				untested = x
-			case worst == nil || x.Seconds < worst.Seconds:
-				worst = x
+			case suite.Untested:
+				untested = &x
 			}
 		}
 		switch {
-		case runs == 0:
+		case len(runs.Results) == 0:
 			continue
 		case skipped != "":
 			fmt.Fprintf(&b, "%-*s %13s  %22s  %s\n", width, c.ID(), "skipped", "", skipped)
 			continue
 		}
-		fmt.Fprintf(&b, "%-*s %5d of %-5d %8d  %11.2fs", width, c.ID(), passed, runs, findings, slowest)
-		if worst != nil {
+		fmt.Fprintf(&b, "%-*s %5d of %-5d %8d  %11.2fs", width, c.ID(), runs.count(suite.Passed), len(runs.Results),
+			findings, slowest)
+		if worst := runs.Shortest(); worst != nil {
 			message, _, _ := strings.Cut(worst.Failure.Message, "\n")
 			fmt.Fprintf(&b, "  seed %d: %s", worst.Seed, message)
 		}

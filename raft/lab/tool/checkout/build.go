@@ -69,10 +69,7 @@ func (p *Package) run(
 			return err
 		}
 	}
-	c, err := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
-	if err != nil {
-		return err
-	}
+	c := source.Command(ctx, command, append(args, "-mod=mod", ".")...)
 	if p.submission != nil && !p.Download {
 		c.Env = append(c.Env, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOVCS=*:off")
 	}
@@ -178,10 +175,7 @@ func init() {
 // addProbe adds package probe and the lab's other packages to the standard library. Any checkout can then import them
 // without changing its go.mod, and Go compiles them once for all checkouts.
 func addProbe(source *toolchain.Source, s probe.Settings) error {
-	files, err := lab.Library(true)
-	if err != nil {
-		return err
-	}
+	files := lab.Library(true)
 	// gotest.go would add the lab's flags to the course's test binary, and only gotest.go uses patched.go.
 	delete(files, "raft/lab/suite/gotest.go")
 	delete(files, "raft/lab/suite/patched.go")

@@ -117,11 +117,9 @@ func Open(ctx context.Context, checkout fs.FS, folder string) (*Package, error) 
 // controller of a sharded service.
 func (p *Package) Parts() (folders []string) {
 	below, _ := fs.Glob(p.checkout, path.Join(p.Folder, "*"))
-	for _, folder := range below {
-		if kind := submission.ServiceIn(p.checkout, folder); kind == course.RSM || kind == course.Lock {
-			folders = append(folders, folder)
-		}
-	}
+	folders = slices.DeleteFunc(below, func(folder string) bool {
+		return !slices.Contains([]course.Kind{course.RSM, course.Lock}, submission.ServiceIn(p.checkout, folder))
+	})
 	for folder := range p.folders {
 		if folder != p.Folder && submission.ServiceIn(p.checkout, folder) == course.ShardCtrler {
 			folders = append(folders, folder)

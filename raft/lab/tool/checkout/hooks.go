@@ -86,12 +86,7 @@ func (p *Package) copyOf(f *file, placedHooks map[string]bool) string {
 
 // hasRaft reports whether the tests use a Raft. The tests of a single server measure memory, which caches distort.
 func (p *Package) hasRaft() bool {
-	for _, files := range p.folders {
-		if constructor(files) != nil {
-			return true
-		}
-	}
-	return false
+	return constructor(slices.Collect(p.files)) != nil
 }
 
 // useFastGob replaces encoding/gob by package probe/gob, if that has all the names that the file uses.
@@ -211,16 +206,15 @@ func (e *editor) hookNetwork() {
 	// The request carries the probe's Call from the client's end to the service.
 	e.insert(request.Opening+1, "_call *_probe.Call;")
 	e.tail += "func _carry(c *_probe.Call, r reqMsg) reqMsg { c.Delay(); r._call = c; return r }\n"
-	ast.Inspect(call.Body, func(n ast.Node) bool {
+	for n := range ast.Preorder(call.Body) {
 		if send, ok := n.(*ast.SendStmt); ok {
 			e.insert(send.Value.Pos(), "_carry(_call, ")
 			e.insert(send.Value.End(), ")")
 			e.placedHooks["request"] = true
 		}
-		return true
-	})
+	}
 	carrier := e.names(dispatch.Type.Params)[1]
-	ast.Inspect(dispatch.Body, func(n ast.Node) bool {
+	for n := range ast.Preorder(dispatch.Body) {
 		if c, ok := n.(*ast.CallExpr); ok && len(c.Args) == 1 {
 			if method, ok := c.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "Call" {
 				e.insert(c.Pos(), carrier+"._call.Handle(")
@@ -228,8 +222,7 @@ func (e *editor) hookNetwork() {
 				e.placedHooks["handler"] = true
 			}
 		}
-		return true
-	})
+	}
 }
 
 // requiredHooks lists the hooks without which the rules would draw wrong conclusions.
@@ -268,7 +261,7 @@ func assignsSavedState(fn *ast.FuncDecl) bool {
 
 // hookTester hooks the loops that receive from applyCh, and the model of the linearizability checker.
 func (e *editor) hookTester() {
-	ast.Inspect(e.tree, func(n ast.Node) bool {
+	for n := range ast.Preorder(e.tree) {
 		switch n := n.(type) {
 		case *ast.RangeStmt:
 			if message, ok := n.Key.(*ast.Ident); ok && message.Name != "_" && types.ExprString(n.X) == "applyCh" {
@@ -279,8 +272,7 @@ func (e *editor) hookTester() {
 				e.begin(step.Body, "_probe.Step()")
 			}
 		}
-		return true
-	})
+	}
 }
 
 // hookStudentCode hooks the entry points of the student's code. fn is the constructor of the package's Raft, or nil.

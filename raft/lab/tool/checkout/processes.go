@@ -51,7 +51,7 @@ func (e *editor) joinDaemons() {
 			call.Recv.List[0].Names[0].Name)
 		e.tail += "var TabraftKilled sync.Map\n"
 	}
-	ast.Inspect(e.tree, func(n ast.Node) bool {
+	for n := range ast.Preorder(e.tree) {
 		switch n := n.(type) {
 		case *ast.CallExpr: // matches server.SetDispatch(daemon.forward)
 			if method, ok := n.Fun.(*ast.SelectorExpr); ok && e.tester && method.Sel.Name == "SetDispatch" {
@@ -66,6 +66,5 @@ func (e *editor) joinDaemons() {
 				e.tail += fmt.Sprintf("func init() { %s.TabraftPrograms[%q] = %s }\n", tester[1:], program, n.Name)
 			}
 		}
-		return true
-	})
+	}
 }

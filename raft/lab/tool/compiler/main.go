@@ -30,7 +30,7 @@ import (
 )
 
 func main() {
-	steps := map[string]func(string) error{
+	steps := map[string]func(out, temp string) error{
 		"program": makeProgram, "packages": makePackages, "bugs": makeBugs, "exam": makeExam,
 	}
 	if len(os.Args) == 2 && os.Args[1] == "vet" {
@@ -44,7 +44,11 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: compiler program FILE | packages FOLDER | bugs FILE | exam FILE | vet")
 		os.Exit(2)
 	}
-	err := steps[os.Args[1]](os.Args[2])
+	temp, err := os.MkdirTemp("", "tabraft-compiler-")
+	if err == nil {
+		err = steps[os.Args[1]](os.Args[2], temp)
+		os.RemoveAll(temp)
+	}
 	if unknown := (*toolchain.UnknownError)(nil); errors.As(err, &unknown) {
 		fmt.Fprintln(os.Stderr, err)
 		err = writePlaceholders(os.Args[1], os.Args[2], unknown)
@@ -78,20 +82,9 @@ func writePlaceholders(step, out string, why error) error {
 const noPGO, noInlining = "-pgo=off", "-gcflags=cmd/...=-l"
 
 // makeProgram builds Go's compiler and linker as one WebAssembly program, and writes it to out.
-func makeProgram(out string) error {
-	temp, err := os.MkdirTemp("", "tabraft-compiler-")
+func makeProgram(out, temp string) error {
+	source, err := openCompiler(context.Background(), ".", temp)
 	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(temp)
-	source, err := toolchain.Open(context.Background(), ".", temp)
-	if err == nil {
-		err = patchCompiler(source)
-	}
-	if err != nil {
-		return err
-	}
-	if out, err = filepath.Abs(out); err != nil {
 		return err
 	}
 	_, err = goForBrowser(source, "build", noPGO, noInlining, "-ldflags=-s -w -checklinkname=0", "-o", out,
@@ -102,28 +95,17 @@ func makeProgram(out string) error {
 // makeLinker builds the patched linker for this computer. The linker runs only three times, so it is built quickly:
 // without inlining, and on the unpatched standard library, which this command's own build has left in the cache.
 func makeLinker(ctx context.Context, out string) error {
-	source, err := toolchain.Open(ctx, ".", filepath.Dir(out))
-	if err == nil {
-		err = patchCompiler(source)
-	}
+	source, err := openCompiler(ctx, ".", filepath.Dir(out))
 	if err != nil {
 		return err
 	}
-	build, err := source.Command(ctx, "build", noInlining+" -dwarf=false", "-ldflags=-s -w", "-o", out, "cmd/link")
-	if err != nil {
-		return err
-	}
+	build := source.Command(ctx, "build", noInlining+" -dwarf=false", "-ldflags=-s -w", "-o", out, "cmd/link")
 	_, err = toolchain.Output(ctx, build)
 	return err
 }
 
 // makeBugs records runs of mutants, which are Rafts with one bug each.
-func makeBugs(out string) error {
-	temp, err := os.MkdirTemp("", "tabraft-bugs-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(temp)
+func makeBugs(out, temp string) error {
 	puzzles, err := mutants.Puzzles(context.Background(), ".", temp)
 	if err != nil {
 		return err
@@ -139,7 +121,7 @@ func makeBugs(out string) error {
 const examSeeds = 6
 
 // makeExam writes questions about runs of the textbook's Raft.
-func makeExam(out string) error {
+func makeExam(out, _ string) error {
 	var all []exam.Question
 	for seed := range uint64(examSeeds) {
 		asked, err := exam.Make(reference.Make, seed+1)
@@ -157,10 +139,7 @@ func makeExam(out string) error {
 
 // goForBrowser runs a go command with GOOS=js and returns its output.
 func goForBrowser(source *toolchain.Source, command string, args ...string) (string, error) {
-	c, err := source.Command(context.Background(), command, args...)
-	if err != nil {
-		return "", err
-	}
+	c := source.Command(context.Background(), command, args...)
 	c.Env = append(c.Env, "GOOS=js", "GOARCH=wasm")
 	out, err := toolchain.Output(context.Background(), c)
 	return strings.TrimSpace(string(out)), err

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"context"
 	"embed"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -24,18 +26,19 @@ var patches embed.FS
 // half of its build time. The removals work on syntax trees, because they span thousands of generated lines.
 type overlay struct{ *toolchain.Source }
 
-// patchCompiler patches Go's compiler and linker in source, and removes the code for other architectures.
-func patchCompiler(source *toolchain.Source) error {
+// openCompiler is like toolchain.Open, with a patched compiler and linker that lack the code for other architectures.
+func openCompiler(ctx context.Context, dir, temp string) (*toolchain.Source, error) {
+	source, err := toolchain.Open(ctx, dir, temp)
 	o := &overlay{source}
 	for _, step := range []func() error{
 		o.AddsPackages, o.checkModuleData, func() error { return o.Apply(patches, "patches") },
 		o.addTools, o.removeArchitectures, o.removeSIMD, o.removeOtherBackEnds,
 	} {
-		if err := step(); err != nil {
-			return err
+		if err == nil {
+			err = step()
 		}
 	}
-	return nil
+	return source, err
 }
 
 // checkModuleData checks that next is the last field of runtime.moduledata, as the patched linker assumes.
@@ -50,13 +53,8 @@ func (o *overlay) checkModuleData() error {
 
 // addTools copies packages instrument and gofiles into the program: see patches/_src/cmd/compile.
 func (o *overlay) addTools() error {
-	for _, name := range []string{"instrument/instrument.go", "instrument/site.go", "instrument/statements.go",
-		"instrument/operands.go", "gofiles/gofiles.go"} {
-		text, err := lab.CompilerTools.ReadFile("tool/" + name)
-		if err == nil {
-			err = o.Write("cmd/internal/"+name, string(text))
-		}
-		if err != nil {
+	for name, text := range lab.Texts(lab.CompilerTools, "tool") {
+		if err := o.Write("cmd/internal/"+name, text); err != nil {
 			return err
 		}
 	}
@@ -114,13 +112,10 @@ func (o *overlay) removeSIMD() error {
 // removeOtherBackEnds removes the LinkArch variables of other architectures, which makes their assemblers dead code. The
 // packages stay, because the compiler refers to their opcodes.
 func (o *overlay) removeOtherBackEnds() error {
-	files, err := filepath.Glob(o.Path("cmd/internal/obj/*/*.go"))
-	if err != nil {
-		return err
-	}
+	files, _ := fs.Glob(os.DirFS(o.Path(".")), "cmd/internal/obj/*/*.go") // the pattern is valid
 	found := 0
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := os.ReadFile(o.Path(file))
 		if err != nil {
 			return err
 		}
@@ -128,11 +123,7 @@ func (o *overlay) removeOtherBackEnds() error {
 			continue
 		}
 		found++
-		name, err := filepath.Rel(o.Path("."), file)
-		if err != nil {
-			return err
-		}
-		err = o.removeNodes(filepath.ToSlash(name), func(n ast.Node) bool {
+		err = o.removeNodes(file, func(n ast.Node) bool {
 			decl, ok := n.(*ast.GenDecl)
 			if !ok || decl.Tok != token.VAR || len(decl.Specs) != 1 {
 				return false
@@ -191,19 +182,16 @@ func withoutNodes(text []byte, matches func(ast.Node) bool) (rest []byte, n int,
 
 // unusedImports returns a predicate for the imports that text does not use.
 func unusedImports(text []byte) func(ast.Node) bool {
-	parsed, err := parser.ParseFile(token.NewFileSet(), "", text, parser.SkipObjectResolution)
-	if err != nil {
-		return func(ast.Node) bool { return false } // withoutNodes returns the same error
-	}
+	// If the text has a syntax error, withoutNodes returns it.
+	parsed, _ := parser.ParseFile(token.NewFileSet(), "", text, parser.SkipObjectResolution)
 	used := map[string]bool{}
-	ast.Inspect(parsed, func(n ast.Node) bool {
+	for n := range ast.Preorder(parsed) {
 		if s, ok := n.(*ast.SelectorExpr); ok {
 			if x, ok := s.X.(*ast.Ident); ok {
 				used[x.Name] = true
 			}
 		}
-		return true
-	})
+	}
 	return func(n ast.Node) bool {
 		spec, ok := n.(*ast.ImportSpec)
 		if !ok || spec.Name != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/format"
+	"go/version"
 	"maps"
 	"os"
 	"path/filepath"
@@ -119,16 +120,11 @@ var packageFiles = []string{
 }
 
 // makePackages compiles the packages and writes their files.
-func makePackages(folder string) error {
-	version, err := goEnv("GOVERSION")
+func makePackages(folder, temp string) error {
+	release, err := goEnv("GOVERSION")
 	if err != nil {
 		return err
 	}
-	temp, err := os.MkdirTemp("", "tabraft-packages-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(temp)
 	source, err := toolchain.ForRafts(context.Background(), ".", temp)
 	if err != nil {
 		return err
@@ -144,8 +140,9 @@ func makePackages(folder string) error {
 	if err != nil {
 		return err
 	}
-	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: language(version), Program: raftProgram,
-		Figure: mutants.Figure2(), Meanings: submission.ErrorHints, Rules: make(map[rules.Rule]string)}
+	info := Lab{Help: gaps.Helps(), Offered: gapcases.Offered, Go: version.Lang(strings.Fields(release)[0]),
+		Program: raftProgram, Figure: mutants.Figure2(), Meanings: submission.ErrorHints,
+		Rules: make(map[rules.Rule]string)}
 	for _, rule := range rules.All() {
 		info.Rules[rule], _ = rule.Statement()
 	}
@@ -263,7 +260,7 @@ func testsOf(cases []suite.Case) []Test {
 
 // serviceWithGaps returns the service of the 2018 to 2024 courses, with gaps.
 func serviceWithGaps() (Service, error) {
-	files, err := gaps.ServiceFiles(".")
+	files, err := gaps.ServiceFiles()
 	if err != nil {
 		return Service{}, err
 	}
@@ -332,14 +329,8 @@ func starts() ([]Start, error) {
 	if err != nil {
 		return nil, err
 	}
-	empty := map[string]string{}
-	for _, name := range []string{"raft.go", "util.go", "persister.go"} {
-		text, err := lab.Skeleton.ReadFile("skeleton/" + name)
-		if err != nil {
-			return nil, err
-		}
-		empty[name] = string(text)
-	}
+	empty := lab.Texts(lab.Skeleton, "skeleton")
+	delete(empty, "raft_test.go")
 	return []Start{
 		{"a Raft with nine gaps", sortedFiles(open, "election.go", "raft.go", "leader.go", "follower.go",
 			"log.go", "apply.go", "persist.go", "snapshot.go")},
@@ -349,27 +340,14 @@ func starts() ([]Start, error) {
 
 // sortedFiles returns the files named in first, followed by the others in alphabetical order.
 func sortedFiles(files map[string]string, first ...string) []File {
-	names := slices.Sorted(maps.Keys(files))
-	slices.SortStableFunc(names, func(a, b string) int { return rank(first, a) - rank(first, b) })
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool {
+		return slices.Contains(first, name)
+	})
 	var all []File
-	for _, name := range names {
+	for _, name := range slices.Concat(first, others) {
 		all = append(all, File{name, files[name]})
 	}
 	return all
-}
-
-// rank returns the index of name in a list, or the length of the list if it is absent.
-func rank(in []string, name string) int {
-	if i := slices.Index(in, name); i >= 0 {
-		return i
-	}
-	return len(in)
-}
-
-// language returns the language version of a release: go1.26 for go1.26.8.
-func language(release string) string {
-	parts := strings.SplitN(release, ".", 3)
-	return strings.Join(parts[:min(2, len(parts))], ".")
 }
 
 // A container holds files as custom sections of a WebAssembly module that has no code. Browsers can read such sections

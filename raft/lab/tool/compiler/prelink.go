@@ -157,15 +157,14 @@ func addLoopChecks(text string) string {
 	}
 	const name = "tabraftLoopcheck"
 	var loops []int
-	ast.Inspect(parsed, func(n ast.Node) bool {
+	for n := range ast.Preorder(parsed) {
 		switch n := n.(type) {
 		case *ast.ForStmt:
 			loops = append(loops, files.Position(n.Body.Lbrace).Offset+1)
 		case *ast.RangeStmt:
 			loops = append(loops, files.Position(n.Body.Lbrace).Offset+1)
 		}
-		return true
-	})
+	}
 	if len(loops) == 0 {
 		return text
 	}

@@ -80,10 +80,10 @@ func testLinkedModule(t *testing.T, node string) {
 	must.Succeed(t, err)
 	text, err := os.ReadFile("raft/lab/tool/compiler/testdata/features/features.go")
 	must.Succeed(t, err)
-	version, err := goEnv("GOVERSION")
+	release, err := goEnv("GOVERSION")
 	must.Succeed(t, err)
 	files := []File{{Name: "features.go", Text: string(text)}, {Name: "print.go", Text: printFeatures}}
-	if _, err := makePrograms(files, language(version), archives, plain, temp); err != nil {
+	if _, err := makePrograms(files, version.Lang(strings.Fields(release)[0]), archives, plain, temp); err != nil {
 		t.Fatal(err)
 	}
 	script := filepath.Join(temp, "run.js")

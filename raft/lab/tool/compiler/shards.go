@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/tool/gaps"
 	"tabraft/raft/lab/tool/submission"
@@ -28,32 +29,19 @@ var shardPackages = []string{shardedTests, shardCases, "tabraft/raft/lab/service
 
 // addSharded adds shardedTests to the overlay, as a copy of kvsuite and kvsuite/causes without their build constraints.
 func addSharded(source *toolchain.Source, temp string) error {
-	files, err := filepath.Glob("raft/lab/harness/kvsuite/*.go")
-	more, _ := filepath.Glob("raft/lab/harness/kvsuite/causes/*.go") // the pattern is valid
+	folder, err := filepath.Abs("raft/lab/harness/sharded")
 	if err != nil {
 		return err
 	}
-	for _, name := range append(files, more...) {
-		if strings.HasSuffix(name, "_test.go") {
-			continue
+	copies := map[string]string{}
+	for name, text := range lab.Library(false) {
+		if name, ok := strings.CutPrefix(name, "raft/lab/harness/kvsuite/"); ok {
+			text = strings.Replace(text, "//go:build !js\n", "", 1)
+			copies[name] = strings.ReplaceAll(text, `"`+serviceTests+`/`, `"`+shardedTests+`/`)
+			source.Replace[filepath.Join(folder, name)] = filepath.Join(temp, "sharded", name)
 		}
-		content, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		text := strings.Replace(string(content), "//go:build !js\n", "", 1)
-		text = strings.ReplaceAll(text, `"`+serviceTests+`/`, `"`+shardedTests+`/`)
-		to := filepath.Join(temp, "sharded_"+strings.ReplaceAll(filepath.ToSlash(name), "/", "_"))
-		if err := os.WriteFile(to, []byte(text), 0o644); err != nil {
-			return err
-		}
-		at, err := filepath.Abs(strings.Replace(filepath.ToSlash(name), "/kvsuite/", "/sharded/", 1))
-		if err != nil {
-			return err
-		}
-		source.Replace[at] = to
 	}
-	return nil
+	return toolchain.WriteFiles(filepath.Join(temp, "sharded"), copies)
 }
 
 // shardsFile returns the content of shards.wasm, which holds the archives of all packages not listed in base.
@@ -74,7 +62,7 @@ func shardsFile(archives map[string]string, base []string) (names []string, cont
 
 // shardsWithGaps returns the sharded service with gaps. packages lists the import paths in shards.wasm.
 func shardsWithGaps(packages []string) (Service, error) {
-	files, err := gaps.ShardFiles(".")
+	files, err := gaps.ShardFiles()
 	if err != nil {
 		return Service{}, err
 	}

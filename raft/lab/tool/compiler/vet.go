@@ -12,7 +12,7 @@ import (
 // in order to share their build cache.
 func vetPatches(ctx context.Context) error {
 	check := func(open func(context.Context, string, string) (*toolchain.Source, error), target string,
-		patch func(*toolchain.Source) error, flags ...string) error {
+		flags ...string) error {
 		temp, err := os.MkdirTemp("", "tabraft-vet-")
 		if err != nil {
 			return err
@@ -22,17 +22,14 @@ func vetPatches(ctx context.Context) error {
 		if err == nil {
 			err = source.SetTarget(target)
 		}
-		if err == nil && patch != nil {
-			err = patch(source)
-		}
 		if err != nil {
 			return err
 		}
 		return source.Vet(ctx, flags...)
 	}
 	return errors.Join(
-		check(toolchain.ForCourses, "", nil),
-		check(toolchain.ForRafts, toolchain.SandboxTarget, nil),
-		check(toolchain.ForRafts, "js/wasm", nil),
-		check(toolchain.Open, "js/wasm", patchCompiler, noPGO, noInlining))
+		check(toolchain.ForCourses, ""),
+		check(toolchain.ForRafts, toolchain.SandboxTarget),
+		check(toolchain.ForRafts, "js/wasm"),
+		check(openCompiler, "js/wasm", noPGO, noInlining))
 }

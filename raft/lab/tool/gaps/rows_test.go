@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/gapcases"
 	"tabraft/raft/lab/harness/runner"
 	"tabraft/raft/lab/tool/builder"
@@ -40,12 +41,11 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *tester.Persister, applyC
 // filesOf returns the textbook's files if folder is "", and otherwise those of the reference service.
 func filesOf(t *testing.T, folder string) map[string]string {
 	t.Helper()
-	sources := map[string]func(string) (map[string]string, error){
-		"": mutants.TextbookFiles, Plain: serviceSources, Sharded: plainShards,
-	}
-	files, err := sources[folder]("../../../..")
+	textbook, err := mutants.TextbookFiles("../../../..")
 	must.Succeed(t, err)
-	return files
+	return map[string]map[string]string{
+		"": textbook, Plain: lab.Texts(lab.Services, "service/"+Plain), Sharded: plainShards(),
+	}[folder]
 }
 
 // buildVariants builds a program for each variant of the textbook or, if a folder is given, of the service. Each

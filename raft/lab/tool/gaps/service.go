@@ -1,9 +1,7 @@
 package gaps
 
 import (
-	"os"
-	"path/filepath"
-
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
 	"tabraft/raft/lab/tool/mutants"
@@ -125,31 +123,14 @@ const textbookImport = `	"tabraft/raft/lab/labrpc"
 	raft "tabraft/raft/lab/textbook"
 `
 
-// serviceSources returns the files of the reference service, by name.
-func serviceSources(root string) (map[string]string, error) {
-	plain := map[string]string{}
-	for _, name := range []string{"client.go", "server.go", "common.go"} {
-		text, err := os.ReadFile(filepath.Join(root, "raft/lab/service", Plain, name))
-		if err != nil {
-			return nil, err
-		}
-		plain[name] = string(text)
-	}
-	return plain, nil
-}
-
 // ServiceFiles returns the files of the student's service with all gaps open, by name. They import the
 // student's Raft.
-func ServiceFiles(root string) (map[string]string, error) {
-	plain, err := serviceSources(root)
-	if err != nil {
-		return nil, err
-	}
+func ServiceFiles() (map[string]string, error) {
 	patches := append(ServicePatches(0),
 		mutants.Patch{File: "server.go", Old: textbookImport, New: "\t\"tabraft/raft/lab/labrpc\"\n"},
 		mutants.Patch{File: "server.go", Old: "\t\"time\"\n\n",
 			New: "\t\"time\"\n\n\traft \"" + submission.Module + "\"\n"})
-	files, err := mutants.Mutant{Name: "service-gaps", Patches: patches}.Patch(plain)
+	files, err := mutants.Mutant{Name: "service-gaps", Patches: patches}.Patch(lab.Texts(lab.Services, "service/"+Plain))
 	if err != nil {
 		return nil, err
 	}

@@ -3,11 +3,10 @@ package gaps
 import (
 	"fmt"
 	"go/format"
-	"os"
 	"path"
-	"path/filepath"
 	"strings"
 
+	"tabraft/raft/lab"
 	"tabraft/raft/lab/harness/course"
 	"tabraft/raft/lab/harness/kvsuite"
 	"tabraft/raft/lab/harness/rules"
@@ -192,16 +191,12 @@ var shardSources = map[string]string{
 }
 
 // plainShards returns the files of the reference sharded service, by their names in the student's folder.
-func plainShards(root string) (map[string]string, error) {
-	files := map[string]string{}
+func plainShards() map[string]string {
+	files, services := map[string]string{}, lab.Texts(lab.Services, "service")
 	for name, from := range shardSources {
-		text, err := os.ReadFile(filepath.Join(root, "raft/lab/service", from))
-		if err != nil {
-			return nil, err
-		}
-		files[name] = string(text)
+		files[name] = services[from]
 	}
-	return files, nil
+	return files
 }
 
 // inModule rewrites the imports of a reference file to point to the copies of those packages in module.
@@ -213,12 +208,8 @@ func inModule(module, text string) string {
 }
 
 // ShardFiles returns the student's starter files for the sharded service, with all gaps open, by name.
-func ShardFiles(root string) (map[string]string, error) {
-	files, err := plainShards(root)
-	if err != nil {
-		return nil, err
-	}
-	files, err = mutants.Mutant{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(files)
+func ShardFiles() (map[string]string, error) {
+	files, err := mutants.Mutant{Name: "shard-gaps", Patches: ShardPatches(0)}.Patch(plainShards())
 	if err != nil {
 		return nil, err
 	}

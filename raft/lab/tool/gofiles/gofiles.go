@@ -8,6 +8,7 @@ import (
 	"io"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -58,12 +59,8 @@ func (p Platform) Matches(name, text string, tags ...string) bool {
 // IsPlatformSpecific reports whether a file is compiled on some common platforms, but not on all.
 func IsPlatformSpecific(name, text string) bool {
 	onLinux := Linux.Matches(name, text)
-	for _, p := range []Platform{Host, Page, Sandbox, "darwin/arm64", "windows/amd64"} {
-		if p.Matches(name, text) != onLinux {
-			return true
-		}
-	}
-	return false
+	common := []Platform{Host, Page, Sandbox, "darwin/arm64", "windows/amd64"}
+	return slices.ContainsFunc(common, func(p Platform) bool { return p.Matches(name, text) != onLinux })
 }
 
 // IsTest reports whether only go test compiles a file.

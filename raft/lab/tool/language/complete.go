@@ -1,6 +1,7 @@
 package language
 
 import (
+	"cmp"
 	"go/ast"
 	"go/token"
 	"go/types"
@@ -155,10 +156,7 @@ func (f *focus) packageNamed(x ast.Expr) (pkg *types.Package, isImported bool) {
 
 // scope returns the innermost scope at the cursor.
 func (f *focus) scope() *types.Scope {
-	if inner := f.pkg.Scope().Innermost(f.pos); inner != nil {
-		return inner
-	}
-	return f.pkg.Scope()
+	return cmp.Or(f.pkg.Scope().Innermost(f.pos), f.pkg.Scope())
 }
 
 // lookup returns the object that a name denotes at the cursor, or nil.

@@ -125,10 +125,7 @@ func Compile(ctx context.Context, root, dir string, source map[string]string, na
 		changed.Replace[filepath.Join(root, rafts, name)] = filepath.Join(dir, "source", name)
 	}
 	out := toolchain.Executable(dir, "rafts")
-	build, err := changed.Command(ctx, "build", "-o", out, "./"+rafts)
-	if err != nil {
-		return nil, err
-	}
+	build := changed.Command(ctx, "build", "-o", out, "./"+rafts)
 	if _, err := toolchain.Output(ctx, build); err != nil {
 		return nil, fmt.Errorf("the mutants do not compile: %w", err)
 	}

@@ -2,6 +2,8 @@ package mutants
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"tabraft/raft/lab/harness/rules"
@@ -59,10 +61,7 @@ func (rf *Raft) end() {
 
 // Patch applies the mutant's patches to a copy of the textbook's files, which are keyed by name.
 func (m Mutant) Patch(textbook map[string]string) (map[string]string, error) {
-	files := map[string]string{}
-	for name, text := range textbook {
-		files[name] = text
-	}
+	files := maps.Clone(textbook)
 	for _, p := range m.Patches {
 		if p.File == "" {
 			found := false
@@ -90,12 +89,6 @@ func (m Mutant) Patch(textbook map[string]string) (map[string]string, error) {
 
 // All returns every mutant, in the order of the paper.
 func All() []Mutant {
-	var all []Mutant
-	for _, group := range [][]Mutant{
-		termMutants, voteMutants, timerMutants, appendMutants, commitMutants, leaderMutants, persistMutants, applyMutants,
-		snapshotMutants, lockMutants,
-	} {
-		all = append(all, group...)
-	}
-	return all
+	return slices.Concat(termMutants, voteMutants, timerMutants, appendMutants, commitMutants, leaderMutants,
+		persistMutants, applyMutants, snapshotMutants, lockMutants)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,14 +66,9 @@ func Puzzles(ctx context.Context, root, dir string) ([]Puzzle, error) {
 	if err != nil {
 		return nil, err
 	}
-	var mutants []Mutant
-	for _, puzzle := range puzzles {
-		m, err := find(puzzle[0])
-		if err != nil {
-			return nil, err
-		}
-		mutants = append(mutants, m)
-	}
+	mutants := slices.DeleteFunc(All(), func(m Mutant) bool {
+		return !slices.ContainsFunc(puzzles, func(puzzle [2]string) bool { return puzzle[0] == m.Name })
+	})
 	programs, err := Build(ctx, root, dir, mutants)
 	if err != nil {
 		return nil, err

@@ -104,15 +104,14 @@ func (f *file) declarations() (all []*declaration) {
 			p.doc = d.Doc
 			p.names = slices.Collect(maps.Keys((&file{tree: &ast.File{Decls: []ast.Decl{d}}}).declared()))
 		}
-		ast.Inspect(d, func(n ast.Node) bool {
+		for n := range ast.Preorder(d) {
 			if id, ok := n.(*ast.Ident); ok {
 				p.identifiers[id.Name] = true
 				if outside[id] || id.Obj != nil && f.tree.Scope.Lookup(id.Name) == id.Obj {
 					p.uses[id.Name] = true
 				}
 			}
-			return true
-		})
+		}
 		all = append(all, p)
 	}
 	return all

@@ -71,7 +71,7 @@ func YearOf(files fs.FS, folder string) course.Year {
 		groups, _ := read(files, path.Join(folder, "shardgrp"))
 		return yearOfService(kind, append(found, groups...))
 	}
-	shows := map[string]bool{} // the names of ApplyMsg's fields and of the imported packages
+	var shows []string // the names of ApplyMsg's fields and of the imported packages
 	year := course.Year(0)
 	for _, f := range found {
 		if named := f.statedYear(); named != 0 {
@@ -83,16 +83,14 @@ func YearOf(files fs.FS, folder string) course.Year {
 			}
 		}
 		year = max(year, f.exclusiveYear())
-		for _, name := range f.fieldsOf("ApplyMsg") {
-			shows[name] = true
-		}
+		shows = append(shows, f.fieldsOf("ApplyMsg")...)
 		for _, i := range f.tree.Imports {
-			shows[path.Base(pathOf(i))] = true
+			shows = append(shows, path.Base(pathOf(i)))
 		}
 	}
 	first, last := course.Year(0), course.Year(0)
 	for _, l := range course.Years() {
-		if !shows[l.Interface] {
+		if !slices.Contains(shows, l.Interface) {
 			continue
 		}
 		if first == 0 || l.Interface != last.Labs().Interface {
@@ -123,7 +121,7 @@ func (f *file) statedYear() (year course.Year) {
 	if !f.names["TestsOf"] && !f.names["database"] && !f.names["kvsuite"] || !f.isTest() {
 		return 0
 	}
-	ast.Inspect(f.tree, func(n ast.Node) bool {
+	for n := range ast.Preorder(f.tree) {
 		var value ast.Expr
 		switch n := n.(type) {
 		case *ast.CallExpr:
@@ -139,8 +137,7 @@ func (f *file) statedYear() (year course.Year) {
 			n, _ := strconv.Atoi(number.Value)
 			year = course.Year(n)
 		}
-		return true
-	})
+	}
 	return year
 }
 

@@ -121,12 +121,11 @@ func parse(name, text string) *file {
 		names: map[string]bool{}, uses: map[string]bool{}}
 	// Even with syntax errors, ParseFile returns the parts that it could parse.
 	f.tree, _ = parser.ParseFile(f.fset, "", text, parser.ParseComments)
-	ast.Inspect(f.tree, func(n ast.Node) bool {
+	for n := range ast.Preorder(f.tree) {
 		if id, ok := n.(*ast.Ident); ok {
 			f.names[id.Name] = true
 		}
-		return true
-	})
+	}
 	for _, id := range f.tree.Unresolved {
 		f.uses[id.Name] = true
 	}

@@ -119,10 +119,7 @@ func (v Version) code() string {
 
 // Services returns the folders with a service of a kind.
 func Services(files fs.FS, kind course.Kind) (found []string) {
-	all := folders(files, func(folder string) bool {
-		inside, err := read(files, folder)
-		return err == nil && kindOf(inside) == kind
-	})
+	all := folders(files, func(folder string) bool { return ServiceIn(files, folder) == kind })
 	return slices.DeleteFunc(all, func(folder string) bool { // skip subpackages of a service
 		return folder != "." && slices.Contains(all, path.Dir(folder))
 	})

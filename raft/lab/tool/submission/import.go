@@ -160,15 +160,15 @@ func (t *importer) separate(found []*file) ([]*file, error) {
 	if t.work.Package == "" {
 		return nil, ErrNoRaft
 	}
-	harness := map[string]bool{} // names that only the course's files declare
+	var harness []string // names that only the course's files declare
 	for _, f := range found {
 		if f.isTester() {
-			maps.Copy(harness, f.declared())
+			harness = slices.AppendSeq(harness, maps.Keys(f.declared()))
 		}
 	}
 	for _, f := range found {
 		if !f.isTester() {
-			maps.DeleteFunc(harness, func(name string, _ bool) bool { return f.declares(name) })
+			harness = slices.DeleteFunc(harness, f.declares)
 		}
 	}
 	var own []*file
@@ -176,7 +176,7 @@ func (t *importer) separate(found []*file) ([]*file, error) {
 		switch name := strings.TrimSuffix(f.tree.Name.Name, "_test"); {
 		case f.isTest() && f.imports(func(at string) bool { return at == suitePackage }):
 			// The file contains the lab's tests, which every new module gets anyway.
-		case f.isTester(), f.isTest() && intersects(f.uses, harness):
+		case f.isTester(), f.isTest() && slices.ContainsFunc(harness, func(name string) bool { return f.uses[name] }):
 			t.work.Omitted = append(t.work.Omitted, f.name)
 		case name == t.work.Package:
 			own = append(own, f)
@@ -199,16 +199,6 @@ func (t *importer) rename(own []*file) {
 
 // suitePackage is the package that the skeleton's tests import.
 const suitePackage = "tabraft/raft/lab/suite"
-
-// intersects reports whether two sets have a name in common.
-func intersects(a, b map[string]bool) bool {
-	for name := range a {
-		if b[name] {
-			return true
-		}
-	}
-	return false
-}
 
 // mapImports makes a file import the lab's packages instead of the course's, and imports the student's other packages.
 func (t *importer) mapImports(f *file) error {

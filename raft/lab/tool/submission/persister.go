@@ -16,18 +16,9 @@ const persisterFile = "persister.go"
 
 // addPersister adds persisterFile to a folder if the student's files there need it.
 func (t *importer) addPersister(folder string, own []*file) {
-	needed := false
-	for _, f := range own {
-		if f.declares("Persister") {
-			return
-		}
-		needed = needed || f.uses["Persister"] || f.uses["MakePersister"]
-	}
-	if needed {
-		text, err := lab.Text(lab.Skeleton, "skeleton/"+persisterFile)
-		if err != nil {
-			panic(err) // cannot happen, because the file is embedded
-		}
+	used := slices.ContainsFunc(own, func(f *file) bool { return f.uses["Persister"] || f.uses["MakePersister"] })
+	if used && !slices.ContainsFunc(own, func(f *file) bool { return f.declares("Persister") }) {
+		text := lab.Texts(lab.Skeleton, "skeleton")[persisterFile]
 		if slices.ContainsFunc(own, (*file).extendsPersister) {
 			text = extendedPersister
 		}
@@ -36,12 +27,7 @@ func (t *importer) addPersister(folder string, own []*file) {
 }
 
 // extendsPersister reports whether the file declares methods on Persister.
-func (f *file) extendsPersister() bool {
-	return slices.ContainsFunc(f.tree.Decls, func(d ast.Decl) bool {
-		fn, ok := d.(*ast.FuncDecl)
-		return ok && Receiver(fn) == "Persister"
-	})
-}
+func (f *file) extendsPersister() bool { return f.hasMethodOf("Persister") }
 
 // extendedPersister is the text of persisterFile for a student who has added methods to Persister.
 const extendedPersister = `package raft

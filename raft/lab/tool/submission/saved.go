@@ -2,6 +2,7 @@ package submission
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"encoding/base64"
 	"fmt"
@@ -202,12 +203,8 @@ func Save(files map[string]string) string {
 // Link returns the value of #work= for a link to the lab's page.
 func Link(files map[string]string) (string, error) {
 	var packed bytes.Buffer
-	w, err := flate.NewWriter(&packed, flate.BestCompression)
-	if err == nil {
-		_, err = io.WriteString(w, Save(files))
-	}
-	if err == nil {
-		err = w.Close()
-	}
+	w, _ := flate.NewWriter(&packed, flate.BestCompression) // the level is valid
+	_, err := io.WriteString(w, Save(files))
+	err = cmp.Or(err, w.Close())
 	return base64.RawURLEncoding.EncodeToString(packed.Bytes()), err
 }

@@ -95,25 +95,16 @@ func kindOf(found []*file) course.Kind {
 
 // takes reports whether a function has a parameter whose type mentions a qualified name, such as labrpc.ClientEnd.
 func takes(fn *ast.FuncType, name string) bool {
-	found := false
-	if fn != nil {
-		ast.Inspect(fn.Params, func(n ast.Node) bool {
-			s, ok := n.(*ast.SelectorExpr)
-			found = found || ok && s.Sel.Name == name
-			return true
-		})
-	}
-	return found
+	return fn != nil && slices.ContainsFunc(slices.Collect(ast.Preorder(fn.Params)), func(n ast.Node) bool {
+		s, ok := n.(*ast.SelectorExpr)
+		return ok && s.Sel.Name == name
+	})
 }
 
 // PartsOf returns the parts of the service in a folder of a module, in the order of the course, or nil for a Raft. The
 // parameter at is the folder's import path.
 func PartsOf(module fs.FS, folder, at string) []Part {
-	found, err := read(module, folder)
-	if err != nil {
-		return nil
-	}
-	kind := kindOf(found)
+	kind := ServiceIn(module, folder)
 	parts := []Part{{Kind: kind, Import: at}}
 	switch kind {
 	case "":

@@ -125,23 +125,18 @@ func (s *Source) Write(file, text string) error {
 }
 
 // Command returns a go command, such as build or list, that uses the overlay. With -trimpath, builds in different
-// folders share the build cache.
-func (s *Source) Command(ctx context.Context, command string, args ...string) (*exec.Cmd, error) {
-	text, err := json.Marshal(s)
-	if err != nil {
-		return nil, err
-	}
+// folders share the build cache. If the overlay cannot be written, running the command returns that error.
+func (s *Source) Command(ctx context.Context, command string, args ...string) *exec.Cmd {
 	overlay := filepath.Join(s.temp, "overlay.json")
-	if err := os.WriteFile(overlay, text, 0o644); err != nil {
-		return nil, err
-	}
 	c := Command(ctx, s.dir,
 		slices.Concat([]string{command, "-trimpath", noDWARF, "-overlay", overlay}, s.flags, args)...)
 	c.Env = append(c.Env, s.env...)
 	if s.program != "go" {
 		c.Path, c.Err = s.program, nil
 	}
-	return c, nil
+	text, err := json.Marshal(s)
+	c.Err = cmp.Or(c.Err, err, os.WriteFile(overlay, text, 0o644))
+	return c
 }
 
 // WriteFiles writes files below dir. The keys are slash-separated paths.

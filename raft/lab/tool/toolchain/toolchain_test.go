@@ -91,8 +91,7 @@ func main() {
 	}))
 	changed, err := ForRafts(t.Context(), dir, t.TempDir())
 	must.Succeed(t, err)
-	run, err := changed.Command(t.Context(), "run", ".")
-	must.Succeed(t, err)
+	run := changed.Command(t.Context(), "run", ".")
 	if out, err := run.CombinedOutput(); string(out) != "false true " {
 		t.Errorf("%s, %v", out, err)
 	}
@@ -118,8 +117,7 @@ func TestToolchainInModuleCacheCanBePatched(t *testing.T) {
 	}))
 	changed, err := ForRafts(t.Context(), dir, t.TempDir())
 	must.Succeed(t, err)
-	list, err := changed.Command(t.Context(), "list", "-deps", "-f", "{{.Dir}}", ".")
-	must.Succeed(t, err)
+	list := changed.Command(t.Context(), "list", "-deps", "-f", "{{.Dir}}", ".")
 	if out, err := Output(t.Context(), list); err != nil ||
 		!strings.Contains(string(out), filepath.FromSlash("/go/src/runtime\n")) {
 		t.Errorf("%v\n%s", err, out)

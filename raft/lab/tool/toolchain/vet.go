@@ -39,11 +39,7 @@ func (s *Source) Vet(ctx context.Context, flags ...string) error {
 	}
 	s.Replace = overlay
 	s.useGOROOT(root)
-	c, err := s.Command(ctx, "vet", slices.Concat(flags, slices.Sorted(maps.Keys(packages)))...)
-	if err != nil {
-		return err
-	}
-	_, err = Output(ctx, c)
+	_, err := Output(ctx, s.Command(ctx, "vet", slices.Concat(flags, slices.Sorted(maps.Keys(packages)))...))
 	return err
 }
 

@@ -83,7 +83,6 @@ type request struct {
 	size                     int           // the size of the shard's state in bytes
 	sent, delivered, handled time.Duration // when the request was sent, arrived, and its handler returned; or 0
 	returned                 time.Duration // when the caller's Call returned with a reply or a loss, or 0
-	lost                     bool
 }
 
 func (q *request) ok() bool { return q.err == "OK" }
@@ -158,7 +157,7 @@ func (r *Shards) ClientRPC(now time.Duration, clerk int64, group, server int, e 
 			return r.checkServed(q)
 		}
 	case labrpc.Replied, labrpc.Lost:
-		q.returned, q.lost = now, e.Step == labrpc.Lost
+		q.returned = now
 		if q.handled > 0 || q.delivered == 0 {
 			delete(r.open, e.Call)
 		}

@@ -46,12 +46,9 @@ func (r *Recorder) TwoHolders(ops []linearizability.Op, clients [2]int) *rules.F
 // assumedSuccess finds a client whose last operation was a Put that returned ErrMaybe.
 func assumedSuccess(ops []linearizability.Op, client int) *rules.Finding {
 	for i := range slices.Backward(ops) {
-		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion {
-			if o.Err == linearizability.Maybe {
-				return newFinding(MaybeTreatedAsSuccess, o.Return, -1, "That was its last operation.",
-					"client %d got ErrMaybe for %v, and its Acquire returned", client, o)
-			}
-			return nil
+		if o := &ops[i]; o.Client == client && o.Kind == linearizability.PutVersion && o.Err == linearizability.Maybe {
+			return newFinding(MaybeTreatedAsSuccess, o.Return, -1, "That was its last operation.",
+				"client %d got ErrMaybe for %v, and its Acquire returned", client, o)
 		} else if o.Client == client {
 			return nil // the client has checked the outcome
 		}

@@ -132,10 +132,8 @@ func (l *analysis) slow() *rules.Finding {
 
 // missingSnapshot explains an oversized Raft state if no server has ever saved a snapshot. Otherwise it returns nil.
 func (l *analysis) missingSnapshot() *rules.Finding {
-	for _, s := range l.servers {
-		if s.hasSnapshot {
-			return nil
-		}
+	if slices.ContainsFunc(l.servers, func(s *server) bool { return s.hasSnapshot }) {
+		return nil
 	}
 	return newFinding(NoSnapshot, 0, -1, "", "the lab saw no running server save a snapshot")
 }
