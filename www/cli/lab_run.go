@@ -11,7 +11,8 @@ import (
 	"io"
 	"os"
 	"runtime"
-	"slices"
+	"regexp"
+"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -225,7 +226,10 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	o.Done = func(r suite.Result, done, of int) {
 		if o.Count == 1 && !o.asJSON {
 			progress.clear()
-			fmt.Fprint(stdout, r.Head(), results.text(r))
+			if !o.verbose {
+r.Lines = clipLines(r.Lines)
+}
+fmt.Fprint(stdout, r.Head(), results.text(r))
 		}
 		progress.show(done, of)
 	}
@@ -233,6 +237,11 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 	progress.clear()
 	fmt.Fprint(stdout, results.later)
 	return report, err
+}
+
+// clipLines shortens the lines of a tester's output that have more than 160 characters. Some testers print whole logs.
+func clipLines(text string) string {
+return regexp.MustCompile(`(?m)^(.{157}).{4,}$`).ReplaceAllString(text, "$1...")
 }
 
 // A reporter formats each result in a line. It shows each warning only once, because a leaked goroutine shows up in

@@ -17,7 +17,7 @@ func TestLabRunUsesTheCheckoutsOwnTests(t *testing.T) {
 	dir := sample.Checkout(t, "../..", "vote-saved-after-reply").Write(t)
 	status, out, errs := lab(t, "run", "-seed", "1", "-run", "1[AC]", dir)
 	for _, want := range []string{"Checking an election\n  good\n", "All 2 runs passed", "the checkout's own tests",
-		"Beyond the course's tests", "Suspected:", "in RequestVote", "changed votedFor from -1 to ",
+		"Beyond the course's test", "Suspected:", "in RequestVote", "changed votedFor from -1 to ",
 		"and no Save followed in that step"} {
 		if status != exitOK || !strings.Contains(out, want) {
 			t.Fatalf("status %d, and no %q in\n%s%s", status, want, out, errs)
@@ -83,4 +83,12 @@ func TestLabRunNamesRaceDetectorRequirements(t *testing.T) {
 	if status != exitFailed || !strings.Contains(errs, "needs a C compiler, and no-such-compiler was not found") {
 		t.Error(status, out, errs)
 	}
+}
+
+func TestOnlyLongLinesOfATesterAreClipped(t *testing.T) {
+fits := strings.Repeat("é", 160) + "\n"
+want := fits + strings.Repeat("é", 157) + "...\n  ... Passed\n"
+if got := clipLines(fits + strings.Repeat("é", 1223) + "\n  ... Passed\n"); got != want {
+t.Error(got)
+}
 }

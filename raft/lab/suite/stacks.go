@@ -328,7 +328,7 @@ func (s stacks) explainLock() (string, *rules.Finding, goroutine) {
 		if waiting := lockers[g.server]; len(waiting) > 0 {
 			text := fmt.Sprintf("goroutines of %s wait for a lock (%d, the first in %s)",
 				waiting[0].who(), len(waiting), waiting[0].where())
-			return text + ". Look for a return without Unlock, a second Lock by the same goroutine, " +
+			return text + ". Look for a return or a panic without Unlock, a second Lock by the same goroutine, " +
 					"two locks taken in different orders, or a lock held during a sleep or an RPC",
 				rules.NewFinding(rules.LockNotReleased, waiting[0].server, text), waiting[0]
 		}

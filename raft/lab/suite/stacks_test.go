@@ -119,7 +119,8 @@ myraft.(*Raft).replicate(0x1)
 	add(waits, 0)
 	add(calls, 0)
 	add(waits, 1)
-	if why, finding, _ := all.explainLock(); finding.Rule != rules.LockNotReleased || finding.Server != 1 {
+	if why, finding, _ := all.explainLock(); finding.Rule != rules.LockNotReleased || finding.Server != 1 ||
+		!strings.Contains(why, "panic") {
 		t.Error(why)
 	}
 	add(calls, 1) // now each server waits for the other

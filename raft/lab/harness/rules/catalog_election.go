@@ -13,7 +13,7 @@ var DoubleVote = define("double-vote", ruleInfo{
 })
 
 var VoteNotSaved = define("vote-not-persisted", ruleInfo{
-	statement: "A server persists its vote before it replies.",
+	statement: "A server persists its vote before it replies, and restores it with its term after a restart.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "Suppose the server crashes right after it replies. What does it know after the restart?",
 	hint2:     "Check that you persist between setting votedFor and returning.",
@@ -162,7 +162,7 @@ var TermWentBack = define("term-decreased", ruleInfo{
 })
 
 var TermNotSaved = define("term-not-persisted", ruleInfo{
-	statement: "A server persists its current term before it sends that term to anyone.",
+	statement: "A server persists its current term before it sends it to anyone, and restores it after a restart.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "Suppose the server crashes right after it learns of a new term. In which term does it restart?",
 	hint2:     "Find every line that sets currentTerm. Is the state persisted before the next request or reply?",

@@ -34,7 +34,7 @@ var AppendRefused = define("valid-append-rejected", ruleInfo{
 })
 
 var LogNotSaved = define("log-not-persisted", ruleInfo{
-	statement: "A server persists entries before it acknowledges them.",
+	statement: "A server persists entries before it acknowledges them, and restores them after a restart.",
 	source:    "Figure 2, State: persistent, updated before responding to RPCs",
 	hint1:     "The leader counts this server's copy. Would that copy survive a crash right now?",
 	hint2:     "Find every line that changes the log, including the one in Start.",

@@ -95,5 +95,5 @@ var LockNotReleased = define("lock-not-released", ruleInfo{
 	statement: "A lock is released on every path out of a function, and before its holder takes it again.",
 	source:    "the lab's advice on locking",
 	hint1:     "Which path through the function does not unlock?",
-	hint2:     "Look at every return between Lock and Unlock.",
+	hint2:     "Look at every return, and every line that can panic, between Lock and Unlock.",
 })

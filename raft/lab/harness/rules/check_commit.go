@@ -160,7 +160,7 @@ func (k *commitChecker) checkCommitted(s *server, index int) {
 // was violated, and by which server.
 func (k *commitChecker) reportUncommitted(s *server, index int) {
 	state, term := &k.states[s.id], s.log.termAt(index)
-	const reason = "; no majority had acknowledged an entry of its term %d at or after that index"
+	const reason = "; the replies that it had received showed no majority for an entry of its term %d from that index on"
 	switch c := state.received; {
 	case !s.mayBeLeader() && c != nil && c.commit >= index:
 		rule := CommitWithoutMajority
@@ -182,8 +182,8 @@ func (k *commitChecker) reportUncommitted(s *server, index int) {
 		}
 	default:
 		state.oldTermCommits = nil
-		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "applied index %d without a majority"+reason,
-			index, s.leaderTerm)
+		k.violation(CommitWithoutMajority, assumeIndexes, s.id, "applied index %d without a majority's acknowledgment"+
+			reason, index, s.leaderTerm)
 	}
 }
 

@@ -29,7 +29,7 @@ func (o *Observer) Explain(kind Kind) Explanation {
 				o.largestSave)
 		}
 		p := o.newProgress()
-		stall, unfinished = p.firstMissingStep(kind), p.unfinished(kind)
+		stall, unfinished = p.firstMissingStep(kind), cmp.Or(p.unfinished(kind), p.keepLeaders(kind))
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()

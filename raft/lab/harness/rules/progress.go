@@ -28,7 +28,7 @@ type progress struct {
 func (c *cluster) newProgress() *progress {
 	p := &progress{cluster: c, history: c.events.forDisplay(), ends: map[int]time.Duration{}}
 	for i, e := range p.history {
-		if i == 0 || slices.Contains([]eventKind{crashed, restarted, connected, disconnected}, e.kind) {
+		if i == 0 || changesCluster(e) {
 			p.recent, p.since = p.history[i:], e.at
 		}
 	}
@@ -38,6 +38,10 @@ func (c *cluster) newProgress() *progress {
 		}
 	}
 	return p
+}
+
+func changesCluster(e event) bool {
+	return slices.Contains([]eventKind{crashed, restarted, connected, disconnected}, e.kind)
 }
 
 // firstMissingStep returns the diagnosis of a stall, or nil if the messages show no missing step or there is no stall.
@@ -91,6 +95,32 @@ func (p *progress) unfinished(kind Kind) *Finding {
 			text, e.peer, p.quote(e))
 	}
 	return p.stalled(start.server, start, notSending(p.now), "accepted a command; server %d %s", id, text)
+}
+
+// keepLeaders diagnoses a test that ran out of time although each step happened in the end. It applies stayLeader to
+// each earlier period in which the cluster did not change. One needless election does not explain so much time.
+func (p progress) keepLeaders(kind Kind) (last *Finding) {
+	const minPeriods = 3
+	begin, periods := 0, 0
+	p.reachable = nil
+	for i, e := range p.history {
+		if kind != Timeout || e.is(sent, unknownRPC) {
+			return nil
+		} else if !changesCluster(e) {
+			continue
+		}
+		p.recent, begin = p.history[begin:i], i
+		if f := p.stayLeader(); f != nil {
+			if periods++; periods >= minPeriods {
+				last = f
+			}
+		}
+		p.reachable = slices.DeleteFunc(p.reachable, func(id int8) bool { return id == e.server })
+		if e.kind == connected {
+			p.reachable = append(p.reachable, e.server)
+		}
+	}
+	return last
 }
 
 // interrupted describes an election, with the request that should have postponed it if there is one.

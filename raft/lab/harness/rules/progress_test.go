@@ -109,3 +109,49 @@ func TestFindingsQuoteFieldsAsTheyWereSent(t *testing.T) {
 		})
 	}
 }
+
+func TestTimeoutIsExplainedOnlyByRepeatedElectionsAgainstAReachableLeader(t *testing.T) {
+	for _, c := range []struct {
+		elections            int
+		reachable, explained bool
+	}{{4, true, true}, {1, true, false}, {4, false, false}} {
+		inScenario(t, func(t *testing.T, p *scenario) {
+			p.SetConnected(1, true)
+			p.SetConnected(0, c.reachable)
+			for term := 1; term < 2*c.elections; term += 2 {
+				p.elect(0, term)
+				p.rpc(0, 1, "AppendEntries", appendArgs{Term: term}, &appendReply{term, true})
+				time.Sleep(time.Second)
+				p.elect(1, term+1)
+				p.SetConnected(2, true)
+			}
+			p.Stop()
+			d := p.Explain(Timeout).Diagnosis
+			if (d != nil) != c.explained || d != nil && !strings.Contains(d.Text, "no AppendEntries between") {
+				t.Errorf("%+v: %+v", c, d)
+			}
+		})
+	}
+}
+
+// Followers may have the entry while their replies are still in flight.
+func TestEarlyCommitIsStatedInTermsOfReceivedReplies(t *testing.T) {
+	inScenario(t, func(t *testing.T, p *scenario) {
+		p.elect(0, 1)
+		p.rpc(0, 1, "AppendEntries", appendArgs{Term: 1}, &appendReply{1, true})
+		p.start(0, 1, 1)
+		p.Applied(0, 1, 1, 101)
+		if d := p.Explain(RuleBroken).Diagnosis; d == nil || !strings.Contains(d.Text, "replies that it had received") {
+			t.Errorf("%+v", d)
+		}
+	})
+}
+
+// Messages do not show whether the save or the restore has lost some state.
+func TestRulesOfPersistenceCoverRestoring(t *testing.T) {
+	for _, r := range All() {
+		if s, _ := r.Statement(); strings.Contains(s, "server persists") && !strings.Contains(s, "restores") {
+			t.Error(s)
+		}
+	}
+}

@@ -195,6 +195,9 @@ func refused(q *chainBuilder) {
 	}
 	accepts := func(s *record.Site) bool { return assigns(name)(s) && !strings.HasSuffix(s.Text, "= false") }
 	if !q.addBlocker(q.ranFor(q.event), accepts) {
+		if e := answer.Execution(); e != nil && e.LocalGuard() != nil && e.LocalGuard().Result(0).Data == true {
+			q.addCondition(e.LocalGuard().Result(0)) // this condition chose the line that refused
+		}
 		q.addEnd(q.event.mark.Step, "")
 		q.addField(q.event, successField)
 	}

@@ -200,9 +200,11 @@ func (r *Report) Found() bool {
 	return slices.ContainsFunc(r.Results, func(x Result) bool { return x.Beyond != nil })
 }
 
-// findingsText lists the findings beyond the course's tests, each with the tests in which it occurred.
+// findingsText lists the findings beyond the course's tests, each with the tests in which it occurred. It omits the
+// finding of Shown, which gets a report of its own.
 func (r *Report) findingsText() string {
 	var order []string
+	shown, explained := r.Shown(), ""
 	tests, harms := map[string][]string{}, map[string]string{}
 	for _, x := range r.Results {
 		if x.Beyond == nil {
@@ -212,6 +214,9 @@ func (r *Report) findingsText() string {
 		if x.Beyond.Finding == nil { // group by kind, because messages differ from seed to seed
 			what = fmt.Sprintf("%s: %s", x.Beyond.Label(), cmp.Or(string(x.Beyond.Kind), "the program ended"))
 		}
+		if x.Beyond == shown.Beyond {
+			explained = what
+		}
 		if tests[what] == nil {
 			order, harms[what] = append(order, what), x.Beyond.Harm
 		}
@@ -219,7 +224,7 @@ func (r *Report) findingsText() string {
 			tests[what] = append(tests[what], x.Test)
 		}
 	}
-	if len(order) == 0 {
+	if order = slices.DeleteFunc(order, func(what string) bool { return what == explained }); len(order) == 0 {
 		return ""
 	}
 	text := "\nBeyond the course's tests, which these runs pass, the lab found:"

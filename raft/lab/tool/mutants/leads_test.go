@@ -27,6 +27,10 @@ var styles = map[string][]Patch{
 }
 func (rf *Raft) loop() { for { select { case f := <-rf.inbox: f(); case <-rf.stop: return } } }
 func (rf *Raft) sendEntries(peer int, args *AppendEntriesArgs, reply *AppendEntriesReply, ok bool) {`}},
+	"grant-first": {{"election.go", "\t\treply.VoteGranted = true\n", ""},
+		{"election.go", "\tif args.Term == rf.currentTerm &&\n",
+			"\treply.VoteGranted = true\n\tif !(args.Term == rf.currentTerm &&\n"},
+		{"election.go", "args.LastLogIndex) {", "args.LastLogIndex)) {\n\t\treply.VoteGranted = false\n\t} else {"}},
 	"readers": {{"raft.go", "sync.Mutex", "sync.RWMutex"},
 		{"raft.go", "(int, bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()",
 			"(int, bool) {\n\trf.mu.RLock()\n\tdefer rf.mu.RUnlock()"}},
@@ -35,7 +39,7 @@ func (rf *Raft) sendEntries(peer int, args *AppendEntriesArgs, reply *AppendEntr
 		{"election.go", "\treply.Term = rf.currentTerm\n}", "}"}},
 }
 
-// allStyles lists the styles in an order in which their patches apply.
+// allStyles lists the styles for all mutants, in an order in which their patches apply.
 var allStyles = []string{"channel", "readers", "term-first", "names"}
 
 // in returns the mutant in those of the styles that do not change the same lines as its bug.
@@ -65,6 +69,17 @@ func TestSampleLeadsToItsBugsInEachStyle(t *testing.T) {
 	})
 	if leads, same := countLeads(t, some, slices.Collect(slices.Chunk(allStyles, 1))); min(leads, same) < len(some) {
 		t.Errorf("of %d bugs, %d lead to their function, and %d to the same one in each style", len(some), leads, same)
+	}
+}
+
+// No condition skips the line that grants the vote, and the handler's last condition only guards a save.
+func TestExplicitRefusalLeadsToItsCondition(t *testing.T) {
+	tier.Lab(t)
+	m, err := find("only-longer-logs-win")
+	must.Succeed(t, err)
+	m = m.in(t, "grant-first")
+	if first, report := m.firstPlace(t, buildRecorded(t, []Mutant{m})); first != "upToDate" {
+		t.Error(report)
 	}
 }
 
