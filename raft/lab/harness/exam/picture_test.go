@@ -126,9 +126,7 @@ func replayDiagram(q Question) []drawnServer {
 			}
 		case "log":
 			s.log = s.log[:number(e, "from")-1]
-			for _, added := range e["entries"].([]rules.TimelineEntry) {
-				s.log = append(s.log, entry{Term: added.Term, Text: added.Text})
-			}
+			s.log = append(s.log, e["entries"].([]rules.TimelineEntry)...)
 		}
 	}
 	return servers
