@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"regexp"
-"slices"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -227,9 +227,9 @@ func (o *labRunOptions) test(ctx context.Context, program string, stdout, stderr
 		if o.Count == 1 && !o.asJSON {
 			progress.clear()
 			if !o.verbose {
-r.Lines = clipLines(r.Lines)
-}
-fmt.Fprint(stdout, r.Head(), results.text(r))
+				r.Lines = clipLines(r.Lines)
+			}
+			fmt.Fprint(stdout, r.Head(), results.text(r))
 		}
 		progress.show(done, of)
 	}
@@ -241,7 +241,7 @@ fmt.Fprint(stdout, r.Head(), results.text(r))
 
 // clipLines shortens the lines of a tester's output that have more than 160 characters. Some testers print whole logs.
 func clipLines(text string) string {
-return regexp.MustCompile(`(?m)^(.{157}).{4,}$`).ReplaceAllString(text, "$1...")
+	return regexp.MustCompile(`(?m)^(.{157}).{4,}$`).ReplaceAllString(text, "$1...")
 }
 
 // A reporter formats each result in a line. It shows each warning only once, because a leaked goroutine shows up in

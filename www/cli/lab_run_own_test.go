@@ -86,9 +86,9 @@ func TestLabRunNamesRaceDetectorRequirements(t *testing.T) {
 }
 
 func TestOnlyLongLinesOfATesterAreClipped(t *testing.T) {
-fits := strings.Repeat("é", 160) + "\n"
-want := fits + strings.Repeat("é", 157) + "...\n  ... Passed\n"
-if got := clipLines(fits + strings.Repeat("é", 1223) + "\n  ... Passed\n"); got != want {
-t.Error(got)
-}
+	fits := strings.Repeat("é", 160) + "\n"
+	want := fits + strings.Repeat("é", 157) + "...\n  ... Passed\n"
+	if got := clipLines(fits + strings.Repeat("é", 1223) + "\n  ... Passed\n"); got != want {
+		t.Error(got)
+	}
 }
