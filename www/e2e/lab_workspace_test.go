@@ -37,6 +37,40 @@ func (tb *tab) waitFiles(names string) {
 		fmt.Sprintf(`((all) => all === %q || all)(lab.files().map(({ name }) => name).join(" "))`, names))
 }
 
+// Whatever replaces the Raft keeps the student's services, says so, and shows the new Raft.
+func TestReplacingTheRaftKeepsTheServices(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).openLab(startServer(t).url)
+	tb.eval(`void (navigator.clipboard.writeText = async (link) => (window.link = link))`, nil)
+	tb.fileMenu("Copy a link")
+	waitTrue(t, tb, "the link", loadTimeout, `"link" in window`)
+	tb.eval(`lab.write("first.go", "package raft\n")`, nil)
+	tb.fileMenu("the course's empty skeleton") // the oldest version has no service
+	tb.waitFiles("raft.go util.go persister.go")
+	tb.eval(`for (const name of ["kvraft", "shardkv1"]) lab.write(name + "/a.go", "package a // my work\n")`, nil)
+
+	for i, replace := range []func(){
+		func() { tb.fileMenu("the course's empty skeleton") },
+		func() { tb.eval(`location.assign(link)`, nil) },
+		func() { tb.labPress(".path", "Use the skeleton") },
+		func() {
+			tb.fileMenu("Earlier versions")
+			tb.labPress("dialog.versions li:last-child", "Restore")
+		},
+	} {
+		tb.eval(`lab.write("old.go", "package raft\n")`, nil)
+		replace()
+		waitTrue(t, tb, "the new Raft", loadTimeout, `!lab.save().includes("-- old.go --")`)
+		var kept int
+		if tb.eval(`lab.save().split("// my work").length - 1`, &kept); kept != 2 {
+			t.Fatalf("replacement %d has kept %d of 2 services", i, kept)
+		}
+		waitText(t, tb, ".notice-line", "kvraft/ and shardkv1/ were kept", loadTimeout)
+		waitText(t, tb, ".chapters [aria-current]", "Raft", loadTimeout)
+	}
+}
+
 // A student starts from the skeleton, manages files and names, passes part A, breaks it, and reverts that change.
 func TestLabFromTheSkeleton(t *testing.T) {
 	tier.Browser(t)

@@ -119,6 +119,8 @@ func TestWalkThroughTheLab(t *testing.T) {
 	labWalk.run(t, tb, 1)
 
 	tb.fileMenu("the course's empty skeleton")
+	waitText(t, tb, ".notice-line", "were kept", loadTimeout)
+	tb.labPress(".notice-line", "Remove them")
 	tb.waitFiles("raft.go util.go persister.go")
 	tb.eval(`delete sessionStorage.written`, nil)
 	labWalk.run(t, tb, 2)

@@ -2,7 +2,6 @@
 
 import { button, h } from "../../ui/dom";
 import { serviceIn } from "../compile/packages";
-import type { SourceFile } from "../editor/source";
 import { maxFileSize, type InputFile } from "./reader";
 import { isWholeRaft } from "./whole-raft";
 import type { Workspace } from "./workspace";
@@ -67,45 +66,14 @@ export class Importer {
         this.#isWholeRaft = true; // do not offer the replacement again
       };
       if (whole || alone) {
-        await this.#replaceRaft(found, name, notes);
+        await this.workspace.replaceRaft(found, `before ${name}`, `This is ${name}.`, notes);
+        files.activate(serviceIn(found, files.services));
       } else if (isWholeRaft(found, files.withoutService)) {
         this.#askWhole(name, () => given, button("Add it anyway", add));
       } else add();
     } catch (error) {
       this.#refuse(name, (error as Error).message);
     }
-  }
-
-  /**
-   * Replaces the Raft with imported files, along with any services that those files include. The student's other
-   * services are kept.
-   */
-  async #replaceRaft(found: readonly SourceFile[], name: string, notes: readonly string[]): Promise<void> {
-    const { files } = this.workspace.model;
-    const isIn = (folder: string) => (file: SourceFile) => file.name.startsWith(`${folder}/`);
-    const folders = files.services.filter((folder) => files.list.some(isIn(folder)) && !found.some(isIn(folder)));
-    const isKept = (file: SourceFile) => folders.some((folder) => isIn(folder)(file));
-    await this.workspace.replace(
-      [...found, ...this.workspace.editor.edited.filter(isKept)],
-      `before ${name}`,
-      `This is ${name}.`,
-    );
-    files.activate(serviceIn(found, files.services));
-    const words = [this.workspace.notice.textContent, ...notes].join(" ").trim();
-    if (folders.length === 0) {
-      if (notes.length > 0) this.workspace.say(words);
-      return;
-    }
-    // A service that is incompatible with the new Raft would break the build.
-    const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
-    const remove = () =>
-      void this.workspace.replace(
-        this.workspace.editor.edited.filter((file) => !isKept(file)),
-        `with ${list}`,
-        `The files in ${list} were removed.`,
-      );
-    const keep = button("Keep them", () => this.workspace.say(""));
-    this.workspace.say(`${words} Your files in ${list} were kept. `, false, keep, " ", button("Remove them", remove));
   }
 
   #refuse(name: string, why: string): void {

@@ -6,6 +6,7 @@ import { copy } from "../../ui/clipboard";
 import { at } from "../../ui/site";
 import { servePlan, type Plan } from "../../ui/disclosure";
 import { Emitter } from "../../ui/emitter";
+import { serviceIn } from "../compile/packages";
 import { showChanges } from "../editor/changes";
 import type { CodeEditor } from "../editor/code-editor";
 import { NewerData } from "./indexed-db";
@@ -160,14 +161,13 @@ export class Workspace {
   }
 
   /** Replaces all files. Resolves to true if there was previous work, which is kept as an earlier version. */
-  async replace(files: readonly SourceFile[], why: string, words: string): Promise<boolean> {
-    if (files.length === 0) throw new Error("it contains no files");
+  async #replace(files: () => readonly SourceFile[], why: string, words: string): Promise<boolean> {
     let text: string, written: boolean;
     do {
       ({ text } = this.model.files);
       written = await this.keepVersion(why);
     } while (text !== this.model.files.text); // an edit has arrived meanwhile
-    this.model.files.replace(files);
+    this.model.files.replace(files());
     this.model.runs.clear();
     this.model.gaps.begin();
     this.#sayReplaced(words, written);
@@ -175,15 +175,54 @@ export class Workspace {
     return written;
   }
 
-  /** Replaces all files by one of the lab's starts: 0 is the Raft with gaps, and 1 the skeleton. */
+  /**
+   * Replaces the Raft, along with any services that `given` includes. The student's other services are kept. Resolves
+   * to true if there was previous work.
+   */
+  async replaceRaft(
+    given: readonly SourceFile[],
+    why: string,
+    words: string,
+    notes: readonly string[] = [],
+  ): Promise<boolean> {
+    if (given.length === 0) throw new Error("it contains no files");
+    const { files, gaps } = this.model,
+      folders = this.#servicesBesides(given);
+    const kept = () => this.editor.edited.filter(({ name }) => folders.includes(files.folderOf(name)));
+    const written = await this.#replace(() => [...given, ...kept()], why, words);
+    if (folders.includes(files.folder)) gaps.resume("");
+    if (folders.includes(files.service)) files.activate(serviceIn(given, files.services));
+    if (folders.length + notes.length > 0) this.#sayKept([this.notice.textContent, ...notes].join(" "), folders);
+    return written;
+  }
+
+  /** Returns the folders of the student's services that `given` does not include. */
+  #servicesBesides(given: readonly SourceFile[]): string[] {
+    const { files } = this.model;
+    const has = (list: readonly SourceFile[], folder: string) =>
+      list.some(({ name }) => files.folderOf(name) === folder);
+    return files.services.filter((folder) => has(files.list, folder) && !has(given, folder));
+  }
+
+  /** Shows a notice, and offers to remove the kept services: one that does not fit the new Raft breaks the build. */
+  #sayKept(words: string, folders: readonly string[]): void {
+    if (folders.length === 0) return this.say(words);
+    const list = new Intl.ListFormat("en").format(folders.map((folder) => `${folder}/`));
+    const others = () => this.editor.edited.filter(({ name }) => !folders.includes(this.model.files.folderOf(name)));
+    const remove = () => void this.#replace(others, `with ${list}`, `The files in ${list} were removed.`);
+    const keep = button("Keep them", () => this.say(""));
+    this.say(`${words} Your files in ${list} were kept. `, false, keep, " ", button("Remove them", remove));
+  }
+
+  /** Replaces the Raft by one of the lab's starts: 0 is the Raft with gaps, and 1 the skeleton. */
   async startOver(start: number): Promise<void> {
     const { title, files } = this.lab.starts[start]!;
-    await this.replace(files, `before ${title}`, "You have started over.");
+    await this.replaceRaft(files, `before ${title}`, "You have started over.");
   }
 
   async openLink(files: readonly SourceFile[]): Promise<void> {
-    if (!(await this.replace(files, "before a link was opened", "This code came from a link."))) return;
-    this.say("");
+    if (!(await this.replaceRaft(files, "before a link was opened", "This code came from a link."))) return;
+    this.#sayKept("", this.#servicesBesides(files));
     this.#showLinkNotice(true);
   }
 
@@ -273,7 +312,7 @@ export class Workspace {
 
   async restore(version: Version): Promise<void> {
     const files = await this.#filesOf(version);
-    if (files) await this.replace(files, "before an earlier version", "This is the earlier version.");
+    if (files) await this.replaceRaft(files, "before an earlier version", "This is the earlier version.");
   }
 
   /** Shows the changes since a version. */
