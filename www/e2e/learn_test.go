@@ -183,7 +183,7 @@ func TestLearnPage(t *testing.T) {
 	t.Run("a story goes on where it was when its tab was discarded", func(t *testing.T) {
 		tb.eval("stage.pause(), stage.run(`cut 2\nplay 100ms`).then(() => stage.step(-3))", nil)
 		was := tb.stageState()
-		tb = tb.discard(`"link" in JSON.parse(sessionStorage["tabraft/story"])`)
+		tb = tb.discard(`"snapshot" in JSON.parse(sessionStorage["tabraft/story"])`)
 		waitText(t, tb, ".which", "Lesson 13", loadTimeout)
 		if is := tb.stageState(); is != was {
 			t.Errorf("it was\n%s\nand is\n%s", was, is)
@@ -218,6 +218,43 @@ func TestLearnPage(t *testing.T) {
 			stageHas(t, tb, "a leader", stageLeads)
 		}
 	})
+}
+
+// A reload shows the same moment of the same history, with its notes and the goals that were reached.
+func TestReloadKeepsTheScenario(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	tb := startBrowser(t, browserOptions{}).open(startServer(t).url + "learn/")
+	const ready = `document.querySelector(".which") !== null`
+	const shown = `JSON.stringify([stage.playing, stage.goals().map(({ done }) => done), stage.opened.text,
+		stage.timeline.events.length, stage.state()])`
+	waitTrue(t, tb, "the page", stageTimeout, ready)
+	for _, script := range []string{
+		`await stage.open("#s=");
+		await stage.run("new 1 2 3 timeout=150ms seed=7\nplay 1s\ncrash 1\nplay 1s");
+		await stage.step(-3);
+		await stage.run("cut 2")`,
+		`await stage.step(-2)`,
+		`await stage.open("story=figure8"); await stage.step(5)`,
+		`stage.seek(Infinity); await stage.run("play 100ms")`,
+		`await stage.lesson(1); await stage.run("cut 2")`,
+		// The second experiment of this lesson starts over, so its history lacks the first goal.
+		`await stage.lesson(11);
+		await stage.run("restart 3\ntick 2\nplay 100ms");
+		stage.pause();
+		const saved = () => JSON.parse(localStorage["tabraft.learn"] ?? "{}")[11]?.story;
+		while (!saved()) await new Promise((resume) => setTimeout(resume, 10));
+		stage.seek(stage.begin);
+		await stage.run("restart 3")`,
+	} {
+		var was, is string
+		tb.eval("(async () => {"+script+"; await stage.step(0); return "+shown+"})()", &was)
+		tb.reload()
+		waitTrue(t, tb, "the page", stageTimeout, ready)
+		if tb.eval(shown, &is); is != was {
+			t.Errorf("after %s it was\n%.500s\nand is\n%.500s", script, was, is)
+		}
+	}
 }
 
 // Every lesson opens by its position, by its id, from a gap, from the picker, by "Next lesson" and by a shared link. At

@@ -54,7 +54,7 @@ export async function startPage(kept?: (lesson: number) => string | undefined): 
   window.stage = stage;
   const { hash } = location,
     opened = await player.open(hash, kept);
-  document.addEventListener("visibilitychange", () => void player.saveWhileHidden());
+  document.addEventListener("visibilitychange", () => player.saveWhileHidden());
   return { stage, player, opened, hash, ...listenToKeys(scene, controls) };
 }
 

@@ -5,7 +5,7 @@
 import { linkFields } from "../ui/link";
 import { rememberedInTab, rememberInTab } from "../client/web-storage";
 import { momentOf, placeAt, type Moment, type Timeline } from "../pictures/timeline";
-import type { Opened, Playhead, Stage } from "./stage";
+import type { Opened, Playhead, Snapshot, Stage } from "./stage";
 
 export interface Scene {
   timeline: Timeline;
@@ -26,11 +26,13 @@ export const stepTime = 260;
 const longestStep = 400;
 
 /**
- * The session that a hidden tab saves: the URL fragment, and the output of Stage.link. Browsers discard hidden tabs
- * under memory pressure and reload them later.
+ * The session that a hidden tab saves. A page is also hidden before a reload, and browsers discard hidden tabs under
+ * memory pressure and reload them later.
  */
 interface SavedSession {
   hash: string;
+  snapshot?: Snapshot;
+  /** Older versions saved the output of Stage.link instead of a snapshot. */
   link?: string;
   playing: boolean;
 }
@@ -74,23 +76,23 @@ export class Player {
     const saved = JSON.parse(rememberedInTab()[sessionKey] ?? "null") as SavedSession | null;
     const left = saved?.hash === hash ? saved : undefined;
     const session = (lesson: number) => left?.link ?? (linkFields(hash).has("s") ? undefined : kept?.(lesson));
-    const opened = await this.stage.open(hash, session).catch((error: Error) => {
+    const opened = await this.stage.open(hash, session, left?.snapshot).catch((error: Error) => {
       this.trouble = error.message;
       return this.stage.open("");
     });
     if (left?.playing ?? (!/[#&]at=/.test(hash) || this.trouble)) this.stage.play();
-    void this.saveWhileHidden();
+    this.saveWhileHidden();
     return opened;
   }
 
   /** Saves the session if the tab is hidden, and otherwise deletes the saved session. */
-  async saveWhileHidden(): Promise<void> {
-    const { playing, stands, caption } = this.stage,
-      { hash } = location;
-    const save = (session: SavedSession) => rememberInTab(sessionKey, document.hidden ? JSON.stringify(session) : "");
-    // A reload does not wait for the link. It keeps only the student's pause, and not the lesson's own.
-    save({ hash, playing: playing || stands !== "" || caption !== "" });
-    if (document.hidden) save({ hash, playing, link: await this.stage.link() });
+  saveWhileHidden(): void {
+    const { playing, opened } = this.stage;
+    if (!document.hidden || !opened) return rememberInTab(sessionKey, "");
+    // The URL may already name something else. A lesson has several URLs, so its snapshot identifies it.
+    const hash = opened.lesson ? location.hash : opened.hash.replace(/^#?/, "#");
+    const session: SavedSession = { hash, playing, snapshot: this.stage.snapshot() };
+    rememberInTab(sessionKey, JSON.stringify(session));
   }
 
   /** Starts playback. If the lesson is waiting for an action, it shows a message that names the action instead. */

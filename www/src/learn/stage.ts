@@ -99,6 +99,15 @@ export interface Opened {
   hash: string;
 }
 
+/** A history and its playhead. Unlike a link, it can be taken synchronously, while the page unloads. */
+export interface Snapshot {
+  lesson: number;
+  text: string;
+  at: number;
+  /** True if the lesson has asked the student to start over, so that this history may lack the earlier goals. */
+  again: boolean;
+}
+
 /** `from` is the index of the first new event. */
 export interface StageChange {
   from: number;
@@ -343,8 +352,9 @@ export class Stage {
   /** Opens a URL fragment: "13" for the 13th lesson, "lesson=11" for the lesson with that id, "story=figure8" for a
    * file of raft/testdata, or a result of link(). "s=" is an empty scenario, and the default is lesson 1. "first=0"
    * or "first=1" says whether the servers are displayed from S0 or from S1; commands and state() always count from
-   * 1. If `saved` returns a result of link() for the lesson's id, that session is resumed. */
-  open(hash: string, saved?: (lesson: number) => string | undefined): Promise<Opened> {
+   * 1. If `saved` returns a result of link() for the lesson's id, that session is resumed. A snapshot of the same
+   * lesson or scenario takes precedence. */
+  open(hash: string, saved?: (lesson: number) => string | undefined, snapshot?: Snapshot): Promise<Opened> {
     const what = linkFields(hash);
     const named = /^[\w-]+/.exec(what.get("story") ?? "")?.[0] ?? null,
       own = what.get("s"),
@@ -365,8 +375,10 @@ export class Stage {
         if (text) await this.#call("open", 0, text);
         this.seek(at ? Number.parseFloat(at) : named ? 0 : this.timeline.end);
         if (!this.#lesson) this.begin = this.#at;
-        const session = saved?.(lesson);
-        if (session) await this.#resume(linkFields(session));
+        const session = saved?.(lesson),
+          left = snapshot?.lesson === lesson ? snapshot : undefined;
+        if (session && (!left || left.again)) await this.#resume(linkFields(session));
+        if (left) await this.#restore(left);
         return (opened = this.#describe(named, hash));
       } finally {
         if (opened === before.opened) this.#first = before.first; // there is no such lesson or scenario
@@ -391,6 +403,20 @@ export class Stage {
   async #resume(session: Map<string, string>): Promise<void> {
     await this.#call("open", 0, await unpack(session.get("s") ?? ""));
     this.seek(Number.parseFloat(session.get("at") ?? "Infinity"));
+  }
+
+  async #restore({ lesson, text, at }: Snapshot): Promise<void> {
+    if (lesson === 0 && this.#text !== "" && text.startsWith(this.#text)) {
+      // The text lacks the scenario's notes, so only the added commands run. The last one may violate safety.
+      for (const command of text.slice(this.#text.length).match(/.+/g) ?? [])
+        await this.#call("run", this.timeline.end, command).catch(() => {});
+    } else if (text !== this.#text) await this.#call("open", 0, text);
+    this.seek(at);
+  }
+
+  snapshot(): Snapshot {
+    const again = this.goals().some((goal, i, all) => goal.again && all[i - 1]?.done);
+    return { lesson: this.lessonNumber, text: this.#text, at: this.#at, again };
   }
 
   /** Returns the URL fragment for this scenario at this moment. */
