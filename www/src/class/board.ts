@@ -252,7 +252,7 @@ export function mistakeText({ people, text }: Mistake): string {
 /** The state of the projector. It contains no names. */
 export interface ProjectorState {
   code: string;
-  /** The address to type, and the link in the QR code. */
+  /** The address to type, and the link in the QR code, which is "" if phones cannot reach it. */
   address: string;
   link: string;
   here: number;

@@ -14,7 +14,8 @@ export class Invitation {
   #unreachable = h(
     "p",
     { class: "unreachable", role: "status", hidden: true },
-    "Phones cannot reach this address. Connect this computer to their network, or open this page with " +
+    "Phones cannot reach this address. Connect this computer to their network, serve with " +
+      `-addr :${location.port || 80}, or open this page with ` +
       `the computer's IP address instead of ${location.hostname}.`,
   );
   #addresses = h("select", { "aria-label": "Address" });
@@ -45,6 +46,11 @@ export class Invitation {
     for (const event of ["online", "focus"]) addEventListener(event, () => void this.#findAddresses());
     this.#show(this.link);
     void this.#findAddresses();
+  }
+
+  /** The link for a QR code, or "" if phones cannot reach it. */
+  get scannable(): string {
+    return this.#code.hidden ? "" : this.link;
   }
 
   /** The address for students who cannot scan the QR code. */

@@ -22,7 +22,7 @@ const here = h("p", { class: "here", role: "status" }),
   run = h("section", { class: "run", hidden: true });
 const waiting = h("p", { class: "waiting" }, "Open the class on this computer, and press “Open the projector” there.");
 const clock = h("p", { class: "clock", role: "timer", "aria-live": "off", "aria-label": "Time left" });
-let shownLink = "",
+let shownLink: string | undefined,
   drawn = "",
   testEnds = 0;
 
@@ -58,14 +58,15 @@ function draw(picture: ProjectorState): void {
   waiting.hidden = true;
   document.querySelector("main")!.hidden = false;
   if (picture.link !== shownLink) {
-    code.replaceChildren(qrCode((shownLink = picture.link), "QR code to join the class"));
+    shownLink = picture.link;
+    code.replaceChildren(
+      shownLink ? qrCode(shownLink, "QR code to join the class") : "Phones cannot reach this address.",
+    );
     address.replaceChildren(...addressParts(picture.address));
   }
   say(letters, picture.code);
-  say(
-    here,
-    picture.here === 0 ? "Scan the code to join" : picture.here === 1 ? "1 student" : `${picture.here} students`,
-  );
+  const prompt = picture.link && "Scan the code to join";
+  say(here, picture.here === 0 ? prompt : picture.here === 1 ? "1 student" : `${picture.here} students`);
   set(document.body, "data-paused", picture.paused);
   const { totals: sums, mistakes, question, paused, test } = picture;
   const now = JSON.stringify([sums, mistakes, question, paused, test]);

@@ -132,7 +132,7 @@ function draw(): void {
           : "",
     warning,
   );
-  const picture = activities.projectorState(invitation.link, invitation.address),
+  const picture = activities.projectorState(invitation.scannable, invitation.address),
     text = JSON.stringify(picture);
   if (text !== sent) post({ picture });
   sent = text;

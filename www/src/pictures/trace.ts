@@ -124,7 +124,9 @@ export class Trace {
       const text = h("span", { class: "text", "data-tag": tag?.kind ?? false });
       if (step && title) text.append(h("span", { class: "offscreen" }, `${title}: `));
       if (tag) text.append(h("mark", {}, tag.text), " ");
-      if (step && step.lane !== null) text.append(h("b", {}, actorName(timeline, step.lane)), " ");
+      // A sentence about a client has its own subject, even in a server's lane.
+      if (step && step.lane !== null && !/^client \d/.test(step.text))
+        text.append(h("b", {}, actorName(timeline, step.lane)), " ");
       text.append(step?.text ?? "", tag?.detail ? h("code", {}, tag.detail) : "");
       text.append(...(step?.ran ?? []).flatMap(({ printed = [] }) => printed.map((line) => h("samp", {}, line))));
       element.append(h("span", { "data-tag": tag?.kind ?? false }), text);

@@ -83,9 +83,7 @@ export class Builds {
   get #compiler(): CompilerApi {
     return (this.#compilerHandle ??= this.load((loaded, of) => {
       this.downloaded = loaded / of;
-      this.#setStatus(
-        `Downloading the Go compiler (first visit only): ${Math.round((100 * loaded) / of)}%. You can edit meanwhile.`,
-      );
+      this.#setStatus(`Loading the Go compiler: ${Math.round((100 * loaded) / of)}%. You can edit meanwhile.`);
     }));
   }
 
