@@ -485,7 +485,8 @@ func (p *progress) sendEntries(start *event, follower int8, index int) *Finding 
 		return p.stalled(leader, e, sentField(entriesField), "did not replicate index %d to server %d in term %d; at %s "+
 			"that server accepted its AppendEntries with %s", index, follower, term, seconds(e.at), p.quote(e))
 	}
-	if e.args.index <= 0 || p.servers[follower].log.has(entryID{e.args.index, e.args.logTerm + p.events.termShift}) {
+	if s := p.servers[follower]; s.term <= term && // a server in a later term is right to reject
+		(e.args.index <= 0 || s.log.has(entryID{e.args.index, e.args.logTerm + p.events.termShift})) {
 		p.suspect(AppendRefused, assumeIndexes, int(follower), "rejected AppendEntries with %s", e.args.logFields())
 	}
 	return p.stalled(follower, e, rejected, "rejected AppendEntries from server %d in term %d, at %s, and "+
