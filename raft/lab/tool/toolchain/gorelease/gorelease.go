@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -51,8 +50,12 @@ func minor(release string) int {
 
 // IsKnown reports whether a release belongs to a supported version.
 func IsKnown(release string) bool {
-	return !strings.Contains(release, "devel") &&
-		slices.ContainsFunc(Known, func(known string) bool { return minor(known) == minor(release) })
+	for _, known := range Known {
+		if minor(known) == minor(release) && !strings.Contains(release, "devel") {
+			return true
+		}
+	}
+	return false
 }
 
 // AddsPackages reports whether a release sees the packages that an overlay adds to GOROOT, which the lab's page and a
