@@ -133,7 +133,8 @@ func longHidden[T browserTab[T]](t *testing.T, w windowed[T]) {
 		if len(beats) == 0 {
 			t.Fatalf("%v heard nothing of the leader", tb)
 		}
-		t.Logf("%s follower: %d messages of the hidden leader, %s, %s and %s apart (p50, p99, max)", visibility(tb), len(beats),
+		t.Logf("%s follower: %d messages of the hidden leader, %s, %s and %s apart (p50, p99, max)",
+			visibility(tb), len(beats),
 			millis(median(beats)), millis(quantile(beats, .99)), millis(slices.Max(beats)))
 		if p99 := quantile(beats, .99); p99 >= float64(maxHeartbeatGap.Milliseconds()) {
 			t.Errorf("99 of 100 messages of the leader come within %s", millis(p99))

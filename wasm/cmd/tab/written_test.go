@@ -45,7 +45,8 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		for name, table := range map[string]string{
 			"commands": callTable(commands, types), "looking": callTable(looking, types),
 			"changing": callTable(changing[faults:], types),
-			"events":   eventTable(events, types), "codes": table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
+			"events":   eventTable(events, types),
+			"codes":    table("code | what it means", code.constants("../../tab/codes.go"), nameOf),
 			"problems": table("problem | what it means, and what to do", code.constants("../../tab/view/problems.go"), nameOf),
 		} {
 			text = between(t, text, "<!-- "+name+": go generate ./wasm/cmd/tab -->\n\n", "\n", table)
