@@ -109,8 +109,8 @@ func TestArchive(t *testing.T) {
 	must.Succeed(t, err)
 	defer q.Close()
 	again, err := Files(one)
-	if err != nil || !maps.Equal(again, files) || !strings.Contains(string(text), "-- raft.go --") || strings.Contains(string(text), "_test.go --") ||
-		q.Work.Package != "textbook" {
+	if err != nil || !maps.Equal(again, files) || !strings.Contains(string(text), "-- raft.go --") ||
+		strings.Contains(string(text), "_test.go --") || q.Work.Package != "textbook" {
 		t.Errorf("%v, %q:\n%.500s", err, q.Work.Package, text)
 	}
 }
