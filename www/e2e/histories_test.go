@@ -73,6 +73,8 @@ func TestReactGuide(t *testing.T) {
 			.then(() => tabraft.state().members.every(({ id }) => id !== unwanted))`)
 		sees(removed, "This device was removed from the room.")
 		sees(removed.browser.open(page), alone).close()
+		// The invitation still works. Also, of two devices either could be the only voter, which cannot be removed.
+		sees(removed.browser.open(link), "You lose.")
 	}
 	about.close()
 	first.eval("tabraft.leave()", nil)
