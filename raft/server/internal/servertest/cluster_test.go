@@ -178,6 +178,8 @@ func (c *cluster) reap() {
 			c.retire(s)
 			c.gone = append(c.gone, s.id) // after a rollback, the cluster may list this server again
 			c.configs.removed = append(c.configs.removed, s.id)
+		case errors.Is(err, node.ErrSuperseded) && s.leaving && s.belongs != c.main: // it was retired before a restore
+			c.retire(s)
 		case c.room && errors.Is(err, node.ErrRolledBack) && s.damaged:
 			c.replace(s)
 		default:
