@@ -36,11 +36,6 @@ func (r Result) Text(replay string) (text string) {
 	return text
 }
 
-// BeyondText returns the report and the details of a finding in a run that has passed. replay is as for Result.Text.
-func (f *Failure) BeyondText(replay string) string {
-	return Result{Beyond: f}.Report(replay) + f.Details()
-}
-
 // Headline returns the first line of the report of a run that has a failure or a finding.
 func (r Result) Headline() string {
 	f, text := r.Failure, "  ... FAILED"

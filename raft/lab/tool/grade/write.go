@@ -177,7 +177,7 @@ func (t *Test) describe() string {
 		text += "\n" + t.Blame.Text
 	}
 	if t.Beyond != nil {
-		text += "\n" + t.Beyond.Beyond.BeyondText("")
+		text += "\n" + suite.Result{Beyond: t.Beyond.Beyond}.Text("")
 	}
 	return text
 }
