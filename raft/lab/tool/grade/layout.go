@@ -66,6 +66,7 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 		return nil, err
 	}
 	t.findPeople(names)
+	t.preferOwnColumns(all)
 	maxRow, unclear := t.takeMaxRow(names)
 	if unclear != nil && o.Max == 0 {
 		return nil, unclear
@@ -217,6 +218,9 @@ var (
 	teamName          = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
 	otherPersonColumn = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
 		`^(assignment|course) (name|id|url)$`)
+	// plainWord matches the further words in titles of a student's own columns, such as "Full name".
+	plainWord = regexp.MustCompile(`^(students|full|middle|preferred|legal|display|e|ad+ress?e?|no|nr|handle|of|de|` +
+		`famille|complet.?|vollständiger|campus|university|school|sis|net|roster|project|lab)$`)
 	canvasStudent  = regexp.MustCompile(`(?i)^student( name)?$`)
 	canvasID       = regexp.MustCompile(`(?i)^id$`)
 	canvasSection  = regexp.MustCompile(`(?i)^(section|sis .* id)$`)
@@ -381,6 +385,27 @@ func (t *table) findPeople(submitted []string) {
 	}
 	if t.platform == Moodle && len(t.teams) == 0 && !t.hasAnyName(t.names, submitted) {
 		t.teams = except(everything, slices.Concat(others, t.names, []int{t.id}))
+	}
+}
+
+// preferOwnColumns drops the columns that may be about somebody else, such as "Reviewer name", unless the remaining
+// ones match no submission.
+func (t *table) preferOwnColumns(all []*Scorecard) {
+	qualifies := func(word string) bool {
+		return !slices.ContainsFunc([]*regexp.Regexp{personName, loginName, teamName, plainWord},
+			func(known *regexp.Regexp) bool { return known.MatchString(word) })
+	}
+	own := func(columns []int) []int {
+		return slices.DeleteFunc(slices.Clone(columns), func(at int) bool {
+			return slices.ContainsFunc(words(t.head[at]), qualifies)
+		})
+	}
+	narrow := *t
+	if narrow.identifying = own(t.identifying); !t.isExport() {
+		narrow.names, narrow.teams = own(t.names), own(t.teams)
+	}
+	if found, _ := narrow.match(all); slices.ContainsFunc(found, func(m *Scorecard) bool { return m != nil }) {
+		*t = narrow
 	}
 }
 

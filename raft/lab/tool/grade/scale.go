@@ -20,6 +20,8 @@ var (
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
 	sumLabel     = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
+	statistic    = regexp.MustCompile(`(?i)^(class )?(min(imum)?|lowest|average|avg|mean|median|std?\.? ?dev|` +
+		`standard deviation|mittelwert|durchschnitt)\.?( (points|score|grade))?:?$`)
 )
 
 // takeMaxRow removes the row of maximum grades from the students' rows, and returns it, or nil. Its label stands in the
@@ -54,9 +56,21 @@ func (t *table) takeMaxRow(submitted []string) ([]string, error) {
 			return nil, errors.New("its row Max may be a student or the maximum grades: give the maximum with -max")
 		}
 	}
-	row := t.values(t.people[i])
-	t.people = slices.Delete(t.people, i, i+1)
-	return row, nil
+	row, isBest := t.values(t.people[i]), t.mayBeBestGrade(i)
+	if t.people = slices.Delete(t.people, i, i+1); !isBest {
+		return row, nil
+	}
+	if stated, _, _ := t.findScale(nil); stated > 0 {
+		return nil, nil
+	}
+	return nil, errors.New("its row Max may be the best grade or the highest possible one: give the maximum with -max")
+}
+
+// mayBeBestGrade reports whether the row t.people[i] is a maximum that stands beside statistics such as the average.
+func (t *table) mayBeBestGrade(i int) bool {
+	isStatistic := func(row int) bool { return slices.ContainsFunc(t.labels(row), statistic.MatchString) }
+	return strings.HasPrefix(strings.ToLower(t.labels(t.people[i])[0]), "max") &&
+		slices.ContainsFunc(t.people[max(i-1, 0):min(i+2, len(t.people))], isStatistic)
 }
 
 // labels returns the texts in a row's identifying columns or, if those are empty, in all of its columns.

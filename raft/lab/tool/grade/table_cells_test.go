@@ -118,3 +118,40 @@ func TestSummaryIsMarkedAsUTF8AndCanBeReplaced(t *testing.T) {
 		must.Succeed(t, CheckOutputs(dir))
 	}
 }
+
+func TestColumnsAboutOtherPeopleMatchNobody(t *testing.T) {
+	titles := []string{"Name", "Student name", "Login", "E-mail address", "Team"}
+	for _, own := range titles {
+		for _, title := range titles {
+			for _, other := range []string{"Reviewer " + title, title + " of mentor", "buddy_" + title} {
+				head := other + "," + own + ",Grade\n"
+				f, err := FillTable([]byte(head+"bo,cy,\nann,di,\ncy,ann,\n"), TableOptions{}, marks(t, "ann, , 5\nbo, , 9"))
+				if must.Succeed(t, err); string(f.Table) != head+"bo,cy,\nann,di,\ncy,ann,5\n" || len(f.Unknown) != 1 {
+					t.Errorf("%s%s", f.Table, f.says())
+				}
+			}
+		}
+	}
+	f, err := FillTable([]byte("Name,Forum login,Grade\nAnn Lee,al7,\n"), TableOptions{}, marks(t, "al7, , 5"))
+	if must.Succeed(t, err); f.Written != 1 {
+		t.Errorf("the only column that matches was not used:\n%s", f.Table)
+	}
+}
+
+func TestBestGradeAmongStatisticsIsNoScale(t *testing.T) {
+	for _, footer := range []string{"Min,4\nMaximum,6", "Max,6\nAverage,5", "Median:,5\nMax score,6"} {
+		for head, want := range map[string]string{
+			"Name,Grade": "-max", "Name,Grade (out of 20)": "Ann,10\n", "Name,Grade\nPoints possible,20": "Ann,10\n",
+		} {
+			table := head + "\nAnn,\nBo,6\nCy,4\n" + footer
+			f, err := FillTable([]byte(table), TableOptions{}, marks(t, "Ann, , 25"))
+			got := fmt.Sprint(err)
+			if err == nil {
+				got = string(f.Table)
+			}
+			if !strings.Contains(got, want) {
+				t.Errorf("%s\ngives %s\nwant %s", table, got, want)
+			}
+		}
+	}
+}
