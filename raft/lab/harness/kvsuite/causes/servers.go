@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -91,7 +92,8 @@ func (l *analysis) wasCommitted(op int, ack *call) bool {
 // request.
 func (l *analysis) wrongCommand(op int, ack *call) *rules.Finding {
 	id := ack.server
-	for p, e := range l.entries {
+	for _, p := range slices.SortedFunc(maps.Keys(l.entries), func(a, b entryID) int { return a.index - b.index }) {
+		e := l.entries[p]
 		if e.from != id || e.sent > ack.handled || !l.belongsTo(e, op) || l.wasCommitted(op, ack) {
 			continue
 		}
