@@ -266,7 +266,7 @@ var controls = map[string]call{
 	}},
 	// remove(id: string): Promise<void>
 	//
-	// Removes a server from the cluster.
+	// Removes a server, unless it is the only voter.
 	"remove": {blocks: true, needsID: true, do: func(s *tab.Server, a arguments) (any, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout*time.Duration(s.Teaching().Slow))
 		defer cancel()

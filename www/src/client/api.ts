@@ -568,7 +568,7 @@ export interface Tabraft {
   transfer(id: string): Promise<void>;
   /** Takes a snapshot, and resolves when it is durable. `index` is its last included index. */
   snapshot(): Promise<{ index: number }>;
-  /** Removes a server from the cluster. */
+  /** Removes a server, unless it is the only voter. */
   remove(id: string): Promise<void>;
   /** Rotates the room's key, which invalidates the old invite link. Offline servers need the new link to return. */
   newLink(): Promise<void>;
