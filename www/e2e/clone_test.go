@@ -93,9 +93,9 @@ func (p clonePlace) create(t *testing.T) (command func(line string) *exec.Cmd) {
 	return func(line string) *exec.Cmd {
 		c := exec.Command("sh", "-c", line)
 		c.Dir = folder
-		// The empty settings undo those of the make that runs this test.
+		// The empty settings undo those of the make and the harness that run this test.
 		c.Env = append(c.Environ(), "GOPATH="+filepath.Join(home, "go"), "GOMODCACHE="+modules,
-			"GOWORK=", "GO111MODULE=", "GOFLAGS=", "MAKEFLAGS=", "RUN=", "PKG=")
+			"GOWORK=", "GO111MODULE=", "GOFLAGS=", "MAKEFLAGS=", "RUN=", "PKG=", "SEED=", "TABRAFT_E2E_ROLE=")
 		return c
 	}
 }
