@@ -167,10 +167,18 @@ func (l *lab) connected(i int) bool {
 
 func (l *lab) alive(i int) bool { return l.incarnationOf(i) != nil }
 
+// incarnationOf returns nil if a server is down or still in Make, during which a test's clients keep running.
 func (l *lab) incarnationOf(i int) *incarnation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.servers[i].current
+	if lf := l.servers[i].current; lf != nil {
+		select {
+		case <-lf.made:
+			return lf
+		default:
+		}
+	}
+	return nil
 }
 
 func (l *lab) reliable(yes bool)       { l.net.Reliable(yes) }

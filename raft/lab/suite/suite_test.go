@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"tabraft/raft/lab/labgob"
 	"tabraft/raft/lab/labrpc"
@@ -77,5 +78,17 @@ func TestNames(t *testing.T) {
 	}
 	if _, err := suite.Run(suite.Options{Make: func() {}}); err == nil {
 		t.Error("a function that is no Make was run")
+	}
+}
+
+// The clients of this test keep submitting commands while servers restart.
+func TestNoCallReachesAServerBeforeMakeReturns(t *testing.T) {
+	slow := bug{made: func(*Raft) { time.Sleep(200 * time.Millisecond) }}
+	r, err := suite.Run(suite.Options{Make: slow.make, Run: "UnreliableChurn", Seed: 1, Count: 3})
+	must.Succeed(t, err)
+	for _, result := range r.Results {
+		if result.Verdict != suite.Passed {
+			t.Error(result.Text(""))
+		}
 	}
 }
