@@ -217,7 +217,7 @@ var (
 		`matr|kerb|repo`)
 	teamName          = regexp.MustCompile(`(?i)team|group|grupp|grupo|groep|skupina|группа`)
 	otherPersonColumn = regexp.MustCompile(`(?i)partner|tutor|\bta\b|grader|marker|advis|supervis|betreu|instructor|` +
-		`^(assignment|course) (name|id|url)$`)
+		`review|mentor|buddy|mates?\b|^(assignment|course) (name|id|url)$`)
 	// plainWord matches the further words in titles of a student's own columns, such as "Full name".
 	plainWord = regexp.MustCompile(`^(students|full|middle|preferred|legal|display|e|ad+ress?e?|no|nr|handle|of|de|` +
 		`famille|complet.?|vollständiger|campus|university|school|sis|net|roster|project|lab)$`)
@@ -388,8 +388,8 @@ func (t *table) findPeople(submitted []string) {
 	}
 }
 
-// preferOwnColumns drops the columns that may be about somebody else, such as "Reviewer name", unless the remaining
-// ones match no submission.
+// preferOwnColumns drops the columns that may be about somebody else, such as "Proctor name", unless the remaining
+// ones match no submission. A student has many logins, so "Forum login" stays if it agrees with the remaining ones.
 func (t *table) preferOwnColumns(all []*Scorecard) {
 	qualifies := func(word string) bool {
 		return !slices.ContainsFunc([]*regexp.Regexp{personName, loginName, teamName, plainWord},
@@ -404,9 +404,27 @@ func (t *table) preferOwnColumns(all []*Scorecard) {
 	if narrow.identifying = own(t.identifying); !t.isExport() {
 		narrow.names, narrow.teams = own(t.names), own(t.teams)
 	}
-	if found, _ := narrow.match(all); slices.ContainsFunc(found, func(m *Scorecard) bool { return m != nil }) {
-		*t = narrow
+	found, _ := narrow.match(all)
+	if !slices.ContainsFunc(found, func(m *Scorecard) bool { return m != nil }) {
+		return
 	}
+	t.names, t.teams = narrow.names, narrow.teams
+	t.identifying = slices.DeleteFunc(t.identifying, func(at int) bool {
+		return !slices.Contains(narrow.identifying, at) &&
+			(!slices.Contains(t.matching(loginName), at) || t.contradicts(at, found, all))
+	})
+}
+
+// contradicts reports whether a column is ambiguous, or pairs a row or a submission differently than found does.
+func (t *table) contradicts(at int, found, all []*Scorecard) bool {
+	alone := table{grid: t.grid, head: t.head, people: t.people, id: -1, repository: -1, identifying: []int{at}}
+	named, doubts := alone.match(all)
+	for i, m := range named {
+		if len(doubts[i]) > 0 || m != nil && m != found[i] && (found[i] != nil || slices.Contains(found, m)) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasAnyName reports whether a cell in one of the columns is one of the names.

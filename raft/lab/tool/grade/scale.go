@@ -56,7 +56,7 @@ func (t *table) takeMaxRow(submitted []string) ([]string, error) {
 			return nil, errors.New("its row Max may be a student or the maximum grades: give the maximum with -max")
 		}
 	}
-	row, isBest := t.values(t.people[i]), t.mayBeBestGrade(i)
+	row, isBest := t.values(t.people[i]), t.mayBeBestGrade(i, submitted)
 	if t.people = slices.Delete(t.people, i, i+1); !isBest {
 		return row, nil
 	}
@@ -67,8 +67,13 @@ func (t *table) takeMaxRow(submitted []string) ([]string, error) {
 }
 
 // mayBeBestGrade reports whether the row t.people[i] is a maximum that stands beside statistics such as the average.
-func (t *table) mayBeBestGrade(i int) bool {
-	isStatistic := func(row int) bool { return slices.ContainsFunc(t.labels(row), statistic.MatchString) }
+func (t *table) mayBeBestGrade(i int, submitted []string) bool {
+	isStatistic := func(row int) bool {
+		return t.values(row)[t.target] != "" && slices.ContainsFunc(t.labels(row), func(label string) bool {
+			isLabel := func(name string) bool { return strings.EqualFold(name, label) }
+			return statistic.MatchString(label) && !slices.ContainsFunc(submitted, isLabel) // Min is also a name
+		})
+	}
 	return strings.HasPrefix(strings.ToLower(t.labels(t.people[i])[0]), "max") &&
 		slices.ContainsFunc(t.people[max(i-1, 0):min(i+2, len(t.people))], isStatistic)
 }

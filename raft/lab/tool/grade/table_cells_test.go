@@ -123,7 +123,7 @@ func TestColumnsAboutOtherPeopleMatchNobody(t *testing.T) {
 	titles := []string{"Name", "Student name", "Login", "E-mail address", "Team"}
 	for _, own := range titles {
 		for _, title := range titles {
-			for _, other := range []string{"Reviewer " + title, title + " of mentor", "buddy_" + title} {
+			for _, other := range []string{"Reviewer " + title, title + " of mentor", "proctor_" + title, "Teammate"} {
 				head := other + "," + own + ",Grade\n"
 				f, err := FillTable([]byte(head+"bo,cy,\nann,di,\ncy,ann,\n"), TableOptions{}, marks(t, "ann, , 5\nbo, , 9"))
 				if must.Succeed(t, err); string(f.Table) != head+"bo,cy,\nann,di,\ncy,ann,5\n" || len(f.Unknown) != 1 {
@@ -132,9 +132,26 @@ func TestColumnsAboutOtherPeopleMatchNobody(t *testing.T) {
 			}
 		}
 	}
-	f, err := FillTable([]byte("Name,Forum login,Grade\nAnn Lee,al7,\n"), TableOptions{}, marks(t, "al7, , 5"))
-	if must.Succeed(t, err); f.Written != 1 {
-		t.Errorf("the only column that matches was not used:\n%s", f.Table)
+	if f, err := FillTable([]byte("Name,Reviewer login,Grade\nAnn,bo,\n"), TableOptions{}, marks(t, "bo, , 5")); err == nil {
+		t.Errorf("a reviewer's grade was written:\n%s", f.Table)
+	}
+}
+
+func TestFurtherLoginOfAStudentMatches(t *testing.T) {
+	for class, want := range map[string]int{"al7, , 5": 1, "al7, , 5\nBo Ek, , 9": 2} {
+		f, err := FillTable([]byte("Name,Forum login,Grade\nAnn Lee,al7,\nBo Ek,be2,\n"), TableOptions{}, marks(t, class))
+		if must.Succeed(t, err); f.Written != want {
+			t.Errorf("%s%s", f.Table, f.says())
+		}
+	}
+}
+
+func TestStudentCalledMinIsNoStatistic(t *testing.T) {
+	for row, class := range map[string]string{"Min,": "Ann, , 25", "Min,4": "Ann, , 25\nmin, , 10"} {
+		f, err := FillTable([]byte("Name,Grade\nMaximum,20\n"+row+"\nAnn,\n"), TableOptions{}, marks(t, class))
+		if must.Succeed(t, err); f.Max != 20 {
+			t.Errorf("with the row %s, the maximum is %v", row, f.Max)
+		}
 	}
 }
 
