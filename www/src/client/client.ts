@@ -142,6 +142,8 @@ export class Client implements Tabraft {
   open(post: (calls: string) => void, isResumed = false): void {
     this.#rejectPending("a new server has taken the place of the one that was asked");
     this.#post = post;
+    // The last state may be hours old, and another tab may have taken that server over.
+    if (isResumed) this.#state &&= { ...this.#state, role: "stopped", leader: "" };
     for (const kind of frequent) if (this.#listeners.get(kind)?.size) this.#callAndForget("listen", { kind, on: true });
     this.#catchingUp = isResumed ? this.get("any key").catch(() => {}) : undefined;
     this.#watches.reopen();

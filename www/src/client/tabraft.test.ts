@@ -110,6 +110,19 @@ test("a frozen page releases its server, and passes its ephemeral keys to the ne
   page.dispatchEvent(new Event("pagehide"));
 });
 
+for (const [target, ...events] of [
+  [document, "freeze", "resume"],
+  [page, "pagehide", "pageshow"],
+] as const) {
+  test(`after ${events.join(" and ")}, a page does not claim the role of its old server`, () => {
+    const client = setUp();
+    IdleWorker.all[0]!.tell({ state: { ...client.state(), role: "leader", leader: "a" } });
+    for (const event of events) target.dispatchEvent(new Event(event));
+    assert.deepEqual([client.state().role, client.state().leader], ["stopped", ""]);
+    page.dispatchEvent(new Event("pagehide"));
+  });
+}
+
 for (const problem of ["crashed", "removed"]) {
   test(`a thaw does not restart a server that was ${problem}`, () => {
     setUp();
