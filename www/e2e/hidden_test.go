@@ -12,8 +12,11 @@ import (
 const hiddenFor = 15 * time.Second
 
 // stopPageTimers is JavaScript that throttles a page's timers more than any browser does: none of them fires.
-const stopPageTimers = `for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);
-	window.setTimeout = window.setInterval = window.requestAnimationFrame = () => 0; true`
+const stopPageTimers = `(() => {
+	for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);
+	window.setTimeout = window.setInterval = window.requestAnimationFrame = () => 0;
+	return true;
+})()`
 
 // workHidden hides two of three tabs for the duration d. Then the two must elect a leader and commit, although their
 // pages have no timers at all.
