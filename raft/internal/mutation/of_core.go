@@ -62,7 +62,7 @@ var coreMutants = []mutant{
 		old:  "rd.Committed = c.log.slice(c.lastApplied+1, c.commitIndex)",
 		new:  "rd.Committed = c.log.slice(c.lastApplied+1, min(c.commitIndex, c.lastApplied+5))"},
 	{name: "entries applied again after a snapshot", rule: "Figure 13, 8: reset the state machine", bugs: []int{43},
-		old: "rd.Snapshot = s\n\t\tc.lastApplied = s.Index", new: "rd.Snapshot = s"},
+		old: "c.lastApplied = s.Index\n\t}\n\tc.lastApplied = max(c.lastApplied, c.log.base)", new: "}"},
 	{name: "snapshot not handed to the state machine", rule: "Figure 13, 8: reset the state machine", bugs: []int{43},
 		old: "rd.Snapshot = s\n", new: ""},
 	{name: "committed entries not returned by Ready", rule: "Figure 2, all servers: commitIndex > lastApplied",

@@ -147,7 +147,7 @@ var electionMutants = []mutant{
 		old: "c.uncommittedBytes, c.settledAt = 0, 0", new: "c.uncommittedBytes = 0",
 		survives: "a settled configuration is committed, and any unsettled one comes later in the log"},
 	{name: "a new leader's first heartbeat is overdue", rule: "Figure 2, leaders: heartbeats",
-		old: "\tc.heartbeatDeadline = c.now + c.cfg.HeartbeatInterval\n}", new: "}"},
+		old: "\tc.heartbeatAt = c.now\n\tc.heartbeatDeadline = c.now + c.cfg.HeartbeatInterval\n}", new: "}"},
 	{name: "matchIndex outlives the leadership", rule: "Figure 2, leaders: matchIndex reinitialised", bugs: []int{33},
 		old: "\tc.peers = nil\n\tc.updatePeers(", new: "\tc.updatePeers(",
 		survives: "becomeFollower has emptied peers already, and nobody else fills it"},
