@@ -27,6 +27,7 @@ jobs:
           - { name: mutants, command: make test-nightly GROUP=mutants }
           - { name: lab, command: make test-nightly GROUP=lab }
           - { name: browsers, command: make test-nightly GROUP=browsers }
+          - { name: release, command: make test-nightly GROUP=release }
           - { name: benchmarks, command: make test-nightly GROUP=benchmarks }
           - { name: next Go, command: .ci/next-go }
     env:

@@ -32,9 +32,9 @@ var groups = []group{
 		return t.tier == "nightly" && isOfLab(t) && !isOfMutants(t) || slices.Contains(longLabTests, t.name)
 	}, runUncached},
 	{"browsers", func(t test) bool {
-		return inBrowser("nightly")(t) && !isBenchmark(t) || slices.Contains(browserSearches, t.name) ||
-			t.module == deployModule
+		return inBrowser("nightly")(t) && !isBenchmark(t) && !isOfRelease(t) || slices.Contains(browserSearches, t.name)
 	}, searchBrowsers},
+	{"release", isOfRelease, installAndDeploy},
 	{"benchmarks", func(t test) bool { return t.tier == "nightly" && isBenchmark(t) }, compareSpeed},
 }
 
@@ -49,6 +49,10 @@ var (
 	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
 	// browserSearches are the other browser tests whose course depends on the seed.
 	browserSearches = []string{"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons"}
+	// installations are the browser tests that build and install tabraft as its users do.
+	installations = []string{
+		"TestRelease", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGitInOtherSetups", "TestPackageInOtherBundlers",
+	}
 	// browserBenchmarks are the browser tests that assert speed or cost, so they need an idle machine.
 	browserBenchmarks = []string{
 		"TestTabsAreNoSlowerThanBase", "TestLongHidden", "TestLongIdle", "TestHiddenPagesRarelyWake",
@@ -60,6 +64,10 @@ func isOfLab(t test) bool {
 }
 
 func isOfMutants(t test) bool { return path.Dir(t.file) == "raft/lab/tool/mutants" }
+
+func isOfRelease(t test) bool {
+	return t.module == deployModule || t.module == browserModule && slices.Contains(installations, t.name)
+}
 
 func isBenchmark(t test) bool {
 	return strings.HasPrefix(t.module, "raft/bench") || slices.Contains(browserBenchmarks, t.name)
@@ -85,8 +93,12 @@ func thenMake(target string) func(*testRun, []test) error {
 }
 
 func searchBrowsers(r *testRun, tests []test) error {
+	return r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3"))
+}
+
+func installAndDeploy(r *testRun, tests []test) error {
 	tests = slices.DeleteFunc(tests, func(t test) bool { return t.module == deployModule })
-	return errors.Join(r.inBrowsers(tests, r.anySite(), "MINUTES="+setting("MINUTES", "3")), testDeploy(r))
+	return errors.Join(r.inBrowsers(tests, r.anySite()), testDeploy(r))
 }
 
 // compareSpeed runs benchmarks, some of which compare this commit with the last release.
