@@ -29,6 +29,8 @@ var harmless = map[string]string{
 	"raft/linearizability TestCheckManyClients":    "it only prints a duration",
 	"raft/node Example":                            "an example has no virtual time; its calls wait for their results",
 	"wasm/internal/mesh TestClosedWhileConnecting": "it sleeps to vary a moment, and any moment must work",
+
+	"raft/lab/suite TestNoCallReachesAServerBeforeMakeReturns": "suite.Run calls Make in virtual time",
 }
 
 // The fast tier runs on any computer and under any load, so its results must not depend on real time.
