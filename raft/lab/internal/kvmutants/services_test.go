@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	seedsFlag = flag.Int("seeds", 3, "with -only or in the nightly tier, run each test with this many seeds")
+	seedsFlag = flag.Int("seeds", 3, "the number of seeds with -only, and for broken services in the nightly tier")
 	firstFlag = flag.Uint64("first", 1, "the first seed")
 	onlyFlag  = flag.String("only", "", "run only the services with these names")
 	inFlag    = flag.String("in", variantTests, "run correct services in these tests, a pattern")
@@ -93,6 +93,9 @@ func TestServices(t *testing.T) {
 		}
 	}
 	t.Logf("%d broken services, %d runs: caught %d, named the rule %d", len(bugs), runs, caught, named)
+	if *onlyFlag == "" {
+		seeds = 1 // a correct service runs many tests, and each to its end
+	}
 	for _, s := range variants {
 		for _, r := range run(s, *inFlag, seeds) {
 			if r.Verdict != suite.Passed {

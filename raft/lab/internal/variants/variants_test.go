@@ -20,7 +20,7 @@ import (
 var (
 	onlyFlag  = flag.String("only", "", "a pattern for the variants that TestCorrect runs")
 	inFlag    = flag.String("in", "", "a pattern for the lab's tests that TestCorrect runs")
-	seedsFlag = flag.Int("seeds", 2, "the number of seeds in TestCorrect")
+	seedsFlag = flag.Int("seeds", 1, "the number of seeds in TestCorrect")
 )
 
 const root = "../../../.."
@@ -68,8 +68,8 @@ func TestEveryVariantPassesASample(t *testing.T) {
 	}
 }
 
-// Every variant and the textbook pass the short scenarios, and all tests except the slowest one. Half of the seeds
-// schedule goroutines in random order and with delays.
+// Every variant and the textbook pass the short scenarios, and all tests except the slowest one. Half of the seeds,
+// including the first, schedule goroutines in random order and with delays.
 func TestCorrect(t *testing.T) {
 	tier.Nightly(t)
 	only := regexp.MustCompile(*onlyFlag)
