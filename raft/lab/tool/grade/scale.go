@@ -19,6 +19,7 @@ var (
 	// and not a unit.
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
+	scaleWord    = regexp.MustCompile(`^(out|of|for|de|pts|punktzahl|possible|available)$`)
 	sumLabel     = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
 	statistic    = regexp.MustCompile(`(?i)^(class )?(min(imum)?|lowest|average|avg|mean|median|std?\.? ?dev|` +
 		`standard deviation|mittelwert|durchschnitt)\.?( (points|score|grade))?:?$`)
@@ -144,8 +145,8 @@ func (t *table) findScale(maxRow []string) (most float64, source string, err err
 	if most > 0 {
 		return most, "the column's title", nil
 	}
-	if most, err = t.maxInColumns(); most > 0 || err != nil {
-		return most, "the column of maximum grades", err
+	if most, source, err = t.maxInColumns(); most > 0 || err != nil {
+		return most, fmt.Sprintf("the column of maximum grades, %q", source), err
 	}
 	if t.isExport() && (t.platform != Moodle || isGradeName(title)) ||
 		unclearMax.MatchString(title) && !weightTitle.MatchString(title) {
@@ -170,11 +171,12 @@ func maxInTitle(title string) (float64, error) {
 	return 0, nil
 }
 
-// maxInColumns returns the maximum grade that another column states for the target column, or 0.
-func (t *table) maxInColumns() (float64, error) {
+// maxInColumns returns the maximum grade that another column states for the target column, or 0, and its title.
+func (t *table) maxInColumns() (most float64, source string, err error) {
 	title := t.head[t.target]
 	columns := slices.DeleteFunc(t.matching(maxColumnName), func(at int) bool {
-		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title)
+		return at == t.target || ownListMax.MatchString(t.head[at]) || at != t.target+1 && !isGradeName(title) ||
+			t.namesOtherColumn(at)
 	})
 	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMax(next) {
 		columns = []int{next}
@@ -184,21 +186,34 @@ func (t *table) maxInColumns() (float64, error) {
 		for _, cell := range t.column(at) {
 			x, err := parseMaximum(cell)
 			if err != nil {
-				return 0, err
+				return 0, "", err
 			}
 			if x > 0 && len(maxima) < 2 && !slices.Contains(maxima, x) {
-				maxima = append(maxima, x)
+				maxima, source = append(maxima, x), t.head[at]
 			}
 		}
 	}
 	switch {
 	case len(maxima) == 1:
-		return maxima[0], nil
+		return maxima[0], source, nil
 	case len(maxima) > 1:
-		return 0, fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
+		return 0, "", fmt.Errorf("it has several maximum grades, such as %v and %v: give the one of %q with -max",
 			maxima[0], maxima[1], title)
 	}
-	return 0, nil
+	return 0, "", nil
+}
+
+// namesOtherColumn reports whether a column of maxima belongs to another assignment, as "Exam max" does beside "Exam".
+func (t *table) namesOtherColumn(at int) bool {
+	if t.platform == Moodle { // its table has only one assignment
+		return false
+	}
+	subject := slices.DeleteFunc(words(t.head[at]), func(word string) bool {
+		return slices.Contains(words(t.head[t.target]), word) || isGradeName(word) || scaleWord.MatchString(word) ||
+			maxColumnName.MatchString(word)
+	})
+	others := words(strings.Join(slices.Delete(slices.Clone(t.head), at, at+1), " "))
+	return slices.ContainsFunc(subject, func(word string) bool { return isNumber(word) || slices.Contains(others, word) })
 }
 
 const digits = "0123456789"

@@ -172,3 +172,19 @@ func TestBestGradeAmongStatisticsIsNoScale(t *testing.T) {
 		}
 	}
 }
+
+func TestMaximumOfAnotherColumnIsNoScale(t *testing.T) {
+	for _, target := range []string{"Lab 3", "Grade"} {
+		for _, other := range []string{"Exam", "Lab 4", "Quiz 3", "Final exam points"} {
+			for _, form := range []string{"%s max", "Max points %s", "Maximum for %s", "%s out of", "%s_max"} {
+				for owner, want := range map[string]float64{other: 0, target: 60, "": 60} {
+					table := fmt.Sprintf("Name,%s,"+form+",%s\nAnn,,60,41\n", target, owner, other)
+					f, err := FillTable([]byte(table), TableOptions{Column: target}, marks(t, "Ann, , 25"))
+					if must.Succeed(t, err); f.Max != want {
+						t.Errorf("%shas the maximum %v, want %v", table, f.Max, want)
+					}
+				}
+			}
+		}
+	}
+}
