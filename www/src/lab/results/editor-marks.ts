@@ -25,7 +25,7 @@ const theme = cm.EditorView.theme({
     borderRadius: "0.25rem",
     background: "var(--sunken)",
     color: "var(--soft)",
-    font: "italic 12px/1.3 var(--mono)",
+    font: "italic max(12px, 0.75em)/1.3 var(--mono)",
   },
   "button.value": { cursor: "pointer" },
   ".current button.value": { borderColor: "var(--strong-line)", color: "var(--ink)" },
