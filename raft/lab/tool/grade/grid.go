@@ -40,7 +40,7 @@ type grid struct {
 	utf8      bool
 	// hasFormula reports whether a cell is computed.
 	hasFormula func(row, column int) bool
-	// isPercent reports whether a cell has a percent format or, in CSV, whether its column has a cell such as 82%.
+	// isPercent reports whether a cell has a percent format or, in CSV, a value such as 82%.
 	isPercent func(row, column int) bool
 	// write returns the file's content with the edits applied. The edits must be sorted by row. For CSV, rows[:first]
 	// are dropped.
@@ -169,15 +169,13 @@ func (t *textFile) grid(separator byte) (*grid, error) {
 		}
 		g.rows = append(g.rows, values)
 	}
-	percent := map[int]bool{}
-	for _, row := range g.rows {
-		for column, cell := range row {
-			if strings.HasSuffix(cell, "%") && parseDecimal(normalize(strings.TrimSuffix(cell, "%"))) > 0 {
-				percent[column] = true
-			}
+	g.isPercent = func(row, column int) bool {
+		if column >= len(g.rows[row]) {
+			return false
 		}
+		number, hasSign := strings.CutSuffix(g.rows[row][column], "%")
+		return hasSign && parseDecimal(normalize(number)) > 0
 	}
-	g.isPercent = func(_, column int) bool { return percent[column] }
 	g.write = func(first int, edits []edit) ([]byte, error) {
 		var out strings.Builder
 		done := spans[first][0].from

@@ -23,6 +23,7 @@ type table struct {
 	target    int      // the column for the grades
 	maxGrade  float64  // the maximum grade in the target column, or 0 if the table states none
 	maxSource string   // where maxGrade was read
+	inPercent bool     // the students' grades are shown as percentages
 
 	platform Platform // empty for a teacher's own list
 	// id is the index of the column with the platform's student number or login, or -1. names has the indexes of the
@@ -67,6 +68,10 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 	}
 	t.findPeople(names)
 	t.preferOwnColumns(all)
+	found, _ := t.match(all)
+	for i, m := range found {
+		t.inPercent = t.inPercent || m != nil && t.showsPercent(t.people[i])
+	}
 	maxRow, unclear := t.takeMaxRow(names)
 	if unclear != nil && o.Max == 0 {
 		return nil, unclear
@@ -85,6 +90,12 @@ func readTable(file []byte, o TableOptions, all []*Scorecard) (*table, error) {
 		t.people = slices.DeleteFunc(t.people, isOther)
 	}
 	if t.maxGrade, t.maxSource = o.Max, "-max"; t.maxGrade == 0 {
+		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
+	}
+	// A row without a submission may hold a weight, so its percentage never overrides a maximum in points.
+	if o.Max == 0 && err == nil && (t.maxGrade == 0 || percentTitle.MatchString(t.head[t.target]) && t.maxGrade == 100) &&
+		slices.ContainsFunc(t.people, t.showsPercent) {
+		t.inPercent = true
 		t.maxGrade, t.maxSource, err = t.findScale(maxRow)
 	}
 	return t, err

@@ -19,7 +19,7 @@ var (
 	// and not a unit.
 	percentTitle = regexp.MustCompile(`(?i)(%|\b(percent(age)?|prozent|pct\.?))[)\]]?$`)
 	weightTitle  = regexp.MustCompile(`(?i)(\d%|([(\[,:-]|\d ) ?[\d.,]+ (%|percent|prozent))[)\]]?$`)
-	scaleWord    = regexp.MustCompile(`^(out|of|for|de|pts|punktzahl|possible|available)$`)
+	scaleWord    = regexp.MustCompile(`^(out|of|for|de|pts|possible|available|p[ou]nk?t.*|балл)$`)
 	sumLabel     = regexp.MustCompile(`(?i)^(total|sum|summe):?$`)
 	statistic    = regexp.MustCompile(`(?i)^(class )?(min(imum)?|lowest|average|avg|mean|median|std?\.? ?dev|` +
 		`standard deviation|mittelwert|durchschnitt)\.?( (points|score|grade))?:?$`)
@@ -123,7 +123,7 @@ func (t *table) showsPercent(row int) bool { return !t.isExport() && t.isPercent
 // the table is unclear or contradicts itself, the error asks for the maximum.
 func (t *table) findScale(maxRow []string) (most float64, source string, err error) {
 	title := t.head[t.target]
-	if slices.ContainsFunc(t.people, t.showsPercent) {
+	if t.inPercent {
 		return 100, "the cells' percent format", nil
 	}
 	if most, err = maxInTitle(title); err != nil {
@@ -188,6 +188,9 @@ func (t *table) maxInColumns() (most float64, source string, err error) {
 			if err != nil {
 				return 0, "", err
 			}
+			if x > 0 && len(t.subject(at)) > 0 {
+				return 0, "", fmt.Errorf("the column %q may not be about %q: give the maximum with -max", t.head[at], title)
+			}
 			if x > 0 && len(maxima) < 2 && !slices.Contains(maxima, x) {
 				maxima, source = append(maxima, x), t.head[at]
 			}
@@ -203,17 +206,21 @@ func (t *table) maxInColumns() (most float64, source string, err error) {
 	return 0, "", nil
 }
 
-// namesOtherColumn reports whether a column of maxima belongs to another assignment, as "Exam max" does beside "Exam".
-func (t *table) namesOtherColumn(at int) bool {
+// subject returns the words in the title of a column of maxima that do not refer to the target column.
+func (t *table) subject(at int) []string {
 	if t.platform == Moodle { // its table has only one assignment
-		return false
+		return nil
 	}
-	subject := slices.DeleteFunc(words(t.head[at]), func(word string) bool {
+	return slices.DeleteFunc(words(t.head[at]), func(word string) bool {
 		return slices.Contains(words(t.head[t.target]), word) || isGradeName(word) || scaleWord.MatchString(word) ||
 			maxColumnName.MatchString(word)
 	})
+}
+
+// namesOtherColumn reports whether a column of maxima belongs to another assignment, as "Exam max" does beside "Exam".
+func (t *table) namesOtherColumn(at int) bool {
 	others := words(strings.Join(slices.Delete(slices.Clone(t.head), at, at+1), " "))
-	return slices.ContainsFunc(subject, func(word string) bool { return isNumber(word) || slices.Contains(others, word) })
+	return slices.ContainsFunc(t.subject(at), func(word string) bool { return slices.Contains(others, word) })
 }
 
 const digits = "0123456789"

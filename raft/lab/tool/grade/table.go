@@ -131,7 +131,7 @@ func (f *Filled) fill(t *table, row int, m *Scorecard, overwrite bool) []edit {
 		f.Kept = append(f.Kept, both)
 		return nil
 	}
-	return []edit{{row, t.target, points, t.showsPercent(row)}}
+	return []edit{{row, t.target, points, t.showsPercent(row) || t.inPercent && t.sheet == ""}}
 }
 
 // describeRow returns the name and ID of a row's student, for messages.

@@ -188,3 +188,27 @@ func TestMaximumOfAnotherColumnIsNoScale(t *testing.T) {
 		}
 	}
 }
+
+func TestMaximumOfSomethingUnknownIsRefused(t *testing.T) {
+	for _, title := range []string{"Max late days", "Attempts max", "Maximum team size"} {
+		_, err := FillTable([]byte("Name,Grade,"+title+"\nAnn,,3\n"), TableOptions{}, marks(t, "Ann, , 25"))
+		if err == nil || !strings.Contains(err.Error(), "-max") {
+			t.Errorf("%s: %v", title, err)
+		}
+	}
+}
+
+func TestPercentageInAnotherRowOverridesNoMaximum(t *testing.T) {
+	for _, row := range []string{"Weight,15%", "Share of the course,7.5%", "Pass rate,90%"} {
+		for head, most := range map[string]float64{"Name,Grade\nOut of,40": 0, "Name,Grade /40": 0, "Name,Grade": 40} {
+			f, err := FillTable([]byte(head+"\n"+row+"\nAnn,\n"), TableOptions{Max: most}, marks(t, "Ann, , 25"))
+			if must.Succeed(t, err); !strings.HasSuffix(string(f.Table), "Ann,20\n") {
+				t.Errorf("%s", f.Table)
+			}
+		}
+	}
+	f, err := FillTable([]byte("Name,Grade\nBo,82%\nAnn,\n"), TableOptions{}, marks(t, "Ann, , 25"))
+	if must.Succeed(t, err); !strings.HasSuffix(string(f.Table), "Ann,50%\n") {
+		t.Errorf("without a maximum:\n%s", f.Table)
+	}
+}
