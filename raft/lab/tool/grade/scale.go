@@ -181,6 +181,9 @@ func (t *table) maxInColumns() (most float64, source string, err error) {
 	if next := t.target + 1; len(columns) == 0 && t.platform == Moodle && t.isMoodleMax(next) {
 		columns = []int{next}
 	}
+	if len(columns) > 0 && t.maximaComeFirst() {
+		columns = append(columns, t.target-1)
+	}
 	var maxima []float64
 	for _, at := range columns {
 		for _, cell := range t.column(at) {
@@ -204,6 +207,17 @@ func (t *table) maxInColumns() (most float64, source string, err error) {
 			maxima[0], maxima[1], title)
 	}
 	return 0, "", nil
+}
+
+// maximaComeFirst reports whether maxima and grades alternate up to the target column, starting with a maximum.
+func (t *table) maximaComeFirst() bool {
+	at := t.target
+	for slices.Contains(t.matching(maxColumnName), at-1) && !ownListMax.MatchString(t.head[at-1]) {
+		at -= 2
+	}
+	isGrade := func(cell string) bool { return parseDecimal(cell) > 0 }
+	return at < t.target && (at < 0 || slices.Contains(t.identifying, at) ||
+		len(t.column(at)) > 0 && !slices.ContainsFunc(t.column(at), isGrade))
 }
 
 // subject returns the words in the title of a column of maxima that do not refer to the target column.

@@ -212,3 +212,18 @@ func TestPercentageInAnotherRowOverridesNoMaximum(t *testing.T) {
 		t.Errorf("without a maximum:\n%s", f.Table)
 	}
 }
+
+func TestMaximaBeforeTheirColumnsAreRefused(t *testing.T) {
+	for table, want := range map[string]float64{
+		"Name,Max,Lab 3,Max,Exam\nAnn,40,,75,60":                          0,
+		"Name,Section,Max,Lab 2,Max,Lab 3,Max,Exam\nAnn,A,20,9,40,,75,60": 0,
+		"Name,ID,Out of,Lab 3,Out of,Exam\nAnn,7,40,,75,":                 0,
+		"Name,Lab 2,Max,Lab 3,Max,Total\nAnn,9,20,,40,9":                  40,
+		"Name,Lab 2,Max,Lab 3,Max\nAnn,,20,,40":                           40,
+	} {
+		f, err := FillTable([]byte(table), TableOptions{Column: "Lab 3"}, marks(t, "Ann, , 25"))
+		if err == nil && (want == 0 || f.Max != want) || err != nil && (want > 0 || !strings.Contains(err.Error(), "-max")) {
+			t.Errorf("%s\ndoes not have the maximum %v: %v", table, want, err)
+		}
+	}
+}
