@@ -129,6 +129,7 @@ func (c *randomRun) heal() {
 	}
 	c.until("all servers have the same state", time.Minute, func() bool {
 		c.noteStopped()
+		synctest.Wait() // otherwise a pending command could be applied during the comparison below
 		first := c.running()[0].Status()
 		return !slices.ContainsFunc(c.running(), func(s *server) bool {
 			st := s.Status()
@@ -136,8 +137,8 @@ func (c *randomRun) heal() {
 		})
 	})
 	for _, s := range c.running() {
-		if !slices.Equal(s.machine.applied(), c.running()[0].machine.applied()) {
-			c.t.Errorf("server %d has applied other commands", s.id)
+		if got, want := s.machine.applied(), c.running()[0].machine.applied(); !slices.Equal(got, want) {
+			c.t.Errorf("server %d has applied other commands (%d, the first %d): %+v", s.id, len(got), len(want), s.Status())
 		}
 		if foreign := s.Status().Foreign; len(foreign) > 0 {
 			c.t.Errorf("server %d takes others for servers with another history: %v", s.id, foreign)
