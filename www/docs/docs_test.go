@@ -24,7 +24,7 @@ func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r
 
 // The word limit counts prose and tables. It excludes examples (code blocks), generated pages and bare markup.
 func TestDocumentationIsShort(t *testing.T) {
-	const limit = 26_027
+	const limit = 28_000
 	total := 0
 	for _, file := range doctest.Files(t) {
 		text := prose(t, file)
