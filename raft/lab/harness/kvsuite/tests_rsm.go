@@ -134,7 +134,6 @@ func (l *testRun) submitIn(s *server, r *incarnation, by int) (int, bool) {
 	answered := make(chan answer, 1)
 	s.pendingSubmits.Add(1)
 	l.Go(new(sync.WaitGroup), func() {
-		defer s.pendingSubmits.Add(-1)
 		var a answer
 		l.CallBlocking(s.number, "Submit", func() { a.err, a.result = r.program.submit(Step{by}) })
 		answered <- a
@@ -146,6 +145,8 @@ func (l *testRun) submitIn(s *server, r *incarnation, by int) (int, bool) {
 	case <-l.Failed():
 	}
 	l.Sleep(0) // exits the goroutine if the test has failed
+	// A call that was pending at the failure stays counted, although Kill may end it before the report is written.
+	s.pendingSubmits.Add(-1)
 	if a.err != rpc.OK {
 		return 0, false
 	}
