@@ -168,6 +168,7 @@ func (f *File) Enter(site int, server any, params ...any) {
 			frame{Stack: stackOf(outer.Stack, &f.sites[site]), owner: outer.owner, calledBy: outer.line})
 		r.workOn(g, server)
 		r.bind(g, r.ran(g), params)
+		r.noteSubmit(g)
 	})
 }
 
@@ -221,6 +222,9 @@ func (f *File) Exit() {
 			g.step.addToServer() // the return from a service's outermost function is a reply to a client
 		}
 		g.frames = g.frames[:len(g.frames)-1]
+		if len(g.frames) == 0 {
+			delete(r.submits, g)
+		}
 		g.setInherited(c) // the call may have been in the arguments of a go statement
 		catches = len(g.frames) == 0 && g.origin != nil
 	})

@@ -18,6 +18,7 @@
 //	memory.go     the last write to each address
 //	variables.go  finding changed variables; text.go formats their values, and logs.go summarizes logs
 //	locks.go      the holders of locks, and the goroutines that wait for them
+//	submits.go    the calls of an rsm's Submit that have not returned
 package record
 
 import (
@@ -84,6 +85,7 @@ type Recording struct {
 	variables  map[cell]*Variable
 	offers     map[unsafe.Pointer][]Ref // the sends on each channel that have not been received
 	calls      map[uint64]rpc
+	submits    map[*goroutine]time.Duration // when each goroutine that is in Submit has called it
 }
 
 // A Server is one server of a test, across its restarts.
@@ -142,6 +144,7 @@ func Start(until time.Duration) {
 		r.Servers, r.roots = map[string]*Server{}, map[any]*root{}
 		r.lastWrites, r.variables = map[cell]int32{}, map[cell]*Variable{}
 		r.offers, r.calls = map[unsafe.Pointer][]Ref{}, map[uint64]rpc{}
+		r.submits = map[*goroutine]time.Duration{}
 		active.Store(r)
 	})
 	onWrite = printed

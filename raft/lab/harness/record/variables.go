@@ -84,8 +84,8 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
 		return
 	}
-	o := r.roots[pointer]
-	if outer := g.top().owner; o == nil && outer != nil && !outer.isRaft && !isLayer(v.Type()) {
+	o, outer := r.roots[pointer], g.top().owner
+	if o == nil && outer != nil && !outer.isRaft && !isLayer(v.Type()) {
 		return // the value is a part of the calling service, such as the store of one shard
 	}
 	isClerk := v.Type().Elem().Name() == "Clerk"
@@ -103,11 +103,21 @@ func (r *Recording) workOn(g *goroutine, pointer any) {
 	if o.server = r.labeled(isClerk); o.server == nil {
 		return
 	}
+	// A course's tester labels a goroutine only while it is in the Raft's Make, so an rsm takes the server of its Raft.
+	if outer != nil && outer.server == nil && !outer.isRaft && isLayer(outer.value.Type()) {
+		outer.server = o.server
+		r.addRoot(g, outer)
+	}
+	r.addRoot(g, o)
+}
+
+// addRoot adds a root to its server, in place of the root of the same type from before a restart.
+func (r *Recording) addRoot(g *goroutine, o *root) {
 	for _, old := range o.server.roots {
-		old.replaced = old.value.Type() == v.Type()
+		old.replaced = old.value.Type() == o.value.Type()
 	}
 	o.server.roots = append(slices.DeleteFunc(o.server.roots, func(old *root) bool { return old.replaced }), o)
-	(&comparison{Recording: r, root: o, g: g, initial: true}).visit(&o.tree, v, 0)
+	(&comparison{Recording: r, root: o, g: g, initial: true}).visit(&o.tree, o.value, 0)
 }
 
 // findWrites records the changes that the goroutine's current statement has made.

@@ -63,6 +63,7 @@
 //	recorded_queries.go      the question that each diagnosis asks
 //	recorded_deviations.go   the writes that differ from Figure 2, or that are missing
 //	recorded_locks.go        the holders of locks
+//	recorded_submit.go       the calls of an rsm's Submit that do not return
 //	recorded_lines.go        the executed lines and their values, for the page
 //	recorded_service.go      the chain for a service's bug
 //	recorded_text.go         a recording as text

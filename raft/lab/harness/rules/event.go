@@ -72,6 +72,11 @@ func (e *event) receivedTerm() int {
 	return e.args.term
 }
 
+// receivesTermAbove reports whether the event is a delivery that obliges the server to leave a term.
+func (e *event) receivesTermAbove(term int) bool {
+	return e.isDelivery() && e.args.kind.inPaper() && e.receivedTerm() > term
+}
+
 // highestTerm returns the highest term that appears in the event.
 func (e *event) highestTerm() int { return max(e.args.term, e.reply.term, e.term) }
 

@@ -44,8 +44,8 @@ func (o *Observer) Explain(kind Kind) Explanation {
 	o.diagnosis = cmp.Or(o.diagnosis, unfinished)
 	main := o.cause(kind, o.isPlausible)
 	e := Explanation{Diagnosis: o.diagnosis, Finding: main, Trace: o.diagram(nil), Timeline: o.timeline(main, maxShown)}
-	if r := e.Timeline.Recording; r != nil && r.builder.lock != nil {
-		e.Diagnosis = r.builder.lock
+	if r := e.Timeline.Recording; r != nil && cmp.Or(r.builder.lock, r.builder.submit) != nil {
+		e.Diagnosis = cmp.Or(r.builder.lock, r.builder.submit)
 	} else if d := e.Diagnosis; d != nil && d.Rule != "" {
 		e.Trace, e.Code = o.diagram(d), o.codeOf(d)
 	} else if d != nil {

@@ -124,7 +124,8 @@ type recordingBuilder struct {
 	logOffset   int
 	knowsOffset bool
 
-	lock *Finding // the diagnosis, if the chain is about the holder of a lock
+	// Only a recording shows these two diagnoses: the holder of a lock, and a call of Submit that does not return.
+	lock, submit *Finding
 
 	sites     map[*record.Site]int
 	variables map[*record.Variable]int

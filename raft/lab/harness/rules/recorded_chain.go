@@ -69,7 +69,9 @@ func (b *recordingBuilder) explain() {
 		b.explainLock(blocked[0])
 		blocked = blocked[1:]
 	case d == nil:
-		q.answer(lastResult)
+		if !b.explainSubmit() {
+			q.answer(lastResult)
+		}
 	case d.ask != nil:
 		q.offender = b.server(d.Server)
 		q.answer(d.ask)

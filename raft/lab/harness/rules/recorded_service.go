@@ -11,6 +11,9 @@ import (
 // explainService replaces the chain with the service's actions that led to a violation. This is a separate step
 // because package causes finds the violation only after the timeline has been built.
 func (r *Recording) explainService(events []TimelineEvent, cause *Finding) {
+	if r != nil && r.builder.submit != nil && cause.Label == "Stalled" { // the chain already shows where Submit waits
+		return
+	}
 	r.replaceChain(events, func(q *chainBuilder) {
 		if q.addHandling(q.server(cause.Server), cause.Written); len(q.chain) == 0 {
 			q.addLastStep(func(s *record.Step) bool {

@@ -72,3 +72,17 @@ func TestRecordingLeadsFromASkippedRequestToItsClerk(t *testing.T) {
 		t.Errorf("the roles under a stable leader are %v", roles)
 	}
 }
+
+func TestRecordingShowsWhereSubmitWaits(t *testing.T) {
+	tier.Lab(t)
+	s := Service{Name: "waits-only-for-its-result", Of: "kvraft1",
+		Patches: patch(ofRSM, "case <-time.After(checkInterval):", "case <-time.After(time.Hour):")}
+	path := buildRecorded(t, s)
+	replay := builder.ReplayIn(func() (string, error) { return path, nil }, suite.Complete)
+	r, err := replay(t.Context(), "LeaderPartition4A", 1, 0)
+	must.Succeed(t, err)
+	report := r.Text("")
+	if !strings.Contains(report, "is still in Submit") || !strings.Contains(report, "in (*RSM).Submit") {
+		t.Error(report)
+	}
+}

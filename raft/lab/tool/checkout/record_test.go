@@ -242,3 +242,78 @@ func TestRecordingNamesTheLineOfAServiceWithoutRaft(t *testing.T) {
 		t.Error(r.Text(""))
 	}
 }
+
+// deafRSM never tells a call of Submit anything.
+const deafRSM = `package rsm
+
+import ("example.edu/ds/labrpc"; "example.edu/ds/raft")
+
+type RSM struct { rf *raft.Raft; results chan any }
+
+func MakeRSM(ends []*labrpc.ClientEnd, me int) *RSM {
+	rsm, applyCh := &RSM{results: make(chan any)}, make(chan raft.ApplyMsg, 9)
+	rsm.rf = raft.Make(ends, me, &raft.Persister{}, applyCh)
+	return rsm
+}
+
+func (rsm *RSM) Submit(req any) any {
+	if _, _, leads := rsm.rf.Start(req); !leads {
+		return nil
+	}
+	return <-rsm.results
+}
+`
+
+const deafRSMTests = `package rsm
+
+import ("fmt"; "testing"; "time"; "example.edu/ds/labrpc")
+
+// submit submits a command to the leader, which it may cut off first. It then does something else, and fails.
+func submit(t *testing.T, connected bool, then func(net *labrpc.Network, leader int)) {
+	net := labrpc.MakeNetwork()
+	var all []*RSM
+	for i := range 3 {
+		var ends []*labrpc.ClientEnd
+		for j := range 3 {
+			ends = append(ends, net.MakeEnd(fmt.Sprint(i, j)))
+			net.Connect(fmt.Sprint(i, j), j)
+			net.Enable(fmt.Sprint(i, j), true)
+		}
+		all = append(all, MakeRSM(ends, i))
+		net.AddServer(i, &labrpc.Service{"Raft": all[i].rf})
+	}
+	time.Sleep(3 * time.Second)
+	for i, rsm := range all {
+		if _, leads := rsm.rf.GetState(); leads {
+			link(net, i, connected)
+			go rsm.Submit(1)
+			time.Sleep(3 * time.Second)
+			then(net, i)
+			time.Sleep(time.Second)
+			t.Fatal("Submit didn't return")
+		}
+	}
+}
+func link(net *labrpc.Network, i int, on bool) {
+	for j := range 3 { net.Enable(fmt.Sprint(i, j), on); net.Enable(fmt.Sprint(j, i), on) }
+}
+func TestDeposed(t *testing.T) { submit(t, false, func(net *labrpc.Network, i int) { link(net, i, true) }) }
+func TestKilled(t *testing.T) { submit(t, false, func(net *labrpc.Network, i int) { net.DeleteServer(i) }) }
+func TestCutOff(t *testing.T) { submit(t, false, func(*labrpc.Network, int) {}) }
+func TestCommitted(t *testing.T) { submit(t, true, func(*labrpc.Network, int) {}) }
+`
+
+// A course's tests call Submit directly, so only the recording shows that the call waits.
+func TestRecordingNamesTheLineAtWhichSubmitWaits(t *testing.T) {
+	tier.Lab(t)
+	files := course(t, "")
+	files["src/rsm/rsm.go"], files["src/rsm/course_test.go"] = deafRSM, deafRSMTests
+	run := recorded(t, files, "rsm")
+	const stalled, code = "has not returned from Submit", "Code: rsm.go:17, in (*RSM).Submit"
+	want(t, run("Deposed"), suite.Failed, stalled, "and received term", code)
+	want(t, run("Killed"), suite.Failed, stalled, "killed that server", code)
+	want(t, run("Committed"), suite.Failed, stalled, "announced the commit", code)
+	if report := run("CutOff").Text(""); strings.Contains(report, stalled) {
+		t.Errorf("a leader that is cut off is right to wait:\n%s", report)
+	}
+}
