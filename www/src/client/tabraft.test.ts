@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Page, State, Tabraft } from "./api";
 import { start } from "./tabraft";
@@ -49,7 +50,19 @@ Object.assign(globalThis, {
   matchMedia: () => ({ matches: false }),
 });
 
+/** Keeps the closed pages of earlier tests from returning. */
+function dropClosedPages(): void {
+  for (const target of [page, document]) {
+    for (const event of ["resume", "visibilitychange", "pageshow"]) {
+      for (const fn of getEventListeners(target, event)) {
+        target.removeEventListener(event, fn as EventListener, { capture: true });
+      }
+    }
+  }
+}
+
 const setUp = () => {
+  dropClosedPages();
   IdleWorker.all = [];
   const server = start(
     { script: "blob:", program: {} as WebAssembly.Module },
@@ -119,6 +132,32 @@ for (const [target, ...events] of [
     IdleWorker.all[0]!.tell({ state: { ...client.state(), role: "leader", leader: "a" } });
     for (const event of events) target.dispatchEvent(new Event(event));
     assert.deepEqual([client.state().role, client.state().leader], ["stopped", ""]);
+    page.dispatchEvent(new Event("pagehide"));
+  });
+}
+
+for (const events of [
+  ["resume", "visibilitychange", "pageshow"], // Chromium
+  ["visibilitychange", "pageshow"],
+  ["pageshow", "visibilitychange"],
+]) {
+  test(`after Back, calls in ${events.join(", ")} go to one new server`, async () => {
+    const client = setUp();
+    page.dispatchEvent(new Event("pagehide"));
+    Object.assign(document, { hidden: true }).dispatchEvent(new Event("visibilitychange"));
+    assert.equal(IdleWorker.all.length, 1, "a page that is leaving starts no server");
+    Object.assign(document, { hidden: false });
+    const calls = [];
+    for (const event of events) {
+      (event === "pageshow" ? page : document).dispatchEvent(new Event(event));
+      calls.push(client.put(event, "v"));
+      await Promise.resolve();
+    }
+    assert.equal(IdleWorker.all.length, 2);
+    const server = IdleWorker.all[1]!,
+      ids = [...server.heard.join().matchAll(/"(\d+)","put"/g)].map((match) => Number(match[1]));
+    server.tell({ answers: ids.map((id) => ({ id })) });
+    await Promise.all(calls);
     page.dispatchEvent(new Event("pagehide"));
   });
 }

@@ -32,13 +32,13 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   const listeners: [EventTarget, string, () => void][] = [
     [document, "visibilitychange", () => notify("hidden", { on: document.hidden })],
     [window, "online", () => notify("retry")],
-    [window, "pagehide", () => closeUntil(window, "pageshow")], // the back/forward cache may restore the page
+    [window, "pagehide", closeUntilReturn], // the back/forward cache may restore the page
     // A frozen page would keep its servers locked, so that no other tab could take them over.
-    [document, "freeze", () => staysStopped(client.state()) || closeUntil(document, "resume")],
+    [document, "freeze", () => staysStopped(client.state()) || closeUntilReturn()],
   ];
 
-  /** Closes the page's servers before it stops running, and starts again at the given event. */
-  function closeUntil(target: EventTarget, event: string): void {
+  /** Closes the page's servers before it stops running, and starts again when it returns. */
+  function closeUntilReturn(): void {
     server.prepareToClose();
     extras.prepareToClose();
     notify("leave");
@@ -46,7 +46,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     while (performance.now() < until); // the servers keep running in their Workers
     stop();
     extras.stop();
-    target.addEventListener(event, begin, { once: true, capture: true }); // before the application makes calls
+    onReturn(() => begin(true));
   }
 
   /** Returns the configuration for the next server. */
@@ -56,7 +56,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
     return { ...page, hidden: document.hidden, memory: rememberedInTab() };
   }
 
-  function begin(resumed?: Event): void {
+  function begin(isResumed = false): void {
     server = new Server<string>(
       parts,
       { ...now(), ephemeral: Object.fromEntries(ephemeral) },
@@ -75,7 +75,7 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
       for (const [target, event, fn] of listeners) target.removeEventListener(event, fn);
     };
     for (const [target, event, fn] of listeners) target.addEventListener(event, fn);
-    client.open((calls) => server.post(calls), resumed !== undefined);
+    client.open((calls) => server.post(calls), isResumed);
   }
 
   client.on("remember", ({ key, value }) => rememberInTab(key, value));
@@ -91,6 +91,22 @@ export function start(parts: ServerFiles, page: Omit<Page, "hidden" | "memory">)
   });
   begin();
   return client;
+}
+
+/**
+ * Calls `returned` once, at the first event that shows that the page runs again. Browsers differ in which of these
+ * events they have. The listeners capture, so that they run before those in which the application makes calls.
+ */
+function onReturn(returned: () => void): void {
+  const waiting = new AbortController(),
+    options = { capture: true, signal: waiting.signal };
+  const done = () => {
+    waiting.abort();
+    returned();
+  };
+  document.addEventListener("resume", done, options);
+  document.addEventListener("visibilitychange", () => document.hidden || done(), options); // it also follows pagehide
+  window.addEventListener("pageshow", done, options);
 }
 
 /** Reports whether somebody has stopped the server on purpose, which a thaw must not undo. */
