@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"tabraft/raft"
@@ -139,6 +140,10 @@ func (f *Facts) State() State {
 		s.Reason = localNetworkText
 	}
 	s.Waiting = f.waiting(&s)
+	s.Cause = f.cause(&s)
+	if s.Cause == causeOtherTab && slices.Contains([]Problem{Alone, Joining, NoQuorum}, s.Problem) {
+		s.Reason = otherTabText
+	}
 	if s.Problem == "" && f.Outdated {
 		s.Problem, s.Reason = Outdated, "Another tab of this browser has a newer version of this page. This "+
 			"server keeps running. Reload the tab to update it."

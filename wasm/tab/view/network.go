@@ -23,8 +23,7 @@ const localNetworkText = "The signaling server cannot be reached, and the browse
 // also counts as offline if neither the signaling server nor any server outside this browser is reachable.
 func (f *Facts) isOffline() bool {
 	r := f.Run
-	if r.LocalSignaling || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone ||
-		slices.ContainsFunc(r.Mesh.Links, func(k mesh.LinkStatus) bool { return k.Transport != "" && !k.SameBrowser }) {
+	if r.LocalSignaling || r.Mesh.Refusal != nil || r.Mesh.Signaling == mesh.SignalingNone || f.reachesOtherDevice() {
 		return false
 	}
 	return r.Offline || r.Mesh.Signaling == mesh.SignalingOffline

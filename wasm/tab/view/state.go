@@ -99,6 +99,8 @@ type State struct {
 	Reason string `json:"reason"`
 	// A short code for the same problem, for scripts. Empty if nothing is wrong.
 	Problem Problem `json:"problem"`
+	// What keeps this server from the rest of its room, once that is known. A status's `reason` is chosen by it.
+	Cause Cause `json:"cause,omitempty"` // "network" | "disconnected" | "other-tab" | "alone" | "paused"
 }
 
 // RoomState is the room of a State.

@@ -236,6 +236,8 @@ export interface State extends Standing {
   reason: string;
   /** A short code for the same problem, for scripts. Empty if nothing is wrong. */
   problem: string;
+  /** What keeps this server from the rest of its room, once that is known. A status's `reason` is chosen by it. */
+  cause?: "network" | "disconnected" | "other-tab" | "alone" | "paused";
 }
 
 /** LogEntry is one entry of a server's log. */

@@ -8,35 +8,56 @@ const conflict =
   "This room has two versions, because people used it while apart. Both are kept until somebody chooses one.";
 const discarded = "Somebody chose another version of this room. This device keeps its own for a week.";
 const withoutHost = "This room was continued without its host, whose changes may be missing here.";
-const unreachable =
-  "This device cannot reach the room. Check the network, and the browser's permissions for this site.";
-const disconnected = "This page is not connected to the room. Reload it to try again.";
+const outdated = "This page is out of date. Reload it.";
+const slowStorage = "The browser's storage is not responding. Close this site's other tabs.";
+
+// The sentences for everything that is not listed below. They must claim no cause.
+const cannotWork = "This device cannot take part in the room at the moment. It keeps trying.";
+const hasStopped = "This page has stopped. Reload it to try again.";
 
 /** The sentences for the codes of problems and errors that need no further facts. */
-const sentences: Record<string, string> = {
-  alone: "This device finds nobody in the room. Wait for the others, or ask for a new invitation.",
-  isolated: unreachable,
-  joining: unreachable,
+const byCode: Record<string, string> = {
+  diverged: "This page no longer shows the same as the others. Reload it.",
+  isolated: "This device has been cut off from the room.",
   link: "This invitation is damaged. Ask for it again, and copy all of it.",
   "other-cluster": "This browser's data does not match the room. Open the invitation in another browser.",
-  outdated: "This page is out of date. Reload it.",
+  outdated,
   removed: "This device was removed from the room.",
-  signaling: unreachable,
-  "slow-storage": "The browser's storage is not responding. Close this site's other tabs.",
+  "slow-storage": slowStorage,
   storage: "The browser cannot store this room. Free some space, allow this site to store data, and reload the page.",
+};
+
+/** The sentences for the failures of storage that neither space nor a permission would cure. */
+const byStorageCause: Record<string, string> = {
+  busy: slowStorage,
+  cleared: "This site's data was deleted from the browser. Reload the page.",
+  newer: outdated,
+};
+
+/** The sentences for state.cause. */
+const byCause: Record<NonNullable<State["cause"]>, string> = {
+  alone: "This device finds nobody who can let it into the room. Wait for the others, or ask for a new invitation.",
+  disconnected: "This device has no connection to the others at the moment. It keeps trying.",
+  network: "This device cannot reach the room. Check the network, and the browser's permissions for this site.",
+  "other-tab": "Another tab of this browser seems to be holding up the room. Close this site's other tabs.",
+  paused: "This room is paused until more of its devices return.",
 };
 
 /** Reports whether remove() has stopped the server. One that was dropped for its absence rejoins by itself. */
 export const isRemoved = ({ problem, waiting }: State): boolean => problem === "removed" && !waiting?.helps;
 
-/** Explains a wait, unless it may soon pass. state.reason has the details, in the terms of Raft. */
+/** Explains why the page is apart from its room, unless that may soon pass. state.reason has the details. */
 function explainWait(state: State): string {
-  const { waiting, problem, role, signaling, voting } = state;
-  if (!waiting || (waiting.helps && problem !== "signaling")) return "";
-  if (problem in sentences || role === "stopped") return sentences[problem] ?? disconnected;
-  if (signaling === "offline") return unreachable;
+  const { waiting, problem, cause, role, voting } = state,
+    isLasting = waiting !== null && !waiting.helps;
+  if (isLasting && role === "stopped") return byStorageCause[state.storage.cause] ?? byCode[problem] ?? hasStopped;
+  if (isLasting && problem in byCode) return byCode[problem]!;
   const needsHost = voting.quorum === "host" && !state.withoutHost;
-  return `This room is paused until ${needsHost ? "its host returns" : "more of its devices return"}.`;
+  if (cause === "paused" && needsHost) return "This room is paused until its host returns.";
+  if (cause === "network" && !waiting) return "This device cannot reach the others. Check the network.";
+  if (cause) return byCause[cause];
+  const isRejected = waiting !== null && problem === "signaling";
+  return isLasting || isRejected ? cannotWork : "";
 }
 
 function explain(state: State, replaced: Kept | null): string {
@@ -62,7 +83,7 @@ export function roomStatus(state: State | undefined, replaced: Kept | null = nul
 export const stoppedStatus = (why?: Error & { code?: string }): Pick<RoomStatus, "waiting" | "stale" | "reason"> => ({
   waiting: { missing: [], helps: false },
   stale: true,
-  reason: sentences[why?.code ?? ""] ?? disconnected,
+  reason: byCode[why?.code ?? ""] ?? hasStopped,
 });
 
 /** Detects from a page's states that another history has taken the place of the one that it showed. */
