@@ -17,6 +17,9 @@ const rules = {
   },
 };
 
+// tabraft's own errors have a code, and their messages are not for the players.
+const report = ({ code, message }) => alert(code ? "That was not confirmed. Try again." : message);
+
 export function App() {
   return (
     <RoomProvider invitation options={{ signal: "https://raft.example.org/", quorum: "dynamic" }}>
@@ -27,8 +30,8 @@ export function App() {
 
 export function Table() {
   const [{ votes, isShown }, dispatch, error, { ready, stale, reason, device, cluster }] = useMachine("poker", rules);
-  const send = (action) => () => dispatch(action).catch(({ message }) => alert(message));
-  if (error || !ready) return <p role="status">{error?.message || reason || "Loading…"}</p>;
+  const send = (action) => () => dispatch(action).catch(report);
+  if (error || !ready) return <p role="status">{reason || "Loading…"}</p>;
   return (
     <main>
       <p role="status">{reason || (stale ? "Reconnecting…" : <a href={cluster.state().room.link}>Invitation</a>)}</p>

@@ -41,7 +41,10 @@ export const roomSource = (key: string, options: Options, given: Tabraft | undef
       if (!given) await cluster.leave();
     };
     const joined = given ? Promise.resolve(given) : join(options);
-    joined.then(follow, (error: Error) => show({ error, status: stopped(error) }));
+    joined.then(follow, (error: Error) => {
+      console.error(error); // for the developer, because the page shows its users only `reason`
+      show({ error, status: stopped(error) });
+    });
     return { joined, close: () => void joined.then(leave).catch(() => {}) };
   },
 });
@@ -109,6 +112,7 @@ class SharedMachine<S, A> implements Handle {
       );
     } catch (thrown) {
       const error = thrown as Error;
+      console.error(error);
       this.dispatch = () => Promise.reject(error);
       this.show({ error, status: stoppedStatus(error) });
     }
@@ -127,7 +131,10 @@ class SharedMachine<S, A> implements Handle {
 
   #failed(error: Error & { code?: string }): void {
     this.show({ error });
-    if (error.code !== "stopped") return;
+    if (error.code !== "stopped") {
+      console.error(error);
+      return;
+    }
     const { head } = new Log(this.name);
     this.#stopWaiting = this.cluster.watch(head, ({ [head]: text }) => {
       if (text && !(JSON.parse(text) as Snapshot).deleted) this.#start();
