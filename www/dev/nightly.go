@@ -48,7 +48,7 @@ var (
 	// longLabTests are the tests of the lab tier that check more in the nightly tier.
 	longLabTests = []string{"TestServices", "TestEachFilledGapOfShardsMakesItsTestPass"}
 	// browserSearches are the other browser tests whose course depends on the seed.
-	browserSearches = []string{"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons"}
+	browserSearches = []string{"TestSoak", "TestWalkThroughTheLab", "TestWalkThroughTheLessons", "TestWalkThroughRooms"}
 	// installations are the browser tests that build and install tabraft as its users do.
 	installations = []string{
 		"TestRelease", "TestWholeBuildInAnUnusualPlace", "TestPackageFromGitInOtherSetups", "TestPackageInOtherBundlers",

@@ -39,7 +39,7 @@ func reactApp(t *testing.T, guide string) (page string, rows [][]string) {
 		FindAllStringSubmatch(doctest.Read(t, "www/docs/build/"+guide), -1)
 }
 
-// The test runs the guide's files, and follows its table. Then it opens addresses without an invitation.
+// The test runs the guide's files, and follows its table. Then it changes rooms.
 func TestReactGuide(t *testing.T) {
 	tier.Browser(t)
 	t.Parallel()
@@ -53,33 +53,36 @@ func TestReactGuide(t *testing.T) {
 	sees(first, rows[0][1])
 	press(t, host, "Take 3")
 	sees(first, rows[1][1])
+	first.reload()
+	sees(first, rows[2][1])
 	waitQuorum(t, 3, host, first, second)
 	host.close()
-	sees(first, rows[2][1])
 	press(t, first, "Take 3")
 	press(t, second, "Take 3")
-	press(t, sees(first, "Matches: 2."), "Take 2")
 	sees(first, rows[3][1])
+	press(t, first, "Skip the absent player")
+	press(t, sees(first, rows[4][1]), "Take 2")
+	sees(first, rows[5][1])
 
-	about := sees(first.browser.open(page+"about"), rows[3][1])
-	press(t, about, "New room")
-	sees(about, alone).eval("history.back()", nil)
-	sees(about, rows[3][1])
+	// The skipped player gets a seat again.
+	press(t, sees(host.browser.open(link), "You lose."), "Play again")
+	const again = "Matches: 11. Players: 3."
+	sees(first, again)
+	press(t, first, "New room")
+	sees(first, alone).eval("history.back()", nil)
+	sees(first, again)
 
-	// Neither a guest nor the room's creator reopens a room from which it was removed.
-	for _, removed := range []*tab{sees(host.browser.open(page), "You lose."), second} {
-		first.eval(fmt.Sprintf("window.unwanted = %q", removed.state().ID), nil)
-		waitTrue(t, first, "the removal", gatherTimeout, `tabraft.remove(unwanted).catch(() => {})
-			.then(() => tabraft.state().members.every(({ id }) => id !== unwanted))`)
-		sees(removed, "This device was removed from the room.")
-		sees(removed.browser.open(page), alone).close()
-		// The invitation still works. Also, of two devices either could be the only voter, which cannot be removed.
-		sees(removed.browser.open(link), "You lose.")
-	}
-	about.close()
+	// A link does not lead to a room that was deleted.
 	first.eval("tabraft.leave()", nil)
 	waitTrue(t, first, "the deletion", gatherTimeout, "deleteRoom(location.href).then(() => true, () => false)")
-	sees(first.browser.open(page), alone)
+	first.eval(`location.href = "/about"`, nil)
+	sees(first, alone)
+
+	// A newer version stops this page's machine, which only Game learns of.
+	second.eval(`tabraft.machine("matches", { initial: {}, reduce: (game) => game, version: 2 }).ready`, nil)
+	if text := waitText(t, second, "main", "This page is out of date.", gatherTimeout); strings.Contains(text, "version") {
+		t.Errorf("a player reads %q", text)
+	}
 }
 
 func TestRecoveryGuideInReact(t *testing.T) {

@@ -3,11 +3,12 @@
 
 import type { Failure, Options, State, Tabraft } from "./api";
 import { afterLeaving, newRoom, shareCluster } from "./join";
-import { forgetRoom, setLastRoom } from "./last-room";
 import { loadProgram, scriptOf } from "./program";
+import { forgetRoom, keysOf } from "./room-keys";
 import { Server } from "./server";
 import { failure } from "./store";
 import { start } from "./tabraft";
+import { rememberInTab } from "./web-storage";
 
 // www/dev/pack fills these in: the program's URL relative to this module, the Worker's script, and the signaling
 // server's relative URL, if there is one.
@@ -73,7 +74,7 @@ export async function join(options: Options = {}): Promise<Tabraft> {
     );
     const runs = waitUntilRunning(cluster, loading);
     await Promise.race([loading, runs]); // a load error is more informative than the server's
-    if (fragment === newRoom) setLastRoom(storage, (await runs).state().room);
+    if (fragment === newRoom) rememberInTab(keysOf(storage).tab, ""); // links now lead to the new room
     return runs;
   });
 }
@@ -105,7 +106,7 @@ export async function deleteRoom(link: string, options: Options = {}): Promise<v
     );
   });
   if (failed) throw failure(failed.code, failed.message);
-  forgetRoom(page.storage, new URLSearchParams(page.fragment).get("room"));
+  forgetRoom(page.storage, new URLSearchParams(page.fragment).get("room") ?? "");
 }
 
 const needsPage =

@@ -32,6 +32,16 @@ export function remember(name: string, value: string): void {
   }
 }
 
+/** Deletes a value from localStorage. */
+export function forget(name: string): void {
+  fallback.delete(name);
+  try {
+    localStorage.removeItem(name);
+  } catch {
+    // Storage is unavailable, so it has no such value.
+  }
+}
+
 const prefix = "tabraft/";
 
 /** Returns our values in sessionStorage, which survive a reload. A duplicated tab starts with a copy. */

@@ -3,6 +3,8 @@
 // An invitation is a fragment with a room and a key. Any other fragment belongs to the application and stays in the
 // address. The history entry then remembers the invitation, so that Back and a reload still lead to the same room.
 
+import type { TabRoom } from "./tab-room";
+
 const stateKey = "tabraft";
 
 /** Returns the invitation in a link or a fragment, without other fields, or "" if it has none. */
@@ -26,9 +28,12 @@ export class Address {
   #known = [this.#wanted];
   #changed = () => {};
 
-  /** `fallback` returns the room to join if the address has no invitation. */
-  constructor(fallback: () => string) {
-    if (typeof location !== "undefined") this.#wanted ||= fallback();
+  /** `inherits` is false if the provider's options name the room for an address without an invitation. */
+  constructor(
+    private tab: TabRoom,
+    inherits: boolean,
+  ) {
+    if (typeof location !== "undefined" && inherits) this.#wanted ||= tab.inherited();
   }
 
   readonly wanted = (): string => this.#wanted;
@@ -36,6 +41,7 @@ export class Address {
   readonly subscribe = (changed: () => void): (() => void) => {
     const events = ["hashchange", "popstate"];
     this.#changed = changed;
+    this.tab.enter(this.#known.at(-1) || this.#wanted);
     for (const event of events) addEventListener(event, this.#follow);
     return () => events.forEach((event) => removeEventListener(event, this.#follow));
   };
@@ -43,7 +49,10 @@ export class Address {
   /** Takes the current link of the room that was joined for `wanted`, and writes it into the address. */
   joined(wanted: string, link: string): void {
     const invitation = invitationIn(link);
-    if (wanted === this.#wanted && invitation && invitation !== this.#known.at(-1)) this.#known.push(invitation);
+    if (wanted === this.#wanted && invitation && invitation !== this.#known.at(-1)) {
+      this.#known.push(invitation);
+      this.tab.enter(invitation);
+    }
     this.#follow();
   }
 
@@ -58,6 +67,7 @@ export class Address {
       latest = this.#known.at(-1)!;
     if (current && !this.#known.includes(current)) {
       [this.#wanted, this.#known] = [current, [current]];
+      this.tab.enter(current);
       this.#changed();
     } else if (latest && (current !== latest || !location.hash)) {
       if (!location.hash || invitationIn(location.hash)) history.replaceState(history.state, "", addressOf(latest));

@@ -6,12 +6,12 @@
 import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from "react";
 import type { ReactElement, ReactNode } from "react";
 import { join, type Definition, type MachineStatus, type Options, type Tabraft } from "tabraft";
-import { forgetRoom, lastRoom, setLastRoom } from "../last-room";
-import { isRemoved, roomStatus } from "../status";
+import { roomStatus } from "../status";
 import { failure } from "../store";
 import { Address, addressOf } from "./address";
 import { nothing, useView } from "./resources";
 import { dispatcher, idOf, machineSource, roomSource, watchSource, type RoomSource } from "./sources";
+import { tabRoom } from "./tab-room";
 
 /** The status of a machine. Until this page has joined, `cluster` is undefined and `device` is empty. */
 export type Status = MachineStatus & { cluster: Tabraft | undefined };
@@ -46,7 +46,7 @@ export function RoomProvider(props: {
   const { cluster, invitation } = props,
     { room, storage } = props.options ?? {};
   const address = useMemo(
-    () => (invitation && !cluster ? new Address(() => (room === undefined ? lastRoom(storage) : "")) : undefined),
+    () => (invitation && !cluster ? new Address(tabRoom(storage), room === undefined) : undefined),
     [invitation, cluster],
   );
   const store = address ?? noAddress,
@@ -56,12 +56,7 @@ export function RoomProvider(props: {
   const joined = useView(source).cluster; // the page stays in the room while its components come and go
   useEffect(() => {
     if (!address || !joined) return undefined;
-    const update = () => {
-      const state = joined.state();
-      address.joined(wanted, state.room.link);
-      if (isRemoved(state)) forgetRoom(storage, state.room.name, !state.room.guest);
-    };
-    setLastRoom(storage, joined.state().room);
+    const update = () => address.joined(wanted, joined.state().room.link);
     update();
     return joined.on("state", update); // a router changes the address without an event
   }, [address, wanted, joined]);

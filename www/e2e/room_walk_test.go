@@ -1,0 +1,267 @@
+package e2e
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/input"
+
+	"tabraft/raft/testkit/tier"
+	"tabraft/signaling/client"
+)
+
+// roomWalkApp shows links below <RoomProvider invitation>. window.shown is the name of its room.
+const roomWalkApp = `import { createRoot } from "react-dom/client"
+import { RoomProvider, useRoom } from "tabraft/react"
+
+function Page() {
+  const { cluster, newRoom } = useRoom()
+  window.shown = cluster?.state().room.name
+  return <>
+    <a id="link" href="results">link</a> <a id="private" href="./?p" rel="noreferrer">no referrer</a>
+    <a id="blank" href="./" target="_blank">new tab</a> <a id="static" href="static">no provider</a>
+    <button id="script" onClick={() => open("results", "_blank", "noopener")}>script</button>
+    <button id="route" onClick={() => history.pushState(null, "", "routed")}>router</button>
+    <button id="new" onClick={newRoom}>new room</button> <span id="text">text</span>
+  </>
+}
+createRoot(document.querySelector("main")).render(<RoomProvider invitation><Page /></RoomProvider>)`
+
+// serveRoomWalkApp serves the application at every path but "static", which has only a link to it.
+func serveRoomWalkApp(t *testing.T) string {
+	p := projectWith(t, archive(t), "vite", "react", "react-dom")
+	p.write("main.jsx", roomWalkApp)
+	p.page("./main.jsx")
+	p.run("node", "node_modules/vite/bin/vite.js", "build", "--base=./")
+	built, mux := filepath.Join(p.folder, "dist"), http.NewServeMux()
+	mux.Handle("/assets/", http.FileServer(http.Dir(built)))
+	mux.HandleFunc("/static", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `<!doctype html><a id="link" href="./">application</a><script>window.shown = "none"</script>`)
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFile(w, r, filepath.Join(built, "index.html"))
+	})
+	return below(t, "/app", mux)
+}
+
+// A roomWalk is a user with several tabs, and a model of the rooms that those must show.
+type roomWalk struct {
+	t       *testing.T
+	random  *rand.Rand
+	browser *browser
+	page    string
+	friends []client.Room // nobody is in these rooms, so their invitations are dead
+	tabs    []*walkTab
+	own     string   // the name of the browser's own room; empty until it has one
+	made    []string // the names of all rooms that the browser has created
+}
+
+type walkTab struct {
+	*tab
+	rooms []string // the room of each history entry that the walk may go back to, the current one last
+}
+
+func (tb *walkTab) room() string { return tb.rooms[len(tb.rooms)-1] }
+
+// A user opens pages in all the ways of the table in react.md. Each round takes every step once, in a random order and
+// in random tabs.
+func TestWalkThroughRooms(t *testing.T) {
+	tier.Browser(t)
+	t.Parallel()
+	w := &roomWalk{t: t, random: rand.New(rand.NewPCG(tier.Seed(t), 0)), page: serveRoomWalkApp(t),
+		browser: startBrowser(t, browserOptions{}), friends: []client.Room{client.RandomRoom(), client.RandomRoom()}}
+
+	// The browser starts with the last room that 7aa63890 has stored.
+	const obsolete = `localStorage["tabraft/last room/tabraft"]`
+	first := w.browser.open(w.page + "static")
+	w.waitRoom(first, "none")
+	first.eval(fmt.Sprintf("%s = %q", obsolete, strings.TrimPrefix(w.friends[0].Fragment(), "#")), nil)
+	w.bookmarkInNewTab(nil)
+	waitTrue(t, first, "the deletion of the last room", spreadTimeout, obsolete+" === undefined")
+	first.close()
+
+	steps, rounds := w.steps(), 1
+	if tier.Enabled("nightly") {
+		rounds = 6
+	}
+	for range rounds {
+		for _, i := range w.random.Perm(len(steps)) {
+			tb := w.tabs[w.random.IntN(len(w.tabs))]
+			tb.front()
+			// In the browser's own room, most wrong choices would look right.
+			if tb.room() == w.own && w.random.IntN(4) > 0 {
+				w.openInvitation(tb)
+			}
+			t.Logf("%v, in %s: %s", tb, tb.room(), steps[i].name)
+			steps[i].take(tb)
+			if len(w.tabs) > 3 {
+				w.drop(w.tabs[w.random.IntN(len(w.tabs))]).close()
+			}
+		}
+	}
+}
+
+type roomStep struct {
+	name string
+	take func(*walkTab)
+}
+
+func (w *roomWalk) steps() []roomStep {
+	follow := func(selector string) func(*walkTab) {
+		return func(tb *walkTab) { w.load(tb, tb.room(), func() { tb.click(selector) }) }
+	}
+	inNewTab := func(open func(*walkTab)) func(*walkTab) {
+		return func(tb *walkTab) {
+			opened := w.browser.adopt(newTab(w.t, w.browser.pages, func() { open(tb) }))
+			w.add(opened, tb.room())
+		}
+	}
+	return []roomStep{
+		{"open an invitation", w.openInvitation},
+		{"create a room", w.createRoom},
+		{"follow a link", follow("#link")},
+		{"follow a link without a referrer", follow("#private")},
+		{"follow a link to a page without a provider, and one back", func(tb *walkTab) {
+			w.viaStaticPage(tb, tb.room(), func() { tb.click("#static") })
+		}},
+		{"reload after a router has dropped the invitation", func(tb *walkTab) {
+			tb.click("#route")
+			tb.rooms = []string{tb.room()}
+			tb.reload()
+			w.waitRoom(tb.tab, tb.room())
+		}},
+		{"go back", w.goBack},
+		{"follow a link with a target", inNewTab(func(tb *walkTab) { tb.click("#blank") })},
+		{"middle-click a link", inNewTab(func(tb *walkTab) { middleClick(tb.tab, "#link") })},
+		{"let a script open a tab", inNewTab(func(tb *walkTab) { tb.click("#script") })},
+		{"use a bookmark", func(tb *walkTab) {
+			tb.click("#text") // a recent click must not count
+			w.load(tb, w.own, func() { tb.navigate(w.page) })
+		}},
+		{"use a bookmark in a new tab", w.bookmarkInNewTab},
+		{"use a bookmark of a page without a provider, and follow its link", func(tb *walkTab) {
+			w.viaStaticPage(tb, w.own, func() { tb.navigate(w.page + "static") })
+		}},
+		{"crash, and use a bookmark in a new tab", func(tb *walkTab) {
+			w.crash(tb)
+			w.bookmarkInNewTab(nil)
+		}},
+	}
+}
+
+// waitRoom checks the room that a page shows first. An empty name stands for a new room.
+func (w *roomWalk) waitRoom(tb *tab, want string) string {
+	w.t.Helper()
+	waitTrue(w.t, tb, "a room", loadTimeout, "!window.isLeft && Boolean(window.shown)")
+	var got string
+	tb.eval("window.shown", &got)
+	isFriends := slices.ContainsFunc(w.friends, func(r client.Room) bool { return r.Name == got })
+	if got != want && (want != "" || isFriends) {
+		w.t.Fatalf("%v is in %s, want %s; the browser's own room is %s", tb, got, cmp.Or(want, "a new room"), w.own)
+	}
+	if want == "" {
+		w.made = append(w.made, got)
+	}
+	if slices.Contains(w.made, got) {
+		w.own = got // the one that was used last
+	}
+	return got
+}
+
+// leave runs an action that loads another document, and checks that document's room.
+func (w *roomWalk) leave(tb *walkTab, want string, action func()) {
+	w.t.Helper()
+	tb.eval(`window.isLeft = true, addEventListener("pageshow", (e) => { isLeft &&= !e.persisted })`, nil)
+	action()
+	w.waitRoom(tb.tab, want)
+}
+
+// load is like leave, and also records the history entry.
+func (w *roomWalk) load(tb *walkTab, want string, action func()) {
+	w.t.Helper()
+	var index int
+	tb.eval("navigation.currentEntry.index", &index)
+	w.leave(tb, want, action)
+	var isReplaced bool
+	tb.eval(fmt.Sprintf("navigation.currentEntry.index === %d", index), &isReplaced)
+	if isReplaced {
+		tb.rooms = tb.rooms[:len(tb.rooms)-1]
+	}
+	tb.rooms = append(tb.rooms, want)
+}
+
+func (w *roomWalk) viaStaticPage(tb *walkTab, want string, open func()) {
+	w.leave(tb, "none", open)
+	w.leave(tb, want, func() { tb.click("#link") })
+	tb.rooms = []string{want}
+}
+
+func (w *roomWalk) openInvitation(tb *walkTab) {
+	others := slices.DeleteFunc(slices.Clone(w.friends), func(r client.Room) bool { return r.Name == tb.room() })
+	friend := others[w.random.IntN(len(others))]
+	tb.navigate(friend.Link(w.page)) // at the same path, this loads no document
+	w.waitChange(tb, friend.Name)
+	tb.rooms = append(tb.rooms, friend.Name)
+}
+
+// waitChange waits for a room in a tab whose document may stay.
+func (w *roomWalk) waitChange(tb *walkTab, want string) {
+	waitTrue(w.t, tb, "the room "+want, loadTimeout, fmt.Sprintf("window.shown === %q", want))
+}
+
+func (w *roomWalk) createRoom(tb *walkTab) {
+	tb.click("#new")
+	waitTrue(w.t, tb, "a new room", loadTimeout, fmt.Sprintf("![undefined, %q].includes(window.shown)", tb.room()))
+	tb.rooms = append(tb.rooms, w.waitRoom(tb.tab, ""))
+}
+
+// goBack also follows a link, because that shows whether the tab has returned to the entry's room.
+func (w *roomWalk) goBack(tb *walkTab) {
+	if len(tb.rooms) < 2 || tb.rooms[len(tb.rooms)-2] == tb.room() {
+		w.openInvitation(tb)
+	}
+	tb.rooms = tb.rooms[:len(tb.rooms)-1]
+	tb.eval("history.back()", nil)
+	w.waitChange(tb, tb.room())
+	w.load(tb, tb.room(), func() { tb.click("#link") })
+}
+
+func (w *roomWalk) bookmarkInNewTab(*walkTab) { w.add(w.browser.open(w.page), w.own) }
+
+// crash ends all tabs that may share a process with the given one, after a click in it.
+func (w *roomWalk) crash(tb *walkTab) {
+	for _, other := range slices.Clone(w.tabs) {
+		if other != tb {
+			w.drop(other).close()
+		}
+	}
+	tb.click("#text")
+	w.drop(tb).crash()
+}
+
+func (w *roomWalk) add(tb *tab, want string) {
+	w.t.Helper()
+	w.tabs = append(w.tabs, &walkTab{tb, []string{w.waitRoom(tb, want)}})
+}
+
+func (w *roomWalk) drop(tb *walkTab) *tab {
+	w.tabs = slices.DeleteFunc(w.tabs, func(other *walkTab) bool { return other == tb })
+	return tb.tab
+}
+
+func middleClick(tb *tab, selector string) {
+	var at struct{ X, Y float64 }
+	tb.eval(fmt.Sprintf(`(({ x, y }) => ({ x: x + 3, y: y + 3 }))(document.querySelector(%q).getBoundingClientRect())`,
+		selector), &at)
+	for _, kind := range []input.DispatchMouseEventType{input.DispatchMouseEventTypeMousePressed,
+		input.DispatchMouseEventTypeMouseReleased} {
+		mustCall(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: at.X, Y: at.Y,
+			Button: "middle", ClickCount: 1})
+	}
+}

@@ -1,0 +1,171 @@
+// Decides which room <RoomProvider invitation> opens at an address without an invitation.
+//
+//   the user reloads, goes back, or follows a link   the tab's room, from sessionStorage
+//   the user opens a link in a new tab               the room of the click that opened it, from localStorage
+//   anything else, such as a bookmark                the browser's own room
+//
+// A wrong guess would show the user's writes to other people, so a page inherits a room only if it can tell that it was
+// reached from that room. No decision relies on a page's cleanup, because a crash skips that.
+//
+// A room is the fields of its invitation, or "" for the browser's own. Addresses have no fragment, like a referrer.
+
+import { keysOf } from "../room-keys";
+import { forget, remember, rememberedAs, rememberedInTab, rememberInTab } from "../web-storage";
+
+/** The parts of the Navigation API that this file uses. Older browsers lack it. */
+interface Navigation extends EventTarget {
+  currentEntry: HistoryEntry | null;
+  activation?: { from: HistoryEntry | null } | null;
+  entries(): HistoryEntry[];
+}
+type HistoryEntry = { key: string; index: number };
+type NavigateEvent = Event & { destination: { url: string; key: string; sameDocument: boolean } };
+
+/** The tab's last page that had a room. */
+interface Visit {
+  room: string;
+  address: string;
+  /** Set if a link, Back or Forward led away from it. The browser does not report typed addresses and bookmarks. */
+  exit?: Exit | undefined;
+}
+
+/** The keys are those of history entries. `toKey` is empty unless that entry existed already. */
+interface Exit {
+  fromKey: string | undefined;
+  to: string;
+  toKey: string;
+}
+
+interface Click {
+  room: string;
+  address: string;
+  /** In milliseconds since 1970. */
+  at: number;
+}
+
+/** How long after a click a new tab may begin to load, in milliseconds. The user may be reading a context menu. */
+const clickLifetime = 30_000;
+/** Browsers round their clocks, so a click may seem this many milliseconds later than the load that it began. */
+const clockTolerance = 100;
+const maxClicks = 20;
+
+const withoutFragment = (url: string): string => url.split("#")[0]!;
+const navigationAPI = () => (globalThis as { navigation?: Navigation }).navigation;
+
+/** Describes how this document was loaded. A router may have changed its address since. */
+function thisLoad(): { address: string; isReturn: boolean } {
+  const [timing] = (performance.getEntriesByType?.("navigation") ?? []) as PerformanceNavigationTiming[];
+  return {
+    address: withoutFragment(timing?.name ?? location.href),
+    isReturn: timing?.type === "reload" || timing?.type === "back_forward",
+  };
+}
+
+/** Reports whether this document continues a visit in the same tab. */
+function continues({ address, exit }: Visit): boolean {
+  const load = thisLoad();
+  if (load.isReturn) return load.address === address || load.address === exit?.to;
+  return document.referrer === address || (exit !== undefined && followsExit(exit, load.address));
+}
+
+/** Recognizes the links that a referrer does not show. */
+function followsExit({ fromKey, to, toKey }: Exit, address: string): boolean {
+  const navigation = navigationAPI(),
+    previous = navigation?.activation?.from;
+  if (!previous) return false;
+  // A link with rel="noreferrer", or of a site that sends no referrers.
+  if (previous.key === fromKey && address === to) return true;
+  // A link on a page without a provider. That page must be the one that the exit led to, and not a later bookmark.
+  const isDestination = previous.key === toKey || navigation.entries()[previous.index - 1]?.key === fromKey;
+  return isDestination && document.referrer === to;
+}
+
+const all = new Map<string, TabRoom>();
+
+/** Returns the document's TabRoom for join()'s option `storage`. It outlives providers, which a router may unmount. */
+export function tabRoom(storage = "tabraft"): TabRoom {
+  if (!all.has(storage)) all.set(storage, new TabRoom(storage));
+  return all.get(storage)!;
+}
+
+export class TabRoom {
+  #keys: ReturnType<typeof keysOf>;
+  /** undefined until a provider of this document has chosen a room. */
+  #room: string | undefined;
+
+  constructor(storage: string) {
+    this.#keys = keysOf(storage);
+  }
+
+  /** Returns the room for an address without an invitation. It changes nothing, so rendering may call it. */
+  inherited(): string {
+    const visit = this.#visit();
+    if (this.#room !== undefined) return visit ? this.#room : "";
+    return visit && continues(visit) ? visit.room : this.#roomOfOpener();
+  }
+
+  /** Makes a room the tab's room. */
+  enter(room: string): void {
+    if (this.#room === undefined) {
+      forget(this.#keys.obsolete);
+      this.#listen();
+    }
+    this.#room = room;
+    this.#store(location.href);
+  }
+
+  #listen(): void {
+    const navigation = navigationAPI();
+    // The visit is gone after deleteRoom() or join() of a new room, and must stay so.
+    const whileInRoom =
+      <E extends Event>(listener: (event: E) => void) =>
+      (event: Event) =>
+        this.#visit() && listener(event as E);
+    const onNavigate = ({ destination: { url, key, sameDocument } }: NavigateEvent) => {
+      const exit = { fromKey: navigation?.currentEntry?.key, to: withoutFragment(url), toKey: key };
+      if (sameDocument) this.#store(url);
+      else this.#store(location.href, exit);
+    };
+    const onPageHide = () => this.#store(location.href); // a router may have changed the address
+    if (navigation) navigation.addEventListener("navigate", whileInRoom(onNavigate));
+    else addEventListener("pagehide", whileInRoom(onPageHide));
+    addEventListener("pageshow", ({ persisted }) => persisted && this.#store(location.href));
+    // pointerdown also precedes a middle click and a long press. The other two cover the keyboard.
+    const onClick = whileInRoom(() => this.#storeClick());
+    for (const event of ["pointerdown", "click", "contextmenu"]) addEventListener(event, onClick, { capture: true });
+  }
+
+  #visit(): Visit | undefined {
+    try {
+      return JSON.parse(rememberedInTab()[this.#keys.tab]!) as Visit;
+    } catch {
+      return undefined; // there is none
+    }
+  }
+
+  #store(url: string, exit?: Exit): void {
+    const visit: Visit = { room: this.#room!, address: withoutFragment(url), exit };
+    rememberInTab(this.#keys.tab, JSON.stringify(visit));
+  }
+
+  /** Returns the clicks in all tabs that could have opened a tab at a given time or later, the latest last. */
+  #clicksFor(time: number): Click[] {
+    const clicks = Object.values(rememberedAs<Click[]>(this.#keys.clicks, []));
+    return clicks.filter((click) => click?.at > time - clickLifetime);
+  }
+
+  #storeClick(): void {
+    const click: Click = { room: this.#room!, address: withoutFragment(location.href), at: Date.now() };
+    remember(this.#keys.clicks, JSON.stringify([...this.#clicksFor(click.at), click].slice(-maxClicks)));
+  }
+
+  /** A referrer cannot tell two tabs at one address apart, but the last click before this load began can. */
+  #roomOfOpener(): string {
+    if (thisLoad().isReturn) return "";
+    const began = Date.now() - performance.now();
+    const click = this.#clicksFor(began)
+      .filter(({ at }) => at <= began + clockTolerance)
+      .at(-1);
+    return click?.address === document.referrer ? click.room : "";
+  }
+}
